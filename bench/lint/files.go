@@ -67,7 +67,7 @@ var pure = []string{
 
 // isPure reports whether the package in dir must take the current time as an argument.
 func isPure(dir string) bool {
-	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/") && dir != "node/rtc/rtpio"
+	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/") && dir != "node/rtc/rtpio" && dir != "node/rtc/icelite"
 }
 
 // Clocks reports pure packages that read the clock.

@@ -137,9 +137,14 @@ var rules = []rule{
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},
-		except: []string{"maille/node/rtc", "maille/node/rtc/rtpio"},
+		except: []string{"maille/node/rtc", "maille/node/rtc/rtpio", "maille/node/rtc/icelite"},
 		only:   []string{"maille/relay"},
 		why:    "these subpackages of rtc only process text, numbers and times, and must not need a peer connection",
+	},
+	{
+		from: []string{"maille/node/rtc/icelite"},
+		only: []string{"maille/relay", "maille/relay/fault", "maille/node/guard"},
+		why:  "icelite decides which addresses belong to a client, and must not depend on what is sent to them",
 	},
 	{
 		from: []string{"maille/node/rtc/rtpio"},

@@ -5,16 +5,14 @@ import (
 	"maps"
 	"time"
 
-	"github.com/pion/webrtc/v4"
-
 	"maille/node/guard"
 	"maille/node/rtc/sdp"
 	"maille/relay"
 )
 
 const (
-	// maxRestarts limits the ICE restarts per restartWindow. A failing network causes only a few. Each restart gathers
-	// new candidates, so a higher rate is treated as an attempt to exhaust the CPU.
+	// maxRestarts limits the ICE restarts per restartWindow. A failing network causes only a few. Each restart resets
+	// the limit on the client's addresses, so a higher rate is treated as abuse.
 	maxRestarts   = 8
 	restartWindow = int64(time.Minute)
 )
@@ -32,49 +30,25 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	if p.closing() {
 		return "", ErrClosed
 	}
+	remote, err := in.Transport()
+	if err != nil {
+		return "", fmt.Errorf("offer %d: %w", id, err)
+	}
 	restarted, err := p.restarted(in.Ufrag)
 	if err != nil {
 		return "", err
 	}
-	local, err := p.answerTransport(in.Transport())
-	if err != nil {
-		return "", fmt.Errorf("offer %d: %w", id, err)
-	}
-	locked(&p.mu, func() {
-		p.answer(in, local, restarted)
-	})
+	p.transport.apply(remote, true)
+	var local *sdp.Description
+	locked(&p.mu, func() { local = p.answer(in, restarted) })
 	if p.role == Duplex {
 		p.startSubscribers()
 	}
 	return local.String(), nil
 }
 
-func (p *Peer) answerTransport(offer *sdp.Description) (*sdp.Description, error) {
-	if err := p.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: offer.String()}); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
-	}
-	local, err := p.pc.CreateAnswer(nil)
-	if err != nil {
-		return nil, fmt.Errorf("%w: answer: %w", ErrRefused, err)
-	}
-	return p.setLocal(local)
-}
-
-// setLocal applies a local description created by pion and returns it with the gathered candidates. The caller holds
-// the exchange mutex.
-func (p *Peer) setLocal(local webrtc.SessionDescription) (*sdp.Description, error) {
-	gathered := webrtc.GatheringCompletePromise(p.pc)
-	if err := p.pc.SetLocalDescription(local); err != nil {
-		return nil, fmt.Errorf("rtc: %s: %w", local.Type, err)
-	}
-	if !await(p, gathered) {
-		return nil, ErrClosed
-	}
-	return sdp.Parse(p.pc.LocalDescription().SDP), nil
-}
-
-// answer negotiates the media sections of a client's offer and adds them to the answer. The caller holds mu.
-func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
+// answer negotiates the media sections of a client's offer and returns the answer. The caller holds mu.
+func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	p.candidates = 0
 	p.updateSections(in)
 	if p.role == Duplex {
@@ -109,10 +83,11 @@ func (p *Peer) answer(in, answer *sdp.Description, restarted bool) {
 		}
 	}
 	p.up.answers++
-	p.complete(answer, out)
+	answer := p.complete(out, false)
 	if p.role == Duplex {
 		p.answered(restarted)
 	}
+	return answer
 }
 
 // updateSections reads the media sections of a client's offer, which may have added sections since the previous offer.
@@ -140,13 +115,13 @@ func (p *Peer) updateSections(in *sdp.Description) {
 	}
 }
 
-// complete adds the media sections and all candidates to pion's description. The caller holds mu.
-func (p *Peer) complete(d *sdp.Description, sections []*sdp.Section) {
-	d.Sections[0].NameHosts(*p.engine.hosts.Load(), p.options.TCPOnly)
-	d.Bundle(sections)
+// complete returns the node's offer or answer with the given media sections. The caller holds exchange and mu.
+func (p *Peer) complete(sections []*sdp.Section, offer bool) *sdp.Description {
+	d := p.transport.describe(sections, offer)
 	if p.untrickled == nil {
 		p.untrickled = d.Candidates()
 	}
+	return d
 }
 
 // offerBounds returns the limits for the client's next offer. On a Duplex, they also allow for the sections that the
@@ -231,9 +206,7 @@ func (p *Peer) Resume(f Former) (err error) {
 	if p.closing() {
 		return ErrClosed
 	}
-	if err := p.openChannels(f.Channels); err != nil {
-		return err
-	}
+	locked(&p.data.mu, func() { p.data.former = maps.Clone(f.Channels) })
 	if p.role == Uplink || p.role == Downlink && f.Theirs == "" {
 		return nil
 	}

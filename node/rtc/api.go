@@ -35,7 +35,7 @@ const (
 	Connecting State = iota
 	// Connected means that ICE and DTLS are established and media can flow.
 	Connected
-	// Disconnected means that nothing has arrived for disconnectedTimeout. The client may still recover.
+	// Disconnected means that nothing has arrived for icelite.DisconnectedTimeout. The client may still recover.
 	Disconnected
 	// Failed means that the transport is lost. Only an ICE restart can restore it.
 	Failed

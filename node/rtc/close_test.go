@@ -4,10 +4,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maille/node/rtc/icelite"
 )
 
-// Packets that arrive after the client has closed the connection must not wait for a lock that pion holds while
-// closing. If one does, the synctest clock stops and the test hangs.
+// Packets that arrive after the client has closed the connection must not block. If one does, the test hangs.
 func TestPacketsAfterClientClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
@@ -18,11 +19,7 @@ func TestPacketsAfterClientClose(t *testing.T) {
 		time.Sleep(time.Second)
 		w.check(d.pc.GracefulClose())
 		<-d.peer.done
-		time.Sleep(50 * time.Millisecond) // pion usually holds the lock for 400 ms
-		d.peer.filter.mu.Lock()
-		d.peer.filter.clientClosed = true
-		d.peer.filter.mu.Unlock()
-		d.peer.filter.passes([]byte{typeHandshake})
+		d.peer.transport.Receive([]byte{typeHandshake}, icelite.Path{})
 		<-d.peer.ended
 	})
 }

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/pion/webrtc/v4"
+	"github.com/pion/datachannel"
 
 	"maille/node/guard"
 	"maille/node/rtc/rtpio"
@@ -52,9 +54,10 @@ type dataChannels struct {
 	meterMu sync.Mutex // guards meters
 	meters  [numChannels]dataMeter
 
-	mu      sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
-	out     [numChannels]*webrtc.DataChannel
-	waiting [numChannels]messages // queued until the channel opens (reliable) or its send buffer drains (lossy)
+	mu      sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
+	former  map[Channel]uint16                    // see Former.Channels
+	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
+	waiting [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }
@@ -83,62 +86,67 @@ func (m *messages) makeRoom(n, maxBytes int) (dropped int) {
 	return dropped
 }
 
-// openChannels creates the data channels to the client. The channels in ids were already negotiated with another node.
-func (p *Peer) openChannels(ids map[Channel]uint16) error {
-	for ch := range numChannels {
-		init := &webrtc.DataChannelInit{}
-		if id, ok := ids[ch]; ok {
-			init.Negotiated, init.ID = new(true), &id
-		} else if p.role != Downlink {
-			continue
-		}
-		if ch != Reliable {
-			init.Ordered, init.MaxRetransmits = new(false), new(uint16(0))
-		}
-		dc, err := p.pc.CreateDataChannel(ch.String(), init)
-		if err != nil {
-			return fmt.Errorf("rtc: channel %s: %w", ch, err)
-		}
-		p.useChannel(ch, dc)
+// plannedChannel is a data channel that the node opens.
+type plannedChannel struct {
+	channel    Channel
+	id         uint16
+	negotiated bool // the client already has the channel, from its previous node
+}
+
+// plan returns the channels that the node opens: those that were negotiated with another node, and on a Downlink all
+// others too. The DTLS client uses even IDs and the server odd ones (RFC 8832 section 6).
+func (d *dataChannels) plan(role Role, dtlsClient bool) (out []plannedChannel) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	taken, next := slices.Collect(maps.Values(d.former)), uint16(1)
+	if dtlsClient {
+		next = 0
 	}
-	return nil
+	for ch := range numChannels {
+		id, negotiated := d.former[ch]
+		switch {
+		case negotiated && !slices.ContainsFunc(out, func(c plannedChannel) bool { return c.id == id }):
+			out = append(out, plannedChannel{ch, id, true})
+		case !negotiated && role == Downlink:
+			for slices.Contains(taken, next) {
+				next += 2
+			}
+			out, taken = append(out, plannedChannel{ch, next, false}), append(taken, next)
+		}
+	}
+	return out
 }
 
 // clientChannel handles a data channel that the client opened.
-func (p *Peer) clientChannel(dc *webrtc.DataChannel) {
+func (p *Peer) clientChannel(dc *datachannel.DataChannel) {
 	if n := int(p.data.opened.Add(1)); n > maxClientChannels {
 		p.startClose(limit("data channels", n, maxClientChannels))
 		return
 	}
 	for ch := range numChannels {
-		if dc.Label() == ch.String() {
+		if dc.Label == ch.String() {
 			p.useChannel(ch, dc)
 			return
 		}
 	}
-	dc.OnOpen(func() { p.do(func() { p.readChannel(dc, func(b []byte) { p.receiveData(Custom, b) }) }) })
+	p.readChannel(dc, Custom)
 }
 
-// useChannel reads from a channel once it is open. The first channel with each label also carries the node's outgoing
+// useChannel reads from an open channel. The first channel with each label also carries the node's outgoing
 // messages.
-func (p *Peer) useChannel(ch Channel, dc *webrtc.DataChannel) {
+func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
 	d := &p.data
-	d.mu.Lock()
-	first := p.role.sends() && d.out[ch] == nil
-	if first {
-		d.out[ch] = dc
-	}
-	d.mu.Unlock()
-	if first && ch != Reliable {
+	if p.role.sends() && ch != Reliable {
 		dc.SetBufferedAmountLowThreshold(lossyInFlight / 2)
 		dc.OnBufferedAmountLow(d.ready)
 	}
-	dc.OnOpen(func() {
-		p.do(func() {
-			p.readChannel(dc, func(b []byte) { p.receiveData(ch, b) })
-			d.flush(0) // send the reliable messages queued before the channel opened
-		})
+	locked(&d.mu, func() {
+		if p.role.sends() && d.out[ch] == nil {
+			d.out[ch] = dc
+		}
 	})
+	p.readChannel(dc, ch)
+	d.flush(0) // send the reliable messages queued before the channel opened
 }
 
 // SendData sends a message without blocking. It retains b for a reliable message, so the caller must not modify it
@@ -182,9 +190,7 @@ func (p *Peer) sendData(ch Channel, b []byte) error {
 	return nil
 }
 
-func (d *dataChannels) isOpen(ch Channel) bool {
-	return d.out[ch] != nil && d.out[ch].ReadyState() == webrtc.DataChannelStateOpen
-}
+func (d *dataChannels) isOpen(ch Channel) bool { return d.out[ch] != nil }
 
 func (d *dataChannels) buffered(ch Channel) int {
 	if d.out[ch] == nil {
@@ -199,7 +205,7 @@ func (d *dataChannels) hasRoom(ch Channel) bool {
 }
 
 func (d *dataChannels) send(ch Channel, b []byte) error {
-	if err := d.out[ch].Send(b); err != nil {
+	if _, err := d.out[ch].Write(b); err != nil {
 		d.dropped.Add(1)
 		return fmt.Errorf("rtc: send: %w", err)
 	}
@@ -222,18 +228,12 @@ func (d *dataChannels) flush(int64) (next int64) {
 	return rtpio.Never
 }
 
-// readChannel reads messages into a buffer sized for the previous message, whereas pion's own reader keeps 64 KiB per
-// channel.
-func (p *Peer) readChannel(dc *webrtc.DataChannel, take func(b []byte)) {
-	from, err := dc.Detach()
-	if err != nil {
-		p.log.Warn("data channel", "label", dc.Label(), "err", err)
-		return
-	}
+// readChannel reads messages into a buffer sized for the previous message, so that an idle channel holds little memory.
+func (p *Peer) readChannel(dc *datachannel.DataChannel, ch Channel) {
 	p.run(func() {
 		for size := minReadSize; ; {
 			b := make([]byte, size)
-			n, err := from.Read(b)
+			n, err := dc.Read(b)
 			switch {
 			case errors.Is(err, io.ErrShortBuffer) && size < maxRead:
 				size *= 4
@@ -241,8 +241,8 @@ func (p *Peer) readChannel(dc *webrtc.DataChannel, take func(b []byte)) {
 			case err != nil:
 				return
 			}
-			p.filter.read(n)
-			take(b[:n])
+			p.transport.budget.read(n)
+			p.receiveData(ch, b[:n])
 			size = max(minReadSize, min(n, size))
 		}
 	})

@@ -283,8 +283,8 @@ func TestEndlessMessage(t *testing.T) {
 		w.wait("open", func() bool { return endless.ReadyState() == webrtc.DataChannelStateOpen })
 		w.check(endless.Send(make([]byte, 900_000)))
 		time.Sleep(10 * time.Second)
-		if s := u.peer.pc.SCTP().Stats(); s.BytesReceived > 4*sctpReceive {
-			t.Errorf("%d bytes were taken of a message that nobody reads, the window is %d", s.BytesReceived, sctpReceive)
+		if s := u.pc.SCTP().Stats(); s.BytesSent > 4*sctpReceive {
+			t.Errorf("%d bytes were taken of a message that nobody reads, the window is %d", s.BytesSent, sctpReceive)
 		}
 		v := w.uplink()
 		defer v.pc.GracefulClose()

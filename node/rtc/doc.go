@@ -1,12 +1,12 @@
-// Package rtc connects WebRTC clients to the relay. It is the only package that imports pion/webrtc. An Engine owns the
+// Package rtc connects WebRTC clients to the relay. An Engine owns the
 // node's media sockets, and each client has one or two Peers that use them. A track that a client publishes becomes a
 // relay track with the peer as its Source. Each subscription is a Subscriber: a Sink of that track that selects a
 // layer, rewrites sequence numbers and encrypts.
 //
 // Signalling input (SDP and candidates) is size-limited and validated first, by package sdp. This package negotiates
-// the media sections: codecs, header extensions and streams. pion handles ICE, DTLS and SCTP, and sees only the parts
-// of a description that concern them. RTP and RTCP bypass pion and go through package rtpio, using the keys from the
-// DTLS handshake and the candidate pair that ICE selected.
+// the media sections: codecs, header extensions and streams. All sections share one transport, which is composed of
+// package icelite and pion's DTLS, SCTP and data channel packages. RTP and RTCP go through package rtpio, using the keys
+// exported from the DTLS handshake and the path that ICE selected.
 //
 // The protocol has two modes. In the first, a client has two Peers: an Uplink, on which the client makes the offers,
 // and a Downlink, on which the node makes them. In the second, it has a single Duplex, on which the client makes all

@@ -1,141 +1,127 @@
 package rtc
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/sha256"
-	"crypto/sha512"
-	"encoding/binary"
-	"hash"
-	"slices"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	_ "crypto/sha256" // for crypto.SHA256
+	_ "crypto/sha512" // for crypto.SHA384 and crypto.SHA512
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"math/big"
+	"strings"
+	"time"
 
 	"github.com/pion/dtls/v3"
-	"github.com/pion/dtls/v3/pkg/crypto/prf"
-	"github.com/pion/dtls/v3/pkg/protocol/extension"
-	"github.com/pion/dtls/v3/pkg/protocol/handshake"
 
 	"maille/node/rtc/srtp"
 )
 
-// hello holds the fields of a ServerHello that are needed to derive keys.
-type hello struct {
-	received, own bool // own is true if the node is the DTLS server
-	random        [handshake.RandomLength]byte
-	suite         dtls.CipherSuiteID
-	profile       srtp.Profile // 0 when none was negotiated
+const certificateLifetime = 10 * 365 * 24 * time.Hour
+
+// certificate is the node's self-signed DTLS certificate.
+type certificate struct {
+	tls.Certificate
+	fingerprint string // as in a=fingerprint
 }
 
-func helloOf(m *handshake.MessageServerHello, own bool) hello {
-	h := hello{received: true, own: own, random: m.Random.MarshalFixed()}
-	if m.CipherSuiteID != nil {
-		h.suite = dtls.CipherSuiteID(*m.CipherSuiteID)
+func newCertificate() (*certificate, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
 	}
-	for _, e := range m.Extensions {
-		if e, ok := e.(*extension.UseSRTP); ok {
-			for _, p := range e.ProtectionProfiles {
-				if h.profile == 0 && srtp.Profile(p).KeyMaterial() > 0 {
-					h.profile = srtp.Profile(p)
-				}
-			}
+	now := time.Now()
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(now.UnixNano()), Subject: pkix.Name{CommonName: "maille"},
+		NotBefore: now.Add(-24 * time.Hour), NotAfter: now.Add(certificateLifetime),
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	leaf, err := x509.ParseCertificate(der)
+	return &certificate{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, fingerprintOf(der, "sha-256")}, err
+}
+
+// fingerprintHashes are the hash functions that sdp.Check accepts.
+var fingerprintHashes = map[string]crypto.Hash{"sha-256": crypto.SHA256, "sha-384": crypto.SHA384, "sha-512": crypto.SHA512}
+
+// fingerprintOf returns the value of a certificate's a=fingerprint line (RFC 8122 section 5), or "" for an unknown hash.
+func fingerprintOf(der []byte, hash string) string {
+	id, ok := fingerprintHashes[strings.ToLower(hash)]
+	if !ok {
+		return ""
+	}
+	h := id.New()
+	h.Write(der)
+	return hash + " " + strings.ReplaceAll(fmt.Sprintf("% X", h.Sum(nil)), " ", ":")
+}
+
+var errFingerprint = errors.New("the client's certificate does not match the fingerprint in its SDP")
+
+// verify authenticates the client's certificate by the fingerprint in its description.
+func (a *agreement) verify(chain [][]byte) error {
+	hash, _, _ := strings.Cut(a.fingerprint, " ")
+	if len(chain) == 0 || hash == "" || !strings.EqualFold(fingerprintOf(chain[0], hash), a.fingerprint) {
+		return errFingerprint
+	}
+	return nil
+}
+
+// newDTLS returns the connection's DTLS endpoint, before its handshake.
+func (t *transport) newDTLS(a *agreement) (*dtls.Conn, error) {
+	e := t.peer.engine
+	profiles := []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80}
+	if a.eager {
+		profiles = profiles[:1] // the client selects the profile, and would prefer the other
+	}
+	shared := []dtls.Option{
+		dtls.WithCertificates(e.cert.Certificate),
+		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384),
+		dtls.WithSRTPProtectionProfiles(profiles...),
+		dtls.WithInsecureSkipVerify(true), // certificates are self-signed, so the fingerprint replaces a CA
+		dtls.WithVerifyPeerCertificate(func(chain [][]byte, _ [][]*x509.Certificate) error { return a.verify(chain) }),
+		dtls.WithLoggerFactory(e.pionLog),
+	}
+	if a.client {
+		var options []dtls.ClientOption
+		for _, o := range shared {
+			options = append(options, o)
 		}
+		return dtls.ClientWithOptions(t.records, t.records.LocalAddr(), options...)
 	}
-	return h
-}
-
-// suiteParams returns the key length in bytes and the PRF hash (RFC 5246 section 5, RFC 5289) for the two cipher suites
-// that harden allows.
-func (h *hello) suiteParams() (keyBytes int, prfHash func() hash.Hash) {
-	if h.suite == dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 {
-		return 32, sha512.New384
+	// A HelloVerifyRequest would cost a round trip, and ICE has already authenticated the address.
+	options := []dtls.ServerOption{dtls.WithClientAuth(dtls.RequireAnyClientCert), dtls.WithInsecureSkipVerifyHello(true)}
+	for _, o := range shared {
+		options = append(options, o)
 	}
-	return 16, sha256.New
+	return dtls.ServerWithOptions(t.records, t.records.LocalAddr(), options...)
 }
 
-// srtpKeys exports the SRTP keys of a handshake (RFC 5705 section 4, without context; RFC 5764 section
-// 4.2).
-func (h *hello) srtpKeys(secret, clientRandom []byte) ([]byte, error) {
-	seed := slices.Concat([]byte("EXTRACTOR-dtls_srtp"), clientRandom, h.random[:])
-	_, prfHash := h.suiteParams()
-	return prf.PHash(secret, seed, h.profile.KeyMaterial(), prfHash)
-}
-
-// DTLS 1.2 records (RFC 6347 section 4.1) under AES-GCM (RFC 5288 section 3).
-const (
-	recordHeader     = 13
-	typeChangeCipher = 20 // the lowest content type
-	typeAlert        = 21
-	typeHandshake    = 22
-	typeData         = 23 // the highest content type without extensions
-	saltBytes        = 4
-	nonceBytes       = 8 // explicit nonce, which precedes the ciphertext
-	tagBytes         = 16
-)
-
-// records decrypts the records of one direction. It is not safe for concurrent use.
-type records struct {
-	aead   cipher.AEAD
-	window srtp.Window // replay window of authenticated records
-
-	// These buffers are fields because open passes them to an interface method, so local variables would be
-	// heap-allocated for every record.
-	nonce [saltBytes + nonceBytes]byte // starts with the salt
-	ad    [recordHeader]byte
-	plain []byte
-}
-
-// newRecords returns nil for a key of the wrong length.
-func newRecords(key, salt []byte) *records {
-	b, err := aes.NewCipher(key)
+// handshake performs the DTLS handshake and sets the SRTP keys (RFC 5764 section 4.2).
+func (t *transport) handshake(conn *dtls.Conn, a *agreement) error {
+	if err := conn.HandshakeContext(t.ctx); err != nil {
+		return err
+	}
+	state, _ := conn.ConnectionState()
+	if err := a.verify(state.PeerCertificates); err != nil { // the callback is not called without a certificate
+		return err
+	}
+	selected, ok := conn.SelectedSRTPProtectionProfile()
+	if !ok {
+		return errors.New("the client supports none of the node's SRTP profiles")
+	}
+	profile := srtp.Profile(selected)
+	material, err := state.ExportKeyingMaterial("EXTRACTOR-dtls_srtp", nil, profile.KeyMaterial())
 	if err != nil {
-		return nil
+		return err
 	}
-	a, err := cipher.NewGCM(b)
-	if err != nil {
-		return nil
+	if a.client {
+		t.records.endHandshake() // the server sends the last flight
 	}
-	r := &records{aead: a}
-	copy(r.nonce[:saltBytes], salt)
-	return r
+	return t.peer.media.SetKeys(profile, material, !a.client)
 }
-
-// open decrypts a record. The result is valid until the next call. It returns false if there are no keys yet, or if the
-// record is unencrypted, forged, replayed or older than the replay window.
-func (r *records) open(rec []byte) ([]byte, bool) {
-	if r == nil || len(rec) < recordHeader+nonceBytes+tagBytes || epoch(rec) != 1 {
-		return nil, false
-	}
-	number := int64(binary.BigEndian.Uint64(rec[3:]) & (1<<48 - 1))
-	if !r.window.Fresh(number) {
-		return nil, false
-	}
-	sealed := rec[recordHeader+nonceBytes:]
-	copy(r.nonce[saltBytes:], rec[recordHeader:])
-	copy(r.ad[:], rec[3:11]) // epoch and sequence number
-	copy(r.ad[8:], rec[:3])  // type and version
-	binary.BigEndian.PutUint16(r.ad[11:], uint16(len(sealed)-tagBytes))
-	plain, err := r.aead.Open(r.plain[:0], r.nonce[:], sealed, r.ad[:])
-	if err != nil {
-		return nil, false
-	}
-	r.plain = plain
-	r.window.Add(number)
-	return plain, true
-}
-
-// isDTLS distinguishes DTLS records from the other packets on the connection (RFC 7983 section 7).
-func isDTLS(b []byte) bool { return len(b) > 0 && b[0] >= typeChangeCipher && b[0] < 64 }
-
-// split returns the first record of a datagram and the remaining bytes. ok is false if there is no complete record.
-func split(b []byte) (rec, rest []byte, ok bool) {
-	if len(b) < recordHeader {
-		return nil, nil, false
-	}
-	n := recordHeader + int(binary.BigEndian.Uint16(b[11:]))
-	if n > len(b) {
-		return nil, nil, false
-	}
-	return b[:n], b[n:], true
-}
-
-// epoch returns a record's epoch: 0 for plaintext and 1 for encrypted records, since there is no renegotiation.
-func epoch(rec []byte) uint16 { return binary.BigEndian.Uint16(rec[3:]) }

@@ -1,49 +1,23 @@
 package rtc
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"math/big"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
 	"sync"
-	"time"
-
-	"github.com/pion/dtls/v3"
-	"github.com/pion/ice/v4"
-	"github.com/pion/interceptor"
-	"github.com/pion/transport/v5/vnet"
-	"github.com/pion/webrtc/v4"
+	"sync/atomic"
 
 	"maille/node/guard"
+	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fault"
-)
-
-const (
-	// disconnectedTimeout corresponds to two missed consent checks. Browsers send one at least every 5 s (RFC 7675).
-	disconnectedTimeout = 10 * time.Second
-	// failedTimeout is how long a client may stay disconnected before its transport fails.
-	failedTimeout     = 5 * time.Second
-	keepaliveInterval = 2 * time.Second
-
-	// tcpBacklog is the write buffer size in bytes. A TCP client that reads more slowly than its video is sent loses
-	// packets once the buffer is full.
-	tcpBacklog = 512 << 10
-	// tcpFirstCheckTimeout is how long an accepted TCP connection may take to identify its session.
-	tcpFirstCheckTimeout = 10 * time.Second
-
-	certificateLifetime = 10 * 365 * 24 * time.Hour
+	"maille/relay/udp"
 )
 
 // Config configures an Engine. The engine takes ownership of both sockets and closes them.
@@ -73,18 +47,17 @@ type Config struct {
 
 // Engine owns the node's media sockets and certificate, which all Peers share.
 type Engine struct {
-	hosts     hosts
+	hosts     atomic.Pointer[[]net.IP] // the addresses for the node's candidates, in order of preference
 	now       func() int64
 	log       *slog.Logger
 	refused   *guard.Counts
 	faults    *fault.Monitor
 	admission admission
-	cert      *webrtc.Certificate
-	settings  webrtc.SettingEngine // settings shared by all connections
+	pionLog   logger
+	cert      *certificate
 	media     *rtpio.Server
-	udp       *mux
-	tcp       *ice.TCPMuxDefault
-	tcpLimit  *guard.Listener // limits the connections to tcp
+	ice       *icelite.Responder
+	tcp       *icelite.Listener // nil without Config.TCP
 
 	mu     sync.Mutex // guards all below
 	peers  map[*Peer]struct{}
@@ -92,7 +65,7 @@ type Engine struct {
 }
 
 func NewEngine(cfg Config) (*Engine, error) {
-	e := &Engine{now: cfg.Now, log: cfg.Log, refused: cfg.Refused, faults: cfg.Faults, peers: make(map[*Peer]struct{})}
+	e := &Engine{now: cfg.Now, log: cfg.Log, pionLog: logger{log: cfg.Log}, refused: cfg.Refused, faults: cfg.Faults, peers: make(map[*Peer]struct{})}
 	e.admission.refused, e.admission.closed = cfg.Refused, make(chan struct{})
 	if e.now == nil {
 		e.now = relay.Now
@@ -107,71 +80,25 @@ func NewEngine(cfg Config) (*Engine, error) {
 	if e.cert, err = newCertificate(); err != nil {
 		return nil, fmt.Errorf("rtc: certificate: %w", err)
 	}
-	e.media = rtpio.NewServer(rtpio.Config{UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults, Shards: cfg.Shards, AllLoops: cfg.AllLoops})
-	n := hostNet{new(vnet.Net), &e.hosts}
-	e.udp = newMux(&socket{Rest: e.media.Rest(), refused: e.refused, unit: e.faults.Unit(fault.Session, nil)}, n)
-	e.settings.LoggerFactory = loggers{e.log, e.refused}
-	e.settings.SetNet(n)
-	types := []webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6}
+	e.ice = icelite.NewResponder(icelite.Config{
+		Send: func(b []byte, to netip.AddrPort, local netip.Addr) { e.media.Send(b, to, local) },
+		Now:  e.now, AllowLoopback: cfg.AllowLoopback, Refused: e.refused, Faults: e.faults,
+	})
+	e.media = rtpio.NewServer(rtpio.Config{
+		UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults, Shards: cfg.Shards, AllLoops: cfg.AllLoops,
+		Other: func(d *udp.Datagram) { e.ice.Take(d.B, icelite.Path{Remote: d.From, Local: d.To}) },
+	})
 	if cfg.TCP != nil {
-		e.tcpLimit = guard.Listen(cfg.TCP, maxTCP, maxTCPPerIP, e.refused)
-		e.tcp = ice.NewTCPMuxDefault(ice.TCPMuxParams{
-			Listener: anyLocal{e.tcpLimit}, Logger: logger{log: e.log}, ReadBufferSize: 64,
-			WriteBufferSize: tcpBacklog, FirstStunBindTimeout: tcpFirstCheckTimeout, AliveDurationForConnFromStun: tcpFirstCheckTimeout,
-		})
-		types = append(types, webrtc.NetworkTypeTCP4, webrtc.NetworkTypeTCP6)
+		e.tcp = e.ice.Listen(cfg.TCP)
 	}
-	e.settings.SetNetworkTypes(types)
-	harden(&e.settings, cfg.AllowLoopback)
 	return e, nil
 }
 
-func (e *Engine) connect(p *Peer) (err error) {
-	settings := e.settings
-	settings.SetICEUDPMux(peerUDP{e.udp, p})
-	if e.tcp != nil {
-		settings.SetICETCPMux(peerTCP{e.tcp, p})
-	}
-	settings.SetDTLSServerHelloMessageHook(p.filter.serverHello)
-	settings.SetDTLSKeyLogWriter(p.filter)
-	// No codecs or interceptors are registered, because pion neither negotiates nor handles media.
-	api := webrtc.NewAPI(webrtc.WithMediaEngine(new(webrtc.MediaEngine)), webrtc.WithInterceptorRegistry(new(interceptor.Registry)), webrtc.WithSettingEngine(settings))
-	p.pc, err = api.NewPeerConnection(webrtc.Configuration{Certificates: []webrtc.Certificate{*e.cert}, AlwaysNegotiateDataChannels: true})
-	return err
-}
-
-// harden configures pion for untrusted clients. In particular, the node only sends to addresses that have passed an ICE
-// check.
-func harden(s *webrtc.SettingEngine, loopback bool) {
-	s.SetLite(true)
-	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
-	s.DisableActiveTCP(true)
-	s.SetIncludeLoopbackCandidate(loopback)
-	s.SetRemoteIPFilter(func(ip net.IP) bool { return clientAddress(ip, loopback) })
-	s.SetICETimeouts(disconnectedTimeout, failedTimeout, keepaliveInterval)
-	s.SetDTLSCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384)
-	s.SetSRTPProtectionProfiles(dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80)
-	s.SetReceiveMTU(relay.BufferSize)
-	s.SetSCTPMaxReceiveBufferSize(sctpReceive)
-	s.SetSCTPMaxMessageSize(maxMessage)
-	s.DetachDataChannels() // Peer.readChannel reads with a smaller buffer than pion's
-	// When a client disconnects, the peer is closed through its SCTP association instead (see NewPeer). Otherwise pion
-	// would wait 200 ms to send an ABORT that is never read, while holding a mutex that the association's reader needs.
-	s.DisableCloseByDTLS(true)
-}
-
-// clientAddress reports whether ip is acceptable as a client's address. It excludes link-local IPv4, where cloud
-// providers run their metadata service.
-func clientAddress(ip net.IP, loopback bool) bool {
-	switch {
-	case ip.IsLoopback():
-		return loopback
-	case ip.IsUnspecified(), ip.IsMulticast(), ip.Equal(net.IPv4bcast):
-		return false
-	case ip.To4() != nil && ip.IsLinkLocalUnicast():
-		return false
-	}
-	return true
+// SetHostIPs changes the addresses for the node's candidates. ips must not be empty. Existing connections keep their
+// addresses until ICE restarts.
+func (e *Engine) SetHostIPs(ips []net.IP) {
+	ips = slices.Clone(ips)
+	e.hosts.Store(&ips)
 }
 
 // ownAddresses returns the addresses at which clients can reach a socket: its bound address, or all of the machine's
@@ -201,16 +128,12 @@ func ownAddresses(a net.Addr, loopback bool) ([]net.IP, error) {
 	return out, nil
 }
 
-func newCertificate() (*webrtc.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
+// portOf returns the port of a UDP or TCP address.
+func portOf(a net.Addr) uint16 {
+	if a, ok := a.(interface{ AddrPort() netip.AddrPort }); ok {
+		return a.AddrPort().Port()
 	}
-	now := time.Now()
-	return webrtc.NewCertificate(key, x509.Certificate{
-		SerialNumber: big.NewInt(now.UnixNano()), Subject: pkix.Name{CommonName: "maille"},
-		NotBefore: now.Add(-24 * time.Hour), NotAfter: now.Add(certificateLifetime),
-	})
+	return 0
 }
 
 // Media returns the media server, to which a TURN server on this node can pass its clients' datagrams directly.
@@ -218,7 +141,7 @@ func (e *Engine) Media() *rtpio.Server { return e.media }
 
 // Addresses returns the node's UDP media addresses, in order of preference.
 func (e *Engine) Addresses() (out []netip.AddrPort) {
-	own, _ := e.media.Rest().LocalAddr().(*net.UDPAddr)
+	own, _ := e.media.LocalAddr().(*net.UDPAddr)
 	for _, ip := range *e.hosts.Load() {
 		if a, ok := netip.AddrFromSlice(ip); ok && own != nil {
 			out = append(out, netip.AddrPortFrom(a.Unmap(), uint16(own.Port)))
@@ -241,7 +164,7 @@ func (e *Engine) Close() error {
 		p.unit.Go(&all, func() { _ = p.Close() })
 	}
 	all.Wait()
-	err := errors.Join(e.udp.Close(), e.media.Close())
+	err := e.media.Close()
 	if e.tcp != nil {
 		err = errors.Join(err, e.tcp.Close())
 	}

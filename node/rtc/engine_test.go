@@ -12,23 +12,7 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-func TestClientAddress(t *testing.T) {
-	for ip, want := range map[string]bool{
-		"192.0.2.1": true, "10.1.2.3": true, "2001:db8::1": true, "fe80::1": true,
-		"127.0.0.1": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "::": false,
-		"169.254.169.254": false, "::ffff:169.254.169.254": false, "224.0.0.251": false, "ff02::fb": false,
-		"255.255.255.255": false,
-	} {
-		if got := clientAddress(net.ParseIP(ip), false); got != want {
-			t.Errorf("%s: %v", ip, got)
-		}
-	}
-	if !clientAddress(net.ParseIP("127.0.0.1"), true) {
-		t.Error("loopback refused where it is allowed")
-	}
-}
-
-// ICE has one candidate per address family, but the SDP lists every address and prefers the first.
+// The SDP lists every address and prefers the first.
 func TestAllHostsAreAdvertised(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
@@ -153,8 +137,8 @@ func TestClosedEngineRejectsPeers(t *testing.T) {
 	}
 }
 
-// A peer that is closed during an offer/answer exchange waits for the exchange to finish. Otherwise pion would create
-// an ICE agent for the exchange and leak it.
+// A peer that is closed during an offer/answer exchange waits for the exchange to finish. Otherwise the exchange could
+// publish a track that is never closed.
 func TestClosingWaitsForTheExchange(t *testing.T) {
 	udp, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
@@ -171,10 +155,10 @@ func TestClosingWaitsForTheExchange(t *testing.T) {
 	}
 	p.exchange.Lock() // simulate an exchange in progress
 	p.startClose(nil)
-	for i := 0; i < 100_000 && p.pc.SignalingState() != webrtc.SignalingStateClosed; i++ {
+	for i := 0; i < 100_000 && p.transport.ctx.Err() == nil; i++ {
 		runtime.Gosched() // give a premature close time to happen
 	}
-	_, err = p.pc.CreateOffer(nil)
+	err = p.transport.ctx.Err()
 	p.exchange.Unlock()
 	if err != nil {
 		t.Errorf("closed under the exchange: %v", err)

@@ -13,11 +13,6 @@ import (
 // do calls f, and closes the peer if f panics.
 func (p *Peer) do(f func()) { _ = p.unit.Do(f) }
 
-// callback returns f as a callback for pion, whose goroutines do not recover.
-func callback[T any](p *Peer, f func(T)) func(T) {
-	return func(v T) { p.do(func() { f(v) }) }
-}
-
 // locked calls f with mu held, and releases mu even if f panics. A peer that panicked needs its locks to close, and
 // shared goroutines may be waiting for them.
 func locked(mu *sync.Mutex, f func()) {

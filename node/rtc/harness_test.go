@@ -81,8 +81,8 @@ func newTestEnv(t *testing.T) *testEnv {
 func (w *testEnv) close() {
 	w.t.Helper()
 	w.check(w.engine.Close())
-	if n := len(w.engine.udp.socket.roaming.sessions); n > 0 {
-		w.t.Errorf("%d ICE sessions are kept beyond their peers", n)
+	if n := w.engine.ice.Len(); n > 0 {
+		w.t.Errorf("%d ICE sessions and addresses are kept beyond their peers", n)
 	}
 	w.check(w.router.Stop())
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/pion/webrtc/v4"
+
+	"maille/node/rtc/icelite"
 )
 
 // natIP is the public address that a 1:1 NAT translates to serverIP. It is not on any of the node's interfaces.
@@ -56,7 +58,7 @@ func TestHostsChange(t *testing.T) {
 		if advertised := candidates(firstOffer(t, w.engine), "udp"); !slices.Equal(advertised, now) {
 			t.Errorf("advertised %v to a new client", advertised)
 		}
-		time.Sleep(2 * failedTimeout)
+		time.Sleep(2 * icelite.FailedTimeout)
 		if s := u.last(); s != Connected {
 			t.Errorf("a client is %s after the address changed", s)
 		}

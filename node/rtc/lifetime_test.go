@@ -3,8 +3,6 @@ package rtc
 import (
 	"encoding/binary"
 	"errors"
-	"io"
-	"net"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/pion/ice/v4"
 	"github.com/pion/webrtc/v4"
 )
 
@@ -237,26 +234,21 @@ func TestSessionSurvivesTCPDisconnect(t *testing.T) {
 	})
 }
 
-// Writes to a path that ICE has closed fail with an error other than io.ErrClosedPipe, which would shut down DTLS.
+// Writes without a path are lost. An error would shut down DTLS.
 func TestSendingOnAClosedPath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTCPTestEnv(t)
 		defer w.close()
-		to := &net.UDPAddr{IP: net.ParseIP(clientIP), Port: 9}
-		peer := &Peer{engine: w.engine}
-		peer.filter = newDTLSFilter(peer)
-		udp, err := peerUDP{w.engine.udp, peer}.GetConn("udp", &net.UDPAddr{IP: net.ParseIP(serverIP), Port: 7882})
-		w.check(err)
-		tcp, err := peerTCP{w.engine.tcp, peer}.GetConnByUfrag("tcp", false, net.ParseIP(serverIP))
-		w.check(err)
-		for _, c := range []net.PacketConn{udp, tcp} {
-			w.check(c.Close())
-			if _, err := c.WriteTo([]byte{1}, to); err == nil || errors.Is(err, io.ErrClosedPipe) {
-				t.Errorf("%T: %v", c, err)
+		d := w.downlink()
+		defer d.pc.GracefulClose()
+		w.check(d.peer.Negotiate())
+		w.wait("connected", func() bool { return d.last() == Connected })
+		for _, closePath := range []func(){w.gate.cut, d.peer.transport.ice.Restart, d.peer.transport.ice.Close} {
+			closePath()
+			time.Sleep(100 * time.Millisecond)
+			if _, err := d.peer.transport.records.WriteTo([]byte{1}, nil); err != nil {
+				t.Error(err)
 			}
-		}
-		if _, err := udp.(ice.AddrPortReaderWriter).WriteToAddrPort([]byte{1}, to.AddrPort()); err == nil || errors.Is(err, io.ErrClosedPipe) {
-			t.Errorf("WriteToAddrPort: %v", err)
 		}
 	})
 }

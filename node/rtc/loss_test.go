@@ -149,7 +149,7 @@ func TestMediaIsEncryptedWithGCM(t *testing.T) {
 		w.check(d.peer.Negotiate())
 		w.wait("connected", func() bool { return u.last() == Connected && d.last() == Connected })
 		time.Sleep(time.Second)
-		for _, pc := range []*webrtc.PeerConnection{u.pc, d.pc, u.peer.pc, d.peer.pc} {
+		for _, pc := range []*webrtc.PeerConnection{u.pc, d.pc} {
 			profile := reflect.ValueOf(pc.SCTP().Transport()).Elem().FieldByName("srtpProtectionProfile").Uint()
 			if profile != uint64(dtls.SRTP_AEAD_AES_128_GCM) {
 				t.Errorf("profile %#x", profile)

@@ -126,24 +126,16 @@ func (p *Peer) offer() error {
 	}
 	o := &p.down.offers
 	p.mu.Lock()
-	restart := o.restart && p.pc.CurrentRemoteDescription() != nil // pion cannot restart ICE before it has started
-	o.restart = false
-	p.mu.Unlock()
-	local, err := p.pc.CreateOffer(&webrtc.OfferOptions{ICERestart: restart})
-	if err != nil {
-		return err
-	}
-	d, err := p.setLocal(local)
-	if err != nil {
-		return err
-	}
-	p.mu.Lock()
 	defer p.mu.Unlock()
+	if o.restart && p.transport.negotiated() {
+		p.transport.restart()
+	}
+	o.restart = false
 	select {
 	case <-p.down.changed: // this offer includes the change
 	default:
 	}
-	p.complete(d, p.offerSections())
+	d := p.complete(p.offerSections(), true)
 	if len(p.down.unassigned) > 0 { // subscriptions still waiting for a section need another offer
 		p.schedule()
 	}
@@ -226,9 +218,11 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 		p.refuse(guard.Description)
 		return refuse("answer has %d m-lines, but the offer has %d", len(in.Sections), sections)
 	}
-	if err := p.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: in.Transport().String()}); err != nil {
-		return fmt.Errorf("%w: answer %d: %w", ErrRefused, id, err)
+	remote, err := in.Transport()
+	if err != nil {
+		return fmt.Errorf("answer %d: %w", id, err)
 	}
+	p.transport.apply(remote, false)
 	locked(&p.mu, func() {
 		p.candidates, o.pending, p.down.answeredAt = 0, "", time.Now()
 		lists, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}

@@ -70,14 +70,17 @@ func (p *Peer) occupy(s *Subscriber) error {
 	return nil
 }
 
-// aliveInterval is how often received media is reported to ICE as a sign of life, in place of a connectivity check; see
-// rtpio.Client.Alive. It must be shorter than disconnectedTimeout.
+// aliveInterval is how often received media renews the client's consent, in place of a connectivity check. ffmpeg 8.0
+// sends no checks once it is connected, and older versions of GStreamer send one every 25 s. It must be shorter than
+// icelite.DisconnectedTimeout.
 const aliveInterval = 4 * time.Second
 
 // maintain starts new subscribers, and keeps the connection alive for a client that sends only media.
 func (p *Peer) maintain(now int64) (next int64) {
 	p.startSubscribers()
-	p.media.Alive()
+	if p.media.Active() {
+		p.transport.ice.Refresh()
+	}
 	return now + int64(aliveInterval)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/pion/transport/v5/vnet"
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/icelite"
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -130,7 +131,7 @@ func TestPublisherLikeFFmpeg(t *testing.T) {
 			t.Errorf("%d packets in a minute", n)
 		}
 		w.router.AddChunkFilter(func(vnet.Chunk) bool { return false })
-		time.Sleep(disconnectedTimeout + failedTimeout + 2*aliveInterval)
+		time.Sleep(icelite.DisconnectedTimeout + icelite.FailedTimeout + 2*aliveInterval)
 		if got := o.last(); got != Failed {
 			t.Errorf("long after the last packet: %v", got)
 		}

@@ -26,6 +26,10 @@ type Options struct {
 	Codecs []string
 	// PadVideo allows RTP padding on video packets, which makes them cheaper to send (see alignment).
 	PadVideo bool
+	// EagerHandshake makes the node the DTLS client when it answers, and sends the ClientHello right after the first
+	// connectivity check. The client is then connected a round trip earlier. It must accept a ClientHello before it has
+	// nominated a path, support SRTP with AES-GCM, and be able to change its DTLS role when it moves to another node.
+	EagerHandshake bool
 
 	// The following options are workarounds for particular clients. Chromium and Safari need none of them.
 

@@ -1,14 +1,11 @@
 package rtc
 
 import (
-	"fmt"
 	"log/slog"
 	"sync"
-	"time"
-
-	"github.com/pion/webrtc/v4"
 
 	"maille/node/guard"
+	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fault"
@@ -21,7 +18,6 @@ type Peer struct {
 	options Options
 	log     *slog.Logger
 	h       Handler
-	pc      *webrtc.PeerConnection
 	unit    *fault.Unit
 	// endHandshake frees the peer's admission slot, if it holds one.
 	endHandshake func()
@@ -34,9 +30,8 @@ type Peer struct {
 	loops  sync.WaitGroup // the peer's goroutines
 
 	media     *rtpio.Client
-	tcp       tcpPaths
+	transport *transport
 	feedbacks feedbacks // used by Control, which is never called concurrently
-	filter    *dtlsFilter
 	path      pathToClient
 	jobs      jobs
 	inbound   pathFromClient
@@ -45,7 +40,6 @@ type Peer struct {
 	traffic   [2]trafficCounters // by relay.Kind
 
 	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
-	sctp     sync.Mutex // held while pion's SCTP state is read; finish waits for it before it closes pc
 
 	mu         sync.Mutex // guards all below
 	state      State
@@ -77,7 +71,6 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	}
 	p.options.TCPOnly = o.TCPOnly && e.tcp != nil
 	p.options.AwaitAnswer = o.AwaitAnswer && o.Role == Duplex
-	p.filter = newDTLSFilter(p)
 	p.media = e.media.NewClient(fromClient{p}, p.unit, maxStreams)
 	p.up.sections, p.up.readers = make(map[string]*upSection), make(map[*reader]struct{})
 	p.down.init()
@@ -86,42 +79,13 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		p.inbound.releases = rembRepeats // lift any REMB limit that the previous node set
 	}
 	p.data.slots = make(chan struct{}, dataInFlight)
+	p.transport = newTransport(p)
 	p.initJobs()
-	if err = e.connect(p); err != nil {
+	if err = e.add(p); err != nil {
 		p.endHandshake()
-		return nil, fmt.Errorf("rtc: new peer: %w", err)
-	}
-	pc := p.pc
-	if o.Role == Downlink && !o.Resumed {
-		err = p.openChannels(nil)
-	}
-	if err == nil {
-		err = e.add(p)
-	}
-	if err != nil {
-		p.endHandshake()
-		_ = pc.Close()
+		p.transport.close()
 		return nil, err
 	}
-	// Register the callbacks only now, because they can close the peer from pion's goroutines.
-	pc.OnConnectionStateChange(callback(p, func(webrtc.PeerConnectionState) { p.observe() }))
-	pc.SCTP().OnClose(func(error) { p.startClose(ErrLost) }) // the client closed the connection
-	pc.OnICEConnectionStateChange(callback(p, func(s webrtc.ICEConnectionState) {
-		if s == webrtc.ICEConnectionStateConnected {
-			p.reached(StepICE)
-		}
-	}))
-	pc.SCTP().Transport().OnStateChange(callback(p, func(s webrtc.DTLSTransportState) {
-		switch s {
-		case webrtc.DTLSTransportStateConnected:
-			p.endHandshake()
-			p.reached(StepDTLS)
-		case webrtc.DTLSTransportStateFailed:
-			p.startClose(ErrLost) // an ICE restart cannot recover from this
-		}
-	}))
-	pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(callback(p, p.setRoute))
-	pc.OnDataChannel(callback(p, p.clientChannel))
 	if o.Role == Downlink {
 		p.unit.Go(&p.loops, p.sendOffers)
 	}
@@ -141,8 +105,7 @@ func (p *Peer) State() State {
 	return p.state
 }
 
-// observe handles a connection state change. It queries the state instead of using the callback's argument, because
-// pion's callbacks run on separate goroutines and may be reordered.
+// observe derives the peer's state from its transport.
 func (p *Peer) observe() {
 	if p.updateState() {
 		p.startSubscribers()
@@ -155,16 +118,14 @@ func (p *Peer) updateState() bool {
 	defer p.mu.Unlock()
 	s := p.state
 	var why error
-	switch p.pc.ConnectionState() {
-	case webrtc.PeerConnectionStateConnected:
+	switch ice := p.transport.ice.Status().State; {
+	case p.closing():
+	case ice == icelite.Connected && p.transport.secured.Load():
 		s = Connected
-	case webrtc.PeerConnectionStateDisconnected:
+	case ice == icelite.Disconnected:
 		s = Disconnected
-	case webrtc.PeerConnectionStateFailed:
+	case ice == icelite.Failed:
 		s, why = Failed, ErrLost
-	case webrtc.PeerConnectionStateClosed:
-		p.startClose(ErrLost)
-		return false
 	}
 	changed := s != p.state && p.state != Closed
 	if changed {
@@ -191,28 +152,16 @@ func (p *Peer) startClose(why error) {
 	})
 }
 
-// settleTime is how long a closing peer lets pion process its last packets before it closes the PeerConnection. If the
-// client's close message reached pion after that, pion would wait for a timer while holding a lock that its other
-// goroutines need. Packets that arrive after the peer has started to close are therefore dropped (Peer.intercept).
-const settleTime = time.Millisecond
-
 // finish releases the peer's resources. After a panic its state may be inconsistent, so a step that panics must not
 // prevent the later ones.
 func (p *Peer) finish(why error) {
 	p.endHandshake()
-	// An offer/answer exchange makes pion create an ICE agent even while it is closing, and that agent would leak.
-	waitFor(&p.exchange)
-	waitFor(&p.sctp)
-	time.Sleep(settleTime)
-	p.do(func() {
-		if err := p.pc.GracefulClose(); err != nil {
-			p.log.Debug("cannot close the peer connection", "err", err)
-		}
-	})
+	waitFor(&p.exchange) // an exchange may still publish tracks and start subscriptions
+	p.do(p.transport.close)
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
-	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data} {
+	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data, p.jobs.consent} {
 		j.End()
 	}
 	p.do(p.path.pacer.close)
@@ -235,15 +184,6 @@ func (p *Peer) finish(why error) {
 func waitFor(l sync.Locker) {
 	l.Lock()
 	defer l.Unlock()
-}
-
-// associated reports whether the client's SCTP association is established or the peer is closing. pion may hold the
-// lock on that state for 400 ms. The goroutine that reads the client's packets must not wait for that lock; in a
-// synctest bubble it would deadlock.
-func (p *Peer) associated() bool {
-	p.sctp.Lock()
-	defer p.sctp.Unlock()
-	return p.closing() || p.pc.SCTP().State() == webrtc.SCTPTransportStateConnected
 }
 
 func (p *Peer) closing() bool {
@@ -284,15 +224,17 @@ func (p *Peer) Mids() map[string]relay.TrackID {
 
 // jobs are a peer's scheduled tasks. Jobs that its role does not need are nil.
 type jobs struct {
-	nack   *rtpio.Job // NACKs packets from the client that did not arrive
-	report *rtpio.Job // allocates bandwidth and sends sender reports
-	pace   *rtpio.Job // sends the packets queued in the pacer
-	wait   *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer
-	data   *rtpio.Job // sends queued data channel messages
+	nack    *rtpio.Job // NACKs packets from the client that did not arrive
+	report  *rtpio.Job // allocates bandwidth and sends sender reports
+	pace    *rtpio.Job // sends the packets queued in the pacer
+	wait    *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer
+	data    *rtpio.Job // sends queued data channel messages
+	consent *rtpio.Job // applies the ICE timeouts
 }
 
 func (p *Peer) initJobs() {
 	c, j := p.media, &p.jobs
+	j.consent = c.NewJob(rtpio.Regular, p.transport.ice.Expire)
 	if p.role.receives() {
 		j.nack = c.NewJob(rtpio.Soon, p.requestMissing)
 	}

@@ -223,8 +223,8 @@ func TestAnswerOfAnotherOfferIsIgnored(t *testing.T) {
 			w.check(err)
 			w.check(d.pc.SetLocalDescription(answer))
 			w.check(d.peer.SetAnswer(answer.SDP, 7))
-			if s := d.peer.pc.SignalingState(); s != webrtc.SignalingStateHaveLocalOffer {
-				t.Errorf("state %s after an answer with another id", s)
+			if d.peer.Waiting() != 1 || d.peer.transport.negotiated() {
+				t.Error("an answer with another id was applied")
 			}
 			w.check(d.peer.SetAnswer(answer.SDP, 0))
 			w.check(d.peer.SetAnswer(answer.SDP, 1)) // unsolicited at this point

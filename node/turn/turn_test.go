@@ -21,6 +21,7 @@ import (
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fault"
+	"maille/relay/udp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -35,7 +36,6 @@ type fixture struct {
 	media  *media.Server
 	hosts  int    // number of client hosts created
 	panics uint64 // number of panics that the test injects
-	echo   sync.WaitGroup
 
 	mu      sync.Mutex // guards the fields below
 	expired map[string]bool
@@ -54,8 +54,7 @@ func withFixture(t *testing.T, f func(w *fixture)) {
 		w := &fixture{t: t, net: sim.New(1), expired: make(map[string]bool)}
 		w.node = w.net.Host("node", "paris", nodeIP)
 		socket := must(w.node.ListenPacket("udp", mediaAddr.String()))(t)
-		w.media = media.NewServer(media.Config{UDP: socket, Now: relay.Now})
-		w.echo.Go(w.answer)
+		w.media = media.NewServer(media.Config{UDP: socket, Now: relay.Now, Other: w.answer})
 		var err error
 		w.server, err = New(Config{
 			UDP: must(w.node.ListenPacket("udp", nodeIP+":3478"))(t), TCP: must(w.node.Listen("tcp", nodeIP+":3478"))(t),
@@ -78,7 +77,6 @@ func withFixture(t *testing.T, f func(w *fixture)) {
 			t.Errorf("%+v is not free", w.server.quota.byUser)
 		}
 		_ = w.media.Close()
-		w.echo.Wait()
 		w.net.Close()
 	})
 }
@@ -105,19 +103,11 @@ func (w *fixture) password(username string) (string, bool) {
 	return "pass", w.expired[username]
 }
 
-func (w *fixture) answer() {
-	b := make([]byte, 1500)
-	for {
-		n, from, err := w.media.Rest().ReadFromAddrPort(b)
-		if err != nil {
-			return
-		}
-		w.mu.Lock()
-		w.sources = append(w.sources, from)
-		w.mu.Unlock()
-		b[0] = '!'
-		_, _ = w.media.Rest().WriteToAddrPort(b[:n], from)
-	}
+func (w *fixture) answer(d *udp.Datagram) {
+	w.mu.Lock()
+	w.sources = append(w.sources, d.From)
+	w.mu.Unlock()
+	w.media.Send(append([]byte{'!'}, d.B[1:]...), d.From, d.To)
 }
 
 // refused returns the non-zero rejection counts by reason.

@@ -120,6 +120,17 @@ func AcceptsPadding(c *livekit.ClientInfo) bool {
 	return false
 }
 
+// firstEagerChrome is a version from which Chrome has AES-GCM for SRTP, and takes a new DTLS role with a new certificate.
+const firstEagerChrome = 120
+
+// AcceptsEagerHandshake reports whether a client is known to meet the conditions of rtc.Options.EagerHandshake. Only
+// livekit-client in Chromium is tested. On iOS, Chrome uses Safari's engine.
+func AcceptsEagerHandshake(c *livekit.ClientInfo) bool {
+	major, _, _ := strings.Cut(c.GetBrowserVersion(), ".")
+	version, _ := strconv.Atoi(major)
+	return c.GetSdk() == livekit.ClientInfo_JS && strings.EqualFold(c.GetBrowser(), "chrome") && !strings.EqualFold(c.GetOs(), "ios") && version >= firstEagerChrome
+}
+
 // lastSafariVP9 is the last Safari version whose VP9 output other clients can decode.
 const lastSafariVP9 = 18.3
 

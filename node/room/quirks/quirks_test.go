@@ -76,3 +76,22 @@ func TestPublishableCodecs(t *testing.T) {
 		}
 	}
 }
+
+func TestEagerHandshakeOnlyForChromium(t *testing.T) {
+	for _, tt := range []struct {
+		browser, version, os string
+		want                 bool
+	}{
+		{"Chrome", "156.0.0.0", "Linux", true},
+		{"Chrome", "156.0.0.0", "iOS", false},
+		{"Chrome", "99.0", "Windows", false},
+		{"Chrome", "", "", false},
+		{"Firefox", "140.0", "Linux", false},
+		{"Safari", "26.0", "macOS", false},
+	} {
+		c := &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: tt.browser, BrowserVersion: tt.version, Os: tt.os}
+		if got := AcceptsEagerHandshake(c); got != tt.want {
+			t.Errorf("%v: %t", c, got)
+		}
+	}
+}

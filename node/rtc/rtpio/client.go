@@ -59,7 +59,7 @@ type Client struct {
 	lastSSRC      uint32 // SSRC of the latest arrival; Chromium ignores feedback unless it names one of its SSRCs
 	lastReport    int64  // when receiver reports were last sent
 	reportPending bool   // RTP arrived since the last receiver reports
-	active        bool   // a packet arrived since the last call to Alive
+	active        bool   // a packet arrived since the last call to Active
 	scratch       []byte
 
 	addrs  []netip.AddrPort // addrs and closed are guarded by Server.mu
@@ -153,9 +153,18 @@ func (c *Client) take(b []byte, at int64) bool {
 	return true // the packet is from this client, but unusable
 }
 
-// Heard registers from as one of the client's addresses, so that media from it bypasses pion.
+// Heard registers from as one of the client's addresses, so that media from it bypasses ICE.
 func (c *Client) Heard(from netip.AddrPort) {
 	c.server.addAddr(c, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+}
+
+// Active reports whether authenticated media has arrived since the previous call.
+func (c *Client) Active() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	active := c.active
+	c.active = false
+	return active
 }
 
 func (c *Client) handleRTCP(p *relay.Packet, b []byte) error {

@@ -1,5 +1,5 @@
 // Package rtpio moves client RTP and RTCP between the sockets and decrypted packets, in both directions. ICE, DTLS and
-// SCTP are handled by pion, which shares the sockets and receives every datagram that is not media (see Rest).
+// SCTP share the sockets, and receive every datagram that is not media (see Config.Other).
 //
 // The clients are divided into one shard per core, by a hash of their address. A loop reads, forwards, encrypts, sends
 // and runs the timed jobs for the clients of its shards. One pass over that work is called a turn. Packets that a turn
@@ -11,7 +11,7 @@
 // shard that has subscribers (track.Queue), whichever goroutine received it.
 //
 // A client's media is accepted from any address that has sent an authenticated packet. The first packet from an address
-// goes through pion, which identifies the likely client from its connectivity checks. Later packets are matched to the
+// goes through ICE, which identifies the likely client from its connectivity checks. Later packets are matched to the
 // client by source address.
 //
 // A loop does each client's work under that client's fault.Unit, so a panic closes one client. Other goroutines can also

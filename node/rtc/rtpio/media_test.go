@@ -17,6 +17,7 @@ import (
 	"maille/relay"
 	"maille/relay/packet"
 	"maille/relay/twcc"
+	"maille/relay/udp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -25,6 +26,7 @@ const ccID = 3
 
 // call is a server with one client. The test holds the client's SRTP keys.
 type call struct {
+	other  chan udp.Datagram // the first datagram passed to Config.Other
 	t      *testing.T
 	server *Server
 	client *Client
@@ -120,7 +122,13 @@ func newCall(t *testing.T) *call {
 		t: t, wire: &wire{in: make(chan []byte), done: make(chan struct{})},
 		keys: make(map[uint32]*srtp.Outgoing), takers: make(map[uint32]*taker), refused: make(map[guard.Reason]int),
 	}
-	c.server = NewServer(Config{UDP: c.wire, Now: relay.Now, Refused: new(guard.Counts)})
+	c.other = make(chan udp.Datagram, 1)
+	c.server = NewServer(Config{UDP: c.wire, Now: relay.Now, Refused: new(guard.Counts), Other: func(d *udp.Datagram) {
+		select {
+		case c.other <- udp.Datagram{B: slices.Clone(d.B), From: d.From}:
+		default:
+		}
+	}})
 	c.client = c.server.NewClient(c, nil, 8)
 	p := srtp.AEADAES128GCM
 	material := make([]byte, p.KeyMaterial())
@@ -289,11 +297,9 @@ func TestForgedAndReplayedPackets(t *testing.T) {
 		if got := c.takers[1].seqs; len(got) != 1 || c.refused[guard.Packet] != 1 {
 			t.Errorf("took %v, refused %v", got, c.refused)
 		}
-		// A packet that fails authentication goes to pion, because it may belong to another client.
-		buf := make([]byte, 1500)
-		n, from, err := c.server.Rest().ReadFromAddrPort(buf)
-		if err != nil || !slices.Equal(buf[:n], forged) || from != netip.AddrPortFrom(netip.MustParseAddr("10.0.0.2"), 40000) {
-			t.Errorf("%d bytes from %v, %v", n, from, err)
+		// A packet that fails authentication goes to ICE, because it may belong to another client.
+		if d := <-c.other; !slices.Equal(d.B, forged) || d.From != netip.AddrPortFrom(netip.MustParseAddr("10.0.0.2"), 40000) {
+			t.Errorf("%d bytes from %v", len(d.B), d.From)
 		}
 	})
 }

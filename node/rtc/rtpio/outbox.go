@@ -118,8 +118,9 @@ func (c *chunk) messages(out []udp.Message, to netip.AddrPort, from netip.Addr) 
 type Route struct {
 	To netip.AddrPort
 	// Over is the client's TCP connection, nil for UDP.
-	Over  Writer
-	local netip.Addr
+	Over Writer
+	// Local is the node's address that a UDP client sends to, if it is known.
+	Local netip.Addr
 	tcp   net.Addr
 }
 
@@ -136,7 +137,7 @@ func (c *Client) SetRoute(r Route) {
 		r.Over = path
 	}
 	if r.Over == nil {
-		r.local = c.server.rest.mediaFrom(r.To)
+		r.Local = c.server.sourceFor(r.To, r.Local)
 	} else {
 		r.tcp = net.TCPAddrFromAddrPort(r.To)
 	}

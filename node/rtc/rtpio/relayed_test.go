@@ -1,6 +1,7 @@
 package rtpio
 
 import (
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -29,7 +30,7 @@ func TestRelayedClient(t *testing.T) {
 		if got := c.takers[1].seqs; !slices.Equal(got, []uint16{0, 1, 2, 3, 4}) {
 			t.Errorf("took %v", got)
 		}
-		_, _ = c.server.Rest().WriteToAddrPort([]byte("check"), p.from)
+		c.server.Send([]byte("check"), p.from, netip.Addr{})
 		time.Sleep(time.Second)
 		if sent.Load() < 6 { // one feedback message per packet, plus the "check" datagram
 			t.Errorf("%d datagrams went to the relayed client", sent.Load())
@@ -38,7 +39,7 @@ func TestRelayedClient(t *testing.T) {
 		before := sent.Load()
 		c.client.SetRoute(Route{To: p.from})
 		c.client.Control(make([]byte, 8))
-		_, _ = c.server.Rest().WriteToAddrPort([]byte("check"), p.from)
+		c.server.Send([]byte("check"), p.from, netip.Addr{})
 		if out := c.wire.sent(); len(out) > 0 || sent.Load() != before {
 			t.Errorf("%d datagrams passed the socket, %d a closed path", len(out), sent.Load()-before)
 		}

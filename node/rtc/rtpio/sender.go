@@ -83,7 +83,7 @@ func (b *batch) add(c *Client, at *chunk) {
 	r := c.route.Load()
 	for ; at != nil; at = at.next {
 		if r.Over == nil {
-			b.messages = at.messages(b.messages, r.To, r.local)
+			b.messages = at.messages(b.messages, r.To, r.Local)
 		} else {
 			at.recordSent(c.server.now())
 			at.writeEach(r)

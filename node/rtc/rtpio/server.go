@@ -20,6 +20,9 @@ import (
 type Config struct {
 	// UDP carries all clients' media, ICE and DTLS. The server closes it.
 	UDP net.PacketConn
+	// Other receives every datagram that is not media, and media that cannot be matched to a client. It runs on the
+	// goroutine that read the datagram, so it must not block or retain d. If it is nil, they are dropped.
+	Other func(d *udp.Datagram)
 	// Now returns the current time in nanoseconds. All timestamps use this clock.
 	Now func() int64
 	// Refused counts rejected client traffic. It may be nil.
@@ -43,8 +46,11 @@ type Server struct {
 	refused *guard.Counts
 	writes  *fault.Unit // a panic loses one batch
 	port    *udp.Port
-	rest    *Rest
+	other   func(d *udp.Datagram)
 	relayed relayedPaths
+	// wildcard is set if the sockets are bound to the unspecified address. A reply must then be sent from the address
+	// that the client sent to, or the client drops it.
+	wildcard bool
 
 	shards   []*shard
 	loops    []*loop      // as many as shards
@@ -60,9 +66,11 @@ func NewServer(cfg Config) *Server {
 	n := min(cmp.Or(cfg.Shards, runtime.GOMAXPROCS(0)), maxShards)
 	s := &Server{
 		now: cfg.Now, started: cfg.Now(), refused: cfg.Refused, port: udp.NewPort(cfg.UDP, n, cfg.Now),
-		writes: cfg.Faults.Unit(fault.Service, nil, "loop", "media sender"),
+		other: cfg.Other, writes: cfg.Faults.Unit(fault.Service, nil, "loop", "media sender"),
 	}
-	s.rest = newRest(s)
+	if a, ok := s.port.LocalAddr().(*net.UDPAddr); ok {
+		s.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0
+	}
 	for i, queue := range s.port.Queues {
 		shard := &shard{sender: sender{server: s, queue: queue}, byAddr: make(map[netip.AddrPort]*Client)}
 		shard.timers.next.Store(Never)
@@ -83,28 +91,26 @@ func NewServer(cfg Config) *Server {
 	return s
 }
 
-// Rest returns the view of the sockets that ICE and DTLS use.
-func (s *Server) Rest() *Rest { return s.rest }
-
 // Close closes the sockets and waits for all goroutines to exit. All clients must be closed first.
 func (s *Server) Close() error {
 	err := s.port.Close()
 	s.wg.Wait()
-	close(s.rest.ended)
 	return err
 }
 
 // shardOf returns the shard whose loop reads the datagrams from an address.
 func (s *Server) shardOf(a netip.AddrPort) *shard { return s.shards[udp.Slot(a, len(s.shards))] }
 
-// take passes a datagram to the client registered for its source address, or otherwise to pion.
+// take passes a datagram to the client registered for its source address, or otherwise to Config.Other.
 func (s *Server) take(d *udp.Datagram) {
 	if IsMedia(d.B) {
 		if c := s.shardOf(d.From).clientAt(d.From); c != nil && c.Take(d.B, d.At) {
 			return
 		}
 	}
-	s.rest.put(d) // pion can identify the client
+	if s.other != nil {
+		s.other(d)
+	}
 }
 
 // IsMedia reports whether a datagram is RTP or RTCP (RFC 7983 section 7).
@@ -113,8 +119,8 @@ func IsMedia(b []byte) bool { return len(b) > 1 && b[0]>>6 == 2 }
 // isControl reports whether a media datagram is RTCP rather than RTP (RFC 5761 section 4).
 func isControl(b []byte) bool { return b[1] >= 192 && b[1] < 224 }
 
-// maxAddresses limits the source addresses per client that bypass pion. A phone that moves between networks has two.
-// Media from any further address goes through pion.
+// maxAddresses limits the source addresses per client that bypass ICE. A phone that moves between networks has two.
+// Media from any further address goes through Config.Other.
 const maxAddresses = 8
 
 // addAddr records that a client sends media from the given address.

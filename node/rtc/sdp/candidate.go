@@ -3,60 +3,46 @@ package sdp
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// NameHosts rewrites the section's candidates to list all of the node's addresses. hosts is in order of preference.
-// pion only generates one candidate per transport and address family.
+// Hosts are the addresses at which clients reach the node.
+type Hosts struct {
+	IPs              []net.IP // in order of preference
+	UDPPort, TCPPort uint16   // 0 for no candidates of that transport
+}
+
+// Priorities of the first address (RFC 8445 section 5.1.2.1; for TCP, RFC 6544 section 4.2). Bits 8 to 20 distinguish the
+// addresses.
+const (
+	udpPriority = 126<<24 | 0xffff<<8 | 255
+	tcpPriority = 99<<24 | (4<<13|0x1fff)<<8 | 255
+)
+
+// candidates returns the candidate lines (RFC 8839 section 5.1).
 //
 // Encoders use their own simple candidate parsers. ffmpeg only uses the first candidate that contains "udp" and "host",
 // and reads the transport from wherever it finds "udp". Foundations are therefore numeric, and UDP over IPv4, which all
-// encoders support, comes first. Other clients ignore the order and use the priority. Everything after the candidate
-// type is dropped, except tcptype: pion adds a ufrag, which the section already contains.
-func (s *Section) NameHosts(hosts []net.IP, tcpOnly bool) {
-	var named [4][]Line // UDP over IPv4 and IPv6, then TCP over IPv4 and IPv6
-	var rest []Line
-	for _, l := range s.Lines {
-		// <foundation> <component> <transport> <priority> <address> <port> typ host ... (RFC 8839 section 5.1)
-		f := strings.Fields(l.Value)
-		if l.Key != "a=candidate" || len(f) < 8 {
-			rest = append(rest, l)
-			continue
+// encoders support, comes first. Other clients ignore the order and use the priority.
+func (h Hosts) candidates() []Line {
+	var udp, tcp [2][]Line // IPv4, then IPv6
+	for i, ip := range h.IPs {
+		family := 0
+		if ip.To4() == nil {
+			family = 1
 		}
-		f[2] = strings.ToLower(f[2])
-		tcp, ipv6 := f[2] == "tcp", strings.Contains(f[4], ":")
-		f = f[:8]
-		if tcp {
-			f = append(f, "tcptype", "passive") // RFC 6544 section 4.5
+		if h.UDPPort != 0 {
+			udp[family] = append(udp[family], Line{"a=candidate", fmt.Sprintf("%d 1 udp %d %s %d typ host", 2*i+1, udpPriority-i<<8, ip, h.UDPPort)})
 		}
-		if tcpOnly && !tcp || f[1] != "1" { // RTCP shares component 1 with RTP
-			continue
-		}
-		kind := 0
-		if ipv6 {
-			kind = 1
-		}
-		if tcp {
-			kind += 2
-		}
-		priority, _ := strconv.ParseUint(f[3], 10, 32)
-		for i, ip := range hosts {
-			if (ip.To4() == nil) != ipv6 {
-				continue
-			}
-			// Candidates with the same transport and address share a foundation (RFC 8445 section 5.1.1.3). Bits 8 to
-			// 20 of the priority distinguish the addresses (section 5.1.2.1; for TCP, RFC 6544 section 4.2).
-			f[0] = strconv.Itoa(1 + 2*i + kind/2)
-			f[3] = strconv.FormatUint(priority|0x1fff<<8-uint64(i)<<8, 10)
-			f[4] = ip.String()
-			named[kind] = append(named[kind], Line{l.Key, strings.Join(f, " ")})
+		if h.TCPPort != 0 {
+			tcp[family] = append(tcp[family], Line{"a=candidate", fmt.Sprintf("%d 1 tcp %d %s %d typ host tcptype passive", 2*i+2, tcpPriority-i<<8, ip, h.TCPPort)})
 		}
 	}
-	// rest goes last because it includes a=end-of-candidates.
-	s.Lines = slices.Concat(append(named[:], rest)...)
+	return slices.Concat(udp[0], udp[1], tcp[0], tcp[1], []Line{{"a=end-of-candidates", ""}})
 }
 
 // Candidates returns RTCIceCandidateInit JSON for each candidate of the bundle, highest priority first.

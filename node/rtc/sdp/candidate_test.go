@@ -9,26 +9,20 @@ import (
 
 // Encoders use simple candidate parsers. ffmpeg takes the first line that contains "udp" and "host". Starting at "udp",
 // it expects the transport, a priority that fits in 31 bits, the address and the port.
-func TestNameHosts(t *testing.T) {
-	const made = "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:0\r\na=ice-ufrag:abcd\r\n" +
-		"a=candidate:3180127364 1 tcp 1675624447 10.0.0.1 7881 typ host tcptype passive ufrag abcd generation 0\r\n" +
-		"a=candidate:2861018322 1 udp 2130706431 fd00::1 7882 typ host\r\na=candidate:2861018322 2 udp 2130706431 fd00::1 7882 typ host\r\n" +
-		"a=candidate:3628985204 1 UDP 2130706431 10.0.0.1 7882 typ host ufrag abcd generation 0\r\na=candidate:3628985204 2 udp 2130706431 10.0.0.1 7882 typ host\r\n" +
-		"a=end-of-candidates\r\n"
+func TestHostCandidates(t *testing.T) {
 	hosts := []net.IP{net.ParseIP("2001:db8::1"), net.ParseIP("192.0.2.1"), net.ParseIP("192.0.2.2")}
-	const tcp = "a=candidate:4 1 tcp 1675624191 192.0.2.1 7881 typ host tcptype passive\r\n" +
-		"a=candidate:6 1 tcp 1675623935 192.0.2.2 7881 typ host tcptype passive\r\n"
+	const tcp = "a=candidate:4 1 tcp 1671429887 192.0.2.1 7881 typ host tcptype passive\r\n" +
+		"a=candidate:6 1 tcp 1671429631 192.0.2.2 7881 typ host tcptype passive\r\n" +
+		"a=candidate:2 1 tcp 1671430143 2001:db8::1 7881 typ host tcptype passive\r\n"
 	for name, tt := range map[string]struct {
-		tcpOnly bool
+		udpPort uint16
 		want    string
 	}{
-		"all": {want: "a=candidate:3 1 udp 2130706175 192.0.2.1 7882 typ host\r\na=candidate:5 1 udp 2130705919 192.0.2.2 7882 typ host\r\n" +
+		"all": {udpPort: 7882, want: "a=candidate:3 1 udp 2130706175 192.0.2.1 7882 typ host\r\na=candidate:5 1 udp 2130705919 192.0.2.2 7882 typ host\r\n" +
 			"a=candidate:1 1 udp 2130706431 2001:db8::1 7882 typ host\r\n" + tcp},
-		"TCP": {tcpOnly: true, want: tcp},
+		"TCP": {want: tcp},
 	} {
-		d := Parse(made)
-		d.Sections[0].NameHosts(hosts, tt.tcpOnly)
-		d.Bundle([]*Section{NewSection("audio", "a"), NewSection("video", "b")})
+		d := Bundle(Origin{}, Transport{}, Hosts{hosts, tt.udpPort, 7881}, []*Section{NewSection("audio", "a"), NewSection("video", "b")})
 		text := d.String()
 		var got string
 		for line := range strings.Lines(text) {

@@ -1,7 +1,7 @@
 // Package sdp reads and writes session descriptions (RFC 8866).
 //
 // Check limits and validates a client's description before any other code reads it. Package rtc negotiates the media
-// sections, and pion only negotiates the transport that they share (see Transport and Bundle).
+// sections, and the transport that they share (see Transport and Bundle).
 package sdp
 
 import (

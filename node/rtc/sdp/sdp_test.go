@@ -99,9 +99,6 @@ func TestCheckParsesSections(t *testing.T) {
 	if d := cmp.Diff(want, got.Sections, parsedFields); d != "" {
 		t.Error(d)
 	}
-	if seen := got.Transport().String(); strings.Contains(seen, "candidate") {
-		t.Errorf("pion sees candidates: %s", seen)
-	}
 }
 
 // Until sections are bundled, Firefox only assigns a port to the first section of each kind (RFC 9143 section 6).

@@ -1,59 +1,95 @@
 package sdp
 
 import (
+	"cmp"
+	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// pion only negotiates the transport: ICE, DTLS and SCTP. It receives a client's description without the media sections
-// (see Transport), and the sections that package rtc writes are then added to pion's own description (see Bundle).
+// Values of a=setup, which assigns the DTLS roles (RFC 8842 section 5). The active side is the DTLS client.
+const (
+	Active  = "active"
+	Passive = "passive"
+	ActPass = "actpass"
+)
 
-// Transport returns a description with a single data section, which is rejected if the client has no data channels. It
-// contains no candidates, because an ICE-lite node never initiates checks. It keeps a=extmap-allow-mixed, which pion
-// echoes in the answer. Without that attribute, a client omits header extensions longer than 16 bytes, including the
-// layer information that receivers need for an AV1 SVC stream.
-func (d *Description) Transport() *Description {
-	one := &Section{Kind: "application", Port: "0", Proto: "UDP/DTLS/SCTP", Formats: []string{"webrtc-datachannel"}}
-	// The attributes that bundled sections share are in the first section (RFC 8843 section 7) or at session level.
-	keys := []string{"a=ice-ufrag", "a=ice-pwd", "a=ice-options", "a=fingerprint", "a=setup"}
-	var common, data []Line
-	for _, s := range d.Sections {
-		if s.Open && common == nil {
-			common = append(s.lines(keys...), d.Session.lines(keys...)...)
-		}
-		if s.Open && s.Kind == one.Kind {
-			one.Port, data = "9", s.lines("a=sctp-port", "a=max-message-size")
-		}
-	}
-	if i := slices.Index(common, Line{"a=setup", "actpass"}); i >= 0 {
-		common[i].Value = "active" // make the node the DTLS server, which chooses the SRTP profile
-	}
-	one.Lines = slices.Concat([]Line{{"c", "IN IP4 0.0.0.0"}, {"a=mid", "0"}}, common, data)
-	out := &Description{Session: Section{Lines: d.Session.lines("v", "o", "s", "t", "a=extmap-allow-mixed")}, Sections: []*Section{one}}
-	out.Session.Add("a=group", "BUNDLE 0")
-	return out
+// Transport holds the ICE, DTLS and SCTP parameters that all sections of a description share.
+type Transport struct {
+	Ufrag, Password string
+	Fingerprint     string // hash function and value: "sha-256 0A:1B:..."
+	Setup           string
+	// Data is true if a data section is open, and MaxMessage is then the largest message that the author accepts, in bytes.
+	Data       bool
+	MaxMessage uint32
+	// MixedExtensions is a=extmap-allow-mixed. Without it, a client omits header extensions longer than 16 bytes,
+	// including the layer information that receivers need for an AV1 SVC stream.
+	MixedExtensions bool
 }
 
-// Bundle replaces the single section of pion's description with the given sections, which come from NewSection and
-// Rejected, and copies the transport attributes into them.
-func (d *Description) Bundle(sections []*Section) {
-	one, group := d.Sections[0], []string{"BUNDLE"}
-	common, candidates := one.lines("a=setup", "a=ice-ufrag", "a=ice-pwd"), one.lines("a=candidate", "a=end-of-candidates")
+// Transport returns the transport parameters of a client's description. They contain no candidates, because an ICE-lite
+// node never initiates checks. The error is ErrRefused.
+func (d *Description) Transport() (Transport, error) {
+	// The attributes that bundled sections share are in the first section (RFC 8843 section 7) or at session level.
+	first := new(Section)
+	if i := slices.IndexFunc(d.Sections, func(s *Section) bool { return s.Open }); i >= 0 {
+		first = d.Sections[i]
+	}
+	value := func(key string) string { return strings.TrimSpace(cmp.Or(first.value(key), d.Session.value(key))) }
+	t := Transport{
+		Ufrag: value("a=ice-ufrag"), Password: value("a=ice-pwd"), Fingerprint: value("a=fingerprint"), Setup: value("a=setup"),
+		MixedExtensions: d.Session.has("a=extmap-allow-mixed"),
+	}
+	for _, s := range d.Sections {
+		if s.Open && s.Kind == "application" {
+			size, _ := strconv.ParseUint(s.value("a=max-message-size"), 10, 32)
+			t.Data, t.MaxMessage = true, cmp.Or(uint32(size), math.MaxUint16) // RFC 8841 section 6.1
+		}
+	}
+	if t.Ufrag == "" || t.Password == "" || t.Fingerprint == "" {
+		return t, Refuse("the first bundled m-line lacks a=ice-ufrag, a=ice-pwd or a=fingerprint")
+	}
+	return t, nil
+}
+
+// Origin identifies a description (RFC 8866 section 5.2). The version must increase with each one.
+type Origin struct{ ID, Version uint64 }
+
+// Bundle returns the node's description with the given sections, which come from NewSection and Rejected. It adds the
+// transport attributes to them.
+func Bundle(o Origin, t Transport, hosts Hosts, sections []*Section) *Description {
+	group := []string{"BUNDLE"}
+	common := []Line{{"a=setup", t.Setup}, {"a=ice-ufrag", t.Ufrag}, {"a=ice-pwd", t.Password}}
+	candidates := hosts.candidates()
 	for _, s := range sections {
 		if s.Port == "0" {
 			continue
 		}
 		group = append(group, s.Mid)
-		if s.Kind == one.Kind {
-			s.Proto, s.Formats = one.Proto, one.Formats
-			s.Lines = append(s.Lines, one.lines("a=sendrecv", "a=sctp-port", "a=max-message-size")...)
+		if s.Kind == "application" {
+			s.Proto, s.Formats = "UDP/DTLS/SCTP", []string{"webrtc-datachannel"}
+			s.Lines = append(s.Lines, Line{"a=sendrecv", ""}, Line{"a=sctp-port", "5000"}, Line{"a=max-message-size", fmt.Sprint(t.MaxMessage)})
 		}
 		s.Lines = append(append(s.Lines, common...), candidates...)
 		candidates = nil
 	}
-	d.Sections = sections
-	d.Session.set("a=group", strings.Join(group, " "))
+	d := &Description{Sections: sections, Ufrag: t.Ufrag}
+	d.Session.Lines = []Line{
+		{"v", "0"},
+		{"o", fmt.Sprintf("- %d %d IN IP4 0.0.0.0", o.ID, o.Version)},
+		{"s", "-"},
+		{"t", "0 0"},
+		{"a=msid-semantic", "WMS *"},
+		{"a=fingerprint", t.Fingerprint},
+		{"a=ice-lite", ""},
+	}
+	if t.MixedExtensions {
+		d.Session.Add("a=extmap-allow-mixed", "")
+	}
+	d.Session.Add("a=group", strings.Join(group, " "))
+	return d
 }
 
 // NewSection returns a new section for the node's description.
@@ -85,12 +121,6 @@ func (s *Section) Rejected() *Section {
 }
 
 func (s *Section) Add(key, value string) { s.Lines = append(s.Lines, Line{key, value}) }
-
-func (s *Section) set(key, value string) {
-	if i := slices.IndexFunc(s.Lines, func(l Line) bool { return l.Key == key }); i >= 0 {
-		s.Lines[i].Value = value
-	}
-}
 
 func (s *Section) lines(keys ...string) (out []Line) {
 	for _, l := range s.Lines {

@@ -1,0 +1,173 @@
+package icelite
+
+import (
+	"bytes"
+	"net"
+	"net/netip"
+	"sync"
+
+	"github.com/pion/stun/v4"
+
+	"maille/node/guard"
+	"maille/relay"
+	"maille/relay/fault"
+)
+
+// Config configures a Responder.
+type Config struct {
+	// Send sends a UDP datagram from one of the node's addresses. It must not retain b.
+	Send func(b []byte, to netip.AddrPort, local netip.Addr)
+	// Now returns the current time in nanoseconds.
+	Now func() int64
+	// AllowLoopback accepts clients that connect from a loopback address.
+	AllowLoopback bool
+	// Refused counts rejected datagrams. It may be nil.
+	Refused *guard.Counts
+	// Faults recovers panics. It may be nil.
+	Faults *fault.Monitor
+}
+
+// Responder answers connectivity checks, and passes all other datagrams to the session that their source belongs to.
+type Responder struct {
+	cfg  Config
+	unit *fault.Unit // a panic drops one datagram
+
+	mu      sync.RWMutex // guards the fields below; lock order: Session.mu, then mu
+	byUfrag map[string]*Session
+	byAddr  map[netip.AddrPort]*Session // the UDP addresses that have passed a check
+}
+
+func NewResponder(cfg Config) *Responder {
+	return &Responder{
+		cfg: cfg, unit: cfg.Faults.Unit(fault.Session, nil),
+		byUfrag: make(map[string]*Session), byAddr: make(map[netip.AddrPort]*Session),
+	}
+}
+
+// Len returns the number of sessions and addresses that the responder holds.
+func (r *Responder) Len() int {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return len(r.byUfrag) + len(r.byAddr)
+}
+
+// Path is a route between the node and a client: the valid candidate pair of a lite agent. The zero Path leads nowhere.
+type Path struct {
+	Remote netip.AddrPort
+	Local  netip.Addr // the address that a UDP client sends to, if it is known
+	TCP    *Conn      // nil for UDP
+}
+
+// Take handles a datagram. It does not block or retain b.
+func (r *Responder) Take(b []byte, on Path) {
+	_ = r.unit.Do(func() {
+		switch {
+		case len(b) > relay.BufferSize:
+			r.cfg.Refused.Add(guard.Packet)
+		case !r.take(b, on):
+			r.cfg.Refused.Add(guard.Address)
+		}
+	})
+}
+
+func (r *Responder) take(b []byte, on Path) (accepted bool) {
+	if len(b) == 0 || b[0] > 3 || !stun.IsMessage(b) { // RFC 7983 section 7
+		s := r.sessionAt(on)
+		if s != nil {
+			s.receive(b, on)
+		}
+		return s != nil
+	}
+	x := exchanges.Get().(*exchange)
+	defer exchanges.Put(x)
+	x.request.Raw = append(x.request.Raw[:0], b...) // checking the integrity writes to the buffer
+	if x.request.Decode() != nil {                  // this also drops the unauthenticated attributes that follow MESSAGE-INTEGRITY
+		return false
+	}
+	if x.request.Type == stun.NewType(stun.MethodBinding, stun.ClassIndication) { // a keepalive (RFC 8445 section 11)
+		s := r.sessionAt(on)
+		if s != nil {
+			s.RefreshFrom(on)
+		}
+		return s != nil
+	}
+	return x.request.Type == stun.BindingRequest && r.answer(x, on)
+}
+
+// exchange is the scratch space for one check.
+type exchange struct{ request, response stun.Message }
+
+var exchanges = sync.Pool{New: func() any { return new(exchange) }}
+
+// answer authenticates and answers a check (RFC 8445 section 7.3). The client's half of the username is ignored,
+// because a check may arrive before the description that contains it. The password alone authenticates the client.
+func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
+	in, out := &x.request, &x.response
+	user, _ := in.Get(stun.AttrUsername)
+	ufrag, _, ok := bytes.Cut(user, []byte(":"))
+	r.mu.RLock()
+	s := r.byUfrag[string(ufrag)]
+	r.mu.RUnlock()
+	if !ok || s == nil || !clientAddress(on.Remote.Addr(), r.cfg.AllowLoopback) {
+		return false
+	}
+	key := s.key.Load()
+	if key.ufrag != string(ufrag) || key.password.Check(in) != nil {
+		return false
+	}
+	conflict := in.Contains(stun.AttrICEControlled) // a lite agent cannot take the controlling role (section 6.1.1)
+	accepted, changed := s.checked(key, on, !conflict, in.Contains(stun.AttrUseCandidate))
+	if !accepted {
+		return false
+	}
+	out.Reset()
+	out.TransactionID, out.Type = in.TransactionID, stun.BindingSuccess
+	if conflict {
+		out.Type = stun.BindingError
+		out.WriteHeader()
+		_ = stun.CodeRoleConflict.AddTo(out)
+	} else {
+		out.WriteHeader()
+		_ = stun.XORMappedAddress{IP: on.Remote.Addr().AsSlice(), Port: int(on.Remote.Port())}.AddTo(out)
+	}
+	_ = key.password.AddTo(out) // these only fail for attributes in the wrong order
+	_ = stun.Fingerprint.AddTo(out)
+	r.send(out.Raw, on)
+	if changed { // after the response, because the client ignores DTLS until its check has succeeded
+		s.notify()
+	}
+	return true
+}
+
+func (r *Responder) send(b []byte, on Path) {
+	switch {
+	case on.TCP != nil:
+		_, _ = on.TCP.WriteTo(b, nil)
+	case on.Remote.IsValid():
+		r.cfg.Send(b, on.Remote, on.Local)
+	}
+}
+
+// sessionAt returns the session for which a path has passed a check, or nil.
+func (r *Responder) sessionAt(on Path) *Session {
+	if on.TCP != nil {
+		return on.TCP.session
+	}
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.byAddr[on.Remote]
+}
+
+func (p Path) sameRemote(o Path) bool { return p.Remote == o.Remote && p.TCP == o.TCP }
+
+// clientAddress reports whether ip is acceptable as a client's address. It excludes link-local IPv4, where cloud
+// providers run their metadata service.
+func clientAddress(ip netip.Addr, loopback bool) bool {
+	switch ip = ip.Unmap(); {
+	case ip.IsLoopback():
+		return loopback
+	case !ip.IsValid(), ip.IsUnspecified(), ip.IsMulticast(), net.IPv4bcast.Equal(ip.AsSlice()):
+		return false
+	}
+	return !ip.Is4() || !ip.IsLinkLocalUnicast()
+}

@@ -1,0 +1,262 @@
+package rtc
+
+import (
+	"bytes"
+	"context"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"maille/node/guard"
+	"maille/node/rtc/icelite"
+	"maille/node/rtc/rtpio"
+	"maille/node/rtc/sdp"
+)
+
+// maxEarlyPackets limits the media packets that are held while the DTLS handshake is finishing. A client may send as
+// soon as its own side has finished, and its first packets contain a keyframe.
+const maxEarlyPackets = 64
+
+// transport connects a peer to its client. It holds the ICE session, and runs DTLS (dtls.go) and SCTP (sctp.go) over it.
+type transport struct {
+	peer    *Peer
+	ice     *icelite.Session
+	records *recordConn
+	budget  sctpBudget
+	secured atomic.Bool        // the DTLS handshake is complete and the SRTP keys are set; written with mu held
+	ctx     context.Context    // ends when the peer closes
+	cancel  context.CancelFunc // ends ctx
+	hasData chan struct{}      // closed once a data section has been negotiated
+	running sync.WaitGroup     // the goroutine of run
+
+	// The following fields are guarded by Peer.exchange.
+	origin sdp.Origin
+	remote sdp.Transport // from the client's latest description
+
+	routeMu sync.Mutex   // guards routed
+	routed  icelite.Path // the path that media is sent on
+
+	mu         sync.Mutex // guards the fields below; lock order: Peer.mu, then mu
+	agreed     *agreement // nil before the client's first description
+	started    bool       // run has been started
+	maxMessage uint32     // the largest message that the client accepts, in bytes
+	early      [][]byte   // see maxEarlyPackets
+	abort      func()     // ends the SCTP association; nil before it is established
+}
+
+// agreement holds what the first offer/answer exchange fixes for the lifetime of the connection.
+type agreement struct {
+	fingerprint string // of the client's certificate, as in a=fingerprint
+	client      bool   // the node is the DTLS client
+	eager       bool   // see Options.EagerHandshake
+}
+
+func newTransport(p *Peer) *transport {
+	t := &transport{peer: p, hasData: make(chan struct{}), origin: sdp.Origin{ID: rand.Uint64() >> 1}}
+	t.ctx, t.cancel = context.WithCancel(context.Background())
+	t.budget.sctp.Window = sctpReceive
+	t.ice = p.engine.ice.NewSession(t, p.unit)
+	t.records = newRecordConn(t.ice.Write)
+	return t
+}
+
+// negotiated reports whether a description from the client has been applied. The caller holds Peer.exchange.
+func (t *transport) negotiated() bool { return t.remote.Ufrag != "" }
+
+// apply applies the transport parameters of a client's offer or answer. The caller holds Peer.exchange.
+func (t *transport) apply(remote sdp.Transport, offer bool) {
+	before := t.remote
+	t.remote = remote
+	if offer && before.Ufrag != "" && (remote.Ufrag != before.Ufrag || remote.Password != before.Password) {
+		t.restart()
+	}
+	locked(&t.mu, func() {
+		if t.agreed == nil {
+			t.agreed = agree(remote, offer, t.peer.options)
+		}
+		if remote.Data && t.maxMessage == 0 {
+			t.maxMessage = remote.MaxMessage
+			close(t.hasData)
+		}
+	})
+	if before.Ufrag == "" {
+		t.peer.jobs.consent.RunAt(t.ice.Start())
+		t.Changed() // the client's checks may have arrived before its answer
+	}
+}
+
+// agree chooses the DTLS role (RFC 8842 section 5). Given the choice, the node is the server, because the server
+// selects the SRTP profile, and browsers would select the more expensive one.
+func agree(remote sdp.Transport, offer bool, o Options) *agreement {
+	eager := offer && remote.Setup == sdp.ActPass && o.EagerHandshake && !o.Resumed
+	return &agreement{fingerprint: remote.Fingerprint, eager: eager, client: eager || remote.Setup == sdp.Passive || offer && remote.Setup == ""}
+}
+
+// restart restarts ICE.
+func (t *transport) restart() {
+	t.ice.Restart()
+	t.peer.jobs.consent.RunAt(t.peer.engine.now())
+}
+
+// describe returns the node's next offer or answer, with the given media sections. The caller holds Peer.exchange.
+func (t *transport) describe(sections []*sdp.Section, offer bool) *sdp.Description {
+	e := t.peer.engine
+	local := sdp.Transport{Fingerprint: e.cert.fingerprint, Setup: sdp.ActPass, MaxMessage: maxMessage, MixedExtensions: offer || t.remote.MixedExtensions}
+	local.Ufrag, local.Password = t.ice.Credentials()
+	if !offer {
+		if local.Setup = sdp.Passive; t.agreed.client {
+			local.Setup = sdp.Active
+		}
+	}
+	hosts := sdp.Hosts{IPs: *e.hosts.Load()}
+	if !t.peer.options.TCPOnly {
+		hosts.UDPPort = portOf(e.media.LocalAddr())
+	}
+	if e.tcp != nil {
+		hosts.TCPPort = portOf(e.tcp.Addr())
+	}
+	t.origin.Version++
+	return sdp.Bundle(t.origin, local, hosts, sections)
+}
+
+// Changed implements icelite.Handler. It is also called when the DTLS state changes.
+func (t *transport) Changed() {
+	status := t.ice.Status()
+	if status.State == icelite.Connected {
+		t.peer.reached(StepICE)
+		t.start(status.Nominated)
+	}
+	if t.secured.Load() {
+		t.route()
+	}
+	t.peer.observe()
+}
+
+// start starts the DTLS handshake once the client's description has arrived. Most clients drop a ClientHello that
+// arrives before they have nominated a path.
+func (t *transport) start(nominated bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a := t.agreed; a != nil && !t.started && t.ctx.Err() == nil && (nominated || !a.client || a.eager) {
+		t.started = true
+		t.peer.unit.Go(&t.running, func() {
+			t.run(a)
+			t.peer.startClose(ErrLost) // an ICE restart cannot restore DTLS or SCTP
+		})
+	}
+}
+
+// run performs the DTLS handshake and serves the SCTP association, until either ends.
+func (t *transport) run(a *agreement) {
+	p := t.peer
+	conn, err := t.newDTLS(a)
+	if err != nil {
+		p.log.Warn("cannot set up DTLS", "err", err)
+		return
+	}
+	secure := newSCTPConn(t, conn)
+	defer func() { _ = secure.Close() }()
+	if err := t.handshake(conn, a); err != nil {
+		p.log.Debug("DTLS handshake failed", "err", err)
+		return
+	}
+	p.endHandshake()
+	p.reached(StepDTLS)
+	t.releaseEarly()
+	t.Changed()
+	select {
+	case <-t.hasData:
+		p.log.Debug("SCTP association ended", "err", t.serveSCTP(secure, a.client))
+	case <-t.records.closed:
+	case <-t.ctx.Done():
+	}
+}
+
+// route sends media on the selected path. The first call also assigns the client to a shard, so it waits until the
+// handshake is complete and the client has most likely settled on a path.
+func (t *transport) route() {
+	t.routeMu.Lock()
+	defer t.routeMu.Unlock()
+	path, media := t.ice.Status().Path, t.peer.media
+	switch {
+	case path == t.routed:
+	case path.TCP != nil:
+		media.SetRoute(rtpio.Route{To: path.Remote, Over: path.TCP})
+	case path.Remote.IsValid():
+		media.SetRoute(rtpio.Route{To: path.Remote, Local: path.Local})
+		media.Heard(path.Remote)
+	default:
+		media.SetRoute(rtpio.Route{Over: nowhere{}})
+	}
+	t.routed = path
+}
+
+// nowhere is the route of a client whose consent has expired.
+type nowhere struct{}
+
+func (nowhere) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
+
+// Receive implements icelite.Handler.
+func (t *transport) Receive(b []byte, on icelite.Path) {
+	p := t.peer
+	switch {
+	case isDTLS(b):
+		if why, ok := t.records.put(b, t.secured.Load(), p.engine.now()); !ok {
+			p.refuse(why)
+		} else {
+			t.ice.RefreshFrom(on)
+		}
+	case !rtpio.IsMedia(b):
+		p.refuse(guard.Packet)
+	case t.holdEarly(b):
+	case !p.media.Take(b, p.engine.now()):
+		p.refuse(guard.Packet)
+	case on.TCP == nil:
+		p.media.Heard(on.Remote)
+	}
+}
+
+// holdEarly keeps a copy of a media packet for which there are no keys yet, and reports whether it did.
+func (t *transport) holdEarly(b []byte) bool {
+	if t.secured.Load() {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.started || t.secured.Load() || len(t.early) == maxEarlyPackets {
+		return false
+	}
+	t.early = append(t.early, bytes.Clone(b))
+	return true
+}
+
+// releaseEarly handles the held packets in order, and then lets later packets pass.
+func (t *transport) releaseEarly() {
+	for p := t.peer; !t.secured.Load(); {
+		var held [][]byte
+		locked(&t.mu, func() {
+			held, t.early = t.early, nil
+			t.secured.Store(len(held) == 0)
+		})
+		for _, b := range held {
+			if !p.media.Take(b, p.engine.now()) {
+				p.refuse(guard.Packet)
+			}
+		}
+	}
+}
+
+// close notifies the client, and waits for the transport's goroutine.
+func (t *transport) close() {
+	defer t.ice.Close() // last, because it carries the notifications
+	var abort func()
+	locked(&t.mu, func() {
+		t.cancel()
+		abort = t.abort
+	})
+	if abort != nil {
+		abort()
+	}
+	t.running.Wait()
+}
