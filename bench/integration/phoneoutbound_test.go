@@ -271,6 +271,7 @@ func TestInlineTrunk(t *testing.T) {
 		if result.Status != livekit.SIPTransferStatus_STS_TRANSFER_SUCCESSFUL || result.Reason != livekit.SIPTransferReason_STR_COMPLETED || result.TransferId == "" {
 			t.Errorf("the transfer returned %v", result)
 		}
+		c.waitFor(waitTimeout, "the BYE that follows a transfer", phone.ended.Load)
 	})
 }
 
