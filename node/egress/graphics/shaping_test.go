@@ -92,7 +92,7 @@ func TestVisualOrder(t *testing.T) {
 	} {
 		var got []rune
 		for _, g := range p.text.shape(graphemes(name), 20).glyphs() {
-			got = append(got, []rune(name)[g.ClusterIndex])
+			got = append(got, []rune(name)[g.TextIndex()])
 		}
 		if string(got) != want {
 			t.Errorf("%+q is drawn as %+q, want %+q", name, string(got), want)
