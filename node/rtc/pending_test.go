@@ -42,6 +42,7 @@ func TestLatePacketAnswersItsNack(t *testing.T) {
 				tr.Push(cam.next())
 				time.Sleep(5 * time.Millisecond)
 			}
+			synctest.Wait()
 		}
 		push(10)
 		missing := cam.next()
