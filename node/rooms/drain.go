@@ -12,8 +12,8 @@ const (
 	// gossipDelay is how long gossip takes to announce a drain to the other nodes. After that, they stop sending
 	// clients to this node.
 	gossipDelay = 500 * time.Millisecond
-	// MoveRoom moves up to moveBatchSize clients every moveInterval. A join costs about 10 ms of CPU time, so this uses a
-	// fifth of a core.
+	// MoveRoom moves up to moveBatchSize clients every moveInterval. A join costs about 5 ms of CPU time, so this uses a
+	// tenth of a core.
 	moveInterval  = 250 * time.Millisecond
 	moveBatchSize = 5
 	// batchTimeout is how long a drain waits for one batch before it starts the next. Joins are slow on a busy machine,
