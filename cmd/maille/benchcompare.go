@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -92,7 +93,11 @@ conditions affect both. A URL may include the API key and secret: ws://key:secre
 				}
 			}
 			var both [2][]*result.Result
+			room := s.Room
 			for round := range rounds {
+				if !cmd.Flags().Changed("room") { // the previous round's rooms time out during this one
+					s.Room = fmt.Sprintf("%s-round%d", cmp.Or(room, "bench"), round+1)
+				}
 				for i, t := range to {
 					fmt.Fprintf(cmd.OutOrStdout(), "\nround %d of %d, %s\n", round+1, rounds, t.URL)
 					dir := ""
