@@ -5,7 +5,9 @@
 [ -x "${PEER:-}" ] || { echo "set PEER=/path/to/livekit-server to the server binary to compare with"; exit 1; }
 source "$(dirname "$0")/alone.sh"
 key=bench secret=a-secret-of-this-namespace-alone-0123456789
-"$PEER" --config-body "
+# Each meeting gets new servers, because a process keeps much of the memory that an earlier meeting needed.
+start_servers() {
+	"$PEER" --config-body "
 port: 7980
 bind_addresses: [127.0.0.1]
 prometheus: {port: 7989}
@@ -20,9 +22,10 @@ rtc:
   stun_servers: ['127.0.0.1:7982']
   batch_io: {batch_size: 128, max_flush_interval: 2ms} # as its documentation advises for high load
 " > /dev/null &
-bin/maille dev --regions paris > /dev/null &
-listening 7980
-listening 7880
+	bin/maille dev --regions paris > /dev/null &
+	listening 7980
+	listening 7880
+}
 meetings=() flags=()
 for arg in "$@"; do
 	case $arg in office | [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
@@ -30,6 +33,9 @@ done
 [ ${#meetings[@]} != 0 ] || meetings=("${usual[@]}")
 for meeting in "${meetings[@]}"; do
 	printf '\n== %s\n' "$meeting"
+	start_servers
 	bin/maille bench versus "ws://$key:$secret@127.0.0.1:7980" ws://127.0.0.1:7880 --metrics 127.0.0.1:7989,127.0.0.1:6789 \
 		--scenario "$(scenario_of "$meeting")" $(flags_of "$meeting") "${flags[@]}"
+	kill -KILL $(jobs -p)
+	wait 2> /dev/null
 done
