@@ -15,8 +15,8 @@ func init() {
 	}
 }
 
-// speech returns a frame of voice, which loops forever.
-func speech(frame int) *Frame { return &voice[frame%len(voice)] }
+// speech returns a frame of voice, which loops forever. It is a copy, because callers may change it.
+func speech(frame int) *Frame { return new(voice[frame%len(voice)]) }
 
 func say(frame int) (f Frame) {
 	for i := range f {
