@@ -82,6 +82,8 @@ type show struct {
 	ingress *livekit.IngressInfo
 	video   string // the SID of the track that ann last played
 	audit   string // directory
+	// played lists all video tracks so far. A killed node's participant can reappear when its successor leaves.
+	played []string
 }
 
 func startShow(t *testing.T, seed uint64, input livekit.IngressInput) *show {
@@ -117,9 +119,9 @@ func (s *show) plays() {
 	s.t.Helper()
 	s.ann.Wait("a new video track", func() bool {
 		tracks := s.ann.Participants()["studio"].GetTracks()
-		i := slices.IndexFunc(tracks, func(t *livekit.TrackInfo) bool { return t.Name == "slides" && t.Sid != s.video })
+		i := slices.IndexFunc(tracks, func(t *livekit.TrackInfo) bool { return t.Name == "slides" && !slices.Contains(s.played, t.Sid) })
 		if i >= 0 {
-			s.video = tracks[i].Sid
+			s.video, s.played = tracks[i].Sid, append(s.played, tracks[i].Sid)
 		}
 		return i >= 0
 	})

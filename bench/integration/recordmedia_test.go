@@ -72,12 +72,15 @@ func maxAVOffset(t *testing.T, path string, minCount int) (worst time.Duration) 
 		t.Errorf("%s has %d tones and %d flashes, want %d", filepath.Base(path), len(tones), len(flashes), minCount)
 	}
 	var all []time.Duration
-	for _, f := range flashes {
+	for i, f := range flashes {
 		nearest := time.Hour
 		for _, s := range tones {
 			if (f - s).Abs() < nearest.Abs() {
 				nearest = f - s
 			}
+		}
+		if lastBeforeGap := i+1 < len(flashes) && flashes[i+1]-f > 2*time.Second; lastBeforeGap && nearest > 900*time.Millisecond {
+			continue // a crash has cut the recording between the flash and its tone
 		}
 		all, worst = append(all, nearest), max(worst, nearest.Abs())
 	}
