@@ -73,6 +73,7 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 		meet := c.startReceiver(t, func(*livekit.WebhookEvent) int { return http.StatusServiceUnavailable })
 
 		ann := c.Join("paris", "standup", "ann")
+		time.Sleep(time.Second) // so that the join is complete, and its event precedes that of the track
 		ann.PublishAudio(20)
 		time.Sleep(5 * time.Second)
 		c.Kill("paris")
