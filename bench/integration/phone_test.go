@@ -192,6 +192,8 @@ func (p *telephone) close() {
 	if !p.ended.Load() {
 		check(p.c.t, p.dialog.Bye(p.c.t.Context()))
 	}
+	// For a request that it handles after Close, sipgo opens a real socket, which would stop the virtual clock for good.
+	synctest.Wait()
 	check(p.c.t, p.agent.Close())
 	_, _ = p.sip.Close(), p.rtp.Close()
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"time"
 
 	"maille/node/guard"
 )
@@ -12,6 +13,10 @@ const (
 	// maxConnections limits the total number of TCP connections, and trunkConnections the number per source address.
 	maxConnections   = 1000
 	trunkConnections = 200
+
+	// closeGrace is how long sipgo keeps a closed UDP socket. It handles each request on a new goroutine, and if that
+	// finds no socket, opens one that nothing would ever close.
+	closeGrace = 100 * time.Millisecond
 )
 
 // knownPackets drops datagrams from addresses that no trunk lists. Trunks that only have a password must use TCP,
@@ -32,8 +37,11 @@ func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 		n, from, err := k.PacketConn.ReadFrom(b)
 		a, ok := from.(*net.UDPAddr)
 		switch {
+		case errors.Is(err, net.ErrClosed):
+			time.Sleep(closeGrace)
+			return 0, nil, err
 		case err != nil:
-			if failed++; errors.Is(err, net.ErrClosed) || failed == 100 { // anything else is an ICMP error, which is reported only once
+			if failed++; failed == 100 { // an ICMP error is reported only once
 				return 0, nil, err
 			}
 		case ok && k.known(a.AddrPort().Addr()):

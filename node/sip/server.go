@@ -129,16 +129,19 @@ func (v *server) addClient(network, transport string, port int) error {
 	return nil
 }
 
+// close frees the ports at once. The rest ends in the background, after closeGrace.
 func (v *server) close() {
 	v.stop()
 	v.connections.close()
-	if v.agent != nil {
-		_ = v.agent.Close()
-	}
 	for _, s := range v.sockets {
 		_ = s.Close()
 	}
-	v.serving.Wait()
+	v.service.deps.Faults.Unit(fault.Call, nil).Go(&v.service.closing, func() {
+		v.serving.Wait()
+		if v.agent != nil {
+			_ = v.agent.Close()
+		}
+	})
 }
 
 // address returns the address of this node to advertise to a peer, preferring the peer's address family.

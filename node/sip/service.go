@@ -52,6 +52,7 @@ type Service struct {
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
 	done       sync.WaitGroup // tracks all calls, the lines and the goroutine that watches trunks
+	closing    sync.WaitGroup // tracks servers that are being closed
 	mu         sync.Mutex     // guards the fields below
 	server     *server        // nil while there is no trunk
 	calls      map[string]*call
@@ -202,6 +203,7 @@ func (s *Service) Leave() {
 		s.server = nil
 	}
 	s.mu.Unlock()
+	s.closing.Wait()
 	s.dialed.work.Wait()
 }
 
