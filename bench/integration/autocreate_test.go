@@ -3,6 +3,7 @@ package integration
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -107,6 +108,8 @@ func TestCreatedRoomIsJoinableEverywhere(t *testing.T) {
 		c.Kill(leader)
 		time.Sleep(2 * time.Second) // let the other nodes detect the failure
 		c.resumeVia(others[0], ann)
+		// A new participant needs a leader, and at this latency an election can outlast a join.
+		c.waitFor(time.Minute, "a new leader", func() bool { return slices.Contains(others, c.Status(others[1]).Leader) })
 		bob := c.Join(others[1], "standup", "bob")
 		bob.Wait("ann", func() bool { return bob.Participants()["ann"].GetSid() == ann.Join().Participant.Sid })
 		c.wantJoin("an unknown room", others[1], c.Token(defaultClaims("eve", "unknown")), http.StatusNotFound)
