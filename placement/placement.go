@@ -156,6 +156,8 @@ type Service struct {
 	mu      sync.Mutex
 	recent  placementCounts              // guarded by mu; participants recently placed by this node
 	pending map[string]pendingAssignment // guarded by mu; by room: assignments to commit once there is a quorum
+	// expiring holds the rooms that the leader could close because of this node's last report; see KeepOpen.
+	expiring map[string]bool // guarded by mu
 	// unreachable is the last leader that this node could not reach.
 	unreachable string // guarded by mu
 }

@@ -72,6 +72,10 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 			delete(empty, epoch)
 		}
 	}
+	expiring := expiringRooms(st, rooms)
+	s.mu.Lock()
+	s.expiring = expiring
+	s.mu.Unlock()
 	req := &meshpb.ReportRequest{
 		Node: s.cfg.Self, Incarnation: s.log.Incarnation(), Applied: s.log.Applied(), Rooms: rooms,
 	}

@@ -102,6 +102,9 @@ func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.A
 		if isNew(j) && s.rooms.Admit(ctx, a.Record) != nil {
 			return nil, errOverloaded
 		}
+		if !j.Reconnect {
+			s.mesh.Placement().KeepOpen(ctx, j.Room)
+		}
 		r, err := s.rooms.Open(a.Record)
 		if err != nil {
 			return nil, err

@@ -160,6 +160,7 @@ func (s *Service) serveHere(ctx context.Context, name string, settings *meshpb.R
 		}
 		record = res.Room
 	}
+	s.mesh.Placement().KeepOpen(ctx, name)
 	r, err := s.open.get(record)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
