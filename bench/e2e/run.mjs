@@ -38,6 +38,7 @@ import kamailio from "./cases/kamailio.mjs";
 import live from "./cases/live.mjs";
 import matrix from "./cases/matrix.mjs";
 import mesh from "./cases/mesh.mjs";
+import midOffer from "./cases/midoffer.mjs";
 import narrow from "./cases/narrow.mjs";
 import pages, { parting } from "./cases/pages.mjs";
 import phones from "./cases/phones.mjs";
@@ -60,6 +61,7 @@ const acts = [
   { name: "meeting", cases: [...joining, ...mesh, ...talk, ...words, ...watch, ...rights, ...early, ...doors] },
   { name: "pages", cases: [...pages, ...gestures, ...parting] },
   { name: "again", cases: again },
+  { name: "mid-offer", cases: midOffer },
   { name: "haste", cases: haste },
   { name: "backend", cases: backend },
   { name: "agent", cases: agent },

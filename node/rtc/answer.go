@@ -2,12 +2,10 @@ package rtc
 
 import (
 	"fmt"
-	"maps"
 	"time"
 
 	"maille/node/guard"
 	"maille/node/rtc/sdp"
-	"maille/relay"
 )
 
 const (
@@ -186,55 +184,4 @@ func (p *Peer) addOpusParams() {
 			add(s, params)
 		}
 	}
-}
-
-// Former describes a client's previous connection to another node. The client keeps its media sections in the same
-// order, and keeps its data channels without announcing them again. Only ICE and DTLS are new. To a client that repeats
-// the DTLS handshake when the fingerprint changes, the move looks like an ICE restart.
-type Former struct {
-	// Ours is the previous node's last description for the connection on which it sent media: the offer for a Downlink,
-	// or the answer for a Duplex. Theirs is the client's answer on a Downlink.
-	Ours, Theirs string
-	// Channels maps each data channel to its ID.
-	Channels map[Channel]uint16
-}
-
-// Resume restores the state of a peer created with Options.Resumed. Call it before the first offer/answer exchange.
-func (p *Peer) Resume(f Former) (err error) {
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
-	if p.closing() {
-		return ErrClosed
-	}
-	locked(&p.data.mu, func() { p.data.former = maps.Clone(f.Channels) })
-	if p.role == Uplink || p.role == Downlink && f.Theirs == "" {
-		return nil
-	}
-	if n := len(f.Ours); n > sdp.MaxAnswerBytes {
-		return limit("SDP bytes", n, sdp.MaxAnswerBytes)
-	}
-	ours := sdp.Parse(f.Ours)
-	if n := len(ours.Sections); n > sdp.MaxSections {
-		return limit("sections", n, sdp.MaxSections)
-	}
-	theirs := new(sdp.Description)
-	if p.role == Downlink {
-		if theirs, err = sdp.Check(f.Theirs, sdp.AnswerBounds); err != nil {
-			return err
-		}
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.updateSections(theirs)
-	for _, s := range p.sections {
-		maps.Copy(p.down.offers.ids, s.ids)
-	}
-	p.down.former = make(map[string]relay.TrackID)
-	for _, s := range ours.Sections {
-		if s.Sends && s.TrackID != "" {
-			p.down.former[s.Mid] = relay.TrackID(s.TrackID)
-		}
-	}
-	p.down.requests.requested += len(ours.Sections)
-	return nil
 }

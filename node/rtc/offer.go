@@ -207,6 +207,9 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	if p.closing() {
 		return ErrClosed
 	}
+	if p.catchUp(in) {
+		return nil
+	}
 	o := &p.down.offers
 	p.mu.Lock()
 	expected, sections := o.pending != "" && (id == 0 || id == o.id), len(p.sections)

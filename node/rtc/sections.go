@@ -203,7 +203,10 @@ func (p *Peer) assignSections() {
 			s.resting = true
 		}
 	}
-	d.former = nil
+	first := d.former != nil
+	if d.former = nil; first && p.role == Downlink {
+		return // the client may have sections that this node does not know yet; see catchUp
+	}
 	var vacant [2][]*section // by relay.Kind
 	room := SubscriptionLimits(p.options.SmallBundle)
 	for _, s := range p.sections {
