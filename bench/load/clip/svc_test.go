@@ -29,7 +29,7 @@ func replay(t *testing.T) (pictures [][]replayed) {
 	}
 	for n := range c.loopStart + 3*recordedLoop {
 		var packets []replayed
-		c.Picture(uint32(n+1), n == 0 || n == c.loopStart+2*recordedLoop+13, time.Now, func(p SVCPacket) {
+		c.Picture(uint32(n+1), n == 0 || n == c.loopStart+2*recordedLoop+13, func() time.Time { return time.Unix(int64(n), 0) }, func(p SVCPacket) {
 			r := replayed{SVCPacket: SVCPacket{slices.Clone(p.Payload), slices.Clone(p.Dependencies), p.Marker}}
 			if _, err := r.Unmarshal(r.SVCPacket.Payload); err != nil || len(p.Payload) > MaxPayload {
 				t.Fatalf("a payload of %d bytes: %v", len(p.Payload), err)
@@ -120,6 +120,20 @@ func TestReplayIsConsistent(t *testing.T) {
 			if found != p.E || found && (!intact || s.Encoding != p.SID || s.Key == p.P || p.P && s.Base != uint16(p.PDiff[0])) {
 				t.Fatalf("picture %d, layer %d: stamp %+v, found %t, intact %t", n, p.SID, s, found, intact)
 			}
+		}
+	}
+}
+
+// One checksum in 65,536 looks like a stamp's magic number when a superframe index follows it.
+func TestStampBeforeSuperframeIndex(t *testing.T) {
+	index := []byte{0xc1, 1, 1, 0xc1}
+	payload := append(make([]byte, 100), index...)
+	for sent := range time.Duration(1 << 18) {
+		var got stamp.Stamp
+		want := stamp.Stamp{Sent: sent}
+		want.Put(payload[:100])
+		if _, intact := Stamp(&got, payload); !intact || got != want {
+			t.Fatalf("got %+v (intact: %t), want %+v", got, intact, want)
 		}
 	}
 }

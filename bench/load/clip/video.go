@@ -144,8 +144,11 @@ func (v *Video) vp8(b []byte, first bool) []byte {
 
 // Stamp reads the stamp of a payload.
 func Stamp(s *stamp.Stamp, payload []byte) (found, intact bool) {
-	if found, intact = s.Get(payload); !found {
-		return s.Get(payload[:len(payload)-indexAt(payload)])
+	found, intact = s.Get(payload)
+	if n := indexAt(payload); n > 0 && !intact { // before an index, the checksum can look like the magic number
+		if before, intact := s.Get(payload[:len(payload)-n]); before {
+			return true, intact
+		}
 	}
 	return found, intact
 }
