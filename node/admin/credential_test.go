@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -138,32 +139,35 @@ func TestRoutes(t *testing.T) {
 }
 
 func TestPanicFailsOneCall(t *testing.T) {
-	s, logged := bareService(t, 0)
-	get := func(path string) int {
-		w := httptest.NewRecorder()
-		s.operatorRoutes().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
-		return w.Code
-	}
-	if codes := []int{get("/snapshot"), get("/console/status"), get("/")}; !slices.Equal(codes, []int{500, 500, 200}) {
-		t.Errorf("statuses %v", codes)
-	}
-	if want := []audit.Action{{Method: "Snapshot", Caller: "uid 0", Result: "Internal"}}; !slices.Equal(*logged, want) {
-		t.Errorf("logged %v", *logged)
-	}
-	failed := 0
-	askAll(t.Context(), s, []string{"lyon", "paris"}, nil, func(_ string, _ *adminpb.KeysResponse, err error) {
-		if errors.Is(err, fault.ErrPanic) {
-			failed++
+	synctest.Test(t, func(t *testing.T) {
+		s, logged := bareService(t, 0)
+		get := func(path string) int {
+			w := httptest.NewRecorder()
+			s.operatorRoutes().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
+			return w.Code
+		}
+		if codes := []int{get("/snapshot"), get("/console/status"), get("/")}; !slices.Equal(codes, []int{500, 500, 200}) {
+			t.Errorf("statuses %v", codes)
+		}
+		if want := []audit.Action{{Method: "Snapshot", Caller: "uid 0", Result: "Internal"}}; !slices.Equal(*logged, want) {
+			t.Errorf("logged %v", *logged)
+		}
+		failed := 0
+		askAll(t.Context(), s, []string{"lyon", "paris"}, nil, func(_ string, _ *adminpb.KeysResponse, err error) {
+			if errors.Is(err, fault.ErrPanic) {
+				failed++
+			}
+		})
+		if n := s.cfg.Faults.Counts()["api_call"]; failed != 2 || n != 4 {
+			t.Errorf("%d queries failed, %d panics counted", failed, n)
+		}
+		d := NewDrain(config.Default(), nil, nil, s.cfg.Faults, nil)
+		<-d.Start()
+		synctest.Wait() // a panic is counted after the deferred call that ends the drain
+		if err := d.Close(); err != nil || s.cfg.Faults.Counts()["service"] != 1 {
+			t.Errorf("drain: %v, %v", err, s.cfg.Faults.Counts())
 		}
 	})
-	if n := s.cfg.Faults.Counts()["api_call"]; failed != 2 || n != 4 {
-		t.Errorf("%d queries failed, %d panics counted", failed, n)
-	}
-	d := NewDrain(config.Default(), nil, nil, s.cfg.Faults, nil)
-	<-d.Start()
-	if err := d.Close(); err != nil || s.cfg.Faults.Counts()["service"] != 1 {
-		t.Errorf("drain: %v, %v", err, s.cfg.Faults.Counts())
-	}
 }
 
 func TestMergeProblems(t *testing.T) {

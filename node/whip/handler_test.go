@@ -225,22 +225,25 @@ func (faulty) Join(context.Context, *signal.Join) (signal.Session, error) { retu
 func (faulty) Run(context.Context, signal.Conn) error                     { panic("bug") }
 
 func TestPanicAffectsOneClient(t *testing.T) {
-	f := newFixture(t)
-	f.cfg.Host = faulty{}
-	if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusServiceUnavailable {
-		t.Errorf("HTTP %d", got)
-	}
-	f.cfg.Host = nil // Join panics
-	for range maxPerIdentity {
-		if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusInternalServerError {
-			t.Errorf("a panic in Join: HTTP %d", got)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.cfg.Host = faulty{}
+		if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusServiceUnavailable {
+			t.Errorf("HTTP %d", got)
 		}
-	}
-	f.cfg.Host = f.room
-	if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusCreated {
-		t.Errorf("the next client: HTTP %d", got)
-	}
-	if n := f.cfg.Faults.Counts()["session"]; n != 1+maxPerIdentity {
-		t.Errorf("%d panics counted", n)
-	}
+		f.cfg.Host = nil // Join panics
+		for range maxPerIdentity {
+			if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusInternalServerError {
+				t.Errorf("a panic in Join: HTTP %d", got)
+			}
+		}
+		f.cfg.Host = f.room
+		if got := f.post("/whip/v1", f.obs()).Code; got != http.StatusCreated {
+			t.Errorf("the next client: HTTP %d", got)
+		}
+		synctest.Wait() // a panic is counted after the deferred calls that end the request
+		if n := f.cfg.Faults.Counts()["session"]; n != 1+maxPerIdentity {
+			t.Errorf("%d panics counted", n)
+		}
+	})
 }
