@@ -36,6 +36,10 @@ for meeting in "${meetings[@]}"; do
 	start_servers
 	bin/maille bench versus "ws://$key:$secret@127.0.0.1:7980" ws://127.0.0.1:7880 --metrics 127.0.0.1:7989,127.0.0.1:6789 \
 		--scenario "$(scenario_of "$meeting")" $(flags_of "$meeting") "${flags[@]}"
+	# Resident memory also counts the mapped binary, which the kernel may map in 2 MB pages and can reclaim at any time.
+	for pid in $(jobs -p); do
+		awk '/^Name/ { name = $2 } /^VmRSS/ { all = $2 } /^RssAnon/ { printf "%s: %.0f MB resident, %.0f MB without mapped files\n", name, all / 1e3 * 1.024, $2 / 1e3 * 1.024 }' /proc/$pid/status
+	done
 	kill -KILL $(jobs -p)
 	wait 2> /dev/null
 done
