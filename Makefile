@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -89,6 +89,9 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (5 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
+
+bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
+	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
 
 bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
 	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)

@@ -2,7 +2,7 @@
 // rate limit in each direction. Unlike a network namespace it needs no root and reaches a server anywhere.
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { isIPv6 } from "node:net";
+import { connect, createServer, isIPv6 } from "node:net";
 
 const IP_UDP_BYTES = 28;
 const QUEUE_MS = 300; // drop-tail buffer in front of a rate limit, as in a home router
@@ -71,6 +71,28 @@ export class Link {
       this.up.carry(data.length, () => this.#send(backs.get(key), data, { address, port }));
     });
     await once(front.bind(0, "127.0.0.1"), "listening");
+    return front.address().port;
+  }
+
+  /**
+   * Opens a loopback port that leads to a TCP port of the server. Use it only on a link without loss or rate limit.
+   * @param {string} address
+   * @param {number} port
+   * @returns {Promise<number>} the loopback port
+   */
+  async proxy(address, port) {
+    const pipe = (from, direction, to) => {
+      from.on("data", (data) => direction.carry(data.length, () => to.write(data)));
+      from.on("close", () => direction.carry(0, () => to.end()));
+    };
+    const front = createServer({ noDelay: true }, (client) => {
+      const server = connect({ host: address, port, noDelay: true });
+      for (const socket of [client, server]) socket.on("error", () => {}); // "close" follows
+      pipe(server, this.down, client);
+      this.up.carry(0, () => this.down.carry(0, () => pipe(client, this.up, server))); // the round trip of the handshake
+    });
+    this.#sockets.push(front);
+    await once(front.listen(0, "127.0.0.1"), "listening");
     return front.address().port;
   }
 

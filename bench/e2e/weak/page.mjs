@@ -57,10 +57,13 @@ async function recordFrames(track) {
 const statsTypes = ["inbound-rtp", "outbound-rtp", "remote-inbound-rtp"];
 
 window.participant = {
+  /** Returns the duration of Room.connect in milliseconds. */
   async join(url, token, options) {
     room = new LivekitClient.Room({ dynacast: true, ...options });
     room.on("trackSubscribed", (track) => (track.kind === "video" ? recordFrames(track.mediaStreamTrack) : track.attach()));
+    const start = performance.now();
     await room.connect(url, token);
+    return performance.now() - start;
   },
 
   publish: () => room.localParticipant.enableCameraAndMicrophone(),
