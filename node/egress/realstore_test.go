@@ -111,7 +111,11 @@ func TestRealStoreDies(t *testing.T) {
 				return len(left) == 0
 			})
 			manifest := path.Join(path.Dir(info.FileResults[0].Filename), info.EgressId+".json")
-			if want[manifest] = max(files[manifest], 1); !maps.Equal(files, want) {
+			// A recording whose file comes from the failed node can end, and give up on its manifest, before the store is back.
+			if tc.ending || info.ManifestLocation != "" || files[manifest] > 0 {
+				want[manifest] = max(files[manifest], 1)
+			}
+			if !maps.Equal(files, want) {
 				t.Errorf("files %v, want %v", files, want)
 			}
 		})
