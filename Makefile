@@ -30,8 +30,11 @@ package: ## build a static tarball and a Debian package in bin for each of ARCHE
 test: ## run all Go tests (no browser)
 	go test ./...
 
+# With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
+# It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
+RACE := -race -cpu 1
 race: ## run all Go tests with the race detector
-	go test -race ./...
+	go test $(RACE) ./...
 
 # The packages in which several goroutines share state.
 CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./node/egress ./node/egress/cast ./node/egress/storage \
@@ -39,7 +42,7 @@ CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./nod
 	./node/store ./node/telemetry ./node/turn ./node/webhook ./node/whip ./mesh/enroll ./mesh/gossip ./mesh/rpc ./placement \
 	./node/api ./node/https ./node/ingress ./node/ingress/feed ./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
 race-short: ## run the quick tests of the concurrent packages with the race detector (2 min)
-	go test -race -short $(ARGS) $(CONCURRENT)
+	go test $(RACE) -short $(ARGS) $(CONCURRENT)
 
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	.ci/steady.py $(ARGS)
