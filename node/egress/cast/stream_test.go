@@ -279,6 +279,7 @@ func TestPanicInSegmentsFailsTheRecording(t *testing.T) {
 			Dir: t.TempDir(), Clock: time.Now().Add, Audio: true, Log: discard, Unit: faults.Unit(fault.Recording, func(err error) { failure = err }),
 			Segments: &Segments{Files: filesFunc(func(string, []byte) { panic("injected") }), Writer: paris.get, Length: time.Second},
 		}, 3*time.Second)
+		synctest.Wait() // the unit learns of a panic after the deferred calls that end the output
 		if !errors.Is(failure, fault.ErrPanic) || faults.Counts()["recording"] != 1 {
 			t.Errorf("%v, %v", failure, faults.Counts())
 		}
