@@ -21,7 +21,7 @@ type bundler struct {
 	pace             path.Limiter // paces direct datagrams
 	pacedAt          int64        // when pace was last updated
 	copies           audioCopies
-	out              sealer // encrypts direct datagrams; its buffer is allocated on first use
+	out              directSender
 	coalescer        coalescer
 	lastSize         int // size of the last datagram, in bytes
 	// coalescing is set while the step method is waiting for more audio packets to batch.
@@ -35,7 +35,7 @@ type bundler struct {
 // bundle sends queued packets until the session ends, packing them into as few datagrams as possible. It never waits
 // for more packets to fill a datagram, except when the audio packet rate is high (see coalescer).
 func (s *Session) bundle() {
-	b := &bundler{s: s}
+	b := &bundler{s: s, out: directSender{s: s}}
 	defer b.release()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -257,6 +257,7 @@ func (b *bundler) endSecondHalf() {
 
 func (b *bundler) release() {
 	b.out.flush()
+	b.out.stop()
 	b.copies.waiting.release()
 	for _, p := range []*relay.Packet{b.leftover.p, b.leftoverAudio.p, b.secondHalfPacket} {
 		if p != nil {
@@ -324,14 +325,5 @@ func (b *bundler) send(bundle *wire.Bundle, direct bool, now int64) {
 		return
 	}
 	b.pace.Take(size, now)
-	if b.out.d == nil {
-		b.out = s.direct.sealer(s.direct.feedback.keys.tls, directBatch)
-	}
-	if !b.out.add(d) {
-		s.counters.drops.Add(relay.DropSend)
-	}
-	freeDatagram(d)
-	if b.out.full() {
-		b.out.flush()
-	}
+	b.out.add(d)
 }

@@ -184,9 +184,6 @@ func canJoinDirect(before *udp.Message, size int, to netip.AddrPort) bool {
 	return size <= before.Size && before.To == to && len(before.B)%before.Size == 0
 }
 
-// full reports whether another datagram might not fit into the buffer.
-func (w *sealer) full() bool { return cap(w.b)-len(w.b) < wire.MaxDatagram+directOverhead }
-
 func (w *sealer) flush() {
 	if len(w.ms) > 0 {
 		w.d.write(w.ms)

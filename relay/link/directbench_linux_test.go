@@ -34,7 +34,7 @@ func BenchmarkDirect(b *testing.B) {
 	sent, before := received(), cpuTime(b)
 	for b.Loop() {
 		out.add(full)
-		if sent++; out.full() {
+		if sent++; sent%directBatch == 0 {
 			out.flush()
 			for start := relay.Now(); received()+ahead < sent && relay.Now()-start < int64(100*ms); {
 				<-tick.C

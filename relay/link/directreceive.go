@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// A session retains a receive buffer of up to maxKeptBuffer bytes. A larger buffer, left over from a burst, is
+	// A session retains receive buffers of up to maxKeptBuffer bytes. A larger buffer, left over from a burst, is
 	// freed after shrinkAfter consecutive batches that each used less than an eighth of it.
 	maxKeptBuffer = 64 << 10
 	shrinkAfter   = 1000
@@ -30,6 +30,7 @@ type directReceiver struct {
 
 	// The fields below are accessed only by the run goroutine.
 	batch    datagramBatch
+	previous datagramBatch // the receivers may still be reading it
 	keys     directKeys
 	received antiReplay
 	nonce    [12]byte
@@ -110,18 +111,21 @@ func (in *directReceiver) push(b []byte, at int64) {
 	}
 }
 
-// take swaps the processed batch for the datagrams that have arrived in the meantime.
+// take makes the datagrams that have arrived in the meantime the current batch.
 func (in *directReceiver) take() bool {
-	if size := cap(in.batch.b); size <= maxKeptBuffer || len(in.batch.b) >= size/8 {
-		in.batch.mostlyUnused = 0
-	} else if in.batch.mostlyUnused++; in.batch.mostlyUnused > shrinkAfter {
-		in.batch = datagramBatch{}
+	if size := cap(in.previous.b); size <= maxKeptBuffer || len(in.previous.b) >= size/8 {
+		in.previous.mostlyUnused = 0
+	} else if in.previous.mostlyUnused++; in.previous.mostlyUnused > shrinkAfter {
+		in.previous = datagramBatch{}
 	}
-	in.batch.b, in.batch.list = in.batch.b[:0], in.batch.list[:0]
+	in.previous.b, in.previous.list = in.previous.b[:0], in.previous.list[:0]
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.batch, in.waiting = in.waiting, in.batch
-	return len(in.batch.list) > 0
+	if len(in.waiting.list) == 0 {
+		return false
+	}
+	in.previous, in.batch, in.waiting = in.batch, in.waiting, in.previous
+	return true
 }
 
 // run processes direct datagrams until the session ends.

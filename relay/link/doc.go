@@ -10,9 +10,9 @@
 //
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).
-//   - Session.bundle (bundler.go) packs queued packets into datagrams, which are either encrypted by the sealer
-//     (direct.go) and sent directly, or sent through datagramFrames (frames.go). relay/udp sends equal-sized datagrams
-//     with a single system call.
+//   - Session.bundle (bundler.go) packs queued packets into datagrams, which are either encrypted and sent
+//     directly (directsend.go), or sent through datagramFrames (frames.go). On a busy link, a second goroutine encrypts
+//     and sends. relay/udp sends equal-sized datagrams with a single system call.
 //
 // Receive path:
 //   - directReceiver.run (directreceive.go) or datagramFrames.read (frames.go) reads the datagram.
@@ -32,7 +32,7 @@
 //
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
-// opened, the receivers of a busy link, and one for the media connection of a legacy peer. All of them exit before
+// opened, the helpers of a busy link, and one for the media connection of a legacy peer. All of them exit before
 // Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses

@@ -37,6 +37,11 @@ func runBacklogged(t *testing.T, f func(*backlogged)) {
 			defer origin.Close()
 			defer here.Close()
 			here.Attach(sinkFunc(func(p *relay.Packet) {
+				want := fill(p.Seq, len(p.Payload))
+				if !slices.Equal(p.Payload, want.Payload) {
+					t.Errorf("packet %d of stream %d is corrupted", p.Seq, i)
+				}
+				want.Release()
 				locked(&x.mu, func() {
 					x.seqs[i], x.running = append(x.seqs[i], p.Seq), x.running+1
 					x.busiest = max(x.busiest, x.running)
@@ -80,7 +85,7 @@ func TestBacklogIsReceivedConcurrentlyAndInOrder(t *testing.T) {
 
 func TestLinkWithoutBacklogUsesOneGoroutine(t *testing.T) {
 	runBacklogged(t, func(x *backlogged) {
-		x.origins = x.origins[:6]
+		x.origins = x.origins[:4]
 		x.burst(3)
 		x.mu.Lock()
 		defer x.mu.Unlock()
@@ -93,10 +98,10 @@ func TestLinkWithoutBacklogUsesOneGoroutine(t *testing.T) {
 // The test would deadlock if the round did not finish.
 func TestPanicInAReceiverEndsTheSession(t *testing.T) {
 	runBacklogged(t, func(x *backlogged) {
-		r := receivers{s: x.b, count: 2, assigned: 2}
-		r.all[0].frames = []assignedFrame{{to: x.b.incoming.all()[0]}}
-		r.all[1].frames = []assignedFrame{{to: nil}}
+		r := receivers{s: x.b, count: 1}
+		r.add(nil, new(wire.Frame), 1)
 		r.flush()
+		r.wait()
 		r.stop()
 		<-x.b.Done()
 	})
@@ -120,6 +125,7 @@ func TestReceiversAllocateNothing(t *testing.T) {
 		s.receivers.plan(1000)
 		f.Seq++
 		for i := range streams {
+			f.Handle = uint16(i)
 			s.receivers.add(&streams[i], &f, 1)
 		}
 		s.receivers.flush()
