@@ -32,8 +32,8 @@
 //
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
-// opened, the helpers of a busy link, and one for the media connection of a legacy peer. All of them exit before
-// Handler.Down is called.
+// opened, the helpers of a busy link (helper.go), and one for the media connection of a legacy peer. All of them exit
+// before Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
 // that message, and one in Handler.Serve refuses that track.

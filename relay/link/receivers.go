@@ -9,8 +9,8 @@ import (
 
 const (
 	// A backlog gets one receiver for every datagramsPerReceiver datagrams. That is about 25 µs of work, several times
-	// the cost of waking a goroutine. Decryption and parsing stay on one goroutine and are a quarter of the work, so
-	// more than maxReceivers would gain little.
+	// the cost of waking a goroutine. Decryption and parsing stay on one goroutine, so more than maxReceivers would
+	// gain little.
 	datagramsPerReceiver = 12
 	maxReceivers         = 8
 	// maxAssigned limits the frames per round, and thereby the receivers' memory and the wait of a round's first frame.
