@@ -256,8 +256,8 @@ func (b *bundler) endSecondHalf() {
 }
 
 func (b *bundler) release() {
+	defer b.out.stop() // even if flush panics, because the session waits for the helper
 	b.out.flush()
-	b.out.stop()
 	b.copies.waiting.release()
 	for _, p := range []*relay.Packet{b.leftover.p, b.leftoverAudio.p, b.secondHalfPacket} {
 		if p != nil {
