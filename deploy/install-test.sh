@@ -6,7 +6,7 @@
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=37e0fa4
+released=7ccfa534
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	olderBinary = flag.String("older", "", "absolute path of a released maille binary with store format 1")
+	olderBinary = flag.String("older", "", "absolute path of a released maille binary")
 	newerBinary = flag.String("newer", "", "absolute path of the maille binary to upgrade to")
 )
 
@@ -42,14 +42,16 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	older, newer := release{name: "older", binary: *olderBinary}, release{name: "newer", binary: *newerBinary}
 	s := startScenario(t, older)
+	// A new cluster reaches its release's store format within seconds, long before the scenario has started.
+	migrates := !s.hasFormat(2)
 
 	t.Log("upgrading")
 	s.roll(newer)
-	if !s.hasFormat(1) {
+	if migrates && !s.hasFormat(1) {
 		t.Fatal("the cluster left store format 1 within the rollback window")
 	}
 
-	t.Log("rolling back within the rollback window")
+	t.Log("rolling back")
 	s.roll(older)
 
 	t.Log("upgrading with a short rollback window")
@@ -62,13 +64,17 @@ func TestRollingUpgrade(t *testing.T) {
 		s.change(s.nodes[s.changes%len(s.nodes)]) // writes race with the switch
 	}
 
-	t.Log("restarting each node in store format 2")
-	s.roll(newer)
+	if migrates {
+		t.Log("restarting each node in store format 2")
+		s.roll(newer)
+	}
 	s.endMeeting()
 
 	t.Log("stopping all nodes")
 	stop(t, s.nodes...)
-	checkRefusesToStart(t, older, s.nodes[0])
+	if migrates {
+		checkRefusesToStart(t, older, s.nodes[0])
+	}
 	for _, n := range s.nodes {
 		n.start(newer)
 	}
@@ -184,7 +190,7 @@ func (s *scenario) endMeeting() {
 	s.webhooks.expect(speakerName, "participant_left")
 }
 
-// hasFormat reports whether all nodes, which must run the newer release, have a store format.
+// hasFormat reports whether all nodes report a store format. Releases that only know format 1 report none.
 func (s *scenario) hasFormat(format int) bool {
 	for _, n := range s.nodes {
 		_, metrics, err := n.request(http.MethodGet, adminPort, "/metrics", "", nil)
