@@ -149,6 +149,7 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 		}
 		if v.Switched || p.Keyframe && p.FrameStart && p.Arrived-f.last > longPause {
 			f.numbers.Switch(p.Encoding)
+			f.frames.switching = true
 		}
 		f.last = p.Arrived
 		marker = marker || v.Top && f.codec.FrameEnd(p)
@@ -252,21 +253,24 @@ const (
 	maxShiftAge = 1 << 14
 )
 
-// frames keeps the frame numbers in dependency descriptors continuous across encoding switches, because receivers drop
-// a keyframe whose number is lower than those they have already seen. All other descriptor fields are relative to the
-// frame. Like package rewrite, it does no I/O.
+// frames keeps the frame numbers in dependency descriptors continuous across encoding switches and pauses, because
+// receivers drop a keyframe whose number is lower than those they have already seen, or more than 32,767 higher. All
+// other descriptor fields are relative to the frame. Like package rewrite, it does no I/O.
 type frames struct {
-	started  bool
-	encoding uint8
-	last     uint16 // newest frame number sent
-	n        int32  // number of encoding switches so far
-	shifts   [frameShifts]frameShift
+	started   bool
+	switching bool // the next packet starts a keyframe whose number is unrelated to last
+	encoding  uint8
+	last      uint16 // newest frame number sent
+	n         int32  // number of encoding switches so far
+	shifts    [frameShifts]frameShift
 }
 
 // frameShift is the frame number offset for the packets sent from a given sequence number onwards.
 type frameShift struct{ from, shift uint16 }
 
 func (f *frames) pass(p *relay.Packet, seq uint16) {
+	switching := f.switching && f.started
+	f.switching = false
 	if len(p.Descriptor) < frameNumberEnd {
 		return
 	}
@@ -279,7 +283,7 @@ func (f *frames) pass(p *relay.Packet, seq uint16) {
 	switch {
 	case since < 0:
 		return // a late packet from the previous encoding
-	case p.Encoding != f.encoding:
+	case switching || p.Encoding != f.encoding:
 		f.n++
 		f.encoding = p.Encoding
 		f.shifts[f.n%frameShifts] = frameShift{seq, f.last + 1 - number}

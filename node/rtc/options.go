@@ -174,7 +174,7 @@ func (s *Subscriber) sendSilent(now int64) {
 	s.silents++
 	s.silentAt = now + silentInterval
 	o := s.out.numbers.Pad(now)
-	s.newest = o.Seq
+	s.newest = relay.ExtendSeq(s.newest, o.Seq)
 	s.write(&paced{b: b, out: o, silence: silences[s.out.codec] != nil})
 }
 
@@ -209,7 +209,7 @@ func (p Playout) value(k relay.Kind) (uint32, bool) {
 // the value. The caller holds mu.
 func (s *Subscriber) endPlayoutDelay() {
 	h := s.report
-	if h.Highest != 0 && s.sent.Load() > 0 && uint16(h.Highest)-s.initialSeq <= s.newest-s.initialSeq {
+	if h.Highest != 0 && s.sent.Load() > 0 && uint16(h.Highest)-s.initialSeq <= uint16(s.newest)-s.initialSeq {
 		s.delay = false
 	}
 }

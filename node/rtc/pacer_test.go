@@ -192,13 +192,13 @@ func TestCongestedLinkSkipsOutdatedRetransmissions(t *testing.T) {
 		for range 100 {
 			f.push(tr)
 		}
-		before := s.newest - 10
+		before := uint16(s.newest) - 10
 		f.key = true
 		for range 20 {
 			f.push(tr)
 		}
 		s.peer.path.pacer.set(tt.rate)
-		s.answerNacks(f.at, []uint16{before, s.newest - 5})
+		s.answerNacks(f.at, []uint16{before, uint16(s.newest) - 5})
 		if got := s.resent.Load(); got != tt.want {
 			t.Errorf("pace %.0f: %d packets sent again, want %d", tt.rate, got, tt.want)
 		}

@@ -92,7 +92,7 @@ func (s *Subscriber) recent(seq uint16, now int64) bool {
 
 // outdated reports whether seq precedes the latest keyframe, in which case the decoder does not need it. The caller
 // holds mu.
-func (s *Subscriber) outdated(seq uint16) bool { return s.keyed && int16(seq-s.key) < 0 }
+func (s *Subscriber) outdated(seq uint16) bool { return relay.ExtendSeq(s.newest, seq) < s.key }
 
 // resend retransmits p as seq, with redundant copies unless the budget is nearly spent. The caller holds mu.
 func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int, now int64) {

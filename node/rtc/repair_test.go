@@ -40,7 +40,7 @@ func TestAnswerToNack(t *testing.T) {
 			s.peer.path.copies.Store(3)
 			var seqs []uint16
 			for i := range tt.lost {
-				seqs = append(seqs, s.newest-uint16(min(tt.ago, 400)-i))
+				seqs = append(seqs, uint16(s.newest)-uint16(min(tt.ago, 400)-i))
 			}
 			s.answerNacks(f.at+int64(max(tt.ago-400, 0))*1e6, seqs)
 			if got := int(s.resent.Load()); got != tt.resent || source.requests != tt.keyframes {
@@ -68,6 +68,24 @@ func TestFrameEndIsProtectedOnLongLossyPaths(t *testing.T) {
 		}
 		if got := s.resent.Load(); got != tt.want {
 			t.Errorf("%+v: %d copies", tt, got)
+		}
+	}
+}
+
+func TestBurstIsRepairedLongAfterKeyframe(t *testing.T) {
+	s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+	f := newPacketFeed(webrtc.MimeTypeVP8, 100)
+	for sent := 10_000; sent <= 70_000; sent += 10_000 {
+		for range 10_000 {
+			f.push(tr)
+		}
+		var seqs []uint16
+		for i := range uint16(30) {
+			seqs = append(seqs, uint16(s.newest)-100+i)
+		}
+		s.answerNacks(f.at, seqs)
+		if got := s.resent.Swap(0); got != 30 {
+			t.Errorf("after %d packets: %d of 30 resent", sent, got)
 		}
 	}
 }

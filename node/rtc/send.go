@@ -88,10 +88,11 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	o, why, ok, pad, marker := s.out.pass(p)
 	switch {
 	case ok:
+		seq := relay.ExtendSeq(s.newest, o.Seq)
 		// With SVC, a frame starts with its lowest spatial layer.
-		key := p.Keyframe && p.FrameStart && p.Spatial == p.Encoding && int16(o.Seq-s.newest) > 0
+		key := p.Keyframe && p.FrameStart && p.Spatial == p.Encoding && seq > s.newest
 		if key {
-			s.keyed, s.key = true, o.Seq
+			s.key = seq
 		}
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: marker, key: key})
 		s.noteSent(p, o)
@@ -115,8 +116,8 @@ func (s *Subscriber) Push(p *relay.Packet) {
 
 // noteSent records a sent packet. A late packet may be one that the client has NACKed. The caller holds mu.
 func (s *Subscriber) noteSent(p *relay.Packet, o rewrite.Out) {
-	if int16(o.Seq-s.newest) > 0 {
-		s.newest = o.Seq
+	if seq := relay.ExtendSeq(s.newest, o.Seq); seq > s.newest {
+		s.newest = seq
 		return
 	}
 	s.state().recentlySent.Add(o.Seq, p.Arrived)

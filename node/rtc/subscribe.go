@@ -36,13 +36,12 @@ type Subscriber struct {
 	watched    relay.LayerSet // layers received only to detect loss; see forwarder.demand
 	rtxSeq     uint16         // next RTX sequence number
 	initialSeq uint16         // sequence number of the first media packet sent
-	newest     uint16         // highest sequence number sent
-	key        uint16         // first sequence number of the latest keyframe, if keyed
-	keyed      bool
 	started    bool
 	ended      bool
 	awake      bool  // listed in Peer.awake
 	delay      bool  // the playout-delay extension must still be sent
+	newest     int64 // highest extended sequence number sent
+	key        int64 // extended sequence number at which the latest keyframe starts; 0 if there is none
 	wokenAt    int64 // time of the latest packet or request
 	report     ReceiverReport
 
