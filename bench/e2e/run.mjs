@@ -2,10 +2,11 @@
 // with livekit-client and components-react as npm delivers them, and what the nodes say
 // about the rooms meanwhile.
 //
-//   node run.mjs --maille ../../bin/maille --out ../out/e2e [--only TEXT] [--keep]
+//   node run.mjs --maille ../../bin/maille --out ../out/e2e [--only TEXT]... [--keep] [--timings]
 //
 // --only runs the cases and acts whose name holds TEXT (and what they need), --keep
-// leaves everything running at the end until Ctrl-C.
+// leaves everything running at the end until Ctrl-C. --timings runs the acts in
+// lib/timings.mjs, and checks their measurements against its limits.
 import { access, mkdir, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -14,6 +15,9 @@ import { launch } from "./lib/browser.mjs";
 import { Failure, Report, within } from "./lib/check.mjs";
 import { Cluster } from "./lib/cluster.mjs";
 import { site } from "./lib/site.mjs";
+import { standing } from "./lib/standing.mjs";
+import { StarvationMonitor } from "./lib/starvation.mjs";
+import { checkTimings, limits } from "./lib/timings.mjs";
 import agent from "./cases/agent.mjs";
 import again from "./cases/again.mjs";
 import alerts from "./cases/alerts.mjs";
@@ -40,6 +44,7 @@ import matrix from "./cases/matrix.mjs";
 import mesh from "./cases/mesh.mjs";
 import midOffer from "./cases/midoffer.mjs";
 import narrow from "./cases/narrow.mjs";
+import oldClient from "./cases/oldclient.mjs";
 import pages, { parting } from "./cases/pages.mjs";
 import phones from "./cases/phones.mjs";
 import proxies from "./cases/proxies.mjs";
@@ -72,7 +77,6 @@ const acts = [
   { name: "drain", cases: drain },
   { name: "console", cases: operator },
   { name: "whip", cases: [...whip, ...ffmpeg] },
-  { name: "firefox", cases: firefox },
   { name: "newcomers", cases: joins },
   { name: "live", cases: live },
   { name: "sharp", cases: sharp },
@@ -84,6 +88,8 @@ const acts = [
 const after = [
   { name: "idle", cases: idle },
   { name: "settings", cases: settings },
+  { name: "firefox", cases: firefox },
+  { name: "old-client", cases: oldClient },
   { name: "narrow", cases: narrow },
   { name: "turn", cases: turn },
   { name: "https", cases: https },
@@ -102,7 +108,8 @@ const { values: opt } = parseArgs({
   options: {
     maille: { type: "string", default: "bin/maille" },
     out: { type: "string", default: "bench/out/e2e" },
-    only: { type: "string" },
+    only: { type: "string", multiple: true },
+    timings: { type: "boolean", default: false },
     keep: { type: "boolean", default: false },
   },
 });
@@ -111,8 +118,10 @@ const out = path.resolve(opt.out);
 const binary = path.resolve(opt.maille);
 const report = new Report();
 const cluster = new Cluster(binary, path.join(out, "maille.log"));
-const ctx = { binary, cluster, report, out, keep: opt.keep, people: {}, guests: [], browser: null, site: null };
+const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, people: {}, guests: [], browser: null, site: null };
 let stopping = false;
+
+const selected = (list) => list.filter((act) => asked(opt.only, act) && (!opt.timings || act.name in limits));
 
 async function main() {
   await rm(out, { recursive: true, force: true });
@@ -120,19 +129,21 @@ async function main() {
   await access(binary).catch(() => {
     throw new Failure(`${binary} does not exist: run make build`);
   });
-  const firstActs = acts.some((a) => asked(opt.only, a));
+  const all = selected([...acts, ...after]);
+  if (all.length === 0) throw new Failure(`no case matches --only ${opt.only}`);
   if (!(await report.run("Chromium starts", 45, async () => {
     ctx.site = await site();
     ctx.browser = await launch();
     report.figure("browser", `Chromium ${ctx.browser.version()}`);
   }))) return;
-  if (firstActs) await mesh3();
-  for (const act of after) await play(ctx, act, opt.only, () => {});
+  if (selected(acts).length > 0) await mesh3();
+  for (const act of selected(after)) await play(ctx, act, opt.only, () => {});
+  if (opt.timings) for (const act of all) await checkTimings(report, act.name);
 }
 
 async function mesh3() {
   if (!(await report.run("maille dev is ready", 45, async () => report.figure("maille dev ready after", `${await cluster.start(40)} ms`)))) return;
-  for (const act of acts) {
+  for (const act of selected(acts)) {
     await play(ctx, act, opt.only, () => {
       if (cluster.exited) throw new Failure(`maille dev ended in the middle: ${JSON.stringify(cluster.exited)}`);
     });
@@ -144,7 +155,7 @@ async function ended() {
   await report.run("maille dev ends cleanly on SIGTERM", 15, async () => {
     const how = await cluster.stop();
     if (how.code !== 0) throw new Failure(`maille dev ended with ${JSON.stringify(how)}`);
-  });
+  }, () => standing.collect());
 }
 
 async function close() {
@@ -156,12 +167,11 @@ async function close() {
 }
 
 function summary(fatal) {
-  const { failed, skipped, wanting, unsteady } = report;
+  const { failed, skipped, unsteady } = report;
   const seconds = Math.round((Date.now() - report.started) / 1000);
-  console.log(`\n${report.results.filter((r) => !r.error && !r.skipped).length} ok, ${failed.length} failed, ${unsteady.length} unsteady, ${wanting.length} wanting, ${skipped.length} skipped, ${seconds} s`);
-  for (const r of wanting) console.log(`  wanting: ${r.name}: ${r.wanting}`);
+  console.log(`\n${report.results.filter((r) => !r.error && !r.skipped).length} ok, ${failed.length} failed, ${unsteady.length} unsteady, ${skipped.length} skipped, ${seconds} s`);
   for (const r of skipped) console.log(`  skipped: ${r.name}: ${r.skipped}`);
-  for (const r of unsteady) console.log(`  UNSTEADY, failed in one of two runs: ${r.name}`);
+  for (const r of unsteady) console.log(`  UNSTEADY, failed on a starved machine and passed in the replay: ${r.name}`);
   for (const r of failed) console.log(`  FAILED: ${r.name}`);
   for (const [k, v] of Object.entries(report.figures)) console.log(`  ${k}: ${v}`);
   if (fatal) console.log(`\n${fatal instanceof Failure ? fatal.message : fatal.stack}`);

@@ -3,6 +3,7 @@
 import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { others, Person } from "../lib/people.mjs";
+import { standing } from "../lib/standing.mjs";
 
 /** Those who break, and one who looks on from another region. */
 async function join(ctx) {
@@ -14,6 +15,8 @@ async function join(ctx) {
     ctx.people[who.name] = await Person.enter(ctx, ctx.room, who);
   }
 }
+
+const breaking = ["ada", "blaise"];
 
 const scenarios = [
   // resumed: the session goes on, under the same sid, and ICE restarts on each connection, as after
@@ -65,19 +68,10 @@ async function scenario(ctx, person, s) {
   const sid = await person.do(5, (c) => c.room.localParticipant.sid);
   const ice = await person.do(5, credentials);
   const from = s.moves && (await home(ctx, person.name));
-  const t0 = Date.now();
   await person.do(5, (c, name) => {
     c.room.simulateScenario(name).catch((err) => c.note("scenario failed", { text: String(err) }));
   }, s.name);
-  await until(`${person.name} is connected again after ${s.name}`, 25, async () => {
-    const got = await person.seen({}, mark);
-    return got.some((e) => e.type === "reconnected") || got.map((e) => e.type);
-  });
-  const told = Date.now() - t0;
-  // The SDK says so as soon as media may flow, but for two seconds after it joined anew
-  // its engine still counts as reconnecting: reliable messages wait meanwhile for a
-  // replay that only a resume makes, so they are lost in the client.
-  await until(`${person.name}'s engine is done with ${s.name}`, 12, () => person.do(5, (c) => !c.room.engine.attemptingReconnect && !c.room.engine.pendingReconnect));
+  const told = await person.reconnected(mark);
   ctx.report.figure(`${s.name}, ${person.v0 ? "two" : "one"} peer connection${person.v0 ? "s" : ""}`, `${told} ms until told`);
   const bad = await person.seen({ type: "disconnected" }, mark);
   assert(bad.length === 0, `${person.name} was disconnected: ${JSON.stringify(bad)}`);
@@ -105,6 +99,7 @@ async function scenario(ctx, person, s) {
 
 async function rehearse(ctx, s) {
   const { ada, blaise, cleo } = ctx.people;
+  if (s.tcp) standing.allow({ tcp: breaking }); // they stay on TCP for the rest of the act
   const pairs = [[ada, cleo], [blaise, cleo]];
   const mark = await cleo.mark();
   const results = await Promise.allSettled(pairs.map(([person]) => scenario(ctx, person, s)));
@@ -130,6 +125,7 @@ async function held(ctx) {
   const { ada, blaise } = ctx.people;
   for (const [person, peer] of [[ada, blaise], [blaise, ada]]) {
     const topic = `held for ${person.name}`;
+    const mark = await person.mark();
     await person.do(5, (c) => {
       c.room.simulateScenario("signal-reconnect");
     });
@@ -138,7 +134,7 @@ async function held(ctx) {
       const got = (await person.seen({ type: "data", topic })).map((e) => Number(e.text));
       return (got.length === 20 && got.every((n, i) => n === i)) || got;
     });
-    await until(`${person.name} is connected`, 12, async () => (await person.do(5, (c) => c.room.state)) === "connected");
+    await person.reconnected(mark);
   }
 }
 
@@ -160,7 +156,7 @@ async function ended(ctx) {
 
 export default [
   { name: "three join", seconds: 40, run: join, vital: true },
-  ...scenarios.map((s) => ({ name: `simulated ${s.name}`, seconds: 75, run: (ctx) => rehearse(ctx, s) })),
-  { name: "nothing is lost while a signalling socket is gone", seconds: 50, run: held },
+  ...scenarios.map((s) => ({ name: `simulated ${s.name}`, seconds: 75, run: (ctx) => rehearse(ctx, s), allow: { reconnects: breaking } })),
+  { name: "nothing is lost while a signalling socket is gone", seconds: 50, run: held, allow: { reconnects: breaking } },
   { name: "simulated server-leave", seconds: 40, run: ended },
 ];

@@ -31,6 +31,8 @@ function work(c, url, access) {
   const socket = new WebSocket(`${url}/agent?protocol=1&access_token=${access}`);
   const say = (message) => socket.send(JSON.stringify(message));
   const subtitle = async () => {
+    // Without a track, toneOf returns immediately, and the loop below would block the page.
+    while (c.seen({ type: "subscribed", from: "speaker" }).length === 0) await new Promise((resolve) => c.room.once("trackSubscribed", resolve));
     let hertz = 0;
     while (!hertz) hertz = await c.toneOf("speaker", "microphone"); // takes a quarter of a second
     await c.room.localParticipant.sendText(`${Math.round(hertz)} Hz`, {

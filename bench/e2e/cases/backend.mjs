@@ -76,6 +76,7 @@ async function promote(ctx) {
     return n === 0 || n;
   });
   await rooms.updateParticipant(ctx.room, "guest", permission(true));
+  await until("the guest may publish again", 8, () => ctx.people.guest.do(5, (c) => c.room.localParticipant.permissions.canPublish));
   await ctx.people.guest.do(15, "(c) => c.camera(true)");
   await until("the host sees the guest again", 10, async () => (await ctx.people.host.received())["guest/camera"]?.frames > 3 || (await ctx.people.host.received()));
 }

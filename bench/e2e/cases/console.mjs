@@ -78,5 +78,5 @@ async function drain(ctx) {
 export default [
   { name: "three meet, and an operator looks", seconds: 60, run: enter, vital: true },
   { name: "the console shows who is where, and why", seconds: 60, run: look },
-  { name: "a node drains from the console", seconds: 60, run: drain },
+  { name: "a node drains from the console", seconds: 60, run: drain, allow: { reconnects: ["ada"] } },
 ];

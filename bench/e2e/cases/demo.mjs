@@ -59,6 +59,6 @@ async function leave(ctx) {
 
 export default [
   { name: "a visitor brings a guest from another region", seconds: 40, run: guest, vital: true },
-  { name: "the meeting goes on when the node of the visitor stops", seconds: 60, run: stop, vital: true },
+  { name: "the meeting goes on when the node of the visitor stops", seconds: 60, run: stop, vital: true, allow: { reconnects: ["visitor"] } },
   { name: "the guest leaves with the visitor", seconds: 20, run: leave },
 ];

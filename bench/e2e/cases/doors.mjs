@@ -1,4 +1,4 @@
-import { assert, Skip, until } from "../lib/check.mjs";
+import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { others, Person } from "../lib/people.mjs";
 import { claims, sign, token as mint } from "../lib/token.mjs";
@@ -67,7 +67,6 @@ async function reasons(ctx) {
     const res = await fetch(`${nodes.paris.http}/twirp/livekit.RoomService/${method}`, {
       method: "POST", headers: { Authorization: `Bearer ${admin}`, "Content-Type": "application/json" }, body: JSON.stringify(body), signal: AbortSignal.timeout(8000),
     });
-    if (res.status === 404 && !res.headers.get("content-type")?.includes("json")) throw new Skip("this server has no RoomService API yet");
     assert(res.status === 200, `${method}: ${res.status} ${await res.text()}`);
   };
   const kim = await Person.enter(ctx, room, { name: "kim", url: nodes.lyon.ws, region: "lyon" }, { publish: false });

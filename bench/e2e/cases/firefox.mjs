@@ -1,11 +1,15 @@
 // Firefox as the distribution delivers it: another WebRTC, another set of codecs, no
 // offer in the URL. One keeps two peer connections; a third person is in Chromium.
 import { assert, Skip, until } from "../lib/check.mjs";
-import { nodes } from "../lib/cluster.mjs";
 import { launchFirefox } from "../lib/browser.mjs";
 import { others, pairs, Person } from "../lib/people.mjs";
+import { interfaceAddress, Served } from "../lib/served.mjs";
 
 async function join(ctx) {
+  const served = (ctx.served = new Served(ctx.binary, ctx.out, interfaceAddress(), ["paris", "lyon", "marseille"], () => ({ drain_s: 1 })));
+  ctx.undo.push(() => served.stop());
+  await served.start(40);
+  const { key, nodes } = served;
   const firefox = await launchFirefox();
   ctx.undo.push(() => firefox.close());
   ctx.report.figure("second browser", await firefox.version());
@@ -14,7 +18,7 @@ async function join(ctx) {
     { name: "fanny", url: nodes.lyon.ws, region: "lyon", browser: firefox },
     { name: "felix", url: nodes.marseille.ws, region: "marseille", browser: firefox, v0: true },
   ]) {
-    ctx.people[who.name] = await Person.enter(ctx, ctx.room, who);
+    ctx.people[who.name] = await Person.enter({ ...ctx, key }, ctx.room, who);
   }
   const { fanny, felix } = ctx.people;
   const facts = (p) => `${p.joined.path} offered ${p.joined.offered} peers ${p.joined.peers}`;
@@ -127,7 +131,8 @@ async function ownBackup(ctx) {
   if (!able.includes("H264")) {
     throw new Skip(`this Firefox cannot send H264 (it fetches that codec from the Internet; it has ${[...new Set(able)].join(", ")}), and the SDK lets it publish neither VP9 nor AV1, so there is nothing to back up`);
   }
-  const old = await Person.enter(ctx, ctx.room, { name: "old", url: nodes.paris.ws, region: "paris" }, { publish: false, only: "video/VP8" });
+  const { key, nodes } = ctx.served;
+  const old = await Person.enter({ ...ctx, key }, ctx.room, { name: "old", url: nodes.paris.ws, region: "paris" }, { publish: false, only: "video/VP8" });
   try {
     await fanny.do(8, (c) => c.room.localParticipant.unpublishTrack(c.room.localParticipant.getTrackPublication("camera").track).then(() => {}));
     await fanny.ask(15, "paint", red, 320, 180, { videoCodec: "h264", backupCodec: { codec: "vp8" }, backupCodecPolicy: 1 });
@@ -152,10 +157,7 @@ async function again(ctx) {
       await person.do(5, (c, s) => {
         c.room.simulateScenario(s);
       }, scenario);
-      await until(`${person.name} is connected again after ${scenario}`, 25, async () => {
-        const got = await person.seen({}, mark);
-        return got.some((e) => e.type === "reconnected") || got.map((e) => e.type);
-      });
+      await person.reconnected(mark);
     }));
     for (const person of [fanny, felix]) {
       await flows(person, chloe, 20);
@@ -172,8 +174,8 @@ export default [
   { name: "all see and hear each other", seconds: 60, run: media },
   { name: "data and text both ways", seconds: 40, run: words },
   { name: "mute and unmute", seconds: 60, run: mute },
-  { name: "resume and reconnection", seconds: 80, run: again },
+  { name: "resume and reconnection", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
   { name: "a backup codec from Chromium", seconds: 60, run: backup },
-  { name: "resume behind a new camera", seconds: 80, run: again },
+  { name: "resume behind a new camera", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
   { name: "a backup codec of its own", seconds: 70, run: ownBackup },
 ];

@@ -9,6 +9,7 @@ import { Person } from "../lib/people.mjs";
 import { need } from "../lib/program.mjs";
 import { Served } from "../lib/served.mjs";
 import { file } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 
 const FPS = 10;
 const MIN_DECODED_SHARE = 0.9;
@@ -63,6 +64,7 @@ async function acrossKill(ctx) {
   await until("the playlist has 2 s", 10, lasts(0, 2));
   await viewer.page.evaluate(play, "/tv/all.m3u8");
 
+  standing.allow({ reconnects: ["ada"] });
   await served.crash("paris");
   const before = await playlist();
   await until("the playlist continues after a discontinuity", 10, lasts(1, 1));

@@ -9,6 +9,7 @@ import { get, pebble } from "../lib/pebble.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
 import { site } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 import { token } from "../lib/token.mjs";
 
 const DOMAIN = "meet.maille.test";
@@ -67,6 +68,7 @@ export async function meet(ctx, { domain, address, key }) {
     ctx.undo.push(() => browser.close());
     ctx.people[name] = await Person.open({ ...ctx, browser, site: page }, { name, url: `wss://${domain}` });
   }
+  standing.allow({ tcp: ["ines"] });
   await allowOnly443(ctx.ns); // after the test page has loaded, which is on another port
   await Promise.all(Object.values(ctx.people).map((p) => p.join(token(ctx.room, p.name, {}, key))));
   await framesFlow(Object.values(ctx.people));
@@ -79,11 +81,6 @@ export async function meet(ctx, { domain, address, key }) {
 
 /** The idle connections come from olga's address, and are newer than her WebSocket. */
 async function crowd(ctx) {
-  const { olga } = ctx.people;
-  await olga.do(5, (client) => {
-    window.reconnected = false;
-    client.room.on("signalReconnecting", () => (window.reconnected = true));
-  });
   const sockets = [];
   ctx.undo.push(async () => sockets.forEach((s) => s.destroy()));
   while (sockets.length < IDLE_CONNECTIONS) {
@@ -94,7 +91,6 @@ async function crowd(ctx) {
   assert((await fetchSecure(ctx, "/readyz")).status === 200, "a new client is not served");
   await framesFlow(Object.values(ctx.people));
   assert(sockets[0].closed, "the oldest idle connection is still open");
-  assert(!(await olga.do(5, () => window.reconnected)), "olga's WebSocket was closed");
 }
 
 export default [

@@ -1,6 +1,6 @@
 // Who joins soon after somebody else is shown the pictures since the last keyframe at once. They
 // are up to 2 s old, and must not make the browser show all later ones late.
-import { assert } from "../lib/check.mjs";
+import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 import { token } from "../lib/token.mjs";
@@ -9,7 +9,6 @@ const VIEWERS = 4;
 // Seconds between two of them, so that their keyframes are of different ages.
 const APART_S = 0.45;
 const WATCH_S = 3;
-const GOAL_MS = 100;
 // A picture that is as old as what was replayed would be later than this.
 const LIMIT_MS = 400;
 
@@ -46,10 +45,11 @@ async function live(ctx) {
       await v.join(token(ctx.room, v.name), { publish: false });
     }),
   );
+  for (const v of viewers) await until(`${v.name} shows a frame`, 10, () => v.do(5, (c) => c.delays.length > 0));
   await pause(WATCH_S);
   const middle = await Promise.all(viewers.map((v) => v.do(5, (c) => c.delays.sort((a, b) => a - b)[c.delays.length >> 1])));
   assert(middle.every((ms) => ms < LIMIT_MS), `half of the pictures are shown later than ${middle} ms after they have come`);
-  ctx.report.goal("pictures of a newcomer: shown after they have come, median", Math.max(...middle), GOAL_MS, "ms");
+  ctx.report.measure("new subscriber: median time from receiving a frame to showing it", Math.max(...middle), "ms");
 }
 
 export default [{ name: "a newcomer's picture is live", seconds: 60, run: live }];

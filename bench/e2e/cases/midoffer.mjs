@@ -34,4 +34,4 @@ async function migrate(ctx) {
   assert((await sid()) === before, "amy rejoined instead of resuming");
 }
 
-export default [{ name: "a client migrates before it has answered an offer", seconds: 80, run: migrate }];
+export default [{ name: "a client migrates before it has answered an offer", seconds: 80, run: migrate, allow: { reconnects: ["amy"] } }];

@@ -7,21 +7,14 @@ import { here, Namespace } from "../lib/namespace.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
 import { site } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 
 const KBIT = 500;
 const TOP = 540;
 const KEY = "bea/camera";
-// What a narrow path is to be like: seconds to the lowest layer and back to the highest,
-// and the share of the sound that the receiver makes up in ten seconds. Real machines miss
-// these now and then by standing still, so they are told, and held on scripted paths
-// (bench/integration). The last is what only sound that waits for video reaches.
-const LOWEST_S = 3;
-const BACK_S = 15;
-const MADE_UP = 3;
+// The percentage of concealed audio that is reached only if audio queues behind video.
 const WAITS = 25;
-// Seconds of the eight on the narrow path in which the highest layer is tried, and what only
-// a try that does not end reaches.
-const TRIED_S = 0;
+// The seconds on the highest layer, out of STEADY_S, that are reached only if a probe never ends.
 const STUCK_S = 5;
 const STEADY_S = 8;
 
@@ -90,28 +83,29 @@ async function squeeze(ctx) {
   let back;
   try {
     const down = await height(ctx, `vic gets the lowest layer through ${KBIT} kbit/s`, 10, (h) => h > 0 && h <= 180);
-    ctx.report.goal(`path narrowed to ${KBIT} kbit/s: time to the lowest layer`, down / 1000, LOWEST_S, "s");
+    ctx.report.measure("congested link: time to the lowest layer", down / 1000, "s");
     // Long enough that a queue which only grows would show.
     const tried = await highest(ctx, STEADY_S);
     const { audio, video } = await row(ctx);
     const concealed = (100 * (audio.concealed - audio.silent - (before.concealed - before.silent))) / (audio.samples - before.samples);
-    ctx.report.goal(`path narrowed to ${KBIT} kbit/s: sound made up by the receiver`, concealed, MADE_UP, "%");
+    ctx.report.measure("congested link: concealed audio", concealed, "%");
     assert(concealed < WAITS, `${concealed.toFixed(1)} % of the sound was made up: ${JSON.stringify({ before, audio })}`);
     ctx.report.figure(`path narrowed to ${KBIT} kbit/s: after eight seconds`, `${video.height} lines`);
-    ctx.report.goal(`path narrowed to ${KBIT} kbit/s: time with the highest layer`, tried, TRIED_S, "s");
+    ctx.report.measure("congested link: time on the highest layer", tried, "s");
     assert(tried < STUCK_S, `the highest layer was sent for ${tried} of ${STEADY_S} s through ${KBIT} kbit/s`);
     await height(ctx, "vic gets a lower layer", 10, (h) => h > 0 && h <= 360);
   } finally {
     await ctx.ns.wide();
     back = await height(ctx, `vic gets ${TOP} lines again`, 30, (h) => h === TOP);
   }
-  ctx.report.goal("path widened again: time to the highest layer", back / 1000, BACK_S, "s");
+  ctx.report.measure("recovered link: time to the highest layer", back / 1000, "s");
 }
 
 async function tcp(ctx) {
   await ctx.people.vic.ask(8, "leave");
   await ctx.people.vic.close();
   delete ctx.people.vic;
+  standing.allow({ tcp: ["tim", "tom"] });
   await ctx.ns.forbidUDP(true);
   try {
     for (const v0 of [false, true]) {

@@ -3,16 +3,16 @@
 import { readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { launch } from "../lib/browser.mjs";
-import { until } from "../lib/check.mjs";
+import { assert, until } from "../lib/check.mjs";
 import { cli } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 import { need, start } from "../lib/program.mjs";
 import { Served } from "../lib/served.mjs";
 import { file } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 
 const [HTTP, HTTPS] = [18080, 18443];
 const NAME = `meet.example.org:${HTTPS}`;
-const GAP_MS = 1500;
 // Of a token with the settings of a room.
 const LONG = { metadata: "x".repeat(20_000) };
 
@@ -91,14 +91,16 @@ async function everybodyHears(ctx) {
 
 async function survive(ctx, what, fault) {
   for (const p of ctx.listeners) await p.do(5, (c) => void (c.arrivals = [performance.now()]));
+  standing.allow({ reconnects: ctx.listeners.map((p) => p.name) });
   await fault();
   await everybodyHears(ctx);
   const gaps = [];
   for (const p of ctx.listeners) {
     await until(`${p.name} has reconnected`, 10, async () => (await p.seen({ type: "reconnected" })).length > 0);
+    assert((await p.do(5, (c) => c.room.localParticipant.sid)) === p.joined.sid, `${p.name} rejoined instead of resuming`);
     gaps.push(await p.do(5, (c) => Math.max(...c.arrivals.slice(1).map((at, i) => at - c.arrivals[i]))));
   }
-  ctx.report.goal(`${what}: longest time without sound`, Math.max(...gaps), GAP_MS, "ms");
+  ctx.report.measure(`${what}: longest audio gap`, Math.max(...gaps), "ms");
 }
 
 async function drainKeepsConnections(ctx) {
@@ -124,5 +126,5 @@ export default [
     behind(program, program, { name: "their node is killed", seconds: 30, run: (ctx) => survive(ctx, `${program}, node killed`, () => ctx.served.crash("paris")) })),
   behind("frozen", "haproxy",
     { name: "a drained node keeps its connections", seconds: 20, run: drainKeepsConnections },
-    { name: "their node stands still", seconds: 30, run: (ctx) => survive(ctx, "haproxy, node stands still", () => freeze(ctx)) }),
+    { name: "their node stands still", seconds: 30, run: (ctx) => survive(ctx, "haproxy, node frozen", () => freeze(ctx)) }),
 ];

@@ -119,5 +119,5 @@ export default [
   { name: "a backup codec is asked for in vain", seconds: 50, run: backup },
   { name: "data and text are read with the key only", seconds: 30, run: read },
   { name: "a key that comes late", seconds: 30, run: late },
-  { name: "one trailer for all nodes", seconds: 45, run: trailer },
+  { name: "one trailer for all nodes", seconds: 45, run: trailer, allow: { reconnects: ["bob"] } },
 ];

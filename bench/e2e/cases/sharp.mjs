@@ -7,8 +7,6 @@ import { nodes } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 
 const CAMERA = { width: 1280, height: 720, frameRate: 15 };
-// Seconds from a track's first decoded frame to its first in full width. Slow machines may miss it.
-const GOAL_S = 2;
 // Seconds to wait for the full width before the case fails.
 const LIMIT_S = 30;
 // Seconds after publishing at which the estimate is read, and at which the screen is shared.
@@ -54,7 +52,7 @@ async function fullWidth(ctx, source, width, started, when) {
       return seen.some(([w]) => Number(w) === width) || { seen, estimate: await estimate(paul), sent: await paul.ask(5, "sent") };
     });
     const full = seen.find(([w]) => Number(w) === width)[1];
-    ctx.report.goal(`${source}${when}: first frame to ${width} pixels`, (full - seen[0][1]) / 1000, GOAL_S, "s");
+    ctx.report.measure(`${source}${when}: first frame to full width`, (full - seen[0][1]) / 1000, "s");
   } finally {
     ctx.report.figure(`${source}${when}: widths since it was switched on`, seen.map(([w, at]) => `${w} after ${seconds(at - started)}`).join(", "));
   }

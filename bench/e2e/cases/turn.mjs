@@ -7,6 +7,7 @@ import { launch } from "../lib/browser.mjs";
 import { assert, Skip, until } from "../lib/check.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
+import { standing } from "../lib/standing.mjs";
 import { token } from "../lib/token.mjs";
 
 const run = promisify(execFile);
@@ -29,6 +30,7 @@ async function enter(ctx) {
 
 async function relayed(ctx) {
   const { nodes } = ctx.served;
+  standing.allow({ tcp: ["tess"] });
   const connect = { rtcConfig: { iceTransportPolicy: "relay" } };
   for (const [name, region, v0] of [["uma", "paris", false], ["tess", "lyon", true]]) {
     ctx.people[name] = await Person.enter(ctx.through, ctx.room, { name, url: nodes[region].ws, region, v0 }, { connect });
@@ -52,6 +54,7 @@ async function check(ctx) {
   const { ws } = ctx.served.nodes.lyon;
   const person = await Person.open(ctx.through, { name: "nora", url: ws });
   ctx.people.nora = person;
+  standing.allow({ reconnects: ["nora"], tcp: ["nora"] }); // each check joins again, one of them by TURN over TLS
   const names = ["Websocket", "WebRTC", "TURN", "Reconnect", "PublishAudio", "PublishVideo"];
   for (const name of names) {
     const found = await person.do(30, (_, url, key, what) => new window.LivekitClient.ConnectionCheck(url, key)[`check${what}`](), ws, token("check", "nora", {}, ctx.served.key), name);

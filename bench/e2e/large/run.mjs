@@ -70,7 +70,7 @@ async function measure() {
     more: [`--unsafely-treat-insecure-origin-as-secure=${new URL(web.url).origin}`],
   });
   ctx.undo.push(() => browser.close());
-  const { page } = await open(browser, "chromium", web.url, ctx.out, { viewport: { width: 1280, height: 720 } });
+  const { page } = await open(browser, "chromium", web.url, ctx.out, { watch: false, viewport: { width: 1280, height: 720 } });
   await limitUplink(ns, options.uplink);
 
   // Two cores cannot carry both Chromium and the subscriptions of 150 bots, so the bots only publish.

@@ -1,27 +1,46 @@
 // Acts: cases that share a room and its people. What an act opens is closed when it
-// ends, whatever happened in it.
+// ends, whatever happened in it. An act or a case declares in its allow field what the standing
+// checks tolerate while it runs (Allowance in standing.mjs).
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { within } from "./check.mjs";
+import { standing } from "./standing.mjs";
 
 /** Whether --only asks for this case; the vital ones of an act come along. */
-const wanted = (only, act, c) => !only || `${act.name}: ${c.name}`.includes(only);
+const wanted = (only, act, c) => !only || only.some((text) => `${act.name}: ${c.name}`.includes(text));
 
 export const asked = (only, act) => act.cases.some((c) => wanted(only, act, c));
 
 /**
- * Plays an act. If a case fails, the whole act is played once more, by new people in another
- * room: browsers on a busy machine fail now and then. What passes in one of the two is reported as unsteady.
+ * Plays an act. It is replayed once, in another room, if the machine was starved during its first failure, from which
+ * later ones may follow. Only a pass in the replay excuses a failure, and nothing excuses an error in a node's log.
  */
 export async function play(ctx, act, only, alive) {
   if (!asked(only, act)) return;
-  const start = ctx.report.results.length;
-  const results = () => ctx.report.results.slice(start);
-  await once(ctx, act, act.name, only, alive);
-  if (ctx.keep || !results().some((r) => r.error && !r.wanting)) return;
-  await once(ctx, act, `${act.name}-2`, only, alive);
-  const passed = new Set(results().filter((r) => !r.error).map((r) => r.name));
-  for (const r of results()) r.unsteady = Boolean(r.error) && passed.has(r.name);
+  const attempt = async (room) => {
+    const start = ctx.report.results.length;
+    await once(ctx, act, room, only, alive);
+    return ctx.report.results.slice(start);
+  };
+  const failures = (await attempt(act.name)).filter((r) => r.error);
+  const logged = failures.some((r) => r.violated.some((v) => v.kind === "errors"));
+  if (ctx.keep || !failures[0]?.starved || logged) return;
+  const replay = await attempt(`${act.name}-2`);
+  for (const failure of failures) failure.unsteady = replay.some((r) => r.name === failure.name && !r.error && !r.skipped);
+}
+
+/** Runs a case under the standing checks. Its result says, after a failure, whether the machine was starved. */
+async function runCase(ctx, act, c) {
+  const started = Date.now();
+  const revoke = c.allow && standing.allow(c.allow);
+  await ctx.report.run(`${act.name}: ${c.name}`, c.seconds, () => c.run(ctx), () => standing.collect());
+  const result = ctx.report.results.at(-1);
+  await revoke?.();
+  if (result.error) {
+    result.starved = await ctx.starvation.since(started);
+    console.log(`     ${result.starved ? `starved: ${result.starved}` : "the machine was not starved"}`);
+  }
+  return result;
 }
 
 /**
@@ -31,16 +50,18 @@ export async function play(ctx, act, only, alive) {
 async function once(ctx, act, room, only, alive) {
   Object.assign(ctx, { room, people: {}, guests: [], undo: [] });
   console.log(`-- ${room}`);
+  standing.allow(act.allow);
   try {
     for (const c of act.cases) {
       if (!c.vital && !wanted(only, act, c)) continue;
       alive();
-      const ok = await ctx.report.run(`${act.name}: ${c.name}`, c.seconds, () => c.run(ctx), c.wanting);
-      if (!ok) await evidence(ctx, `${room} ${c.name}`);
-      if (!ok && c.vital) return;
+      const { error, skipped } = await runCase(ctx, act, c);
+      if (error) await evidence(ctx, `${room} ${c.name}`);
+      if ((error || skipped) && c.vital) return;
     }
   } finally {
-    if (!ctx.keep) await strike(ctx);
+    if (!ctx.keep) await runCase(ctx, act, { name: "teardown", seconds: 120, run: strike });
+    standing.reset();
   }
 }
 

@@ -3,6 +3,7 @@ import { createWriteStream } from "node:fs";
 import path from "node:path";
 import { chromium } from "playwright-core";
 import puppeteer from "puppeteer-core";
+import { standing } from "./standing.mjs";
 
 const args = [
   "--no-sandbox",
@@ -58,8 +59,8 @@ async function profile(browser, url, options) {
   return { page: await context.newPage(), end: () => context.close() };
 }
 
-/** Opens a page in a profile of its own, and keeps what it prints. */
-export async function open(browser, name, url, out, options = {}) {
+/** Opens a page in a profile of its own, and keeps what it prints. The standing checks watch it unless watch is false. */
+export async function open(browser, name, url, out, { watch = true, ...options } = {}) {
   const { page, end } = await profile(browser, url, options);
   const file = createWriteStream(path.join(out, `${name}.console.log`));
   const lines = [];
@@ -79,6 +80,7 @@ export async function open(browser, name, url, out, options = {}) {
   page.on("pageerror", (err) => keep(`[uncaught] ${err.stack ?? err}`));
   page.on("crash", () => keep("[crash] the page's process ended"));
   page.on("requestfailed", (r) => keep(`[request failed] ${r.method()} ${r.url()} ${r.failure()?.errorText}`));
+  if (watch) await standing.watchPage(name, page);
   await page.goto(url);
   const close = async () => {
     await end();

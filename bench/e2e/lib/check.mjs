@@ -62,8 +62,8 @@ export class Report {
     this.started = Date.now();
   }
 
-  /** wanting says why a case may still fail: then its failure is told, and counted apart. */
-  async run(name, seconds, body, wanting = null) {
+  /** Returns whether the case passed. violations is called after it, and any that it returns fail even a skipped case. */
+  async run(name, seconds, body, violations = async () => []) {
     const t0 = Date.now();
     let error = null;
     let skipped = null;
@@ -73,9 +73,14 @@ export class Report {
       if (err instanceof Skip) skipped = err.message;
       else error = err instanceof Failure ? err.message : err.stack || String(err);
     }
+    const violated = await violations();
+    if (violated.length > 0) {
+      error = [error, ...violated.map((v) => `standing check at ${v.at.toISOString()}: ${v.text}`)].filter(Boolean).join("\n");
+      skipped = null;
+    }
     const ms = Date.now() - t0;
-    this.results.push({ name, ms, error, skipped, wanting });
-    console.log(`${error && wanting ? "WANT" : error ? "FAIL" : skipped ? "skip" : "ok  "} ${name}${skipped ? `: ${skipped}` : ""}  (${(ms / 1000).toFixed(1)} s)`);
+    this.results.push({ name, ms, error, skipped, violated });
+    console.log(`${error ? "FAIL" : skipped ? "skip" : "ok  "} ${name}${skipped ? `: ${skipped}` : ""}  (${(ms / 1000).toFixed(1)} s)`);
     if (error) console.log(error.replace(/^/gm, "     "));
     return !error && !skipped;
   }
@@ -86,23 +91,18 @@ export class Report {
     if (numbers) this.numbers[name] = numbers;
   }
 
-  /** A figure that is to be no more than a limit. Missing it is told and fails nothing: machines differ. */
-  goal(name, value, limit, unit) {
-    const reached = value <= limit;
-    this.figure(name, `${+value.toFixed(1)} ${unit}, ${reached ? "reached" : "NOT reached"}: at most ${limit} ${unit}`, { value, limit, reached });
+  /** Records a figure that is a single number. timings.mjs has the limits. */
+  measure(name, value, unit) {
+    this.figure(name, `${+value.toFixed(1)} ${unit}`, { value, unit });
   }
 
   get failed() {
-    return this.results.filter((r) => r.error && !r.wanting && !r.unsteady);
+    return this.results.filter((r) => r.error && !r.unsteady);
   }
 
-  /** Failed in one of the two times that their act was played. */
+  /** Failed on a starved machine, and passed when their act was replayed. */
   get unsteady() {
     return this.results.filter((r) => r.unsteady);
-  }
-
-  get wanting() {
-    return this.results.filter((r) => r.error && r.wanting);
   }
 
   get skipped() {

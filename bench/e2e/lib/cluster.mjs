@@ -4,6 +4,7 @@ import { createWriteStream } from "node:fs";
 import net from "node:net";
 import { promisify } from "node:util";
 import { Failure, Hopeless, until } from "./check.mjs";
+import { standing } from "./standing.mjs";
 
 const run = promisify(execFile);
 const TAIL_LINES = 60;
@@ -55,7 +56,8 @@ export class Cluster {
       if (await listening(port)) throw new Failure(`port ${port} is already taken: is another maille running?`);
     }
     const t0 = Date.now();
-    this.log = createWriteStream(this.logFile);
+    this.log = createWriteStream(this.logFile, { flags: "a" });
+    standing.watchLog(this.logFile);
     const args = ["dev", "--loudest", "0", "--regions", this.regions.join()];
     this.child = spawn(this.binary, args, { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, NO_COLOR: "1", ...this.env } });
     running.add(this);

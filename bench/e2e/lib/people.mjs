@@ -5,7 +5,7 @@
 // one (/rtc/v1, the default).
 import { nodes } from "./cluster.mjs";
 import { open } from "./browser.mjs";
-import { within } from "./check.mjs";
+import { until, within } from "./check.mjs";
 import { token } from "./token.mjs";
 
 export const cast = [
@@ -69,6 +69,20 @@ export class Person {
 
   seen(want, since) {
     return this.ask(5, "seen", want, since);
+  }
+
+  /** Waits for the end of a reconnect since a mark. Returns the milliseconds until the SDK reported it. */
+  async reconnected(mark) {
+    const t0 = Date.now();
+    await until(`${this.name} has reconnected`, 25, async () => {
+      const types = (await this.seen({}, mark)).map((e) => e.type);
+      return types.includes("reconnected") || types;
+    });
+    const reported = Date.now() - t0;
+    // For two seconds after a full reconnect is reported, the SDK's engine still holds reliable messages
+    // for a replay that only a resume makes, so they are lost in the client.
+    await until(`${this.name}'s engine has finished reconnecting`, 12, () => this.do(5, (c) => !c.room.engine.attemptingReconnect && !c.room.engine.pendingReconnect));
+    return reported;
   }
 
   close() {

@@ -6,11 +6,19 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { randomBytes } from "node:crypto";
 import os from "node:os";
 import path from "node:path";
-import { Failure, Hopeless, until } from "./check.mjs";
+import { Failure, Hopeless, Skip, until } from "./check.mjs";
 import { cli, nodesAt, STOP_MS } from "./cluster.mjs";
+import { standing } from "./standing.mjs";
 
 const all = [];
 process.on("exit", () => all.forEach((served) => served.kill()));
+
+/** Returns an address of this machine for nodes that serve Firefox, which sends no UDP to a loopback address. */
+export function interfaceAddress() {
+  const found = Object.values(os.networkInterfaces()).flat().find((a) => a.family === "IPv4" && !a.internal);
+  if (!found) throw new Skip("Firefox needs a network interface besides loopback");
+  return found.address;
+}
 
 export class Served {
   /** more returns further settings of a region's node; it gets the folder of its certificate. */
@@ -58,8 +66,9 @@ export class Served {
   spawn(region) {
     const config = path.join(this.dir, region, "node.yaml");
     const log = createWriteStream(path.join(this.out, `maille-${region}.log`), { flags: "a" });
+    standing.watchLog(log.path);
     const child = spawn(this.binary, ["serve", "--config", config], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...this.env, NO_COLOR: "1" } });
-    child.stdout.pipe(log);
+    child.stdout.pipe(log, { end: false });
     child.stderr.pipe(log);
     child.ended = new Promise((resolve) => child.once("exit", resolve));
     this.children.push(Object.assign(child, { region }));

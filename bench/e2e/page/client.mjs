@@ -112,7 +112,8 @@ class Client {
         this.note("data", { from: who(from), topic, text: decoder.decode(bytes) }),
       )
       .on(RoomEvent.ChatMessage, (m, from) => this.note("chat", { from: who(from), text: m.message }));
-    room.registerTextStreamHandler("lk.chat", async (reader, from) => {
+    // livekit-client-old has no text streams.
+    room.registerTextStreamHandler?.("lk.chat", async (reader, from) => {
       const text = await reader.readAll();
       this.note("text", { from: from.identity, text });
     });

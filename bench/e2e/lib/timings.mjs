@@ -1,0 +1,43 @@
+// The limits of `make bench-timings`. They hold on an idle machine only, so `make e2e` just prints these measurements.
+import { assert } from "./check.mjs";
+
+/** By act, the maximum of each measurement, in the unit in which the act passes it to Report.measure. */
+export const limits = {
+  drain: { "drain: longest video freeze": 500 },
+  live: { "new subscriber: median time from receiving a frame to showing it": 100 },
+  sharp: { "camera: first frame to full width": 2, "screen_share: first frame to full width": 2 },
+  "sharp-busy": { "camera, busy machine: first frame to full width": 2, "screen_share, busy machine: first frame to full width": 2 },
+  narrow: {
+    "congested link: time to the lowest layer": 3,
+    "congested link: concealed audio": 3,
+    "congested link: time on the highest layer": 0,
+    "recovered link: time to the highest layer": 15,
+  },
+  broadcast: {
+    "rtmp: longest time between two packets of a track": 100,
+    "srt: longest time between two packets of a track": 100,
+    "rtmp: longest silence of the speaker": 100,
+    "srt: longest silence of the speaker": 100,
+  },
+  "proxy-nginx": { "nginx, node killed: longest audio gap": 1500 },
+  "proxy-haproxy": { "haproxy, node killed: longest audio gap": 1500 },
+  "proxy-caddy": { "caddy, node killed: longest audio gap": 1500 },
+  "proxy-traefik": { "traefik, node killed: longest audio gap": 1500 },
+  "proxy-frozen": { "haproxy, node frozen: longest audio gap": 1500 },
+};
+
+/**
+ * Adds a result for each limit of an act. A missing measurement fails too.
+ * @param {import("./check.mjs").Report} report
+ * @param {string} act
+ * @returns {Promise<void>}
+ */
+export async function checkTimings(report, act) {
+  for (const [name, limit] of Object.entries(limits[act])) {
+    await report.run(name, 1, async () => {
+      assert(name in report.numbers, "not measured");
+      const { value, unit } = report.numbers[name];
+      assert(value <= limit, `${report.figures[name]} exceeds the limit of ${limit} ${unit}`);
+    });
+  }
+}
