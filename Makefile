@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -64,6 +64,7 @@ $(NODE_MODULES): bench/e2e/package-lock.json
 e2e: build $(NODE_MODULES) ## test real Chromium and Firefox with the unmodified livekit-client against three nodes; as root, also test a congested link
 	@if python3 -c 'import ensurepip, sys; assert sys.version_info >= (3, 11)' 2>/dev/null; then $(MAKE) --no-print-directory $(VENV)/ready; \
 		else echo 'skipping the Python SDK tests: they require Python 3.11 or later with ensurepip (Debian: python3-venv)'; fi
+	node --test --test-reporter spec bench/e2e/test/*.test.mjs
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e
 
 picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
@@ -89,6 +90,9 @@ bench-serial: ## measure the largest share of a 16-shard node's CPU time that on
 bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
+
+bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (6 min, requires root and an idle machine); ARGS='--only drain' selects acts
+	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --timings $(ARGS)
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (5 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
