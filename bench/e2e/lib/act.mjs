@@ -19,7 +19,7 @@ export async function play(ctx, act, only, alive) {
   if (!asked(only, act)) return;
   const attempt = async (room) => {
     const start = ctx.report.results.length;
-    await once(ctx, act, room, only, alive);
+    await playOnce(ctx, act, room, only, alive);
     return ctx.report.results.slice(start);
   };
   const failures = (await attempt(act.name)).filter((r) => r.error);
@@ -47,7 +47,7 @@ async function runCase(ctx, act, c) {
  * Runs the cases of an act in order. A vital case that fails ends the act; alive says
  * whether it makes sense to go on.
  */
-async function once(ctx, act, room, only, alive) {
+export async function playOnce(ctx, act, room = act.name, only = null, alive = () => {}) {
   Object.assign(ctx, { room, people: {}, guests: [], undo: [] });
   console.log(`-- ${room}`);
   standing.allow(act.allow);
@@ -80,7 +80,7 @@ async function evidence(ctx, name) {
   const look = async () => {
     for (const v of views) await within("a screenshot", 5, v.page.screenshot({ path: `${at}-${v.name}.png` })).catch(() => {});
     for (const args of [["status", "--json"], ["room", "show", ctx.room, "--json"]]) {
-      facts[args[0]] = await ctx.cluster.cli(...args).then(JSON.parse).catch(String);
+      facts[args[0]] = await ctx.cluster?.cli(...args).then(JSON.parse).catch(String);
     }
     for (const p of Object.values(ctx.people)) {
       facts[p.name] = {

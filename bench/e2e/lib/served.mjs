@@ -63,11 +63,17 @@ export class Served {
     });
   }
 
+  /** Replace this to run a node's command through another program. */
+  wrap(_region, command) {
+    return command;
+  }
+
   spawn(region) {
     const config = path.join(this.dir, region, "node.yaml");
     const log = createWriteStream(path.join(this.out, `maille-${region}.log`), { flags: "a" });
     standing.watchLog(log.path);
-    const child = spawn(this.binary, ["serve", "--config", config], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...this.env, NO_COLOR: "1" } });
+    const [program, ...args] = this.wrap(region, [this.binary, "serve", "--config", config]);
+    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...this.env, NO_COLOR: "1" } });
     child.stdout.pipe(log, { end: false });
     child.stderr.pipe(log);
     child.ended = new Promise((resolve) => child.once("exit", resolve));

@@ -138,6 +138,20 @@ class Client {
     return p;
   }
 
+  /** The RTCRtpReceiver and the media element of a track, while it is subscribed. */
+  remote(identity, source) {
+    const track = this.room.remoteParticipants.get(identity)?.getTrackPublication(source)?.track;
+    return { receiver: track?.receiver, element: track?.attachedElements[0] };
+  }
+
+  connected() {
+    return this.room.state === "connected";
+  }
+
+  cameraHeight() {
+    return this.room.localParticipant.getTrackPublication("camera").track.mediaStreamTrack.getSettings().height;
+  }
+
   /** What arrives, by "identity/source". */
   async received() {
     const out = {};
