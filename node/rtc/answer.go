@@ -2,6 +2,7 @@ package rtc
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"maille/node/guard"
@@ -49,6 +50,7 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	p.candidates = 0
 	p.updateSections(in)
+	p.rejectSurplus()
 	if p.role == Duplex {
 		p.freeSections(restarted)
 		p.leaveRejected()
@@ -81,14 +83,17 @@ func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 		}
 	}
 	p.up.answers++
-	answer := p.complete(out, false)
+	// The bundle must start with the section that the client tagged (RFC 9143 section 7.3.1).
+	tagged := max(0, slices.Index(in.Sections, in.Tagged()))
+	answer := p.complete(slices.Concat(out[tagged:], out[:tagged]), false)
+	answer.Sections = out
 	if p.role == Duplex {
 		p.answered(restarted)
 	}
 	return answer
 }
 
-// updateSections reads the media sections of a client's offer, which may have added sections since the previous offer.
+// updateSections reads the media sections of a client's offer, which may have added or recycled sections.
 func (p *Peer) updateSections(in *sdp.Description) {
 	known := make(map[string]*section, len(p.sections))
 	for _, s := range p.sections {
@@ -98,7 +103,9 @@ func (p *Peer) updateSections(in *sdp.Description) {
 	codecs, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
 	for _, theirs := range in.Sections {
 		s := known[theirs.Mid]
-		if s == nil {
+		if s != nil && s.kind == theirs.Kind {
+			delete(known, s.mid)
+		} else {
 			s = &section{mid: theirs.Mid, kind: theirs.Kind}
 		}
 		s.theirs, s.codecs, s.ids = theirs, nil, ids.get(theirs.Template(), theirs.Extensions)
@@ -110,6 +117,9 @@ func (p *Peer) updateSections(in *sdp.Description) {
 			s.codecs = codecs.get(theirs.Template(), func() []sdp.Codec { return p.role.usable(theirs, nil) })
 		}
 		p.sections = append(p.sections, s)
+	}
+	for _, recycled := range known {
+		p.displace(recycled.sub)
 	}
 }
 
@@ -126,12 +136,14 @@ func (p *Peer) complete(sections []*sdp.Section, offer bool) *sdp.Description {
 // node has requested.
 func (p *Peer) offerBounds() sdp.Bounds {
 	b := sdp.OfferBounds
-	if p.role == Duplex {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		b.Sections = min(b.Sections+p.down.requests.requested, sdp.MaxSections)
-		b.Bytes = sdp.MaxAnswerBytes
+	b.Bytes = sdp.MaxAnswerBytes
+	if p.role != Duplex {
+		b.Sections += sdp.MaxIdleSections // removing the track of a sendrecv section leaves it recvonly, which is idle here
+		return b
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b.Sections, b.Idle = min(b.Sections+p.down.requests.requested, sdp.MaxSections), sdp.MaxIdleSections
 	return b
 }
 

@@ -8,8 +8,8 @@ import (
 	"maille/relay/codec"
 )
 
-// maxStreams limits the SSRCs of a connection. It allows for all encodings and their RTX streams, doubled to cover SSRC
-// changes.
+// maxStreams limits the concurrent SSRCs of a connection. It allows for all encodings and their RTX streams, doubled to
+// cover SSRC changes.
 const maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
 
 // fromClient implements rtpio.Handler for the client's packets. Its Control method is in rtcp.go.

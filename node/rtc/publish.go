@@ -35,8 +35,8 @@ type uplink struct {
 	answers     int                   // number of answers sent
 	ids         extensionIDs          // shared by all sections (RFC 8843 section 9.1)
 	streamNames map[uint32]streamName // mid and rid by SSRC; see uplink.name
-	// unidentified is also keyed by SSRC. It has at most maxStreams entries, because package media accepts no more
-	// streams.
+	// unidentified is also keyed by SSRC. The last packets of unpublished tracks leave entries behind, so it is emptied
+	// when it has maxStreams of them.
 	unidentified map[uint32]*unidentifiedStream
 }
 
@@ -113,6 +113,7 @@ func (p *Peer) adopt() {
 	for _, s := range before {
 		p.unpublish(s, false)
 	}
+	p.up.forgetNames()
 	p.match()
 }
 

@@ -25,7 +25,7 @@ func SubscriptionLimits(smallBundle bool) [2]int {
 	return [2]int{MaxSubscriptions, MaxSubscriptions}
 }
 
-// section is an m-line of the connection. Its position and mid never change.
+// section is an m-line of the connection. Its mid and kind never change: a recycled m-line is a new section.
 type section struct {
 	mid, kind string       // kind is "audio", "video" or "application"
 	theirs    *sdp.Section // this section in the client's latest description; nil before the first one
@@ -323,10 +323,17 @@ func (p *Peer) extensions(s *section) []string {
 // leaveRejected frees the sections in which the client no longer accepts media. The caller holds mu.
 func (p *Peer) leaveRejected() {
 	for _, s := range p.sections {
-		if sub := s.sub; sub != nil && (!s.theirs.Takes || len(s.codecs) == 0) {
-			sub.leave()
-			p.down.unassigned = append(p.down.unassigned, sub)
+		if !s.theirs.Takes || len(s.codecs) == 0 {
+			p.displace(s.sub)
 		}
+	}
+}
+
+// displace makes a subscription wait for another section, unless it is nil or has ended. The caller holds mu.
+func (p *Peer) displace(sub *Subscriber) {
+	if sub != nil && !slices.Contains(p.down.ended, sub) {
+		sub.leave()
+		p.down.unassigned = append(p.down.unassigned, sub)
 	}
 }
 

@@ -2,6 +2,7 @@ package rtc
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"maille/relay"
@@ -72,6 +73,13 @@ func (u *uplink) name(ssrc uint32, id streamName) {
 	}
 }
 
+// forgetNames makes space for new names once half of it is used, by deleting those of unpublished tracks.
+func (u *uplink) forgetNames() {
+	if len(u.streamNames) >= maxStreams/2 {
+		maps.DeleteFunc(u.streamNames, func(_ uint32, id streamName) bool { return u.sections[id.mid] == nil })
+	}
+}
+
 // Stream is one RTP stream that a client sends. Browsers identify simulcast streams in header extensions, but only
 // until they receive an RTCP report for them (RFC 8852). A client that migrates from another node no longer sends those
 // extensions, so the previous node hands over the mapping: it reads Peer.Streams, and this node sets Expect.Streams.
@@ -126,7 +134,7 @@ func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
 	}
 	s := p.up.unidentified[ssrc]
 	if s == nil {
-		if p.up.unidentified == nil {
+		if p.up.unidentified == nil || len(p.up.unidentified) == maxStreams {
 			p.up.unidentified = make(map[uint32]*unidentifiedStream)
 		}
 		s = &unidentifiedStream{since: in.Arrived}

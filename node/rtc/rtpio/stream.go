@@ -3,6 +3,7 @@ package rtpio
 import (
 	"encoding/binary"
 	"sync/atomic"
+	"time"
 
 	"maille/node/guard"
 	"maille/node/rtc/srtp"
@@ -15,6 +16,9 @@ const (
 	// every track that a client may send before announcing it.
 	maxWaitingStream = 512
 	maxWaiting       = 4096
+	// endedTimeout is how long a stream without a Taker must be silent before a new stream may replace it. It also
+	// limits how fast a client can cycle through SSRCs.
+	endedTimeout = int64(10 * time.Second)
 )
 
 // Stream is the RTP stream that a client sends under one SSRC.
@@ -26,6 +30,7 @@ type Stream struct {
 	crypto  srtp.Incoming
 	waiting []*relay.Packet
 	sizes   []int
+	arrived int64 // time of the latest packet
 	reception
 }
 
@@ -66,13 +71,14 @@ func (c *Client) handleRTP(p *relay.Packet, b []byte) error {
 		return err
 	}
 	if !known {
-		if len(c.streams) == c.maxStreams {
+		if len(c.streams) == c.maxStreams && !c.evictEnded(p.Arrived) {
 			p.Release()
 			c.handler.Flooded(len(c.streams)+1, c.maxStreams)
 			return nil
 		}
 		c.streams[ssrc] = s
 	}
+	s.arrived = p.Arrived
 	if c.recordArrival(opened, head, p.Arrived); !c.reportPending {
 		c.reportPending = true
 		c.job.RunAt(c.lastReport + reportInterval)
@@ -80,6 +86,24 @@ func (c *Client) handleRTP(p *relay.Packet, b []byte) error {
 	s.record(binary.BigEndian.Uint16(opened[2:]), binary.BigEndian.Uint32(opened[4:]), p.Arrived)
 	c.deliver(s, p, len(opened))
 	return nil
+}
+
+// evictEnded removes the stream that ended first, and reports whether there was one. Streams are kept until their slot
+// is needed, because they hold the SRTP rollover counter and replay window. The caller must hold mu.
+func (c *Client) evictEnded(now int64) bool {
+	var oldest *Stream
+	for _, s := range c.streams {
+		if s.taker.Load() == nil && (oldest == nil || s.arrived < oldest.arrived) {
+			oldest = s
+		}
+	}
+	if oldest == nil || now-oldest.arrived < endedTimeout {
+		return false
+	}
+	c.waiting -= len(oldest.waiting)
+	oldest.drop()
+	delete(c.streams, oldest.SSRC)
+	return true
 }
 
 // deliver passes a packet to the stream's Taker. The caller must hold mu.

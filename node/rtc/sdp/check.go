@@ -14,12 +14,16 @@ import (
 // Limits on a client's description. Checking a description that reaches all of them takes about 10 ms of CPU time per
 // MB.
 const (
+	// MaxOfferSections limits the m-lines that a client uses for its own tracks and for data at one time.
 	MaxOfferSections = 32
+	// MaxIdleSections limits the additional m-lines that unpublished tracks leave behind. Browsers recycle them. A
+	// client that does not, such as pion, can share its screen with audio 256 times.
+	MaxIdleSections = 512
 	// MaxSectionsPerKind limits the audio tracks that a client receives, and separately the video tracks.
 	// An m-line never changes its kind, so with one limit for both, cameras could use up the m-lines for audio.
 	MaxSectionsPerKind = 512
-	// MaxSections limits all m-lines: those for received audio and video, plus those for the client's own tracks and
-	// for data.
+	// MaxSections limits the m-lines in use: those for received audio and video, plus those for the client's own tracks
+	// and for data.
 	MaxSections = 2*MaxSectionsPerKind + MaxOfferSections
 	// maxSectionBytes is four times what Chromium writes for a video section.
 	maxSectionBytes = 24 << 10
@@ -37,6 +41,7 @@ const (
 type Bounds struct {
 	Bytes, Sections int
 	Sending         int // sections in which the client sends
+	Idle            int // idle sections that are allowed in addition to Sections
 }
 
 var (
@@ -75,8 +80,8 @@ func Check(text string, limits Bounds) (*Description, error) {
 	d := &Description{Session: *s}
 	var known templates
 	for text != "" {
-		if len(d.Sections) == limits.Sections {
-			return nil, Limit("SDP sections", limits.Sections+1, limits.Sections)
+		if n := limits.Sections + limits.Idle; len(d.Sections) == n {
+			return nil, Limit("SDP sections", n+1, n)
 		}
 		if s, text = known.cut(text); s == nil {
 			var section string
@@ -178,7 +183,7 @@ func (l Line) check(fingerprint *string) error {
 
 func (d *Description) checkSections(limits Bounds) error {
 	mids := make(map[string]bool, len(d.Sections))
-	sending := 0
+	sending, used := 0, 0
 	for _, s := range d.Sections {
 		switch {
 		case s.Kind != "audio" && s.Kind != "video" && s.Kind != "application":
@@ -202,6 +207,12 @@ func (d *Description) checkSections(limits Bounds) error {
 		if s.Sends {
 			sending++
 		}
+		if !s.Idle() {
+			used++
+		}
+	}
+	if used > limits.Sections {
+		return Limit("SDP sections in use", used, limits.Sections)
 	}
 	if sending > limits.Sending {
 		return Limit("SDP sending sections", sending, limits.Sending)

@@ -5,6 +5,7 @@
 package sdp
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,8 @@ import (
 type Description struct {
 	Session  Section // the lines before the first m-line
 	Sections []*Section
-	Ufrag    string // the session's ICE username fragment
+	Ufrag    string   // the session's ICE username fragment
+	tagged   *Section // see Tagged
 }
 
 type Section struct {
@@ -100,28 +102,36 @@ func parseSection(text, direction string) *Section {
 func (d *Description) resolve() {
 	groups := d.Session.lines("a=group")
 	bundled := make(map[string]bool, len(d.Sections))
+	tag := ""
 	for _, l := range groups {
 		_, mids, _ := strings.Cut(l.Value, " ")
 		for mid := range strings.FieldsSeq(mids) {
-			bundled[mid] = true
+			bundled[mid], tag = true, cmp.Or(tag, mid)
 		}
 	}
-	d.Ufrag = d.Session.value("a=ice-ufrag")
 	for i, s := range d.Sections {
-		if d.Ufrag == "" {
-			d.Ufrag = s.value("a=ice-ufrag")
-		}
 		// Port 0 rejects a section, unless it shares the port of another (RFC 9143 section 6).
 		if s.Port == "0" && !s.has("a=bundle-only") {
 			continue
 		}
 		s.Open = i == 0 && len(groups) == 0 || bundled[s.Mid]
+		if s.Open && (d.tagged == nil || s.Mid == tag && s.has("a=ice-ufrag")) {
+			d.tagged = s
+		}
 		if s.Kind != "application" {
 			s.Sends = s.directionSends()
 			s.Takes = s.direction != "a=sendonly" && s.direction != "a=inactive"
 		}
 	}
+	d.Ufrag = cmp.Or(d.Tagged().value("a=ice-ufrag"), d.Session.value("a=ice-ufrag"))
 }
+
+// Tagged returns the section whose transport the bundle uses, or an empty section if none is open. It is the first one
+// that a=group:BUNDLE lists (RFC 9143 section 7.2.1), which is no longer the first m-line once that has been recycled.
+func (d *Description) Tagged() *Section { return cmp.Or(d.tagged, new(Section)) }
+
+// Idle reports whether s is an audio or video section that is inactive or rejected.
+func (s *Section) Idle() bool { return s.Kind != "application" && !s.Sends && !s.Takes }
 
 func (s *Section) directionSends() bool {
 	return s.direction != "a=recvonly" && s.direction != "a=inactive"

@@ -32,12 +32,9 @@ type Transport struct {
 // Transport returns the transport parameters of a client's description. They contain no candidates, because an ICE-lite
 // node never initiates checks. The error is ErrRefused.
 func (d *Description) Transport() (Transport, error) {
-	// The attributes that bundled sections share are in the first section (RFC 8843 section 7) or at session level.
-	first := new(Section)
-	if i := slices.IndexFunc(d.Sections, func(s *Section) bool { return s.Open }); i >= 0 {
-		first = d.Sections[i]
-	}
-	value := func(key string) string { return strings.TrimSpace(cmp.Or(first.value(key), d.Session.value(key))) }
+	// The attributes that bundled sections share are in the tagged section (RFC 8843 section 7) or at session level.
+	tagged := d.Tagged()
+	value := func(key string) string { return strings.TrimSpace(cmp.Or(tagged.value(key), d.Session.value(key))) }
 	t := Transport{
 		Ufrag: value("a=ice-ufrag"), Password: value("a=ice-pwd"), Fingerprint: value("a=fingerprint"), Setup: value("a=setup"),
 		MixedExtensions: d.Session.has("a=extmap-allow-mixed"),
