@@ -16,9 +16,9 @@ import (
 // client is a TURN client, identified by its UDP address or its connection.
 type client struct {
 	port   *port
-	addr   netip.AddrPort
-	net    net.Addr    // the same address as a net.Addr, for pion/turn
-	unit   *fault.Unit // a panic disconnects the client
+	addr   netip.AddrPort // the remote address, unless assignAddress replaces it
+	net    net.Addr       // the same address as a net.Addr, for pion/turn
+	unit   *fault.Unit    // a panic disconnects the client
 	relay  atomic.Pointer[allocation]
 	stream *stream // nil for UDP
 	// socket and local are used only for UDP. local is the address that the client sends to and that replies must come
@@ -96,7 +96,7 @@ func appendHeader(b []byte, channel uint16, n int) []byte {
 // openUDP serves clients on a UDP socket.
 func (s *Server) openUDP(conn net.PacketConn) error {
 	socket := udp.New(conn, now)
-	p, err := s.open(UDP, conn.LocalAddr(), socket.Close)
+	p, err := s.open(UDP, socket.Close)
 	if err != nil {
 		return err
 	}

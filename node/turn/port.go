@@ -40,8 +40,9 @@ type port struct {
 	handling    atomic.Pointer[message]
 	allocations atomic.Int32
 
-	mu      sync.RWMutex // guards clients
-	clients map[netip.AddrPort]*client
+	mu            sync.RWMutex // guards the fields below
+	clients       map[netip.AddrPort]*client
+	lastDummyPort uint16
 }
 
 // message is a control message from a client.
@@ -54,9 +55,9 @@ type message struct {
 }
 
 // open starts pion/turn on a port. On error it closes the socket.
-func (s *Server) open(name string, local net.Addr, closer func() error) (*port, error) {
+func (s *Server) open(name string, closer func() error) (*port, error) {
 	p := &port{
-		server: s, name: name, local: local, closer: closer,
+		server: s, name: name, local: s.localAddr(), closer: closer,
 		control: make(chan *message, controlQueueSize), done: make(chan struct{}), clients: make(map[netip.AddrPort]*client),
 	}
 	quiet := logging.NewDefaultLoggerFactory()
@@ -71,9 +72,7 @@ func (s *Server) open(name string, local net.Addr, closer func() error) (*port, 
 			p.sender().do(func() { username, key, ok = p.authenticate(r) })
 			return username, key, ok
 		},
-		// Clients that do not request an address family are given the media server's address family.
-		StrictAddressFamily: s.hasFamily(false),
-		PacketConnConfigs:   []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: permits}},
+		PacketConnConfigs: []turn.PacketConnConfig{{PacketConn: p, RelayAddressGenerator: relays{p}, PermissionHandler: permits}},
 		QuotaHandler: func(username, _ string, _ net.Addr) bool {
 			free := s.quota.free(username)
 			if !free {

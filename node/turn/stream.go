@@ -46,7 +46,7 @@ type sharedConn interface {
 
 // openStreams serves clients on a listener, with TLS if secure is not nil.
 func (s *Server) openStreams(name string, ln net.Listener, secure *tls.Config) error {
-	p, err := s.open(name, ln.Addr(), ln.Close)
+	p, err := s.open(name, ln.Close)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Conf
 	if shared, ok := conn.(sharedConn); ok {
 		st.raw, st.authenticated = shared.NetConn(), func(string) { shared.Authenticated() }
 	} else {
-		st.authenticated = func(username string) { ln.(*guard.Listener).Authenticated(c.addr, username) }
+		st.authenticated = func(username string) { ln.(*guard.Listener).Authenticated(addrPort(conn.RemoteAddr()), username) }
 	}
 	handshake := func() error { return nil }
 	if secure != nil {
@@ -106,7 +106,7 @@ func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Conf
 }
 
 // add registers a connection so that it can receive responses and is closed with the port. It returns false if the port
-// is closing.
+// is closing or full.
 func (p *port) add(c *client) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -114,6 +114,9 @@ func (p *port) add(c *client) bool {
 	case <-p.done:
 		return false
 	default:
+	}
+	if !p.assignAddress(c) {
+		return false
 	}
 	p.clients[c.addr] = c
 	return true
