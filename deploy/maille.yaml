@@ -168,6 +168,10 @@ bandwidth_mbit: 0
 # log accepts a forwarded client address only from them.
 # trusted_proxies: 10.0.0.5, 10.8.0.0/24
 
+# Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), by the
+# name of their setting. Other hosts connect without one. See docs/mesh.md.
+# proxy_protocol: turn.tls_port, https.port
+
 # Confines API keys to the rooms of one application, with its own webhooks and quotas. A
 # key without a scope can use all rooms. Must be identical on all nodes.
 # scopes:

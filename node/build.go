@@ -22,6 +22,7 @@ import (
 	"maille/node/keys"
 	"maille/node/legacy"
 	"maille/node/overload"
+	"maille/node/proxyprotocol"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
@@ -185,8 +186,9 @@ func (b *builder) buildCore() (err error) {
 	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
 
+	network := &proxyprotocol.Net{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustedProxies.Contains, Refused: refused, Faults: b.faults, Log: b.log}
 	b.deps = feature.Deps{
-		Config: cfg, Log: b.log, Net: o.Net, Addresses: addresses, Refused: refused,
+		Config: cfg, Log: b.log, Net: network, Addresses: addresses, Refused: refused,
 		Faults: b.faults, Overload: &b.gate, Destinations: destination.Policy{Allow: cfg.Destinations.Allow, Deny: cfg.Destinations.Deny, Admin: cfg.Admin},
 		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
 		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,

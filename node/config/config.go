@@ -47,6 +47,7 @@ type Config struct {
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
 	RoomRegions     RoomRegions       `yaml:"room_regions"`
 	TrustedProxies  Prefixes          `yaml:"trusted_proxies"`
+	ProxyProtocol   []string          `yaml:"proxy_protocol"`
 	Destinations    Destinations      `yaml:"destinations"`
 	Capacity        Capacity          `yaml:"capacity"`
 	Scopes          Scopes            `yaml:"scopes"`

@@ -197,6 +197,10 @@ var meshFields = []Field{
 		Doc: "Addresses or networks of the proxies and load balancers in front of this node. The audit\nlog accepts a forwarded client address only from them.",
 	},
 	{
+		Key: "proxy_protocol", Example: "turn.tls_port, https.port", ptr: func(c *Config) any { return &c.ProxyProtocol },
+		Doc: "Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), by the\nname of their setting. Other hosts connect without one. See docs/mesh.md.",
+	},
+	{
 		Key: "scopes", Secret: true, ptr: func(c *Config) any { return &c.Scopes },
 		Example: "scopes:\n  - name: meet\n    keys: [\"meet-*\"]\n    rooms: [\"*-*-*-*-*\"]\n    webhook: {urls: [\"https://meet.example.org/webhooks/\"]}\n    max_rooms: 5000",
 		Doc:     "Confines API keys to the rooms of one application, with its own webhooks and quotas. A\nkey without a scope can use all rooms. Must be identical on all nodes.",

@@ -41,6 +41,7 @@ func (c Config) Validate() error {
 	v.iceServers()
 	v.https()
 	v.turn()
+	v.proxyProtocol()
 	v.webhook()
 	v.scopes()
 	v.sip()
