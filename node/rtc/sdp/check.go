@@ -71,9 +71,9 @@ func Check(text string, limits Bounds) (*Description, error) {
 	if len(text) > limits.Bytes {
 		return nil, Limit("SDP bytes", len(text), limits.Bytes)
 	}
-	fingerprint := ""
+	fingerprints := make(map[string]string)
 	session, text := cutSession(text)
-	s, err := checkSection(strings.Clone(session), "", &fingerprint)
+	s, err := checkSection(strings.Clone(session), "", fingerprints)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func Check(text string, limits Bounds) (*Description, error) {
 			var section string
 			section, text = cutSection(text)
 			section = strings.Clone(section) // so that the result does not retain all of text
-			if s, err = checkSection(section, d.Session.direction, &fingerprint); err != nil {
+			if s, err = checkSection(section, d.Session.direction, fingerprints); err != nil {
 				return nil, err
 			}
 			known.add(s, section)
@@ -98,7 +98,7 @@ func Check(text string, limits Bounds) (*Description, error) {
 	switch {
 	case len(d.Sections) == 0:
 		return nil, Refuse("SDP has no m-lines")
-	case fingerprint == "":
+	case len(fingerprints) == 0:
 		return nil, Refuse("SDP has no fingerprint")
 	}
 	if err := d.checkSections(limits); err != nil {
@@ -108,13 +108,13 @@ func Check(text string, limits Bounds) (*Description, error) {
 }
 
 // checkSection parses the session's lines or one media section.
-func checkSection(text, direction string, fingerprint *string) (*Section, error) {
+func checkSection(text, direction string, fingerprints map[string]string) (*Section, error) {
 	if err := checkLines(text); err != nil {
 		return nil, err
 	}
 	s := parseSection(text, direction)
 	for _, l := range s.Lines {
-		if err := l.check(fingerprint); err != nil {
+		if err := l.check(fingerprints); err != nil {
 			return nil, err
 		}
 	}
@@ -153,9 +153,10 @@ func hasControl(line string) bool {
 	return strings.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
 }
 
-// check rejects transport parameters that the node does not support, and header extensions without a valid ID. All
-// fingerprints in a session must be identical.
-func (l Line) check(fingerprint *string) error {
+// check rejects transport parameters that the node does not support, and header extensions without a valid ID. A
+// session has one certificate, and so at most one fingerprint per hash function (RFC 8122 section 5.1). check collects
+// them in fingerprints.
+func (l Line) check(fingerprints map[string]string) error {
 	first, _, _ := strings.Cut(l.Value, " ")
 	switch l.Key {
 	case "a=ice-lite":
@@ -165,13 +166,14 @@ func (l Line) check(fingerprint *string) error {
 			return Limit(l.Key[2:]+" bytes", len(l.Value), maxCredentials)
 		}
 	case "a=fingerprint":
-		if !slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, strings.ToLower(first)) { // other hashes are deprecated (RFC 8122 section 5)
+		hash := strings.ToLower(first)
+		if !slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, hash) { // other hashes are deprecated (RFC 8122 section 5)
 			return Refuse("unsupported fingerprint hash %q", first)
 		}
-		if *fingerprint != "" && !strings.EqualFold(*fingerprint, l.Value) {
+		if known, ok := fingerprints[hash]; ok && !strings.EqualFold(known, l.Value) {
 			return Refuse("SDP has conflicting fingerprints")
 		}
-		*fingerprint = l.Value
+		fingerprints[hash] = l.Value
 	case "a=extmap":
 		id, _, _ := strings.Cut(first, "/")
 		if n, err := strconv.ParseUint(id, 10, 8); err != nil || n == 0 {

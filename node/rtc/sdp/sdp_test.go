@@ -58,6 +58,8 @@ func TestCheck(t *testing.T) {
 		{"sha-1", strings.ReplaceAll(sdpOf(videoSection("0")...), "sha-256", "sha-1"), ErrRefused},
 		{"a second, weak fingerprint", sdpOf(videoSection("0", "a=fingerprint:md5 AA:BB")...), ErrRefused},
 		{"another fingerprint", sdpOf(videoSection("0", "a=fingerprint:sha-256 00:11")...), ErrRefused},
+		{"one fingerprint per hash, as in aiortc", sdpOf(videoSection("0", validFingerprint, "a=fingerprint:sha-384 00:11", "a=fingerprint:sha-512 22:33")...), nil},
+		{"another fingerprint after another hash", sdpOf(videoSection("0", "a=fingerprint:sha-384 00:11", "a=fingerprint:SHA-256 22:33")...), ErrRefused},
 		{"no fingerprint", strings.ReplaceAll(sdpOf(videoSection("0")...), "fingerprint", "footprint"), ErrRefused},
 		{"no section", sdpOf(), ErrRefused},
 		{"mid twice", sdpOf(append(videoSection("0"), videoSection("0")...)...), ErrRefused},
