@@ -37,10 +37,10 @@ const firefoxPrefs = {
   "datareporting.policy.dataSubmissionEnabled": false,
 };
 
-export async function launchFirefox({ executable = process.env.FIREFOX || "/usr/bin/firefox-esr", debuggingPort, prefs } = {}) {
+export async function launchFirefox({ executable = process.env.FIREFOX || "/usr/bin/firefox-esr", prefs, ...options } = {}) {
   // The window gives the viewport: to set one, puppeteer needs commands that an ESR does not have.
   const size = { defaultViewport: null, args: ["--width=1000", "--height=700"] };
-  const browser = await puppeteer.launch({ browser: "firefox", executablePath: executable, headless: true, ...size, debuggingPort, extraPrefsFirefox: { ...firefoxPrefs, ...prefs }, timeout: 30_000 });
+  const browser = await puppeteer.launch({ browser: "firefox", executablePath: executable, headless: true, ...size, ...options, extraPrefsFirefox: { ...firefoxPrefs, ...prefs }, timeout: 30_000 });
   browser.isFirefox = true;
   return browser;
 }
