@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -72,6 +73,10 @@ type Options struct {
 	Forget bool
 	// OnSignal is called with every signalling message from the server, on the goroutine that reads them.
 	OnSignal func(*livekit.SignalResponse)
+
+	// StartApp sets the following fields.
+	protocol    int  // the protocol version reported to /rtc, if not the default
+	fastPublish bool // a track's offer does not wait for the response to its AddTrack request
 }
 
 // maxMessageSize is the size limit for a signalling message from the server, in bytes.
@@ -206,7 +211,7 @@ func (c *Client) dial(ctx context.Context, resume bool) error {
 
 // joinQuery sets the query parameters for /rtc.
 func (c *Client) joinQuery(q url.Values, resume bool) {
-	q.Set("protocol", "17")
+	q.Set("protocol", strconv.Itoa(cmp.Or(c.opts.protocol, 17)))
 	q.Set("sdk", strings.ToLower(c.sdk().String()))
 	q.Set("version", "0.0.1")
 	q.Set("auto_subscribe", "1")

@@ -143,12 +143,20 @@ func (p *Published) add(ctx context.Context, req *livekit.AddTrackRequest, first
 	if err := p.c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: req}}); err != nil {
 		return err
 	}
+	if p.c.opts.fastPublish {
+		if err := p.attach(ctx, first); err != nil {
+			return err
+		}
+	}
 	select {
 	case p.Info = <-reply:
 	case <-p.c.left:
 		return p.c.Err()
 	case <-ctx.Done():
 		return fmt.Errorf("client: add track: %w", ctx.Err())
+	}
+	if p.c.opts.fastPublish {
+		return nil
 	}
 	return p.attach(ctx, first)
 }
