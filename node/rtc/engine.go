@@ -86,12 +86,17 @@ func NewEngine(cfg Config) (*Engine, error) {
 	})
 	e.media = rtpio.NewServer(rtpio.Config{
 		UDP: cfg.UDP, Now: e.now, Refused: e.refused, Faults: e.faults, Shards: cfg.Shards, AllLoops: cfg.AllLoops,
-		Other: func(d *udp.Datagram) { e.ice.Take(d.B, icelite.Path{Remote: d.From, Local: d.To}) },
+		Other: func(d *udp.Datagram) { e.ice.Take(d.B, pathOf(d)) },
 	})
 	if cfg.TCP != nil {
 		e.tcp = e.ice.Listen(cfg.TCP)
 	}
 	return e, nil
+}
+
+// pathOf returns the path on which a datagram arrived.
+func pathOf(d *udp.Datagram) icelite.Path {
+	return icelite.Path{Remote: d.From, Local: d.To, Relayed: rtpio.IsRelayed(d.From.Addr())}
 }
 
 // SetHostIPs changes the addresses for the node's candidates. ips must not be empty. Existing connections keep their

@@ -2,7 +2,6 @@ package rtc
 
 import (
 	"slices"
-	"time"
 
 	"maille/relay"
 	"maille/relay/codec"
@@ -68,20 +67,6 @@ func (p *Peer) occupy(s *Subscriber) error {
 	s.takeOver(before)
 	p.jobs.wait.RunAt(p.engine.now())
 	return nil
-}
-
-// aliveInterval is how often received media renews the client's consent, in place of a connectivity check. ffmpeg 8.0
-// sends no checks once it is connected, and older versions of GStreamer send one every 25 s. It must be shorter than
-// icelite.DisconnectedTimeout.
-const aliveInterval = 4 * time.Second
-
-// maintain starts new subscribers, and keeps the connection alive for a client that sends only media.
-func (p *Peer) maintain(now int64) (next int64) {
-	p.startSubscribers()
-	if p.media.Active() {
-		p.transport.ice.Refresh()
-	}
-	return now + int64(aliveInterval)
 }
 
 // takeOver continues the RTP stream of an ended subscription. s is not visible to other goroutines yet.

@@ -131,7 +131,7 @@ func TestPublisherLikeFFmpeg(t *testing.T) {
 			t.Errorf("%d packets in a minute", n)
 		}
 		w.router.AddChunkFilter(func(vnet.Chunk) bool { return false })
-		time.Sleep(icelite.DisconnectedTimeout + icelite.FailedTimeout + 2*aliveInterval)
+		time.Sleep(icelite.DisconnectedTimeout + icelite.FailedTimeout + time.Second)
 		if got := o.last(); got != Failed {
 			t.Errorf("long after the last packet: %v", got)
 		}

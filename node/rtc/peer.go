@@ -227,7 +227,7 @@ type jobs struct {
 	nack    *rtpio.Job // NACKs packets from the client that did not arrive
 	report  *rtpio.Job // allocates bandwidth and sends sender reports
 	pace    *rtpio.Job // sends the packets queued in the pacer
-	wait    *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer
+	wait    *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer, or added under Options.OneOffer
 	data    *rtpio.Job // sends queued data channel messages
 	consent *rtpio.Job // applies the ICE timeouts
 }
@@ -243,11 +243,7 @@ func (p *Peer) initJobs() {
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}
-	if p.options.AwaitAnswer {
+	if p.options.AwaitAnswer || p.options.OneOffer {
 		j.wait = c.NewJob(rtpio.Soon, p.endWaits)
-	}
-	if p.options.OneOffer {
-		j.wait = c.NewJob(rtpio.Regular, p.maintain)
-		j.wait.RunAt(p.engine.now() + int64(aliveInterval))
 	}
 }

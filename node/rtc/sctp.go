@@ -58,8 +58,12 @@ func (c *sctpConn) Read(b []byte) (int, error) {
 func (c *sctpConn) inspect(b []byte) bool {
 	t, p := c.transport, c.transport.peer
 	t.records.endHandshake() // application data proves that the client has received the last flight
+	now := p.engine.now()
+	if on, known := t.source.get(now); known {
+		t.ice.Used(on, now)
+	}
 	var v budget.Verdict
-	locked(&t.budget.mu, func() { v = t.budget.sctp.In(b, p.engine.now()) })
+	locked(&t.budget.mu, func() { v = t.budget.sctp.In(b, now) })
 	if v == budget.Pass {
 		return true
 	}

@@ -12,6 +12,7 @@ import (
 	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
+	"maille/relay/udp"
 )
 
 // maxEarlyPackets limits the media packets that are held while the DTLS handshake is finishing. A client may send as
@@ -23,6 +24,7 @@ type transport struct {
 	peer    *Peer
 	ice     *icelite.Session
 	records *recordConn
+	source  recordSource
 	budget  sctpBudget
 	secured atomic.Bool        // the DTLS handshake is complete and the SRTP keys are set; written with mu held
 	ctx     context.Context    // ends when the peer closes
@@ -58,6 +60,7 @@ func newTransport(p *Peer) *transport {
 	t.budget.sctp.Window = sctpReceive
 	t.ice = p.engine.ice.NewSession(t, p.unit)
 	t.records = newRecordConn(t.ice.Write)
+	p.media.Authenticated = func(d *udp.Datagram) { t.ice.Used(pathOf(d), d.At) }
 	return t
 }
 
@@ -199,21 +202,35 @@ func (nowhere) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
 
 // Receive implements icelite.Handler.
 func (t *transport) Receive(b []byte, on icelite.Path) {
-	p := t.peer
-	switch {
+	switch now := t.peer.engine.now(); {
 	case isDTLS(b):
-		if why, ok := t.records.put(b, t.secured.Load(), p.engine.now()); !ok {
-			p.refuse(why)
-		} else {
-			t.ice.RefreshFrom(on)
-		}
+		t.receiveDTLS(b, on, now)
 	case !rtpio.IsMedia(b):
-		p.refuse(guard.Packet)
-	case t.holdEarly(b):
-	case !p.media.Take(b, p.engine.now()):
-		p.refuse(guard.Packet)
-	case on.TCP == nil:
-		p.media.Heard(on.Remote)
+		t.peer.refuse(guard.Packet)
+	case !t.holdEarly(b):
+		t.receiveMedia(b, on, now)
+	}
+}
+
+func (t *transport) receiveDTLS(b []byte, on icelite.Path, now int64) {
+	secured := t.secured.Load()
+	if !secured {
+		t.ice.Used(on, now) // nothing can be authenticated yet, and the reply must take a path that works
+	}
+	t.source.arrived(on, now)
+	if why, ok := t.records.put(b, secured, now); !ok {
+		t.peer.refuse(why)
+	}
+}
+
+func (t *transport) receiveMedia(b []byte, on icelite.Path, now int64) {
+	switch own, fresh := t.peer.media.Take(b, now); {
+	case !own:
+		t.peer.refuse(guard.Packet)
+	case fresh:
+		if t.ice.Used(on, now); on.TCP == nil {
+			t.peer.media.Heard(on.Remote)
+		}
 	}
 }
 
@@ -240,7 +257,7 @@ func (t *transport) releaseEarly() {
 			t.secured.Store(len(held) == 0)
 		})
 		for _, b := range held {
-			if !p.media.Take(b, p.engine.now()) {
+			if own, _ := p.media.Take(b, p.engine.now()); !own {
 				p.refuse(guard.Packet)
 			}
 		}

@@ -2,6 +2,7 @@ package icelite
 
 import (
 	"bytes"
+	"encoding/binary"
 	"net"
 	"net/netip"
 	"sync"
@@ -53,9 +54,10 @@ func (r *Responder) Len() int {
 
 // Path is a route between the node and a client: the valid candidate pair of a lite agent. The zero Path leads nowhere.
 type Path struct {
-	Remote netip.AddrPort
-	Local  netip.Addr // the address that a UDP client sends to, if it is known
-	TCP    *Conn      // nil for UDP
+	Remote  netip.AddrPort
+	Local   netip.Addr // the address that a UDP client sends to, if it is known
+	TCP     *Conn      // nil for UDP
+	Relayed bool       // through the node's own TURN server
 }
 
 // Take handles a datagram. It does not block or retain b.
@@ -86,8 +88,8 @@ func (r *Responder) take(b []byte, on Path) (accepted bool) {
 	}
 	if x.request.Type == stun.NewType(stun.MethodBinding, stun.ClassIndication) { // a keepalive (RFC 8445 section 11)
 		s := r.sessionAt(on)
-		if s != nil {
-			s.RefreshFrom(on)
+		if s != nil && s.keepAlive(on) {
+			s.notify()
 		}
 		return s != nil
 	}
@@ -116,7 +118,11 @@ func (r *Responder) answer(x *exchange, on Path) (accepted bool) {
 		return false
 	}
 	conflict := in.Contains(stun.AttrICEControlled) // a lite agent cannot take the controlling role (section 6.1.1)
-	accepted, changed := s.checked(key, on, !conflict, in.Contains(stun.AttrUseCandidate))
+	c := check{id: in.TransactionID, nominates: in.Contains(stun.AttrUseCandidate)}
+	if priority, _ := in.Get(stun.AttrPriority); len(priority) == 4 {
+		c.priority = binary.BigEndian.Uint32(priority)
+	}
+	accepted, changed := s.checked(key, on, c, !conflict)
 	if !accepted {
 		return false
 	}
@@ -157,8 +163,6 @@ func (r *Responder) sessionAt(on Path) *Session {
 	defer r.mu.RUnlock()
 	return r.byAddr[on.Remote]
 }
-
-func (p Path) sameRemote(o Path) bool { return p.Remote == o.Remote && p.TCP == o.TCP }
 
 // clientAddress reports whether ip is acceptable as a client's address. It excludes link-local IPv4, where cloud
 // providers run their metadata service.

@@ -60,6 +60,10 @@ func at(port int) Path {
 
 var nominate = stun.RawAttribute{Type: stun.AttrUseCandidate}
 
+func priority(n byte) stun.Setter {
+	return stun.RawAttribute{Type: stun.AttrPriority, Value: []byte{110, 0, n, 255}}
+}
+
 func checkFor(s *Session, more ...stun.Setter) []byte {
 	ufrag, password := s.Credentials()
 	return stun.MustBuild(slices.Concat([]stun.Setter{stun.TransactionID, stun.BindingRequest, stun.NewUsername(ufrag + ":theirs")}, more,
@@ -142,17 +146,23 @@ func TestPathSelection(t *testing.T) {
 		{"first check", checkFor(f.session), 1, 1},
 		{"second check", checkFor(f.session), 2, 1},
 		{"data from an unchecked address", []byte{22}, 3, 1},
-		{"data before a nomination", []byte{22}, 2, 2},
-		{"nomination", checkFor(f.session, nominate), 1, 1},
-		{"data after a nomination", []byte{22}, 2, 1},
+		{"unauthenticated data", []byte{22}, 2, 1},
 		{"nomination after the signature", unsigned, 2, 1},
-		{"another nomination", checkFor(f.session, nominate), 4, 4},
+		{"nomination", checkFor(f.session, nominate, priority(5)), 2, 2},
+		{"nomination with a lower priority", checkFor(f.session, nominate, priority(4)), 4, 2},
+		{"nomination with a higher priority", checkFor(f.session, nominate, priority(6)), 5, 5},
 	} {
 		if f.Take(step.b, at(step.from)); f.destination() != step.want {
 			t.Fatalf("%s: sending to port %d, want %d", step.name, f.destination(), step.want)
 		}
 	}
-	if len(f.received) != 2 {
+	if f.session.Used(at(3), f.now); f.destination() != 5 {
+		t.Error("traffic selected an unchecked path")
+	}
+	if f.session.Used(at(4), f.now); f.destination() != 4 {
+		t.Error("traffic did not select a checked path")
+	}
+	if len(f.received) != 1 {
 		t.Errorf("received %q", f.received)
 	}
 }
@@ -174,7 +184,7 @@ func TestConsentExpires(t *testing.T) {
 		t.Helper()
 		before := f.now
 		f.now = f.session.Expire(f.now)
-		f.Take(checkFor(f.session), at(2)) // checks on another path give no consent
+		f.Take([]byte{23}, at(1)) // unauthenticated data gives no consent
 		if f.session.Expire(f.now); f.session.Status().State != want || time.Duration(f.now-before) != after {
 			t.Fatalf("%+v after %v", f.session.Status(), time.Duration(f.now-before))
 		}
@@ -182,8 +192,10 @@ func TestConsentExpires(t *testing.T) {
 	expire(Disconnected, DisconnectedTimeout)
 	f.Take(check, at(1))
 	expire(Disconnected, DisconnectedTimeout)
+	f.session.Used(at(1), f.now)
+	expire(Disconnected, DisconnectedTimeout)
 	expire(Failed, FailedTimeout)
-	if f.session.Refresh(); f.exchange(check, at(1)) != nil || f.destination() != 0 || f.Len() != 0 {
+	if f.session.Used(at(1), f.now); f.exchange(check, at(1)) != nil || f.destination() != 0 || f.Len() != 0 {
 		t.Errorf("a failed session is still in use: %+v", f.session.Status())
 	}
 	f.session.Restart()

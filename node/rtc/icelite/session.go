@@ -36,7 +36,7 @@ const (
 	// Checking means that no check has arrived with the current credentials.
 	Checking State = iota
 	Connected
-	// Disconnected means that nothing has arrived on the selected path for DisconnectedTimeout.
+	// Disconnected means that nothing has arrived from the client for DisconnectedTimeout.
 	Disconnected
 	// Failed means that consent has expired. The session neither sends nor answers until Restart.
 	Failed
@@ -45,9 +45,10 @@ const (
 // Status is a snapshot of a Session.
 type Status struct {
 	State State
-	// Path is the selected path. Until the client nominates one, it is the first that passed a check, or the one on
-	// which the client last sent data. Not waiting for the nomination saves a round trip (RFC 8445 section 12.1).
-	Path      Path
+	// Path is the selected path (see selector). There is one from the first check on, because not waiting for a
+	// nomination saves a round trip (RFC 8445 section 12.1).
+	Path Path
+	// Nominated is set once the client has nominated any path with the current credentials.
 	Nominated bool
 }
 
@@ -69,7 +70,7 @@ type Session struct {
 
 	mu     sync.Mutex // guards the fields below
 	status Status
-	stale  bool  // any path that passes a check replaces status.Path
+	paths  selector
 	closed bool  // Close was called
 	heard  int64 // when the client last gave consent, or when checking started
 	conns  []*Conn
@@ -116,7 +117,7 @@ func (s *Session) Restart() {
 	now := r.cfg.Now()
 	s.revoke()
 	s.startWindow(now)
-	s.status.State, s.status.Nominated, s.stale, s.heard = Checking, false, true, now
+	s.status.State, s.status.Nominated, s.paths, s.heard = Checking, false, selector{}, now
 	s.key.Store(key)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,25 +135,53 @@ func (s *Session) Close() {
 // Write sends a datagram on the selected path. Without one, the datagram is lost.
 func (s *Session) Write(b []byte) { s.responder.send(b, s.Status().Path) }
 
-// Refresh renews the client's consent. Call it when the client has proven by other means than a check that it is still
-// there.
-func (s *Session) Refresh() {
-	s.mu.Lock()
-	recovered := s.status.State == Disconnected
-	if recovered || s.status.State == Connected {
-		s.status.State, s.heard = Connected, s.responder.cfg.Now()
-	}
-	s.mu.Unlock()
-	if recovered {
+// Used reports that a packet which arrived at the given time is authentic and not a replay. It renews the client's
+// consent, and can select the packet's path. Some clients depend on this: ffmpeg 8.0 sends no checks once it is
+// connected, and older versions of GStreamer send one every 25 s.
+func (s *Session) Used(on Path, at int64) {
+	if s.used(on, at) {
 		s.notify()
 	}
 }
 
-// RefreshFrom calls Refresh if on is the selected path.
-func (s *Session) RefreshFrom(on Path) {
-	if s.Status().Path.sameRemote(on) {
-		s.Refresh()
+func (s *Session) used(on Path, at int64) (changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.established() || !s.owns(on) {
+		return false
 	}
+	s.paths.used(on, at)
+	return s.renew(at)
+}
+
+// keepAlive handles a binding indication. It is not authenticated, so it only counts on the selected path.
+func (s *Session) keepAlive(on Path) (changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.established() && s.status.Path == on && s.renew(s.responder.cfg.Now())
+}
+
+// established reports whether the current credentials have passed a check and are still valid. The caller holds mu.
+func (s *Session) established() bool {
+	return s.status.State == Connected || s.status.State == Disconnected
+}
+
+// owns reports whether the client's end of a path has passed a check. The caller holds mu.
+func (s *Session) owns(on Path) bool {
+	if on.TCP != nil {
+		return slices.Contains(s.conns, on.TCP)
+	}
+	return on == s.status.Path || slices.Contains(s.recent, on.Remote) || slices.Contains(s.older, on.Remote)
+}
+
+// renew renews the client's consent, and applies the selector's choice. The caller holds mu.
+func (s *Session) renew(now int64) (changed bool) {
+	changed = s.status.State != Connected
+	s.status.State, s.heard = Connected, max(s.heard, now)
+	if p := s.paths.selected; p != nil && p.Path != s.status.Path {
+		s.status.Path, changed = p.Path, true
+	}
+	return changed
 }
 
 // Start starts the timeouts once the client has described its side, and returns when to call Expire.
@@ -192,7 +221,7 @@ func (s *Session) notify() { _ = s.unit.Do(s.handler.Changed) }
 
 // checked records a check that was authenticated with key, and reports whether to answer it. The path can only be
 // selected if it is usable.
-func (s *Session) checked(key *credentials, on Path, usable, nominates bool) (accepted, changed bool) {
+func (s *Session) checked(key *credentials, on Path, c check, usable bool) (accepted, changed bool) {
 	now := s.responder.cfg.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -200,27 +229,16 @@ func (s *Session) checked(key *credentials, on Path, usable, nominates bool) (ac
 		return false, false
 	}
 	before := s.status
-	if usable && (nominates || s.stale) {
-		s.status.Path, s.status.Nominated, s.stale = on, nominates, false
-	}
-	if usable && s.status.Path.sameRemote(on) {
-		s.status.State, s.heard = Connected, now
+	if usable {
+		s.paths.checked(on, c, now)
+		s.status.Nominated = s.status.Nominated || c.nominates
+		s.renew(now)
 	}
 	return true, s.status != before
 }
 
 // receive handles a datagram other than STUN.
 func (s *Session) receive(b []byte, on Path) {
-	s.mu.Lock()
-	// A client only sends data on a path that works in both directions, which a check does not prove.
-	moved := s.status.State == Connected && !s.status.Nominated && s.status.Path != on
-	if moved {
-		s.status.Path = on
-	}
-	s.mu.Unlock()
-	if moved {
-		s.notify()
-	}
 	_ = s.unit.Do(func() { s.handler.Receive(b, on) })
 }
 
@@ -280,15 +298,13 @@ func (s *Session) fail() {
 	s.revoke()
 	s.startWindow(0)
 	s.startWindow(0)
-	s.status = Status{State: Failed}
+	s.status, s.paths = Status{State: Failed}, selector{}
 }
 
-// lost removes a TCP connection that has closed. If it was selected, the next path to pass a check replaces it.
+// lost removes a TCP connection that has closed. If it was selected, the next path to be heard from replaces it.
 func (s *Session) lost(c *Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conns = slices.DeleteFunc(s.conns, func(o *Conn) bool { return o == c })
-	if s.status.Path.TCP == c {
-		s.status.Nominated, s.stale = false, true
-	}
+	s.paths.closed(c)
 }

@@ -13,6 +13,7 @@ import (
 	"maille/relay/fault"
 	"maille/relay/track"
 	"maille/relay/twcc"
+	"maille/relay/udp"
 )
 
 // Handler receives the media of one connection. Its methods are called by one goroutine at a time, and the connection's
@@ -37,6 +38,10 @@ type Taker interface {
 
 // Client handles the media of one connection. Its methods may be called from any goroutine.
 type Client struct {
+	// Authenticated, if not nil, is called for each authentic packet that bypassed ICE (see Heard), except replays. It
+	// must be set before Heard is called, and must not block or retain d.
+	Authenticated func(d *udp.Datagram)
+
 	server     *Server
 	shard      atomic.Pointer[shard] // provisional until the first SetRoute
 	placed     sync.Once
@@ -59,7 +64,6 @@ type Client struct {
 	lastSSRC      uint32 // SSRC of the latest arrival; Chromium ignores feedback unless it names one of its SSRCs
 	lastReport    int64  // when receiver reports were last sent
 	reportPending bool   // RTP arrived since the last receiver reports
-	active        bool   // a packet arrived since the last call to Active
 	scratch       []byte
 
 	addrs  []netip.AddrPort // addrs and closed are guarded by Server.mu
@@ -119,20 +123,29 @@ func (c *Client) Close() {
 	clear(c.streams)
 }
 
-// Take decrypts and handles an RTP or RTCP datagram (see IsMedia) that arrived at the given time. It returns false if
-// the datagram was not sent by this client.
-func (c *Client) Take(b []byte, at int64) (own bool) {
-	if c.unit.Failed() {
-		return true // the client is closing
+// Take decrypts and handles an RTP or RTCP datagram (see IsMedia) that arrived at the given time. own is false if the
+// datagram was not sent by this client. fresh is true if it is authentic and not a replay.
+func (c *Client) Take(b []byte, at int64) (own, fresh bool) {
+	if c.unit.Failed() || c.unit.Do(func() { own, fresh = c.take(b, at) }) != nil {
+		return true, false // the client is closing
 	}
-	return c.unit.Do(func() { own = c.take(b, at) }) != nil || own
+	return own, fresh
 }
 
-func (c *Client) take(b []byte, at int64) bool {
+// takeDirect is Take for a datagram that bypasses ICE.
+func (c *Client) takeDirect(d *udp.Datagram) (own bool) {
+	own, fresh := c.Take(d.B, d.At)
+	if fresh && c.Authenticated != nil {
+		_ = c.unit.Do(func() { c.Authenticated(d) })
+	}
+	return own
+}
+
+func (c *Client) take(b []byte, at int64) (own, fresh bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.opener == nil {
-		return false
+		return false, false
 	}
 	p := relay.NewPacketOfSize(len(b))
 	p.Arrived = at
@@ -144,27 +157,17 @@ func (c *Client) take(b []byte, at int64) bool {
 	}
 	switch {
 	case err == nil:
-		c.active = true
-		return true
+		return true, true
 	case errors.Is(err, srtp.ErrForged):
-		return false
+		return false, false
 	}
 	c.handler.Refused(guard.Packet)
-	return true // the packet is from this client, but unusable
+	return true, false // the packet is from this client, but unusable
 }
 
 // Heard registers from as one of the client's addresses, so that media from it bypasses ICE.
 func (c *Client) Heard(from netip.AddrPort) {
 	c.server.addAddr(c, netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
-}
-
-// Active reports whether authenticated media has arrived since the previous call.
-func (c *Client) Active() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	active := c.active
-	c.active = false
-	return active
 }
 
 func (c *Client) handleRTCP(p *relay.Packet, b []byte) error {

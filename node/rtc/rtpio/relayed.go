@@ -16,7 +16,8 @@ var (
 	dummy6 = netip.MustParseAddr("100:0:0:1::") // RFC 9780
 )
 
-func isDummy(a netip.Addr) bool { return a == dummy4 || a == dummy6 }
+// IsRelayed reports whether an address identifies a client of this node's TURN server.
+func IsRelayed(a netip.Addr) bool { return a == dummy4 || a == dummy6 }
 
 // RelayedPath is the in-memory path between one relayed client and one of the node's addresses.
 type RelayedPath struct {
@@ -84,7 +85,7 @@ func (p *RelayedPath) WriteTo(b []byte, _ net.Addr) (int, error) {
 // pathTo returns the path to a relayed client, or nil if the path has been closed. The second result is false for
 // clients that are reached through a socket.
 func (s *Server) pathTo(a netip.AddrPort) (*RelayedPath, bool) {
-	if !isDummy(a.Addr()) {
+	if !IsRelayed(a.Addr()) {
 		return nil, false
 	}
 	s.relayed.mu.RLock()

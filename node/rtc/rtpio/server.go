@@ -104,7 +104,7 @@ func (s *Server) shardOf(a netip.AddrPort) *shard { return s.shards[udp.Slot(a, 
 // take passes a datagram to the client registered for its source address, or otherwise to Config.Other.
 func (s *Server) take(d *udp.Datagram) {
 	if IsMedia(d.B) {
-		if c := s.shardOf(d.From).clientAt(d.From); c != nil && c.Take(d.B, d.At) {
+		if c := s.shardOf(d.From).clientAt(d.From); c != nil && c.takeDirect(d) {
 			return
 		}
 	}
