@@ -63,6 +63,9 @@ type Session struct {
 	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It
 	// is a protobuf-encoded livekit.ParticipantInfo that contains only the SID and codecs of each track.
 	Codecs []byte `json:"codecs,omitempty"`
+	// Layout describes the node's latest offer (see rtc.Peer.Layout), for clients that may need an offer from their next
+	// node before they send their state.
+	Layout string `json:"layout,omitempty"`
 	// Omitted is true if the metadata or attributes were left out of the token because they are too long.
 	Omitted bool `json:"omitted,omitempty"`
 	// Regions lists the regions that the room is restricted to. They also apply if this token reopens the room.

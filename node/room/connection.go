@@ -1,6 +1,7 @@
 package room
 
 import (
+	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -27,6 +28,13 @@ func (c *connection) Candidate(initJSON string, final bool) {
 func (c *connection) Offer(sdp string, id uint32) {
 	c.post(func(p *Participant) {
 		p.session.Offer, p.session.OfferedAt = id, p.room.env.Now()
+		if p.quirks.Has(quirks.SyncAfterConnect) {
+			// The token precedes the offer, so that it never lacks an m-line that the client has.
+			if layout := p.sub.Layout(); layout != p.tokenLayout {
+				p.tokenLayout = layout
+				p.refreshToken()
+			}
+		}
 		p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_Offer{Offer: description("offer", sdp, id, p.sub)}})
 	})
 }
@@ -75,6 +83,10 @@ func description(kind, sdp string, id uint32, of *rtc.Peer) *livekit.SessionDesc
 }
 
 func (p *Participant) handleOffer(d *livekit.SessionDescription, c signal.Conn) {
+	if p.holdsOffers {
+		p.heldOffer = func() { p.handleOffer(d, c) }
+		return
+	}
 	answer, err := p.pub.SetOffer(d.GetSdp(), d.GetId())
 	if err != nil {
 		p.negotiationFailed(err)

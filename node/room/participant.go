@@ -77,6 +77,11 @@ type Participant struct {
 	work     *rtc.Calls  // runs slow peer connection calls off the room's loop
 	conn     signal.Conn // nil while the client has no socket
 
+	// During a takeover, the client's latest offer is held until its sync_state names the tracks and their codecs. Only
+	// the calls on work use these fields.
+	holdsOffers bool
+	heldOffer   func()
+
 	session   session.Session
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
@@ -97,6 +102,7 @@ type Participant struct {
 	updatePending bool          // an update is delayed by updateLimiter
 	tokenTracks   []string      // track sids in the latest token
 	tokenCodecs   []byte        // track codecs in the latest token
+	tokenLayout   string        // see auth.Session.Layout
 	// tokenUnchecked is true if a request, an event or an update may have changed the tracks since checkToken ran.
 	tokenUnchecked bool
 	// protocol is UDP unless the client asked to simulate a switch to another protocol.
@@ -246,6 +252,7 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
+	c.Session.Layout = p.tokenLayout
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
 	c.Video, c.Moved = c.Video.WithinRoom(), false
 	return c

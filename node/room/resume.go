@@ -43,6 +43,7 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 		p.conn.Close(signal.CloseSessionEnded, "resumed on another socket")
 	}
 	p.pub.SignallingLost()
+	p.Do(func() { p.heldOffer = nil }) // the client sends a new one
 	p.conn, p.join = c, j
 	p.session.Resumed(r.env.Now())
 	if p.interrupted(beforeMessages) {
@@ -65,6 +66,9 @@ func (p *Participant) restart() {
 	if p.single() {
 		p.negotiate()
 		return
+	}
+	if a := p.takeover; a != nil && !a.synced && !a.offered {
+		return // the client would reject an offer that lacks its m-lines
 	}
 	p.Do(func() {
 		if err := p.sub.Restart(); err != nil {
@@ -142,7 +146,9 @@ func (p *Participant) restore(s *livekit.SyncState) {
 }
 
 func (p *Participant) askToResume(reason livekit.DisconnectReason) {
-	p.Tell(leaveRequest(reason, livekit.LeaveRequest_RESUME))
+	if !p.quirks.Has(quirks.RejoinsOnLeave) {
+		p.Tell(leaveRequest(reason, livekit.LeaveRequest_RESUME))
+	}
 	if p.conn != nil {
 		p.closeSocket(signal.CloseInterrupted, reason.String())
 		p.pub.SignallingLost()
@@ -180,8 +186,15 @@ func (p *Participant) socketLost(c signal.Conn) {
 // The new node reports the participant once the client's tracks have arrived. Until then, the other nodes keep using
 // the old node's report. After that, the old node removes the participant.
 
-// takeoverTimeout is how long to wait for the client's tracks (LiveKit's migration wait).
-const takeoverTimeout = 3 * time.Second
+const (
+	// takeoverTimeout is how long to wait for the client's tracks (LiveKit's migration wait).
+	takeoverTimeout = 3 * time.Second
+	// syncTimeout is how long to wait for the sync_state of a client with quirks.SyncAfterConnect before sending it an
+	// offer. A client whose transport is still connected sends it within one RTT.
+	syncTimeout = 400 * time.Millisecond
+	// transportTimeout is how long such a client may then take to connect (the Swift SDK's own timeout).
+	transportTimeout = 10 * time.Second
+)
 
 type takeoverState struct {
 	// tracks holds the participant's published tracks by sid. The value is nil for tracks known only from the token.
@@ -189,6 +202,7 @@ type takeoverState struct {
 	codecs   []byte // from the token, see auth.Session
 	deadline time.Time
 	synced   bool // the client sent its sync_state
+	offered  bool // the node sent an offer without waiting for the sync_state
 }
 
 // priorSession returns the roster entry of the session to resume, and its tracks in the form of takeoverState.tracks.
@@ -270,7 +284,11 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	p.present, p.takeover = true, &takeoverState{tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
 		p.takeover.codecs = s.Codecs
+		if p.quirks.Has(quirks.SyncAfterConnect) {
+			p.tokenLayout = s.Layout
+		}
 	}
+	p.Do(func() { p.holdsOffers = true })
 	r.enter(p, c)
 	p.resendState()
 	if p.join.SyncState != nil {
@@ -285,6 +303,9 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 		return
 	}
 	p.takeover.synced = true
+	if p.takeover.offered {
+		p.takeover.deadline = p.room.env.Now().Add(takeoverTimeout)
+	}
 	for _, t := range s.GetPublishTracks() {
 		if known, own := p.takeover.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.takeover.codecs) {
 			p.room.log.Info("client migrated with a track that it does not own", "identity", p.identity, "track", t.GetTrack().GetSid())
@@ -298,12 +319,32 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 	p.finishTakeover()
 }
 
+// offerBeforeSync reconnects the subscriber transport of a client with quirks.SyncAfterConnect once syncTimeout has
+// expired. This is the second choice, because the client sees its subscribed tracks end and start again.
+func (p *Participant) offerBeforeSync() {
+	a, layout, now := p.takeover, p.tokenLayout, p.room.env.Now()
+	if a.synced || a.offered || layout == "" || now.Sub(p.session.Began) < syncTimeout {
+		return
+	}
+	a.offered, a.deadline = true, now.Add(transportTimeout)
+	p.Do(func() {
+		err := p.sub.ResumeLayout(layout)
+		if err == nil {
+			err = p.sub.Negotiate()
+		}
+		if err != nil {
+			p.negotiationFailed(fmt.Errorf("resume from the token's layout: %w", err))
+		}
+	})
+}
+
 // finishTakeover completes a takeover once the client's tracks have arrived or takeoverTimeout has expired.
 func (p *Participant) finishTakeover() {
 	a := p.takeover
 	if a == nil {
 		return
 	}
+	p.offerBeforeSync()
 	late := !p.room.env.Now().Before(a.deadline)
 	switch {
 	case !late && (!a.synced || p.publisher.Awaits()):
@@ -331,15 +372,22 @@ func (p *Participant) resumePeers(s *livekit.SyncState) {
 	if p.single() {
 		up.Ours = s.GetAnswer().GetSdp()
 	}
+	offered := p.takeover.offered
 	p.Do(func() {
 		err := p.pub.Resume(up)
-		if err == nil && !p.single() {
+		if err == nil && !p.single() && !offered {
 			if err = p.sub.Resume(down); err == nil {
 				err = p.sub.Negotiate()
 			}
 		}
 		if err != nil {
 			p.negotiationFailed(fmt.Errorf("resume on this node: %w", err))
+			return
+		}
+		held := p.heldOffer
+		p.holdsOffers, p.heldOffer = false, nil
+		if held != nil {
+			held()
 		}
 	})
 }

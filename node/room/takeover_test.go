@@ -1,6 +1,7 @@
 package room
 
 import (
+	"strings"
 	"testing"
 
 	"maille/node/auth"
@@ -56,4 +57,21 @@ func TestMigratingClientClosesOldConnections(t *testing.T) {
 	}
 	again := s.join("ann", chrome, func(j *signal.Join) { j.Reconnect, j.ParticipantSid = true, sid })
 	again.await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
+}
+
+// A client may lose its socket again before its sync_state has arrived. The node's first offer must still contain the
+// client's m-lines.
+func TestSecondResumeBeforeSyncState(t *testing.T) {
+	s := newTestRoom(t)
+	sidAt(t, s.join("bob"))
+	resume := func(j *signal.Join) {
+		j.Reconnect, j.ParticipantSid = true, "PA_ann"
+		j.Claims.Session = &auth.Session{Room: s.room.Sid(), Sid: "PA_ann", Version: 1, Layout: "avdv"}
+		j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Protocol: 16}
+	}
+	s.join("ann", resume).await(t, "reconnect", func(m *livekit.SignalResponse) bool { return m.GetReconnect() != nil })
+	offer := s.join("ann", resume).await(t, "offer", func(m *livekit.SignalResponse) bool { return m.GetOffer() != nil })
+	if n := strings.Count(offer.GetOffer().Sdp, "\nm="); n != 4 {
+		t.Errorf("the offer has %d m-lines, want 4", n)
+	}
 }

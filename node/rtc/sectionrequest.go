@@ -61,7 +61,7 @@ func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
 			refused[kind] = true
 		default:
 			all[kind]++
-			if s.sub == nil {
+			if s.sub == nil && !p.retired(s) {
 				free[kind]++
 			}
 		}

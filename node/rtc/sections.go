@@ -188,19 +188,29 @@ func (s *Subscriber) leave() {
 	}
 }
 
+// freshSectionsLimit is the number of m-lines at which a peer with Options.FreshSections starts to reuse them after all.
+// An m-line cannot be removed, and each one adds up to 4 kB to every later offer of the client.
+const freshSectionsLimit = 128
+
+// retired reports whether an idle section must not carry another track. The caller holds mu.
+func (p *Peer) retired(s *section) bool {
+	return p.options.FreshSections && s.rested && len(p.sections) < freshSectionsLimit
+}
+
 // assignSections assigns free sections to unassigned subscriptions. A Downlink also adds new sections. After Resume,
 // each section is assigned to the track that it carried on the previous node, or becomes inactive. The caller holds mu.
 func (p *Peer) assignSections() {
 	d := &p.down
 	free := func(s *section) bool {
 		takes := p.role == Downlink || s.theirs.Takes && len(s.codecs) > 0
-		return s.kind != "application" && s.sub == nil && !s.resting && takes
+		return s.kind != "application" && s.sub == nil && !s.resting && !p.retired(s) && takes
 	}
 	for _, s := range p.sections {
 		if sub := d.subs[d.former[s.mid]]; sub != nil && free(s) {
 			p.assign(sub, s)
 		} else if d.former != nil {
 			s.resting = true
+			s.rested = s.rested || p.options.FreshSections // it may have carried a track on the previous node
 		}
 	}
 	first := d.former != nil

@@ -75,6 +75,9 @@ func (s *socket) plainPong() *livekit.SignalResponse {
 }
 
 func (s *socket) Write(m *livekit.SignalResponse) error {
+	if leave := m.GetLeave(); leave != nil && leave.Action == livekit.LeaveRequest_DISCONNECT {
+		s.noCloseFrame.Store(false) // an abrupt close could overtake the message, and the client would reconnect
+	}
 	err := s.Send(m)
 	if err == nil {
 		s.answered(m)

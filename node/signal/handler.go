@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/room/quirks"
 	"maille/node/telemetry/traces"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -254,6 +255,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	// The room writes responses from its own loop, which must not fail with this session.
 	s := &socket{ws, h.cfg.Now, func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }}
 	ws.heartbeat = func() proto.Message { return s.plainPong() }
+	ws.noCloseFrame.Store(quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresCloseFrame))
 	h.track(s)
 	defer h.untrack(s)
 	err = run(s.ctx, unit, session, s)

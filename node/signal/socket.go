@@ -35,6 +35,8 @@ type Socket struct {
 	received atomic.Bool
 	// receiving is true while a message is partially received.
 	receiving atomic.Bool
+	// noCloseFrame makes Close end the connection without a closing handshake; see quirks.IgnoresCloseFrame.
+	noCloseFrame atomic.Bool
 	// heartbeat returns a message whose only effect is to reset the client's ping timeout; see keepAlive. It is nil for
 	// protocols that have no such message, and is set before the socket is first used.
 	heartbeat func() proto.Message
@@ -257,6 +259,10 @@ func (s *Socket) write() {
 func (s *Socket) closeWebSocket() {
 	timer := s.unit.AfterFunc(closeTimeout, func() { _ = s.conn.Close() })
 	defer timer.Stop()
+	if s.noCloseFrame.Load() {
+		_ = s.ws.CloseNow()
+		return
+	}
 	_ = s.ws.Close(websocket.StatusCode(s.code), s.reason)
 }
 

@@ -9,7 +9,7 @@ import (
 	"maille/proto/livekit"
 )
 
-type Quirk uint16
+type Quirk uint32
 
 const (
 	// FixedCertificate: pion (Go SDK) and Firefox only accept the first DTLS certificate, whereas libwebrtc repeats the
@@ -51,6 +51,19 @@ const (
 	// BrokenH264: LiveKit's server lists the H.264 encoder of one Android phone as unusable. H.264 is also left out of
 	// the SDP answer, in case its SDK ignores the list of enabled codecs.
 	BrokenH264
+	// IgnoresCloseFrame: the Android SDK reconnects only once its socket has closed, even after a LeaveRequest. OkHttp
+	// stops reading at a close frame and waits for the SDK to close its side, which it does only at its ping timeout. The
+	// node therefore closes the connection without a close frame, which OkHttp reports immediately.
+	IgnoresCloseFrame
+	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. It resumes if the node
+	// only closes the socket.
+	RejoinsOnLeave
+	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
+	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
+	SyncAfterConnect
+	// FreshSections: with encoded transforms (used for E2EE), Safari sometimes loses a track whose m-line carried another
+	// track before (livekit/livekit#4474). Each track therefore gets an unused m-line.
+	FreshSections
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
@@ -73,6 +86,12 @@ var table = []struct {
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
+	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
+	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},
+	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {
+		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
+	}},
+	{FreshSections, func(c *livekit.ClientInfo, _ bool) bool { return isWebKit(c) && c.GetOtherSdks() != ViaHTTP }},
 	{StreamIsTrack, before(10)},
 	{KnowsSids, before(12)},
 	{AnswersAreFailures, before(15)},
@@ -102,6 +121,11 @@ func isPion(c *livekit.ClientInfo) bool {
 // isFirefox reports whether a client is Firefox with its own engine. On iOS, Firefox uses Safari's engine.
 func isFirefox(c *livekit.ClientInfo) bool {
 	return strings.EqualFold(c.GetBrowser(), "firefox") && !strings.EqualFold(c.GetOs(), "ios")
+}
+
+// isWebKit reports whether a client runs on Safari's engine, as every browser on iOS does.
+func isWebKit(c *livekit.ClientInfo) bool {
+	return strings.EqualFold(c.GetBrowser(), "safari") || strings.EqualFold(c.GetOs(), "ios") && c.GetBrowser() != ""
 }
 
 func hasBrokenH264(c *livekit.ClientInfo) bool {
@@ -141,7 +165,7 @@ func Publishable(all []*livekit.Codec, c *livekit.ClientInfo) []*livekit.Codec {
 	return slices.DeleteFunc(slices.Clone(all), func(codec *livekit.Codec) bool {
 		switch strings.ToLower(codec.Mime) {
 		case "video/av1":
-			return browser == "safari" || os == "ios" && browser != "" // every browser on iOS uses Safari's engine
+			return isWebKit(c)
 		case "video/vp9":
 			return browser == "safari" && version(c.GetBrowserVersion()) > lastSafariVP9
 		case "video/h264":
