@@ -23,6 +23,10 @@ import (
 
 const certificateLifetime = 10 * 365 * 24 * time.Hour
 
+// flightInterval is the first retransmission timeout of a DTLS flight, which then doubles. pion's default is 1 s. A lite
+// agent cannot measure the RTT beforehand, and on a slower path the only cost is a duplicate datagram.
+const flightInterval = 200 * time.Millisecond
+
 // certificate is the node's self-signed DTLS certificate.
 type certificate struct {
 	tls.Certificate
@@ -85,6 +89,7 @@ func (t *transport) newDTLS(a *agreement) (*dtls.Conn, error) {
 		dtls.WithSRTPProtectionProfiles(profiles...),
 		dtls.WithInsecureSkipVerify(true), // certificates are self-signed, so the fingerprint replaces a CA
 		dtls.WithVerifyPeerCertificate(func(chain [][]byte, _ [][]*x509.Certificate) error { return a.verify(chain) }),
+		dtls.WithFlightInterval(flightInterval),
 		dtls.WithLoggerFactory(e.pionLog),
 	}
 	if a.client {

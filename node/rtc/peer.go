@@ -161,7 +161,7 @@ func (p *Peer) finish(why error) {
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
-	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data, p.jobs.consent} {
+	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data, p.jobs.consent, p.jobs.repeat} {
 		j.End()
 	}
 	p.do(p.path.pacer.close)
@@ -230,11 +230,13 @@ type jobs struct {
 	wait    *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer, or added under Options.OneOffer
 	data    *rtpio.Job // sends queued data channel messages
 	consent *rtpio.Job // applies the ICE timeouts
+	repeat  *rtpio.Job // see repeater
 }
 
 func (p *Peer) initJobs() {
 	c, j := p.media, &p.jobs
 	j.consent = c.NewJob(rtpio.Regular, p.transport.ice.Expire)
+	j.repeat = c.NewJob(rtpio.Regular, p.transport.repeatDTLS)
 	if p.role.receives() {
 		j.nack = c.NewJob(rtpio.Soon, p.requestMissing)
 	}

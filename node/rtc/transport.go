@@ -15,8 +15,8 @@ import (
 	"maille/relay/udp"
 )
 
-// maxEarlyPackets limits the media packets that are held while the DTLS handshake is finishing. A client may send as
-// soon as its own side has finished, and its first packets contain a keyframe.
+// maxEarlyPackets limits the packets that are held while the DTLS handshake is finishing. A client may send as
+// soon as its own side has finished, and its first packets contain a keyframe and its SCTP INIT.
 const maxEarlyPackets = 64
 
 // transport connects a peer to its client. It holds the ICE session, and runs DTLS (dtls.go) and SCTP (sctp.go) over it.
@@ -25,6 +25,7 @@ type transport struct {
 	ice     *icelite.Session
 	records *recordConn
 	source  recordSource
+	repeats repeater
 	budget  sctpBudget
 	secured atomic.Bool        // the DTLS handshake is complete and the SRTP keys are set; written with mu held
 	ctx     context.Context    // ends when the peer closes
@@ -59,7 +60,7 @@ func newTransport(p *Peer) *transport {
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.budget.sctp.Window = sctpReceive
 	t.ice = p.engine.ice.NewSession(t, p.unit)
-	t.records = newRecordConn(t.ice.Write)
+	t.records = newRecordConn(t.sendDTLS)
 	p.media.Authenticated = func(d *udp.Datagram) { t.ice.Used(pathOf(d), d.At) }
 	return t
 }
@@ -200,6 +201,13 @@ type nowhere struct{}
 
 func (nowhere) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
 
+func (t *transport) sendDTLS(b []byte) {
+	t.ice.Write(b)
+	t.peer.jobs.repeat.RunAt(t.repeats.sent(b, t.peer.engine.now()))
+}
+
+func (t *transport) repeatDTLS(now int64) (next int64) { return t.repeats.due(now, t.ice.Write) }
+
 // Receive implements icelite.Handler.
 func (t *transport) Receive(b []byte, on icelite.Path) {
 	switch now := t.peer.engine.now(); {
@@ -213,11 +221,16 @@ func (t *transport) Receive(b []byte, on icelite.Path) {
 }
 
 func (t *transport) receiveDTLS(b []byte, on icelite.Path, now int64) {
-	secured := t.secured.Load()
-	if !secured {
+	if !t.secured.Load() {
 		t.ice.Used(on, now) // nothing can be authenticated yet, and the reply must take a path that works
 	}
 	t.source.arrived(on, now)
+	if b[0] != typeData || !t.holdEarly(b) {
+		t.queueDTLS(b, t.secured.Load(), now)
+	}
+}
+
+func (t *transport) queueDTLS(b []byte, secured bool, now int64) {
 	if why, ok := t.records.put(b, secured, now); !ok {
 		t.peer.refuse(why)
 	}
@@ -234,7 +247,7 @@ func (t *transport) receiveMedia(b []byte, on icelite.Path, now int64) {
 	}
 }
 
-// holdEarly keeps a copy of a media packet for which there are no keys yet, and reports whether it did.
+// holdEarly keeps a copy of a packet for which there are no keys yet, and reports whether it did.
 func (t *transport) holdEarly(b []byte) bool {
 	if t.secured.Load() {
 		return false
@@ -257,7 +270,9 @@ func (t *transport) releaseEarly() {
 			t.secured.Store(len(held) == 0)
 		})
 		for _, b := range held {
-			if own, _ := p.media.Take(b, p.engine.now()); !own {
+			if isDTLS(b) {
+				t.queueDTLS(b, true, p.engine.now())
+			} else if own, _ := p.media.Take(b, p.engine.now()); !own {
 				p.refuse(guard.Packet)
 			}
 		}
