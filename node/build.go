@@ -224,6 +224,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 
 	fields := api.NewFields(d.Log)
 	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
+	b.sources.ClientUnsent, b.sources.ClientFallbacks = b.engine.Unsent, b.engine.Media().Fallbacks
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,

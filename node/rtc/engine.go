@@ -144,6 +144,15 @@ func portOf(a net.Addr) uint16 {
 // Media returns the media server, to which a TURN server on this node can pass its clients' datagrams directly.
 func (e *Engine) Media() *rtpio.Server { return e.media }
 
+// Unsent returns the number of packets that could not be sent to clients, by reason.
+func (e *Engine) Unsent() map[string]uint64 {
+	out := e.media.Unsent()
+	if e.tcp != nil && e.tcp.Dropped() > 0 {
+		out["tcp_backlog"] = e.tcp.Dropped()
+	}
+	return out
+}
+
 // Addresses returns the node's UDP media addresses, in order of preference.
 func (e *Engine) Addresses() (out []netip.AddrPort) {
 	own, _ := e.media.LocalAddr().(*net.UDPAddr)

@@ -24,6 +24,7 @@ func (s *Service) reportLoad() {
 	tick := time.NewTicker(loadInterval)
 	defer tick.Stop()
 	sample := s.sampler()
+	sockets := socketLog{log: s.cfg.Log}
 	var detector overload.Detector
 	before, at := s.mediaBytes(), time.Now()
 	load := view.Load{CPU: sample(at).CPU, Bandwidth: float64(s.cfg.Config.BandwidthMbit) * mbit}
@@ -39,6 +40,7 @@ func (s *Service) reportLoad() {
 		if s.disk.due(time.Now()) {
 			fault.Critical(&s.wg, s.disk.check)
 		}
+		sockets.update(time.Now(), s.cfg.Sources.ClientUnsent(), s.cfg.Sources.ClientFallbacks())
 		usage := sample(time.Now())
 		// The gate is set before gathering, which waits for the rooms and is slow on an overloaded node.
 		s.applyPressure(pressure{usage, detector.Add(usage.Usage), s.pressure.Load().limit})

@@ -73,9 +73,13 @@ func (s *batch) options(fd uintptr) {
 	} else {
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
 	}
-	// Check for UDP_SEGMENT support. A kernel without it would send a segmented message as one large datagram.
+	s.segments = checkGSO(fd) == nil
+}
+
+// checkGSO checks for UDP_SEGMENT support. A kernel without it would send a segmented message as one large datagram.
+func checkGSO(fd uintptr) error {
 	_, err := unix.GetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_SEGMENT)
-	s.segments = err == nil
+	return err
 }
 
 func (s *batch) read(in []Datagram) (int, error) { return s.in.read(in) }

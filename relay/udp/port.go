@@ -13,10 +13,12 @@ const Forever = math.MaxInt64
 // Port spreads the datagrams of one address over several queues, each of which is served by one event loop. A sender's
 // datagrams arrive at queue Slot(sender, len(Queues)) % n, in order, where n was passed to Steer.
 type Port struct {
-	Queues []Queue
-	steer  func(n int)
-	close  func() error
-	local  net.Addr
+	Queues    []Queue
+	steer     func(n int)
+	close     func() error
+	local     net.Addr
+	unsent    *unsent
+	fallbacks *fallbacks
 }
 
 // Queue is an event loop's part of a Port. Only that loop may call Poll and Wait.
@@ -36,11 +38,17 @@ type Queue interface {
 // NewPort returns a port with n queues, of which only the first receives datagrams until Steer is called. It takes
 // ownership of c. now is the clock of Datagram.At and of Wait, and must advance like the time package's.
 func NewPort(c net.PacketConn, n int, now func() int64) *Port {
-	if p := newKernelPort(c, n, now); p != nil {
-		return p
+	f := new(fallbacks)
+	p := newKernelPort(c, n, now, f)
+	if p == nil {
+		p = newPumpedPort(c, n, now)
 	}
-	return newPumpedPort(c, n, now)
+	p.fallbacks = f
+	return p
 }
+
+// Unsent is like Socket.Unsent, for all queues.
+func (p *Port) Unsent() map[string]uint64 { return p.unsent.snapshot() }
 
 // Steer spreads the senders over the first n queues. Datagrams that have already arrived stay in their queues.
 func (p *Port) Steer(n int) { p.steer(n) }

@@ -14,15 +14,18 @@ import (
 )
 
 // newKernelPort returns a port with a socket for each queue. It returns nil, and leaves c as it was, if c is not a
-// kernel socket or the system refuses something that the port needs.
-func newKernelPort(c net.PacketConn, n int, now func() int64) *Port {
+// kernel socket or the system refuses something that the port needs. It records refusals in f.
+func newKernelPort(c net.PacketConn, n int, now func() int64, f *fallbacks) *Port {
 	first, ok := c.(*net.UDPConn)
 	if !ok {
 		return nil
 	}
-	conns := share(first, n)
+	if raw, err := first.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { f.set(featureGSO, checkGSO(fd)) })
+	}
+	conns, failure := share(first, n)
 	var queues []*kernelQueue
-	p := &Port{local: c.LocalAddr()}
+	p := &Port{local: c.LocalAddr(), unsent: new(unsent)}
 	p.close = func() (err error) {
 		for _, q := range queues {
 			err = errors.Join(err, q.close())
@@ -30,24 +33,32 @@ func newKernelPort(c net.PacketConn, n int, now func() int64) *Port {
 		return err
 	}
 	for _, conn := range conns {
-		if q, err := newKernelQueue(conn, now); err == nil {
+		if q, err := newKernelQueue(conn, now, p.unsent); err == nil {
 			queues, p.Queues = append(queues, q), append(p.Queues, q)
+		} else {
+			failure = err
 		}
 		if conn != first {
 			_ = conn.Close()
 		}
 	}
-	if len(queues) < n || n > 1 && steer(queues[0].socket, n, 1) != nil {
+	if failure == nil {
+		failure = steer(queues[0].socket, n, 1)
+	}
+	if f.set(featureSteering, failure); failure != nil {
 		_ = p.close()
 		return nil
 	}
 	_ = first.Close()
-	p.steer = func(active int) { _ = steer(queues[0].socket, n, active) } // on failure, the old program still works
+	p.steer = func(active int) { f.set(featureSteering, steer(queues[0].socket, n, active)) } // on failure, the old program still works
 	return p
 }
 
 // steer makes the kernel choose among the first active of n sockets, which it numbers in the order of binding.
 func steer(raw syscall.RawConn, n, active int) error {
+	if n == 1 {
+		return nil
+	}
 	program, err := bpf.Assemble(steeringProgram(n, active))
 	if err != nil {
 		return err
@@ -87,25 +98,28 @@ func steeringProgram(n, active int) []bpf.Instruction {
 	}
 }
 
-// share returns c and n-1 additional sockets bound to the same address, or fewer if the system does not allow more.
+// share returns c and n-1 additional sockets bound to the same address, or fewer and an error.
 //
 // c must have been bound without SO_REUSEPORT, so that binding a port that is already in use fails. share sets the
 // option afterwards, and from then on only processes of the same user can bind the port.
-func share(c *net.UDPConn, n int) []*net.UDPConn {
+func share(c *net.UDPConn, n int) ([]*net.UDPConn, error) {
 	all := []*net.UDPConn{c}
+	if n == 1 {
+		return all, nil
+	}
 	network, err := shareable(c)
 	if err != nil {
-		return all
+		return all, err
 	}
 	open := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error { return reuse(raw) }}
 	for len(all) < n {
 		more, err := open.ListenPacket(context.Background(), network, c.LocalAddr().String())
 		if err != nil {
-			break
+			return all, err
 		}
 		all = append(all, more.(*net.UDPConn))
 	}
-	return all
+	return all, nil
 }
 
 // shareable allows other sockets to bind to c's address, and returns the network name that they must use.

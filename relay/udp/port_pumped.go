@@ -15,7 +15,7 @@ func newPumpedPort(c net.PacketConn, n int, now func() int64) *Port {
 	var active atomic.Int32
 	active.Store(1)
 	var wg sync.WaitGroup
-	p := &Port{local: c.LocalAddr(), steer: func(n int) { active.Store(int32(n)) }}
+	p := &Port{local: c.LocalAddr(), unsent: &socket.unsent, steer: func(n int) { active.Store(int32(n)) }}
 	p.close = func() error {
 		defer wg.Wait()
 		return socket.Close()

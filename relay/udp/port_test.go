@@ -120,3 +120,14 @@ func TestWhatEndsAWait(t *testing.T) {
 		<-ended
 	})
 }
+
+func TestPortCountsUnsent(t *testing.T) {
+	eachPort(t, 2, func(t *testing.T, p *Port, to *net.UDPAddr) {
+		for _, q := range p.Queues {
+			q.Write([]Message{{B: make([]byte, maxDatagram), To: unmap(to.AddrPort())}})
+		}
+		if got := p.Unsent(); len(got) != 1 || got["too_large"] != 2 {
+			t.Errorf("unsent %v", got)
+		}
+	})
+}

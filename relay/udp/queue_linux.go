@@ -19,7 +19,6 @@ import (
 // poller only watches an epoll instance, which contains a timer, and the socket while Wait asks for arrivals.
 type kernelQueue struct {
 	batch                *batch
-	unsent               unsent
 	now                  func() int64
 	socket, timer, epoll unwatched
 	poller               syscall.RawConn
@@ -59,7 +58,7 @@ func (u unwatched) Write(f func(uintptr) bool) error {
 }
 
 // newKernelQueue returns a queue for a duplicate of the socket of c, which the caller then closes.
-func newKernelQueue(c *net.UDPConn, now func() int64) (_ *kernelQueue, err error) {
+func newKernelQueue(c *net.UDPConn, now func() int64, lost *unsent) (_ *kernelQueue, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
 		return nil, err
@@ -91,7 +90,7 @@ func newKernelQueue(c *net.UDPConn, now func() int64) (_ *kernelQueue, err error
 	q.socket, q.timer, q.epoll = newUnwatched(socket, "udp"), newUnwatched(timer, "timer"), newUnwatched(epoll, "epoll")
 	_ = unix.SetNonblock(socket, true)
 	q.poller, q.ready, q.arm = q.epoll.RawConn, q.isReady, q.setTimer
-	q.batch = newRawBatch(q.socket, now, &q.unsent)
+	q.batch = newRawBatch(q.socket, now, lost)
 	// Most of the read buffer is never touched. In Go's heap, all of it would count as live and raise the heap's goal.
 	if buf, err := unix.Mmap(-1, 0, readBufferSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON); err == nil {
 		_ = unix.Madvise(buf, unix.MADV_NOHUGEPAGE)

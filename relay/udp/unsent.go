@@ -31,6 +31,9 @@ var unsentNames = [...]string{
 	unsentNoGSO: "not_together",
 }
 
+// NoGSO is the one reason that does not stand for lost datagrams.
+var NoGSO = unsentNames[unsentNoGSO]
+
 // errAddress means that the socket cannot use the source or destination address.
 var errAddress = errors.New("udp: address not usable with this socket")
 

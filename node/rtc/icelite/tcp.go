@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maille/node/guard"
@@ -45,6 +46,7 @@ type Listener struct {
 	stop      context.CancelFunc
 	accepting sync.WaitGroup
 	serving   sync.WaitGroup
+	dropped   atomic.Uint64
 
 	mu    sync.Mutex // guards conns
 	conns map[*Conn]struct{}
@@ -60,6 +62,9 @@ func (r *Responder) Listen(ln net.Listener) *Listener {
 
 // Addr returns the address that the listener is bound to.
 func (l *Listener) Addr() net.Addr { return l.limited.Addr() }
+
+// Dropped returns the number of packets that were lost because a connection's backlog was full.
+func (l *Listener) Dropped() uint64 { return l.dropped.Load() }
 
 // Close closes the listener and its connections, and waits for their goroutines.
 func (l *Listener) Close() error {
@@ -89,7 +94,7 @@ func (l *Listener) accept(ctx context.Context) {
 				continue
 			}
 		}
-		c := &Conn{conn: conn, wake: make(chan struct{}, 1)}
+		c := &Conn{conn: conn, dropped: &l.dropped, wake: make(chan struct{}, 1)}
 		l.mu.Lock()
 		l.conns[c] = struct{}{}
 		l.mu.Unlock()
@@ -145,8 +150,9 @@ func (l *Listener) remove(c *Conn) {
 // Conn is one ICE-TCP connection.
 type Conn struct {
 	conn    net.Conn
-	session *Session      // nil before the first check; only used by the goroutine that reads
-	wake    chan struct{} // signalled when queued or closing changes
+	dropped *atomic.Uint64 // see Listener.Dropped
+	session *Session       // nil before the first check; only used by the goroutine that reads
+	wake    chan struct{}  // signalled when queued or closing changes
 
 	mu      sync.Mutex // guards the fields below
 	queued  []byte     // framed packets
@@ -159,7 +165,11 @@ type Conn struct {
 func (c *Conn) WriteTo(b []byte, _ net.Addr) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.closing && c.writing+len(c.queued)+frameHeader+len(b) <= writeBacklog {
+	switch {
+	case c.closing:
+	case c.writing+len(c.queued)+frameHeader+len(b) > writeBacklog:
+		c.dropped.Add(1)
+	default:
 		c.queued = append(binary.BigEndian.AppendUint16(c.queued, uint16(len(b))), b...)
 		c.signal()
 	}

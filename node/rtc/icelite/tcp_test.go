@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,11 +98,11 @@ func TestTCPFraming(t *testing.T) {
 }
 
 func TestTCPBacklogIsLimited(t *testing.T) {
-	c := &Conn{wake: make(chan struct{}, 1)}
+	c := &Conn{dropped: new(atomic.Uint64), wake: make(chan struct{}, 1)}
 	for range 1000 {
 		_, _ = c.WriteTo(make([]byte, 1000), nil)
 	}
-	if n := len(c.queued); n > writeBacklog || n%1002 != 0 {
-		t.Errorf("%d bytes are queued", n)
+	if n := len(c.queued); n > writeBacklog || n%1002 != 0 || int(c.dropped.Load()) != 1000-n/1002 {
+		t.Errorf("%d bytes are queued, %d packets dropped", n, c.dropped.Load())
 	}
 }

@@ -11,6 +11,12 @@ import (
 // LocalAddr returns the address that the sockets are bound to.
 func (s *Server) LocalAddr() net.Addr { return s.port.LocalAddr() }
 
+// Unsent is udp.Port.Unsent for the server's sockets.
+func (s *Server) Unsent() map[string]uint64 { return s.port.Unsent() }
+
+// Fallbacks is udp.Port.Fallbacks for the server's sockets.
+func (s *Server) Fallbacks() map[string]error { return s.port.Fallbacks() }
+
 // Send sends a datagram immediately, without batching. local is the node's address that the client sends to
 // (udp.Datagram.To), or the zero Addr if it is unknown.
 func (s *Server) Send(b []byte, to netip.AddrPort, local netip.Addr) {

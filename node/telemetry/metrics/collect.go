@@ -67,6 +67,10 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.rooms(c.Rooms())
 	r.gauge("signal_sessions", float64(c.Sessions()), "Open signalling connections.")
 	r.counters("client_refused_total", c.Guards(), "Rejected client packets, messages and requests, and nodes found in rooms that they may not serve, by reason.", "reason")
+	r.counters("client_unsent_total", c.ClientUnsent(), "Packets to clients that the kernel rejected or that overflowed an ICE-TCP connection, by reason; not_together counts batches that had to be sent without GSO.", "reason")
+	for feature, err := range c.ClientFallbacks() {
+		r.boolGauge("client_socket_fallback", err != nil, "1 if the media port works without a Linux kernel feature, which costs CPU time; the log gives the reason.", "feature", feature)
+	}
 	for peer, st := range c.Links() {
 		r.link(peer, st)
 	}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -64,7 +65,9 @@ func mesh(peers int) Sources {
 		},
 		Phone: func() sip.Stats { return sip.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}} },
 		Links: func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
-		Unsent: func() map[string]uint64 { return map[string]uint64{"unreachable": 6} }, Totals: func() map[Key]Counts { return totals },
+		ClientUnsent:    func() map[string]uint64 { return map[string]uint64{"forbidden": 4} },
+		ClientFallbacks: func() map[string]error { return map[string]error{"gso": nil, "steering": errors.ErrUnsupported} },
+		Unsent:          func() map[string]uint64 { return map[string]uint64{"unreachable": 6} }, Totals: func() map[Key]Counts { return totals },
 		Raft: func() Raft {
 			return Raft{Leader: true, Quorum: true, Voter: true, Changes: 3, Applied: 99, Leaderless: 2 * time.Second}
 		},
@@ -139,6 +142,9 @@ func TestScrape(t *testing.T) {
 		`maille_link_tracks_refused_total{peer="n1"} 9`,
 		`maille_raft_leaderless_seconds 2`,
 		`maille_link_refused_total{reason="name"} 4`,
+		`maille_client_unsent_total{reason="forbidden"} 4`,
+		`maille_client_socket_fallback{feature="gso"} 0`,
+		`maille_client_socket_fallback{feature="steering"} 1`,
 		`maille_link_unsent_total{reason="unreachable"} 6`,
 		`maille_gossip_members{state="draining"} 1`,
 		`maille_store_format 2`,
@@ -175,7 +181,7 @@ func TestScrape(t *testing.T) {
 func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
-		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
+		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
 		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2, "action": 2,
 	}
 	series := func(peers int) int {

@@ -198,6 +198,9 @@ func everyLabelValue(t *testing.T) Sources {
 	s.Guards, s.Phone = new(guard.Counts).Snapshot, returning(phone)
 	s.Ingress = new(ingress.Service).Stats
 	s.Refused = returning(namesIn(t, "relay/link/handshake.go", `refusal = .*`, quotedName))
+	clientUnsent := namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName)
+	clientUnsent["tcp_backlog"] = 1
+	s.ClientUnsent = returning(clientUnsent)
 	s.Unsent = returning(namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName))
 	s.Traces = returning(namesIn(t, "node/telemetry/traces/export/queue.go", `return map\[string\]uint64.*`, quotedName))
 	s.Webhooks = returning(webhook.Stats{Dropped: namesIn(t, "node/webhook/stats.go", `(?s)const \(.*?\n\)`, quotedName)})

@@ -35,6 +35,10 @@ type Sources struct {
 	// Panics counts recovered panics, by kind of unit.
 	Panics   func() map[string]uint64
 	Sessions func() int // open signalling connections
+	// ClientUnsent counts the packets that could not be sent to clients, by reason.
+	ClientUnsent func() map[string]uint64
+	// ClientFallbacks is udp.Port.Fallbacks for the media port.
+	ClientFallbacks func() map[string]error
 	// Guards counts rejected client packets, messages and requests, by reason.
 	Guards   func() map[string]uint64
 	Webhooks func() webhook.Stats
