@@ -32,6 +32,11 @@ certs_dir: /etc/maille/certs
 # server defaults to the address of its default route.
 # advertise: 192.0.2.10
 
+# Further IP addresses at which clients reach this node's media ports, such as an IPv6 or
+# intranet address. Other nodes do not use them. If a single server chooses advertise itself,
+# this defaults to an address of the other IP family.
+# advertise_extra: 2001:db8::10
+
 # STUN servers that the node asks for its public address when it starts, if advertise is
 # empty. Use this behind a 1:1 NAT whose address is not known in advance.
 # advertise_stun: stun.example.org:3478

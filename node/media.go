@@ -103,17 +103,14 @@ func sameAddrs(a, b []netip.Addr) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), netip.Addr.Compare), slices.SortedFunc(slices.Values(b), netip.Addr.Compare))
 }
 
-// candidateIPs returns the addresses for ICE candidates: the advertised addresses and, because those may belong to a
-// NAT, the bind address. In dev mode it returns none, and the engine uses the machine's own addresses.
+// candidateIPs returns the addresses for ICE candidates. In dev mode it returns none, and the engine uses the machine's
+// own addresses.
 func (m *mediaPorts) candidateIPs() (out []net.IP) {
 	if len(m.opts.HostIPs) > 0 || m.opts.Config.Dev {
 		return m.opts.HostIPs
 	}
-	for _, a := range m.advertised {
+	for _, a := range m.opts.Config.Candidates(m.advertised) {
 		out = append(out, a.AsSlice())
-	}
-	if bind, err := netip.ParseAddr(m.opts.Config.Bind); err == nil && !bind.IsUnspecified() && !slices.Contains(m.advertised, bind.Unmap()) {
-		out = append(out, bind.Unmap().AsSlice())
 	}
 	return out
 }

@@ -138,6 +138,9 @@ func withLiveKitFlags(cfg config.Config, in migrate.Input) (settings, error) {
 	if err == nil && r.Config.Advertise != "" {
 		err = s.Set("advertise", "--node-ip", r.Config.Advertise)
 	}
+	if err == nil && r.Config.AdvertiseExtra != nil {
+		err = s.Set("advertise_extra", "--node-ip", r.Config.AdvertiseExtra)
+	}
 	return s, err
 }
 

@@ -36,6 +36,30 @@ func (c Config) Advertised(resolved, own []netip.Addr) ([]netip.Addr, error) {
 	}
 }
 
+// Candidates returns the addresses for ICE candidates in order of preference: the result of Advertised, AdvertiseExtra
+// and, because those may belong to a NAT, the bind address. It omits extra addresses of a family that Bind excludes.
+func (c Config) Candidates(advertised []netip.Addr) []netip.Addr {
+	out := slices.Clone(advertised)
+	for _, s := range append(slices.Clone(c.AdvertiseExtra), c.Bind) {
+		a, err := netip.ParseAddr(s)
+		if a = a.Unmap(); err == nil && !a.IsUnspecified() && c.listens(a) && !slices.Contains(out, a) {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+func (v *validation) extraAddresses() {
+	if n := len(v.c.AdvertiseExtra); n > maxAdvertised {
+		v.invalid("advertise_extra", "has %d addresses, but the limit is %d", n, maxAdvertised)
+	}
+	for _, s := range v.c.AdvertiseExtra {
+		if a, err := netip.ParseAddr(s); err != nil || !v.c.reachable(a) {
+			v.invalid("advertise_extra", "%q is not an IP address that clients can reach", s)
+		}
+	}
+}
+
 // dialable returns the addresses in addrs at which this node can be reached, without duplicates.
 func (c Config) dialable(addrs []netip.Addr) (out []netip.Addr) {
 	for _, a := range addrs {

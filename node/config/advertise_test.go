@@ -46,3 +46,26 @@ func TestAdvertised(t *testing.T) {
 		}
 	}
 }
+
+func TestCandidates(t *testing.T) {
+	for _, c := range []struct{ bind, extra, want string }{
+		{"", "", "192.0.2.10"},
+		{"::", "2001:db8::5 10.0.0.5 192.0.2.10", "192.0.2.10, 2001:db8::5, 10.0.0.5"},
+		{"10.0.0.5", "2001:db8::5 198.51.100.7", "192.0.2.10, 198.51.100.7, 10.0.0.5"},
+	} {
+		cfg := Config{Bind: c.bind, AdvertiseExtra: strings.Fields(c.extra)}
+		if got := join(cfg.Candidates(addrs("192.0.2.10"))); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestInvalidExtraAddresses(t *testing.T) {
+	for _, extra := range []string{"node.example.org", "::", "fe80::1", "10.0.0.5:7882", strings.Repeat("10.0.0.5 ", maxAdvertised+1)} {
+		cfg := valid()
+		cfg.AdvertiseExtra = strings.Fields(extra)
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "advertise_extra") {
+			t.Errorf("%s: %v", extra, err)
+		}
+	}
+}

@@ -27,6 +27,7 @@ type Config struct {
 	Bind            string            `yaml:"bind"`
 	SignalBind      []string          `yaml:"signal_bind"`
 	Advertise       string            `yaml:"advertise"`
+	AdvertiseExtra  []string          `yaml:"advertise_extra"`
 	AdvertiseSTUN   []string          `yaml:"advertise_stun"`
 	PublicURL       string            `yaml:"public_url"`
 	ICEServers      ICEServers        `yaml:"ice_servers"`

@@ -15,6 +15,7 @@ var devManaged = []struct{ key, why string }{
 	{"certs_dir", "maille dev generates its own certificates"},
 	{"bind", "maille dev only listens on loopback, because anyone can sign tokens with its keys"},
 	{"signal_bind", "maille dev only listens on loopback, because anyone can sign tokens with its keys"},
+	{"advertise_extra", "maille dev is only reachable from this machine"},
 	{"advertise_stun", "maille dev is only reachable from this machine"},
 	{"advertise", "maille dev is only reachable from this machine"},
 	{"public_url", "each maille dev node has its own URL"},

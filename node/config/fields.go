@@ -77,6 +77,10 @@ var nodeFields = []Field{
 		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses. A single\nserver defaults to the address of its default route.",
 	},
 	{
+		Key: "advertise_extra", Example: "2001:db8::10", ptr: func(c *Config) any { return &c.AdvertiseExtra },
+		Doc: "Further IP addresses at which clients reach this node's media ports, such as an IPv6 or\nintranet address. Other nodes do not use them. If a single server chooses advertise itself,\nthis defaults to an address of the other IP family.",
+	},
+	{
 		Key: "advertise_stun", Example: "stun.example.org:3478", ptr: func(c *Config) any { return &c.AdvertiseSTUN },
 		Doc: "STUN servers that the node asks for its public address when it starts, if advertise is\nempty. Use this behind a 1:1 NAT whose address is not known in advance.",
 	},

@@ -31,6 +31,10 @@ func (c Config) WeakKeys() (example, short []string) {
 func (c Config) public() bool {
 	a, err := netip.ParseAddr(c.Advertise)
 	behindNAT := err == nil && a.IsGlobalUnicast() && !a.IsPrivate() || len(c.AdvertiseSTUN) > 0
+	for _, s := range c.AdvertiseExtra {
+		a, _ := netip.ParseAddr(s)
+		behindNAT = behindNAT || a.Is4() && !private(s) && c.origin["advertise_extra"] != generatedOrigin
+	}
 	return !c.signalsOnlyOn(private) || !loopback(c.Bind) && behindNAT
 }
 

@@ -39,6 +39,7 @@ func TestShortSecretWithSignalBind(t *testing.T) {
 		"one public address":   {func(c *Config) { c.SignalBind = append(c.SignalBind, "192.0.2.10") }, true},
 		"wider than bind":      {func(c *Config) { c.Bind, c.SignalBind = "10.0.0.5", []string{"0.0.0.0"} }, true},
 		"public media":         {func(c *Config) { c.Advertise = "192.0.2.10" }, true},
+		"public extra address": {func(c *Config) { c.AdvertiseExtra = []string{"192.0.2.10"} }, true},
 		"discovered address":   {func(c *Config) { c.AdvertiseSTUN = []string{"stun.example.org:3478"} }, true},
 		"HTTPS on all of them": {func(c *Config) { c.HTTPS.Domain, c.HTTPS.Port = "meet.example.org", 8443 }, true},
 		"dev beyond loopback":  {func(c *Config) { c.Dev, c.Bind = true, "127.0.0.1" }, true},

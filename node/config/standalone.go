@@ -13,6 +13,7 @@ const generatedOrigin = "chosen automatically"
 type Generated struct {
 	Name, Cluster, Region string
 	Advertise             string
+	AdvertiseExtra        []string
 	GossipKey             []byte
 	// Grown is set once another node has joined. The node then never bootstraps a cluster again.
 	Grown bool
@@ -41,6 +42,9 @@ func (c Config) AsStandalone(g Generated) Config {
 	fill("cluster", &c.Cluster, Default().Cluster, g.Cluster)
 	fill("region", &c.Region, "", g.Region)
 	fill("advertise", &c.Advertise, "", g.Advertise)
+	if len(c.AdvertiseExtra) == 0 && len(g.AdvertiseExtra) > 0 {
+		c.AdvertiseExtra, origin["advertise_extra"] = g.AdvertiseExtra, generatedOrigin
+	}
 	c.CertsDir, origin["certs_dir"] = c.IdentityDir(), generatedOrigin
 	if len(c.GossipKeys) == 0 {
 		c.GossipKeys = Keyring{g.GossipKey}
@@ -56,9 +60,10 @@ func (c Config) AsStandalone(g Generated) Config {
 func (c Config) Standalone() bool { return c.origin["certs_dir"] == generatedOrigin }
 
 // advertiseWarning returns a warning if the node chose an address that clients on the internet cannot reach. An
-// operator who sets bind has chosen the network.
+// operator who sets bind or advertise_extra has chosen the network.
 func (c Config) advertiseWarning() string {
-	if c.origin["advertise"] != generatedOrigin || c.Advertise == c.Bind || !private(c.Advertise) {
+	chosen := len(c.AdvertiseExtra) > 0 && c.origin["advertise_extra"] != generatedOrigin
+	if chosen || c.origin["advertise"] != generatedOrigin || c.Advertise == c.Bind || !private(c.Advertise) {
 		return ""
 	}
 	return fmt.Sprintf("advertise is not set, so clients are told to send media to %s, a private address. Clients outside this network will get no audio or video; set advertise to this machine's public address", c.Advertise)

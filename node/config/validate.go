@@ -135,6 +135,7 @@ func (v *validation) addresses() {
 			v.invalid("signal_bind", "%q is not an IP address", a)
 		}
 	}
+	v.extraAddresses()
 	for _, s := range v.c.AdvertiseSTUN {
 		if _, err := hostPort(s); err != nil {
 			v.invalid("advertise_stun", "%q %v", s, err)

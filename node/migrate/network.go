@@ -86,8 +86,8 @@ func (t *translation) advertise() {
 	case len(ips) > 0:
 		ip := slices.MinFunc(ips, netip.Addr.Compare) // IPv4 first
 		t.set("advertise", ip, nodeIP)
-		if len(ips) > 1 {
-			t.note(Unsupported, fmt.Sprintf("only %s is advertised; for both, set advertise to a name with an A and an AAAA record", ip), nodeIP)
+		if extra := slices.DeleteFunc(ips, func(a netip.Addr) bool { return a == ip || !a.IsGlobalUnicast() }); len(extra) > 0 {
+			t.set("advertise_extra", extra, nodeIP)
 		}
 	}
 }

@@ -24,7 +24,7 @@ var networkRules = []rule{
 	},
 	{
 		in("rtc", "node_ip[] use_external_ip? stun_servers[]"), Translated,
-		"`advertise` or `advertise_stun`. The STUN servers also go to clients, in `ice_servers`.", (*translation).advertise,
+		"`advertise` and `advertise_extra`, or `advertise_stun`. The STUN servers also go to clients, in `ice_servers`.", (*translation).advertise,
 	},
 	{
 		in("rtc", "interfaces.includes[] interfaces.excludes[] ips.includes[] ips.excludes[] enable_loopback_candidate?"), Translated,
@@ -34,7 +34,7 @@ var networkRules = []rule{
 		"rtc.external_ip_only?", Unnecessary,
 		"clients only get the advertised address, unless `bind` is set", (*translation).externalOnly,
 	},
-	{"rtc.advertise_internal_ip?", Unsupported, "to give clients the internal address too, set `bind` to it", nil},
+	{"rtc.advertise_internal_ip?", Unsupported, "to give clients the internal address too, add it to `advertise_extra`", nil},
 	{
 		"bind_addresses[] development?", Translated,
 		"`signal_bind`, and `dev` if there are no keys. See [Development mode](#development-mode).", (*translation).signalAddresses,

@@ -57,7 +57,7 @@ var translations = map[string]struct {
 	"all addresses":         {[]string{`bind_addresses: [""]`}, ""},
 	"interface filter":      {[]string{"rtc: {interfaces: {excludes: [docker0]}}"}, "{bind: 192.0.2.5, signal_bind: 0.0.0.0}"},
 	"includes win":          {[]string{"{bind_addresses: [127.0.0.1], rtc: {ips: {includes: [10.0.0.0/8], excludes: [10.0.0.0/8]}}}"}, "{bind: 10.0.0.5, signal_bind: 127.0.0.1}"},
-	"filter and node_ip":    {[]string{"rtc: {node_ip: '2001:db8::1,10.0.0.5', interfaces: {includes: [eth0, eth1]}}"}, "{bind: 10.0.0.5, advertise: 10.0.0.5, signal_bind: 0.0.0.0}"},
+	"filter and node_ip":    {[]string{"rtc: {node_ip: '2001:db8::1,10.0.0.5', interfaces: {includes: [eth0, eth1]}}"}, "{bind: 10.0.0.5, advertise: 10.0.0.5, advertise_extra: '2001:db8::1', signal_bind: 0.0.0.0}"},
 	"STUN":                  {[]string{"rtc: {use_external_ip: yes, node_ip: 10.0.0.5, stun_servers: [s.example]}"}, "{advertise_stun: 's.example:3478', ice_servers: [{urls: 'stun:s.example:3478'}]}"},
 	"dev":                   {[]string{"--dev=true"}, "{dev: true, bind: 127.0.0.1, ports: {}}"},
 	"dev with keys":         {[]string{"--dev=true", "$LIVEKIT_KEYS=a: " + secret}, "{keys: {a: " + secret + "}, ports: {}}"},

@@ -60,6 +60,7 @@ func (m machine) complete(ctx context.Context, given config.Config) (config.Conf
 	g := config.Generated{Name: saved.Name, Cluster: saved.Cluster, Region: saved.Region, GossipKey: saved.GossipKey, Grown: grown(cfg)}
 	if cfg.Advertise == "" {
 		g.Advertise = m.advertise(ctx, cfg)
+		g.AdvertiseExtra = m.otherFamily(cfg.Bind)
 	}
 	return cfg.AsStandalone(g), nil
 }

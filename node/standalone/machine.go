@@ -63,6 +63,28 @@ func (m machine) advertise(ctx context.Context, cfg config.Config) string {
 	return own.String()
 }
 
+// otherFamily returns the default for advertise_extra: an address of the IP family that advertise did not choose,
+// preferably a public one.
+func (m machine) otherFamily(bind string) []string {
+	if a, err := netip.ParseAddr(bind); err == nil && a != netip.IPv6Unspecified() {
+		return nil // the sockets accept only one family
+	}
+	var first, other netip.Addr
+	for _, a := range m.addresses() {
+		switch {
+		case !a.IsGlobalUnicast():
+		case !first.IsValid():
+			first = a
+		case a.Is4() != first.Is4() && (!other.IsValid() || other.IsPrivate() && !a.IsPrivate()):
+			other = a
+		}
+	}
+	if !other.IsValid() {
+		return nil
+	}
+	return []string{other.String()}
+}
+
 // mayBePublic reports whether a name has a public address, or the name server is unavailable.
 func (m machine) mayBePublic(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)

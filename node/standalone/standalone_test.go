@@ -187,6 +187,26 @@ func TestAdvertise(t *testing.T) {
 	}
 }
 
+func TestBothFamiliesAreAdvertised(t *testing.T) {
+	const dual = "::1 192.0.2.10 10.0.0.7 fe80::1 fd00::1 2001:db8::1 2001:db8::2"
+	for _, tt := range []struct{ own, bind, advertise, extra, want string }{
+		{own: dual, want: "2001:db8::1"},
+		{own: dual, bind: "::", want: "2001:db8::1"},
+		{own: dual, bind: "0.0.0.0"},
+		{own: dual, advertise: "198.51.100.7"},
+		{own: dual, extra: "10.0.0.7", want: "10.0.0.7"},
+		{own: "2001:db8::1 10.0.0.7", want: "10.0.0.7"},
+		{own: "192.0.2.10 fe80::1"},
+	} {
+		c := onlyKeys(t)
+		c.Bind, c.Advertise, c.AdvertiseExtra = tt.bind, tt.advertise, strings.Fields(tt.extra)
+		c, err := host("a", strings.Fields(tt.own)...).complete(t.Context(), c)
+		if must(t, err); strings.Join(c.AdvertiseExtra, " ") != tt.want {
+			t.Errorf("%+v: got %v", tt, c.AdvertiseExtra)
+		}
+	}
+}
+
 type members struct {
 	size    atomic.Int32
 	changed func()
