@@ -14,22 +14,52 @@ const (
 	probation = 3000 * 1e6
 )
 
+// silence records what a publisher has sent since one of its simulcast layers timed out. A timeout alone does not
+// distinguish a stopped layer from a source that has slowed down, such as a screen that no longer changes. Neither does
+// one frame of a lower layer, because lower layers are encoded and sent first.
+type silence struct {
+	firstFrame [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
+	stopped    bool                    // a lower layer has sent a second frame
+}
+
+// recordSilence records a frame of p's layer for each higher layer that has timed out.
+func (s *Selector) recordSilence(p *relay.Packet) {
+	for higher := int8(p.Spatial) + 1; higher < relay.MaxSpatial; higher++ {
+		switch first := &s.silence[higher].firstFrame[p.Spatial]; {
+		case s.sent(higher):
+		case *first == 0:
+			*first = p.Arrived
+		case p.Arrived-*first >= settleTime: // frames that are replayed in one burst count as one
+			s.silence[higher].stopped = true
+		}
+	}
+}
+
+// running reports whether a simulcast layer has arrived and is not known to have stopped.
+func (s *Selector) running(spatial int8) bool {
+	return !s.svc && s.seen[spatial] != 0 && !s.silence[spatial].stopped
+}
+
 // recordArrival records the arrival time of each layer's packets and the gaps between its frames.
 func (s *Selector) recordArrival(p *relay.Packet) {
 	seen, quiet := &s.seen[p.Spatial], &s.frameGap[p.Spatial]
 	spatial, trusted := int8(p.Spatial), &s.probationEnd[p.Spatial]
 	switch {
 	case *trusted == 0:
-	case spatial == s.current || s.sent(spatial) && p.Arrived >= *trusted:
+	case spatial == s.current || s.running(spatial) && p.Arrived >= *trusted:
 		*trusted = 0
-	case !s.sent(spatial):
+	case !s.running(spatial):
 		*trusted = p.Arrived + probation
 	}
 	// Ignore gaps during which the layer was stopped or not requested.
-	if *seen != 0 && p.FrameStart && *trusted == 0 && (spatial == s.current || *seen >= s.grown) {
-		*quiet = min(max(p.Arrived-*seen, *quiet-*quiet/8), maxFrameGap)
+	gap := p.Arrived - *seen
+	if *seen != 0 && p.FrameStart && (*trusted == 0 || gap <= maxFrameGap) && (spatial == s.current || *seen >= s.grown) {
+		*quiet = min(max(gap, *quiet-*quiet/8), maxFrameGap)
 	}
-	*seen = max(*seen, p.Arrived, 1)
+	*seen, s.silence[spatial] = max(*seen, p.Arrived, 1), silence{}
+	if p.FrameStart && !s.svc {
+		s.recordSilence(p)
+	}
 }
 
 // sent reports whether the publisher is currently sending the spatial layer.
@@ -100,6 +130,12 @@ func (s *Selector) choose() {
 	}
 	// A subscriber with no video yet falls back quickly. If video is already playing, wait longer for the wanted layer.
 	keepWaiting := s.current != none && s.target == wanted && s.now-s.since < inactiveTimeout
+	// The current layer, or the one whose keyframe is awaited, may only be between two frames.
+	for _, held := range [...]int8{s.current, s.target} {
+		if s.current != none && best < held && held <= wanted && s.running(held) && s.probationEnd[held] == 0 {
+			best = held
+		}
+	}
 	if !keepWaiting && s.now-s.fallbackAt >= settleTime {
 		// If the current layer stopped long ago, the whole track was muted, so the layer is not put on probation.
 		if !s.svc && best < s.current && s.current <= wanted && s.now-s.seen[s.current] < probation {

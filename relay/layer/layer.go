@@ -72,6 +72,7 @@ type Selector struct {
 	frameGap     [relay.MaxSpatial]int64 // longest recent gap between frames
 	probationEnd [relay.MaxSpatial]int64 // when a stopped layer's probation ends; 0 if not on probation
 	asked        [relay.MaxSpatial]int64 // time of the last keyframe request; 0 if none is outstanding
+	silence      [relay.MaxSpatial]silence
 	needs        relay.LayerSet
 	grown        int64 // when a layer was last added to needs
 }
@@ -103,7 +104,7 @@ func (s *Selector) Want(want Want, now int64) {
 func (s *Selector) Live(live relay.LayerSet, now int64) {
 	for spatial := range uint8(relay.MaxSpatial) {
 		if live.HasSpatial(spatial) {
-			s.seen[spatial], s.layered.absent[spatial] = now, 0
+			s.seen[spatial], s.layered.absent[spatial], s.silence[spatial] = now, 0, silence{}
 		}
 	}
 	s.Tick(now)
@@ -130,6 +131,7 @@ func (s *Selector) Packet(p *relay.Packet) Verdict {
 	if p.Spatial >= relay.MaxSpatial {
 		return Verdict{Why: relay.DropMalformed}
 	}
+	s.now = max(s.now, p.Arrived)
 	if s.svc {
 		s.observe(p)
 	}

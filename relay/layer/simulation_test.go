@@ -76,8 +76,11 @@ type sent struct {
 // package track.
 const linger = 1500
 
+// wrapAt is the time, in ms, at which RTP timestamps wrap.
+const wrapAt = 2500
+
 func newSimulation(svc bool, want Want, layers ...int) *simulation {
-	sim := &simulation{svc: svc, path: 20, period: 33, now: 1000, last: map[relay.Drop]int{}, decoded: map[int]bool{}}
+	sim := &simulation{svc: svc, path: 20, period: 33, now: 1000, seq: 1<<16 - 100, last: map[relay.Drop]int{}, decoded: map[int]bool{}}
 	for _, l := range layers {
 		sim.live[l], sim.sending[l] = true, true
 	}
@@ -145,7 +148,7 @@ func (sim *simulation) publish() {
 		}
 		c := coded{
 			spatial: spatial, temporal: step.layer, start: !sim.svc || spatial == 0,
-			key: key || resumed, up: step.up || key, timestamp: uint32(sim.now * 90),
+			key: key || resumed, up: step.up || key, timestamp: uint32((sim.now - wrapAt) * 90),
 		}
 		if !sim.svc {
 			c.encoding = spatial

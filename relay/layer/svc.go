@@ -32,12 +32,17 @@ type layered struct {
 	started   bool
 	ssrc      uint32
 	seq       uint16 // newest sequence number
-	timestamp uint32 // RTP timestamp of the newest picture
+	timestamp int64  // extended RTP timestamp of the newest picture
 	picture   picture
 
-	keyTimestamp uint32 // RTP timestamp of the last key picture
-	keyTop       int8   // highest layer to forward from that picture
-	since        uint32 // timestamp of the first picture to which Selector.current applies
+	keyTimestamp int64 // extended timestamp of the last key picture
+	keyTop       int8  // highest layer to forward from that picture
+	since        int64 // extended timestamp of the first picture to which Selector.current applies
+}
+
+// extend returns the extended RTP timestamp of p.
+func (l *layered) extend(p *relay.Packet) int64 {
+	return relay.ExtendTimestamp(l.timestamp, p.Timestamp)
 }
 
 // picture holds the forwarding state of the newest picture.
@@ -68,9 +73,9 @@ func (s *Selector) observe(p *relay.Packet) {
 	if len(p.Payload) == 0 {
 		return
 	}
-	if age := int32(l.timestamp - p.Timestamp); restarted || age < 0 || age > lateLimit {
+	if age := l.timestamp - l.extend(p); restarted || age < 0 || age > lateLimit {
 		s.endPicture()
-		l.started, l.ssrc, l.seq, l.timestamp = true, p.SSRC, p.Seq, p.Timestamp
+		l.started, l.ssrc, l.seq, l.timestamp = true, p.SSRC, p.Seq, l.extend(p)
 	}
 	l.absent[p.Spatial] = 0
 	if p.ActiveLayers > 0 {
@@ -81,7 +86,7 @@ func (s *Selector) observe(p *relay.Packet) {
 		}
 		l.active = int8(p.ActiveLayers)
 	}
-	if p.Timestamp == l.timestamp {
+	if l.extend(p) == l.timestamp {
 		l.active = max(l.active, int8(p.Spatial)+1) // the packet that announced the layer may have been lost
 	}
 }
@@ -112,15 +117,15 @@ func (s *Selector) decideLayered(p *relay.Packet) Verdict {
 	switch {
 	case !forwarding && !key:
 		return Verdict{Why: relay.DropAwaitingKey}
-	case !forwarding || key && p.Timestamp == l.timestamp && !l.picture.decided:
+	case !forwarding || key && l.extend(p) == l.timestamp && !l.picture.decided:
 		s.startKeyPicture(p)
-	case p.Timestamp != l.timestamp:
+	case l.extend(p) != l.timestamp:
 		return s.decideLate(p)
 	case !l.picture.decided && s.target < s.current && s.Nested():
-		s.previous, s.current, l.since = s.current, s.target, p.Timestamp
+		s.previous, s.current, l.since = s.current, s.target, l.extend(p)
 	case p.Keyframe && spatial == s.current+1 && s.target > s.current && s.Nested() && !l.picture.key && l.picture.filtered && p.Temporal <= s.temporal:
 		// The frame is predicted only from the layer below (P bit clear, RFC 9628 section 4.2).
-		s.previous, s.current, l.since = s.current, spatial, p.Timestamp
+		s.previous, s.current, l.since = s.current, spatial, l.extend(p)
 		s.asked[0] = 0
 	}
 	l.picture.decided = true
@@ -157,8 +162,8 @@ func (s *Selector) startKeyPicture(p *relay.Packet) {
 	top = max(top, int8(p.Spatial))
 	s.switchTo(top)
 	l := &s.layered
-	l.timestamp, l.seq, l.since = p.Timestamp, p.Seq, p.Timestamp
-	l.keyTimestamp, l.keyTop, l.picture = p.Timestamp, top, picture{key: true}
+	l.timestamp, l.seq, l.since = l.extend(p), p.Seq, l.extend(p)
+	l.keyTimestamp, l.keyTop, l.picture = l.extend(p), top, picture{key: true}
 }
 
 // decideLate gives a late packet of an earlier picture the same treatment as the other packets of that picture.
@@ -171,21 +176,22 @@ func (s *Selector) decideLate(p *relay.Packet) Verdict {
 
 // needed reports whether the frame that p belongs to is needed to decode the subscriber's spatial layer.
 func (s *Selector) needed(p *relay.Packet) bool {
-	spatial, top := int8(p.Spatial), s.topOf(p.Timestamp)
+	spatial, top := int8(p.Spatial), s.topOf(p)
 	// Forward all lower frames of a key picture: if the picture has fewer layers than expected, its highest frame is
 	// marked OwnLayerOnly but is still needed.
-	return spatial == top || spatial < top && (!p.OwnLayerOnly || p.Timestamp == s.layered.keyTimestamp)
+	return spatial == top || spatial < top && (!p.OwnLayerOnly || s.layered.extend(p) == s.layered.keyTimestamp)
 }
 
 // Top returns the value of Verdict.Top for a retransmitted packet.
 func (s *Selector) Top(p *relay.Packet) bool {
-	return !s.svc || int8(p.Spatial) == s.topOf(p.Timestamp)
+	return !s.svc || int8(p.Spatial) == s.topOf(p)
 }
 
-// topOf returns the highest forwarded layer of a recent picture.
-func (s *Selector) topOf(timestamp uint32) int8 {
+// topOf returns the highest forwarded layer of p's picture, which must be recent.
+func (s *Selector) topOf(p *relay.Packet) int8 {
 	l := &s.layered
-	switch age := int32(l.since - timestamp); {
+	timestamp := l.extend(p)
+	switch age := l.since - timestamp; {
 	case timestamp == l.keyTimestamp:
 		return l.keyTop
 	case age > 0 && age <= lateLimit:

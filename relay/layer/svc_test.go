@@ -283,3 +283,17 @@ func TestLayeredVerdicts(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 }
+
+// RTP timestamps return to that of the keyframe after 13.3 hours.
+func TestLayerIsKeptWhenTimestampsWrap(t *testing.T) {
+	s := New(true, Want{}, 0)
+	for second := range int64(14 * 3600) {
+		p := relay.Packet{
+			Seq: uint16(second), Timestamp: uint32(second * 90_000), Arrived: second * 1000 * ms,
+			Keyframe: second == 0, FrameStart: true, Marker: true, Payload: []byte{1},
+		}
+		if v := s.Packet(&p); !v.Forward || !v.Top {
+			t.Fatalf("after %d s: %+v", second, v)
+		}
+	}
+}
