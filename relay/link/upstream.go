@@ -177,12 +177,15 @@ func (u *Upstream) receivePacket(p *relay.Packet, f *wire.Frame, now int64) {
 	if in.Chain == nil {
 		in.Chain, in.inspector = repair.NewChain(u.track.Kind()), codec.NewInspector(u.track.Mime())
 	}
+	if f.HasSSRC && f.SSRC != in.ssrc {
+		if in.ssrc != 0 {
+			in.Restart()
+		}
+		in.ssrc = f.SSRC
+	}
 	before := in.LateRepairs
 	duplicate, gapped := in.Receive(f.Seq, f.Prev, f.HasPrev, now)
 	u.s.counters.lateRepairs.Add(in.LateRepairs - before)
-	if f.HasSSRC {
-		in.ssrc = f.SSRC
-	}
 	if gapped {
 		u.s.repairs.noteGap(u)
 	}

@@ -78,7 +78,7 @@ func (r *Ring) Put(p *relay.Packet) Verdict {
 	case p.SSRC != r.ssrc || p.Arrived-r.arrived > idleTimeout:
 		r.restart(p)
 	default:
-		ahead := int64(int16(p.Seq - uint16(r.newest)))
+		ahead := r.Extend(p.Seq) - r.newest
 		if ahead == int64(p.Omitted)+1 && ahead >= int64(len(r.slots)) {
 			r.restart(p) // all packets in between were omitted, and the stored ones are too old
 			break
@@ -203,7 +203,7 @@ func (r *Ring) Lacks(seq uint16) bool {
 	if !r.started {
 		return false
 	}
-	behind := int64(int16(uint16(r.newest) - seq))
+	behind := r.newest - r.Extend(seq)
 	return behind > 0 && behind <= r.mask && r.slot(seq) == nil
 }
 
@@ -211,7 +211,7 @@ func (r *Ring) slot(seq uint16) *slot {
 	if !r.started {
 		return nil
 	}
-	ext := r.newest + int64(int16(seq-uint16(r.newest)))
+	ext := r.Extend(seq)
 	if s := &r.slots[ext&r.mask]; s.is(ext) {
 		return s
 	}
@@ -223,6 +223,9 @@ func (r *Ring) Omitted(seq uint16) bool {
 	s := r.slot(seq)
 	return s != nil && s.omitted
 }
+
+// Extend returns the extended sequence number of a recent packet. It is positive, and increases across restarts.
+func (r *Ring) Extend(seq uint16) int64 { return relay.ExtendSeq(r.newest, seq) }
 
 // Newest returns the newest sequence number. It returns false if no packet has arrived yet.
 func (r *Ring) Newest() (uint16, bool) { return uint16(r.newest), r.started }

@@ -50,22 +50,22 @@ type encoding struct {
 // group is the group of pictures (GOP) that starts at the last keyframe. Some of its packets may be missing.
 type group struct {
 	known     bool
-	start     uint16 // first sequence number of the keyframe
+	start     int64  // first extended sequence number of the keyframe
 	timestamp uint32 // RTP timestamp of the keyframe
 	arrived   int64  // when the keyframe arrived
 	bytes     int
 }
 
-// add adds a packet to the group and reports whether the packet starts a new group.
-func (g *group) add(p *relay.Packet, fresh bool) (isNew bool) {
+// add adds the packet with the extended sequence number seq, and reports whether it starts a new group.
+func (g *group) add(p *relay.Packet, seq int64) (isNew bool) {
 	if p.Keyframe {
-		ahead := int16(p.Seq - g.start)
+		ahead := seq - g.start
 		switch {
-		case !g.known || p.Timestamp != g.timestamp && (fresh || ahead > 0):
-			*g = group{known: true, start: p.Seq, timestamp: p.Timestamp, arrived: p.Arrived}
+		case !g.known || p.Timestamp != g.timestamp && ahead > 0:
+			*g = group{known: true, start: seq, timestamp: p.Timestamp, arrived: p.Arrived}
 			isNew = true
 		case p.Timestamp == g.timestamp && ahead < 0:
-			g.start = p.Seq // the packets of the keyframe were reordered
+			g.start = seq // the packets of the keyframe were reordered
 		}
 	}
 	g.bytes += len(p.Payload)
@@ -94,7 +94,7 @@ func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
 		return verdict
 	}
 	e.cost.record(p)
-	if e.gop.add(p, verdict == ring.Fresh) {
+	if e.gop.add(p, e.ring.Extend(p.Seq)) {
 		e.keyframes.Add(1)
 	}
 	switch {
@@ -145,7 +145,7 @@ func (e *encoding) misses(now int64, seqs []uint16) []uint16 {
 		if e.nacks == nil {
 			e.nacks = new(upstreamNACKs)
 		}
-		if e.nacks.allow(now, seq) {
+		if e.nacks.allow(now, e.ring.Extend(seq)) {
 			out = append(out, seq)
 		}
 	}
@@ -164,13 +164,13 @@ func (e *encoding) sinceKeyframe(now int64) []*relay.Packet {
 		return nil
 	}
 	newest, _ := e.ring.Newest()
-	count := int(newest-e.gop.start) + 1
+	count := e.ring.Extend(newest) - e.gop.start + 1
 	if count > videoRing {
 		return nil
 	}
 	packets := make([]*relay.Packet, 0, count)
 	for i := range count {
-		seq := e.gop.start + uint16(i)
+		seq := uint16(e.gop.start + i)
 		p := e.ring.Get(seq)
 		if p == nil && e.ring.Omitted(seq) {
 			continue

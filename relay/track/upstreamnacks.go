@@ -16,14 +16,15 @@ const (
 type upstreamNACKs struct {
 	slots [nackSlots]struct {
 		used  bool
-		seq   uint16
 		count uint8
+		seq   uint32 // low bits of the extended sequence number
 		at    int64
 	}
 }
 
-// allow reports whether seq may be requested now, and counts the request.
-func (c *upstreamNACKs) allow(now int64, seq uint16) bool {
+// allow reports whether the extended sequence number ext may be requested now, and counts the request.
+func (c *upstreamNACKs) allow(now, ext int64) bool {
+	seq := uint32(ext)
 	s := &c.slots[seq%nackSlots]
 	if !s.used || s.seq != seq {
 		s.used, s.seq, s.count, s.at = true, seq, 1, now

@@ -28,7 +28,8 @@ type half struct {
 func (j *Joiner) Add(f *Frame) (p *relay.Packet, lost int) {
 	for i := range j.slots {
 		h := &j.slots[i]
-		if h.p == nil || h.handle != f.Handle || h.p.Seq != f.Seq || h.p.Encoding != f.Encoding {
+		// A half whose counterpart was lost can stay until its sequence number recurs, so compare timestamps too.
+		if h.p == nil || h.handle != f.Handle || h.p.Seq != f.Seq || h.p.Timestamp != f.Timestamp || h.p.Encoding != f.Encoding {
 			continue
 		}
 		if h.have == f.Part {

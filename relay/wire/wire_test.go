@@ -170,6 +170,18 @@ func TestJoinerIsBounded(t *testing.T) {
 	}
 }
 
+func TestJoinerIgnoresHalfFromEarlierCycle(t *testing.T) {
+	var j Joiner
+	defer j.Reset()
+	j.Add(&Frame{Seq: 7, Timestamp: 1, Part: FirstHalf, Payload: []byte("x")})
+	j.Add(&Frame{Seq: 7, Timestamp: 2, Part: FirstHalf, Payload: []byte("a")})
+	p, _ := j.Add(&Frame{Seq: 7, Timestamp: 2, Part: SecondHalf, Offset: 1, Payload: []byte("b")})
+	if p == nil || string(p.Payload) != "ab" {
+		t.Fatal("the halves of the new packet were not joined")
+	}
+	p.Release()
+}
+
 func TestReportRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base := rapid.Uint16().Draw(t, "base")

@@ -72,7 +72,7 @@ type history struct {
 func (h *history) add(s *stamp.Stamp) bool {
 	ahead := int(int16(s.Packet - h.newest))
 	switch {
-	case h.seen == 0 || s.Encoding != h.encoding:
+	case h.seen == 0 || s.Encoding != h.encoding || ahead < -window: // the counter may wrap while a track is not forwarded
 		h.encoding, h.newest, h.seen = s.Encoding, s.Packet, 1
 	case ahead > 0:
 		h.newest, h.seen = s.Packet, h.seen<<ahead|1

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/relay"
 	"maille/relay/bwe"
 	"maille/relay/wire"
 )
@@ -23,6 +24,10 @@ const lossGain = 1.0 / 500
 // The ring of sent datagrams initially holds half a second at 8,000 datagrams per second, and can grow to four times
 // that size. Both sizes must be powers of two.
 const sentLogSize, maxSentLogSize = 4096, 16384
+
+// firstSeq is the sequence number of a link's first datagram. Receivers accept any. It is close to the wraparound so
+// that even short tests cross it.
+const firstSeq = 1<<16 - 20
 
 // Sent tracks sent datagrams until the peer reports on them, and estimates the path's properties from those reports.
 type Sent struct {
@@ -80,22 +85,20 @@ func (g *Sent) LiftLimit() {
 func (g *Sent) Loss() float64 { return math.Float64frombits(g.lossBits.Load()) }
 
 // unwrapper converts the peer's wrapping 32-bit tick count to a 64-bit time in nanoseconds.
+// It predicts the count from the local clock, because a link can be idle for more than half of the count's range.
 type unwrapper struct {
-	last    uint32
-	total   int64
+	offset  int64 // the peer's extended count minus the local count
 	started bool
 }
 
-func (u *unwrapper) at(tick uint32) int64 {
+func (u *unwrapper) at(tick uint32, now int64) int64 {
+	local := now / wire.Tick
 	if !u.started {
-		u.started, u.last, u.total = true, tick, 1<<32
+		u.started, u.offset = true, 1<<32+int64(tick)-local
 	}
-	d := int32(tick - u.last)
-	at := u.total + int64(d)
-	if d > 0 {
-		u.last, u.total = tick, at
-	}
-	return at * wire.Tick
+	extended := relay.ExtendTimestamp(local+u.offset, tick)
+	u.offset = extended - local
+	return extended * wire.Tick
 }
 
 type sentDatagram struct {
@@ -120,7 +123,7 @@ func (g *Sent) NoteSent(size int, queuedInQUIC bool, now int64) (seq uint16) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.ring == nil {
-		g.ring = make([]sentDatagram, sentLogSize)
+		g.ring, g.next, g.low = make([]sentDatagram, sentLogSize), firstSeq, firstSeq
 	}
 	seq = g.next
 	g.next++
@@ -191,7 +194,7 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 		g.sizer.noteArrived(int(d.size)-Overhead, d.at)
 		g.Arrived.Add(1)
 		g.lossRate -= g.lossRate * lossGain
-		g.samples = append(g.samples, bwe.Sample{Sent: d.at, Arrived: g.clock.at(a.At), Size: int(d.size), Held: d.queuedInQUIC})
+		g.samples = append(g.samples, bwe.Sample{Sent: d.at, Arrived: g.clock.at(a.At, now), Size: int(d.size), Held: d.queuedInQUIC})
 	}
 	g.estimate.Report(now, g.lossRate, g.samples)
 	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))

@@ -40,6 +40,7 @@ type Chain struct {
 	seen          [chainWindow]seenPacket
 	newest        uint16
 	started       bool
+	restart       bool  // see Restart
 	lastAt        int64 // when the last packet arrived
 	gaps          []gap
 	reorderWait   int64 // current wait before a repair is requested
@@ -87,14 +88,17 @@ func (c *Chain) state(seq uint16) uint8 {
 	return seenNothing
 }
 
+// Restart makes the next packet start a new sequence number space. The counters are kept.
+func (c *Chain) Restart() { c.restart = true }
+
 // Receive records a packet. If duplicate is true, the caller must drop the packet. gapped is true if a new gap needs
 // repair.
 func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, gapped bool) {
-	if c.started && now-c.lastAt > chainIdleTimeout {
+	if c.started && (c.restart || now-c.lastAt > chainIdleTimeout) {
 		c.seen, c.gaps, c.started = [chainWindow]seenPacket{}, c.gaps[:0], false
 		hasPrev = hasPrev && prev != c.newest && seq-prev <= maxUnknownRun // a gap from before the pause is not a loss
 	}
-	c.lastAt = now
+	c.lastAt, c.restart = now, false
 	if !c.started {
 		c.started, c.newest, c.reorderWait = true, seq-1, minReorderWait
 		if hasPrev {
@@ -104,6 +108,10 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	ahead := int16(seq - c.newest)
 	if ahead <= -chainWindow {
 		return false, false
+	}
+	// The slot of a skipped number must not keep its entry until the sequence numbers wrap and match it again.
+	for i := range min(ahead, chainWindow) {
+		*c.at(seq - uint16(i)) = seenPacket{}
 	}
 	switch c.state(seq) {
 	case seenReceived:
