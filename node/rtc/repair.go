@@ -67,7 +67,8 @@ func (s *Subscriber) worthRepairing(now int64, seqs []uint16) []uint16 {
 	var stale bool
 	locked(&s.mu, func() {
 		seqs = slices.DeleteFunc(seqs, s.outdated)
-		stale = len(seqs) >= burstLoss && !s.recent(seqs[0], now)
+		// A burst that was lost upstream is not in the buffer yet, so the packet before it gives its age.
+		stale = len(seqs) >= burstLoss && !s.recent(seqs[0], now) && !s.recent(seqs[0]-1, now)
 	})
 	if stale {
 		s.requestKeyframe()

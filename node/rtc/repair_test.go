@@ -89,3 +89,24 @@ func TestBurstIsRepairedLongAfterKeyframe(t *testing.T) {
 		}
 	}
 }
+
+func TestBurstLostUpstreamNeedsNoKeyframe(t *testing.T) {
+	s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+	s.Select(0, 3)
+	f := newPacketFeed(webrtc.MimeTypeVP8, 100)
+	for range 2000 {
+		f.push(tr)
+	}
+	var seqs []uint16
+	for i := range uint16(30) {
+		seqs = append(seqs, uint16(s.newest)+1+i)
+	}
+	f.seq += 30
+	f.push(tr)
+	var source keyframeCounter
+	tr.SetSource(&source)
+	s.answerNacks(f.at, seqs)
+	if n := s.active.pending.Len(); n != 30 || source.requests != 0 {
+		t.Errorf("%d packets awaited and %d keyframes requested", n, source.requests)
+	}
+}
