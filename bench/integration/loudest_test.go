@@ -12,7 +12,9 @@ import (
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/placement"
+	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/relay/audio"
 )
 
 // speaker is a participant that publishes a microphone track.
@@ -64,9 +66,9 @@ func audibleSpeakers(d time.Duration, s *Client, speakers []*speaker) (out []int
 	return out
 }
 
-// checkAudible checks that each participant hears all speakers in loud except itself, and no others, with no sequence
-// number gaps.
-func checkAudible(t *testing.T, when string, speakers []*speaker, loud ...int) {
+// checkAudible checks that each participant hears the first n speakers in loud other than itself, and no others, with
+// no sequence number gaps.
+func checkAudible(t *testing.T, when string, speakers []*speaker, n int, loud ...int) {
 	t.Helper()
 	got := make([][]int, len(speakers))
 	done := make(chan struct{})
@@ -81,6 +83,7 @@ func checkAudible(t *testing.T, when string, speakers []*speaker, loud ...int) {
 	}
 	for i, s := range speakers {
 		want := slices.DeleteFunc(slices.Clone(loud), func(j int) bool { return j == i })
+		want = slices.Sorted(slices.Values(want[:n]))
 		if !slices.Equal(got[i], want) {
 			t.Errorf("%s: speaker %d at %s hears %v, want %v", when, i, s.node, got[i], want)
 		}
@@ -105,7 +108,7 @@ func crossed(c *Cluster, room string, speakers []*speaker) []uint64 {
 	return out
 }
 
-// Eight participants on three nodes publish audio. Everyone hears the three loudest, and the remaining audio is not
+// Eight participants on three nodes publish audio. Everyone hears the three loudest others, and only the shortlist is
 // sent between nodes. A participant who gets louder is heard immediately.
 func TestLoudestAreHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -114,7 +117,7 @@ func TestLoudestAreHeard(t *testing.T) {
 		const room = "town-hall"
 		speakers := joinSpeakers(c, room, nodes, 20, 28, 36, 44, 52, 60, 68, 76)
 		time.Sleep(3 * time.Second)
-		checkAudible(t, "at first", speakers, 0, 1, 2)
+		checkAudible(t, "at first", speakers, 3, 0, 1, 2, 3)
 
 		before := crossed(c, room, speakers)
 		time.Sleep(2 * time.Second)
@@ -123,8 +126,8 @@ func TestLoudestAreHeard(t *testing.T) {
 			if i < 3 && n < 150 { // 100 packets to each of two nodes
 				t.Errorf("%d packets of speaker %d crossed in two seconds", n, i)
 			}
-			if i >= 3 && n > 0 {
-				t.Errorf("%d packets of speaker %d crossed, who is not heard", n, i)
+			if i >= audio.ShortlistSize(3) && n > 0 {
+				t.Errorf("%d packets of speaker %d crossed, who is not shortlisted", n, i)
 			}
 		}
 
@@ -147,14 +150,14 @@ func TestLoudestAreHeard(t *testing.T) {
 			t.Logf("heard by all after %s, 20 ms of it between the nodes", took)
 		}
 		time.Sleep(time.Second)
-		checkAudible(t, "after the change", speakers, 0, 1, 7)
+		checkAudible(t, "after the change", speakers, 3, 7, 0, 1, 2)
 
 		// The three loudest speakers fall silent, and the next loudest are heard.
 		for _, i := range []int{0, 1, 7} {
 			speakers[i].mic.SetLevel(127)
 		}
 		time.Sleep(2 * time.Second)
-		checkAudible(t, "after three fell silent", speakers, 2, 3, 4)
+		checkAudible(t, "after three fell silent", speakers, 3, 2, 3, 4, 5)
 	})
 }
 
@@ -246,7 +249,7 @@ func TestNoSpeakerLimit(t *testing.T) {
 		check(t, err)
 		speakers := joinSpeakers(c, "choir", nodes, 20, 40, 60, 80, 100, 127)
 		time.Sleep(2 * time.Second)
-		checkAudible(t, "choir", speakers, 0, 1, 2, 3, 4, 5)
+		checkAudible(t, "choir", speakers, 5, 0, 1, 2, 3, 4, 5)
 	})
 }
 
@@ -256,7 +259,7 @@ func TestRecorderHearsAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := []string{"paris", "lyon", "brest"}
 		c := Start(t, 23, 20*time.Millisecond, nodes...)
-		speakers := joinSpeakers(c, "hearing", nodes, 20, 28, 36, 44, 52, 60)
+		speakers := joinSpeakers(c, "hearing", nodes, 20, 28, 36, 44, 52, 60, 68)
 		time.Sleep(2 * time.Second)
 		for _, tc := range []struct {
 			name   string
@@ -277,13 +280,13 @@ func TestRecorderHearsAll(t *testing.T) {
 					t.Errorf("%s misses %d packets of %d", tc.name, r.Gaps.Load(), i)
 				}
 			}
-			checkAudible(t, "beside a "+tc.name, speakers, 0, 1, 2)
+			checkAudible(t, "beside a "+tc.name, speakers, 3, 0, 1, 2, 3)
 		}
-		// Audio of unselected speakers is relayed only to nodes with a recorder. Speaker 3 is in paris.
+		// Audio of unselected speakers is relayed only to nodes with a recorder. Speaker 6 is in paris.
 		silent := func() map[string]uint64 {
 			to := make(map[string]uint64)
 			for _, x := range crossings(c.Show("paris", "hearing")) {
-				if x.track == speakers[3].mic.Info.Sid {
+				if x.track == speakers[6].mic.Info.Sid {
 					to[x.to] += x.packets
 				}
 			}
@@ -297,6 +300,85 @@ func TestRecorderHearsAll(t *testing.T) {
 		}
 		if n := after["brest"] - before["brest"]; n > 0 {
 			t.Errorf("%d silent packets crossed to where nobody asks for them", n)
+		}
+	})
+}
+
+// checkHears checks that during two seconds the listener receives every packet of the wanted tracks and none of the
+// others, and that it has never seen a sequence number gap.
+func checkHears(t *testing.T, when string, listener *Client, tracks []*client.Published, want ...int) {
+	t.Helper()
+	var before []uint64
+	for _, p := range tracks {
+		before = append(before, listener.Packets(p.Info.Sid))
+	}
+	time.Sleep(2 * time.Second)
+	for i, p := range tracks {
+		got := listener.Packets(p.Info.Sid) - before[i]
+		if wanted := slices.Contains(want, i); wanted && got < 99 || !wanted && got > 0 {
+			t.Errorf("%s: received %d of 100 packets of track %d, want tracks %v", when, got, i, want)
+		}
+		if r := listener.Track(p.Info.Sid); r != nil && r.Gaps.Load() > 0 {
+			t.Errorf("%s: track %d lacks %d sequence numbers", when, i, r.Gaps.Load())
+		}
+	}
+}
+
+// In a room of two, a presenter is heard while playing a louder recording.
+func TestPresenterWithTwoAudioTracks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 26, 20*time.Millisecond, "paris", "lyon")
+		for _, node := range []string{"paris", "lyon"} {
+			presenter, listener := c.Join("paris", node, "presenter"), c.Join(node, node, "listener")
+			tracks := []*client.Published{presenter.PublishAudio(18), presenter.PublishAudio(35), listener.PublishAudio(25)}
+			time.Sleep(time.Second)
+			checkHears(t, "listener in "+node, listener, tracks, 0, 1)
+			checkHears(t, "presenter", presenter, tracks, 2)
+		}
+	})
+}
+
+// Listeners hear the loudest of the tracks that they chose, although those are on no node's shortlist.
+func TestInterpretersOnOtherNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes several seconds")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon", "brest")
+		const room = "summit"
+		speakers := joinSpeakers(c, room, []string{"paris", "lyon"}, 16, 16, 16, 23, 23, 30, 37, 44, 51)
+		var tracks []*client.Published
+		var sids []string
+		for _, s := range speakers {
+			tracks, sids = append(tracks, s.mic), append(sids, s.mic.Info.Sid)
+		}
+		all := c.Join("brest", room, "all")
+		for _, node := range []string{"lyon", "brest"} {
+			listener := c.JoinWith(node, room, "in-"+node, client.Options{NoAutoSubscribe: true})
+			step := func(when string, want ...int) {
+				t.Helper()
+				time.Sleep(1500 * time.Millisecond)
+				checkHears(t, node+", "+when, listener, tracks, want...)
+			}
+			listener.Subscribe(true, sids[7])
+			step("one interpreter", 7)
+			speakers[7].Mute(sids[7], true) // the test client keeps sending
+			step("muted")
+			speakers[7].Mute(sids[7], false)
+			listener.Subscribe(true, sids[5:]...)
+			step("four interpreters", 5, 6, 7)
+			listener.Subscribe(false, sids[5])
+			step("three interpreters", 6, 7, 8)
+		}
+		checkHears(t, "subscribed to everything", all, tracks, 0, 1, 2)
+
+		// Disabling a track frees its slot like unsubscribing does.
+		for _, want := range [][]int{{5, 6, 7}, {0, 1, 2}, {5, 6, 7}} {
+			all.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{
+				TrackSetting: &livekit.UpdateTrackSettings{TrackSids: sids[:5], Disabled: want[0] == 5},
+			}})
+			time.Sleep(1500 * time.Millisecond)
+			checkHears(t, "disabling and enabling the floor", all, tracks, want...)
 		}
 	})
 }

@@ -230,7 +230,7 @@ func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo
 func (r *Room) notifyCallers() {
 	for _, f := range r.forwarded {
 		if c := f.from.caller; c != nil && c.Hear != nil {
-			tracks := r.tracks.Record(f.info, f.canHear)
+			tracks := r.tracks.Hear(f.info, &f.loudest, f.canHear)
 			_ = c.unit.Do(func() { c.Hear(tracks) })
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	"maille/relay/audio"
 )
 
 // A participant can be forwarded into a second room (LiveKit's ForwardParticipant). The node that serves the
@@ -163,7 +164,8 @@ func (p *Participant) endForwards() {
 // forwarded is a participant forwarded into this room from another one. It has no client connection to this room.
 type forwarded struct {
 	localMember
-	from *forwarding
+	from    *forwarding
+	loudest audio.Ranking // selects what a caller hears
 }
 
 func (r *Room) addForwarded(from *forwarding) error {

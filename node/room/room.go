@@ -218,6 +218,7 @@ func (p *Participant) tick() {
 	p.checkForwards()
 	p.endQuiet()
 	p.subscriber.AdmitWaiting()
+	p.subscriber.SelectAudio()
 	if p.conn != nil {
 		p.publisher.TellKnown()
 		p.publisher.RestartProbe()

@@ -6,6 +6,7 @@ import (
 	"maille/node/rtc/sdp"
 	"maille/relay"
 	"maille/relay/allocate"
+	"maille/relay/audio"
 	"maille/relay/track"
 )
 
@@ -135,12 +136,15 @@ type Down struct {
 	// Declared is the publisher's declared bitrate up to each spatial layer, in payload bytes per second, or 0 for a
 	// layer without one. It is empty if the publisher does not list its layers.
 	Declared []float64
+	// Loudest selects among the client's audio subscriptions, which all share it. If it is nil, every packet of the
+	// requested layers is forwarded.
+	Loudest *audio.Ranking
 
 	// The one-byte fields are grouped to save memory, because each subscription keeps a copy of this struct.
 
 	Kind relay.Kind
-	// MaxSpatial and MaxTemporal limit the layers; see Subscriber.Select. For audio, 0 forwards the track only while it
-	// is among the loudest, and 1 forwards every packet.
+	// MaxSpatial and MaxTemporal limit the layers; see Subscriber.Select. For audio, MaxTemporal is audio.Loud or
+	// audio.Silent.
 	MaxSpatial, MaxTemporal uint8
 	Paused                  bool // start paused; see Subscriber.Pause
 	// Stereo marks the audio as stereo in the node's offers. On a Duplex the client makes the offers instead.

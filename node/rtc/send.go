@@ -81,7 +81,7 @@ func (s *Subscriber) Push(p *relay.Packet) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended {
+	if s.ended || s.filter != nil && s.suppressed(p) {
 		return
 	}
 	s.wake(p.Arrived)

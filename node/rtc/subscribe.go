@@ -6,6 +6,7 @@ import (
 
 	"maille/node/rtc/sdp"
 	"maille/relay"
+	"maille/relay/audio"
 	"maille/relay/layer"
 	"maille/relay/packet"
 	"maille/relay/track"
@@ -31,6 +32,7 @@ type Subscriber struct {
 	track      *track.Track
 	tap        *track.Tap // nil until started
 	out        forwarder
+	filter     *audio.Filter  // nil without Down.Loudest
 	active     *activeState   // nil while idle; access it through the state method
 	demanded   relay.LayerSet // the layers last requested from the tap
 	watched    relay.LayerSet // layers received only to detect loss; see forwarder.demand
@@ -97,6 +99,7 @@ func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.L
 	}
 	s.started = true
 	s.wake(now)
+	s.joinRanking()
 	t = s.track
 	if e := t.Stats().Encodings; s.out.svc && e[1].Packets+e[2].Packets > 0 {
 		s.out.simulcast(now)
@@ -220,6 +223,7 @@ func (s *Subscriber) end() {
 	s.mu.Lock()
 	tap := s.tap
 	s.ended = true
+	s.filter.Leave()
 	s.sleep()
 	s.mu.Unlock()
 	if tap != nil {
@@ -251,6 +255,9 @@ func (s *Subscriber) change(f func(requested *layer.Want)) {
 			s.wake(now)
 			f(&s.out.requested)
 			s.out.apply(now)
+			if s.out.requested.Paused {
+				s.filter.Leave()
+			}
 		})
 		s.refresh()
 	})

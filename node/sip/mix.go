@@ -21,7 +21,7 @@ const (
 	decoderIdleTimeout = int64(10 * time.Second)
 )
 
-// mix produces the audio that a caller hears by mixing the room's loudest speakers.
+// mix produces the audio that a caller hears by mixing the loudest of the tracks that it receives.
 type mix struct {
 	fail func(error) // ends the call
 
@@ -38,12 +38,20 @@ type source struct {
 	red  bool
 	id   string
 
-	mu       sync.Mutex // guards packets and detached
-	packets  fifo.Queue[*relay.Packet]
+	mu       sync.Mutex // guards packets, filter, lastSeq and detached
+	packets  fifo.Queue[queuedPacket]
+	filter   *relayaudio.Filter
+	lastSeq  uint16 // of the last packet that passed the filter
 	detached bool
 
 	player *audio.Player // nil while the source is silent
 	last   int64         // when the last packet was received
+}
+
+// queuedPacket is a packet and the number of packets before it that were withheld from this caller.
+type queuedPacket struct {
+	*relay.Packet
+	omitted uint16
 }
 
 // setTracks replaces the set of tracks in the mix.
@@ -59,8 +67,11 @@ func (m *mix) setTracks(tracks []media.Recordable) {
 		v := before[t.Track]
 		if v == nil {
 			v = &source{fail: m.fail, red: codec.Of(t.Track.Mime()) == codec.RED, id: t.Info.Sid}
-			v.tap = t.Track.Attach(v, relay.Layer(0, relayaudio.Loud))
+			gate, _ := t.Track.Classifier().(*relayaudio.Gate)
+			v.filter = relayaudio.NewFilter(t.Loudest, gate)
+			v.tap = t.Track.Attach(v, relay.NoLayers)
 		}
+		v.tap.Want(relay.UpTo(0, t.Layer))
 		now[t.Track] = v
 	}
 	for t, v := range before {
@@ -83,6 +94,7 @@ func (v *source) detach() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.detached = true
+	v.filter.Leave()
 	for v.packets.Len() > 0 {
 		v.packets.Pop().Release()
 	}
@@ -97,21 +109,31 @@ func (v *source) Fail(err error) { v.fail(err) }
 func (v *source) Push(p *relay.Packet) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.detached && v.packets.Len() < maxSourcePackets {
-		p.Retain()
-		v.packets.Push(p)
+	if v.detached || v.packets.Len() >= maxSourcePackets {
+		return
 	}
+	pass, resumed := v.filter.Pass(p)
+	if !pass {
+		return
+	}
+	q := queuedPacket{p, p.Omitted}
+	if resumed {
+		q.omitted = p.Seq - v.lastSeq - 1
+	}
+	v.lastSeq = p.Seq
+	p.Retain()
+	v.packets.Push(q)
 }
 
 // Clock and Close implement relay.Sink.
 func (v *source) Clock(relay.Clock) {}
 func (v *source) Close()            {}
 
-func (v *source) pop() *relay.Packet {
+func (v *source) pop() queuedPacket {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.packets.Len() == 0 {
-		return nil
+		return queuedPacket{}
 	}
 	return v.packets.Pop()
 }
@@ -121,7 +143,7 @@ const redType = 63
 
 // play fills f with the next 20 ms of audio. It returns false if the source is silent.
 func (v *source) play(now int64, f *audio.Frame) bool {
-	for p := v.pop(); p != nil; p = v.pop() {
+	for p := v.pop(); p.Packet != nil; p = v.pop() {
 		payload, ok := p.Payload, true
 		if v.red && p.PayloadType == redType {
 			_, payload, ok = codec.Primary(p.Payload)
@@ -130,7 +152,7 @@ func (v *source) play(now int64, f *audio.Frame) bool {
 			v.player, _ = audio.NewPlayer(audio.Opus)
 		}
 		if ok && v.player != nil {
-			v.player.Push(audio.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.Omitted})
+			v.player.Push(audio.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.omitted})
 			v.last = now
 		}
 		p.Release()

@@ -148,7 +148,7 @@ func TestSilentUpstreamStaysSilent(t *testing.T) {
 			t.Fatal("a packet that was Silent upstream became Loud")
 		}
 	}
-	if s.gate.voice.hasSlot.Load() {
+	if s.gate.voice.Passing(s.now) {
 		t.Error("holds a slot")
 	}
 }

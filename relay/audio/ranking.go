@@ -2,17 +2,23 @@ package audio
 
 import (
 	"sync"
-	"sync/atomic"
+	"unique"
 )
 
 const (
 	// Default is the number of voices forwarded unless the room is configured otherwise. Listeners cannot follow a
 	// conversation with more simultaneous speakers.
 	Default = 3
-	// MaxLoudest limits the number of slots in a ranking, because every packet may scan all of them.
+	// MaxLoudest limits the number of voices per subscriber, because every packet may scan all slots of a ranking.
 	MaxLoudest = 32
 	// Overlap is the number of voices that may still be forwarded briefly after losing their slot.
 	Overlap = 2
+	// Spare is how many more slots a room's shortlist has than a subscriber's ranking. The shortlist therefore contains
+	// the loudest voices of any subscriber that excludes at most Spare tracks: its own microphone and one more.
+	Spare = 2
+	// ownerShare is the number of slots that one publisher can keep while other speakers have none. It allows for a
+	// microphone and a recording.
+	ownerShare = 2
 )
 
 // Speech detection parameters. Levels are in decibels below overload.
@@ -52,22 +58,44 @@ const (
 	tail    = 200 * second / 1000
 )
 
-// Ranking selects the loudest voices in a room and assigns each a slot. A voice keeps its slot while it is speaking,
-// unless another voice is louder by a margin. On its first packet, a new voice can take a free slot or the slot of a
-// voice that is not speaking. It can displace a quieter speaker only on its second packet, which prevents a click from
-// doing so. A displaced voice is forwarded for a little longer. At most Overlap voices can be in that state at a time,
-// which limits how often slots change hands.
+// Ranking selects the loudest of the voices offered to it and assigns each a slot. A voice keeps its slot while it is
+// speaking, unless another voice is louder by a margin. On its first packet, a new voice can take a free slot or the
+// slot of a voice that is not speaking. It can displace a quieter speaker only on its second packet, which prevents a
+// click from doing so. A displaced voice is forwarded for a little longer. At most Overlap voices can be in that state
+// at a time, which limits how often slots change hands.
 //
-// Clients can report false levels. To limit the damage, levels are clamped to the range of speech, each owner holds at
-// most one slot, and constant noise ranks below speech. A client that fakes loud speech can occupy one slot.
+// Selection has two stages. A room has one ranking on each node, the shortlist, which each track's Gate consults once
+// per packet. Each subscriber has its own ranking, which the Filters of its subscriptions consult. Most subscribers are
+// offered only the shortlisted packets, so their cost does not depend on the number of tracks.
 //
-// Packets of different voices may be processed concurrently. A lock is taken only when a slot changes hands.
+// Clients can report false levels. To limit the damage, levels are clamped to the range of speech, constant noise ranks
+// below speech, and a publisher that holds more than its share of the slots yields to any other speaker.
+//
+// A Ranking is safe for concurrent use. The zero value forwards all voices.
 type Ranking struct {
-	limit atomic.Int32 // number of slots; 0 forwards all voices
-	slots [MaxLoudest]atomic.Pointer[Voice]
+	mu      sync.Mutex // guards slots and leaving
+	slots   []slot     // empty if all voices are forwarded
+	leaving [Overlap]displaced
+}
 
-	mu      sync.Mutex // guards leaving, and writes to slots and Voice.hasSlot
-	leaving [Overlap]*Voice
+// slot describes a voice as of the last packet that the ranking was offered. The slot therefore expires when the
+// packets stop reaching this ranking, even if the voice continues.
+type slot struct {
+	voice   *Voice // nil if the slot is free
+	since   int64  // when the voice gained the slot
+	heard   int64  // when the level was last above floor
+	spoke   int64  // see Voice.spoke
+	fadesAt int64  // see Voice.fadesAt
+	excess  bool   // the owner held more than its share when a slot was last assigned
+}
+
+// free reports whether the slot is empty, or its voice has been silent for so long that any other can take it.
+func (s *slot) free(now int64) bool { return s.voice == nil || now-s.heard > silenceTimeout }
+
+// displaced is a voice that has lost its slot, and the time until which it is still forwarded.
+type displaced struct {
+	voice *Voice
+	until int64
 }
 
 // NewRanking returns a ranking with n slots. If n is 0, all voices are forwarded.
@@ -77,98 +105,64 @@ func NewRanking(n int) *Ranking {
 	return r
 }
 
+// ShortlistSize returns the number of slots in the shortlist of a room whose subscribers have n slots each.
+func ShortlistSize(n int) int {
+	if n == 0 {
+		return 0
+	}
+	return n + Spare
+}
+
 // SetLimit changes the number of slots. If n is 0, all voices are forwarded.
 func (r *Ranking) SetLimit(n int) {
-	n = min(max(n, 0), MaxLoudest)
+	n = min(max(n, 0), MaxLoudest+Spare)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.limit.Store(int32(n))
-	for i := n; i < len(r.slots); i++ {
-		if v := r.slots[i].Swap(nil); v != nil {
-			v.hasSlot.Store(false)
-		}
+	if n != len(r.slots) {
+		slots := make([]slot, n)
+		copy(slots, r.slots)
+		r.slots = slots
+		r.markExcess()
 	}
 }
 
-// Add returns a voice for one track. owner is an arbitrary string that identifies the track's publisher. A relayed
-// track has already been ranked by the node it comes from, so it can displace a quieter speaker on its first packet.
-// Otherwise the start of a word would lose one packet at every hop.
+// Add returns a voice for one track, with r as its shortlist. owner is an arbitrary string that identifies the track's
+// publisher. A relayed track has already been ranked by the node it comes from, so it can displace a quieter speaker on
+// its first packet. Otherwise the start of a word would lose one packet at every hop.
 func (r *Ranking) Add(owner string, relayed bool) *Voice {
-	return &Voice{ranking: r, owner: owner, relayed: relayed}
+	return &Voice{shortlist: r, owner: unique.Make(owner), relayed: relayed}
 }
 
-// admits reports whether bid b would win a slot. It does not acquire the lock.
-func (r *Ranking) admits(b bid) bool {
-	_, ok := r.weakest(b)
-	return ok
-}
-
-// weakest returns the slot whose holder is easiest to displace, and whether bid b wins that slot.
-func (r *Ranking) weakest(b bid) (slot int, ok bool) {
-	var quiet, weak *Voice
-	atQuiet, atWeak := 0, 0
-	for i := range int(r.limit.Load()) {
-		h := r.slots[i].Load()
-		if h == nil || h.expired(b.now) {
-			return i, true
-		}
-		if quiet == nil || h.spoke.Load() < quiet.spoke.Load() {
-			quiet, atQuiet = h, i
-		}
-		if weak == nil || h.fadesAt.Load() < weak.fadesAt.Load() {
-			weak, atWeak = h, i
-		}
-	}
-	switch {
-	case quiet == nil:
-		return 0, false // another goroutine has just set the limit to 0
-	case b.speaksOver(quiet):
-		return atQuiet, true
-	}
-	return atWeak, b.louder(weak)
-}
-
-// speaksOver reports whether the bidding voice is speaking and the slot holder h is not.
-func (b bid) speaksOver(h *Voice) bool { return b.speaks && b.now-h.spoke.Load() > pause }
-
-// louder reports whether the bidding voice is at least margin decibels louder than the slot holder h.
-func (b bid) louder(h *Voice) bool { return b.fadesAt >= h.fadesAt.Load()+margin*dB }
-
-// enter assigns a slot to v if its bid wins one, and reports whether it did.
-func (r *Ranking) enter(v *Voice, b bid) bool {
+// offer reports whether to forward a packet of v, and assigns a slot to v if the packet wins one. loud is in decibels
+// above floor. A packet with a loudness of 0 neither wins nor renews a slot.
+func (r *Ranking) offer(v *Voice, now, loud int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	slot, ok := r.weakest(b)
-	for i := range int(r.limit.Load()) {
-		if h := r.slots[i].Load(); h != nil && h.owner == v.owner && !h.expired(b.now) {
-			slot, ok = i, b.speaksOver(h) || b.louder(h)
-		}
-	}
-	if !ok {
-		return false
-	}
-	if h := r.slots[slot].Load(); h != nil && !r.dismiss(h, b.now) {
-		return false
-	}
-	v.since = b.now
-	v.hasSlot.Store(true)
-	r.slots[slot].Store(v)
-	return true
-}
-
-// dismiss evicts h from its slot. It returns false if Overlap voices are already being forwarded without a slot. The
-// caller must hold mu.
-func (r *Ranking) dismiss(h *Voice, now int64) bool {
-	if h.expired(now) {
-		h.hasSlot.Store(false)
+	if len(r.slots) == 0 {
 		return true
 	}
-	for i, l := range r.leaving {
-		if l == nil || l.hasSlot.Load() || l.until.Load() <= now {
-			r.leaving[i] = h
-			h.until.Store(max(now+tail, h.since+minPass))
-			h.hasSlot.Store(false)
+	if s := r.slotOf(v); s != nil {
+		if !s.free(now) {
+			s.spoke, s.fadesAt = v.spoke.Load(), v.fadesAt.Load()
+			if loud > 0 {
+				s.heard = now
+			}
 			return true
+		}
+		*s = slot{}
+	}
+	if loud > 0 {
+		if s := r.contest(v, now); s != nil && r.dismiss(s, now) {
+			// Treat this single packet as the voice's peak loudness until the next one arrives.
+			*s = slot{voice: v, since: now, heard: now, spoke: v.spoke.Load(), fadesAt: max(v.fadesAt.Load(), now+loud*dB)}
+			r.endTail(v)
+			r.markExcess()
+			return true
+		}
+	}
+	for _, l := range r.leaving {
+		if l.voice == v {
+			return now < l.until
 		}
 	}
 	return false
@@ -178,10 +172,97 @@ func (r *Ranking) dismiss(h *Voice, now int64) bool {
 func (r *Ranking) leave(v *Voice) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if s := r.slotOf(v); s != nil {
+		*s = slot{}
+	}
+	r.endTail(v)
+}
+
+// The methods below require the caller to hold mu.
+
+func (r *Ranking) slotOf(v *Voice) *slot {
 	for i := range r.slots {
-		if r.slots[i].Load() == v {
-			r.slots[i].Store(nil)
+		if r.slots[i].voice == v {
+			return &r.slots[i]
 		}
 	}
-	v.hasSlot.Store(false)
+	return nil
+}
+
+// contest returns the slot that v wins with its newest packet, or nil.
+func (r *Ranking) contest(v *Voice, now int64) *slot {
+	var quiet, weak, own, excess *slot
+	held := 0
+	for i := range r.slots {
+		s := &r.slots[i]
+		if s.free(now) {
+			return s
+		}
+		if quiet == nil || s.spoke < quiet.spoke {
+			quiet = s
+		}
+		weak = weaker(weak, s)
+		if s.voice.owner == v.owner {
+			own, held = weaker(own, s), held+1
+		} else if s.excess {
+			excess = weaker(excess, s)
+		}
+	}
+	switch speaks := v.spoke.Load() >= now; {
+	case speaks && now-quiet.spoke > pause:
+		return quiet
+	case held >= r.share():
+		weak = own
+	case speaks && excess != nil:
+		return excess
+	}
+	if v.bid.Load() >= weak.fadesAt+margin*dB {
+		return weak
+	}
+	return nil
+}
+
+// weaker returns the slot with the quieter voice. a may be nil.
+func weaker(a, b *slot) *slot {
+	if a == nil || b.fadesAt < a.fadesAt {
+		return b
+	}
+	return a
+}
+
+// share returns ownerShare, lowered so that one publisher cannot keep all of several slots.
+func (r *Ranking) share() int { return max(1, min(ownerShare, len(r.slots)-1)) }
+
+func (r *Ranking) markExcess() {
+	for i := range r.slots {
+		s, held := &r.slots[i], 0
+		for j := range r.slots {
+			if other := r.slots[j].voice; s.voice != nil && other != nil && other.owner == s.voice.owner {
+				held++
+			}
+		}
+		s.excess = held > r.share()
+	}
+}
+
+// dismiss prepares s for another voice. It returns false if Overlap voices are already being forwarded without a slot.
+func (r *Ranking) dismiss(s *slot, now int64) bool {
+	if s.free(now) {
+		return true
+	}
+	for i, l := range r.leaving {
+		if l.voice == nil || l.until <= now {
+			r.leaving[i] = displaced{s.voice, max(now+tail, s.since+minPass)}
+			return true
+		}
+	}
+	return false
+}
+
+func (r *Ranking) endTail(v *Voice) {
+	for i, l := range r.leaving {
+		if l.voice == v {
+			r.leaving[i] = displaced{}
+		}
+	}
 }

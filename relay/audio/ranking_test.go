@@ -65,8 +65,8 @@ func (h *testRoom) speak(level func(i int) uint8) {
 
 // full reports whether Overlap voices are being forwarded without a slot.
 func (h *testRoom) full() bool {
-	for _, v := range h.ranking.leaving {
-		if v == nil || v.hasSlot.Load() || v.until.Load() < h.now {
+	for _, l := range h.ranking.leaving {
+		if l.voice == nil || l.until < h.now {
 			return false
 		}
 	}
@@ -333,17 +333,29 @@ func TestLevelsAreCapped(t *testing.T) {
 	}
 }
 
-// An owner holds at most one slot, which goes to its loudest track.
-func TestOneSlotPerOwner(t *testing.T) {
-	h := newTestRoom(3, 6)
-	for i := range 5 {
-		h.voices[i] = h.ranking.Add("greedy", false)
-	}
-	for n := range 100 {
-		h.speak(func(i int) uint8 { return syllables(uint8(60-10*i), n) })
-	}
-	if got := h.loud(); !slices.Equal(got, []int{4, 5}) {
-		t.Errorf("%v pass, want the owner's loudest and the other one", got)
+// One publisher may use every slot, but cannot keep another speaker out with louder tracks.
+func TestOwnerShare(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		slots int
+		other uint8
+		want  []int
+	}{
+		{"alone", 3, silence, []int{0, 1, 2}},
+		{"beside noise", 3, 65, []int{0, 1, 2}},
+		{"beside a soft speaker", 3, 48, []int{0, 1, 4}},
+		{"two slots", 2, 48, []int{0, 4}},
+	} {
+		h := newTestRoom(tc.slots, 5)
+		for i := range 4 {
+			h.voices[i] = h.ranking.Add("presenter", false)
+		}
+		for n := range 200 {
+			h.speak(func(i int) uint8 { return syllables([]uint8{16, 23, 30, 37, tc.other}[i], n) })
+			if got := h.loud(); n > 50 && !slices.Equal(got, tc.want) {
+				t.Fatalf("%s: %v pass in frame %d, want %v", tc.name, got, n, tc.want)
+			}
+		}
 	}
 }
 
@@ -391,7 +403,7 @@ func TestVoicesInParallel(t *testing.T) {
 		<-done
 	}
 	for i := range h.ranking.slots {
-		if v := h.ranking.slots[i].Load(); v != nil {
+		if h.ranking.slots[i].voice != nil {
 			t.Errorf("slot %d is held by a voice that left", i)
 		}
 	}

@@ -1,83 +1,52 @@
 package audio
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"unique"
+)
 
 const (
 	second = int64(1e9)        // in nanoseconds
 	dB     = second / fadeRate // time for the loudness to decay by one decibel
 )
 
-// Voice is one track in a ranking. Only one goroutine at a time may call Hear and Passing.
+// Voice measures the loudness of one track, once for all the rankings that it competes in. Only one goroutine at a time
+// may call Hear.
 type Voice struct {
-	ranking *Ranking
-	owner   string
-	relayed bool // relayed by another node, which forwards only the loudest voices
+	shortlist *Ranking
+	owner     unique.Handle[string]
+	relayed   bool // relayed by another node, which has a shortlist of its own
 
 	last         int64 // when the last packet arrived
 	lastLoudness int64 // loudness of the last packet
 	peak         int64 // same as fadesAt, but without steadyPenalty
 	varied       int64 // when the loudness last varied like speech
-	tentative    bool  // fadesAt is based on a single packet
 
 	// fadesAt is the time at which the peak loudness will have decayed to zero. All voices decay at the same rate, so
 	// the voice with the later fadesAt is always the louder one.
 	fadesAt atomic.Int64
+	bid     atomic.Int64 // like fadesAt, but computed from the last two packets only
 	spoke   atomic.Int64 // when speech was last detected
-	heard   atomic.Int64 // when the level was last above floor
-	hasSlot atomic.Bool
-	until   atomic.Int64 // after losing its slot, the voice is forwarded until this time
-
-	since int64 // when the voice gained its slot; guarded by ranking.mu
 }
 
-// Hear records the level of one packet, in -dBov (0 is loudest, 127 is silence), and reports whether the packet should
-// be forwarded.
+// loudness converts a level in -dBov to decibels above floor.
+func loudness(level uint8) int64 { return max(floor-max(int64(level), ceiling), 0) }
+
+// Hear records the level of one packet, in -dBov (0 is loudest, 127 is silence), and reports whether the packet is
+// shortlisted.
 func (v *Voice) Hear(now int64, level uint8) bool {
-	r := v.ranking
-	if r.limit.Load() == 0 {
-		return true
-	}
-	loud := max(floor-max(int64(level), ceiling), 0)
-	bid := v.observe(now, loud)
-	if loud > 0 && !v.hasSlot.Load() && r.admits(bid) && r.enter(v, bid) {
-		// Treat this single packet as the voice's peak loudness until the next one arrives.
-		v.tentative = true
-		v.fadesAt.Store(max(v.fadesAt.Load(), now+loud*dB))
-	}
-	return v.Passing(now)
+	v.observe(now, loudness(level))
+	return v.shortlist.offer(v, now, loudness(level))
 }
 
-// Passing reports whether the voice is currently being forwarded. It is used for late packets and packets without a
-// level.
-func (v *Voice) Passing(now int64) bool {
-	r := v.ranking
-	if r.limit.Load() == 0 {
-		return true
-	}
-	if v.hasSlot.Load() {
-		if !v.expired(now) {
-			return true
-		}
-		r.leave(v)
-	}
-	return now < v.until.Load()
-}
+// Passing reports whether the voice is currently shortlisted. It is used for late packets and packets without a level.
+func (v *Voice) Passing(now int64) bool { return v.shortlist.offer(v, now, 0) }
 
-// Leave frees the voice's slot.
-func (v *Voice) Leave() { v.ranking.leave(v) }
+// Leave frees the voice's slot in the shortlist.
+func (v *Voice) Leave() { v.shortlist.leave(v) }
 
-// expired reports whether the voice has been silent for so long that any other voice can take its slot.
-func (v *Voice) expired(now int64) bool { return now-v.heard.Load() > silenceTimeout }
-
-// bid is a voice's request for a slot in the ranking, based on its newest packet.
-type bid struct {
-	now     int64
-	fadesAt int64 // like Voice.fadesAt, but computed from the last two packets
-	speaks  bool
-}
-
-// observe records the loudness of a packet, in decibels above floor, and returns the resulting bid.
-func (v *Voice) observe(now, loud int64) bid {
+// observe records the loudness of a packet, in decibels above floor.
+func (v *Voice) observe(now, loud int64) {
 	if now-v.last > silenceTimeout {
 		v.lastLoudness, v.peak, v.varied = 0, 0, now
 		if v.relayed {
@@ -85,9 +54,6 @@ func (v *Voice) observe(now, loud int64) bid {
 		}
 	}
 	v.last = now
-	if loud > 0 {
-		v.heard.Store(now)
-	}
 	lasting := min(loud, v.lastLoudness)
 	v.lastLoudness = loud
 
@@ -101,13 +67,12 @@ func (v *Voice) observe(now, loud int64) bid {
 		lasting = max(lasting-steadyPenalty, 0)
 	}
 
-	b := bid{now: now, fadesAt: now + lasting*dB, speaks: loud >= speech && !steady}
-	if b.speaks {
+	if loud >= speech && !steady {
 		v.spoke.Store(now)
 	}
-	if steady || v.tentative || b.fadesAt > v.fadesAt.Load() {
-		v.fadesAt.Store(b.fadesAt)
+	bid := now + lasting*dB
+	v.bid.Store(bid)
+	if steady || bid > v.fadesAt.Load() {
+		v.fadesAt.Store(bid)
 	}
-	v.tentative = false
-	return b
 }

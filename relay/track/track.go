@@ -71,6 +71,14 @@ type Classifier interface {
 // SetClassifier sets the track's classifier. Packets pushed earlier keep their layer.
 func (t *Track) SetClassifier(c Classifier) { t.classify.Store(&c) }
 
+// Classifier returns the track's classifier, or nil.
+func (t *Track) Classifier() Classifier {
+	if c := t.classify.Load(); c != nil {
+		return *c
+	}
+	return nil
+}
+
 // Option configures a new track.
 type Option func(*Track)
 

@@ -27,6 +27,7 @@ const (
 type remote struct {
 	track      *track.Track
 	voice      *audio.Voice // nil for tracks that are not ranked
+	gate       *audio.Gate  // nil if voice is nil
 	origin     string       // node where it is published
 	current    upstream
 	old        upstream  // previous upstream, kept open during a handover
@@ -101,7 +102,9 @@ func (t *Tracks) acquire(m *roster.Member, info *livekit.TrackInfo, id relay.Tra
 		r.voice = t.voiceOf(info, m.Info.Identity, true)
 	}
 	if r.voice != nil {
-		r.track.SetClassifier(audio.NewGate(r.voice, nil))
+		r.gate = audio.NewGate(r.voice, nil)
+		r.gate.Mute(info.Muted)
+		r.track.SetClassifier(r.gate)
 	}
 	t.remote[id] = r
 	t.route(r)
@@ -212,7 +215,7 @@ func (t *Tracks) awaited(id relay.TrackID) bool {
 	return false
 }
 
-// follow closes tracks that have ended, and reroutes tracks whose publisher has migrated.
+// follow closes tracks that have ended, applies mutes, and reroutes tracks whose publisher has migrated.
 func (t *Tracks) follow(c roster.Change) {
 	if c.Old == nil {
 		return
@@ -223,7 +226,11 @@ func (t *Tracks) follow(c roster.Change) {
 		if r == nil {
 			continue
 		}
-		switch m, _ := t.roster.Track(old.Sid); {
+		m, info := t.roster.Track(old.Sid)
+		if m != nil && r.gate != nil {
+			r.gate.Mute(info.Muted) // the Silent layer also carries what a muted client sends
+		}
+		switch {
 		case m == nil || m.Node == t.node.Self():
 			delete(t.remote, id)
 			r.close()

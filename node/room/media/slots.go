@@ -118,6 +118,7 @@ func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
 	s.unsubscribe(relay.TrackID(lowest.info.Sid))
 	if m, info := s.tracks.roster.Track(lowest.info.Sid); m != nil {
 		s.wait(candidate{m, info, least})
+		s.countExcluded(m.Info.Identity, m)
 	}
 	return true
 }
@@ -149,6 +150,9 @@ func (s *Subscriber) AdmitWaiting() {
 		list[i].priority = s.tracks.priority(c.member.Info.Identity, c.info)
 	}
 	s.admit(list)
+	for _, c := range list {
+		s.countExcluded(c.member.Info.Identity, s.tracks.roster.Get(c.member.Info.Identity))
+	}
 }
 
 // admitSpeakers gives the waiting tracks of active speakers a slot immediately.

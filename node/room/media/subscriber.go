@@ -1,6 +1,7 @@
 package media
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -38,6 +39,7 @@ type Subscriber struct {
 	settings map[string]*livekit.UpdateTrackSettings
 	subs     map[relay.TrackID]*subscription
 	slots    slots
+	hearing  hearing
 	missing  map[string]time.Time // requested tracks that are not published, with the request time
 	refused  map[string]bool      // codecs that the client rejected, in lower case
 	open     bool                 // true between Open and Close
@@ -51,11 +53,13 @@ func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *view.C
 		tracks: t, p: p, peer: peer, clientView: clientView, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
+		hearing: hearing{excluded: make(map[string]int)},
 	}
 }
 
 func (s *Subscriber) Open() {
 	s.open, s.tracks.subscribers[s] = true, true
+	s.hearing.ranking.SetLimit(s.tracks.loudest)
 	s.Update()
 }
 
@@ -107,8 +111,12 @@ func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 		if MayChoose(s.tracks.node, s.settings, sid) {
 			s.settings[sid] = kept
 			s.apply(sid)
+			if m, info := s.tracks.roster.Track(sid); s.open && m != nil && ranked(info) {
+				s.countExcluded(m.Info.Identity, m)
+			}
 		}
 	}
+	s.SelectAudio()
 }
 
 // Check notifies the client of requested tracks that do not exist.
@@ -133,7 +141,8 @@ func (s *Subscriber) Update() {
 	}
 	want := make(map[relay.TrackID]bool)
 	var added []candidate
-	for _, m := range s.tracks.roster.Members() {
+	members := s.tracks.roster.Members()
+	for _, m := range members {
 		added = append(added, s.review(m, want)...)
 	}
 	maps.DeleteFunc(s.slots.waiting, func(sid relay.TrackID, _ candidate) bool { return !want[sid] })
@@ -143,6 +152,10 @@ func (s *Subscriber) Update() {
 		}
 	}
 	s.admit(added)
+	for _, m := range members {
+		s.countExcluded(m.Info.Identity, m)
+	}
+	s.SelectAudio()
 }
 
 // follow is like Update, but only considers one changed participant.
@@ -162,6 +175,10 @@ func (s *Subscriber) follow(c roster.Change) {
 		}
 	}
 	s.admit(added)
+	if m := cmp.Or(c.New, c.Old); m != nil {
+		s.countExcluded(m.Info.Identity, c.New)
+		s.SelectAudio()
+	}
 }
 
 // review adds to want the tracks of m that the client should receive. It refreshes those that the client is already

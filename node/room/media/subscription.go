@@ -16,13 +16,14 @@ import (
 )
 
 type subscription struct {
-	publisher string // publisher's identity
-	node      string // node on which the track is published
-	info      *livekit.TrackInfo
-	codec     *livekit.SimulcastCodecInfo // nil if the client cannot decode any of the codecs
-	sub       *rtc.Subscriber             // nil until added to the peer connection
-	paused    bool                        // paused for lack of bandwidth
-	counters  quality.Counters            // values at the last quality rating
+	publisher  string // publisher's identity
+	node       string // node on which the track is published
+	info       *livekit.TrackInfo
+	codec      *livekit.SimulcastCodecInfo // nil if the client cannot decode any of the codecs
+	sub        *rtc.Subscriber             // nil until added to the peer connection
+	paused     bool                        // paused for lack of bandwidth
+	audioLayer uint8                       // the highest audio layer requested from sub
+	counters   quality.Counters            // values at the last quality rating
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
@@ -53,6 +54,10 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 		down.Trailer = s.tracks.trailer
 	}
 	down.MaxSpatial, down.MaxTemporal = s.layers(info, codec, settings)
+	sub.audioLayer = down.MaxTemporal
+	if ranked(info) && !receivesAllAudio(s.p.Info()) {
+		down.Loudest = &s.hearing.ranking
+	}
 	s.p.Do(func() {
 		got, err := s.peer.Subscribe(down, t)
 		s.tracks.post(func() { s.subscribed(sid, sub, got, err) })
@@ -78,6 +83,7 @@ func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.S
 	}
 	got.Rank(s.tracks.class(sub.publisher, sub.info))
 	s.apply(string(sid))
+	s.applyAudioLayer(sub)
 	s.sendStreamStates(sid)
 }
 
@@ -178,6 +184,8 @@ func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCod
 	switch {
 	case info.Type == livekit.TrackType_AUDIO && receivesAllAudio(s.p.Info()):
 		return 0, audio.Silent
+	case ranked(info):
+		return 0, s.hearing.layer
 	case info.Type == livekit.TrackType_AUDIO:
 		return 0, audio.Loud
 	case set != nil:

@@ -85,7 +85,8 @@ type Tracks struct {
 
 	syncStreams bool
 	codecs      []*livekit.Codec // that clients may publish
-	voices      *audio.Ranking
+	loudest     int              // see Loudest
+	voices      *audio.Ranking   // the shortlist
 	remote      map[relay.TrackID]*remote
 	speaking    map[string]bool // identities of the most recent active speakers
 	subscribers map[*Subscriber]bool
@@ -125,35 +126,17 @@ func kindOf(info *livekit.TrackInfo) relay.Kind {
 }
 
 func NewTracks(node Node, record *meshpb.Room, members *roster.Roster, x *exchange.Exchange, post func(func()) bool, log *slog.Logger) *Tracks {
+	loudest := Loudest(record.Settings)
 	return &Tracks{
 		node: node, log: log, name: record.Name, roster: members, exchange: x, post: post, trailer: Trailer(record.Sid),
-		voices: audio.NewRanking(Loudest(record.Settings)), codecs: EnabledCodecs(record.Settings),
+		loudest: loudest, voices: audio.NewRanking(audio.ShortlistSize(loudest)), codecs: EnabledCodecs(record.Settings),
 		remote: make(map[relay.TrackID]*remote), subscribers: make(map[*Subscriber]bool),
 	}
 }
 
 func (t *Tracks) Configure(s *meshpb.RoomSettings) {
-	t.voices.SetLimit(Loudest(s))
+	t.setLoudest(Loudest(s))
 	t.syncStreams, t.codecs = s.GetSyncStreams(), EnabledCodecs(s)
-}
-
-// Loudest returns how many microphones are forwarded at a time, or 0 for all. A node forwards only the loudest of the
-// microphones it receives. Packets from the other microphones are assigned to a layer that only recorders and agents
-// request. Each node therefore relays its own loudest speakers, and clients hear the loudest across all nodes.
-func Loudest(s *meshpb.RoomSettings) int {
-	if s == nil || s.Loudest == nil {
-		return audio.Default
-	}
-	return int(min(*s.Loudest, audio.MaxLoudest))
-}
-
-// voiceOf adds a microphone to the loudness ranking. It returns nil for tracks that are always forwarded: video and
-// screen share audio.
-func (t *Tracks) voiceOf(info *livekit.TrackInfo, identity string, remote bool) *audio.Voice {
-	if info.Type != livekit.TrackType_AUDIO || info.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO {
-		return nil
-	}
-	return t.voices.Add(identity, remote)
 }
 
 // trailerBytes is long enough that an encrypted frame will not end with the trailer by chance.
@@ -310,6 +293,10 @@ type Recordable struct {
 	Owner *livekit.ParticipantInfo
 	Info  *livekit.TrackInfo
 	Track *track.Track
+	// Loudest is the ranking that the track competes in, and Layer is the highest audio layer to receive. Only
+	// Tracks.Hear sets them.
+	Loudest *audio.Ranking
+	Layer   uint8
 }
 
 // Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. Remote tracks
@@ -324,7 +311,7 @@ func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.Pa
 				continue
 			}
 			if source := t.primaryTrack(m, info); source != nil {
-				out = append(out, Recordable{m.Info, info, source})
+				out = append(out, Recordable{Owner: m.Info, Info: info, Track: source})
 			}
 		}
 	}
