@@ -17,7 +17,7 @@ const (
 	DropShed                    // not enough bandwidth; upper layers are dropped first
 	DropSend                    // rejected by the socket or the transport
 	DropTooLarge                // larger than a link can carry
-	DropSilent                  // not among the room's loudest speakers
+	DropSilent                  // not among the loudest speakers of the room or the subscriber
 	NumDrops
 )
 
