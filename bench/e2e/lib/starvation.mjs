@@ -31,6 +31,7 @@ const STALL_LIMIT_MS = 500;
  */
 export function starvation(samples, from, to) {
   const relevant = samples.filter((s) => s.at > from - WINDOW_MS && s.at - s.ms < to);
+  let worst = { total: LOST_SHARE_LIMIT, lost: null };
   for (const { at, stallMs } of relevant) {
     if (stallMs >= STALL_LIMIT_MS) return `the machine stalled for ${Math.round(stallMs)} ms`;
     const recent = relevant.filter((s) => s.at <= at && s.at > at - WINDOW_MS);
@@ -41,11 +42,10 @@ export function starvation(samples, from, to) {
       throttling: mean((s) => s.throttled),
       "other processes": mean((s) => (s.idle < IDLE_SHARE_LIMIT ? s.foreign : 0)),
     });
-    if (lost.reduce((sum, [, share]) => sum + share, 0) >= LOST_SHARE_LIMIT) {
-      return `CPU time lost to ${lost.map(([cause, share]) => `${cause} ${Math.round(100 * share)}%`).join(", ")}`;
-    }
+    const total = lost.reduce((sum, [, share]) => sum + share, 0);
+    if (total >= worst.total) worst = { total, lost };
   }
-  return null;
+  return worst.lost && `CPU time lost to ${worst.lost.map(([cause, share]) => `${cause} ${Math.round(100 * share)}%`).join(", ")}`;
 }
 
 /** Samples the machine until the process exits. Only Linux has the counters, so other systems never count as starved. */
