@@ -1,13 +1,17 @@
 package room
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 
+	"maille/bench/sim"
 	"maille/node/auth"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
 
 // When a node ends a session it also closes the peer connections, so the client must rejoin, even if its token still
@@ -62,16 +66,28 @@ func TestMigratingClientClosesOldConnections(t *testing.T) {
 // A client may lose its socket again before its sync_state has arrived. The node's first offer must still contain the
 // client's m-lines.
 func TestSecondResumeBeforeSyncState(t *testing.T) {
-	s := newTestRoom(t)
-	sidAt(t, s.join("bob"))
-	resume := func(j *signal.Join) {
-		j.Reconnect, j.ParticipantSid = true, "PA_ann"
-		j.Claims.Session = &auth.Session{Room: s.room.Sid(), Sid: "PA_ann", Version: 1, Layout: "avdv"}
-		j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Protocol: 16}
-	}
-	s.join("ann", resume).await(t, "reconnect", func(m *livekit.SignalResponse) bool { return m.GetReconnect() != nil })
-	offer := s.join("ann", resume).await(t, "offer", func(m *livekit.SignalResponse) bool { return m.GetOffer() != nil })
-	if n := strings.Count(offer.GetOffer().Sdp, "\nm="); n != 4 {
-		t.Errorf("the offer has %d m-lines, want 4", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		network, log := sim.New(1), slog.New(slog.DiscardHandler)
+		defer network.Close()
+		udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
+		engine, err := rtc.NewEngine(rtc.Config{UDP: udp, Log: log})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer engine.Close()
+		s := &testRoom{t: t}
+		s.room = New(&loneNode{engine: engine, refused: &s.faults}, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}, log)
+		defer s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)
+		resume := func(j *signal.Join) {
+			j.Reconnect, j.ParticipantSid = true, "PA_ann"
+			j.Claims.Session = &auth.Session{Room: "RM_1", Sid: "PA_ann", Version: 1, Layout: "avdv"}
+			j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Protocol: 16}
+		}
+		s.join("ann", resume)
+		synctest.Wait()
+		offer := s.join("ann", resume).await(t, "offer", func(m *livekit.SignalResponse) bool { return m.GetOffer() != nil })
+		if n := strings.Count(offer.GetOffer().Sdp, "\nm="); n != 4 {
+			t.Errorf("the offer has %d m-lines, want 4", n)
+		}
+	})
 }
