@@ -236,6 +236,12 @@ func (t *Tracks) follow(c roster.Change) {
 			r.close()
 		case m.Node != r.origin:
 			r.origin = m.Node
+			// Earlier requests asked that node to relay the track. Their refusal, which may still be in flight, must not
+			// delay a request to the origin.
+			delete(r.avoid, m.Node)
+			if r.old.close(); r.current.node == m.Node {
+				r.current.close()
+			}
 			t.route(r)
 			t.revoke(r)   // needed even if the route is unchanged
 			r.old.close() // the old upstream uses different sequence numbers

@@ -265,3 +265,30 @@ func TestTrackWaitsForAnswer(t *testing.T) {
 type ignoredStates struct{ rtc.Handler }
 
 func (ignoredStates) State(rtc.State, error) {}
+
+// When the origin fails, other nodes are asked to relay its tracks. If the publisher then resumes on one of them, that
+// node's refusal does not delay the track, whether it arrives before or after the roster change.
+func TestNewOriginIsAskedDespiteRefusal(t *testing.T) {
+	for _, refusedFirst := range []bool{true, false} {
+		upstreams(t, func(l *fakeNode, r *loop, is func(string, ...string)) {
+			l.set("p1")
+			relayed := l.pulls[0]
+			if refusedFirst {
+				relayed.Close()
+				is("refused")
+			}
+			r.post(func() {
+				ann := &roompb.Member{
+					Info:   &livekit.ParticipantInfo{Identity: "ann", Sid: "PA_1", Tracks: []*livekit.TrackInfo{{Sid: "TR_1"}}},
+					Tracks: []*roompb.TrackFacts{{Sid: "TR_1", Mime: "video/VP8"}},
+				}
+				if _, err := r.tracks.roster.Snapshot("l1", &roompb.Roster{Members: []*roompb.Member{ann}}); err != nil {
+					t.Error(err)
+				}
+				r.tracks.follow(roster.Change{Old: &roster.Member{Node: "p1", Member: ann}})
+				relayed.Close()
+			})
+			is("the publisher has resumed", "l1")
+		})
+	}
+}
