@@ -313,7 +313,7 @@ func (u *uplinkPair) audio(cid string) *clientStream {
 	track := &rawTrack{kind: webrtc.RTPCodecTypeAudio, mime: webrtc.MimeTypeOpus, id: cid}
 	tr, err := u.pc.AddTransceiverFromTrack(track, webrtc.RTPTransceiverInit{Direction: webrtc.RTPTransceiverDirectionSendonly})
 	u.w.check(err)
-	return &clientStream{w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, seq: 65530, ts: 1000}
+	return &clientStream{w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, seq: 65530, ts: 1<<32 - 10_000, pic: 1<<15 - 10}
 }
 
 func (u *uplinkPair) video(cid string, rids ...string) []*clientStream {
@@ -331,7 +331,7 @@ func (u *uplinkPair) video(cid string, rids ...string) []*clientStream {
 		u.w.check(err)
 		out = append(out, &clientStream{
 			w: u.w, track: track, sender: tr.Sender(), mid: tr.Mid, rid: rid,
-			seq: uint16(1000 * (i + 1)), ts: uint32(100000 * (i + 1)), pic: uint16(100 * (i + 1)),
+			seq: -uint16(40 * (i + 1)), ts: -uint32(100000 * (i + 1)), pic: 1<<15 - uint16(30*(i+1)),
 		})
 	}
 	return out

@@ -108,7 +108,7 @@ func TestForward(t *testing.T) {
 			t.Error("the first frame is not a keyframe")
 		}
 		for i := 1; i < len(video); i++ {
-			if a, b := pictureID(video[i-1]), pictureID(video[i]); b != a+1 {
+			if a, b := pictureID(video[i-1]), pictureID(video[i]); b != (a+1)&0x7fff {
 				t.Fatalf("picture ID %d after %d", b, a)
 			}
 		}

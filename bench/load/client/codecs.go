@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -131,8 +130,8 @@ func (p *Published) sendCoded(of codec.Codec, interval time.Duration, size int) 
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	buf := make([]byte, 1400)
-	packet := rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}}
-	pictureID := uint16(rand.UintN(1 << 15))
+	packet := rtp.Packet{Header: firstHeader()}
+	pictureID := firstPictureID()
 	p.wantKeyframe[0].Store(true)
 	for {
 		select {

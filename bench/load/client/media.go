@@ -38,6 +38,7 @@ type Published struct {
 	mid            string
 	wantKeyframe   [3]atomic.Bool // a keyframe was requested
 	level          atomic.Uint32  // audio level in -dBov
+	frameInterval  atomic.Int64   // in ns; 0 until SetFrameRate is called
 	wrap           *redWrap       // nil if audio is sent without RED
 	temporalLayers int            // number of temporal layers
 	ctx            context.Context
@@ -256,6 +257,8 @@ type Received struct {
 	// Gaps counts the sequence numbers that were missing when a later packet arrived.
 	Gaps      atomic.Uint64
 	Keyframes atomic.Uint64
+	// Missing is the number of sequence numbers that were skipped and have not arrived since.
+	Missing atomic.Int64
 	// Keyed is set if the first VP8 packet was a keyframe.
 	Keyed atomic.Bool
 	// Size is the payload size of the newest packet, which differs between encodings.
@@ -299,11 +302,13 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 	var newest uint16
 	seen := false
 	var lastArrival time.Time
+	var missing missingPackets
 	for {
 		p, _, err := t.ReadRTP()
 		if err != nil {
 			return
 		}
+		r.Missing.Store(missing.add(p.SequenceNumber))
 		if now := time.Now(); lastArrival.IsZero() {
 			lastArrival = now
 		} else {

@@ -29,7 +29,7 @@ func (c *Client) PublishStream(ctx context.Context, mime string, req *livekit.Ad
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{p, t, rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}}}, nil
+	return &Stream{p, t, rtp.Packet{Header: firstHeader()}}, nil
 }
 
 // Advance advances the RTP timestamp of subsequent packets.

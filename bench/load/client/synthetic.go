@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
-	"math/rand/v2"
 	"time"
 
 	"github.com/pion/ice/v4"
@@ -146,20 +145,22 @@ var temporals = [...][]uint8{{0}, {0, 1}, {0, 2, 1, 2}}
 // string.
 const Trailer = "abc\xf7LKTS"
 
+// SetFrameRate changes the frame rate of a track from PublishVideo, after its next frame.
+func (p *Published) SetFrameRate(fps int) { p.frameInterval.Store(int64(time.Second) / int64(fps)) }
+
 // video sends encoding i. Higher encodings have larger frames.
 func (p *Published) video(i int, interval time.Duration, size int) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	buf := make([]byte, 1400)
-	packet := rtp.Packet{Header: rtp.Header{
-		Version: 2, Marker: true, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32(),
-	}}
+	packet := rtp.Packet{Header: firstHeader()}
+	packet.Marker = true
 	if p.midID != 0 && p.ridID != 0 && len(p.tracks) > 1 {
 		// Receivers distinguish simulcast encodings by these extensions (RFC 8853).
 		_ = packet.SetExtension(p.midID, []byte(p.mid))
 		_ = packet.SetExtension(p.ridID, []byte(rids[i]))
 	}
-	pictureID, tl0 := uint16(rand.UintN(1<<15)), uint8(0)
+	pictureID, tl0 := firstPictureID(), uint8(firstTL0)
 	p.wantKeyframe[i].Store(true)
 	pattern := temporals[p.temporalLayers-1]
 	for n := 0; ; n++ {
@@ -184,6 +185,10 @@ func (p *Published) video(i int, interval time.Duration, size int) {
 			}
 			pictureID = (pictureID + 1) & 0x7fff
 			packet.SequenceNumber++
+			if next := time.Duration(p.frameInterval.Load()); next != 0 && next != interval {
+				interval = next
+				tick.Reset(interval)
+			}
 			packet.Timestamp += uint32(interval * 90000 / time.Second)
 		}
 	}
@@ -202,9 +207,7 @@ const (
 func (p *Published) audio() {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	packet := rtp.Packet{Header: rtp.Header{
-		Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32(),
-	}}
+	packet := rtp.Packet{Header: firstHeader()}
 	body := make([]byte, opusPayload)
 	for n := 0; ; n++ {
 		select {
