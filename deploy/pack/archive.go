@@ -84,7 +84,7 @@ func manual(dir string) []file {
 	}
 	for _, from := range []string{
 		"deploy/maille.yaml", "deploy/alerts.yaml", "deploy/grafana/maille.json", "deploy/compose/one-server.yaml",
-		"deploy/proxy/Caddyfile", "deploy/proxy/nginx.conf", "deploy/proxy/haproxy.cfg", "deploy/proxy/traefik.yaml",
+		"deploy/proxy/Caddyfile", "deploy/proxy/nginx.conf", "deploy/proxy/haproxy.cfg", "deploy/proxy/haproxy-turn.cfg", "deploy/proxy/traefik.yaml",
 	} {
 		out = append(out, file{path: path.Join(dir, strings.TrimPrefix(from, "deploy/")), from: from, mode: 0o644})
 	}
