@@ -2,12 +2,16 @@ package wan
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"os/exec"
 	"runtime"
 	"time"
 )
+
+// Interface is the name of the network interface that connects a region to the others.
+const Interface = "wan0"
 
 // Region is a network namespace with one address for clients and several for servers.
 type Region struct {
@@ -72,6 +76,12 @@ func (r *Region) Name() string { return r.name }
 
 // ClientIP returns the source address of processes in the region.
 func (r *Region) ClientIP() string { return r.ip(1) }
+
+// IPv6 returns an IPv6 address that is routed to the region. To use it, enable IPv6 in the region and add the address
+// to Interface.
+func (r *Region) IPv6() string {
+	return fmt.Sprintf("%x:%x:%x::1", binary.BigEndian.Uint16(network6), binary.BigEndian.Uint16(network6[2:]), r.index+1)
+}
 
 // firstServer is the last byte of the first server's address.
 const firstServer = 10

@@ -14,7 +14,6 @@ import (
 
 const (
 	tunDevice = "/dev/net/tun"
-	tunName   = "wan0"
 	// tunQueue is how many packets can be queued while this process is not scheduled: 100 ms of full-size packets at 1
 	// Gbit/s. With the default of 500, keyframe bursts are dropped on a busy machine.
 	tunQueue = 8192
@@ -50,7 +49,7 @@ func enter(r *Region) (int, error) {
 }
 
 func setUp(fd int, r *Region) error {
-	req, err := unix.NewIfreq(tunName)
+	req, err := unix.NewIfreq(Interface)
 	if err != nil {
 		return err
 	}
@@ -68,10 +67,10 @@ func setUp(fd int, r *Region) error {
 	// interface, and clients offer only the client address as a candidate.
 	return ip(
 		"link set lo up",
-		fmt.Sprintf("link set %s up mtu 1500 txqueuelen %d", tunName, tunQueue),
-		fmt.Sprintf("address add %s/32 dev %s", r.ClientIP(), tunName),
+		fmt.Sprintf("link set %s up mtu 1500 txqueuelen %d", Interface, tunQueue),
+		fmt.Sprintf("address add %s/32 dev %s", r.ClientIP(), Interface),
 		fmt.Sprintf("route add local %s/24 dev lo src %s", r.ip(0), r.ClientIP()),
-		fmt.Sprintf("route add %d.%d.0.0/16 dev %s src %s", network[0], network[1], tunName, r.ClientIP()),
+		fmt.Sprintf("route add %d.%d.0.0/16 dev %s src %s", network[0], network[1], Interface, r.ClientIP()),
 	)
 }
 

@@ -1,6 +1,7 @@
 package wan
 
 import (
+	"bytes"
 	"container/heap"
 	"encoding/binary"
 	"sync"
@@ -54,14 +55,17 @@ func newRouter(regions int, seed uint64) *router {
 	return r
 }
 
-// regionOf returns the region that contains an IPv4 packet's destination address (RFC 791 section 3.1), or false if
-// there is none.
+// regionOf returns the region that contains a packet's destination address (RFC 791 section 3.1, RFC 8200 section 3),
+// or false if there is none.
 func (r *router) regionOf(b []byte) (int, bool) {
-	const headerSize = 20
-	if len(b) < headerSize || b[0]>>4 != 4 || b[16] != network[0] || b[17] != network[1] {
-		return 0, false
+	const headerSize4, headerSize6 = 20, 40
+	region := -1
+	switch {
+	case len(b) >= headerSize4 && b[0]>>4 == 4 && bytes.HasPrefix(b[16:], network):
+		region = int(b[18]) - 1
+	case len(b) >= headerSize6 && b[0]>>4 == 6 && bytes.HasPrefix(b[24:], network6):
+		region = int(binary.BigEndian.Uint16(b[28:])) - 1
 	}
-	region := int(b[18]) - 1
 	return region, region >= 0 && region < len(r.directions)
 }
 
@@ -151,3 +155,7 @@ func (q *queue) Pop() any {
 // network is the first two bytes of every address, taken from the benchmarking range 198.18.0.0/15 (RFC 2544 section
 // C.2.2). The third byte is the region number, starting at 1.
 var network = binary.BigEndian.AppendUint16(nil, 198<<8|18)
+
+// network6 is the first four bytes of every IPv6 address: the documentation range 2001:db8::/32 (RFC 3849). The next
+// two bytes are the region number.
+var network6 = binary.BigEndian.AppendUint32(nil, 0x2001_0db8)

@@ -1,6 +1,7 @@
 package wan
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -37,6 +38,17 @@ func TestRouterDelaysPackets(t *testing.T) {
 	}
 }
 
+func TestRouterRoutesIPv6(t *testing.T) {
+	r := newRouter(MaxRegions, 1)
+	for want := range MaxRegions {
+		b := append(make([]byte, 24), netip.MustParseAddr((&Region{index: want}).IPv6()).AsSlice()...)
+		b[0] = 0x60
+		if got, ok := r.regionOf(b); !ok || got != want {
+			t.Errorf("a packet for region %d goes to %d (%t)", want, got, ok)
+		}
+	}
+}
+
 func TestUnroutablePacketsAreDropped(t *testing.T) {
 	r := newRouter(2, 1)
 	elsewhere := ipv4(0, 1, 0)
@@ -45,7 +57,7 @@ func TestUnroutablePacketsAreDropped(t *testing.T) {
 	v6[0] = 0x60
 	for name, b := range map[string][]byte{
 		"empty": nil, "short": ipv4(0, 1, 0)[:19], "to itself": ipv4(0, 0, 0), "to no region": ipv4(0, 2, 0),
-		"to the region before the first": ipv4(0, 255, 0), "elsewhere": elsewhere, "IPv6": v6,
+		"to the region before the first": ipv4(0, 255, 0), "elsewhere": elsewhere, "IPv6 elsewhere": v6,
 	} {
 		r.route(0, 0, b)
 		if len(r.inFlight) > 0 {
