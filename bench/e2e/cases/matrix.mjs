@@ -1,16 +1,15 @@
-// The browser matrix: each codec from a noisy camera to subscribers with one and with two peer
-// connections, through layer switches and a kill -9 of the publisher's node. It is judged by frames
-// decoded and by stalls. Each cell is an act with its own nodes and browsers.
+// The browser matrix: each codec from a noisy camera to Chromium and Firefox, with livekit-client and the built-in page,
+// through layer switches and a kill -9 of the publisher's node. It is judged by frames decoded and by stalls. Each cell
+// is an act with its own network, nodes and browsers.
 import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import os from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
-import { launch, launchFirefox } from "../lib/browser.mjs";
 import { assert, Skip, until } from "../lib/check.mjs";
-import { Person } from "../lib/people.mjs";
 import { Playback } from "../lib/playback.mjs";
-import { Served } from "../lib/served.mjs";
+import { standing } from "../lib/standing.mjs";
+import { all, Deployment } from "../network/deployment.mjs";
 
 // The limits hold on a machine four times slower than usual; the report has the measured times.
 const STALL_LIMIT_MS = 10_000;
@@ -25,9 +24,11 @@ const NOISE = 12;
 // All signalling enters through ENTRY, which stands in for a load balancer. VICTIM is killed; its name sorts
 // first, so it also starts as the Raft leader.
 const [ENTRY, VICTIM, BYSTANDER] = ["paris", "lyon", "marseille"];
+const REGIONS = [ENTRY, VICTIM, BYSTANDER];
+const pathOf = (_region, other) => (REGIONS.includes(other) ? { rtt: 10, jitter: 1 } : { rtt: 40, jitter: 5 });
 
-/** Launches Chromium with a camera of the given height that shows a noisy test pattern. */
-async function chromiumWithNoisyCamera(ctx, height) {
+/** Returns Chromium's flag for a camera of the given height that shows a noisy test pattern. */
+async function noisyCamera(ctx, height) {
   const directory = await mkdtemp(path.join(os.tmpdir(), "maille-camera-"));
   ctx.undo.push(() => rm(directory, { recursive: true, force: true }));
   const file = path.join(directory, "camera.y4m");
@@ -35,76 +36,27 @@ async function chromiumWithNoisyCamera(ctx, height) {
   await promisify(execFile)("ffmpeg", ["-f", "lavfi", "-i", source, "-t", "2", "-pix_fmt", "yuv420p", file]).catch((err) => {
     throw err.code === "ENOENT" ? new Skip("needs ffmpeg") : err;
   });
-  return launch({ more: [`--use-file-for-fake-video-capture=${file}`] });
+  return `--use-file-for-fake-video-capture=${file}`;
 }
 
-/** Returns an address of this machine for nodes that serve Firefox, which sends no media to a loopback address. */
-function interfaceAddress() {
-  const found = Object.values(os.networkInterfaces()).flat().find((a) => a.family === "IPv4" && !a.internal);
-  if (!found) throw new Skip("Firefox needs a network interface besides loopback");
-  return found.address;
-}
-
-/** Runs in the page. Firefox lists H.264 among its capabilities even where it offers none. */
-async function offersCodec(_client, codec, direction) {
-  const pc = new RTCPeerConnection();
-  pc.addTransceiver("video", { direction });
-  const { sdp } = await pc.createOffer();
-  pc.close();
-  return sdp.includes(` ${codec.toUpperCase()}/90000`);
-}
-
-/** Starts the nodes and browsers of a cell, and joins the publisher and two subscribers. */
-async function meet(ctx, { codec, oneNode, publisherPCs, firefox = [] }) {
-  const out = path.join(ctx.out, ctx.room);
-  await mkdir(out);
-  const served = new Served(ctx.binary, out, firefox.length > 0 ? interfaceAddress() : "127.0.0.1", [ENTRY, VICTIM, BYSTANDER]);
-  ctx.undo.push(async () => {
-    await Promise.all(served.children.filter((c) => c.exitCode === null).map((c) => served.crash(c.region)));
-    await served.stop();
-  });
-  const closing = (browser) => {
-    ctx.undo.push(() => browser.close());
-    return browser;
-  };
+/** Starts the nodes and browsers of a cell, and joins the publisher and the subscribers. */
+async function meet(ctx, { codec, oneNode, from, to }) {
   const height = frameHeight(codec);
-  const started = await Promise.allSettled([
-    chromiumWithNoisyCamera(ctx, height).then(closing),
-    firefox.length > 0 && launchFirefox().then(closing),
-    served.start(20),
-  ]);
-  for (const s of started) if (s.status === "rejected") throw s.reason;
-
-  const enter = async (name, region, pcs, room) => {
-    const browser = started[firefox.includes(name) ? 1 : 0].value;
-    const who = { name, browser, region, url: `${served.nodes[ENTRY].ws}?region=${region}`, v0: pcs === 2 };
-    const person = await Person.enter({ ...ctx, out, key: served.key }, ctx.room, who, { publish: false, room });
-    ctx.people[name] = person;
-    assert(person.joined.server.region === region, `${name} was placed in ${person.joined.server.region}, not in ${region}`);
-    assert(person.joined.peers === pcs, `${name} has ${person.joined.peers} peer connections`);
-    const direction = name === "publisher" ? "sendonly" : "recvonly";
-    if (!(await person.do(5, offersCodec, codec, direction))) throw new Skip(`the browser of ${name} has no ${codec}`);
-    return person;
+  const deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, chromiumFlags: [await noisyCamera(ctx, height)] });
+  const enter = (name, kind, region, room) => {
+    const [browser, client] = kind.split("-");
+    return deployment.enter({ name, browser, client, region, entry: ENTRY, room });
   };
-  const joined = await Promise.allSettled([
-    enter("publisher", VICTIM, publisherPCs, {
+  const [publisher, ...subscribers] = await all([
+    enter("publisher", from, VICTIM, {
       videoCaptureDefaults: { resolution: { width: (height * 16) / 9, height, frameRate: FPS } },
-      publishDefaults: {
-        videoCodec: codec,
-        // Layers keep their size on a busy machine.
-        degradationPreference: "maintain-resolution",
-        // A single peer connection may lack the dependency descriptor, without which AV1 has no layers.
-        backupCodec: codec === "av1",
-        backupCodecPolicy: 1,
-      },
+      // Layers keep their size on a busy machine.
+      publishDefaults: { videoCodec: codec, degradationPreference: "maintain-resolution", backupCodec: false },
     }),
-    // With several nodes, each kind of subscriber is on the victim in some cells and watches from afar in others.
-    ...[1, 2].map((pcs) => enter(`${pcs}pc`, oneNode || pcs === publisherPCs ? VICTIM : BYSTANDER, pcs)),
+    ...to.map((kind, i) => enter(kind, kind, oneNode || i === 0 ? VICTIM : BYSTANDER)),
   ]);
-  for (const j of joined) if (j.status === "rejected") throw j.reason;
-  const [publisher, ...subscribers] = joined.map((j) => j.value);
   const observe = (source) => Promise.all(subscribers.map((s) => Playback.observe(s, publisher.name, source)));
-  return { served, publisher, observe, height };
+  return { served: deployment.served, publisher, observe, height };
 }
 
 /** Runs a step for all playbacks concurrently, checks their stalls meanwhile, and reports the figures. */
@@ -133,16 +85,17 @@ async function switchTo(playback, quality, wanted) {
 
 /** Kills the victim, and checks that playback continues in the wanted size. */
 async function failover(ctx, served, playbacks, wanted) {
+  const revoke = standing.allow({ reconnects: Object.values(ctx.people).filter((p) => p.region === VICTIM).map((p) => p.name) });
   await served.crash(VICTIM);
   const killed = Date.now();
   await phase(ctx, "node killed", playbacks, FAILOVER_STALL_LIMIT_MS, async (playback) => {
-    await until(`${playback.subscriber.name} is connected`, 10, () => playback.subscriber.do(5, (c) => c.room.state === "connected"));
+    await until(`${playback.subscriber.name} is connected`, 10, () => playback.subscriber.ask(5, "connected"));
     // More frames than a jitter buffer can have left over.
-    const back = await playback.advances("decoded", FPS / 2, (height) => wanted(playback, height));
+    const back = await playback.advances("decoded", FPS / 2, wanted);
     const took = Date.now() - killed;
-    await playback.advances("received", FPS);
     return `${back.height}p within ${took} ms, ${await playback.decodesMost(back)}`;
   });
+  await revoke();
 }
 
 /** Video also returns when a node gives up on a stream and has its publisher reconnect, which is the last resort. */
@@ -156,20 +109,17 @@ async function assertStreamsIdentified(served) {
 async function cell(ctx, options) {
   const { served, publisher, observe } = await meet(ctx, options);
   const playbacks = await observe("camera");
-  await publisher.do(15, (c) => c.room.localParticipant.enableCameraAndMicrophone());
-  const full = await publisher.do(5, (c) => c.room.localParticipant.getTrackPublication("camera").track.mediaStreamTrack.getSettings().height);
+  await Promise.all(["camera", "microphone"].map((device) => publisher.ask(15, device, true)));
 
-  const layered = new Set();
   await phase(ctx, "noisy camera", playbacks, STALL_LIMIT_MS, async (playback) => {
     const { codec } = await playback.advances("received", 3 * FPS);
-    const av1WithoutDescriptor = options.codec === "av1" && !playback.subscriber.v0;
-    const expected = [`video/${options.codec.toUpperCase()}`, ...(av1WithoutDescriptor ? ["video/VP8"] : [])];
-    assert(expected.includes(codec), `${playback.name} is ${codec}, not ${expected.join(" or ")}`);
-    if (!av1WithoutDescriptor || codec === "video/VP8") layered.add(playback);
+    assert(codec === `video/${options.codec.toUpperCase()}`, `${playback.name} is ${codec}, not ${options.codec}`);
     return `${codec}, ${await playback.decodesMost()}`;
   });
 
-  await phase(ctx, "layer switches", [...layered], STALL_LIMIT_MS, async (playback) => {
+  const full = await publisher.ask(5, "cameraHeight");
+  await phase(ctx, "layer switches", playbacks, STALL_LIMIT_MS, async (playback) => {
+    await playback.request("HIGH");
     const before = await playback.advances("decoded", 1, (height) => height === full);
     const down = await switchTo(playback, "LOW", (height) => height <= full / 2);
     const up = await switchTo(playback, "HIGH", (height) => height === full);
@@ -177,13 +127,13 @@ async function cell(ctx, options) {
   });
 
   // Firefox reconnects instead of resuming, and may then capture in a larger size.
-  await failover(ctx, served, playbacks, (playback, height) => !layered.has(playback) || height >= full);
+  await failover(ctx, served, playbacks, (height) => height >= full);
   await assertStreamsIdentified(served);
 }
 
 /** Streams that are silent during the failover start again later, without naming themselves. */
 async function silentStreams(ctx) {
-  const { served, publisher, observe, height: full } = await meet(ctx, { codec: "vp8", oneNode: true, publisherPCs: 1 });
+  const { served, publisher, observe, height: full } = await meet(ctx, { codec: "vp8", oneNode: true, from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"] });
   const [cameras, screens] = [await observe("camera"), await observe("screen_share")];
   await publisher.ask(15, "camera", true);
   await publisher.ask(15, "paint", [220, 30, 30], 1280, 720, { source: "screen_share", fps: FPS });
@@ -198,7 +148,7 @@ async function silentStreams(ctx) {
     return sent.some((s) => s.source === "screen_share" && s.active === false) || sent;
   });
 
-  await failover(ctx, served, screens, (_playback, height) => height < 720);
+  await failover(ctx, served, screens, (height) => height < 720);
   for (const { subscriber } of cameras) {
     await until(`${subscriber.name} knows that the camera is muted`, 5, async () => (await subscriber.received())["publisher/camera"]?.muted);
   }
@@ -210,24 +160,26 @@ async function silentStreams(ctx) {
   await assertStreamsIdentified(served);
 }
 
-// Each codec is published through one and through two peer connections, and loses its node once
-// with the whole meeting on it and once with a subscriber elsewhere.
-// Firefox takes the roles that it can: livekit-client publishes neither VP9 nor AV1 from it, and it has no H.264
-// until it has downloaded one.
+// Each codec is published through one and through two peer connections, and loses its node once with the whole meeting on
+// it and once with the second subscriber elsewhere. Each browser and client takes every role that it can: livekit-client
+// publishes neither VP9 nor AV1 from Firefox, Firefox has no H.264 until it has downloaded one, and the page publishes VP8.
 const cells = [
-  { codec: "vp8", publisherPCs: 2, oneNode: true },
-  { codec: "vp8", publisherPCs: 1, oneNode: false, firefox: ["publisher", "1pc"] },
-  { codec: "h264", publisherPCs: 1, oneNode: true },
-  { codec: "h264", publisherPCs: 2, oneNode: false },
-  { codec: "vp9", publisherPCs: 1, oneNode: true },
-  { codec: "vp9", publisherPCs: 2, oneNode: false, firefox: ["1pc"] },
-  { codec: "av1", publisherPCs: 2, oneNode: true },
-  { codec: "av1", publisherPCs: 1, oneNode: false, firefox: ["2pc"] },
+  { codec: "vp8", from: "chromium-2pc", to: ["firefox-2pc", "chromium-1pc"], oneNode: true },
+  { codec: "vp8", from: "firefox-1pc", to: ["firefox-1pc", "chromium-2pc"] },
+  { codec: "vp8", from: "firefox-2pc", to: ["chromium-page", "chromium-1pc"], oneNode: true },
+  { codec: "vp8", from: "chromium-page", to: ["firefox-page", "firefox-1pc"] },
+  { codec: "vp8", from: "firefox-page", to: ["chromium-2pc", "chromium-page"] },
+  { codec: "h264", from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"], oneNode: true },
+  { codec: "h264", from: "chromium-2pc", to: ["chromium-page", "chromium-1pc"] },
+  { codec: "vp9", from: "chromium-1pc", to: ["chromium-1pc", "firefox-page"], oneNode: true },
+  { codec: "vp9", from: "chromium-2pc", to: ["chromium-2pc", "firefox-1pc"] },
+  { codec: "av1", from: "chromium-2pc", to: ["chromium-1pc", "chromium-2pc"], oneNode: true },
+  { codec: "av1", from: "chromium-1pc", to: ["chromium-page", "firefox-2pc"] },
 ];
 
 export default [
   ...cells.map((options) => ({
-    name: `matrix-${options.codec}-${options.publisherPCs}pc-${options.oneNode ? "one-node" : "two-nodes"}`,
+    name: `matrix-${options.codec}-${options.from}`,
     cases: [{ name: "noisy camera, layer switches, node killed", seconds: 60, run: (ctx) => cell(ctx, options) }],
   })),
   { name: "matrix-silent-streams", cases: [{ name: "a muted camera and a paused screen share layer survive their node", seconds: 60, run: silentStreams }] },

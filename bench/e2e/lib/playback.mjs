@@ -5,6 +5,8 @@ import { assert, until } from "./check.mjs";
 const MIN_DECODED_RATIO = 0.75;
 // Frames that may be received and still wait for their turn.
 const BUFFERED_FRAMES = 5;
+// Over fewer frames, a jitter buffer that grows by half a second looks like a stream that cannot be decoded.
+const MIN_SAMPLE_FRAMES = 60;
 
 /**
  * @typedef {object} Counters Those of the current RTP stream; they restart after a full reconnect.
@@ -15,25 +17,33 @@ const BUFFERED_FRAMES = 5;
  * @property {number} [height] of the last decoded frame, in pixels
  */
 
-/** Runs in the page: records the time of each frame shown, also of tracks subscribed again after a reconnect. */
-function recordFrames(client) {
-  client.shownAt ??= {};
-  client.room.on("trackSubscribed", (track, publication, from) => {
-    if (track.kind !== "video") return;
-    const times = (client.shownAt[`${from.identity}/${publication.source}`] ??= []);
-    const [element] = track.attachedElements;
-    const shown = () => {
+/** Runs in the page: records the time of each frame shown, also in the element that a reconnect brings. */
+function recordFrames(client, identity, source) {
+  const key = `${identity}/${source}`;
+  const times = ((client.shownAt ??= {})[key] = []);
+  let current;
+  const timer = setInterval(() => {
+    if (client.shownAt[key] !== times) return clearInterval(timer); // a later Playback has taken over
+    const { element } = client.remote(identity, source);
+    if (!element || element === current) return;
+    current = element;
+    element.requestVideoFrameCallback(function shown() {
       times.push(Date.now());
-      element.requestVideoFrameCallback(shown);
-    };
-    element.requestVideoFrameCallback(shown);
-  });
+      if (element === current) element.requestVideoFrameCallback(shown);
+    });
+  }, 100);
+}
+
+/** Runs in the page. Returns null if no frame was shown. */
+function readStalls(client, key, since, minimum) {
+  const times = client.shownAt[key];
+  if (times.length === 0) return null;
+  return times.map((from, i) => ({ from, ms: (times[i + 1] ?? Date.now()) - from })).filter(({ from, ms }) => from + ms >= since && ms >= minimum);
 }
 
 /** Runs in the page. */
 async function readCounters(client, identity, source) {
-  const track = client.room.remoteParticipants.get(identity)?.getTrackPublication(source)?.track;
-  const stats = await track?.getRTCStatsReport();
+  const stats = await client.remote(identity, source).receiver?.getStats();
   const s = [...(stats?.values() ?? [])].find((row) => row.type === "inbound-rtp") ?? {};
   return { id: s.id, codec: stats?.get(s.codecId)?.mimeType, received: s.framesReceived ?? 0, decoded: s.framesDecoded ?? 0, height: s.frameHeight };
 }
@@ -41,15 +51,15 @@ async function readCounters(client, identity, source) {
 /** One video at one subscriber. */
 export class Playback {
   /**
-   * Starts to observe a video that is not published yet.
+   * Starts to observe a video, which need not be published yet.
    * @param {import("./people.mjs").Person} subscriber
    * @param {string} identity of the publisher
    * @param {string} source "camera" or "screen_share"
    * @returns {Promise<Playback>}
    */
   static async observe(subscriber, identity, source) {
-    if (!(await subscriber.do(5, (c) => "shownAt" in c))) await subscriber.do(5, recordFrames);
-    return Object.assign(new Playback(), { subscriber, identity, source, name: `${source} at ${subscriber.name}` });
+    await subscriber.do(5, recordFrames, identity, source);
+    return Object.assign(new Playback(), { subscriber, identity, source, name: `${source} of ${identity} at ${subscriber.name}` });
   }
 
   /** @returns {Promise<Counters>} */
@@ -85,12 +95,12 @@ export class Playback {
   }
 
   /**
-   * Fails unless most of the frames received since earlier counters were decoded.
+   * Fails unless most of the frames received since earlier counters were decoded. Waits until there are enough.
    * @param {Pick<Counters, "received" | "decoded">} [since]
    * @returns {Promise<string>} the figures
    */
   async decodesMost(since = { received: 0, decoded: 0 }) {
-    const now = await this.counters();
+    const now = await this.advances("received", since.received + MIN_SAMPLE_FRAMES - (await this.counters()).received);
     const [decoded, received] = [now.decoded - since.decoded, now.received - since.received];
     const figures = `${decoded} of ${received} frames decoded`;
     assert(decoded >= MIN_DECODED_RATIO * (received - BUFFERED_FRAMES), `${this.name}: only ${figures}`);
@@ -98,13 +108,22 @@ export class Playback {
   }
 
   /**
-   * Returns the longest time without a new frame on the screen, in milliseconds.
+   * Returns the periods without a new frame on the screen, including one that still lasts.
    * @param {number} since as Date.now(); time before the first frame does not count
-   * @returns {Promise<number>}
+   * @param {number} [minimum] the shortest period to return, in milliseconds
+   * @returns {Promise<{from: number, ms: number}[]>}
+   */
+  async stalls(since, minimum = 0) {
+    const stalls = await this.subscriber.do(5, readStalls, `${this.identity}/${this.source}`, since, minimum);
+    assert(stalls, `${this.name}: no frame was shown`);
+    return stalls;
+  }
+
+  /**
+   * @param {number} since as for stalls
+   * @returns {Promise<number>} milliseconds
    */
   async longestStall(since) {
-    const shown = await this.subscriber.do(5, (c, key) => [...c.shownAt[key], Date.now()], `${this.identity}/${this.source}`);
-    assert(shown.length > 1, `${this.name}: no frame was shown`);
-    return Math.max(...shown.slice(1).map((at, i) => (at >= since ? at - shown[i] : 0)));
+    return Math.max(...(await this.stalls(since)).map((stall) => stall.ms));
   }
 }

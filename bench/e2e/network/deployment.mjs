@@ -1,0 +1,133 @@
+// Nodes, browsers and participants on the emulated network: each node in a site of its own, and each browser behind a NAT.
+import { mkdir } from "node:fs/promises";
+import path from "node:path";
+import { launch, launchFirefox, open } from "../lib/browser.mjs";
+import { BuiltInPage } from "../lib/builtin.mjs";
+import { assert } from "../lib/check.mjs";
+import { Person } from "../lib/people.mjs";
+import { Served } from "../lib/served.mjs";
+import { token } from "../lib/token.mjs";
+import { Network } from "./network.mjs";
+
+const CLIENT_SITES = ["chromium", "firefox", "bots"];
+// The defaults, which every node can use in its own site.
+const SIGNAL_PORT = 7880;
+const GOSSIP_PORT = 7946;
+const ADMIN_PORT = 6789;
+
+/**
+ * @typedef {object} Participant
+ * @property {string} name
+ * @property {"chromium" | "firefox"} browser
+ * @property {"1pc" | "2pc" | "page"} client livekit-client with one or two peer connections, or the built-in page
+ * @property {string} region of the node that is to serve its media
+ * @property {string} [entry] region of the node that it connects to, if that is another
+ * @property {object} [room] options of livekit-client's Room
+ * @property {() => void} [prepare] runs in the page before it joins
+ */
+
+/**
+ * Like Promise.all, but waits for the others when one fails, so that nothing starts after the teardown.
+ * @template T
+ * @param {Promise<T>[]} promises
+ * @returns {Promise<T[]>}
+ */
+export async function all(promises) {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}
+
+export class Deployment {
+  #chromium;
+
+  /**
+   * Starts the network and a node in each region. Everything ends with the act.
+   * @param {object} ctx the act's context
+   * @param {object} options
+   * @param {string[]} options.regions
+   * @param {(a: string, b: string) => import("./network.mjs").Path} options.pathOf from a region to a later one, or to one of CLIENT_SITES
+   * @param {string[]} [options.chromiumFlags]
+   * @param {Record<string, string>} [options.firefoxEnv]
+   * @returns {Promise<Deployment>}
+   */
+  static async start(ctx, { regions, pathOf, chromiumFlags = [], firefoxEnv }) {
+    const out = path.join(ctx.out, ctx.room);
+    await mkdir(out);
+    const network = await Network.open([...regions, ...CLIENT_SITES]);
+    ctx.undo.push(() => network.close());
+    for (const name of CLIENT_SITES) await network.sites[name].hideBehindNAT();
+    for (const [i, a] of regions.entries()) {
+      for (const b of [...regions.slice(i + 1), ...CLIENT_SITES]) await network.connect(a, b, pathOf(a, b));
+    }
+    const testPage = `http://${network.sites[regions[0]].ipv4}:${await network.serve(regions[0], Number(new URL(ctx.site.url).port))}`;
+    const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv });
+    await deployment.#startNodes();
+    return deployment;
+  }
+
+  /**
+   * Joins the act's room without publishing.
+   * @param {Participant} participant
+   * @returns {Promise<Person>}
+   */
+  async enter({ name, browser, client, region, entry = region, room, prepare }) {
+    const node = this.served.nodes[entry];
+    const credential = token(this.ctx.room, name, {}, this.served.key);
+    const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
+    // Firefox renders only its foreground tab, so each of its participants gets a process.
+    const instance = await (browser === "firefox" ? this.#launch(browser, name) : (this.#chromium ??= this.#launch(browser, name)));
+    const view = await open(instance, name, url, this.out);
+    const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: `${node.ws}?region=${region}`, v0: client !== "1pc" });
+    this.ctx.people[name] = person;
+    if (prepare) await person.do(5, prepare);
+    const { server, peers } = await person.join(credential, { publish: false, room });
+    assert(server.region === region, `${name} was placed in ${server.region}, not in ${region}`);
+    assert(peers === (person.v0 ? 2 : 1), `${name} has ${peers} peer connections`);
+    return person;
+  }
+
+  async #startNodes() {
+    const { ctx, network, regions } = this;
+    const served = new Served(ctx.binary, this.out, "", regions, (region) => ({
+      advertise: network.sites[region].ipv4,
+      advertise_extra: [network.sites[region].ipv6],
+      seeds: regions.filter((r) => r !== region).map((r) => `${network.sites[r].ipv4}:${GOSSIP_PORT}`),
+      admin: `127.0.0.1:${ADMIN_PORT}`,
+      ports: {},
+      room: {},
+    }));
+    served.wrap = (region, command) => network.sites[region].command(...command);
+    for (const region of regions) {
+      const host = `${network.sites[region].ipv4}:${SIGNAL_PORT}`;
+      const local = async (port) => `http://127.0.0.1:${await network.reach(region, port)}`;
+      // ws and page are for clients, http and admin for this process.
+      served.nodes[region] = { region, ws: `ws://${host}`, page: `http://${host}`, http: await local(SIGNAL_PORT), admin: await local(ADMIN_PORT) };
+    }
+    ctx.undo.push(async () => {
+      await Promise.all(served.children.filter((c) => c.exitCode === null).map((c) => served.crash(c.region)));
+      await served.stop();
+    });
+    this.served = served;
+    await served.start(20);
+  }
+
+  async #launch(name, participant) {
+    const script = path.join(this.out, `${participant}.sh`);
+    const site = this.network.sites[name];
+    // Browsers only give cameras to secure origins.
+    const origins = [this.testPage, ...this.regions.map((region) => this.served.nodes[region].page)];
+    const browser = name === "firefox"
+      ? await launchFirefox({
+        executable: await site.launcher(script, process.env.FIREFOX || "/usr/bin/firefox-esr"),
+        debuggingPort: await this.network.reach(name),
+        env: { ...process.env, ...this.firefoxEnv },
+        prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false },
+      })
+      : await launch({
+        executable: await site.launcher(script, process.env.CHROMIUM || "/usr/bin/chromium"),
+        more: [`--unsafely-treat-insecure-origin-as-secure=${origins}`, ...this.chromiumFlags],
+      });
+    this.ctx.undo.push(() => browser.close());
+    return browser;
+  }
+}
