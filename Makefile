@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e soak picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -61,11 +61,14 @@ NODE_MODULES := bench/e2e/node_modules/.package-lock.json
 $(NODE_MODULES): bench/e2e/package-lock.json
 	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
 
-e2e: build $(NODE_MODULES) ## test real Chromium and Firefox with the unmodified livekit-client against three nodes; as root, also test a congested link
+e2e: build $(NODE_MODULES) ## test real Chromium and Firefox with the unmodified livekit-client against three nodes; as root, also on emulated networks
 	@if python3 -c 'import ensurepip, sys; assert sys.version_info >= (3, 11)' 2>/dev/null; then $(MAKE) --no-print-directory $(VENV)/ready; \
 		else echo 'skipping the Python SDK tests: they require Python 3.11 or later with ensurepip (Debian: python3-venv)'; fi
 	node --test --test-reporter spec bench/e2e/test/*.test.mjs
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e
+
+soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
+	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
 
 picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
 	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg

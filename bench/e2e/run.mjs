@@ -59,6 +59,7 @@ import turn from "./cases/turn.mjs";
 import watch from "./cases/watch.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
+import soak from "./soak/meeting.mjs";
 
 const TOTAL_S = 3300;
 
@@ -100,6 +101,7 @@ const after = [
   { name: "kamailio", cases: kamailio },
   ...proxies,
   ...matrix,
+  soak,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

@@ -1,0 +1,206 @@
+// The soak test: one long meeting on three nodes, over paths with delay and bursty loss, with a screen share every two
+// minutes and a NAT rebinding. The standing checks apply throughout, so any reconnect fails it.
+import { readFile, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { assert, until } from "../lib/check.mjs";
+import { Playback } from "../lib/playback.mjs";
+import { start } from "../lib/program.mjs";
+import { file } from "../lib/site.mjs";
+import { all, Deployment } from "../network/deployment.mjs";
+import { startAudioServer } from "./audioserver.mjs";
+import { lipSyncOffset, trend } from "./figures.mjs";
+import { installDevices } from "./page/devices.mjs";
+import { observeMarks } from "./page/lipsync.mjs";
+
+const REGIONS = ["paris", "lyon", "reunion"];
+const RTT_MS = { "paris reunion": 180, "lyon reunion": 180, "lyon chromium": 100 };
+const pathOf = (a, b) => ({ rtt: RTT_MS[`${a} ${b}`] ?? 40, jitter: 4, loss: 0.01, burst: 2 });
+
+/** @type {import("../network/deployment.mjs").Participant[]} The first two take turns sharing their screens. */
+const PARTICIPANTS = [
+  { name: "chromium", browser: "chromium", client: "1pc", region: "paris", room: { publishDefaults: { videoCodec: "vp9" } } },
+  { name: "firefox", browser: "firefox", client: "1pc", region: "reunion" },
+  { name: "page", browser: "chromium", client: "page", region: "lyon" },
+];
+const SCREEN_HEIGHT = 540; // see devices.mjs
+const BOT_WITH_CAMERA = "paris-0";
+
+// A round consists of a screen share, a pause in which one round has the rebinding, and a measurement of lip sync.
+const ROUND_S = 120;
+const SHARE_S = 25;
+const LIP_SYNC_S = 30;
+// A freeze that starts this soon after the rebinding is attributed to it. Firefox checks its path every 4 to 6 s.
+const REBINDING_WINDOW_MS = 7000;
+// Shorter freezes are not listed.
+const NOTABLE_FREEZE_MS = 500;
+
+const MEMORY_METRICS = ["process_resident_memory_bytes", "go_memstats_next_gc_bytes", "go_goroutines"];
+
+/**
+ * @typedef {object} Limits
+ * @property {number} freezeMs between two rendered frames
+ * @property {number} rebindingMs the same, at the rebinding
+ * @property {number} lipSyncMs in the last round
+ * @property {number} [growth] of each of MEMORY_METRICS, as a ratio; needs a run of many rounds
+ */
+
+class Meeting {
+  freezes = [];
+  lipSync = [];
+  memory = {};
+
+  constructor(ctx, rounds) {
+    Object.assign(this, { ctx, rounds });
+  }
+
+  async join() {
+    this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, firefoxEnv: await startAudioServer(this.ctx) });
+    this.people = await all(PARTICIPANTS.map((p) => this.deployment.enter({ ...p, prepare: installDevices })));
+    // The test drivers keep every console message's objects, which would add up over an hour.
+    await all(this.people.map((person) => person.do(5, () => window.LivekitClient?.setLogLevel("info"))));
+    await this.ctx.people.page.view.page.setViewportSize({ width: 720, height: 480 }); // software compositing is costly
+    for (const device of ["microphone", "camera"]) await all(this.people.map((person) => person.ask(15, device, true)));
+    this.startBots();
+    this.cameras = (await all([...PARTICIPANTS.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
+    // Three browsers that decode 720p would leave two cores no reserve.
+    await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
+    this.began = this.checkedUntil = Date.now();
+  }
+
+  startBots() {
+    const { served, network, out } = this.deployment;
+    const [program, ...args] = network.sites.bots.command(
+      this.ctx.binary, "bench", "run", file("soak/bots.yaml"), "--room", this.ctx.room, "--out", path.join(out, "bots"),
+      "--target", REGIONS.map((region) => served.nodes[region].ws).join(), "--api-key", served.key.name, "--api-secret", served.key.secret,
+    );
+    this.bots = start(this.ctx, "bots", program, args);
+  }
+
+  /** Returns a video's playback in each of the other browsers, once it runs. */
+  watch(identity, source) {
+    return all(this.people.filter((p) => p.name !== identity).map(async (subscriber) => {
+      const playback = await Playback.observe(subscriber, identity, source);
+      await playback.advances("decoded", 5);
+      return playback;
+    }));
+  }
+
+  async round(n) {
+    const at = (seconds) => sleep(Math.max(0, this.began + 1000 * (n * ROUND_S + seconds) - Date.now()));
+    await this.share(this.people[n % 2]);
+    if (n === this.rounds >> 1) {
+      await at(ROUND_S / 3);
+      this.reboundAt = Date.now();
+      await all(["chromium", "firefox"].map((name) => this.deployment.network.sites[name].rebind()));
+    }
+    await at(ROUND_S - LIP_SYNC_S);
+    await this.sampleMemory();
+    await this.measureLipSync();
+    const since = this.checkedUntil;
+    this.checkedUntil = Date.now();
+    await this.noteFreezes(this.cameras, since);
+    console.log(`     minute ${((n + 1) * ROUND_S) / 60}: longest freeze so far ${this.longestFreeze(false)} ms, lip sync ${Object.values(this.lipSync.at(-1)).join(" ")} ms`);
+  }
+
+  async share(presenter) {
+    const since = Date.now();
+    await presenter.do(15, (c) => c.room.localParticipant.setScreenShareEnabled(true, { audio: true }).then(() => {}));
+    const screens = await this.watch(presenter.name, "screen_share");
+    await all(screens.map((screen) => screen.request("HIGH")));
+    await sleep(Math.max(0, since + 1000 * SHARE_S - Date.now()));
+    await all(screens.map((screen) => screen.advances("decoded", 1, (height) => height === SCREEN_HEIGHT)));
+    await this.noteFreezes(screens, since);
+    await presenter.ask(15, "screen", false);
+    for (const screen of screens) await until(`${screen.name} has ended`, 5, async () => !(await screen.counters()).id);
+  }
+
+  async noteFreezes(playbacks, since) {
+    for (const playback of playbacks) {
+      for (const { from, ms } of await playback.stalls(since, NOTABLE_FREEZE_MS)) {
+        const rebinding = from + ms > this.reboundAt && from < this.reboundAt + REBINDING_WINDOW_MS;
+        this.freezes.push({ video: playback.name, at: new Date(from), ms, rebinding });
+      }
+    }
+  }
+
+  longestFreeze(rebinding) {
+    return Math.max(0, ...this.freezes.filter((f) => f.rebinding === rebinding).map((f) => f.ms));
+  }
+
+  async measureLipSync() {
+    const cameras = this.cameras.filter((c) => c.identity !== BOT_WITH_CAMERA);
+    const marks = await all(cameras.map((c) => c.subscriber.do(LIP_SYNC_S, observeMarks, c.identity, LIP_SYNC_S)));
+    this.lipSync.push(Object.fromEntries(cameras.map((c, i) => [c.name, lipSyncOffset(marks[i])])));
+  }
+
+  async sampleMemory() {
+    for (const region of REGIONS) {
+      const metrics = await (await fetch(`${this.deployment.served.nodes[region].admin}/metrics`)).text();
+      await writeFile(path.join(this.deployment.out, `metrics-${region}.txt`), metrics);
+      for (const name of MEMORY_METRICS) (this.memory[`${name} of ${region}`] ??= []).push(Number(metrics.match(`\n${name} (.+)`)[1]));
+    }
+  }
+
+  async run() {
+    const { freezes, lipSync, memory, deployment: { out } } = this;
+    for (let n = 0; n < this.rounds; n++) {
+      await this.round(n);
+      await writeFile(path.join(out, "observations.json"), JSON.stringify({ freezes, lipSync, memory }, null, 1));
+    }
+    for (const { name, view } of this.people) await view.page.screenshot({ path: path.join(out, `${name}.png`) });
+  }
+
+  async checkBots() {
+    this.bots.kill("SIGINT");
+    await this.bots.ended;
+    const summary = JSON.parse(await readFile(path.join(this.deployment.out, "bots", "summary.json"), "utf8"));
+    const { planned, joined, dropped, resumed, rejoined } = summary.participants;
+    assert(joined === planned && dropped + resumed + rejoined === 0, `simulated participants: ${JSON.stringify(summary.participants)}`);
+  }
+
+  checkFreezes({ freezeMs, rebindingMs }) {
+    const count = this.freezes.filter((f) => !f.rebinding).length;
+    this.ctx.report.figure(`soak: freezes of ${NOTABLE_FREEZE_MS} ms or more`, `${count}, the longest ${this.longestFreeze(false)} ms; at the rebinding ${this.longestFreeze(true)} ms`);
+    const long = this.freezes.filter((f) => f.ms > (f.rebinding ? rebindingMs : freezeMs));
+    assert(long.length === 0, long.map((f) => `${f.video} froze for ${f.ms} ms at ${f.at.toISOString()}`).join("\n"));
+  }
+
+  checkLipSync({ lipSyncMs }) {
+    const offsets = Object.entries(this.lipSync.at(-1));
+    const text = offsets.map(([video, ms]) => `${video} ${ms} ms`).join(", ");
+    this.ctx.report.figure("soak: video behind audio at the end", text);
+    assert(offsets.every(([, ms]) => Math.abs(ms) <= lipSyncMs), text);
+  }
+
+  checkMemory({ growth }) {
+    const trends = Object.entries(this.memory).map(([name, samples]) => ({ name, ...trend(samples) }));
+    for (const { name, early, late } of trends) this.ctx.report.figure(`soak: ${name}`, `${early}, later ${late}`);
+    for (const { name, early, late } of trends) assert(late <= growth * early, `${name} grew from ${early} to ${late}`);
+  }
+}
+
+/**
+ * @param {number} minutes rounded up to whole rounds
+ * @param {Limits} limits
+ * @returns {{name: string, cases: object[]}} an act
+ */
+export function soak(minutes, limits) {
+  const rounds = Math.ceil((60 * minutes) / ROUND_S);
+  let meeting;
+  const check = (name, run) => ({ name, seconds: 20, run: async () => run() });
+  return {
+    name: "soak",
+    cases: [
+      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds)).join() },
+      { name: `${minutes} minutes with screen shares and a NAT rebinding`, seconds: rounds * ROUND_S, vital: true, run: () => meeting.run() },
+      check("the simulated participants stayed connected", () => meeting.checkBots()),
+      check(`no freeze over ${limits.freezeMs} ms`, () => meeting.checkFreezes(limits)),
+      check(`lip sync within ${limits.lipSyncMs} ms`, () => meeting.checkLipSync(limits)),
+      ...(limits.growth ? [check("memory is flat", () => meeting.checkMemory(limits))] : []),
+    ],
+  };
+}
+
+/** The first two minutes, with limits that also hold on a machine four times slower than usual. */
+export default soak(2, { freezeMs: 10_000, rebindingMs: 15_000, lipSyncMs: 800 });
