@@ -5,7 +5,7 @@ import "maille/node/rtc/sdp"
 // LiveKit's SDKs add an m-line for every track that they publish, and an m-line can never be removed. It can only be
 // recycled, with a new mid and possibly another kind, after either side has rejected it (RFC 9429 section 5.2.2).
 //
-// A client that knows protocol 19 rejects the m-line of an unpublished track itself. Older clients leave it inactive,
+// With protocol 19, a client rejects the m-line of an unpublished track itself. Otherwise it leaves the m-line inactive,
 // so each screen share would add about 8 kB to all later offers. The node rejects those m-lines once there are many.
 
 const (

@@ -67,6 +67,9 @@ func TestMLinesAreRecycled(t *testing.T) {
 					if s := answer.Sections[i]; s.Mid != l.mid || s.Kind != l.kind {
 						t.Fatalf("%s: m-line %v is answered with %s %s", name, l, s.Mid, s.Kind)
 					} else if !s.Open {
+						if len(s.Codecs()) > 0 {
+							t.Fatalf("%s: rejected m-line %v describes codecs", name, l)
+						}
 						lines[i].direction = ""
 					}
 				}

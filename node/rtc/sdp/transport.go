@@ -111,9 +111,17 @@ func (s *Section) AllowBitrate(kbits int) {
 
 // Rejected returns the answer that rejects an offered section with port 0 (RFC 3264 section 6). It copies the formats,
 // because an m-line needs at least one.
+//
+// An idle section gets a static payload type instead. livekit-client copies the format parameters of an m-line without
+// a transceiver to those in which it receives, and Chromium refuses the result if they are missing or outdated.
 func (s *Section) Rejected() *Section {
 	out := &Section{Kind: s.Kind, Port: "0", Proto: s.Proto, Formats: s.Formats, Mid: s.Mid}
-	out.Lines = append([]Line{{"c", "IN IP4 0.0.0.0"}, {"a=mid", s.Mid}, {"a=inactive", ""}}, s.lines("a=rtpmap")...)
+	out.Lines = []Line{{"c", "IN IP4 0.0.0.0"}, {"a=mid", s.Mid}, {"a=inactive", ""}}
+	if s.Idle() {
+		out.Formats = []string{"0"}
+	} else {
+		out.Lines = append(out.Lines, s.lines("a=rtpmap", "a=fmtp")...)
+	}
 	return out
 }
 
