@@ -33,8 +33,8 @@ func (p *Peer) Resume(f Former) (err error) {
 		return limit("SDP bytes", n, sdp.MaxAnswerBytes)
 	}
 	ours := sdp.Parse(f.Ours)
-	if n := len(ours.Sections); n > sdp.MaxSections {
-		return limit("sections", n, sdp.MaxSections)
+	if n, maximum := len(ours.Sections), sdp.MaxSections+sdp.MaxIdleSections; n > maximum {
+		return limit("sections", n, maximum)
 	}
 	theirs := new(sdp.Description)
 	if p.role == Downlink {
