@@ -131,6 +131,9 @@ type Down struct {
 	Mime   string
 	// Refused, if not nil, is called when the client does not accept Mime. The section is kept for Peer.Recode.
 	Refused func()
+	// Accepted, if not nil, is called when the client accepts Mime. descriptor reports whether the section negotiated
+	// the dependency descriptor header extension.
+	Accepted func(descriptor bool)
 	// Trailer is appended to frames that the node generates for an encrypted track, so that clients can recognize them.
 	Trailer []byte
 	// Declared is the publisher's declared bitrate up to each spatial layer, in payload bytes per second, or 0 for a

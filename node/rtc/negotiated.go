@@ -36,6 +36,9 @@ func (s *Subscriber) bind(b *binding) {
 	}
 	s.peer.bySSRC.add(s, b.ssrc, b.rtxSSRC)
 	s.bound.Store(b)
+	if b.usable && s.down.Accepted != nil {
+		s.peer.post(func() { s.down.Accepted(b.ids.Descriptor != 0) })
+	}
 }
 
 func (s *Subscriber) unbind() {

@@ -49,6 +49,10 @@ type Options struct {
 	// Single joins with one peer connection for both directions (/rtc/v1), as browsers do by default. LateOffer sends
 	// the first offer after the join request instead of inside it, as Firefox does.
 	Single, LateOffer bool
+	// NegotiatedChannels reports protocol 18 and creates the data channels with fixed stream IDs. It requires Single.
+	NegotiatedChannels bool
+	// DependencyDescriptor negotiates AV1's dependency descriptor header extension.
+	DependencyDescriptor bool
 	// Chromium makes the signalling traffic as large as Chromium's: offers contain Chromium's m-lines, and the
 	// WebSocket offers compression. It requires Single. pion does not see the receiving m-lines, so the caller must
 	// read media from the socket.
@@ -274,6 +278,10 @@ func (c *Client) createPeerConnections() error {
 		if !reliable {
 			var none uint16
 			init.MaxRetransmits = &none
+		}
+		if c.opts.NegotiatedChannels {
+			id := uint16(livekit.NegotiatedDataChannelID_value["NDCI"+strings.ToUpper(label)])
+			init.Negotiated, init.ID = &c.opts.NegotiatedChannels, &id
 		}
 		if c.channels[label], err = c.pub.CreateDataChannel(label, init); err != nil {
 			return err

@@ -50,7 +50,7 @@ var gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 // set.
 func (c *Client) joinRequest(q url.Values, resume bool) error {
 	req := &livekit.JoinRequest{
-		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: "0.0.1", Protocol: 17},
+		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: "0.0.1", Protocol: c.singleProtocol()},
 		ConnectionSettings: &livekit.ConnectionSettings{AutoSubscribe: !c.opts.NoAutoSubscribe, SubscriberAllowPause: &c.opts.AllowPause},
 	}
 	if c.opts.Trailers {
@@ -291,4 +291,12 @@ func (c *Client) Cut() {
 	defer c.cut.Store(false)
 	_ = c.ws.Load().CloseNow()
 	c.reading.Wait()
+}
+
+// singleProtocol returns the protocol version that the client reports to /rtc/v1.
+func (c *Client) singleProtocol() int32 {
+	if c.opts.NegotiatedChannels {
+		return 18
+	}
+	return 17
 }

@@ -31,6 +31,12 @@ func newAPI(o Options) (*webrtc.API, error) {
 	if err := m.RegisterHeaderExtension(webrtc.RTPHeaderExtensionCapability{URI: levelURI}, webrtc.RTPCodecTypeAudio); err != nil {
 		return nil, err
 	}
+	if o.DependencyDescriptor {
+		const uri = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
+		if err := m.RegisterHeaderExtension(webrtc.RTPHeaderExtensionCapability{URI: uri}, webrtc.RTPCodecTypeVideo); err != nil {
+			return nil, err
+		}
+	}
 	reg := new(interceptor.Registry)
 	interceptors := webrtc.RegisterDefaultInterceptors
 	if o.NoTransportCC {

@@ -87,11 +87,11 @@ func TestCodecForSubscriber(t *testing.T) {
 		info.Codecs = append(info.Codecs, &livekit.SimulcastCodecInfo{MimeType: mime, Layers: layers(320, 640)})
 		m.Tracks = append(m.Tracks, &roompb.TrackFacts{Sid: id, Mime: mime})
 	}
-	browser := signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS}}
 	for _, tt := range []struct {
 		name    string
 		refused []string
-		join    signal.Join
+		lacks   bool // the dependency descriptor
+		mode    livekit.VideoLayer_Mode
 		alone   bool // the track has no backup codec
 		want    relay.TrackID
 		spatial uint8
@@ -99,11 +99,12 @@ func TestCodecForSubscriber(t *testing.T) {
 		{name: "the first", want: "TR_1", spatial: 2},
 		{name: "refused", refused: []string{"video/av1"}, want: "TR_1:vp8", spatial: 2},
 		{name: "both refused", refused: []string{"video/av1", "video/vp8"}},
-		{name: "browser cannot decode upper AV1 layers", join: browser, want: "TR_1:vp8", spatial: 2},
-		{name: "lowest layer without a backup", join: browser, alone: true, want: "TR_1"},
-		{name: "native SDK", join: signal.Join{SinglePC: true, Client: &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST}}, want: "TR_1", spatial: 2},
+		{name: "browser cannot decode upper AV1 layers", lacks: true, want: "TR_1:vp8", spatial: 2},
+		{name: "lowest layer without a backup", lacks: true, alone: true, want: "TR_1"},
+		{name: "simulcast without a backup", lacks: true, alone: true, mode: livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM, want: "TR_1", spatial: 2},
 	} {
-		s := &Subscriber{p: &fakeParticipant{join: &tt.join}, refused: make(map[string]bool)}
+		s := &Subscriber{p: &fakeParticipant{join: new(signal.Join)}, refused: make(map[string]bool), lacksDescriptor: tt.lacks}
+		info.Codecs[0].VideoLayerMode = tt.mode
 		for _, mime := range tt.refused {
 			s.refused[mime] = true
 		}

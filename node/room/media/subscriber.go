@@ -44,6 +44,8 @@ type Subscriber struct {
 	refused  map[string]bool      // codecs that the client rejected, in lower case
 	open     bool                 // true between Open and Close
 	held     bool                 // new subscriptions are suspended; see Hold
+	// lacksDescriptor is true once a client with quirks.AV1NeedsDescriptor has negotiated AV1 without the extension.
+	lacksDescriptor bool
 	// tracksChanged is true if a track may have been unpublished since the last Check.
 	tracksChanged bool
 }

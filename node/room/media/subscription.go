@@ -49,6 +49,9 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 		// default.
 		Keep: allowPause == nil || !*allowPause, Declared: declaredRates(info, codec),
 	}
+	if isAV1(codec) || len(info.Codecs) > 1 {
+		down.Accepted = func(descriptor bool) { s.tracks.post(func() { s.codecAccepted(sid, sub, descriptor) }) }
+	}
 	down.CutTrailer = len(info.PacketTrailerFeatures) > 0 && !slices.Contains(s.p.Join().Client.GetCapabilities(), livekit.ClientInfo_CAP_PACKET_TRAILER)
 	if info.Encryption != livekit.Encryption_NONE {
 		down.Trailer = s.tracks.trailer
@@ -129,7 +132,7 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 	switch _, c := s.codecFor(m, info); {
 	case c != nil && info.Type == livekit.TrackType_AUDIO && (len(info.Codecs) == 1 || sameCodec(c.MimeType, sub.codec.MimeType)):
 		sub.codec = c // Opus or RED; every audio m-line accepts both
-	case c != nil && sub.sub != nil && !strings.EqualFold(c.MimeType, sub.codec.MimeType):
+	case c != nil && sub.sub != nil && sub.sub.Negotiated() && !strings.EqualFold(c.MimeType, sub.codec.MimeType):
 		s.recode(sub, m, info)
 	case len(sub.codec.Layers) != old:
 		s.apply(info.Sid)
@@ -164,7 +167,7 @@ func (s *Subscriber) codecFor(m *roster.Member, info *livekit.TrackInfo) (id rel
 		if mime := m.Mime(string(at)); mime == "" || s.refused[strings.ToLower(mime)] {
 			continue
 		}
-		if !s.lowestOnly(c) {
+		if !s.impaired(c) {
 			return at, c
 		}
 		if codec == nil {
@@ -174,8 +177,13 @@ func (s *Subscriber) codecFor(m *roster.Member, info *livekit.TrackInfo) (id rel
 	return id, codec
 }
 
-func (s *Subscriber) lowestOnly(c *livekit.SimulcastCodecInfo) bool {
-	return s.p.Quirks().Has(quirks.AV1LowestLayer) && strings.EqualFold(c.GetMimeType(), "video/AV1") && len(c.Layers) > 1
+func isAV1(c *livekit.SimulcastCodecInfo) bool {
+	return strings.EqualFold(c.GetMimeType(), "video/AV1")
+}
+
+// impaired reports whether the client decodes at most the lowest spatial layer of a stream in this codec.
+func (s *Subscriber) impaired(c *livekit.SimulcastCodecInfo) bool {
+	return s.lacksDescriptor && isAV1(c)
 }
 
 // layers returns the highest layers to send. set holds the client's display settings for the track, or nil if there are
@@ -195,7 +203,7 @@ func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCod
 	default:
 		spatial, temporal = relay.MaxSpatial-1, relay.MaxTemporal-1
 	}
-	if s.lowestOnly(codec) {
+	if s.impaired(codec) && len(codec.Layers) > 1 && codec.VideoLayerMode != livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM {
 		spatial = 0
 	}
 	return spatial, temporal
@@ -208,17 +216,32 @@ func receivesAllAudio(info *livekit.ParticipantInfo) bool {
 
 func (s *Subscriber) apply(sid string) {
 	set, sub := s.settings[sid], s.subs[relay.TrackID(sid)]
-	if set == nil || sub == nil || sub.sub == nil {
+	if set == nil && !s.lacksDescriptor || sub == nil || sub.sub == nil {
 		return
 	}
 	spatial, temporal := s.layers(sub.info, sub.codec, set)
 	got, video := sub.sub, sub.info.Type == livekit.TrackType_VIDEO
 	s.p.Do(func() {
-		got.Pause(set.Disabled)
+		got.Pause(set.GetDisabled())
 		if video {
 			got.Select(spatial, temporal)
 		}
 	})
+}
+
+// codecAccepted selects the codec and layers of a subscription again, now that its m-line has been negotiated. Until
+// then, the client is assumed to support the dependency descriptor, and the codec cannot change.
+func (s *Subscriber) codecAccepted(sid relay.TrackID, sub *subscription, descriptor bool) {
+	m, info := s.tracks.roster.Track(string(sid))
+	if s.subs[sid] != sub || m == nil {
+		return
+	}
+	if isAV1(sub.codec) && !descriptor && s.p.Quirks().Has(quirks.AV1NeedsDescriptor) {
+		s.lacksDescriptor = true
+	}
+	if s.refresh(sub, m, info); s.impaired(sub.codec) {
+		s.apply(info.Sid)
+	}
 }
 
 // codecRefused switches a subscription to another codec. The rejected codec is not offered to the client again.

@@ -30,10 +30,10 @@ const (
 	// TrackByPacket: pion reports a track only when its first packet arrives. The node therefore sends a silent packet
 	// on a muted or paused track.
 	TrackByPacket
-	// AV1LowestLayer: with a single peer connection, Chromium does not offer to receive the dependency descriptor, and
-	// without it cannot decode the upper AV1 layers. This affects livekit-client and WHEP players in a browser. The
-	// native SDKs decode all layers.
-	AV1LowestLayer
+	// AV1NeedsDescriptor: without the dependency descriptor, Chromium cannot decode the upper spatial layers of AV1,
+	// and from version 152 it decodes no AV1 at all. The quirk applies only if the extension was not negotiated.
+	// With two peer connections the node offers it, and Chromium accepts. The native SDKs decode all layers without it.
+	AV1NeedsDescriptor
 	// StreamIsTrack: clients older than protocol 10 identify a track by its stream ID, which must therefore be unique.
 	StreamIsTrack
 	// KnowsSids: clients older than protocol 12 identify participants by sid, so they must be notified when an
@@ -80,7 +80,7 @@ var table = []struct {
 	{NoInactiveSections, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) || !single && isPion(c) }},
 	{SmallBundle, func(c *livekit.ClientInfo, _ bool) bool { return isFirefox(c) }},
 	{TrackByPacket, func(c *livekit.ClientInfo, _ bool) bool { return isPion(c) }},
-	{AV1LowestLayer, func(c *livekit.ClientInfo, single bool) bool {
+	{AV1NeedsDescriptor, func(c *livekit.ClientInfo, single bool) bool {
 		return single && (c.GetSdk() == livekit.ClientInfo_JS || c.GetOtherSdks() == ViaHTTP)
 	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
