@@ -25,7 +25,7 @@ import (
 
 // CompatVersion is the server version in the join response. LiveKit's SDKs enable features based on it, so it is the
 // version of the LiveKit server whose protocol this node speaks.
-const CompatVersion = "1.13.0"
+const CompatVersion = "1.13.7"
 
 // Options configure a Node.
 type Options struct {

@@ -30,8 +30,18 @@ const (
 	// quietAfterRejoin is how long updates are withheld after a full reconnect: the period described at
 	// quirks.QuietAfterRejoin, plus a margin for web pages that are under load.
 	quietAfterRejoin = 2500 * time.Millisecond
-	Protocol         = 17
+	// Protocol is the highest protocol version that the node announces. See package livekit for what it implies.
+	Protocol = 19
+	// negotiatedChannelsProtocol is the version from which a client with a single peer connection uses
+	// negotiatedChannels.
+	negotiatedChannelsProtocol = 18
 )
+
+var negotiatedChannels = map[rtc.Channel]uint16{
+	rtc.Reliable:  uint16(livekit.NegotiatedDataChannelID_NDCI_RELIABLE),
+	rtc.Lossy:     uint16(livekit.NegotiatedDataChannelID_NDCI_LOSSY),
+	rtc.DataTrack: uint16(livekit.NegotiatedDataChannelID_NDCI_DATA_TRACK),
+}
 
 // Session is one client's signalling session, which either joins or resumes a participant.
 type Session struct {
@@ -105,7 +115,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	p := newParticipant(r, j)
 	o := rtc.Options{
 		Name: p.identity, Resumed: resumed, Reached: j.Reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
-		SmallBundle: p.quirks.Has(quirks.SmallBundle),
+		SmallBundle: p.quirks.Has(quirks.SmallBundle), FreshSections: p.quirks.Has(quirks.FreshSections),
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
 		PadVideo: quirks.AcceptsPadding(p.join.Client), EagerHandshake: quirks.AcceptsEagerHandshake(p.join.Client),
 	}
@@ -132,6 +142,10 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	var err error
 	if p.pub, err = peer(up, livekit.SignalTarget_PUBLISHER); err != nil {
 		return nil, err
+	}
+	// A resumed client reports its channels, which are in-band ones if it joined on a node with an older protocol.
+	if j.SinglePC && !resumed && j.Client.GetProtocol() >= negotiatedChannelsProtocol {
+		p.pub.AgreeChannels(negotiatedChannels)
 	}
 	if p.sub = p.pub; !j.SinglePC {
 		if p.sub, err = peer(rtc.Downlink, livekit.SignalTarget_SUBSCRIBER); err != nil {
@@ -271,7 +285,7 @@ func takeUpTo(list []*livekit.ParticipantInfo, size int) (head, rest []*livekit.
 }
 
 func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
-	info := r.serverInfo()
+	info := p.serverInfo()
 	return &livekit.JoinResponse{
 		Room: r.info(), Participant: p.member().Info, OtherParticipants: r.participantView.Others(p.identity),
 		ServerVersion: info.Version, ServerInfo: info, ServerRegion: info.Region,
@@ -282,9 +296,15 @@ func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 	}
 }
 
-func (r *Room) serverInfo() *livekit.ServerInfo {
+// serverInfo announces protocol 19 only to a client with a single peer connection. With two, the publisher's first
+// m-line can carry a track, and Chromium and Firefox lose the connection when the SDK stops that transceiver.
+func (p *Participant) serverInfo() *livekit.ServerInfo {
+	r, protocol := p.room, int32(Protocol)
+	if !p.single() {
+		protocol = negotiatedChannelsProtocol
+	}
 	return &livekit.ServerInfo{
-		Edition: livekit.ServerInfo_Standard, Version: r.env.Version(), Protocol: Protocol,
+		Edition: livekit.ServerInfo_Standard, Version: r.env.Version(), Protocol: protocol,
 		Region: r.env.Region(), NodeId: "ND_" + r.env.Self(), AgentProtocol: 1,
 	}
 }

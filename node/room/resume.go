@@ -85,7 +85,7 @@ func (p *Participant) restart() {
 // resendState sends a resumed client the full state, in the order that the SDKs require.
 func (p *Participant) resendState() {
 	p.Tell(&livekit.ReconnectResponse{
-		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.room.serverInfo(), LastMessageSeq: p.data.LastSequence(),
+		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
 	p.publisher.ResumedMutes()
 	p.sendRoster()

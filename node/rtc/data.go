@@ -55,7 +55,7 @@ type dataChannels struct {
 	meters  [numChannels]dataMeter
 
 	mu      sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
-	former  map[Channel]uint16                    // see Former.Channels
+	former  map[Channel]uint16                    // see Former.Channels and AgreeChannels
 	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
 	waiting [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
 
@@ -86,14 +86,20 @@ func (m *messages) makeRoom(n, maxBytes int) (dropped int) {
 	return dropped
 }
 
+// AgreeChannels declares data channels that the client creates with fixed stream IDs, without an in-band handshake
+// (RFC 8831 section 6.5). Call it before the first offer/answer exchange.
+func (p *Peer) AgreeChannels(ids map[Channel]uint16) {
+	locked(&p.data.mu, func() { p.data.former = maps.Clone(ids) })
+}
+
 // plannedChannel is a data channel that the node opens.
 type plannedChannel struct {
 	channel    Channel
 	id         uint16
-	negotiated bool // the client already has the channel, from its previous node
+	negotiated bool // the client already has the channel, so it is not announced
 }
 
-// plan returns the channels that the node opens: those that were negotiated with another node, and on a Downlink all
+// plan returns the channels that the node opens: those that the client already has, and on a Downlink all
 // others too. The DTLS client uses even IDs and the server odd ones (RFC 8832 section 6).
 func (d *dataChannels) plan(role Role, dtlsClient bool) (out []plannedChannel) {
 	d.mu.Lock()
@@ -133,7 +139,7 @@ func (p *Peer) clientChannel(dc *datachannel.DataChannel) {
 }
 
 // useChannel reads from an open channel. The first channel with each label also carries the node's outgoing
-// messages.
+// messages. A client that opens a channel in-band does not listen on a negotiated one, which is therefore replaced.
 func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
 	d := &p.data
 	if p.role.sends() && ch != Reliable {
@@ -141,7 +147,7 @@ func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
 		dc.OnBufferedAmountLow(d.ready)
 	}
 	locked(&d.mu, func() {
-		if p.role.sends() && d.out[ch] == nil {
+		if p.role.sends() && (d.out[ch] == nil || d.out[ch].Negotiated) {
 			d.out[ch] = dc
 		}
 	})

@@ -52,6 +52,16 @@
 //   - 12 and higher: a participant is identified by its identity. Older clients need a DISCONNECTED update for the old
 //     sid when an identity rejoins.
 //   - 15 and higher: a RequestResponse can report success. Older clients treat every RequestResponse as an error.
+//   - 18 and higher: with a single peer connection, both sides create the data channels with the stream IDs of
+//     NegotiatedDataChannelID, and neither announces them.
+//
+// ServerInfo holds the node's protocol and server version. livekit-client 2.25 changes its behaviour at these values:
+//
+//   - Protocol 18: it uses negotiated data channels, as above.
+//   - Protocol 19: it stops the transceiver of an unpublished track. The browser rejects that m-line, and later
+//     recycles it with a new mid. Nodes announce 18 to a client with two peer connections.
+//   - Version 1.8.0: it allows RPC.
+//   - Version 1.13.7: it publishes VP9 and AV1 as simulcast if the application selects an L1Tx scalability mode.
 //
 // # Sids
 //

@@ -116,6 +116,59 @@ func (StreamState) EnumDescriptor() ([]byte, []int) {
 	return file_livekit_livekit_rtc_proto_rawDescGZIP(), []int{1}
 }
 
+// SCTP stream IDs of the data channels of a single peer connection, from protocol 18.
+type NegotiatedDataChannelID int32
+
+const (
+	NegotiatedDataChannelID_NDCI_INVALID    NegotiatedDataChannelID = 0
+	NegotiatedDataChannelID_NDCI_RELIABLE   NegotiatedDataChannelID = 100
+	NegotiatedDataChannelID_NDCI_LOSSY      NegotiatedDataChannelID = 101
+	NegotiatedDataChannelID_NDCI_DATA_TRACK NegotiatedDataChannelID = 102
+)
+
+// Enum value maps for NegotiatedDataChannelID.
+var (
+	NegotiatedDataChannelID_name = map[int32]string{
+		0:   "NDCI_INVALID",
+		100: "NDCI_RELIABLE",
+		101: "NDCI_LOSSY",
+		102: "NDCI_DATA_TRACK",
+	}
+	NegotiatedDataChannelID_value = map[string]int32{
+		"NDCI_INVALID":    0,
+		"NDCI_RELIABLE":   100,
+		"NDCI_LOSSY":      101,
+		"NDCI_DATA_TRACK": 102,
+	}
+)
+
+func (x NegotiatedDataChannelID) Enum() *NegotiatedDataChannelID {
+	p := new(NegotiatedDataChannelID)
+	*p = x
+	return p
+}
+
+func (x NegotiatedDataChannelID) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (NegotiatedDataChannelID) Descriptor() protoreflect.EnumDescriptor {
+	return file_livekit_livekit_rtc_proto_enumTypes[2].Descriptor()
+}
+
+func (NegotiatedDataChannelID) Type() protoreflect.EnumType {
+	return &file_livekit_livekit_rtc_proto_enumTypes[2]
+}
+
+func (x NegotiatedDataChannelID) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use NegotiatedDataChannelID.Descriptor instead.
+func (NegotiatedDataChannelID) EnumDescriptor() ([]byte, []int) {
+	return file_livekit_livekit_rtc_proto_rawDescGZIP(), []int{2}
+}
+
 type CandidateProtocol int32
 
 const (
@@ -149,11 +202,11 @@ func (x CandidateProtocol) String() string {
 }
 
 func (CandidateProtocol) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_rtc_proto_enumTypes[2].Descriptor()
+	return file_livekit_livekit_rtc_proto_enumTypes[3].Descriptor()
 }
 
 func (CandidateProtocol) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_rtc_proto_enumTypes[2]
+	return &file_livekit_livekit_rtc_proto_enumTypes[3]
 }
 
 func (x CandidateProtocol) Number() protoreflect.EnumNumber {
@@ -162,7 +215,7 @@ func (x CandidateProtocol) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CandidateProtocol.Descriptor instead.
 func (CandidateProtocol) EnumDescriptor() ([]byte, []int) {
-	return file_livekit_livekit_rtc_proto_rawDescGZIP(), []int{2}
+	return file_livekit_livekit_rtc_proto_rawDescGZIP(), []int{3}
 }
 
 type WrappedJoinRequest_Compression int32
@@ -195,11 +248,11 @@ func (x WrappedJoinRequest_Compression) String() string {
 }
 
 func (WrappedJoinRequest_Compression) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_rtc_proto_enumTypes[3].Descriptor()
+	return file_livekit_livekit_rtc_proto_enumTypes[4].Descriptor()
 }
 
 func (WrappedJoinRequest_Compression) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_rtc_proto_enumTypes[3]
+	return &file_livekit_livekit_rtc_proto_enumTypes[4]
 }
 
 func (x WrappedJoinRequest_Compression) Number() protoreflect.EnumNumber {
@@ -244,11 +297,11 @@ func (x LeaveRequest_Action) String() string {
 }
 
 func (LeaveRequest_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_rtc_proto_enumTypes[4].Descriptor()
+	return file_livekit_livekit_rtc_proto_enumTypes[5].Descriptor()
 }
 
 func (LeaveRequest_Action) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_rtc_proto_enumTypes[4]
+	return &file_livekit_livekit_rtc_proto_enumTypes[5]
 }
 
 func (x LeaveRequest_Action) Number() protoreflect.EnumNumber {
@@ -320,11 +373,11 @@ func (x RequestResponse_Reason) String() string {
 }
 
 func (RequestResponse_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_livekit_livekit_rtc_proto_enumTypes[5].Descriptor()
+	return file_livekit_livekit_rtc_proto_enumTypes[6].Descriptor()
 }
 
 func (RequestResponse_Reason) Type() protoreflect.EnumType {
-	return &file_livekit_livekit_rtc_proto_enumTypes[5]
+	return &file_livekit_livekit_rtc_proto_enumTypes[6]
 }
 
 func (x RequestResponse_Reason) Number() protoreflect.EnumNumber {
@@ -5569,7 +5622,13 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\n" +
 	"\x06ACTIVE\x10\x00\x12\n" +
 	"\n" +
-	"\x06PAUSED\x10\x01*.\n" +
+	"\x06PAUSED\x10\x01*c\n" +
+	"\x17NegotiatedDataChannelID\x12\x10\n" +
+	"\fNDCI_INVALID\x10\x00\x12\x11\n" +
+	"\rNDCI_RELIABLE\x10d\x12\x0e\n" +
+	"\n" +
+	"NDCI_LOSSY\x10e\x12\x13\n" +
+	"\x0fNDCI_DATA_TRACK\x10f*.\n" +
 	"\x11CandidateProtocol\x12\a\n" +
 	"\x03UDP\x10\x00\x12\a\n" +
 	"\x03TCP\x10\x01\x12\a\n" +
@@ -5587,247 +5646,248 @@ func file_livekit_livekit_rtc_proto_rawDescGZIP() []byte {
 	return file_livekit_livekit_rtc_proto_rawDescData
 }
 
-var file_livekit_livekit_rtc_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_livekit_livekit_rtc_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
 var file_livekit_livekit_rtc_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_livekit_livekit_rtc_proto_goTypes = []any{
 	(SignalTarget)(0),                                     // 0: livekit.SignalTarget
 	(StreamState)(0),                                      // 1: livekit.StreamState
-	(CandidateProtocol)(0),                                // 2: livekit.CandidateProtocol
-	(WrappedJoinRequest_Compression)(0),                   // 3: livekit.WrappedJoinRequest.Compression
-	(LeaveRequest_Action)(0),                              // 4: livekit.LeaveRequest.Action
-	(RequestResponse_Reason)(0),                           // 5: livekit.RequestResponse.Reason
-	(*SignalRequest)(nil),                                 // 6: livekit.SignalRequest
-	(*SignalResponse)(nil),                                // 7: livekit.SignalResponse
-	(*WrappedJoinRequest)(nil),                            // 8: livekit.WrappedJoinRequest
-	(*JoinRequest)(nil),                                   // 9: livekit.JoinRequest
-	(*ConnectionSettings)(nil),                            // 10: livekit.ConnectionSettings
-	(*JoinResponse)(nil),                                  // 11: livekit.JoinResponse
-	(*AddTrackRequest)(nil),                               // 12: livekit.AddTrackRequest
-	(*SyncState)(nil),                                     // 13: livekit.SyncState
-	(*SessionDescription)(nil),                            // 14: livekit.SessionDescription
-	(*TrickleRequest)(nil),                                // 15: livekit.TrickleRequest
-	(*SimulcastCodec)(nil),                                // 16: livekit.SimulcastCodec
-	(*UpdateSubscription)(nil),                            // 17: livekit.UpdateSubscription
-	(*UpdateTrackSettings)(nil),                           // 18: livekit.UpdateTrackSettings
-	(*LeaveRequest)(nil),                                  // 19: livekit.LeaveRequest
-	(*ReconnectResponse)(nil),                             // 20: livekit.ReconnectResponse
-	(*UpdateParticipantMetadata)(nil),                     // 21: livekit.UpdateParticipantMetadata
-	(*RequestResponse)(nil),                               // 22: livekit.RequestResponse
-	(*TrackPublishedResponse)(nil),                        // 23: livekit.TrackPublishedResponse
-	(*TrackUnpublishedResponse)(nil),                      // 24: livekit.TrackUnpublishedResponse
-	(*MuteTrackRequest)(nil),                              // 25: livekit.MuteTrackRequest
-	(*ParticipantUpdate)(nil),                             // 26: livekit.ParticipantUpdate
-	(*SpeakersChanged)(nil),                               // 27: livekit.SpeakersChanged
-	(*RoomUpdate)(nil),                                    // 28: livekit.RoomUpdate
-	(*ConnectionQualityUpdate)(nil),                       // 29: livekit.ConnectionQualityUpdate
-	(*ConnectionQualityInfo)(nil),                         // 30: livekit.ConnectionQualityInfo
-	(*StreamStateUpdate)(nil),                             // 31: livekit.StreamStateUpdate
-	(*StreamStateInfo)(nil),                               // 32: livekit.StreamStateInfo
-	(*SubscribedQualityUpdate)(nil),                       // 33: livekit.SubscribedQualityUpdate
-	(*SubscribedCodec)(nil),                               // 34: livekit.SubscribedCodec
-	(*SubscribedQuality)(nil),                             // 35: livekit.SubscribedQuality
-	(*SubscribedAudioCodecUpdate)(nil),                    // 36: livekit.SubscribedAudioCodecUpdate
-	(*SubscribedAudioCodec)(nil),                          // 37: livekit.SubscribedAudioCodec
-	(*SubscriptionPermission)(nil),                        // 38: livekit.SubscriptionPermission
-	(*TrackPermission)(nil),                               // 39: livekit.TrackPermission
-	(*SubscriptionPermissionUpdate)(nil),                  // 40: livekit.SubscriptionPermissionUpdate
-	(*SubscriptionResponse)(nil),                          // 41: livekit.SubscriptionResponse
-	(*TrackSubscribed)(nil),                               // 42: livekit.TrackSubscribed
-	(*UpdateVideoLayers)(nil),                             // 43: livekit.UpdateVideoLayers
-	(*UpdateLocalAudioTrack)(nil),                         // 44: livekit.UpdateLocalAudioTrack
-	(*UpdateLocalVideoTrack)(nil),                         // 45: livekit.UpdateLocalVideoTrack
-	(*Ping)(nil),                                          // 46: livekit.Ping
-	(*Pong)(nil),                                          // 47: livekit.Pong
-	(*RoomMovedResponse)(nil),                             // 48: livekit.RoomMovedResponse
-	(*MediaSectionsRequirement)(nil),                      // 49: livekit.MediaSectionsRequirement
-	(*SimulateScenario)(nil),                              // 50: livekit.SimulateScenario
-	(*DataChannelInfo)(nil),                               // 51: livekit.DataChannelInfo
-	(*DataChannelReceiveState)(nil),                       // 52: livekit.DataChannelReceiveState
-	(*PublishDataTrackRequest)(nil),                       // 53: livekit.PublishDataTrackRequest
-	(*PublishDataTrackResponse)(nil),                      // 54: livekit.PublishDataTrackResponse
-	(*UnpublishDataTrackRequest)(nil),                     // 55: livekit.UnpublishDataTrackRequest
-	(*UnpublishDataTrackResponse)(nil),                    // 56: livekit.UnpublishDataTrackResponse
-	(*DataTrackSubscriberHandles)(nil),                    // 57: livekit.DataTrackSubscriberHandles
-	(*UpdateDataSubscription)(nil),                        // 58: livekit.UpdateDataSubscription
-	(*StoreDataBlobRequest)(nil),                          // 59: livekit.StoreDataBlobRequest
-	(*StoreDataBlobResponse)(nil),                         // 60: livekit.StoreDataBlobResponse
-	(*GetDataBlobRequest)(nil),                            // 61: livekit.GetDataBlobRequest
-	(*GetDataBlobResponse)(nil),                           // 62: livekit.GetDataBlobResponse
-	nil,                                                   // 63: livekit.JoinRequest.ParticipantAttributesEntry
-	nil,                                                   // 64: livekit.SessionDescription.MidToTrackIdEntry
-	nil,                                                   // 65: livekit.UpdateParticipantMetadata.AttributesEntry
-	(*DataTrackSubscriberHandles_PublishedDataTrack)(nil), // 66: livekit.DataTrackSubscriberHandles.PublishedDataTrack
-	nil,                                   // 67: livekit.DataTrackSubscriberHandles.SubHandlesEntry
-	(*UpdateDataSubscription_Update)(nil), // 68: livekit.UpdateDataSubscription.Update
-	(*ClientInfo)(nil),                    // 69: livekit.ClientInfo
-	(ReconnectReason)(0),                  // 70: livekit.ReconnectReason
-	(*Room)(nil),                          // 71: livekit.Room
-	(*ParticipantInfo)(nil),               // 72: livekit.ParticipantInfo
-	(*ICEServer)(nil),                     // 73: livekit.ICEServer
-	(*ClientConfiguration)(nil),           // 74: livekit.ClientConfiguration
-	(*ServerInfo)(nil),                    // 75: livekit.ServerInfo
-	(*Codec)(nil),                         // 76: livekit.Codec
-	(TrackType)(0),                        // 77: livekit.TrackType
-	(TrackSource)(0),                      // 78: livekit.TrackSource
-	(*VideoLayer)(nil),                    // 79: livekit.VideoLayer
-	(Encryption_Type)(0),                  // 80: livekit.Encryption.Type
-	(BackupCodecPolicy)(0),                // 81: livekit.BackupCodecPolicy
-	(AudioTrackFeature)(0),                // 82: livekit.AudioTrackFeature
-	(PacketTrailerFeature)(0),             // 83: livekit.PacketTrailerFeature
-	(VideoLayer_Mode)(0),                  // 84: livekit.VideoLayer.Mode
-	(*ParticipantTracks)(nil),             // 85: livekit.ParticipantTracks
-	(VideoQuality)(0),                     // 86: livekit.VideoQuality
-	(DisconnectReason)(0),                 // 87: livekit.DisconnectReason
-	(*RegionSettings)(nil),                // 88: livekit.RegionSettings
-	(*TrackInfo)(nil),                     // 89: livekit.TrackInfo
-	(*SpeakerInfo)(nil),                   // 90: livekit.SpeakerInfo
-	(ConnectionQuality)(0),                // 91: livekit.ConnectionQuality
-	(SubscriptionError)(0),                // 92: livekit.SubscriptionError
-	(*DataTrackFrameEncoding)(nil),        // 93: livekit.DataTrackFrameEncoding
-	(*DataTrackSchemaId)(nil),             // 94: livekit.DataTrackSchemaId
-	(*DataTrackInfo)(nil),                 // 95: livekit.DataTrackInfo
-	(*DataBlob)(nil),                      // 96: livekit.DataBlob
-	(*DataBlobKey)(nil),                   // 97: livekit.DataBlobKey
-	(*DataTrackSubscriptionOptions)(nil),  // 98: livekit.DataTrackSubscriptionOptions
+	(NegotiatedDataChannelID)(0),                          // 2: livekit.NegotiatedDataChannelID
+	(CandidateProtocol)(0),                                // 3: livekit.CandidateProtocol
+	(WrappedJoinRequest_Compression)(0),                   // 4: livekit.WrappedJoinRequest.Compression
+	(LeaveRequest_Action)(0),                              // 5: livekit.LeaveRequest.Action
+	(RequestResponse_Reason)(0),                           // 6: livekit.RequestResponse.Reason
+	(*SignalRequest)(nil),                                 // 7: livekit.SignalRequest
+	(*SignalResponse)(nil),                                // 8: livekit.SignalResponse
+	(*WrappedJoinRequest)(nil),                            // 9: livekit.WrappedJoinRequest
+	(*JoinRequest)(nil),                                   // 10: livekit.JoinRequest
+	(*ConnectionSettings)(nil),                            // 11: livekit.ConnectionSettings
+	(*JoinResponse)(nil),                                  // 12: livekit.JoinResponse
+	(*AddTrackRequest)(nil),                               // 13: livekit.AddTrackRequest
+	(*SyncState)(nil),                                     // 14: livekit.SyncState
+	(*SessionDescription)(nil),                            // 15: livekit.SessionDescription
+	(*TrickleRequest)(nil),                                // 16: livekit.TrickleRequest
+	(*SimulcastCodec)(nil),                                // 17: livekit.SimulcastCodec
+	(*UpdateSubscription)(nil),                            // 18: livekit.UpdateSubscription
+	(*UpdateTrackSettings)(nil),                           // 19: livekit.UpdateTrackSettings
+	(*LeaveRequest)(nil),                                  // 20: livekit.LeaveRequest
+	(*ReconnectResponse)(nil),                             // 21: livekit.ReconnectResponse
+	(*UpdateParticipantMetadata)(nil),                     // 22: livekit.UpdateParticipantMetadata
+	(*RequestResponse)(nil),                               // 23: livekit.RequestResponse
+	(*TrackPublishedResponse)(nil),                        // 24: livekit.TrackPublishedResponse
+	(*TrackUnpublishedResponse)(nil),                      // 25: livekit.TrackUnpublishedResponse
+	(*MuteTrackRequest)(nil),                              // 26: livekit.MuteTrackRequest
+	(*ParticipantUpdate)(nil),                             // 27: livekit.ParticipantUpdate
+	(*SpeakersChanged)(nil),                               // 28: livekit.SpeakersChanged
+	(*RoomUpdate)(nil),                                    // 29: livekit.RoomUpdate
+	(*ConnectionQualityUpdate)(nil),                       // 30: livekit.ConnectionQualityUpdate
+	(*ConnectionQualityInfo)(nil),                         // 31: livekit.ConnectionQualityInfo
+	(*StreamStateUpdate)(nil),                             // 32: livekit.StreamStateUpdate
+	(*StreamStateInfo)(nil),                               // 33: livekit.StreamStateInfo
+	(*SubscribedQualityUpdate)(nil),                       // 34: livekit.SubscribedQualityUpdate
+	(*SubscribedCodec)(nil),                               // 35: livekit.SubscribedCodec
+	(*SubscribedQuality)(nil),                             // 36: livekit.SubscribedQuality
+	(*SubscribedAudioCodecUpdate)(nil),                    // 37: livekit.SubscribedAudioCodecUpdate
+	(*SubscribedAudioCodec)(nil),                          // 38: livekit.SubscribedAudioCodec
+	(*SubscriptionPermission)(nil),                        // 39: livekit.SubscriptionPermission
+	(*TrackPermission)(nil),                               // 40: livekit.TrackPermission
+	(*SubscriptionPermissionUpdate)(nil),                  // 41: livekit.SubscriptionPermissionUpdate
+	(*SubscriptionResponse)(nil),                          // 42: livekit.SubscriptionResponse
+	(*TrackSubscribed)(nil),                               // 43: livekit.TrackSubscribed
+	(*UpdateVideoLayers)(nil),                             // 44: livekit.UpdateVideoLayers
+	(*UpdateLocalAudioTrack)(nil),                         // 45: livekit.UpdateLocalAudioTrack
+	(*UpdateLocalVideoTrack)(nil),                         // 46: livekit.UpdateLocalVideoTrack
+	(*Ping)(nil),                                          // 47: livekit.Ping
+	(*Pong)(nil),                                          // 48: livekit.Pong
+	(*RoomMovedResponse)(nil),                             // 49: livekit.RoomMovedResponse
+	(*MediaSectionsRequirement)(nil),                      // 50: livekit.MediaSectionsRequirement
+	(*SimulateScenario)(nil),                              // 51: livekit.SimulateScenario
+	(*DataChannelInfo)(nil),                               // 52: livekit.DataChannelInfo
+	(*DataChannelReceiveState)(nil),                       // 53: livekit.DataChannelReceiveState
+	(*PublishDataTrackRequest)(nil),                       // 54: livekit.PublishDataTrackRequest
+	(*PublishDataTrackResponse)(nil),                      // 55: livekit.PublishDataTrackResponse
+	(*UnpublishDataTrackRequest)(nil),                     // 56: livekit.UnpublishDataTrackRequest
+	(*UnpublishDataTrackResponse)(nil),                    // 57: livekit.UnpublishDataTrackResponse
+	(*DataTrackSubscriberHandles)(nil),                    // 58: livekit.DataTrackSubscriberHandles
+	(*UpdateDataSubscription)(nil),                        // 59: livekit.UpdateDataSubscription
+	(*StoreDataBlobRequest)(nil),                          // 60: livekit.StoreDataBlobRequest
+	(*StoreDataBlobResponse)(nil),                         // 61: livekit.StoreDataBlobResponse
+	(*GetDataBlobRequest)(nil),                            // 62: livekit.GetDataBlobRequest
+	(*GetDataBlobResponse)(nil),                           // 63: livekit.GetDataBlobResponse
+	nil,                                                   // 64: livekit.JoinRequest.ParticipantAttributesEntry
+	nil,                                                   // 65: livekit.SessionDescription.MidToTrackIdEntry
+	nil,                                                   // 66: livekit.UpdateParticipantMetadata.AttributesEntry
+	(*DataTrackSubscriberHandles_PublishedDataTrack)(nil), // 67: livekit.DataTrackSubscriberHandles.PublishedDataTrack
+	nil,                                   // 68: livekit.DataTrackSubscriberHandles.SubHandlesEntry
+	(*UpdateDataSubscription_Update)(nil), // 69: livekit.UpdateDataSubscription.Update
+	(*ClientInfo)(nil),                    // 70: livekit.ClientInfo
+	(ReconnectReason)(0),                  // 71: livekit.ReconnectReason
+	(*Room)(nil),                          // 72: livekit.Room
+	(*ParticipantInfo)(nil),               // 73: livekit.ParticipantInfo
+	(*ICEServer)(nil),                     // 74: livekit.ICEServer
+	(*ClientConfiguration)(nil),           // 75: livekit.ClientConfiguration
+	(*ServerInfo)(nil),                    // 76: livekit.ServerInfo
+	(*Codec)(nil),                         // 77: livekit.Codec
+	(TrackType)(0),                        // 78: livekit.TrackType
+	(TrackSource)(0),                      // 79: livekit.TrackSource
+	(*VideoLayer)(nil),                    // 80: livekit.VideoLayer
+	(Encryption_Type)(0),                  // 81: livekit.Encryption.Type
+	(BackupCodecPolicy)(0),                // 82: livekit.BackupCodecPolicy
+	(AudioTrackFeature)(0),                // 83: livekit.AudioTrackFeature
+	(PacketTrailerFeature)(0),             // 84: livekit.PacketTrailerFeature
+	(VideoLayer_Mode)(0),                  // 85: livekit.VideoLayer.Mode
+	(*ParticipantTracks)(nil),             // 86: livekit.ParticipantTracks
+	(VideoQuality)(0),                     // 87: livekit.VideoQuality
+	(DisconnectReason)(0),                 // 88: livekit.DisconnectReason
+	(*RegionSettings)(nil),                // 89: livekit.RegionSettings
+	(*TrackInfo)(nil),                     // 90: livekit.TrackInfo
+	(*SpeakerInfo)(nil),                   // 91: livekit.SpeakerInfo
+	(ConnectionQuality)(0),                // 92: livekit.ConnectionQuality
+	(SubscriptionError)(0),                // 93: livekit.SubscriptionError
+	(*DataTrackFrameEncoding)(nil),        // 94: livekit.DataTrackFrameEncoding
+	(*DataTrackSchemaId)(nil),             // 95: livekit.DataTrackSchemaId
+	(*DataTrackInfo)(nil),                 // 96: livekit.DataTrackInfo
+	(*DataBlob)(nil),                      // 97: livekit.DataBlob
+	(*DataBlobKey)(nil),                   // 98: livekit.DataBlobKey
+	(*DataTrackSubscriptionOptions)(nil),  // 99: livekit.DataTrackSubscriptionOptions
 }
 var file_livekit_livekit_rtc_proto_depIdxs = []int32{
-	14,  // 0: livekit.SignalRequest.offer:type_name -> livekit.SessionDescription
-	14,  // 1: livekit.SignalRequest.answer:type_name -> livekit.SessionDescription
-	15,  // 2: livekit.SignalRequest.trickle:type_name -> livekit.TrickleRequest
-	12,  // 3: livekit.SignalRequest.add_track:type_name -> livekit.AddTrackRequest
-	25,  // 4: livekit.SignalRequest.mute:type_name -> livekit.MuteTrackRequest
-	17,  // 5: livekit.SignalRequest.subscription:type_name -> livekit.UpdateSubscription
-	18,  // 6: livekit.SignalRequest.track_setting:type_name -> livekit.UpdateTrackSettings
-	19,  // 7: livekit.SignalRequest.leave:type_name -> livekit.LeaveRequest
-	43,  // 8: livekit.SignalRequest.update_layers:type_name -> livekit.UpdateVideoLayers
-	38,  // 9: livekit.SignalRequest.subscription_permission:type_name -> livekit.SubscriptionPermission
-	13,  // 10: livekit.SignalRequest.sync_state:type_name -> livekit.SyncState
-	50,  // 11: livekit.SignalRequest.simulate:type_name -> livekit.SimulateScenario
-	21,  // 12: livekit.SignalRequest.update_metadata:type_name -> livekit.UpdateParticipantMetadata
-	46,  // 13: livekit.SignalRequest.ping_req:type_name -> livekit.Ping
-	44,  // 14: livekit.SignalRequest.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
-	45,  // 15: livekit.SignalRequest.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
-	53,  // 16: livekit.SignalRequest.publish_data_track_request:type_name -> livekit.PublishDataTrackRequest
-	55,  // 17: livekit.SignalRequest.unpublish_data_track_request:type_name -> livekit.UnpublishDataTrackRequest
-	58,  // 18: livekit.SignalRequest.update_data_subscription:type_name -> livekit.UpdateDataSubscription
-	59,  // 19: livekit.SignalRequest.store_data_blob_request:type_name -> livekit.StoreDataBlobRequest
-	61,  // 20: livekit.SignalRequest.get_data_blob_request:type_name -> livekit.GetDataBlobRequest
-	11,  // 21: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
-	14,  // 22: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
-	14,  // 23: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
-	15,  // 24: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
-	26,  // 25: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
-	23,  // 26: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
-	19,  // 27: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
-	25,  // 28: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
-	27,  // 29: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
-	28,  // 30: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
-	29,  // 31: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
-	31,  // 32: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
-	33,  // 33: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
-	40,  // 34: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
-	24,  // 35: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
-	20,  // 36: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
-	47,  // 37: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
-	41,  // 38: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
-	22,  // 39: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
-	42,  // 40: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
-	48,  // 41: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
-	49,  // 42: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
-	36,  // 43: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
-	54,  // 44: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
-	56,  // 45: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
-	57,  // 46: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
-	60,  // 47: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
-	62,  // 48: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
-	3,   // 49: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
-	69,  // 50: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
-	10,  // 51: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
-	63,  // 52: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
-	12,  // 53: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
-	14,  // 54: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
-	70,  // 55: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
-	13,  // 56: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
-	71,  // 57: livekit.JoinResponse.room:type_name -> livekit.Room
-	72,  // 58: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
-	72,  // 59: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
-	73,  // 60: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
-	74,  // 61: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	75,  // 62: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
-	76,  // 63: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
-	77,  // 64: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
-	78,  // 65: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
-	79,  // 66: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
-	16,  // 67: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
-	80,  // 68: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	81,  // 69: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
-	82,  // 70: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
-	83,  // 71: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
-	14,  // 72: livekit.SyncState.answer:type_name -> livekit.SessionDescription
-	17,  // 73: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
-	23,  // 74: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
-	51,  // 75: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
-	14,  // 76: livekit.SyncState.offer:type_name -> livekit.SessionDescription
-	52,  // 77: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
-	54,  // 78: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
-	58,  // 79: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
-	64,  // 80: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
+	15,  // 0: livekit.SignalRequest.offer:type_name -> livekit.SessionDescription
+	15,  // 1: livekit.SignalRequest.answer:type_name -> livekit.SessionDescription
+	16,  // 2: livekit.SignalRequest.trickle:type_name -> livekit.TrickleRequest
+	13,  // 3: livekit.SignalRequest.add_track:type_name -> livekit.AddTrackRequest
+	26,  // 4: livekit.SignalRequest.mute:type_name -> livekit.MuteTrackRequest
+	18,  // 5: livekit.SignalRequest.subscription:type_name -> livekit.UpdateSubscription
+	19,  // 6: livekit.SignalRequest.track_setting:type_name -> livekit.UpdateTrackSettings
+	20,  // 7: livekit.SignalRequest.leave:type_name -> livekit.LeaveRequest
+	44,  // 8: livekit.SignalRequest.update_layers:type_name -> livekit.UpdateVideoLayers
+	39,  // 9: livekit.SignalRequest.subscription_permission:type_name -> livekit.SubscriptionPermission
+	14,  // 10: livekit.SignalRequest.sync_state:type_name -> livekit.SyncState
+	51,  // 11: livekit.SignalRequest.simulate:type_name -> livekit.SimulateScenario
+	22,  // 12: livekit.SignalRequest.update_metadata:type_name -> livekit.UpdateParticipantMetadata
+	47,  // 13: livekit.SignalRequest.ping_req:type_name -> livekit.Ping
+	45,  // 14: livekit.SignalRequest.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
+	46,  // 15: livekit.SignalRequest.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
+	54,  // 16: livekit.SignalRequest.publish_data_track_request:type_name -> livekit.PublishDataTrackRequest
+	56,  // 17: livekit.SignalRequest.unpublish_data_track_request:type_name -> livekit.UnpublishDataTrackRequest
+	59,  // 18: livekit.SignalRequest.update_data_subscription:type_name -> livekit.UpdateDataSubscription
+	60,  // 19: livekit.SignalRequest.store_data_blob_request:type_name -> livekit.StoreDataBlobRequest
+	62,  // 20: livekit.SignalRequest.get_data_blob_request:type_name -> livekit.GetDataBlobRequest
+	12,  // 21: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
+	15,  // 22: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
+	15,  // 23: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
+	16,  // 24: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
+	27,  // 25: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
+	24,  // 26: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
+	20,  // 27: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
+	26,  // 28: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
+	28,  // 29: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
+	29,  // 30: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
+	30,  // 31: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
+	32,  // 32: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
+	34,  // 33: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
+	41,  // 34: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
+	25,  // 35: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
+	21,  // 36: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
+	48,  // 37: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
+	42,  // 38: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
+	23,  // 39: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
+	43,  // 40: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
+	49,  // 41: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
+	50,  // 42: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
+	37,  // 43: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
+	55,  // 44: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
+	57,  // 45: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
+	58,  // 46: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
+	61,  // 47: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
+	63,  // 48: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
+	4,   // 49: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
+	70,  // 50: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
+	11,  // 51: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
+	64,  // 52: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
+	13,  // 53: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
+	15,  // 54: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
+	71,  // 55: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
+	14,  // 56: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
+	72,  // 57: livekit.JoinResponse.room:type_name -> livekit.Room
+	73,  // 58: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
+	73,  // 59: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
+	74,  // 60: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
+	75,  // 61: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	76,  // 62: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
+	77,  // 63: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
+	78,  // 64: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
+	79,  // 65: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
+	80,  // 66: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
+	17,  // 67: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
+	81,  // 68: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	82,  // 69: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
+	83,  // 70: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
+	84,  // 71: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
+	15,  // 72: livekit.SyncState.answer:type_name -> livekit.SessionDescription
+	18,  // 73: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
+	24,  // 74: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
+	52,  // 75: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
+	15,  // 76: livekit.SyncState.offer:type_name -> livekit.SessionDescription
+	53,  // 77: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
+	55,  // 78: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
+	59,  // 79: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
+	65,  // 80: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
 	0,   // 81: livekit.TrickleRequest.target:type_name -> livekit.SignalTarget
-	79,  // 82: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
-	84,  // 83: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
-	85,  // 84: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
-	86,  // 85: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
-	87,  // 86: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
-	4,   // 87: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
-	88,  // 88: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
-	73,  // 89: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
-	74,  // 90: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	75,  // 91: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
-	65,  // 92: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
-	5,   // 93: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
-	15,  // 94: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
-	12,  // 95: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
-	25,  // 96: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
-	21,  // 97: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
-	44,  // 98: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
-	45,  // 99: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
-	53,  // 100: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
-	55,  // 101: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
-	89,  // 102: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
-	72,  // 103: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
-	90,  // 104: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
-	71,  // 105: livekit.RoomUpdate.room:type_name -> livekit.Room
-	30,  // 106: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
-	91,  // 107: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
-	32,  // 108: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
+	80,  // 82: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
+	85,  // 83: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
+	86,  // 84: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
+	87,  // 85: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
+	88,  // 86: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
+	5,   // 87: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
+	89,  // 88: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
+	74,  // 89: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
+	75,  // 90: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	76,  // 91: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
+	66,  // 92: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
+	6,   // 93: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
+	16,  // 94: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
+	13,  // 95: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
+	26,  // 96: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
+	22,  // 97: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
+	45,  // 98: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
+	46,  // 99: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
+	54,  // 100: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
+	56,  // 101: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
+	90,  // 102: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
+	73,  // 103: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
+	91,  // 104: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
+	72,  // 105: livekit.RoomUpdate.room:type_name -> livekit.Room
+	31,  // 106: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
+	92,  // 107: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
+	33,  // 108: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
 	1,   // 109: livekit.StreamStateInfo.state:type_name -> livekit.StreamState
-	35,  // 110: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
-	34,  // 111: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
-	35,  // 112: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
-	86,  // 113: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
-	37,  // 114: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
-	39,  // 115: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
-	92,  // 116: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
-	79,  // 117: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
-	82,  // 118: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
-	71,  // 119: livekit.RoomMovedResponse.room:type_name -> livekit.Room
-	72,  // 120: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
-	72,  // 121: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
-	2,   // 122: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
+	36,  // 110: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
+	35,  // 111: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
+	36,  // 112: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
+	87,  // 113: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
+	38,  // 114: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
+	40,  // 115: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
+	93,  // 116: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
+	80,  // 117: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
+	83,  // 118: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
+	72,  // 119: livekit.RoomMovedResponse.room:type_name -> livekit.Room
+	73,  // 120: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
+	73,  // 121: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
+	3,   // 122: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
 	0,   // 123: livekit.DataChannelInfo.target:type_name -> livekit.SignalTarget
-	80,  // 124: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	93,  // 125: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
-	94,  // 126: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
-	95,  // 127: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	95,  // 128: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	67,  // 129: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
-	68,  // 130: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
-	96,  // 131: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
-	97,  // 132: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
-	97,  // 133: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
-	96,  // 134: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
-	66,  // 135: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
-	98,  // 136: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
+	81,  // 124: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	94,  // 125: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
+	95,  // 126: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
+	96,  // 127: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	96,  // 128: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	68,  // 129: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
+	69,  // 130: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
+	97,  // 131: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
+	98,  // 132: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
+	98,  // 133: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
+	97,  // 134: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
+	67,  // 135: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
+	99,  // 136: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
 	137, // [137:137] is the sub-list for method output_type
 	137, // [137:137] is the sub-list for method input_type
 	137, // [137:137] is the sub-list for extension type_name
@@ -5925,7 +5985,7 @@ func file_livekit_livekit_rtc_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_livekit_livekit_rtc_proto_rawDesc), len(file_livekit_livekit_rtc_proto_rawDesc)),
-			NumEnums:      6,
+			NumEnums:      7,
 			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
