@@ -35,6 +35,7 @@ import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
 import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
+import gated from "./cases/gated.mjs";
 import gestures from "./cases/gestures.mjs";
 import ingress from "./cases/ingress.mjs";
 import joining from "./cases/join.mjs";
@@ -72,6 +73,7 @@ const acts = [
   { name: "backend", cases: backend },
   { name: "agent", cases: agent },
   { name: "codecs", cases: codecs },
+  { name: "gated", cases: gated },
   { name: "record", cases: record },
   { name: "secret", cases: secret },
   { name: "components", cases: components },
