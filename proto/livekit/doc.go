@@ -21,6 +21,8 @@
 //   - The node then sends the participants that left in the meantime, all current participants, and a RoomUpdate.
 //   - The client sends a SyncState with its tracks, subscriptions and last received data packets. An ICE restart
 //     follows. The node makes the offer if there are two peer connections, and the client makes it if there is one.
+//   - The order varies. Flutter's offer may precede its SyncState, and Swift sends neither until its subscriber
+//     transport is connected.
 //   - If the first response is a LeaveRequest, the client rejoins. It receives a new participant sid and republishes
 //     its tracks.
 //
