@@ -23,7 +23,8 @@ export const limits = {
   "proxy-haproxy": { "haproxy, node killed: longest audio gap": 1500 },
   "proxy-caddy": { "caddy, node killed: longest audio gap": 1500 },
   "proxy-traefik": { "traefik, node killed: longest audio gap": 1500 },
-  "proxy-frozen": { "haproxy, node frozen: longest audio gap": 1500 },
+  // 1.5 s, and the random delay of up to 500 ms before livekit-client reconnects.
+  "proxy-frozen": { "haproxy, node frozen: longest audio gap": 2000 },
 };
 
 /**
