@@ -241,7 +241,9 @@ func (r *Room) reportMember(m *roster.Member) {
 }
 
 func (r *Room) reportGone(identity string, why livekit.DisconnectReason) {
-	r.apply(r.exchange.Report(&roompb.Roster{Gone: []string{identity}, GoneReasons: []int32{int32(why)}}))
+	own, current := r.roster.Claim(r.env.Self(), identity), r.roster.Get(identity)
+	takenOver := own != nil && current.Node != own.Node && current.Info.Sid == own.Info.Sid
+	r.apply(r.exchange.Report(&roompb.Roster{Gone: []string{identity}, GoneReasons: []int32{int32(why)}, TakenOver: takenOver}))
 }
 
 // Current returns the claims for a new token: the claims from the join, with all later changes applied.

@@ -203,6 +203,7 @@ func (r *Room) tick() {
 		r.measureLevels()
 	}
 	r.exchange.Tick()
+	r.apply(r.roster.Expire(r.env.Now()))
 	r.data.Tick()
 	r.tracks.Route()
 	r.expire()

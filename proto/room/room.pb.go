@@ -378,7 +378,10 @@ type Roster struct {
 	GoneReasons []int32 `protobuf:"varint,4,rep,packed,name=gone_reasons,json=goneReasons,proto3" json:"gone_reasons,omitempty"`
 	// A snapshot that is too large for one message continues in deltas. more is set in every part
 	// but the last. Older releases ignore it, and apply each part when it arrives.
-	More          bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
+	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
+	// Another node has taken over the sessions in gone, and its report may arrive after this one.
+	// Older releases ignore it.
+	TakenOver     bool `protobuf:"varint,6,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,6 +447,13 @@ func (x *Roster) GetGoneReasons() []int32 {
 func (x *Roster) GetMore() bool {
 	if x != nil {
 		return x.More
+	}
+	return false
+}
+
+func (x *Roster) GetTakenOver() bool {
+	if x != nil {
+		return x.TakenOver
 	}
 	return false
 }
@@ -962,13 +972,15 @@ const file_room_room_proto_rawDesc = "" +
 	"\fblob_request\x18\x19 \x01(\v2\x18.maille.room.BlobRequestH\x00R\vblobRequest\x12:\n" +
 	"\vblob_answer\x18\x1a \x01(\v2\x17.maille.room.BlobAnswerH\x00R\n" +
 	"blobAnswerB\x06\n" +
-	"\x04body\"\x9c\x01\n" +
+	"\x04body\"\xbb\x01\n" +
 	"\x06Roster\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12-\n" +
 	"\amembers\x18\x02 \x03(\v2\x13.maille.room.MemberR\amembers\x12\x12\n" +
 	"\x04gone\x18\x03 \x03(\tR\x04gone\x12!\n" +
 	"\fgone_reasons\x18\x04 \x03(\x05R\vgoneReasons\x12\x12\n" +
-	"\x04more\x18\x05 \x01(\bR\x04more\"\x93\x02\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\x12\x1d\n" +
+	"\n" +
+	"taken_over\x18\x06 \x01(\bR\ttakenOver\"\x93\x02\n" +
 	"\x06Member\x12,\n" +
 	"\x04info\x18\x01 \x01(\v2\x18.livekit.ParticipantInfoR\x04info\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1b\n" +

@@ -39,6 +39,9 @@ type Roster struct {
 	bySid      map[string]*Member
 	byTrack    map[string]*Member // by relay track ID
 	sorted     []*Member          // sorted by identity
+	// migrating lists the identities that stay in the roster between their old node's last report and their new node's
+	// first. The value is the deadline, which is zero until Expire sets it.
+	migrating map[string]time.Time
 }
 
 type report struct {
@@ -49,7 +52,7 @@ type report struct {
 func New() *Roster {
 	return &Roster{
 		nodes: make(map[string]*report), byIdentity: make(map[string]*Member),
-		bySid: make(map[string]*Member), byTrack: make(map[string]*Member),
+		bySid: make(map[string]*Member), byTrack: make(map[string]*Member), migrating: make(map[string]time.Time),
 	}
 }
 
@@ -93,6 +96,9 @@ func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 	known.version = d.Version
 	maps.Copy(known.members, listed)
 	for _, identity := range d.Gone {
+		if m := known.members[identity]; d.TakenOver && m != nil && m == r.byIdentity[identity] {
+			r.migrating[identity] = time.Time{}
+		}
 		delete(known.members, identity)
 	}
 	changes := r.update(maps.Keys(listed), slices.Values(d.Gone))
@@ -102,6 +108,31 @@ func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 		}
 	}
 	return changes, nil
+}
+
+// migrationTimeout is how long to wait for the report of a migrated member's new node. The report has already been
+// sent, so this only has to cover a few retransmissions.
+const migrationTimeout = 2 * time.Second
+
+// Expire removes migrated members whose new node has not reported them in time. Call it periodically.
+func (r *Roster) Expire(now time.Time) []Change {
+	var expired []string
+	for identity, deadline := range r.migrating {
+		if deadline.IsZero() {
+			r.migrating[identity] = now.Add(migrationTimeout)
+		} else if !now.Before(deadline) {
+			delete(r.migrating, identity)
+			expired = append(expired, identity)
+		}
+	}
+	if len(expired) == 0 {
+		return nil
+	}
+	changes := r.update(slices.Values(expired))
+	for i := range changes {
+		changes[i].Reason = livekit.DisconnectReason_MIGRATION
+	}
+	return changes
 }
 
 func (r *Roster) Forget(node string) []Change {
@@ -127,9 +158,10 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 	r.sorted = slices.Clone(r.sorted) // callers of Members may still be reading the old slice
 	for _, id := range slices.Compact(identities) {
 		old, now := r.byIdentity[id], r.latest(id)
-		if old == now {
+		if _, migrating := r.migrating[id]; old == now || migrating && now == nil {
 			continue
 		}
+		delete(r.migrating, id)
 		r.index(id, old, now)
 		if old != nil && now != nil && old.Node == now.Node && old.Version == now.Version && old.Info.Sid == now.Info.Sid {
 			continue // repeated report, no change

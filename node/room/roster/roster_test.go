@@ -3,6 +3,7 @@ package roster
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
@@ -115,6 +116,28 @@ func TestLaterJoinWinsTheIdentity(t *testing.T) {
 	// The first node removes the session that was replaced, which causes no visible change.
 	if changes, err = r.Snapshot("paris", &roompb.Roster{Version: 2}); err != nil || len(changes) != 0 {
 		t.Fatalf("changes = %+v, %v; want none", changes, err)
+	}
+}
+
+func TestMigratedMemberAwaitsItsNewNode(t *testing.T) {
+	for _, reported := range []bool{true, false} {
+		r, now := New(), time.Unix(1, 0)
+		message{"paris", false, &roompb.Roster{Version: 1, Members: []*roompb.Member{wireMember("ann", "PA_1", 1, 1)}}}.apply(t, r)
+		message{"paris", true, &roompb.Roster{Version: 2, Gone: []string{"ann"}, TakenOver: true}}.apply(t, r)
+		r.Expire(now)
+		r.Expire(now.Add(migrationTimeout - 1))
+		if r.Get("ann") == nil {
+			t.Fatal("ann left before the timeout")
+		}
+		if reported {
+			message{"lyon", false, &roompb.Roster{Version: 1, Members: []*roompb.Member{wireMember("ann", "PA_1", 2, 2)}}}.apply(t, r)
+			message{"lyon", true, &roompb.Roster{Version: 2, Gone: []string{"ann"}}}.apply(t, r)
+		} else if changes := r.Expire(now.Add(migrationTimeout)); len(changes) != 1 {
+			t.Errorf("changes = %+v, want ann's departure", changes)
+		}
+		if r.Get("ann") != nil {
+			t.Errorf("reported %v: ann is still in the roster", reported)
+		}
 	}
 }
 
