@@ -14,6 +14,7 @@ const MIN_SAMPLE_FRAMES = 60;
  * @property {string} [codec] MIME type
  * @property {number} received complete frames
  * @property {number} decoded frames
+ * @property {number} [keyframes] among those decoded
  * @property {number} [height] of the last decoded frame, in pixels
  */
 
@@ -45,7 +46,7 @@ function readStalls(client, key, since, minimum) {
 async function readCounters(client, identity, source) {
   const stats = await client.remote(identity, source).receiver?.getStats();
   const s = [...(stats?.values() ?? [])].find((row) => row.type === "inbound-rtp") ?? {};
-  return { id: s.id, codec: stats?.get(s.codecId)?.mimeType, received: s.framesReceived ?? 0, decoded: s.framesDecoded ?? 0, height: s.frameHeight };
+  return { id: s.id, codec: stats?.get(s.codecId)?.mimeType, received: s.framesReceived ?? 0, decoded: s.framesDecoded ?? 0, keyframes: s.keyFramesDecoded, height: s.frameHeight };
 }
 
 /** One video at one subscriber. */

@@ -146,7 +146,8 @@ class Meeting {
     const { freezes, lipSync, memory, deployment: { out } } = this;
     for (let n = 0; n < this.rounds; n++) {
       await this.round(n);
-      await writeFile(path.join(out, "observations.json"), JSON.stringify({ freezes, lipSync, memory }, null, 1));
+      const counters = Object.fromEntries(await all(this.cameras.map(async (c) => [c.name, await c.counters()])));
+      await writeFile(path.join(out, "observations.json"), JSON.stringify({ freezes, lipSync, memory, counters }, null, 1));
     }
     for (const { name, view } of this.people) await view.page.screenshot({ path: path.join(out, `${name}.png`) });
   }
