@@ -13,12 +13,17 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"time"
 
 	"maille/bench/load/netpath"
 	"maille/bench/load/wan"
 )
 
-const seed = 1
+const (
+	seed = 1
+	// Waking up for every packet would take up to a third of a core from the browsers.
+	resolution = 3 * time.Millisecond
+)
 
 type site struct {
 	Namespace string `json:"namespace"` // a path for nsenter
@@ -48,6 +53,7 @@ func run(names []string) error {
 	if err != nil {
 		return err
 	}
+	network.SetResolution(resolution)
 	var reply any
 	reply, err = describe(network)
 	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); err == nil; {

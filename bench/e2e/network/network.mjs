@@ -18,7 +18,7 @@ const NAT_RANGE_SIZE = 2000;
 /**
  * @typedef {object} Path The same in both directions.
  * @property {number} rtt in milliseconds, without jitter
- * @property {number} [jitter] the maximum extra delay of a packet, in milliseconds
+ * @property {number} [jitter] the maximum extra delay of a packet, in milliseconds; the emulator adds up to 6 of its own
  * @property {number} [loss] the fraction of packets lost
  * @property {number} [burst] the mean number of consecutive packets lost
  */

@@ -5,6 +5,6 @@ layout: 3x3 # tiles of a fixed size, so that keyframes are rare
 frame_rate: 15
 chat: 20s
 regions:
-  - {name: paris, people: 2, cameras: 1, microphones: 2}
-  - {name: lyon, people: 2, microphones: 2}
-  - {name: reunion, people: 2, microphones: 2}
+  - {name: paris, people: 1, cameras: 1, microphones: 1}
+  - {name: lyon, people: 1, microphones: 1}
+  - {name: reunion, people: 1, microphones: 1}

@@ -68,6 +68,10 @@ func (l *loop) run() {
 	for iteration := 0; ; iteration++ {
 		now := time.Since(start)
 		next := l.router.deliver(int64(now+earlyDelivery), func(p packet) { l.write(p, now) })
+		if pause := l.router.resolution.Load(); pause > 0 {
+			t := unix.NsecToTimespec(pause)
+			_ = unix.Nanosleep(&t, nil) // an interruption only shortens it
+		}
 		var timeout *unix.Timespec
 		if next >= 0 {
 			t := unix.NsecToTimespec(max(next-int64(time.Since(start)), 0))

@@ -115,6 +115,10 @@ func (n *Network) Change(from, to string, f func(p *netpath.Path)) error {
 	})
 }
 
+// SetResolution makes the network forward packets in batches, d apart. This saves CPU time, also in the receivers, and
+// delays each packet by up to 2*d more.
+func (n *Network) SetResolution(d time.Duration) { n.router.resolution.Store(int64(d)) }
+
 // Cut drops all packets from one region to another, until it is called again with cut set to false.
 func (n *Network) Cut(from, to string, cut bool) error {
 	return n.change(from, to, func(d *direction) { d.cut = cut })

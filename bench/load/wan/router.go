@@ -5,6 +5,7 @@ import (
 	"container/heap"
 	"encoding/binary"
 	"sync"
+	"sync/atomic"
 
 	"maille/bench/load/netpath"
 )
@@ -38,6 +39,8 @@ type packet struct {
 type router struct {
 	mu         sync.Mutex    // guards directions
 	directions [][]direction // indexed by source region, then destination region
+
+	resolution atomic.Int64 // nanoseconds; see Network.SetResolution
 
 	inFlight queue // this and the following fields are owned by the loop
 	seq      uint64
