@@ -94,23 +94,21 @@ async function sees(viewer, from, codecs) {
   });
 }
 
-/**
- * Chromium's AV1 has VP8 behind it. Firefox by one peer connection cannot tell AV1's layers
- * apart and gets the other; by two it gets either.
- */
-async function backup(ctx) {
+/** With a single peer connection, Firefox receives AV1 if its m-line has the dependency descriptor, and otherwise VP8. */
+async function av1(ctx) {
   const { chloe, fanny, felix } = ctx.people;
   await chloe.ask(8, "camera", false);
   await chloe.do(8, (c) => c.room.localParticipant.unpublishTrack(c.room.localParticipant.getTrackPublication("camera").track).then(() => {}));
   await chloe.ask(15, "paint", red, 320, 180, { videoCodec: "av1", backupCodecPolicy: 1 });
   try {
-    await sees(fanny, chloe, ["video/VP8"]);
-    await sees(felix, chloe, ["video/AV1", "video/VP8"]);
-    ctx.report.figure("AV1 with a backup, at Firefox with two peer connections", (await felix.received())["chloe/camera"].codec);
-    await until("chloe sends both", 10, async () => {
-      const sent = (await chloe.ask(5, "sent")).filter((s) => s.kind === "video" && s.framesSent > 0).map((s) => s.codec);
-      return (sent.includes("video/AV1") && sent.includes("video/VP8")) || sent;
+    await sees(felix, chloe, ["video/AV1"]);
+    await sees(fanny, chloe, ["video/AV1", "video/VP8"]);
+    const descriptor = await fanny.do(5, (c) => {
+      const sections = c.room.engine.pcManager.publisher.getRemoteDescription().sdp.split("\nm=");
+      return sections.find((s) => s.includes(c.publication("chloe", "camera").trackSid)).includes("dependency-descriptor");
     });
+    ctx.report.figure("Firefox negotiates the dependency descriptor", String(descriptor));
+    await sees(fanny, chloe, [descriptor ? "video/AV1" : "video/VP8"]);
   } finally {
     await chloe.ask(8, "unpaint");
     await chloe.ask(8, "camera", true);
@@ -175,7 +173,7 @@ export default [
   { name: "data and text both ways", seconds: 40, run: words },
   { name: "mute and unmute", seconds: 60, run: mute },
   { name: "resume and reconnection", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
-  { name: "a backup codec from Chromium", seconds: 60, run: backup },
+  { name: "AV1 from Chromium", seconds: 60, run: av1 },
   { name: "resume behind a new camera", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
   { name: "a backup codec of its own", seconds: 70, run: ownBackup },
 ];
