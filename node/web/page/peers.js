@@ -89,7 +89,8 @@ export class Subscriber extends Peer {
     this.pc.ontrack = ({ track, streams, transceiver }) => {
       // The stream is called "participant|track"; older forms name the track elsewhere.
       const [participant = "", part = ""] = (streams[0] ? streams[0].id : "").split("|");
-      const sid = [part, track.id, this.mids[transceiver.mid]].find((s) => s && s.startsWith("TR_"));
+      // A reused m-line keeps the ID of its first track.
+      const sid = [part, this.mids[transceiver.mid], track.id].find((s) => s && s.startsWith("TR_"));
       if (sid) onTrack(sid, participant, track);
     };
     this.pc.ondatachannel = ({ channel }) => {
