@@ -23,6 +23,7 @@ const ADMIN_PORT = 6789;
  * @property {string} region of the node that is to serve its media
  * @property {string} [entry] region of the node that it connects to, if that is another
  * @property {object} [room] options of livekit-client's Room
+ * @property {object} [claims] further claims of its token
  * @property {() => void} [prepare] runs in the page before it joins
  */
 
@@ -70,9 +71,9 @@ export class Deployment {
    * @param {Participant} participant
    * @returns {Promise<Person>}
    */
-  async enter({ name, browser, client, region, entry = region, room, prepare }) {
+  async enter({ name, browser, client, region, entry = region, room, claims, prepare }) {
     const node = this.served.nodes[entry];
-    const credential = token(this.ctx.room, name, {}, this.served.key);
+    const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
     const instance = await (browser === "firefox" ? this.#launch(browser, name) : (this.#chromium ??= this.#launch(browser, name)));

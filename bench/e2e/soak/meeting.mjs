@@ -23,6 +23,8 @@ const PARTICIPANTS = [
   { name: "firefox", browser: "firefox", client: "1pc", region: "reunion" },
   { name: "page", browser: "chromium", client: "page", region: "lyon" },
 ];
+// Browsers only align audio and video, using the nodes' sender reports, if both are in one stream.
+const CLAIMS = { roomConfig: { syncStreams: true } };
 const SCREEN_HEIGHT = 540; // see devices.mjs
 const BOT_WITH_CAMERA = "paris-0";
 
@@ -56,7 +58,7 @@ class Meeting {
 
   async join() {
     this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, firefoxEnv: await startAudioServer(this.ctx) });
-    this.people = await all(PARTICIPANTS.map((p) => this.deployment.enter({ ...p, prepare: installDevices })));
+    this.people = await all(PARTICIPANTS.map((p) => this.deployment.enter({ ...p, claims: CLAIMS, prepare: installDevices })));
     // The test drivers keep every console message's objects, which would add up over an hour.
     await all(this.people.map((person) => person.do(5, () => window.LivekitClient?.setLogLevel("info"))));
     await this.ctx.people.page.view.page.setViewportSize({ width: 720, height: 480 }); // software compositing is costly
@@ -65,6 +67,8 @@ class Meeting {
     this.cameras = (await all([...PARTICIPANTS.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
     // Three browsers that decode 720p would leave two cores no reserve.
     await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
+    // During a screen share this tile would scroll out of view, and the page pauses hidden videos.
+    await this.ctx.people.page.do(5, (c, bot) => (c.remote(bot, "camera").element.closest("li").style.cssText = "position: fixed; top: 0; left: 0"), BOT_WITH_CAMERA);
     this.began = this.checkedUntil = Date.now();
   }
 
