@@ -38,6 +38,7 @@ import firefox from "./cases/firefox.mjs";
 import gated from "./cases/gated.mjs";
 import gestures from "./cases/gestures.mjs";
 import ingress from "./cases/ingress.mjs";
+import interop from "./cases/interop.mjs";
 import joining from "./cases/join.mjs";
 import kamailio from "./cases/kamailio.mjs";
 import live from "./cases/live.mjs";
@@ -57,6 +58,7 @@ import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
 import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
+import turnProxy from "./cases/turnproxy.mjs";
 import watch from "./cases/watch.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
@@ -95,6 +97,8 @@ const after = [
   { name: "old-client", cases: oldClient },
   { name: "narrow", cases: narrow },
   { name: "turn", cases: turn },
+  ...turnProxy,
+  { name: "interop", cases: interop },
   { name: "https", cases: https },
   { name: "broadcast", cases: broadcast },
   { name: "hls", cases: hls },
