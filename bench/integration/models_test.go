@@ -14,6 +14,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/sim"
+	"maille/node/auth"
 	"maille/proto/livekit"
 )
 
@@ -175,27 +176,41 @@ func TestModelSurvivesHostFailure(t *testing.T) {
 func TestSafariGetsUnusedSections(t *testing.T) {
 	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(72, 0, "paris")
-		sid := c.Join("paris", "standup", "bob").PublishAudio(20).Info.Sid
-		var mid atomic.Value // of bob's track in the node's latest description
-		ann := c.join("paris", "paris", "?browser=safari", client.Options{
-			Token: c.Token(defaultClaims("ann", "standup")), SDK: livekit.ClientInfo_JS, Browser: "safari", NoAutoSubscribe: true,
-			OnSignal: func(m *livekit.SignalResponse) {
-				if d := cmp.Or(m.GetOffer(), m.GetAnswer()); d != nil {
-					mid.Store(strings.Join(slices.Collect(maps.Keys(d.MidToTrackId)), ","))
-				}
-			},
-		})
-		var used []any
-		for range 6 { // more than the spare m-lines of the first offer
-			ann.Subscribe(true, sid)
-			ann.WaitPackets(sid, 5)
-			if slices.Contains(used, mid.Load()) {
-				t.Fatalf("mid %v is reused after %v", mid.Load(), used)
-			}
-			used = append(used, mid.Load())
-			ann.Subscribe(false, sid)
-			ann.Wait("the m-line to become inactive", func() bool { return mid.Load() == "" })
-			ann.Forget(sid)
-		}
+		checkUnusedSections(t, c, "safari", defaultClaims("ann", "standup"))
 	})
+}
+
+// With sync_streams and two peer connections, Chromium would take a track for the first one that its m-line carried.
+func TestSyncedStreamsGetUnusedSections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		claims := defaultClaims("ann", "standup")
+		claims.RoomConfig = []byte(`{"syncStreams": true}`)
+		checkUnusedSections(t, Start(t, 72, 0, "paris"), "chrome", claims)
+	})
+}
+
+// checkUnusedSections opens a room with claims, subscribes to a track repeatedly, and fails if an m-line is reused.
+func checkUnusedSections(t *testing.T, c *Cluster, browser string, claims *auth.Claims) {
+	var mid atomic.Value // of bob's track in the node's latest description
+	ann := c.join("paris", "paris", "?browser="+browser, client.Options{
+		Token: c.Token(claims), SDK: livekit.ClientInfo_JS, Browser: browser, NoAutoSubscribe: true,
+		OnSignal: func(m *livekit.SignalResponse) {
+			if d := cmp.Or(m.GetOffer(), m.GetAnswer()); d != nil {
+				mid.Store(strings.Join(slices.Collect(maps.Keys(d.MidToTrackId)), ","))
+			}
+		},
+	})
+	sid := c.Join("paris", "standup", "bob").PublishAudio(20).Info.Sid
+	var used []any
+	for range 6 { // more than the spare m-lines of the first offer
+		ann.Subscribe(true, sid)
+		ann.WaitPackets(sid, 5)
+		if slices.Contains(used, mid.Load()) {
+			t.Fatalf("mid %v is reused after %v", mid.Load(), used)
+		}
+		used = append(used, mid.Load())
+		ann.Subscribe(false, sid)
+		ann.Wait("the m-line to become inactive", func() bool { return mid.Load() == "" })
+		ann.Forget(sid)
+	}
 }

@@ -122,6 +122,9 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	_ = r.call(func() {
 		settings := r.exchange.Record().GetSettings()
 		p.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
+		// With sync_streams, livekit-client identifies a track by its ID, which Chromium takes from the node's first offer
+		// of an m-line and never updates. Firefox generates its own IDs.
+		o.FreshSections = o.FreshSections || settings.GetSyncStreams() && !j.SinglePC && !o.SmallBundle && j.Client.GetSdk() == livekit.ClientInfo_JS
 	})
 	if p.quirks.Has(quirks.BrokenH264) {
 		o.Codecs = withoutH264(o.Codecs)

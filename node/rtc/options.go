@@ -46,7 +46,8 @@ type Options struct {
 	AwaitAnswer bool
 	// SmallBundle is for Firefox, which bundles at most 128 m-lines; see SubscriptionLimits.
 	SmallBundle bool
-	// FreshSections is for Safari. A track gets an m-line that has not carried another one, up to freshSectionsLimit.
+	// FreshSections is for clients that mishandle reused m-lines, such as Safari. A track gets an m-line that has not
+	// carried another one, up to freshSectionsLimit.
 	FreshSections bool
 	// SilentPackets is for pion (the Go SDK), which reports a track only when its first packet arrives. The node sends
 	// a silent packet for a track that has no media yet.
