@@ -105,14 +105,10 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 			c.newest = prev - 1
 		}
 	}
-	ahead := int16(seq - c.newest)
-	if ahead <= -chainWindow {
+	if int16(seq-c.newest) <= -chainWindow {
 		return false, false
 	}
-	// The slot of a skipped number must not keep its entry until the sequence numbers wrap and match it again.
-	for i := range min(ahead, chainWindow) {
-		*c.at(seq - uint16(i)) = seenPacket{}
-	}
+	c.advance(seq)
 	switch c.state(seq) {
 	case seenReceived:
 		c.Duplicates++
@@ -122,8 +118,8 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	}
 	c.Received++
 	*c.at(seq) = seenPacket{seq: seq, state: seenReceived}
-	if ahead > 0 {
-		c.newest = seq
+	if hasPrev && prev-c.newest <= maxUnknownRun {
+		c.advance(prev) // a packet that was repaired upstream is sent after newer ones
 	}
 	gapped = c.notePrevious(prev, hasPrev, now)
 	if i := c.gapWith(seq); i >= 0 && c.gaps[i].to == seq {
@@ -132,13 +128,26 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	return false, gapped
 }
 
+// advance makes seq the newest sequence number, unless it is older.
+func (c *Chain) advance(seq uint16) {
+	ahead := int16(seq - c.newest)
+	if ahead <= 0 {
+		return
+	}
+	// The slot of a skipped number must not keep its entry until the sequence numbers wrap and match it again.
+	for i := range min(ahead, chainWindow) {
+		*c.at(seq - uint16(i)) = seenPacket{}
+	}
+	c.newest = seq
+}
+
 // notePrevious records the predecessor of a received packet. It returns true if that reveals a new gap.
 func (c *Chain) notePrevious(prev uint16, hasPrev bool, now int64) (gapped bool) {
 	if !hasPrev || c.state(prev) != seenNothing {
 		return false
 	}
 	behind := int16(c.newest - prev)
-	if behind <= 0 || behind >= chainWindow {
+	if behind < 0 || behind >= chainWindow {
 		return false
 	}
 	*c.at(prev) = seenPacket{seq: prev, state: seenMissing}

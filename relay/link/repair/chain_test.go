@@ -72,6 +72,18 @@ func TestChainRequestsBurstTogether(t *testing.T) {
 	}
 }
 
+// A packet that was repaired upstream crosses the link late, and is the only one to name its predecessor on the link.
+func TestChainDetectsLossBeforeLatePacket(t *testing.T) {
+	var c Chain
+	c.Receive(65533, 0, false, 0)
+	c.Receive(65535, 65533, true, 1)
+	c.Receive(65534, 1, true, 2) // 0 and 1 are lost
+	c.Receive(2, 65534, true, 3)
+	if asked, _ := collect(&c, maxReorderWait, int64(100*ms)); !slices.Equal(asked, []uint16{0, 1}) {
+		t.Errorf("asked for %v, want [0 1]", asked)
+	}
+}
+
 func TestChainAsksTwiceThenGivesUp(t *testing.T) {
 	var c Chain
 	c.Receive(1, 0, false, 0)
