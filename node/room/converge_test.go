@@ -250,6 +250,17 @@ func (l *testCluster) settle() {
 	}
 }
 
+// expireMigrations ends the wait for the new nodes of migrated members, as two ticks a few seconds apart do.
+func (l *testCluster) expireMigrations() {
+	for _, r := range l.rooms {
+		_ = r.call(func() {
+			r.apply(r.roster.Expire(r.env.Now()))
+			r.apply(r.roster.Expire(r.env.Now().Add(takeoverTimeout)))
+		})
+	}
+	l.settle()
+}
+
 func (l *testCluster) close() {
 	for _, r := range l.rooms {
 		r.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)
@@ -511,6 +522,7 @@ func TestSessionsConverge(t *testing.T) {
 		l.settle()
 		l.network.advance(takeoverTimeout)
 		l.settle()
+		l.expireMigrations()
 		l.check()
 	})
 }
