@@ -32,6 +32,9 @@ func TestRepliesLeaveFromTheCheckedAddress(t *testing.T) {
 				t.Fatalf("%s from %v: %v", what, host, err)
 			}
 		}
+		// As in a negotiation. Its lock also orders NewPeer before the check, which the race detector cannot infer from
+		// a raw socket.
+		p.transport.ice.Start()
 		ufrag, password := p.transport.ice.Credentials()
 		_, err = client.Write(stun.MustBuild(stun.BindingRequest, stun.NewUsername(ufrag+":client"), stun.NewShortTermIntegrity(password)).Raw)
 		w.check(err)
