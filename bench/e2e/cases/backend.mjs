@@ -153,6 +153,6 @@ export default [
   { name: "the room's metadata reaches everyone", seconds: 20, run: metadata },
   { name: "refusals have the codes that Meet knows", seconds: 20, run: refused },
   { name: "a participant appears in a second room", seconds: 45, run: forward },
-  { name: "a participant is moved to another room and removed", seconds: 45, run: move },
+  { name: "a participant is moved to another room and removed", seconds: 45, run: move, allow: { reconnects: ["guest"] } },
   { name: "the room is deleted", seconds: 20, run: end },
 ];

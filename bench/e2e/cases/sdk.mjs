@@ -12,6 +12,7 @@ import { cli } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
 import { file } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 
 const python = file("venv/bin/python");
 const HERTZ = 880;
@@ -142,6 +143,7 @@ async function calls(ctx, language, command, script) {
       await ada.ask(10, "microphone", true);
     } else {
       if (!fits(got, want[step])) wrong.push(`${step}\n  want ${JSON.stringify(want[step])}\n  got  ${JSON.stringify(got)}`);
+      if (step === "list forwarded") standing.allow({ reconnects: [ada.name] }); // the move follows
       delete want[step];
     }
   }
