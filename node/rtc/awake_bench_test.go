@@ -113,5 +113,5 @@ func BenchmarkQuietMeetings(b *testing.B) {
 		b.ReportMetric(100*(cpuTime()-before)/float64(b.N), "%core")
 	}
 	b.Run("all asleep", func(b *testing.B) { run(b, func(*Peer) {}) })
-	b.Run("one awake", func(b *testing.B) { run(b, func(p *Peer) { p.down.subs["TR_1"].Stalled(p.engine.now()) }) })
+	b.Run("one awake", func(b *testing.B) { run(b, func(p *Peer) { p.down.subs["TR_1"].Stalled(0, p.engine.now()) }) })
 }

@@ -222,9 +222,12 @@ func (s *Subscriber) write(out *paced) bool {
 var _ track.StallSink = (*Subscriber)(nil)
 
 // Stalled is called by the track while the subscriber's layer is silent; see track.StallSink.
-func (s *Subscriber) Stalled(now int64) {
+func (s *Subscriber) Stalled(running relay.LayerSet, now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.wake(now)
+	if s.out.selector != nil {
+		s.out.selector.Stalled(running, now)
+	}
 	s.tick(now)
 }

@@ -288,6 +288,7 @@ type Control struct {
 	//	*Control_Stats
 	//	*Control_Lanes
 	//	*Control_Ended
+	//	*Control_Stalled
 	Body          isControl_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -420,6 +421,15 @@ func (x *Control) GetEnded() *Ended {
 	return nil
 }
 
+func (x *Control) GetStalled() *Stalled {
+	if x != nil {
+		if x, ok := x.Body.(*Control_Stalled); ok {
+			return x.Stalled
+		}
+	}
+	return nil
+}
+
 type isControl_Body interface {
 	isControl_Body()
 }
@@ -464,6 +474,10 @@ type Control_Ended struct {
 	Ended *Ended `protobuf:"bytes,10,opt,name=ended,proto3,oneof"`
 }
 
+type Control_Stalled struct {
+	Stalled *Stalled `protobuf:"bytes,11,opt,name=stalled,proto3,oneof"`
+}
+
 func (*Control_Demand) isControl_Body() {}
 
 func (*Control_Opened) isControl_Body() {}
@@ -483,6 +497,8 @@ func (*Control_Stats) isControl_Body() {}
 func (*Control_Lanes) isControl_Body() {}
 
 func (*Control_Ended) isControl_Body() {}
+
+func (*Control_Stalled) isControl_Body() {}
 
 // Subscribes to a track on the other node, or updates the subscription. The subscriber chooses the
 // handle, which is valid only within this session.
@@ -899,6 +915,60 @@ func (x *Clock) GetRtp() uint32 {
 	return 0
 }
 
+// Sent by the sender when the publisher has stopped a simulcast layer that the receiver demands.
+// Older releases ignore it.
+type Stalled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Handle        uint32                 `protobuf:"varint,1,opt,name=handle,proto3" json:"handle,omitempty"`
+	Running       uint32                 `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"` // a relay.LayerSet: the layers that the publisher still sends
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stalled) Reset() {
+	*x = Stalled{}
+	mi := &file_link_control_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stalled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stalled) ProtoMessage() {}
+
+func (x *Stalled) ProtoReflect() protoreflect.Message {
+	mi := &file_link_control_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stalled.ProtoReflect.Descriptor instead.
+func (*Stalled) Descriptor() ([]byte, []int) {
+	return file_link_control_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Stalled) GetHandle() uint32 {
+	if x != nil {
+		return x.Handle
+	}
+	return 0
+}
+
+func (x *Stalled) GetRunning() uint32 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
 // Sent by the receiver to cancel the subscription.
 type Closed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -909,7 +979,7 @@ type Closed struct {
 
 func (x *Closed) Reset() {
 	*x = Closed{}
-	mi := &file_link_control_proto_msgTypes[10]
+	mi := &file_link_control_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -921,7 +991,7 @@ func (x *Closed) String() string {
 func (*Closed) ProtoMessage() {}
 
 func (x *Closed) ProtoReflect() protoreflect.Message {
-	mi := &file_link_control_proto_msgTypes[10]
+	mi := &file_link_control_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -934,7 +1004,7 @@ func (x *Closed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closed.ProtoReflect.Descriptor instead.
 func (*Closed) Descriptor() ([]byte, []int) {
-	return file_link_control_proto_rawDescGZIP(), []int{10}
+	return file_link_control_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Closed) GetHandle() uint32 {
@@ -954,7 +1024,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_link_control_proto_msgTypes[11]
+	mi := &file_link_control_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1036,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_link_control_proto_msgTypes[11]
+	mi := &file_link_control_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1049,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_link_control_proto_rawDescGZIP(), []int{11}
+	return file_link_control_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Ended) GetHandle() uint32 {
@@ -1003,7 +1073,7 @@ type TrackStats struct {
 
 func (x *TrackStats) Reset() {
 	*x = TrackStats{}
-	mi := &file_link_control_proto_msgTypes[12]
+	mi := &file_link_control_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1015,7 +1085,7 @@ func (x *TrackStats) String() string {
 func (*TrackStats) ProtoMessage() {}
 
 func (x *TrackStats) ProtoReflect() protoreflect.Message {
-	mi := &file_link_control_proto_msgTypes[12]
+	mi := &file_link_control_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1028,7 +1098,7 @@ func (x *TrackStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrackStats.ProtoReflect.Descriptor instead.
 func (*TrackStats) Descriptor() ([]byte, []int) {
-	return file_link_control_proto_rawDescGZIP(), []int{12}
+	return file_link_control_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TrackStats) GetHandle() uint32 {
@@ -1070,7 +1140,7 @@ type Lanes struct {
 
 func (x *Lanes) Reset() {
 	*x = Lanes{}
-	mi := &file_link_control_proto_msgTypes[13]
+	mi := &file_link_control_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1082,7 +1152,7 @@ func (x *Lanes) String() string {
 func (*Lanes) ProtoMessage() {}
 
 func (x *Lanes) ProtoReflect() protoreflect.Message {
-	mi := &file_link_control_proto_msgTypes[13]
+	mi := &file_link_control_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1095,7 +1165,7 @@ func (x *Lanes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lanes.ProtoReflect.Descriptor instead.
 func (*Lanes) Descriptor() ([]byte, []int) {
-	return file_link_control_proto_rawDescGZIP(), []int{13}
+	return file_link_control_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Lanes) GetWant() uint32 {
@@ -1132,7 +1202,7 @@ const file_link_control_proto_rawDesc = "" +
 	"\asession\x18\x03 \x01(\x06R\asession\x12\x18\n" +
 	"\arefused\x18\x04 \x01(\tR\arefused\x12\x16\n" +
 	"\x06direct\x18\x05 \x01(\bR\x06direct\x12%\n" +
-	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\"\xe9\x03\n" +
+	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\"\x9b\x04\n" +
 	"\aControl\x12-\n" +
 	"\x06demand\x18\x01 \x01(\v2\x13.maille.link.DemandH\x00R\x06demand\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.link.OpenedH\x00R\x06opened\x120\n" +
@@ -1144,7 +1214,8 @@ const file_link_control_proto_rawDesc = "" +
 	"\x05stats\x18\b \x01(\v2\x17.maille.link.TrackStatsH\x00R\x05stats\x12*\n" +
 	"\x05lanes\x18\t \x01(\v2\x12.maille.link.LanesH\x00R\x05lanes\x12*\n" +
 	"\x05ended\x18\n" +
-	" \x01(\v2\x12.maille.link.EndedH\x00R\x05endedB\x06\n" +
+	" \x01(\v2\x12.maille.link.EndedH\x00R\x05ended\x120\n" +
+	"\astalled\x18\v \x01(\v2\x14.maille.link.StalledH\x00R\astalledB\x06\n" +
 	"\x04body\"\x81\x01\n" +
 	"\x06Demand\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12+\n" +
@@ -1171,7 +1242,10 @@ const file_link_control_proto_rawDesc = "" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12\x18\n" +
 	"\aspatial\x18\x02 \x01(\rR\aspatial\x12\x10\n" +
 	"\x03ntp\x18\x03 \x01(\x06R\x03ntp\x12\x10\n" +
-	"\x03rtp\x18\x04 \x01(\aR\x03rtp\" \n" +
+	"\x03rtp\x18\x04 \x01(\aR\x03rtp\";\n" +
+	"\aStalled\x12\x16\n" +
+	"\x06handle\x18\x01 \x01(\rR\x06handle\x12\x18\n" +
+	"\arunning\x18\x02 \x01(\rR\arunning\" \n" +
 	"\x06Closed\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\"\x1f\n" +
 	"\x05Ended\x12\x16\n" +
@@ -1198,7 +1272,7 @@ func file_link_control_proto_rawDescGZIP() []byte {
 }
 
 var file_link_control_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_link_control_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_link_control_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_link_control_proto_goTypes = []any{
 	(Hello_Kind)(0),    // 0: maille.link.Hello.Kind
 	(*Hello)(nil),      // 1: maille.link.Hello
@@ -1211,10 +1285,11 @@ var file_link_control_proto_goTypes = []any{
 	(*Keyframe)(nil),   // 8: maille.link.Keyframe
 	(*Resend)(nil),     // 9: maille.link.Resend
 	(*Clock)(nil),      // 10: maille.link.Clock
-	(*Closed)(nil),     // 11: maille.link.Closed
-	(*Ended)(nil),      // 12: maille.link.Ended
-	(*TrackStats)(nil), // 13: maille.link.TrackStats
-	(*Lanes)(nil),      // 14: maille.link.Lanes
+	(*Stalled)(nil),    // 11: maille.link.Stalled
+	(*Closed)(nil),     // 12: maille.link.Closed
+	(*Ended)(nil),      // 13: maille.link.Ended
+	(*TrackStats)(nil), // 14: maille.link.TrackStats
+	(*Lanes)(nil),      // 15: maille.link.Lanes
 }
 var file_link_control_proto_depIdxs = []int32{
 	0,  // 0: maille.link.Hello.kind:type_name -> maille.link.Hello.Kind
@@ -1224,16 +1299,17 @@ var file_link_control_proto_depIdxs = []int32{
 	8,  // 4: maille.link.Control.keyframe:type_name -> maille.link.Keyframe
 	9,  // 5: maille.link.Control.resend:type_name -> maille.link.Resend
 	10, // 6: maille.link.Control.clock:type_name -> maille.link.Clock
-	11, // 7: maille.link.Control.closed:type_name -> maille.link.Closed
-	13, // 8: maille.link.Control.stats:type_name -> maille.link.TrackStats
-	14, // 9: maille.link.Control.lanes:type_name -> maille.link.Lanes
-	12, // 10: maille.link.Control.ended:type_name -> maille.link.Ended
-	5,  // 11: maille.link.Demand.track:type_name -> maille.link.TrackRef
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	12, // 7: maille.link.Control.closed:type_name -> maille.link.Closed
+	14, // 8: maille.link.Control.stats:type_name -> maille.link.TrackStats
+	15, // 9: maille.link.Control.lanes:type_name -> maille.link.Lanes
+	13, // 10: maille.link.Control.ended:type_name -> maille.link.Ended
+	11, // 11: maille.link.Control.stalled:type_name -> maille.link.Stalled
+	5,  // 12: maille.link.Demand.track:type_name -> maille.link.TrackRef
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_link_control_proto_init() }
@@ -1252,6 +1328,7 @@ func file_link_control_proto_init() {
 		(*Control_Stats)(nil),
 		(*Control_Lanes)(nil),
 		(*Control_Ended)(nil),
+		(*Control_Stalled)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1259,7 +1336,7 @@ func file_link_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_link_control_proto_rawDesc), len(file_link_control_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -35,6 +35,15 @@ func (s *Selector) recordSilence(p *relay.Packet) {
 	}
 }
 
+// Stalled declares that the publisher sends only the given simulcast layers. When the current layer times out, the
+// selector then falls back without first requesting the lower layers to see whether they are running.
+func (s *Selector) Stalled(running relay.LayerSet, now int64) {
+	if !s.svc && s.current != none && !running.HasSpatial(uint8(s.current)) {
+		s.silence[s.current].stopped = true
+		s.Live(running, now)
+	}
+}
+
 // running reports whether a simulcast layer has arrived and is not known to have stopped.
 func (s *Selector) running(spatial int8) bool {
 	return !s.svc && s.seen[spatial] != 0 && !s.silence[spatial].stopped
@@ -136,7 +145,8 @@ func (s *Selector) choose() {
 			best = held
 		}
 	}
-	if !keepWaiting && s.now-s.fallbackAt >= settleTime {
+	settled := s.now-s.fallbackAt >= settleTime || s.current != none && s.silence[s.current].stopped
+	if !keepWaiting && settled {
 		// If the current layer stopped long ago, the whole track was muted, so the layer is not put on probation.
 		if !s.svc && best < s.current && s.current <= wanted && s.now-s.seen[s.current] < probation {
 			s.probationEnd[s.current] = s.now + probation

@@ -72,6 +72,10 @@ func (s *Session) handleControl(m *linkpb.Control) error {
 				Spatial: uint8(b.Clock.Spatial), NTP: b.Clock.Ntp, RTP: b.Clock.Rtp, Arrived: relay.Now(),
 			})
 		}
+	case *linkpb.Control_Stalled:
+		if u := s.incoming.get(b.Stalled.Handle); u != nil {
+			u.track.Stalled(relay.LayerSet(b.Stalled.Running), relay.Now())
+		}
 	case *linkpb.Control_Closed:
 		s.outgoing.request(b.Closed.Handle, func(w *trackRequests) { w.closed = true })
 	case *linkpb.Control_Ended:

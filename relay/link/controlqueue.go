@@ -42,10 +42,11 @@ const (
 
 // Slots of an outgoing stream.
 const (
-	slotOpened = 0
-	slotClock  = slotOpened + 1 // one per spatial layer
-	slotStats  = slotClock + relay.MaxSpatial
-	slotEnd    = slotStats + 1 // Ended or Refused
+	slotOpened  = 0
+	slotClock   = slotOpened + 1 // one per spatial layer
+	slotStats   = slotClock + relay.MaxSpatial
+	slotStalled = slotStats + 1
+	slotEnd     = slotStalled + 1 // Ended or Refused
 )
 
 func (q *controlQueue) init() {
@@ -113,6 +114,8 @@ func slotOf(c *linkpb.Control) (key controlKey, slot int, ok bool) {
 		handle, slot, layer, key.outgoing = b.Clock.Handle, slotClock, b.Clock.Spatial, true
 	case *linkpb.Control_Stats:
 		handle, slot, key.outgoing = b.Stats.Handle, slotStats, true
+	case *linkpb.Control_Stalled:
+		handle, slot, key.outgoing = b.Stalled.Handle, slotStalled, true
 	case *linkpb.Control_Ended:
 		handle, slot, key.outgoing = b.Ended.Handle, slotEnd, true
 	case *linkpb.Control_Refused:

@@ -76,6 +76,17 @@ func (o *outStream) Clock(c relay.Clock) {
 	}}})
 }
 
+var _ track.StallSink = (*outStream)(nil)
+
+// Stalled implements track.StallSink.
+func (o *outStream) Stalled(running relay.LayerSet, _ int64) {
+	if relay.LayerSet(o.layers.Load())&^running != 0 {
+		o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Stalled{Stalled: &linkpb.Stalled{
+			Handle: uint32(o.handle), Running: uint32(running),
+		}}})
+	}
+}
+
 // Close implements relay.Sink. It notifies the peer that the track has ended.
 func (o *outStream) Close() {
 	if o.close() {

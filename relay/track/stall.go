@@ -2,35 +2,46 @@ package track
 
 import "maille/relay"
 
-// stallTimeout is the gap in nanoseconds after which a simulcast encoding is suspected of having stopped.
+// A simulcast encoding has stalled once two frames of the lowest encoding have arrived more than stallTimeout
+// nanoseconds after its last packet. One frame proves nothing, because lower encodings are sent first.
 const stallTimeout = 150 * 1e6
 
 // StallSink is a sink that falls back to another simulcast encoding when its current one stops. The track has to notify
-// the sink, because a sink that receives no packets is never called and cannot detect the timeout itself.
+// the sink, because a sink receives only its own encodings and cannot tell a stopped one from a slow source.
 type StallSink interface {
 	// Stalled is called for each frame of the lowest encoding while an encoding that the sink receives is stalled, for
-	// up to one second.
-	Stalled(now int64)
+	// up to one second. running holds the spatial layers that are still being sent.
+	Stalled(running relay.LayerSet, now int64)
 }
 
-// notifyStalled notifies the sinks whose upper simulcast encodings have recently stalled.
-func (t *Track) notifyStalled(now int64) {
-	var stalled relay.LayerSet
+// detectStall is called when a frame of the lowest encoding starts.
+func (t *Track) detectStall(now int64) {
+	previous := t.lowestFrameAt.Swap(now)
+	running, stalled := relay.Spatial(0), false
 	for encoding := uint8(1); encoding < relay.MaxSpatial; encoding++ {
 		var last int64
 		for temporal := range uint8(relay.MaxTemporal) {
 			last = max(last, t.seen[encoding*relay.MaxTemporal+temporal].Load())
 		}
-		if last != 0 && now-last > stallTimeout && now-last <= liveTimeout {
-			stalled |= relay.Spatial(encoding)
+		switch {
+		case last == 0 || now-last > liveTimeout:
+		case previous-last > stallTimeout:
+			stalled = true
+		default:
+			running |= relay.Spatial(encoding)
 		}
 	}
-	if stalled == relay.NoLayers {
-		return
+	if stalled {
+		t.Stalled(running, now)
 	}
+}
+
+// Stalled notifies the sinks that receive a spatial layer outside running. A link calls it with what the upstream node
+// has detected, because a relayed track may not receive the lowest encoding.
+func (t *Track) Stalled(running relay.LayerSet, now int64) {
 	t.each(*t.taps.Load(), func(tap *Tap) {
-		if sink, ok := tap.sink.(StallSink); ok && relay.LayerSet(tap.gets.Load())&stalled != 0 {
-			sink.Stalled(now)
+		if sink, ok := tap.sink.(StallSink); ok && relay.LayerSet(tap.gets.Load())&^running != 0 {
+			sink.Stalled(running, now)
 		}
 	})
 }

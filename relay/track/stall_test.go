@@ -8,10 +8,13 @@ import (
 
 type stallSink struct {
 	sink
-	calls []int64 // milliseconds
+	calls   []int64 // milliseconds
+	running relay.LayerSet
 }
 
-func (s *stallSink) Stalled(now int64) { s.calls = append(s.calls, now/ms) }
+func (s *stallSink) Stalled(running relay.LayerSet, now int64) {
+	s.calls, s.running = append(s.calls, now/ms), running
+}
 
 func TestSinkOfStoppedEncodingIsNotified(t *testing.T) {
 	track := newTrack(t)
@@ -28,5 +31,20 @@ func TestSinkOfStoppedEncodingIsNotified(t *testing.T) {
 		}
 	}
 	equal(t, "running encoding", middle.calls, nil)
-	equal(t, "stopped at 500 ms", top.calls, []int64{700, 800, 900, 1000, 1100, 1200, 1300, 1400, 1500})
+	equal(t, "stopped at 500 ms", top.calls, []int64{800, 900, 1000, 1100, 1200, 1300, 1400, 1500})
+	equal(t, "running layers", top.running, relay.Spatial(0)|relay.Spatial(1))
+}
+
+func TestSlowSourceDoesNotStall(t *testing.T) {
+	track := newTrack(t)
+	var top stallSink
+	track.Attach(&top, relay.Spatial(1))
+	for frame := range int64(5) {
+		for encoding := range uint8(2) {
+			track.Push(packet(uint16(frame), func(p *relay.Packet) {
+				p.Encoding, p.Spatial, p.FrameStart, p.Arrived = encoding, encoding, true, (frame+1)*800*ms
+			}))
+		}
+	}
+	equal(t, "notifications", top.calls, nil)
 }

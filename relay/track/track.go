@@ -40,12 +40,14 @@ type Track struct {
 	isolation atomic.Pointer[isolation] // never nil
 	encodings [relay.MaxSpatial]encoding
 	seen      [relay.MaxSpatial * relay.MaxTemporal]atomic.Int64 // last arrival time per layer; 0 if never
-	clocks    [relay.MaxSpatial]atomic.Pointer[relay.Clock]
-	demand    atomic.Uint32
-	muted     atomic.Bool
-	mutedAt   atomic.Int64 // when the track was last muted; 0 if never
-	meter     meter
-	drops     relay.Drops
+	// lowestFrameAt is when the latest frame of the lowest simulcast encoding started to arrive.
+	lowestFrameAt atomic.Int64
+	clocks        [relay.MaxSpatial]atomic.Pointer[relay.Clock]
+	demand        atomic.Uint32
+	muted         atomic.Bool
+	mutedAt       atomic.Int64 // when the track was last muted; 0 if never
+	meter         meter
+	drops         relay.Drops
 
 	keyframeDue atomic.Int64 // when the next deferred keyframe request is due
 	lowerAt     atomic.Int64 // when to remove unwanted layers from the source's demand
@@ -126,7 +128,7 @@ func (t *Track) Push(p *relay.Packet) {
 		t.sendDue(p.Arrived)
 	}
 	if fresh && p.FrameStart && p.Encoding == 0 && t.kind == relay.Video && !t.meter.layered.Load() {
-		t.notifyStalled(p.Arrived)
+		t.detectStall(p.Arrived)
 	}
 	if p.Arrived >= t.lowerAt.Load() {
 		t.notifySource()

@@ -25,6 +25,8 @@ type Published struct {
 	Keyframes atomic.Uint64
 	// Sent counts the packets of each encoding.
 	Sent [3]atomic.Uint64
+	// Suspended stops an encoding of PublishVideo without notice, as a browser does when it is short of bandwidth.
+	Suspended [3]atomic.Bool
 
 	c       *Client
 	tracks  []*webrtc.TrackLocalStaticRTP

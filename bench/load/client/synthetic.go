@@ -174,6 +174,9 @@ func (p *Published) video(i int, interval time.Duration, size int) {
 		case <-p.ctx.Done():
 			return
 		case now := <-tick.C:
+			if p.Suspended[i].Load() {
+				continue
+			}
 			key := p.wantKeyframe[i].Swap(false)
 			if key {
 				n = 0
