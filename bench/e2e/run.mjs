@@ -180,10 +180,10 @@ function summary(fatal) {
   console.log(`\n${report.results.filter((r) => !r.error && !r.skipped).length} ok, ${failed.length} failed, ${unsteady.length} unsteady, ${skipped.length} skipped, ${seconds} s`);
   for (const r of skipped) console.log(`  skipped: ${r.name}: ${r.skipped}`);
   for (const r of unsteady) console.log(`  UNSTEADY, failed on a starved machine and passed in the replay: ${r.name}`);
-  for (const r of failed) console.log(`  FAILED: ${r.name}`);
   for (const [k, v] of Object.entries(report.figures)) console.log(`  ${k}: ${v}`);
   if (fatal) console.log(`\n${fatal instanceof Failure ? fatal.message : fatal.stack}`);
   if (fatal || failed.length) console.log(`\n--- last lines of maille dev (all: ${cluster.logFile})\n${cluster.tail(30)}`);
+  for (const r of failed) console.log(`FAILED: ${r.name}`);
   console.log(`\nartefacts: ${out}`);
   return writeFile(path.join(out, "report.json"), JSON.stringify({ results: report.results, figures: report.figures, numbers: report.numbers }, null, 2));
 }

@@ -42,6 +42,12 @@ export async function launchFirefox({ executable = process.env.FIREFOX || "/usr/
   const size = { defaultViewport: null, args: ["--width=1000", "--height=700"] };
   const browser = await puppeteer.launch({ browser: "firefox", executablePath: executable, headless: true, ...size, ...options, extraPrefsFirefox: { ...firefoxPrefs, ...prefs }, timeout: 30_000 });
   browser.isFirefox = true;
+  // A graceful shutdown takes 5 s, and only saves a profile that is then deleted.
+  const close = browser.close.bind(browser);
+  browser.close = () => {
+    if (browser.connected) process.kill(-browser.process().pid, "SIGKILL");
+    return close();
+  };
   return browser;
 }
 
