@@ -299,11 +299,12 @@ type JoinRequest struct {
 	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
 	Region        string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
 	Settings      *RoomSettings          `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Entry         string                 `protobuf:"bytes,4,opt,name=entry,proto3" json:"entry,omitempty"`        // node that the client connected to
-	Avoid         []string               `protobuf:"bytes,5,rep,name=avoid,proto3" json:"avoid,omitempty"`        // nodes that just failed to serve the participant
-	Sid           string                 `protobuf:"bytes,6,opt,name=sid,proto3" json:"sid,omitempty"`            // sid of a room that was created without a quorum; used if the room does not exist yet
-	Relay         bool                   `protobuf:"varint,7,opt,name=relay,proto3" json:"relay,omitempty"`       // see SubmitRequest
-	Existing      bool                   `protobuf:"varint,8,opt,name=existing,proto3" json:"existing,omitempty"` // fail with NOT_FOUND instead of creating the room
+	Entry         string                 `protobuf:"bytes,4,opt,name=entry,proto3" json:"entry,omitempty"`                          // node that the client connected to
+	Avoid         []string               `protobuf:"bytes,5,rep,name=avoid,proto3" json:"avoid,omitempty"`                          // nodes that just failed to serve the participant
+	Sid           string                 `protobuf:"bytes,6,opt,name=sid,proto3" json:"sid,omitempty"`                              // sid of a room that was created without a quorum; used if the room does not exist yet
+	Relay         bool                   `protobuf:"varint,7,opt,name=relay,proto3" json:"relay,omitempty"`                         // see SubmitRequest
+	Existing      bool                   `protobuf:"varint,8,opt,name=existing,proto3" json:"existing,omitempty"`                   // fail with NOT_FOUND instead of creating the room
+	FormerSid     string                 `protobuf:"bytes,9,opt,name=former_sid,json=formerSid,proto3" json:"former_sid,omitempty"` // fail with NOT_FOUND if the room with this sid was deleted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,6 +393,13 @@ func (x *JoinRequest) GetExisting() bool {
 		return x.Existing
 	}
 	return false
+}
+
+func (x *JoinRequest) GetFormerSid() string {
+	if x != nil {
+		return x.FormerSid
+	}
+	return ""
 }
 
 type JoinResponse struct {
@@ -821,7 +829,8 @@ type StatusResponse struct {
 	Servers     []*Server              `protobuf:"bytes,6,rep,name=servers,proto3" json:"servers,omitempty"`
 	// If starter was set: the node with which the callee has promised to bootstrap.
 	Promised      string `protobuf:"bytes,7,opt,name=promised,proto3" json:"promised,omitempty"`
-	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"` // newest store format that the node supports; 0 in releases of format 1
+	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"`     // newest store format that the node supports; 0 in releases of format 1
+	Stopping      bool   `protobuf:"varint,9,opt,name=stopping,proto3" json:"stopping,omitempty"` // the node is shutting down, and must not be given a vote
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -912,6 +921,13 @@ func (x *StatusResponse) GetFormat() uint32 {
 	return 0
 }
 
+func (x *StatusResponse) GetStopping() bool {
+	if x != nil {
+		return x.Stopping
+	}
+	return false
+}
+
 // A member of the Raft configuration.
 type Server struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -998,6 +1014,7 @@ type RoomSettings struct {
 	// all nodes must apply a command identically.
 	LongMetadata  string   `protobuf:"bytes,13,opt,name=long_metadata,json=longMetadata,proto3" json:"long_metadata,omitempty"`
 	EnabledCodecs []string `protobuf:"bytes,14,rep,name=enabled_codecs,json=enabledCodecs,proto3" json:"enabled_codecs,omitempty"` // MIME types that clients may publish; empty = all
+	CreatedByApi  bool     `protobuf:"varint,15,opt,name=created_by_api,json=createdByApi,proto3" json:"created_by_api,omitempty"` // CreateRoom created the room, rather than a join
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1128,6 +1145,13 @@ func (x *RoomSettings) GetEnabledCodecs() []string {
 		return x.EnabledCodecs
 	}
 	return nil
+}
+
+func (x *RoomSettings) GetCreatedByApi() bool {
+	if x != nil {
+		return x.CreatedByApi
+	}
+	return false
 }
 
 // A room in the replicated state.
@@ -1265,6 +1289,8 @@ func (x *NodeList) GetNodes() []string {
 type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	NowMs int64                  `protobuf:"varint,1,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// Random ID that all attempts to commit this command share, or 0. The leader does not propose an ID that it has applied.
+	Id uint64 `protobuf:"fixed64,15,opt,name=id,proto3" json:"id,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
 	//	*Command_OpenRoom
@@ -1314,6 +1340,13 @@ func (*Command) Descriptor() ([]byte, []int) {
 func (x *Command) GetNowMs() int64 {
 	if x != nil {
 		return x.NowMs
+	}
+	return 0
+}
+
+func (x *Command) GetId() uint64 {
+	if x != nil {
+		return x.Id
 	}
 	return 0
 }
@@ -1722,10 +1755,12 @@ func (x *CloseRoom) GetEpoch() uint64 {
 }
 
 type UpdateRoom struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Settings      *RoomSettings          `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Epoch    uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Settings *RoomSettings          `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Before it proposes the command, the leader replaces all settings but allowed_regions with the current ones.
+	RegionsOnly   bool `protobuf:"varint,4,opt,name=regions_only,json=regionsOnly,proto3" json:"regions_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1779,6 +1814,13 @@ func (x *UpdateRoom) GetSettings() *RoomSettings {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *UpdateRoom) GetRegionsOnly() bool {
+	if x != nil {
+		return x.RegionsOnly
+	}
+	return false
 }
 
 // Deletes the record of a node that left.
@@ -2579,7 +2621,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06absent\x18\x03 \x01(\bR\x06absent\x12\x18\n" +
-	"\arevoked\x18\x04 \x01(\fR\arevoked\"\xe0\x01\n" +
+	"\arevoked\x18\x04 \x01(\fR\arevoked\"\xff\x01\n" +
 	"\vJoinRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x125\n" +
@@ -2588,7 +2630,9 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x05avoid\x18\x05 \x03(\tR\x05avoid\x12\x10\n" +
 	"\x03sid\x18\x06 \x01(\tR\x03sid\x12\x14\n" +
 	"\x05relay\x18\a \x01(\bR\x05relay\x12\x1a\n" +
-	"\bexisting\x18\b \x01(\bR\bexisting\"y\n" +
+	"\bexisting\x18\b \x01(\bR\bexisting\x12\x1d\n" +
+	"\n" +
+	"former_sid\x18\t \x01(\tR\tformerSid\"y\n" +
 	"\fJoinResponse\x12%\n" +
 	"\x04room\x18\x01 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
@@ -2617,7 +2661,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x0eSubmitResponse\x12+\n" +
 	"\x06result\x18\x01 \x01(\v2\x13.maille.mesh.ResultR\x06result\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\astarter\x18\x01 \x01(\tR\astarter\"\xfd\x01\n" +
+	"\astarter\x18\x01 \x01(\tR\astarter\"\x99\x02\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12 \n" +
@@ -2626,11 +2670,12 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\aapplied\x18\x05 \x01(\x04R\aapplied\x12-\n" +
 	"\aservers\x18\x06 \x03(\v2\x13.maille.mesh.ServerR\aservers\x12\x1a\n" +
 	"\bpromised\x18\a \x01(\tR\bpromised\x12\x16\n" +
-	"\x06format\x18\b \x01(\rR\x06format\"T\n" +
+	"\x06format\x18\b \x01(\rR\x06format\x12\x1a\n" +
+	"\bstopping\x18\t \x01(\bR\bstopping\"T\n" +
 	"\x06Server\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
-	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xf4\x04\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"\x9a\x05\n" +
 	"\fRoomSettings\x12&\n" +
 	"\x0fempty_timeout_s\x18\x01 \x01(\rR\remptyTimeoutS\x12.\n" +
 	"\x13departure_timeout_s\x18\x02 \x01(\rR\x11departureTimeoutS\x12)\n" +
@@ -2646,7 +2691,8 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06agents\x18\v \x01(\fR\x06agents\x12\x16\n" +
 	"\x06egress\x18\f \x01(\fR\x06egress\x12#\n" +
 	"\rlong_metadata\x18\r \x01(\tR\flongMetadata\x12%\n" +
-	"\x0eenabled_codecs\x18\x0e \x03(\tR\renabledCodecs\x1a7\n" +
+	"\x0eenabled_codecs\x18\x0e \x03(\tR\renabledCodecs\x12$\n" +
+	"\x0ecreated_by_api\x18\x0f \x01(\bR\fcreatedByApi\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -2664,9 +2710,10 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12+\n" +
 	"\x05value\x18\x02 \x01(\v2\x15.maille.mesh.NodeListR\x05value:\x028\x01\" \n" +
 	"\bNodeList\x12\x14\n" +
-	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"\xb5\x04\n" +
+	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"\xc5\x04\n" +
 	"\aCommand\x12\x15\n" +
-	"\x06now_ms\x18\x01 \x01(\x03R\x05nowMs\x124\n" +
+	"\x06now_ms\x18\x01 \x01(\x03R\x05nowMs\x12\x0e\n" +
+	"\x02id\x18\x0f \x01(\x06R\x02id\x124\n" +
 	"\topen_room\x18\x02 \x01(\v2\x15.maille.mesh.OpenRoomH\x00R\bopenRoom\x127\n" +
 	"\n" +
 	"serve_room\x18\x03 \x01(\v2\x16.maille.mesh.ServeRoomH\x00R\tserveRoom\x127\n" +
@@ -2700,12 +2747,13 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x04node\x18\x03 \x01(\tR\x04node\"5\n" +
 	"\tCloseRoom\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"m\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"\x90\x01\n" +
 	"\n" +
 	"UpdateRoom\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x125\n" +
-	"\bsettings\x18\x03 \x01(\v2\x19.maille.mesh.RoomSettingsR\bsettings\" \n" +
+	"\bsettings\x18\x03 \x01(\v2\x19.maille.mesh.RoomSettingsR\bsettings\x12!\n" +
+	"\fregions_only\x18\x04 \x01(\bR\vregionsOnly\" \n" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\xa1\x01\n" +
