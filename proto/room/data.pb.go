@@ -25,16 +25,27 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A data packet from a participant on the sending node.
+// A data packet from a participant or from the server API.
 type Data struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Packet        []byte                 `protobuf:"bytes,1,opt,name=packet,proto3" json:"packet,omitempty"` // livekit.DataPacket, with the identity and sid of its sender filled in
-	Reliable      bool                   `protobuf:"varint,2,opt,name=reliable,proto3" json:"reliable,omitempty"`
-	Sender        string                 `protobuf:"bytes,3,opt,name=sender,proto3" json:"sender,omitempty"`             // identity
-	Destinations  []string               `protobuf:"bytes,4,rep,name=destinations,proto3" json:"destinations,omitempty"` // identities; empty = everyone
-	Sequence      uint32                 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`        // sequence number assigned by the sender; 0 for lossy packets
-	SenderSid     string                 `protobuf:"bytes,6,opt,name=sender_sid,json=senderSid,proto3" json:"sender_sid,omitempty"`
-	Metrics       bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"` // only for participants that may subscribe to metrics
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Packet       []byte                 `protobuf:"bytes,1,opt,name=packet,proto3" json:"packet,omitempty"` // livekit.DataPacket, with the identity and sid of its sender filled in
+	Reliable     bool                   `protobuf:"varint,2,opt,name=reliable,proto3" json:"reliable,omitempty"`
+	Sender       string                 `protobuf:"bytes,3,opt,name=sender,proto3" json:"sender,omitempty"`             // identity
+	Destinations []string               `protobuf:"bytes,4,rep,name=destinations,proto3" json:"destinations,omitempty"` // identities; empty = everyone
+	Sequence     uint32                 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`        // sequence number assigned by the sender; 0 for lossy packets
+	SenderSid    string                 `protobuf:"bytes,6,opt,name=sender_sid,json=senderSid,proto3" json:"sender_sid,omitempty"`
+	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"` // only for participants that may subscribe to metrics
+	// Identifies the log of the node that accepted the packet. It is chosen at random each time the
+	// node opens the room.
+	Origin uint64 `protobuf:"fixed64,8,opt,name=origin,proto3" json:"origin,omitempty"`
+	Number uint64 `protobuf:"varint,9,opt,name=number,proto3" json:"number,omitempty"` // consecutive for each origin, from 1
+	// The sender's previous packet, if it has another origin. It must be delivered first.
+	AfterOrigin uint64 `protobuf:"fixed64,10,opt,name=after_origin,json=afterOrigin,proto3" json:"after_origin,omitempty"`
+	AfterNumber uint64 `protobuf:"varint,11,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
+	First       bool   `protobuf:"varint,12,opt,name=first,proto3" json:"first,omitempty"`              // the sending node holds no earlier packet of this origin
+	AgeMs       uint64 `protobuf:"varint,13,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"` // time since the origin accepted the packet
+	// The packet names the origin and number in place of its sender's sid and sequence number.
+	Labeled       bool `protobuf:"varint,14,opt,name=labeled,proto3" json:"labeled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -118,6 +129,55 @@ func (x *Data) GetMetrics() bool {
 	return false
 }
 
+func (x *Data) GetOrigin() uint64 {
+	if x != nil {
+		return x.Origin
+	}
+	return 0
+}
+
+func (x *Data) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Data) GetAfterOrigin() uint64 {
+	if x != nil {
+		return x.AfterOrigin
+	}
+	return 0
+}
+
+func (x *Data) GetAfterNumber() uint64 {
+	if x != nil {
+		return x.AfterNumber
+	}
+	return 0
+}
+
+func (x *Data) GetFirst() bool {
+	if x != nil {
+		return x.First
+	}
+	return false
+}
+
+func (x *Data) GetAgeMs() uint64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *Data) GetLabeled() bool {
+	if x != nil {
+		return x.Labeled
+	}
+	return false
+}
+
 // A reliable data packet in transit to another node. The sender keeps it until it is acknowledged
 // and retransmits it after a connection loss, through a third node if necessary.
 type Parcel struct {
@@ -128,6 +188,7 @@ type Parcel struct {
 	// The oldest number that the sender still holds. Earlier parcels have been dropped.
 	Oldest        uint64 `protobuf:"varint,3,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	Data          *Data  `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	QueuedMs      uint64 `protobuf:"varint,5,opt,name=queued_ms,json=queuedMs,proto3" json:"queued_ms,omitempty"` // time that the parcel has spent on the sending node; adds to Data.age_ms
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +249,13 @@ func (x *Parcel) GetData() *Data {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *Parcel) GetQueuedMs() uint64 {
+	if x != nil {
+		return x.QueuedMs
+	}
+	return 0
 }
 
 // Acknowledges every Parcel up to the given number.
@@ -524,11 +592,210 @@ func (x *BlobAnswer) GetContents() []byte {
 	return nil
 }
 
+// A position in the room's reliable packets: the highest Data.number for each Data.origin.
+type Cursor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Numbers       map[uint64]uint64      `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty" protobuf_key:"fixed64,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Cursor) Reset() {
+	*x = Cursor{}
+	mi := &file_room_data_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Cursor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Cursor) ProtoMessage() {}
+
+func (x *Cursor) ProtoReflect() protoreflect.Message {
+	mi := &file_room_data_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Cursor.ProtoReflect.Descriptor instead.
+func (*Cursor) Descriptor() ([]byte, []int) {
+	return file_room_data_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Cursor) GetNumbers() map[uint64]uint64 {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+// Lets nodes repair each other's logs of reliable packets, and continue each other's sessions.
+// Older releases ignore it.
+type DataSync struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The newest packets that the sender can supply. It replaces the previous offer.
+	Offer *Cursor `protobuf:"bytes,1,opt,name=offer,proto3" json:"offer,omitempty"`
+	// Asks for all packets after this position, as parcels.
+	Fetch         *Cursor        `protobuf:"bytes,2,opt,name=fetch,proto3" json:"fetch,omitempty"`
+	Sessions      []*DataSession `protobuf:"bytes,3,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	Cursors       []*Cursor      `protobuf:"bytes,4,rep,name=cursors,proto3" json:"cursors,omitempty"` // shared by the sessions
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataSync) Reset() {
+	*x = DataSync{}
+	mi := &file_room_data_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataSync) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataSync) ProtoMessage() {}
+
+func (x *DataSync) ProtoReflect() protoreflect.Message {
+	mi := &file_room_data_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataSync.ProtoReflect.Descriptor instead.
+func (*DataSync) Descriptor() ([]byte, []int) {
+	return file_room_data_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *DataSync) GetOffer() *Cursor {
+	if x != nil {
+		return x.Offer
+	}
+	return nil
+}
+
+func (x *DataSync) GetFetch() *Cursor {
+	if x != nil {
+		return x.Fetch
+	}
+	return nil
+}
+
+func (x *DataSync) GetSessions() []*DataSession {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+func (x *DataSync) GetCursors() []*Cursor {
+	if x != nil {
+		return x.Cursors
+	}
+	return nil
+}
+
+// What a node needs to continue a session's reliable packets. Every field is a lower bound, so
+// reports from several nodes can be merged in any order.
+type DataSession struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Sid   string                 `protobuf:"bytes,1,opt,name=sid,proto3" json:"sid,omitempty"`
+	AgeMs uint64                 `protobuf:"varint,2,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"` // time since the join
+	// Index in DataSync.cursors. The client has acknowledged the packets up to that position, or they
+	// were not meant for it.
+	Cursor uint32 `protobuf:"varint,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// The highest sequence number from the client among the packets that have left the log.
+	ExpiredSequence uint32 `protobuf:"varint,4,opt,name=expired_sequence,json=expiredSequence,proto3" json:"expired_sequence,omitempty"`
+	// The client's sequence numbers have been tracked since it joined.
+	Tracked       bool `protobuf:"varint,5,opt,name=tracked,proto3" json:"tracked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataSession) Reset() {
+	*x = DataSession{}
+	mi := &file_room_data_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataSession) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataSession) ProtoMessage() {}
+
+func (x *DataSession) ProtoReflect() protoreflect.Message {
+	mi := &file_room_data_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataSession.ProtoReflect.Descriptor instead.
+func (*DataSession) Descriptor() ([]byte, []int) {
+	return file_room_data_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *DataSession) GetSid() string {
+	if x != nil {
+		return x.Sid
+	}
+	return ""
+}
+
+func (x *DataSession) GetAgeMs() uint64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *DataSession) GetCursor() uint32 {
+	if x != nil {
+		return x.Cursor
+	}
+	return 0
+}
+
+func (x *DataSession) GetExpiredSequence() uint32 {
+	if x != nil {
+		return x.ExpiredSequence
+	}
+	return 0
+}
+
+func (x *DataSession) GetTracked() bool {
+	if x != nil {
+		return x.Tracked
+	}
+	return false
+}
+
 var File_room_data_proto protoreflect.FileDescriptor
 
 const file_room_data_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/data.proto\x12\vmaille.room\"\xcb\x01\n" +
+	"\x0froom/data.proto\x12\vmaille.room\"\x88\x03\n" +
 	"\x04Data\x12\x16\n" +
 	"\x06packet\x18\x01 \x01(\fR\x06packet\x12\x1a\n" +
 	"\breliable\x18\x02 \x01(\bR\breliable\x12\x16\n" +
@@ -537,12 +804,21 @@ const file_room_data_proto_rawDesc = "" +
 	"\bsequence\x18\x05 \x01(\rR\bsequence\x12\x1d\n" +
 	"\n" +
 	"sender_sid\x18\x06 \x01(\tR\tsenderSid\x12\x18\n" +
-	"\ametrics\x18\a \x01(\bR\ametrics\"q\n" +
+	"\ametrics\x18\a \x01(\bR\ametrics\x12\x16\n" +
+	"\x06origin\x18\b \x01(\x06R\x06origin\x12\x16\n" +
+	"\x06number\x18\t \x01(\x04R\x06number\x12!\n" +
+	"\fafter_origin\x18\n" +
+	" \x01(\x06R\vafterOrigin\x12!\n" +
+	"\fafter_number\x18\v \x01(\x04R\vafterNumber\x12\x14\n" +
+	"\x05first\x18\f \x01(\bR\x05first\x12\x15\n" +
+	"\x06age_ms\x18\r \x01(\x04R\x05ageMs\x12\x18\n" +
+	"\alabeled\x18\x0e \x01(\bR\alabeled\"\x8e\x01\n" +
 	"\x06Parcel\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06oldest\x18\x03 \x01(\x04R\x06oldest\x12%\n" +
-	"\x04data\x18\x04 \x01(\v2\x11.maille.room.DataR\x04data\"5\n" +
+	"\x04data\x18\x04 \x01(\v2\x11.maille.room.DataR\x04data\x12\x1b\n" +
+	"\tqueued_ms\x18\x05 \x01(\x04R\bqueuedMs\"5\n" +
 	"\tParcelAck\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\"G\n" +
@@ -564,7 +840,23 @@ const file_room_data_proto_rawDesc = "" +
 	"BlobAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05found\x18\x02 \x01(\bR\x05found\x12\x1a\n" +
-	"\bcontents\x18\x03 \x01(\fR\bcontentsB\x1aZ\x18maille/proto/room;roompbb\x06proto3"
+	"\bcontents\x18\x03 \x01(\fR\bcontents\"\x80\x01\n" +
+	"\x06Cursor\x12:\n" +
+	"\anumbers\x18\x01 \x03(\v2 .maille.room.Cursor.NumbersEntryR\anumbers\x1a:\n" +
+	"\fNumbersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xc5\x01\n" +
+	"\bDataSync\x12)\n" +
+	"\x05offer\x18\x01 \x01(\v2\x13.maille.room.CursorR\x05offer\x12)\n" +
+	"\x05fetch\x18\x02 \x01(\v2\x13.maille.room.CursorR\x05fetch\x124\n" +
+	"\bsessions\x18\x03 \x03(\v2\x18.maille.room.DataSessionR\bsessions\x12-\n" +
+	"\acursors\x18\x04 \x03(\v2\x13.maille.room.CursorR\acursors\"\x93\x01\n" +
+	"\vDataSession\x12\x10\n" +
+	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x15\n" +
+	"\x06age_ms\x18\x02 \x01(\x04R\x05ageMs\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\rR\x06cursor\x12)\n" +
+	"\x10expired_sequence\x18\x04 \x01(\rR\x0fexpiredSequence\x12\x18\n" +
+	"\atracked\x18\x05 \x01(\bR\atrackedB\x1aZ\x18maille/proto/room;roompbb\x06proto3"
 
 var (
 	file_room_data_proto_rawDescOnce sync.Once
@@ -578,7 +870,7 @@ func file_room_data_proto_rawDescGZIP() []byte {
 	return file_room_data_proto_rawDescData
 }
 
-var file_room_data_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_room_data_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_room_data_proto_goTypes = []any{
 	(*Data)(nil),        // 0: maille.room.Data
 	(*Parcel)(nil),      // 1: maille.room.Parcel
@@ -588,14 +880,23 @@ var file_room_data_proto_goTypes = []any{
 	(*TrackData)(nil),   // 5: maille.room.TrackData
 	(*BlobRequest)(nil), // 6: maille.room.BlobRequest
 	(*BlobAnswer)(nil),  // 7: maille.room.BlobAnswer
+	(*Cursor)(nil),      // 8: maille.room.Cursor
+	(*DataSync)(nil),    // 9: maille.room.DataSync
+	(*DataSession)(nil), // 10: maille.room.DataSession
+	nil,                 // 11: maille.room.Cursor.NumbersEntry
 }
 var file_room_data_proto_depIdxs = []int32{
-	0, // 0: maille.room.Parcel.data:type_name -> maille.room.Data
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	0,  // 0: maille.room.Parcel.data:type_name -> maille.room.Data
+	11, // 1: maille.room.Cursor.numbers:type_name -> maille.room.Cursor.NumbersEntry
+	8,  // 2: maille.room.DataSync.offer:type_name -> maille.room.Cursor
+	8,  // 3: maille.room.DataSync.fetch:type_name -> maille.room.Cursor
+	10, // 4: maille.room.DataSync.sessions:type_name -> maille.room.DataSession
+	8,  // 5: maille.room.DataSync.cursors:type_name -> maille.room.Cursor
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_room_data_proto_init() }
@@ -609,7 +910,7 @@ func file_room_data_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_room_data_proto_rawDesc), len(file_room_data_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -52,6 +52,7 @@ type RoomMessage struct {
 	//	*RoomMessage_TrackData
 	//	*RoomMessage_BlobRequest
 	//	*RoomMessage_BlobAnswer
+	//	*RoomMessage_DataSync
 	Body          isRoomMessage_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -261,6 +262,15 @@ func (x *RoomMessage) GetBlobAnswer() *BlobAnswer {
 	return nil
 }
 
+func (x *RoomMessage) GetDataSync() *DataSync {
+	if x != nil {
+		if x, ok := x.Body.(*RoomMessage_DataSync); ok {
+			return x.DataSync
+		}
+	}
+	return nil
+}
+
 type isRoomMessage_Body interface {
 	isRoomMessage_Body()
 }
@@ -333,6 +343,10 @@ type RoomMessage_BlobAnswer struct {
 	BlobAnswer *BlobAnswer `protobuf:"bytes,26,opt,name=blob_answer,json=blobAnswer,proto3,oneof"`
 }
 
+type RoomMessage_DataSync struct {
+	DataSync *DataSync `protobuf:"bytes,27,opt,name=data_sync,json=dataSync,proto3,oneof"`
+}
+
 func (*RoomMessage_Snapshot) isRoomMessage_Body() {}
 
 func (*RoomMessage_Delta) isRoomMessage_Body() {}
@@ -366,6 +380,8 @@ func (*RoomMessage_TrackData) isRoomMessage_Body() {}
 func (*RoomMessage_BlobRequest) isRoomMessage_Body() {}
 
 func (*RoomMessage_BlobAnswer) isRoomMessage_Body() {}
+
+func (*RoomMessage_DataSync) isRoomMessage_Body() {}
 
 // Participants of the sending node.
 type Roster struct {
@@ -945,7 +961,7 @@ var File_room_room_proto protoreflect.FileDescriptor
 
 const file_room_room_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/room.proto\x12\vmaille.room\x1a\x0froom/data.proto\x1a\x1clivekit/livekit_models.proto\x1a\x19livekit/livekit_rtc.proto\"\xae\a\n" +
+	"\x0froom/room.proto\x12\vmaille.room\x1a\x0froom/data.proto\x1a\x1clivekit/livekit_models.proto\x1a\x19livekit/livekit_rtc.proto\"\xe4\a\n" +
 	"\vRoomMessage\x12\x19\n" +
 	"\broom_sid\x18\x01 \x01(\tR\aroomSid\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x121\n" +
@@ -971,7 +987,8 @@ const file_room_room_proto_rawDesc = "" +
 	"track_data\x18\x18 \x01(\v2\x16.maille.room.TrackDataH\x00R\ttrackData\x12=\n" +
 	"\fblob_request\x18\x19 \x01(\v2\x18.maille.room.BlobRequestH\x00R\vblobRequest\x12:\n" +
 	"\vblob_answer\x18\x1a \x01(\v2\x17.maille.room.BlobAnswerH\x00R\n" +
-	"blobAnswerB\x06\n" +
+	"blobAnswer\x124\n" +
+	"\tdata_sync\x18\x1b \x01(\v2\x15.maille.room.DataSyncH\x00R\bdataSyncB\x06\n" +
 	"\x04body\"\xbb\x01\n" +
 	"\x06Roster\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12-\n" +
@@ -1046,10 +1063,11 @@ var file_room_room_proto_goTypes = []any{
 	(*TrackData)(nil),                      // 16: maille.room.TrackData
 	(*BlobRequest)(nil),                    // 17: maille.room.BlobRequest
 	(*BlobAnswer)(nil),                     // 18: maille.room.BlobAnswer
-	(*livekit.ParticipantInfo)(nil),        // 19: livekit.ParticipantInfo
-	(*livekit.SubscriptionPermission)(nil), // 20: livekit.SubscriptionPermission
-	(*livekit.SpeakerInfo)(nil),            // 21: livekit.SpeakerInfo
-	(*livekit.ConnectionQualityInfo)(nil),  // 22: livekit.ConnectionQualityInfo
+	(*DataSync)(nil),                       // 19: maille.room.DataSync
+	(*livekit.ParticipantInfo)(nil),        // 20: livekit.ParticipantInfo
+	(*livekit.SubscriptionPermission)(nil), // 21: livekit.SubscriptionPermission
+	(*livekit.SpeakerInfo)(nil),            // 22: livekit.SpeakerInfo
+	(*livekit.ConnectionQualityInfo)(nil),  // 23: livekit.ConnectionQualityInfo
 }
 var file_room_room_proto_depIdxs = []int32{
 	1,  // 0: maille.room.RoomMessage.snapshot:type_name -> maille.room.Roster
@@ -1069,17 +1087,18 @@ var file_room_room_proto_depIdxs = []int32{
 	16, // 14: maille.room.RoomMessage.track_data:type_name -> maille.room.TrackData
 	17, // 15: maille.room.RoomMessage.blob_request:type_name -> maille.room.BlobRequest
 	18, // 16: maille.room.RoomMessage.blob_answer:type_name -> maille.room.BlobAnswer
-	2,  // 17: maille.room.Roster.members:type_name -> maille.room.Member
-	19, // 18: maille.room.Member.info:type_name -> livekit.ParticipantInfo
-	3,  // 19: maille.room.Member.tracks:type_name -> maille.room.TrackFacts
-	20, // 20: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
-	21, // 21: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
-	22, // 22: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	19, // 17: maille.room.RoomMessage.data_sync:type_name -> maille.room.DataSync
+	2,  // 18: maille.room.Roster.members:type_name -> maille.room.Member
+	20, // 19: maille.room.Member.info:type_name -> livekit.ParticipantInfo
+	3,  // 20: maille.room.Member.tracks:type_name -> maille.room.TrackFacts
+	21, // 21: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
+	22, // 22: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
+	23, // 23: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_room_room_proto_init() }
@@ -1106,6 +1125,7 @@ func file_room_room_proto_init() {
 		(*RoomMessage_TrackData)(nil),
 		(*RoomMessage_BlobRequest)(nil),
 		(*RoomMessage_BlobAnswer)(nil),
+		(*RoomMessage_DataSync)(nil),
 	}
 	file_room_room_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
