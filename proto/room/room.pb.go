@@ -26,6 +26,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Change_Field int32
+
+const (
+	Change_NAME         Change_Field = 0
+	Change_METADATA     Change_Field = 1
+	Change_PERMISSION   Change_Field = 2
+	Change_ATTRIBUTE    Change_Field = 3 // key is the attribute's name
+	Change_MUTE         Change_Field = 4 // key is a track sid
+	Change_SUBSCRIPTION Change_Field = 5 // key is a track sid
+	Change_FORWARD      Change_Field = 6 // key is the destination room
+)
+
+// Enum value maps for Change_Field.
+var (
+	Change_Field_name = map[int32]string{
+		0: "NAME",
+		1: "METADATA",
+		2: "PERMISSION",
+		3: "ATTRIBUTE",
+		4: "MUTE",
+		5: "SUBSCRIPTION",
+		6: "FORWARD",
+	}
+	Change_Field_value = map[string]int32{
+		"NAME":         0,
+		"METADATA":     1,
+		"PERMISSION":   2,
+		"ATTRIBUTE":    3,
+		"MUTE":         4,
+		"SUBSCRIPTION": 5,
+		"FORWARD":      6,
+	}
+)
+
+func (x Change_Field) Enum() *Change_Field {
+	p := new(Change_Field)
+	*p = x
+	return p
+}
+
+func (x Change_Field) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Change_Field) Descriptor() protoreflect.EnumDescriptor {
+	return file_room_room_proto_enumTypes[0].Descriptor()
+}
+
+func (Change_Field) Type() protoreflect.EnumType {
+	return &file_room_room_proto_enumTypes[0]
+}
+
+func (x Change_Field) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Change_Field.Descriptor instead.
+func (Change_Field) EnumDescriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{4, 0}
+}
+
 // One message on a room channel.
 type RoomMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -33,6 +94,10 @@ type RoomMessage struct {
 	// they refer to a room that has ended.
 	RoomSid string `protobuf:"bytes,1,opt,name=room_sid,json=roomSid,proto3" json:"room_sid,omitempty"`
 	Epoch   uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The sender only keeps a copy of the room's state. It has no participants and needs no media.
+	Standby bool `protobuf:"varint,12,opt,name=standby,proto3" json:"standby,omitempty"`
+	// The sender keeps tombstones and answers Confirm. Older releases do neither.
+	Confirms bool `protobuf:"varint,13,opt,name=confirms,proto3" json:"confirms,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
 	//	*RoomMessage_Snapshot
@@ -45,6 +110,8 @@ type RoomMessage struct {
 	//	*RoomMessage_Order
 	//	*RoomMessage_Bye
 	//	*RoomMessage_NotServed
+	//	*RoomMessage_Confirm
+	//	*RoomMessage_Confirmed
 	//	*RoomMessage_Parcel
 	//	*RoomMessage_ParcelAck
 	//	*RoomMessage_Forward
@@ -100,6 +167,20 @@ func (x *RoomMessage) GetEpoch() uint64 {
 		return x.Epoch
 	}
 	return 0
+}
+
+func (x *RoomMessage) GetStandby() bool {
+	if x != nil {
+		return x.Standby
+	}
+	return false
+}
+
+func (x *RoomMessage) GetConfirms() bool {
+	if x != nil {
+		return x.Confirms
+	}
+	return false
 }
 
 func (x *RoomMessage) GetBody() isRoomMessage_Body {
@@ -194,6 +275,24 @@ func (x *RoomMessage) GetNotServed() *NotServed {
 	if x != nil {
 		if x, ok := x.Body.(*RoomMessage_NotServed); ok {
 			return x.NotServed
+		}
+	}
+	return nil
+}
+
+func (x *RoomMessage) GetConfirm() *Confirm {
+	if x != nil {
+		if x, ok := x.Body.(*RoomMessage_Confirm); ok {
+			return x.Confirm
+		}
+	}
+	return nil
+}
+
+func (x *RoomMessage) GetConfirmed() *Confirmed {
+	if x != nil {
+		if x, ok := x.Body.(*RoomMessage_Confirmed); ok {
+			return x.Confirmed
 		}
 	}
 	return nil
@@ -315,6 +414,14 @@ type RoomMessage_NotServed struct {
 	NotServed *NotServed `protobuf:"bytes,11,opt,name=not_served,json=notServed,proto3,oneof"`
 }
 
+type RoomMessage_Confirm struct {
+	Confirm *Confirm `protobuf:"bytes,14,opt,name=confirm,proto3,oneof"`
+}
+
+type RoomMessage_Confirmed struct {
+	Confirmed *Confirmed `protobuf:"bytes,15,opt,name=confirmed,proto3,oneof"`
+}
+
 type RoomMessage_Parcel struct {
 	Parcel *Parcel `protobuf:"bytes,20,opt,name=parcel,proto3,oneof"`
 }
@@ -367,6 +474,10 @@ func (*RoomMessage_Bye) isRoomMessage_Body() {}
 
 func (*RoomMessage_NotServed) isRoomMessage_Body() {}
 
+func (*RoomMessage_Confirm) isRoomMessage_Body() {}
+
+func (*RoomMessage_Confirmed) isRoomMessage_Body() {}
+
 func (*RoomMessage_Parcel) isRoomMessage_Body() {}
 
 func (*RoomMessage_ParcelAck) isRoomMessage_Body() {}
@@ -397,7 +508,10 @@ type Roster struct {
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// Another node has taken over the sessions in gone, and its report may arrive after this one.
 	// Older releases ignore it.
-	TakenOver     bool `protobuf:"varint,6,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
+	TakenOver bool `protobuf:"varint,6,opt,name=taken_over,json=takenOver,proto3" json:"taken_over,omitempty"`
+	// In a delta: the sessions that the sender has just ended or given up. In a snapshot: those that
+	// it remembers, whichever node served them.
+	Tombstones    []*Tombstone `protobuf:"bytes,7,rep,name=tombstones,proto3" json:"tombstones,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -474,13 +588,21 @@ func (x *Roster) GetTakenOver() bool {
 	return false
 }
 
-// One participant, described by the node that serves it.
+func (x *Roster) GetTombstones() []*Tombstone {
+	if x != nil {
+		return x.Tombstones
+	}
+	return nil
+}
+
+// The record of one participant's session, written by its owner: the node that serves it.
 type Member struct {
 	state   protoimpl.MessageState   `protogen:"open.v1"`
 	Info    *livekit.ParticipantInfo `protobuf:"bytes,1,opt,name=info,proto3" json:"info,omitempty"`
 	Version uint64                   `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	// Join time in nanoseconds, from a hybrid logical clock. If an identity joins on two nodes, the
-	// later join wins. Ties go to the node whose name sorts last.
+	// The fencing number, from a hybrid logical clock in nanoseconds. Each join and takeover chooses
+	// one above that of every earlier record and token. If two nodes report an identity, the higher
+	// number wins. Ties go to the node whose name sorts last.
 	JoinedNs int64         `protobuf:"varint,3,opt,name=joined_ns,json=joinedNs,proto3" json:"joined_ns,omitempty"`
 	Tracks   []*TrackFacts `protobuf:"bytes,4,rep,name=tracks,proto3" json:"tracks,omitempty"`
 	Hidden   bool          `protobuf:"varint,5,opt,name=hidden,proto3" json:"hidden,omitempty"`
@@ -488,7 +610,9 @@ type Member struct {
 	// empty permission the same way.
 	Permission *livekit.SubscriptionPermission `protobuf:"bytes,6,opt,name=permission,proto3" json:"permission,omitempty"`
 	// Names of other rooms in which the participant also appears (LiveKit's ForwardParticipant).
-	Forwards      []string `protobuf:"bytes,7,rep,name=forwards,proto3" json:"forwards,omitempty"`
+	Forwards []string `protobuf:"bytes,7,rep,name=forwards,proto3" json:"forwards,omitempty"`
+	// Absent for participants without a client, and if the owner runs an older release.
+	History       *History `protobuf:"bytes,8,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -572,6 +696,371 @@ func (x *Member) GetForwards() []string {
 	return nil
 }
 
+func (x *Member) GetHistory() *History {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+// What the server API has changed in a session, and in those that it continues after a full
+// reconnect. Package node/room/record merges the histories of different owners.
+type History struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Origin string                 `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"` // sid of the first of these sessions
+	Clock  int64                  `protobuf:"varint,2,opt,name=clock,proto3" json:"clock,omitempty"`  // hybrid logical time of the latest change, by the API or the client
+	// The name, metadata, attributes and permissions include all changes up to this time.
+	Floor         int64     `protobuf:"varint,3,opt,name=floor,proto3" json:"floor,omitempty"`
+	Changes       []*Change `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"` // at most one for each field and key
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *History) Reset() {
+	*x = History{}
+	mi := &file_room_room_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *History) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*History) ProtoMessage() {}
+
+func (x *History) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use History.ProtoReflect.Descriptor instead.
+func (*History) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *History) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *History) GetClock() int64 {
+	if x != nil {
+		return x.Clock
+	}
+	return 0
+}
+
+func (x *History) GetFloor() int64 {
+	if x != nil {
+		return x.Floor
+	}
+	return 0
+}
+
+func (x *History) GetChanges() []*Change {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// The latest change to one field of a session. Member.info has the values of the first four fields.
+type Change struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Field    Change_Field           `protobuf:"varint,1,opt,name=field,proto3,enum=maille.room.Change_Field" json:"field,omitempty"`
+	Key      string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Time     int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`         // see History.clock
+	On       bool                   `protobuf:"varint,4,opt,name=on,proto3" json:"on,omitempty"`             // muted, subscribed or forwarded
+	Released bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the client has since made its own choice
+	// The remaining fields are for MUTE.
+	Confirmed     bool   `protobuf:"varint,6,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // the client has applied it
+	Session       string `protobuf:"bytes,7,opt,name=session,proto3" json:"session,omitempty"`      // sid of the session that published the track
+	Label         string `protobuf:"bytes,8,opt,name=label,proto3" json:"label,omitempty"`          // identifies the track when a later session publishes it with a new sid
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Change) Reset() {
+	*x = Change{}
+	mi := &file_room_room_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Change) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Change) ProtoMessage() {}
+
+func (x *Change) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Change.ProtoReflect.Descriptor instead.
+func (*Change) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Change) GetField() Change_Field {
+	if x != nil {
+		return x.Field
+	}
+	return Change_NAME
+}
+
+func (x *Change) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Change) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *Change) GetOn() bool {
+	if x != nil {
+		return x.On
+	}
+	return false
+}
+
+func (x *Change) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
+}
+
+func (x *Change) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
+func (x *Change) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *Change) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+// The last known record of a session whose owner no longer reports it.
+type Tombstone struct {
+	state  protoimpl.MessageState   `protogen:"open.v1"`
+	Member *Member                  `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
+	Node   string                   `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"` // the owner
+	Reason livekit.DisconnectReason `protobuf:"varint,3,opt,name=reason,proto3,enum=livekit.DisconnectReason" json:"reason,omitempty"`
+	// If false, the owner failed or gave the session up, and the client may resume on another node.
+	Ended bool `protobuf:"varint,4,opt,name=ended,proto3" json:"ended,omitempty"`
+	// If MoveParticipant ended the session: the token for the destination room.
+	MoveToken     string `protobuf:"bytes,5,opt,name=move_token,json=moveToken,proto3" json:"move_token,omitempty"`
+	AgeMs         int64  `protobuf:"varint,6,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"` // when it was sent
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tombstone) Reset() {
+	*x = Tombstone{}
+	mi := &file_room_room_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tombstone) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tombstone) ProtoMessage() {}
+
+func (x *Tombstone) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
+func (*Tombstone) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Tombstone) GetMember() *Member {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
+func (x *Tombstone) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Tombstone) GetReason() livekit.DisconnectReason {
+	if x != nil {
+		return x.Reason
+	}
+	return livekit.DisconnectReason(0)
+}
+
+func (x *Tombstone) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *Tombstone) GetMoveToken() string {
+	if x != nil {
+		return x.MoveToken
+	}
+	return ""
+}
+
+func (x *Tombstone) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+// Asks the receiver to confirm that it has applied the sender's roster up to this version.
+type Confirm struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Confirm) Reset() {
+	*x = Confirm{}
+	mi := &file_room_room_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Confirm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Confirm) ProtoMessage() {}
+
+func (x *Confirm) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Confirm.ProtoReflect.Descriptor instead.
+func (*Confirm) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Confirm) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+type Confirmed struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	// Records that supersede sessions in that roster. Their owner may have no link to the asking node.
+	Superseding   []*Tombstone `protobuf:"bytes,2,rep,name=superseding,proto3" json:"superseding,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Confirmed) Reset() {
+	*x = Confirmed{}
+	mi := &file_room_room_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Confirmed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Confirmed) ProtoMessage() {}
+
+func (x *Confirmed) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Confirmed.ProtoReflect.Descriptor instead.
+func (*Confirmed) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Confirmed) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Confirmed) GetSuperseding() []*Tombstone {
+	if x != nil {
+		return x.Superseding
+	}
+	return nil
+}
+
 // What a subscriber's node needs to know about a track beyond livekit.TrackInfo.
 type TrackFacts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -583,7 +1072,7 @@ type TrackFacts struct {
 
 func (x *TrackFacts) Reset() {
 	*x = TrackFacts{}
-	mi := &file_room_room_proto_msgTypes[3]
+	mi := &file_room_room_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +1084,7 @@ func (x *TrackFacts) String() string {
 func (*TrackFacts) ProtoMessage() {}
 
 func (x *TrackFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[3]
+	mi := &file_room_room_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +1097,7 @@ func (x *TrackFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrackFacts.ProtoReflect.Descriptor instead.
 func (*TrackFacts) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{3}
+	return file_room_room_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TrackFacts) GetSid() string {
@@ -637,7 +1126,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_room_room_proto_msgTypes[4]
+	mi := &file_room_room_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +1138,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[4]
+	mi := &file_room_room_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +1151,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{4}
+	return file_room_room_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Digest) GetVersion() uint64 {
@@ -689,14 +1178,19 @@ func (x *Digest) GetHash() uint64 {
 type SnapshotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If set, the receiver replies with NotServed when it does not serve the room.
-	Answer        bool `protobuf:"varint,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	Answer bool `protobuf:"varint,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	// If set, a receiver that does not serve the room opens it as a standby. The value is the room's
+	// placement record, an encoded maille.mesh.Room.
+	StandbyFor []byte `protobuf:"bytes,2,opt,name=standby_for,json=standbyFor,proto3" json:"standby_for,omitempty"`
+	// Also requests the records of other nodes' participants, as tombstones that have not ended.
+	Recall        bool `protobuf:"varint,3,opt,name=recall,proto3" json:"recall,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRequest) Reset() {
 	*x = SnapshotRequest{}
-	mi := &file_room_room_proto_msgTypes[5]
+	mi := &file_room_room_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +1202,7 @@ func (x *SnapshotRequest) String() string {
 func (*SnapshotRequest) ProtoMessage() {}
 
 func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[5]
+	mi := &file_room_room_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +1215,7 @@ func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{5}
+	return file_room_room_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SnapshotRequest) GetAnswer() bool {
@@ -731,16 +1225,31 @@ func (x *SnapshotRequest) GetAnswer() bool {
 	return false
 }
 
+func (x *SnapshotRequest) GetStandbyFor() []byte {
+	if x != nil {
+		return x.StandbyFor
+	}
+	return nil
+}
+
+func (x *SnapshotRequest) GetRecall() bool {
+	if x != nil {
+		return x.Recall
+	}
+	return false
+}
+
 // The reply to a SnapshotRequest with answer set, from a node that does not serve the room.
 type NotServed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	CanStandBy    bool                   `protobuf:"varint,1,opt,name=can_stand_by,json=canStandBy,proto3" json:"can_stand_by,omitempty"` // false for older releases
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NotServed) Reset() {
 	*x = NotServed{}
-	mi := &file_room_room_proto_msgTypes[6]
+	mi := &file_room_room_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +1261,7 @@ func (x *NotServed) String() string {
 func (*NotServed) ProtoMessage() {}
 
 func (x *NotServed) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[6]
+	mi := &file_room_room_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +1274,14 @@ func (x *NotServed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotServed.ProtoReflect.Descriptor instead.
 func (*NotServed) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{6}
+	return file_room_room_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *NotServed) GetCanStandBy() bool {
+	if x != nil {
+		return x.CanStandBy
+	}
+	return false
 }
 
 // Audio levels of the sending node's participants during the last interval.
@@ -778,7 +1294,7 @@ type Levels struct {
 
 func (x *Levels) Reset() {
 	*x = Levels{}
-	mi := &file_room_room_proto_msgTypes[7]
+	mi := &file_room_room_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +1306,7 @@ func (x *Levels) String() string {
 func (*Levels) ProtoMessage() {}
 
 func (x *Levels) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[7]
+	mi := &file_room_room_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +1319,7 @@ func (x *Levels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Levels.ProtoReflect.Descriptor instead.
 func (*Levels) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{7}
+	return file_room_room_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Levels) GetLevels() []*livekit.SpeakerInfo {
@@ -823,7 +1339,7 @@ type Qualities struct {
 
 func (x *Qualities) Reset() {
 	*x = Qualities{}
-	mi := &file_room_room_proto_msgTypes[8]
+	mi := &file_room_room_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +1351,7 @@ func (x *Qualities) String() string {
 func (*Qualities) ProtoMessage() {}
 
 func (x *Qualities) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[8]
+	mi := &file_room_room_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +1364,7 @@ func (x *Qualities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Qualities.ProtoReflect.Descriptor instead.
 func (*Qualities) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{8}
+	return file_room_room_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Qualities) GetQualities() []*livekit.ConnectionQualityInfo {
@@ -872,7 +1388,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_room_room_proto_msgTypes[9]
+	mi := &file_room_room_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +1400,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[9]
+	mi := &file_room_room_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1413,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{9}
+	return file_room_room_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Order) GetIdentity() string {
@@ -929,7 +1445,7 @@ type Bye struct {
 
 func (x *Bye) Reset() {
 	*x = Bye{}
-	mi := &file_room_room_proto_msgTypes[10]
+	mi := &file_room_room_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1457,7 @@ func (x *Bye) String() string {
 func (*Bye) ProtoMessage() {}
 
 func (x *Bye) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[10]
+	mi := &file_room_room_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,17 +1470,19 @@ func (x *Bye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bye.ProtoReflect.Descriptor instead.
 func (*Bye) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{10}
+	return file_room_room_proto_rawDescGZIP(), []int{15}
 }
 
 var File_room_room_proto protoreflect.FileDescriptor
 
 const file_room_room_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/room.proto\x12\vmaille.room\x1a\x0froom/data.proto\x1a\x1clivekit/livekit_models.proto\x1a\x19livekit/livekit_rtc.proto\"\xe4\a\n" +
+	"\x0froom/room.proto\x12\vmaille.room\x1a\x0froom/data.proto\x1a\x1clivekit/livekit_models.proto\x1a\x19livekit/livekit_rtc.proto\"\x84\t\n" +
 	"\vRoomMessage\x12\x19\n" +
 	"\broom_sid\x18\x01 \x01(\tR\aroomSid\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x121\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\astandby\x18\f \x01(\bR\astandby\x12\x1a\n" +
+	"\bconfirms\x18\r \x01(\bR\bconfirms\x121\n" +
 	"\bsnapshot\x18\x03 \x01(\v2\x13.maille.room.RosterH\x00R\bsnapshot\x12+\n" +
 	"\x05delta\x18\x04 \x01(\v2\x13.maille.room.RosterH\x00R\x05delta\x12-\n" +
 	"\x06digest\x18\x05 \x01(\v2\x13.maille.room.DigestH\x00R\x06digest\x122\n" +
@@ -976,7 +1494,9 @@ const file_room_room_proto_rawDesc = "" +
 	"\x03bye\x18\n" +
 	" \x01(\v2\x10.maille.room.ByeH\x00R\x03bye\x127\n" +
 	"\n" +
-	"not_served\x18\v \x01(\v2\x16.maille.room.NotServedH\x00R\tnotServed\x12-\n" +
+	"not_served\x18\v \x01(\v2\x16.maille.room.NotServedH\x00R\tnotServed\x120\n" +
+	"\aconfirm\x18\x0e \x01(\v2\x14.maille.room.ConfirmH\x00R\aconfirm\x126\n" +
+	"\tconfirmed\x18\x0f \x01(\v2\x16.maille.room.ConfirmedH\x00R\tconfirmed\x12-\n" +
 	"\x06parcel\x18\x14 \x01(\v2\x13.maille.room.ParcelH\x00R\x06parcel\x127\n" +
 	"\n" +
 	"parcel_ack\x18\x15 \x01(\v2\x16.maille.room.ParcelAckH\x00R\tparcelAck\x120\n" +
@@ -989,7 +1509,7 @@ const file_room_room_proto_rawDesc = "" +
 	"\vblob_answer\x18\x1a \x01(\v2\x17.maille.room.BlobAnswerH\x00R\n" +
 	"blobAnswer\x124\n" +
 	"\tdata_sync\x18\x1b \x01(\v2\x15.maille.room.DataSyncH\x00R\bdataSyncB\x06\n" +
-	"\x04body\"\xbb\x01\n" +
+	"\x04body\"\xf3\x01\n" +
 	"\x06Roster\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12-\n" +
 	"\amembers\x18\x02 \x03(\v2\x13.maille.room.MemberR\amembers\x12\x12\n" +
@@ -997,7 +1517,10 @@ const file_room_room_proto_rawDesc = "" +
 	"\fgone_reasons\x18\x04 \x03(\x05R\vgoneReasons\x12\x12\n" +
 	"\x04more\x18\x05 \x01(\bR\x04more\x12\x1d\n" +
 	"\n" +
-	"taken_over\x18\x06 \x01(\bR\ttakenOver\"\x93\x02\n" +
+	"taken_over\x18\x06 \x01(\bR\ttakenOver\x126\n" +
+	"\n" +
+	"tombstones\x18\a \x03(\v2\x16.maille.room.TombstoneR\n" +
+	"tombstones\"\xc3\x02\n" +
 	"\x06Member\x12,\n" +
 	"\x04info\x18\x01 \x01(\v2\x18.livekit.ParticipantInfoR\x04info\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x1b\n" +
@@ -1007,7 +1530,44 @@ const file_room_room_proto_rawDesc = "" +
 	"\n" +
 	"permission\x18\x06 \x01(\v2\x1f.livekit.SubscriptionPermissionR\n" +
 	"permission\x12\x1a\n" +
-	"\bforwards\x18\a \x03(\tR\bforwards\"P\n" +
+	"\bforwards\x18\a \x03(\tR\bforwards\x12.\n" +
+	"\ahistory\x18\b \x01(\v2\x14.maille.room.HistoryR\ahistory\"|\n" +
+	"\aHistory\x12\x16\n" +
+	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x14\n" +
+	"\x05clock\x18\x02 \x01(\x03R\x05clock\x12\x14\n" +
+	"\x05floor\x18\x03 \x01(\x03R\x05floor\x12-\n" +
+	"\achanges\x18\x04 \x03(\v2\x13.maille.room.ChangeR\achanges\"\xc2\x02\n" +
+	"\x06Change\x12/\n" +
+	"\x05field\x18\x01 \x01(\x0e2\x19.maille.room.Change.FieldR\x05field\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +
+	"\x04time\x18\x03 \x01(\x03R\x04time\x12\x0e\n" +
+	"\x02on\x18\x04 \x01(\bR\x02on\x12\x1a\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\x12\x1c\n" +
+	"\tconfirmed\x18\x06 \x01(\bR\tconfirmed\x12\x18\n" +
+	"\asession\x18\a \x01(\tR\asession\x12\x14\n" +
+	"\x05label\x18\b \x01(\tR\x05label\"g\n" +
+	"\x05Field\x12\b\n" +
+	"\x04NAME\x10\x00\x12\f\n" +
+	"\bMETADATA\x10\x01\x12\x0e\n" +
+	"\n" +
+	"PERMISSION\x10\x02\x12\r\n" +
+	"\tATTRIBUTE\x10\x03\x12\b\n" +
+	"\x04MUTE\x10\x04\x12\x10\n" +
+	"\fSUBSCRIPTION\x10\x05\x12\v\n" +
+	"\aFORWARD\x10\x06\"\xcb\x01\n" +
+	"\tTombstone\x12+\n" +
+	"\x06member\x18\x01 \x01(\v2\x13.maille.room.MemberR\x06member\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x121\n" +
+	"\x06reason\x18\x03 \x01(\x0e2\x19.livekit.DisconnectReasonR\x06reason\x12\x14\n" +
+	"\x05ended\x18\x04 \x01(\bR\x05ended\x12\x1d\n" +
+	"\n" +
+	"move_token\x18\x05 \x01(\tR\tmoveToken\x12\x15\n" +
+	"\x06age_ms\x18\x06 \x01(\x03R\x05ageMs\"#\n" +
+	"\aConfirm\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\"_\n" +
+	"\tConfirmed\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\x128\n" +
+	"\vsuperseding\x18\x02 \x03(\v2\x16.maille.room.TombstoneR\vsuperseding\"P\n" +
 	"\n" +
 	"TrackFacts\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x12\n" +
@@ -1015,10 +1575,15 @@ const file_room_room_proto_rawDesc = "" +
 	"\x06Digest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x12\n" +
-	"\x04hash\x18\x03 \x01(\x04R\x04hash\")\n" +
+	"\x04hash\x18\x03 \x01(\x04R\x04hash\"b\n" +
 	"\x0fSnapshotRequest\x12\x16\n" +
-	"\x06answer\x18\x01 \x01(\bR\x06answer\"\v\n" +
-	"\tNotServed\"6\n" +
+	"\x06answer\x18\x01 \x01(\bR\x06answer\x12\x1f\n" +
+	"\vstandby_for\x18\x02 \x01(\fR\n" +
+	"standbyFor\x12\x16\n" +
+	"\x06recall\x18\x03 \x01(\bR\x06recall\"-\n" +
+	"\tNotServed\x12 \n" +
+	"\fcan_stand_by\x18\x01 \x01(\bR\n" +
+	"canStandBy\"6\n" +
 	"\x06Levels\x12,\n" +
 	"\x06levels\x18\x01 \x03(\v2\x14.livekit.SpeakerInfoR\x06levels\"I\n" +
 	"\tQualities\x12<\n" +
@@ -1042,63 +1607,80 @@ func file_room_room_proto_rawDescGZIP() []byte {
 	return file_room_room_proto_rawDescData
 }
 
-var file_room_room_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_room_room_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_room_room_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_room_room_proto_goTypes = []any{
-	(*RoomMessage)(nil),                    // 0: maille.room.RoomMessage
-	(*Roster)(nil),                         // 1: maille.room.Roster
-	(*Member)(nil),                         // 2: maille.room.Member
-	(*TrackFacts)(nil),                     // 3: maille.room.TrackFacts
-	(*Digest)(nil),                         // 4: maille.room.Digest
-	(*SnapshotRequest)(nil),                // 5: maille.room.SnapshotRequest
-	(*NotServed)(nil),                      // 6: maille.room.NotServed
-	(*Levels)(nil),                         // 7: maille.room.Levels
-	(*Qualities)(nil),                      // 8: maille.room.Qualities
-	(*Order)(nil),                          // 9: maille.room.Order
-	(*Bye)(nil),                            // 10: maille.room.Bye
-	(*Data)(nil),                           // 11: maille.room.Data
-	(*Parcel)(nil),                         // 12: maille.room.Parcel
-	(*ParcelAck)(nil),                      // 13: maille.room.ParcelAck
-	(*Forward)(nil),                        // 14: maille.room.Forward
-	(*DataDemand)(nil),                     // 15: maille.room.DataDemand
-	(*TrackData)(nil),                      // 16: maille.room.TrackData
-	(*BlobRequest)(nil),                    // 17: maille.room.BlobRequest
-	(*BlobAnswer)(nil),                     // 18: maille.room.BlobAnswer
-	(*DataSync)(nil),                       // 19: maille.room.DataSync
-	(*livekit.ParticipantInfo)(nil),        // 20: livekit.ParticipantInfo
-	(*livekit.SubscriptionPermission)(nil), // 21: livekit.SubscriptionPermission
-	(*livekit.SpeakerInfo)(nil),            // 22: livekit.SpeakerInfo
-	(*livekit.ConnectionQualityInfo)(nil),  // 23: livekit.ConnectionQualityInfo
+	(Change_Field)(0),                      // 0: maille.room.Change.Field
+	(*RoomMessage)(nil),                    // 1: maille.room.RoomMessage
+	(*Roster)(nil),                         // 2: maille.room.Roster
+	(*Member)(nil),                         // 3: maille.room.Member
+	(*History)(nil),                        // 4: maille.room.History
+	(*Change)(nil),                         // 5: maille.room.Change
+	(*Tombstone)(nil),                      // 6: maille.room.Tombstone
+	(*Confirm)(nil),                        // 7: maille.room.Confirm
+	(*Confirmed)(nil),                      // 8: maille.room.Confirmed
+	(*TrackFacts)(nil),                     // 9: maille.room.TrackFacts
+	(*Digest)(nil),                         // 10: maille.room.Digest
+	(*SnapshotRequest)(nil),                // 11: maille.room.SnapshotRequest
+	(*NotServed)(nil),                      // 12: maille.room.NotServed
+	(*Levels)(nil),                         // 13: maille.room.Levels
+	(*Qualities)(nil),                      // 14: maille.room.Qualities
+	(*Order)(nil),                          // 15: maille.room.Order
+	(*Bye)(nil),                            // 16: maille.room.Bye
+	(*Data)(nil),                           // 17: maille.room.Data
+	(*Parcel)(nil),                         // 18: maille.room.Parcel
+	(*ParcelAck)(nil),                      // 19: maille.room.ParcelAck
+	(*Forward)(nil),                        // 20: maille.room.Forward
+	(*DataDemand)(nil),                     // 21: maille.room.DataDemand
+	(*TrackData)(nil),                      // 22: maille.room.TrackData
+	(*BlobRequest)(nil),                    // 23: maille.room.BlobRequest
+	(*BlobAnswer)(nil),                     // 24: maille.room.BlobAnswer
+	(*DataSync)(nil),                       // 25: maille.room.DataSync
+	(*livekit.ParticipantInfo)(nil),        // 26: livekit.ParticipantInfo
+	(*livekit.SubscriptionPermission)(nil), // 27: livekit.SubscriptionPermission
+	(livekit.DisconnectReason)(0),          // 28: livekit.DisconnectReason
+	(*livekit.SpeakerInfo)(nil),            // 29: livekit.SpeakerInfo
+	(*livekit.ConnectionQualityInfo)(nil),  // 30: livekit.ConnectionQualityInfo
 }
 var file_room_room_proto_depIdxs = []int32{
-	1,  // 0: maille.room.RoomMessage.snapshot:type_name -> maille.room.Roster
-	1,  // 1: maille.room.RoomMessage.delta:type_name -> maille.room.Roster
-	4,  // 2: maille.room.RoomMessage.digest:type_name -> maille.room.Digest
-	5,  // 3: maille.room.RoomMessage.want:type_name -> maille.room.SnapshotRequest
-	11, // 4: maille.room.RoomMessage.data:type_name -> maille.room.Data
-	7,  // 5: maille.room.RoomMessage.levels:type_name -> maille.room.Levels
-	8,  // 6: maille.room.RoomMessage.qualities:type_name -> maille.room.Qualities
-	9,  // 7: maille.room.RoomMessage.order:type_name -> maille.room.Order
-	10, // 8: maille.room.RoomMessage.bye:type_name -> maille.room.Bye
-	6,  // 9: maille.room.RoomMessage.not_served:type_name -> maille.room.NotServed
-	12, // 10: maille.room.RoomMessage.parcel:type_name -> maille.room.Parcel
-	13, // 11: maille.room.RoomMessage.parcel_ack:type_name -> maille.room.ParcelAck
-	14, // 12: maille.room.RoomMessage.forward:type_name -> maille.room.Forward
-	15, // 13: maille.room.RoomMessage.data_demand:type_name -> maille.room.DataDemand
-	16, // 14: maille.room.RoomMessage.track_data:type_name -> maille.room.TrackData
-	17, // 15: maille.room.RoomMessage.blob_request:type_name -> maille.room.BlobRequest
-	18, // 16: maille.room.RoomMessage.blob_answer:type_name -> maille.room.BlobAnswer
-	19, // 17: maille.room.RoomMessage.data_sync:type_name -> maille.room.DataSync
-	2,  // 18: maille.room.Roster.members:type_name -> maille.room.Member
-	20, // 19: maille.room.Member.info:type_name -> livekit.ParticipantInfo
-	3,  // 20: maille.room.Member.tracks:type_name -> maille.room.TrackFacts
-	21, // 21: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
-	22, // 22: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
-	23, // 23: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	2,  // 0: maille.room.RoomMessage.snapshot:type_name -> maille.room.Roster
+	2,  // 1: maille.room.RoomMessage.delta:type_name -> maille.room.Roster
+	10, // 2: maille.room.RoomMessage.digest:type_name -> maille.room.Digest
+	11, // 3: maille.room.RoomMessage.want:type_name -> maille.room.SnapshotRequest
+	17, // 4: maille.room.RoomMessage.data:type_name -> maille.room.Data
+	13, // 5: maille.room.RoomMessage.levels:type_name -> maille.room.Levels
+	14, // 6: maille.room.RoomMessage.qualities:type_name -> maille.room.Qualities
+	15, // 7: maille.room.RoomMessage.order:type_name -> maille.room.Order
+	16, // 8: maille.room.RoomMessage.bye:type_name -> maille.room.Bye
+	12, // 9: maille.room.RoomMessage.not_served:type_name -> maille.room.NotServed
+	7,  // 10: maille.room.RoomMessage.confirm:type_name -> maille.room.Confirm
+	8,  // 11: maille.room.RoomMessage.confirmed:type_name -> maille.room.Confirmed
+	18, // 12: maille.room.RoomMessage.parcel:type_name -> maille.room.Parcel
+	19, // 13: maille.room.RoomMessage.parcel_ack:type_name -> maille.room.ParcelAck
+	20, // 14: maille.room.RoomMessage.forward:type_name -> maille.room.Forward
+	21, // 15: maille.room.RoomMessage.data_demand:type_name -> maille.room.DataDemand
+	22, // 16: maille.room.RoomMessage.track_data:type_name -> maille.room.TrackData
+	23, // 17: maille.room.RoomMessage.blob_request:type_name -> maille.room.BlobRequest
+	24, // 18: maille.room.RoomMessage.blob_answer:type_name -> maille.room.BlobAnswer
+	25, // 19: maille.room.RoomMessage.data_sync:type_name -> maille.room.DataSync
+	3,  // 20: maille.room.Roster.members:type_name -> maille.room.Member
+	6,  // 21: maille.room.Roster.tombstones:type_name -> maille.room.Tombstone
+	26, // 22: maille.room.Member.info:type_name -> livekit.ParticipantInfo
+	9,  // 23: maille.room.Member.tracks:type_name -> maille.room.TrackFacts
+	27, // 24: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
+	4,  // 25: maille.room.Member.history:type_name -> maille.room.History
+	5,  // 26: maille.room.History.changes:type_name -> maille.room.Change
+	0,  // 27: maille.room.Change.field:type_name -> maille.room.Change.Field
+	3,  // 28: maille.room.Tombstone.member:type_name -> maille.room.Member
+	28, // 29: maille.room.Tombstone.reason:type_name -> livekit.DisconnectReason
+	6,  // 30: maille.room.Confirmed.superseding:type_name -> maille.room.Tombstone
+	29, // 31: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
+	30, // 32: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_room_room_proto_init() }
@@ -1118,6 +1700,8 @@ func file_room_room_proto_init() {
 		(*RoomMessage_Order)(nil),
 		(*RoomMessage_Bye)(nil),
 		(*RoomMessage_NotServed)(nil),
+		(*RoomMessage_Confirm)(nil),
+		(*RoomMessage_Confirmed)(nil),
 		(*RoomMessage_Parcel)(nil),
 		(*RoomMessage_ParcelAck)(nil),
 		(*RoomMessage_Forward)(nil),
@@ -1127,19 +1711,20 @@ func file_room_room_proto_init() {
 		(*RoomMessage_BlobAnswer)(nil),
 		(*RoomMessage_DataSync)(nil),
 	}
-	file_room_room_proto_msgTypes[9].OneofWrappers = []any{}
+	file_room_room_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_room_room_proto_rawDesc), len(file_room_room_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   11,
+			NumEnums:      1,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_room_room_proto_goTypes,
 		DependencyIndexes: file_room_room_proto_depIdxs,
+		EnumInfos:         file_room_room_proto_enumTypes,
 		MessageInfos:      file_room_room_proto_msgTypes,
 	}.Build()
 	File_room_room_proto = out.File
