@@ -78,13 +78,14 @@ func (v *server) Join(ctx context.Context, r *meshpb.JoinRequest) (*meshpb.JoinR
 		return nil, v.notLeader()
 	}
 	req, err := v.s.withDefaults(Request{
-		Room:     r.GetRoom(),
-		Region:   r.GetRegion(),
-		Settings: r.GetSettings(),
-		Entry:    r.GetEntry(),
-		Avoid:    r.GetAvoid(),
-		Existing: r.GetExisting(),
-		Sid:      r.GetSid(),
+		Room:      r.GetRoom(),
+		Region:    r.GetRegion(),
+		Settings:  r.GetSettings(),
+		Entry:     r.GetEntry(),
+		Avoid:     r.GetAvoid(),
+		Existing:  r.GetExisting(),
+		Sid:       r.GetSid(),
+		FormerSid: r.GetFormerSid(),
 	})
 	if err != nil {
 		return nil, Status(err)
@@ -138,6 +139,7 @@ func (v *server) Status(ctx context.Context, r *meshpb.StatusRequest) (*meshpb.S
 		Leader:      l.Leader(),
 		Applied:     l.Applied(),
 		Format:      state.Format,
+		Stopping:    v.s.stopping.Load(),
 		Promised:    v.s.promise.request(r.GetStarter(), v.s.now()),
 	}
 	for _, m := range l.Servers() {

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,14 +24,33 @@ func (s *Service) Join(ctx context.Context, req Request) (Assignment, error) {
 	if err != nil {
 		return Assignment{}, err
 	}
-	a, err := s.join(ctx, req)
+	a, err := s.joinOnce(ctx, req, s.room(req).GetSid())
+	if errors.Is(err, ErrNotFound) && !req.Existing && req.FormerSid == "" { // the room has just been deleted
+		req.DeletedSid = s.log.State().Room(req.Room).GetSid()
+		a, err = s.joinOnce(ctx, req, "")
+	}
 	if err != nil {
 		return Assignment{}, err
 	}
 	return s.enforceRegions(ctx, a, req)
 }
 
-func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
+// room returns this node's record of the requested room, or nil if there is none or the room was deleted.
+func (s *Service) room(req Request) *meshpb.Room {
+	st := s.log.State()
+	if room := st.Room(req.Room); room != nil && room.Sid != req.DeletedSid && !st.RoomDeleted(room.Sid) {
+		return room
+	}
+	return nil
+}
+
+// joinOnce handles a join for one instance of the room: the one that this node knows, or a new one. All its calls to the
+// leader name that instance, so that a call that a partition delays until after a deletion does not recreate the room.
+func (s *Service) joinOnce(ctx context.Context, req Request, knownSid string) (Assignment, error) {
+	req.Sid = cmp.Or(req.Sid, s.cfg.NewSid())
+	if !req.Existing {
+		req.knownSid = knownSid
+	}
 	if a, ok := s.joinLocally(req); ok {
 		return a, nil
 	}
@@ -72,7 +92,7 @@ func (s *Service) join(ctx context.Context, req Request) (Assignment, error) {
 // node is busy or may be the next to restart, the join is left to the leader, which may choose another node in the
 // region.
 func (s *Service) joinLocally(req Request) (Assignment, bool) {
-	room := s.log.State().Room(req.Room)
+	room := s.room(req)
 	if room == nil {
 		return Assignment{}, false
 	}
@@ -89,7 +109,7 @@ func (s *Service) joinLocally(req Request) (Assignment, bool) {
 
 // joinWithoutQuorum selects a node for an existing room while there is no leader to commit the assignment.
 func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
-	room := s.log.State().Room(req.Room)
+	room := s.room(req)
 	if room == nil {
 		return Assignment{}, false
 	}
@@ -109,13 +129,13 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 // node layer merges rooms with the same name once their nodes can reach each other.
 func (s *Service) openProvisional(req Request) (Assignment, bool) {
 	self, ok := s.view().Node(s.cfg.Self)
-	if !req.Provisional || req.Existing || req.Entry != s.cfg.Self || s.log.State().Room(req.Room) != nil || !ok ||
+	if !req.Provisional || req.Existing || req.Entry != s.cfg.Self || s.room(req) != nil || !ok ||
 		self.State != view.Serving || slices.Contains(req.Avoid, self.Name) || !state.Allowed(req.Settings, self.Region) {
 		return Assignment{}, false
 	}
 	s.logger.Warn("no quorum: opening a provisional room", "room", req.Room)
 	a := s.assign(&meshpb.Room{
-		Name: req.Room, Sid: s.cfg.NewSid(), CreatedMs: s.now().UnixMilli(), Settings: proto.CloneOf(req.Settings),
+		Name: req.Room, Sid: cmp.Or(req.FormerSid, req.Sid), CreatedMs: s.now().UnixMilli(), Settings: proto.CloneOf(req.Settings),
 		Serving: map[string]*meshpb.NodeList{self.Region: {Nodes: []string{self.Name}}},
 	}, self.Name, self.Region)
 	a.Created = true
@@ -128,14 +148,15 @@ func (s *Service) askLeader(ctx context.Context, to route, req Request) (Assignm
 		return s.joinAsLeader(ctx, req)
 	}
 	res, err := s.cfg.Forward.Join(ctx, to.node, &meshpb.JoinRequest{
-		Room:     req.Room,
-		Region:   req.Region,
-		Settings: req.Settings,
-		Entry:    req.Entry,
-		Avoid:    req.Avoid,
-		Sid:      req.Sid,
-		Existing: req.Existing,
-		Relay:    to.relay,
+		Room:      req.Room,
+		Region:    req.Region,
+		Settings:  req.Settings,
+		Entry:     req.Entry,
+		Avoid:     req.Avoid,
+		Sid:       req.Sid,
+		Existing:  req.Existing,
+		FormerSid: cmp.Or(req.FormerSid, req.knownSid),
+		Relay:     to.relay,
 	})
 	if err != nil {
 		return Assignment{}, err
@@ -162,14 +183,19 @@ func (s *Service) joinAsLeader(ctx context.Context, req Request) (Assignment, er
 const maxDecideAttempts = 3
 
 func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err error) {
-	if req.Existing && s.log.State().Room(req.Room) == nil {
-		if err := s.log.Settle(ctx); err != nil {
-			return Assignment{}, toError(err)
-		}
-	}
 	for range maxDecideAttempts {
+		if err := s.checkNotDeleted(ctx, req.FormerSid); err != nil {
+			return Assignment{}, err
+		}
 		st := s.log.State()
 		room := st.Room(req.Room)
+		if st.RoomDeleted(room.GetSid()) { // the name is free as soon as the tombstone is committed
+			if _, err := s.log.Apply(ctx, CloseCommand(room)); err != nil {
+				return Assignment{}, toError(err)
+			}
+			err = ErrStaleEpoch
+			continue
+		}
 		if room == nil && req.Existing {
 			return Assignment{}, &Error{Kind: meshpb.Error_NOT_FOUND, Message: fmt.Sprintf("requested room does not exist: %q", req.Room)}
 		}
@@ -193,7 +219,9 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 			a.Created, a.index = res.GetCreated(), res.GetIndex()
 			return a, nil
 		}
-		if !errors.Is(err, ErrRegionNotAllowed) && !errors.Is(err, ErrNoNode) && !errors.Is(err, ErrStaleEpoch) {
+		if errors.Is(err, ErrNotFound) { // closed concurrently
+			err = ErrStaleEpoch
+		} else if !errors.Is(err, ErrRegionNotAllowed) && !errors.Is(err, ErrNoNode) && !errors.Is(err, ErrStaleEpoch) {
 			break
 		}
 	}
@@ -204,7 +232,7 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 // command is in flight, so a request for an existing room names the room's epoch instead.
 func (s *Service) commandFor(req Request, room *meshpb.Room, region, node string) *meshpb.Command {
 	cmd := &meshpb.Command{NowMs: s.now().UnixMilli()}
-	if req.Existing {
+	if room != nil {
 		cmd.Body = &meshpb.Command_ServeRoom{ServeRoom: &meshpb.ServeRoom{Name: req.Room, Epoch: room.GetEpoch(), Region: region, Node: node}}
 		return cmd
 	}

@@ -233,7 +233,7 @@ func TestNodeCommands(t *testing.T) {
 }
 
 // Servers are written as "name[/incarnation][*]", where * marks a voter. The view is written as
-// "name:region[/incarnation][!][-]", where ! marks a node that is not eligible to vote and - marks a node that left.
+// "name:region[/incarnation][!][-]", where ! marks a node that is stopping and - marks a node that left.
 // Unless a case specifies otherwise, all nodes have been alive for an hour and have the full log.
 func TestNextMembershipChange(t *testing.T) {
 	cases := []struct {
@@ -259,7 +259,12 @@ func TestNextMembershipChange(t *testing.T) {
 		{name: "three nodes: all vote", servers: "a* b c", view: "a:p b:l c:m", want: "promote b"},
 		{name: "a node with a new store: its old server is removed first", servers: "a* b/i1* c*", view: "a:p b:l/i2 c:m d:p", want: "remove b"},
 		{name: "then the new server is added", servers: "a* c*", view: "a:p b:l/i2 c:m", want: "add b"},
-		{name: "left", servers: "a* b* c*", view: "a:p b:l- c:m", want: "remove b"},
+		{name: "one of three left: it keeps its vote", servers: "a* b* c*", view: "a:p b:l- c:m"},
+		{name: "one of four left: it is replaced", servers: "a* b* c* d", view: "a:p b:l- c:m d:p", want: "promote d"},
+		{name: "a non-voter that left is removed", servers: "a* b c* d*", view: "a:p b:l- c:m d:p", want: "remove b"},
+		{name: "a stopping leader of three", servers: "a* b* c*", view: "a:p! b:l c:m", want: "transfer b"},
+		{name: "the only voter of two nodes stops", servers: "a* b", view: "a:p! b:l"},
+		{name: "nearly all stop", servers: "a* b* c* d* e*", view: "a:p b:l! c:m! d:p! e:l!"},
 		{name: "left while another voter is missing", servers: "a* b* c*", view: "a:p b:l-", gone: map[string]time.Duration{"c": time.Second}},
 		{name: "the same, as a new leader sees it", servers: "a* b* c*", view: "a:p b:l-", gone: map[string]time.Duration{"c": 0}},
 		{name: "a short absence changes nothing", servers: "a* b* c* d", view: "a:p b:l d:p", gone: map[string]time.Duration{"c": 10 * time.Second}},
@@ -268,8 +273,9 @@ func TestNextMembershipChange(t *testing.T) {
 		{name: "without a replacement it keeps its vote", servers: "a* b* c*", view: "a:p b:l", gone: map[string]time.Duration{"c": time.Hour}},
 		{name: "missing for a day", servers: "a* b* c*", view: "a:p b:l", gone: map[string]time.Duration{"c": removeAfter}, want: "remove c"},
 		{name: "not removed if the rest has no majority", servers: "a* b* c*", view: "a:p", gone: map[string]time.Duration{"b": removeAfter, "c": removeAfter}},
-		{name: "a leader does not demote itself", servers: "a* b* c* d* e* f*", view: "a:p! b:l c:m d:p e:l f:m"},
-		{name: "new voters are added before others lose their vote", servers: "a* b* c* d e f", view: "a:p b:p c:p! d:l e:m f:m", young: "d e f"},
+		{name: "a leader does not demote itself", servers: "a* b* c* d* e* f*", view: "a:p! b:l c:m d:p e:l f:m", want: "transfer b"},
+		{name: "new voters are added before others lose their vote", servers: "a* b* c* d e f", view: "a:p b:p c:p d:l e:m f:m", young: "d e f"},
+		{name: "a handover does not wait for them to settle", servers: "a* b* c* d", view: "a:p b:p c:p! d:l", young: "d", want: "promote d"},
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {

@@ -16,6 +16,9 @@ const (
 	// maxVoters limits the number of voters, because every commit waits for a majority. With five voters a commit waits
 	// for the third-fastest server; with seven it would wait for the fourth-fastest.
 	maxVoters = 5
+	// minVoters is the number below which stopping nodes does not shrink the voters. With fewer, a single disk would hold
+	// the only copy of a commit, and the cluster could not restart without that one node.
+	minVoters = 3
 	// settleTime is how long a node must have been visible in gossip before it may become a voter.
 	settleTime = 10 * time.Second
 	// maxLag is the maximum number of log entries by which a server may trail the leader when it is promoted to voter.
@@ -35,6 +38,10 @@ type membershipChange struct {
 }
 
 // membership holds the inputs from which the next membership change is computed.
+//
+// hashicorp/raft-autopilot does not fit here: it reacts only once a server has failed or left, which is too late when a
+// majority stops together, and its built-in promoter makes every server a voter, so the choice by region would remain
+// ours. minVoters and settleTime correspond to its MinQuorum and ServerStabilizationTime.
 type membership struct {
 	self     string
 	applied  uint64 // last log index that the leader applied
@@ -45,7 +52,7 @@ type membership struct {
 }
 
 // removed reports whether an operator has removed the named node from the cluster. It is called for nodes that are
-// missing from gossip.
+// not running. The leader itself records a departure only after the node has lost its vote.
 func (m membership) removed(name string) bool {
 	return m.recorded != nil && m.recorded.Node(name).GetState() == meshpb.NodeState_NODE_STATE_LEFT
 }
@@ -60,11 +67,11 @@ func (m membership) next() (membershipChange, bool) {
 		}
 		n, ok := m.view.Node(s.Name)
 		switch {
-		case ok && n.State == view.Left && m.quorumWithout(s): // otherwise its vote is needed when it restarts
+		case m.left(s.Name) && !s.Voter: // nextVoter decides whether the cluster can do without its vote
 			return membershipChange{Log.RemoveServer, "remove", s, "left"}, true
 		case ok && n.Incarnation != "" && n.Incarnation != s.Incarnation:
 			return membershipChange{Log.RemoveServer, "remove", s, "restarted with a new store"}, true
-		case !ok && m.removed(s.Name) && m.quorumWithout(s):
+		case !m.running(s.Name) && m.removed(s.Name) && m.quorumWithout(s):
 			return membershipChange{Log.RemoveServer, "remove", s, "removed by an operator"}, true
 		case !ok && m.observed.missingFor(s.Name) >= removeAfter && m.quorumWithout(s):
 			return membershipChange{Log.RemoveServer, "remove", s, "missing for too long"}, true
@@ -78,38 +85,96 @@ func (m membership) next() (membershipChange, bool) {
 	return m.nextVoter()
 }
 
+// nextVoter returns the next step towards wantedVoters. Promotions come first, and running voters are demoted last, so
+// that no step lowers the number of failures that the cluster tolerates.
 func (m membership) nextVoter() (membershipChange, bool) {
 	want := m.wantedVoters()
+	if countFunc(want, m.staying) <= len(want)/2 {
+		return membershipChange{}, false // the quorum is lost either way, and returns with any majority of today's voters
+	}
 	complete := true
+	var surplus []consensus.Server
 	for _, s := range m.servers {
-		if s.Voter || !slices.Contains(want, s.Name) {
-			continue
-		}
-		complete = false
-		if m.ready(s) {
-			return membershipChange{Log.AddVoter, "promote", s, "spreads the voters across regions"}, true
+		switch wanted := slices.Contains(want, s.Name); {
+		case wanted && !s.Voter && m.ready(s):
+			return membershipChange{Log.AddVoter, "promote", s, "replaces a voter, or spreads the voters across regions"}, true
+		case wanted && !s.Voter:
+			complete = false
+		case !wanted && s.Voter && s.Name != m.self:
+			surplus = append(surplus, s)
 		}
 	}
 	if !complete {
 		return membershipChange{}, false // demoting now would leave too few voters
 	}
-	for _, s := range m.servers {
-		if s.Voter && s.Name != m.self && !slices.Contains(want, s.Name) {
-			return membershipChange{Log.Demote, "demote", s, "other servers spread the voters better across regions"}, true
+	for _, s := range surplus {
+		if !m.staying(s.Name) && m.quorumWithout(s) {
+			return membershipChange{Log.Demote, "demote", s, "is stopping or not running"}, true
 		}
 	}
+	for _, s := range m.servers {
+		if !m.staying(m.self) && m.staying(s.Name) && slices.Contains(want, s.Name) {
+			return membershipChange{Log.Transfer, "transfer", s, "the leader is stopping"}, true
+		}
+	}
+	if len(surplus) > 0 {
+		return membershipChange{Log.Demote, "demote", surplus[0], "other servers spread the voters better across regions"}, true
+	}
 	return membershipChange{}, false
+}
+
+func countFunc[T any](all []T, match func(T) bool) (n int) {
+	for _, t := range all {
+		if match(t) {
+			n++
+		}
+	}
+	return n
+}
+
+// running reports whether a node takes part in Raft, even if it is stopping.
+func (m membership) running(name string) bool {
+	n, ok := m.view.Node(name)
+	return ok && n.State != view.Left
+}
+
+// staying reports whether a node is running and has not started to resign.
+func (m membership) staying(name string) bool {
+	n, _ := m.view.Node(name)
+	return m.running(name) && n.Voter
+}
+
+// left reports whether a node has shut down cleanly.
+func (m membership) left(name string) bool {
+	if n, ok := m.view.Node(name); ok {
+		return n.State == view.Left
+	}
+	return m.observed.presences[name].left
+}
+
+// stopped reports whether a node has started or finished a clean shutdown.
+func (m membership) stopped(name string) bool {
+	return m.left(name) || m.running(name) && !m.staying(name)
+}
+
+// handingOver reports whether a stopped node still has a vote.
+func (m membership) handingOver() bool {
+	return slices.ContainsFunc(m.servers, func(s consensus.Server) bool { return s.Voter && m.stopped(s.Name) })
+}
+
+func (m membership) votes(name string) bool {
+	return slices.ContainsFunc(m.servers, func(s consensus.Server) bool { return s.Voter && s.Name == name })
 }
 
 func (m membership) has(name string) bool {
 	return slices.ContainsFunc(m.servers, func(s consensus.Server) bool { return s.Name == name })
 }
 
-// ready reports whether a server may become a voter now.
+// ready reports whether a server may become a voter now. A handover cannot wait for settleTime.
 func (m membership) ready(s consensus.Server) bool {
 	rep, ok := m.observed.nodeReports[s.Name]
 	return ok && fresh(rep.at, m.observed.now, reportTTL) && rep.incarnation == s.Incarnation &&
-		rep.applied+maxLag >= m.applied && m.observed.presentFor(s.Name) >= settleTime
+		rep.applied+maxLag >= m.applied && (m.observed.presentFor(s.Name) >= settleTime || m.handingOver())
 }
 
 // quorumWithout reports whether a majority of the voters other than s is alive.
@@ -118,7 +183,7 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 	for _, o := range m.servers {
 		if o.Voter && o.Name != s.Name {
 			voters++
-			if n, ok := m.view.Node(o.Name); ok && n.State != view.Left {
+			if m.running(o.Name) {
 				alive++
 			}
 		}
@@ -129,28 +194,38 @@ func (m membership) quorumWithout(s consensus.Server) bool {
 // wantedVoters returns the desired set of voters: an odd number of servers, at most maxVoters, spread across the
 // regions. It prefers live servers and, among those, current voters. Missing voters still count toward the size of the
 // set, so that losing a node does not leave the cluster with fewer voters and lower fault tolerance.
+// Stopped voters count only toward minVoters.
 func (m membership) wantedVoters() []string {
-	var in, out []voter
+	voters := countFunc(m.servers, func(s consensus.Server) bool { return s.Voter })
+	handover := m.handingOver()
+	// A briefly missing voter keeps its place, unless the set is changing anyway.
+	changing := handover || voters%2 == 0 || voters > maxVoters
+	var (
+		candidates       []voter
+		missing, stopped []string
+	)
 	for _, s := range m.servers {
-		n, ok := m.view.Node(s.Name)
-		v := voter{name: s.Name, region: n.Region, votes: s.Voter}
+		n, _ := m.view.Node(s.Name)
 		switch {
-		case ok && !n.Voter:
-		case ok || m.observed.missingFor(s.Name) < replaceVoterAfter:
-			in = append(in, v)
-		case s.Voter:
-			out = append(out, v)
+		case !s.Voter && (!m.staying(s.Name) || handover && !m.ready(s)):
+		case m.stopped(s.Name) && voters > 1:
+			stopped = append(stopped, s.Name)
+		case m.running(s.Name) || !changing && m.observed.missingFor(s.Name) < replaceVoterAfter:
+			region := n.Region
+			if region == "" && m.recorded != nil {
+				region = m.recorded.Node(s.Name).GetRegion()
+			}
+			candidates = append(candidates, voter{name: s.Name, region: region, votes: s.Voter, leads: s.Name == m.self})
+		default:
+			missing = append(missing, s.Name)
 		}
 	}
-	count := oddVoterCount(len(in) + len(out))
-	want := spreadVoters(in, count)
-	for _, v := range out {
-		if len(want) < count {
-			want = append(want, v.name)
-		}
+	members := len(candidates) + len(missing)
+	size := oddVoterCount(max(members, min(members+len(stopped), minVoters)))
+	if len(candidates) <= size/2 && handover {
+		size = min(size, minVoters) // a smaller set may still have a majority
 	}
-	slices.Sort(want)
-	return want
+	return slices.Concat(spreadVoters(candidates, size), missing, stopped)[:size]
 }
 
 func oddVoterCount(n int) int {
@@ -163,19 +238,23 @@ func oddVoterCount(n int) int {
 
 type voter struct {
 	name, region string
-	votes        bool
+	votes, leads bool
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
 }
 
 // spreadVoters selects up to count names, round-robin across the regions.
 func spreadVoters(from []voter, count int) []string {
 	slices.SortFunc(from, func(a, b voter) int {
-		if a.votes != b.votes {
-			if a.votes {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a.name, b.name)
+		return cmp.Or(trueFirst(a.votes, b.votes), trueFirst(a.leads, b.leads), cmp.Compare(a.name, b.name))
 	})
 	var out []string
 	taken := make([]bool, len(from))

@@ -41,6 +41,7 @@ type presence struct {
 	incarnation  string
 	presentSince time.Time // when this incarnation appeared; reset when a missing node returns
 	missingSince time.Time // when the node disappeared; zero while it is alive
+	left         bool      // the node announced a clean shutdown
 }
 
 func newObservations() observations {
@@ -106,8 +107,8 @@ func (o *observations) update(v view.Snapshot, st *state.State, known []string, 
 func (o *observations) updatePresences(v view.Snapshot, known []string, now time.Time) {
 	for _, n := range v.Nodes {
 		old, ok := o.presences[n.Name]
-		if !ok || !old.missingSince.IsZero() || old.incarnation != n.Incarnation {
-			o.presences[n.Name] = presence{incarnation: n.Incarnation, presentSince: now}
+		if !ok || !old.missingSince.IsZero() || old.incarnation != n.Incarnation || old.left != (n.State == view.Left) {
+			o.presences[n.Name] = presence{incarnation: n.Incarnation, presentSince: now, left: n.State == view.Left}
 		}
 	}
 	for _, name := range known {

@@ -20,6 +20,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"maille/mesh/view"
 	"maille/placement/consensus"
 	"maille/placement/policy"
@@ -37,6 +39,11 @@ type Request struct {
 	Entry    string   // node that the participant connected to; "" means this node
 	Avoid    []string // nodes that just failed to serve the participant
 	Sid      string   // SID to use if the room is created; usually "", which generates a random one
+	// FormerSid is the room from which a client is reconnecting. If the leader knows that it was deleted, the request fails
+	// with ErrNotFound. A provisional room gets this SID, so that a deletion of which this node learns later applies to it.
+	FormerSid string
+	// DeletedSid is a deleted room that this node's Raft state may still contain. Its record is ignored.
+	DeletedSid string
 	// Existing makes the request fail with ErrNotFound instead of creating the room. A leader of an older release
 	// ignores it.
 	Existing bool
@@ -50,6 +57,8 @@ type Request struct {
 	// Resume falls back to the SkipLeader behaviour as soon as a call to the leader fails. Clients can reconnect before
 	// the leader's failure is detected, in which case SkipLeader is not set.
 	Resume bool
+
+	knownSid string // takes the place of an empty FormerSid at the leader; see joinOnce
 }
 
 // Assignment is the result of a Request. Record is shared and must not be modified. Epoch is 0 if the room is
@@ -148,6 +157,9 @@ type Service struct {
 	promise      promise
 	// largeWrite holds a token while the leader commits the settings of a large room; see propose.
 	largeWrite chan struct{}
+	// updates is a read-write lock for the leader's UpdateRoom commands; see propose.
+	updates  *semaphore.Weighted
+	stopping atomic.Bool // set by Resign
 	// waiting holds the reason why this node is not in a cluster yet. It is nil once the node has joined.
 	waiting atomic.Pointer[string]
 	// unverified tracks new nodes that failed identity verification. Only leadLoop uses it.
@@ -194,6 +206,7 @@ func New(cfg Config) (*Service, error) {
 		logger:       cfg.Logger,
 		observations: newObservations(),
 		largeWrite:   make(chan struct{}, 1),
+		updates:      semaphore.NewWeighted(exclusive),
 		unverified:   map[string]failedAttempt{},
 		pending:      map[string]pendingAssignment{},
 	}, nil

@@ -2,6 +2,7 @@ package placement
 
 import (
 	"context"
+	"math"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,11 +19,30 @@ func (s *Service) propose(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 		settings *meshpb.RoomSettings
 	)
 	open, update := cmd.GetOpenRoom(), cmd.GetUpdateRoom()
+	if open != nil {
+		if err := s.checkNotDeleted(ctx, open.Sid); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case open != nil && s.log.State().Room(open.Name) == nil: // Apply ignores the settings for an existing room
 		name, settings = open.Name, open.Settings
 	case update != nil:
-		name, settings = update.Name, update.Settings
+		weight := int64(1)
+		if update.RegionsOnly { // it copies the current settings, so no other update may be in flight
+			weight = exclusive
+		}
+		if err := s.updates.Acquire(ctx, weight); err != nil {
+			return nil, err
+		}
+		defer s.updates.Release(weight)
+		if update.RegionsOnly {
+			if err := s.log.Settle(ctx); err != nil {
+				return nil, err
+			}
+			cmd = keepSettings(s.log.State().Room(update.Name), cmd)
+		}
+		name, settings = update.Name, cmd.GetUpdateRoom().Settings
 	default:
 		return s.log.Apply(ctx, cmd)
 	}
@@ -45,6 +65,33 @@ func (s *Service) propose(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 		return nil, &Error{Kind: meshpb.Error_FULL, Message: err.Error()}
 	}
 	return s.log.Apply(ctx, cmd)
+}
+
+// exclusive is the weight that excludes all other holders of Service.updates.
+const exclusive = math.MaxInt32
+
+// checkNotDeleted returns ErrNotFound if a SID has a tombstone. Only the leader calls it.
+func (s *Service) checkNotDeleted(ctx context.Context, sid string) error {
+	if err := s.log.Settle(ctx); err != nil {
+		return toError(err)
+	}
+	if s.log.State().RoomDeleted(sid) {
+		return &Error{Kind: meshpb.Error_NOT_FOUND, Message: "requested room does not exist: " + sid + " was deleted"}
+	}
+	return nil
+}
+
+// keepSettings returns an UpdateRoom command that changes only the room's allowed regions. Its sender may not have seen
+// the latest metadata.
+func keepSettings(room *meshpb.Room, cmd *meshpb.Command) *meshpb.Command {
+	if room.GetSettings() == nil {
+		return cmd
+	}
+	cmd = proto.CloneOf(cmd)
+	update, settings := cmd.GetUpdateRoom(), proto.CloneOf(room.Settings)
+	settings.AllowedRegions = update.Settings.GetAllowedRegions()
+	update.Settings = settings
+	return cmd
 }
 
 // keepRegions returns an UpdateRoom command that does not lift the room's region limit. An update replaces all settings,

@@ -31,7 +31,7 @@ func (s *Service) applyRegionLimits(req Request) (Request, error) {
 			req.Settings.AllowedRegions = allowed
 		}
 	}
-	if _, ok := state.Common(s.log.State().Room(req.Room).GetSettings().GetAllowedRegions(), asked); !ok {
+	if _, ok := state.Common(s.room(req).GetSettings().GetAllowedRegions(), asked); !ok {
 		return req, Elsewhere(req.Room, asked)
 	}
 	return req, nil
@@ -41,7 +41,7 @@ func (s *Service) applyRegionLimits(req Request) (Request, error) {
 func (s *Service) Check(req Request) error {
 	req, err := s.withDefaults(req)
 	if err == nil {
-		_, err = policy.Join(s.view(), s.log.State().Room(req.Room), s.policyRequest(req))
+		_, err = policy.Join(s.view(), s.room(req), s.policyRequest(req))
 	}
 	if err != nil {
 		return toError(err)
@@ -66,7 +66,7 @@ func (s *Service) enforceRegions(ctx context.Context, a Assignment, req Request)
 		return Assignment{}, Elsewhere(req.Room, asked)
 	}
 	res, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{
-		Name: a.Room, Epoch: a.Epoch, Settings: settings,
+		Name: a.Room, Epoch: a.Epoch, Settings: settings, RegionsOnly: true,
 	}}})
 	switch {
 	case errors.Is(err, ErrRegionNotAllowed):

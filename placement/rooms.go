@@ -37,14 +37,12 @@ func roomCommands(st *state.State, o observed) []*meshpb.Command {
 		if len(out) >= maxCommands {
 			return out
 		}
-		if canClose(room, o) {
-			out = append(out, &meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{
-				Name: room.GetName(), Epoch: room.GetEpoch(),
-			}}})
+		if canClose(room, o) || st.RoomDeleted(room.GetSid()) { // the deleting node can fail after writing the tombstone
+			out = append(out, CloseCommand(room))
 			continue
 		}
 		for _, node := range state.ServingNodes(room) {
-			if o.missingFor(node) >= holdDown || idle(room, node, o) {
+			if o.missingFor(node) >= holdDown || o.presences[node].left || idle(room, node, o) {
 				out = append(out, &meshpb.Command{Body: &meshpb.Command_UnserveRoom{UnserveRoom: &meshpb.UnserveRoom{
 					Name: room.GetName(), Epoch: room.GetEpoch(), Node: node,
 				}}})
@@ -52,6 +50,11 @@ func roomCommands(st *state.State, o observed) []*meshpb.Command {
 		}
 	}
 	return out
+}
+
+// CloseCommand returns the command that removes a room from the Raft state.
+func CloseCommand(room *meshpb.Room) *meshpb.Command {
+	return &meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{Name: room.GetName(), Epoch: room.GetEpoch()}}}
 }
 
 // canClose reports whether a room can be closed. Every serving node must have reported recently, for the current epoch,
@@ -66,7 +69,7 @@ func canClose(room *meshpb.Room, o observed) bool {
 		// No node serves the room any more. Its participants may reconnect, so it stays open
 		// for a while.
 		since, ok := o.unservedSince[room.GetEpoch()]
-		return ok && o.now.Sub(since) >= max(departureTimeout(room), joinGrace)
+		return ok && o.now.Sub(since) >= max(departureTimeout(room), joinGrace) && !o.awaitsFirstJoin(room, since)
 	}
 	empty := time.Duration(1<<63 - 1)
 	visited := false
@@ -82,6 +85,20 @@ func canClose(room *meshpb.Room, o observed) bool {
 		return empty >= departureTimeout(room)
 	}
 	return empty >= emptyTimeout(room)
+}
+
+// awaitsFirstJoin reports whether a room that has lost its nodes is still within the empty timeout that CreateRoom promised.
+func (o observed) awaitsFirstJoin(room *meshpb.Room, unservedSince time.Time) bool {
+	age := max(o.now.Sub(time.UnixMilli(room.GetCreatedMs())), o.now.Sub(unservedSince)) // CreatedMs is from another clock
+	if !room.GetSettings().GetCreatedByApi() || age >= emptyTimeout(room) {
+		return false
+	}
+	for _, rep := range o.nodeReports {
+		if r := rep.rooms[room.GetName()]; r.GetEpoch() == room.GetEpoch() && r.GetVisited() {
+			return false
+		}
+	}
+	return true
 }
 
 // emptyFor returns how long room has had no human participants on node, and whether it ever had any there. ok is false

@@ -40,17 +40,17 @@ func (s *Service) leadLoop(ctx context.Context) {
 	wasLeader := false
 	var since time.Time // when a better leader candidate appeared, or when this node became leader
 	for {
-		isLeader, added := s.log.IsLeader(), false
+		isLeader, changed := s.log.IsLeader(), false
 		if isLeader {
 			if !wasLeader {
 				s.observations.reset()
 				clear(s.unverified)
 				since = s.now()
 			}
-			since, added = s.maintain(ctx, since)
+			since, changed = s.maintain(ctx, since)
 		}
 		wasLeader = isLeader
-		if added { // at one server per interval, the last node of a large cluster would wait minutes for the log
+		if changed { // at one server per interval, the last node of a large cluster would wait minutes for the log
 			continue
 		}
 		changes := s.log.Changes()
@@ -65,8 +65,8 @@ func (s *Service) leadLoop(ctx context.Context) {
 
 // maintain runs one maintenance round. It makes at most one Raft membership change, and any node and room changes that
 // are due. betterSince is the time at which a better leader candidate appeared; maintain returns its updated value,
-// and whether it has added a server.
-func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since time.Time, added bool) {
+// and whether it has changed the membership.
+func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since time.Time, changed bool) {
 	v, st, now := s.cfg.View(), s.log.State(), s.now()
 	servers := s.log.Servers()
 	var known []string
@@ -78,17 +78,16 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since ti
 
 	m := membership{self: s.cfg.Self, applied: s.log.Applied(), servers: servers, view: v, observed: o, recorded: st}
 	s.commit(ctx, slices.DeleteFunc(nodeCommands(v, st, o), func(cmd *meshpb.Command) bool {
+		if set := cmd.GetSetNode(); set.GetState() == meshpb.NodeState_NODE_STATE_LEFT {
+			return m.votes(set.Node) // see membership.removed
+		}
 		left := cmd.GetForgetNode()
 		return left != nil && m.has(left.Node) // keep the record until the node's Raft server has been removed
 	})...)
 	s.checkMissing(ctx, st, &o)
 	s.commit(ctx, roomCommands(st, o)...)
 	if step, ok := s.nextChange(ctx, m); ok {
-		err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
-			return step.apply(s.log, ctx, step.server.Name, step.server.Incarnation)
-		})
-		s.logger.Info("changing raft membership", "do", step.action, "peer", step.server.Name, "why", step.reason, "err", err)
-		return now, err == nil && step.action == "add"
+		return now, s.change(ctx, step) == nil
 	}
 	if cmd := formatCommand(st, servers, o); cmd != nil {
 		s.logger.Info("all nodes are ready; switching the store format", "format", state.Format)
@@ -104,6 +103,15 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since ti
 		return now, false
 	}
 	return betterSince, false
+}
+
+// change commits one membership change.
+func (s *Service) change(ctx context.Context, step membershipChange) error {
+	err := s.withCommitTimeout(ctx, func(ctx context.Context) error {
+		return step.apply(s.log, ctx, step.server.Name, step.server.Incarnation)
+	})
+	s.logger.Info("changing raft membership", "do", step.action, "peer", step.server.Name, "why", step.reason, "err", err)
+	return err
 }
 
 // checkMissing probes nodes that have been missing from gossip for holdDown, before they are removed from their rooms.
@@ -147,7 +155,7 @@ func nodeCommands(v view.Snapshot, st *state.State, o observed) []*meshpb.Comman
 			continue
 		}
 		switch left := rec.GetState() == meshpb.NodeState_NODE_STATE_LEFT; {
-		case !left && o.missingFor(rec.GetName()) >= removeAfter:
+		case !left && (o.presences[rec.GetName()].left || o.missingFor(rec.GetName()) >= removeAfter):
 			set(rec.GetName(), rec.GetIncarnation(), rec.GetRegion(), meshpb.NodeState_NODE_STATE_LEFT)
 		case left && o.missingFor(rec.GetName()) >= holdDown:
 			out = append(out, &meshpb.Command{Body: &meshpb.Command_ForgetNode{ForgetNode: &meshpb.ForgetNode{Node: rec.GetName()}}})

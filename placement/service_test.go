@@ -45,6 +45,8 @@ func (l *fakeLog) State() *state.State         { l.mu.Lock(); defer l.mu.Unlock(
 func (l *fakeLog) Leader() string              { l.mu.Lock(); defer l.mu.Unlock(); return l.leader }
 func (l *fakeLog) IsLeader() bool              { return l.Leader() == l.self }
 
+func (l *fakeLog) Settle(context.Context) error { return nil }
+
 func (l *fakeLog) Leaderless() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"context"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -36,6 +37,9 @@ const (
 // *Error. The leader sets the command's timestamp. Submit returns within 5 s, after this node has also applied the
 // command or has given up waiting for it.
 func (s *Service) Submit(ctx context.Context, cmd *meshpb.Command) (*meshpb.Result, error) {
+	if cmd.GetUpdateRoom() != nil || cmd.GetWriteEntries().GetOverwrite() { // applied twice, these would undo later writes
+		cmd = &meshpb.Command{Id: cmp.Or(cmd.Id, rand.Uint64()), Body: cmd.Body}
+	}
 	var res *meshpb.Result
 	err := s.withLeader(ctx, func(ctx context.Context, to route) (err error) {
 		res, err = s.submitTo(ctx, to, cmd)
@@ -222,7 +226,7 @@ func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resul
 	if cmd.GetWriteEntries() != nil && s.log.State().Format() < 2 {
 		return nil, &Error{Kind: meshpb.Error_INVALID, Message: "the cluster still uses store format 1"}
 	}
-	res, err := s.propose(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Body: cmd.GetBody()})
+	res, err := s.propose(ctx, &meshpb.Command{NowMs: s.now().UnixMilli(), Id: cmd.GetId(), Body: cmd.GetBody()})
 	if err != nil {
 		return nil, toError(err)
 	}

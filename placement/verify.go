@@ -3,12 +3,16 @@ package placement
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"maille/mesh/view"
 	"maille/placement/consensus"
+	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"
+	"maille/relay/fault"
 )
 
 // verifyBackoff spaces the attempts to verify a node, which may have just started and not respond yet. Each attempt can
@@ -25,9 +29,13 @@ type failedAttempt struct {
 // before adding a node the leader calls it over a connection that verifies its certificate. Each call to nextChange
 // verifies at most one new node.
 func (s *Service) nextChange(ctx context.Context, m membership) (membershipChange, bool) {
-	asked := false
+	asked, probed := false, false
 	for {
 		next, ok := m.next()
+		if ok && !probed && (next.server.Voter || next.action == "promote") {
+			m, probed = s.probe(ctx, m), true
+			continue
+		}
 		if !ok || next.action != "add" {
 			return next, ok
 		}
@@ -56,4 +64,33 @@ func (s *Service) verify(ctx context.Context, c consensus.Server) bool {
 		s.logger.Warn("not adding a node known from gossip: it could not be verified", "peer", c.Name, "err", err)
 	}
 	return err == nil
+}
+
+// probeTimeout is how long a server may take to answer before a change of the voters. It exceeds maxRTT.
+const probeTimeout = time.Second
+
+// probe returns a copy of m that reflects the servers' own answers. Gossip needs seconds to detect a failure, and counting
+// on the vote of a failed or stopping server could cost the quorum.
+func (s *Service) probe(ctx context.Context, m membership) membership {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	others := slices.DeleteFunc(slices.Clone(m.servers), func(c consensus.Server) bool { return c.Name == s.cfg.Self || !m.running(c.Name) })
+	answers := make([]*meshpb.StatusResponse, len(others))
+	var calls sync.WaitGroup
+	for i, c := range others {
+		fault.Critical(&calls, func() { answers[i], _ = s.status(ctx, c.Name, "") })
+	}
+	calls.Wait()
+	m.view.Nodes, m.observed.nodeReports = slices.Clone(m.view.Nodes), maps.Clone(m.observed.nodeReports)
+	for i, c := range others {
+		switch a := answers[i]; {
+		case a == nil:
+			m.view.Nodes = slices.DeleteFunc(m.view.Nodes, func(n view.Node) bool { return n.Name == c.Name })
+		case a.Stopping:
+			m = m.withStopping(c.Name)
+		case a.Initialised:
+			m.observed.nodeReports[c.Name] = nodeReport{at: m.observed.now, incarnation: a.Incarnation, applied: a.Applied}
+		}
+	}
+	return m
 }

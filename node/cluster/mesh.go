@@ -216,8 +216,14 @@ func (m *Mesh) awaitStart() bool {
 	return m.isStarted()
 }
 
-// Close leaves the cluster and closes the ports.
+// Close hands over this node's Raft vote, leaves the cluster and closes the ports.
 func (m *Mesh) Close() error {
+	if m.isStarted() {
+		m.placement.Resign(m.ctx, func(voter bool) {
+			// Cannot fail: Start has validated the rest of the metadata.
+			_ = m.gossip.Update(func(n *view.Node) { n.Voter, n.State = voter, view.Draining })
+		})
+	}
 	m.cancel()
 	m.cluster.Close()
 	var errs []error

@@ -49,6 +49,14 @@ func (c *Consensus) Apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 	if len(b) > maxCommandSize {
 		return nil, fmt.Errorf("consensus: command too large (%d bytes)", len(b))
 	}
+	if cmd.GetId() != 0 {
+		if err := c.Settle(ctx); err != nil {
+			return nil, err
+		}
+		if res := c.fsm.duplicate(cmd); res != nil {
+			return res, nil
+		}
+	}
 	var res *meshpb.Result
 	err = c.runOp(ctx, func(enqueue time.Duration) error {
 		f := c.raft.Apply(b, enqueue)

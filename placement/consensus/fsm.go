@@ -23,6 +23,7 @@ type fsm struct {
 	state   atomic.Pointer[state.State]
 	changes chan struct{} // signals that state changed
 	onApply func(*meshpb.Command)
+	ids     appliedIDs
 
 	mu      sync.Mutex    // guards applied
 	applied chan struct{} // closed and replaced on every state update
@@ -55,6 +56,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 		f.signalChange()
 	}
 	res.Index = l.Index
+	f.ids.add(cmd.Id, res)
 	return outcome{res, l.Term}
 }
 
