@@ -163,9 +163,12 @@ type WriteEntries struct {
 	// the clocks of the nodes.
 	Overwrite bool `protobuf:"varint,2,opt,name=overwrite,proto3" json:"overwrite,omitempty"`
 	// The node that imports these entries from its shared.db. The command is refused unless that node is an importer.
-	Importer      string `protobuf:"bytes,3,opt,name=importer,proto3" json:"importer,omitempty"`
-	ImportDone    bool   `protobuf:"varint,4,opt,name=import_done,json=importDone,proto3" json:"import_done,omitempty"` // the importer has no further entries
-	Expire        bool   `protobuf:"varint,5,opt,name=expire,proto3" json:"expire,omitempty"`                           // remove all expired entries
+	Importer   string `protobuf:"bytes,3,opt,name=importer,proto3" json:"importer,omitempty"`
+	ImportDone bool   `protobuf:"varint,4,opt,name=import_done,json=importDone,proto3" json:"import_done,omitempty"` // the importer has no further entries
+	Expire     bool   `protobuf:"varint,5,opt,name=expire,proto3" json:"expire,omitempty"`                           // remove all expired entries
+	// The first entries, this many, are guards. The leader proposes the command only if each raises the stored version by
+	// exactly one. Replicas ignore the field, and so does a leader of an older release.
+	Guards        uint32 `protobuf:"varint,6,opt,name=guards,proto3" json:"guards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -233,6 +236,13 @@ func (x *WriteEntries) GetExpire() bool {
 		return x.Expire
 	}
 	return false
+}
+
+func (x *WriteEntries) GetGuards() uint32 {
+	if x != nil {
+		return x.Guards
+	}
+	return 0
 }
 
 // Command that moves the cluster to a newer store format.
@@ -407,14 +417,15 @@ const file_mesh_entries_proto_rawDesc = "" +
 	"\n" +
 	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\"7\n" +
 	"\aEntries\x12,\n" +
-	"\aentries\x18\x01 \x03(\v2\x12.maille.mesh.EntryR\aentries\"\xaf\x01\n" +
+	"\aentries\x18\x01 \x03(\v2\x12.maille.mesh.EntryR\aentries\"\xc7\x01\n" +
 	"\fWriteEntries\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.maille.mesh.EntryR\aentries\x12\x1c\n" +
 	"\toverwrite\x18\x02 \x01(\bR\toverwrite\x12\x1a\n" +
 	"\bimporter\x18\x03 \x01(\tR\bimporter\x12\x1f\n" +
 	"\vimport_done\x18\x04 \x01(\bR\n" +
 	"importDone\x12\x16\n" +
-	"\x06expire\x18\x05 \x01(\bR\x06expire\"A\n" +
+	"\x06expire\x18\x05 \x01(\bR\x06expire\x12\x16\n" +
+	"\x06guards\x18\x06 \x01(\rR\x06guards\"A\n" +
 	"\tSetFormat\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1c\n" +
 	"\timporters\x18\x02 \x03(\tR\timporters\"P\n" +

@@ -2125,7 +2125,8 @@ type Result struct {
 	// Log index of the command. The submitting node waits until it has applied that index. Older leaders
 	// leave it 0, which skips the wait.
 	Index         uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
-	Version       int64  `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"` // version of the last entry that WriteEntries stored
+	Version       int64  `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"`   // version of the last entry that WriteEntries stored
+	Conflict      bool   `protobuf:"varint,6,opt,name=conflict,proto3" json:"conflict,omitempty"` // WriteEntries was not proposed, because a guard has changed at or before index
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2193,6 +2194,13 @@ func (x *Result) GetVersion() int64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Result) GetConflict() bool {
+	if x != nil {
+		return x.Conflict
+	}
+	return false
 }
 
 type Error struct {
@@ -2778,13 +2786,14 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06format\x18\x05 \x01(\rR\x06format\x12\x1c\n" +
 	"\timporters\x18\x06 \x03(\tR\timporters\x12,\n" +
-	"\aentries\x18\a \x03(\v2\x12.maille.mesh.EntryR\aentries\"\xa3\x01\n" +
+	"\aentries\x18\a \x03(\v2\x12.maille.mesh.EntryR\aentries\"\xbf\x01\n" +
 	"\x06Result\x12(\n" +
 	"\x05error\x18\x01 \x01(\v2\x12.maille.mesh.ErrorR\x05error\x12%\n" +
 	"\x04room\x18\x02 \x01(\v2\x11.maille.mesh.RoomR\x04room\x12\x18\n" +
 	"\acreated\x18\x03 \x01(\bR\acreated\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x18\n" +
-	"\aversion\x18\x05 \x01(\x03R\aversion\"\x89\x02\n" +
+	"\aversion\x18\x05 \x01(\x03R\aversion\x12\x1a\n" +
+	"\bconflict\x18\x06 \x01(\bR\bconflict\"\x89\x02\n" +
 	"\x05Error\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.mesh.Error.KindR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +

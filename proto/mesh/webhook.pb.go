@@ -23,6 +23,64 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type SessionAnswer_State int32
+
+const (
+	SessionAnswer_UNKNOWN SessionAnswer_State = 0
+	SessionAnswer_SERVED  SessionAnswer_State = 1 // the answering node serves the session
+	SessionAnswer_LEFT    SessionAnswer_State = 2 // it has reported participant_left
+	SessionAnswer_ABORTED SessionAnswer_State = 3 // it has reported participant_connection_aborted
+	SessionAnswer_SEEN    SessionAnswer_State = 4 // a node that it can reach serves the session
+	SessionAnswer_MISSING SessionAnswer_State = 5 // it is also waiting to report the session
+)
+
+// Enum value maps for SessionAnswer_State.
+var (
+	SessionAnswer_State_name = map[int32]string{
+		0: "UNKNOWN",
+		1: "SERVED",
+		2: "LEFT",
+		3: "ABORTED",
+		4: "SEEN",
+		5: "MISSING",
+	}
+	SessionAnswer_State_value = map[string]int32{
+		"UNKNOWN": 0,
+		"SERVED":  1,
+		"LEFT":    2,
+		"ABORTED": 3,
+		"SEEN":    4,
+		"MISSING": 5,
+	}
+)
+
+func (x SessionAnswer_State) Enum() *SessionAnswer_State {
+	p := new(SessionAnswer_State)
+	*p = x
+	return p
+}
+
+func (x SessionAnswer_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SessionAnswer_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_mesh_webhook_proto_enumTypes[0].Descriptor()
+}
+
+func (SessionAnswer_State) Type() protoreflect.EnumType {
+	return &file_mesh_webhook_proto_enumTypes[0]
+}
+
+func (x SessionAnswer_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SessionAnswer_State.Descriptor instead.
+func (SessionAnswer_State) EnumDescriptor() ([]byte, []int) {
+	return file_mesh_webhook_proto_rawDescGZIP(), []int{10, 0}
+}
+
 // OutboxEvent is one webhook event for one target. It never changes.
 type OutboxEvent struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -182,6 +240,7 @@ func (x *OutboxRecord) GetHolders() []string {
 type OutboxMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*OutboxItem          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	Clock         int64                  `protobuf:"varint,2,opt,name=clock,proto3" json:"clock,omitempty"` // the sender's clock for OutboxEvent.at
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -221,6 +280,13 @@ func (x *OutboxMessage) GetItems() []*OutboxItem {
 		return x.Items
 	}
 	return nil
+}
+
+func (x *OutboxMessage) GetClock() int64 {
+	if x != nil {
+		return x.Clock
+	}
+	return 0
 }
 
 // The strings are event keys.
@@ -373,9 +439,11 @@ func (*OutboxItem_Synced) isOutboxItem_Body() {}
 // OutboxHello makes a node a candidate for sending events, for as long as the link stays up.
 type OutboxHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Run           int64                  `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`        // differs after a restart
-	Targets       []string               `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"` // those in the node's configuration
-	Ask           bool                   `protobuf:"varint,3,opt,name=ask,proto3" json:"ask,omitempty"`        // requests a hello in return
+	Run           int64                  `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`                   // differs after a restart
+	Targets       []string               `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`            // those in the node's configuration
+	Ask           bool                   `protobuf:"varint,3,opt,name=ask,proto3" json:"ask,omitempty"`                   // requests a hello in return
+	Deduplicates  bool                   `protobuf:"varint,4,opt,name=deduplicates,proto3" json:"deduplicates,omitempty"` // the node does not send an event whose ID was recently delivered, and it sets stopping
+	Stopping      bool                   `protobuf:"varint,5,opt,name=stopping,proto3" json:"stopping,omitempty"`         // the node has offered all of its events and is shutting down
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -427,6 +495,20 @@ func (x *OutboxHello) GetTargets() []string {
 func (x *OutboxHello) GetAsk() bool {
 	if x != nil {
 		return x.Ask
+	}
+	return false
+}
+
+func (x *OutboxHello) GetDeduplicates() bool {
+	if x != nil {
+		return x.Deduplicates
+	}
+	return false
+}
+
+func (x *OutboxHello) GetStopping() bool {
+	if x != nil {
+		return x.Stopping
 	}
 	return false
 }
@@ -680,6 +762,95 @@ func (x *OutboxRelayResponse) GetPanicked() bool {
 	return false
 }
 
+// Asks a node about sessions, before they are reported as having left.
+type SessionQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sids          []string               `protobuf:"bytes,1,rep,name=sids,proto3" json:"sids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionQuery) Reset() {
+	*x = SessionQuery{}
+	mi := &file_mesh_webhook_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionQuery) ProtoMessage() {}
+
+func (x *SessionQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_mesh_webhook_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionQuery.ProtoReflect.Descriptor instead.
+func (*SessionQuery) Descriptor() ([]byte, []int) {
+	return file_mesh_webhook_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SessionQuery) GetSids() []string {
+	if x != nil {
+		return x.Sids
+	}
+	return nil
+}
+
+type SessionAnswer struct {
+	state         protoimpl.MessageState         `protogen:"open.v1"`
+	States        map[string]SessionAnswer_State `protobuf:"bytes,1,rep,name=states,proto3" json:"states,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=maille.mesh.SessionAnswer_State"` // by sid
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SessionAnswer) Reset() {
+	*x = SessionAnswer{}
+	mi := &file_mesh_webhook_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SessionAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SessionAnswer) ProtoMessage() {}
+
+func (x *SessionAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_mesh_webhook_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SessionAnswer.ProtoReflect.Descriptor instead.
+func (*SessionAnswer) Descriptor() ([]byte, []int) {
+	return file_mesh_webhook_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SessionAnswer) GetStates() map[string]SessionAnswer_State {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
 var File_mesh_webhook_proto protoreflect.FileDescriptor
 
 const file_mesh_webhook_proto_rawDesc = "" +
@@ -697,9 +868,10 @@ const file_mesh_webhook_proto_rawDesc = "" +
 	"\x04body\x18\b \x01(\fR\x04body\"X\n" +
 	"\fOutboxRecord\x12.\n" +
 	"\x05event\x18\x01 \x01(\v2\x18.maille.mesh.OutboxEventR\x05event\x12\x18\n" +
-	"\aholders\x18\x02 \x03(\tR\aholders\">\n" +
+	"\aholders\x18\x02 \x03(\tR\aholders\"T\n" +
 	"\rOutboxMessage\x12-\n" +
-	"\x05items\x18\x01 \x03(\v2\x17.maille.mesh.OutboxItemR\x05items\"\xfd\x01\n" +
+	"\x05items\x18\x01 \x03(\v2\x17.maille.mesh.OutboxItemR\x05items\x12\x14\n" +
+	"\x05clock\x18\x02 \x01(\x03R\x05clock\"\xfd\x01\n" +
 	"\n" +
 	"OutboxItem\x120\n" +
 	"\x05hello\x18\x01 \x01(\v2\x18.maille.mesh.OutboxHelloH\x00R\x05hello\x120\n" +
@@ -708,11 +880,13 @@ const file_mesh_webhook_proto_rawDesc = "" +
 	"\x04done\x18\x04 \x01(\tH\x00R\x04done\x12\x1e\n" +
 	"\tforgotten\x18\x05 \x01(\tH\x00R\tforgotten\x12\x18\n" +
 	"\x06synced\x18\x06 \x01(\bH\x00R\x06syncedB\x06\n" +
-	"\x04body\"K\n" +
+	"\x04body\"\x8b\x01\n" +
 	"\vOutboxHello\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x03R\x03run\x12\x18\n" +
 	"\atargets\x18\x02 \x03(\tR\atargets\x12\x10\n" +
-	"\x03ask\x18\x03 \x01(\bR\x03ask\"\x8d\x01\n" +
+	"\x03ask\x18\x03 \x01(\bR\x03ask\x12\"\n" +
+	"\fdeduplicates\x18\x04 \x01(\bR\fdeduplicates\x12\x1a\n" +
+	"\bstopping\x18\x05 \x01(\bR\bstopping\"\x8d\x01\n" +
 	"\vOutboxOffer\x12.\n" +
 	"\x05event\x18\x01 \x01(\v2\x18.maille.mesh.OutboxEventR\x05event\x12\x18\n" +
 	"\aholders\x18\x02 \x03(\tR\aholders\x12\x17\n" +
@@ -729,7 +903,22 @@ const file_mesh_webhook_proto_rawDesc = "" +
 	"\tconnected\x18\x03 \x01(\bR\tconnected\x12\x16\n" +
 	"\x06denied\x18\x04 \x01(\bR\x06denied\x12\x1a\n" +
 	"\brotating\x18\x05 \x01(\bR\brotating\x12\x1a\n" +
-	"\bpanicked\x18\x06 \x01(\bR\bpanickedB\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
+	"\bpanicked\x18\x06 \x01(\bR\bpanicked\"\"\n" +
+	"\fSessionQuery\x12\x12\n" +
+	"\x04sids\x18\x01 \x03(\tR\x04sids\"\xfc\x01\n" +
+	"\rSessionAnswer\x12>\n" +
+	"\x06states\x18\x01 \x03(\v2&.maille.mesh.SessionAnswer.StatesEntryR\x06states\x1a[\n" +
+	"\vStatesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x126\n" +
+	"\x05value\x18\x02 \x01(\x0e2 .maille.mesh.SessionAnswer.StateR\x05value:\x028\x01\"N\n" +
+	"\x05State\x12\v\n" +
+	"\aUNKNOWN\x10\x00\x12\n" +
+	"\n" +
+	"\x06SERVED\x10\x01\x12\b\n" +
+	"\x04LEFT\x10\x02\x12\v\n" +
+	"\aABORTED\x10\x03\x12\b\n" +
+	"\x04SEEN\x10\x04\x12\v\n" +
+	"\aMISSING\x10\x05B\x1aZ\x18maille/proto/mesh;meshpbb\x06proto3"
 
 var (
 	file_mesh_webhook_proto_rawDescOnce sync.Once
@@ -743,30 +932,37 @@ func file_mesh_webhook_proto_rawDescGZIP() []byte {
 	return file_mesh_webhook_proto_rawDescData
 }
 
-var file_mesh_webhook_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_mesh_webhook_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_mesh_webhook_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_mesh_webhook_proto_goTypes = []any{
-	(*OutboxEvent)(nil),         // 0: maille.mesh.OutboxEvent
-	(*OutboxRecord)(nil),        // 1: maille.mesh.OutboxRecord
-	(*OutboxMessage)(nil),       // 2: maille.mesh.OutboxMessage
-	(*OutboxItem)(nil),          // 3: maille.mesh.OutboxItem
-	(*OutboxHello)(nil),         // 4: maille.mesh.OutboxHello
-	(*OutboxOffer)(nil),         // 5: maille.mesh.OutboxOffer
-	(*OutboxStored)(nil),        // 6: maille.mesh.OutboxStored
-	(*OutboxRelayRequest)(nil),  // 7: maille.mesh.OutboxRelayRequest
-	(*OutboxRelayResponse)(nil), // 8: maille.mesh.OutboxRelayResponse
+	(SessionAnswer_State)(0),    // 0: maille.mesh.SessionAnswer.State
+	(*OutboxEvent)(nil),         // 1: maille.mesh.OutboxEvent
+	(*OutboxRecord)(nil),        // 2: maille.mesh.OutboxRecord
+	(*OutboxMessage)(nil),       // 3: maille.mesh.OutboxMessage
+	(*OutboxItem)(nil),          // 4: maille.mesh.OutboxItem
+	(*OutboxHello)(nil),         // 5: maille.mesh.OutboxHello
+	(*OutboxOffer)(nil),         // 6: maille.mesh.OutboxOffer
+	(*OutboxStored)(nil),        // 7: maille.mesh.OutboxStored
+	(*OutboxRelayRequest)(nil),  // 8: maille.mesh.OutboxRelayRequest
+	(*OutboxRelayResponse)(nil), // 9: maille.mesh.OutboxRelayResponse
+	(*SessionQuery)(nil),        // 10: maille.mesh.SessionQuery
+	(*SessionAnswer)(nil),       // 11: maille.mesh.SessionAnswer
+	nil,                         // 12: maille.mesh.SessionAnswer.StatesEntry
 }
 var file_mesh_webhook_proto_depIdxs = []int32{
-	0, // 0: maille.mesh.OutboxRecord.event:type_name -> maille.mesh.OutboxEvent
-	3, // 1: maille.mesh.OutboxMessage.items:type_name -> maille.mesh.OutboxItem
-	4, // 2: maille.mesh.OutboxItem.hello:type_name -> maille.mesh.OutboxHello
-	5, // 3: maille.mesh.OutboxItem.offer:type_name -> maille.mesh.OutboxOffer
-	6, // 4: maille.mesh.OutboxItem.stored:type_name -> maille.mesh.OutboxStored
-	0, // 5: maille.mesh.OutboxOffer.event:type_name -> maille.mesh.OutboxEvent
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	1,  // 0: maille.mesh.OutboxRecord.event:type_name -> maille.mesh.OutboxEvent
+	4,  // 1: maille.mesh.OutboxMessage.items:type_name -> maille.mesh.OutboxItem
+	5,  // 2: maille.mesh.OutboxItem.hello:type_name -> maille.mesh.OutboxHello
+	6,  // 3: maille.mesh.OutboxItem.offer:type_name -> maille.mesh.OutboxOffer
+	7,  // 4: maille.mesh.OutboxItem.stored:type_name -> maille.mesh.OutboxStored
+	1,  // 5: maille.mesh.OutboxOffer.event:type_name -> maille.mesh.OutboxEvent
+	12, // 6: maille.mesh.SessionAnswer.states:type_name -> maille.mesh.SessionAnswer.StatesEntry
+	0,  // 7: maille.mesh.SessionAnswer.StatesEntry.value:type_name -> maille.mesh.SessionAnswer.State
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_mesh_webhook_proto_init() }
@@ -787,13 +983,14 @@ func file_mesh_webhook_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_mesh_webhook_proto_rawDesc), len(file_mesh_webhook_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   9,
+			NumEnums:      1,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_mesh_webhook_proto_goTypes,
 		DependencyIndexes: file_mesh_webhook_proto_depIdxs,
+		EnumInfos:         file_mesh_webhook_proto_enumTypes,
 		MessageInfos:      file_mesh_webhook_proto_msgTypes,
 	}.Build()
 	File_mesh_webhook_proto = out.File
