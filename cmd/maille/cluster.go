@@ -7,12 +7,15 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"maille/node/admin"
 	"maille/node/config"
+	"maille/node/legacy"
 	"maille/node/standalone"
 	"maille/placement/consensus"
 	"maille/placement/state"
@@ -147,7 +150,7 @@ func snapshotSaveCommand() *cobra.Command {
 		Example: "  maille cluster snapshot save cluster.snapshot",
 		Args:    oneArg("an output file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := fetchState(cmd.Context(), addr)
+			s, err := fetchState(cmd.Context(), addr, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -174,7 +177,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-func fetchState(ctx context.Context, addr string) (*state.State, error) {
+// fetchState downloads a snapshot, and writes a warning if it may be incomplete.
+func fetchState(ctx context.Context, addr string, warnings io.Writer) (*state.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	res, err := adminGet(ctx, addr, "/snapshot", adminToken(ctx, addr))
@@ -195,6 +199,12 @@ func fetchState(ctx context.Context, addr string) (*state.State, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("could not fetch a snapshot from %s: %w; use `maille status` to check that it is a node and which version it runs", addr, err)
+	}
+	if res.Header.Get(admin.StaleHeader) != "" {
+		fmt.Fprintln(warnings, "warning: this node has not caught up with a leader, so the snapshot may lack recent changes; check `maille status`")
+	}
+	if s.Format() < 2 && len(slices.Collect(s.Entries())) == 0 {
+		fmt.Fprintln(warnings, "warning: the snapshot contains no keys, revocations, SIP trunks or rules; if the cluster has any, upgrade this node and save again")
 	}
 	return s, nil
 }
@@ -236,7 +246,7 @@ the "damaged" subdirectory of its data_dir.`,
 					return explainStore(err, cfg, o.file)
 				}
 			}
-			if err := consensus.Restore(cfg.Name, cfg.DataDir, s, time.Now()); err != nil {
+			if err := legacy.Restore(cfg.Name, cfg.DataDir, s, time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
 			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n%s", cfg.Name, s.NumRooms(), restartHint(o.file))

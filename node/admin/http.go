@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strconv"
 	"strings"
 
 	"google.golang.org/grpc/status"
@@ -106,12 +105,4 @@ func (s *Service) unready() (reason string) {
 		return "this node cannot write its data"
 	}
 	return ""
-}
-
-// snapshot serves this node's copy of the replicated state, for `maille cluster snapshot save`.
-func (s *Service) snapshot(w http.ResponseWriter, _ *http.Request) {
-	b := s.mesh.State().Encode()
-	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Content-Length", strconv.Itoa(len(b)))
-	_, _ = w.Write(b) // the client detects a truncated body
 }

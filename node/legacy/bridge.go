@@ -69,12 +69,7 @@ type watcher struct {
 func Open(cfg Config) (*Bridge, error) {
 	b := &Bridge{cfg: cfg, opened: time.Now(), entries: make(map[string]*meshpb.Entry), written: make(map[string]bool)}
 	var err error
-	b.file, err = journal.Open(filepath.Join(cfg.Dir, "shared.db"), []string{fileInUse, fileMigrated}, func(_ string, value []byte) error {
-		e := new(meshpb.Entry)
-		err := proto.Unmarshal(value, e)
-		b.remember(e)
-		return err
-	})
+	b.file, err = openFile(cfg.Dir, b.remember)
 	if err != nil {
 		return nil, err
 	}
@@ -84,6 +79,16 @@ func Open(cfg Config) (*Bridge, error) {
 	b.publish(slices.Collect(maps.Values(b.entries)))
 	cfg.Store.Divert(b.divert)
 	return b, nil
+}
+
+// openFile opens shared.db and passes each entry to visit.
+func openFile(dir string, visit func(*meshpb.Entry)) (*journal.Journal, error) {
+	return journal.Open(filepath.Join(dir, "shared.db"), []string{fileInUse, fileMigrated}, func(_ string, value []byte) error {
+		e := new(meshpb.Entry)
+		err := proto.Unmarshal(value, e)
+		visit(e)
+		return err
+	})
 }
 
 // Start runs the Bridge in the background until the migration is complete or Close is called.

@@ -10,4 +10,5 @@
 //   - webhooks.go: Webhooks.mirror keeps queued webhooks in sync with the outbox.
 //   - revocations.go: Bridge.ShareRevocations exchanges revoked tokens.
 //   - migrate.go: Bridge.migrate imports the entries into Raft.
+//   - restore.go: Restore writes the entries of a snapshot to shared.db.
 package legacy

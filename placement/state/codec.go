@@ -24,6 +24,18 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // ErrCorrupt indicates that the data is not a valid encoded state.
 var ErrCorrupt = errors.New("state: corrupt snapshot")
 
+// WithEntries returns a copy of s with those of the given entries that are newer than its own, whatever its format. It is
+// for backups.
+func (s *State) WithEntries(list []*meshpb.Entry) *State {
+	next := *s
+	for _, e := range list {
+		if Newer(e, next.Entry(e.Key)) {
+			next.entries = next.entries.with(e)
+		}
+	}
+	return &next
+}
+
 // Encode encodes s. Equal states have equal encodings.
 func (s *State) Encode() []byte {
 	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, headerSize), &meshpb.StateSnapshot{
