@@ -59,9 +59,11 @@ func (s *Service) CloseRoom(ctx context.Context, req *adminpb.CloseRoomRequest) 
 	if record == nil {
 		return nil, status.Errorf(codes.NotFound, "no room named %q", req.Room)
 	}
-	return new(adminpb.CloseRoomResponse), s.submit(ctx, &meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{
-		Name: record.Name, Epoch: record.Epoch,
-	}}})
+	err := s.cfg.Rooms.Delete(ctx, record)
+	if err != nil && status.Code(err) != codes.NotFound {
+		err = status.Errorf(codes.FailedPrecondition, "the cluster did not commit the change: %s", status.Convert(err).Message())
+	}
+	return new(adminpb.CloseRoomResponse), err
 }
 
 func (s *Service) submit(ctx context.Context, cmd *meshpb.Command) error {

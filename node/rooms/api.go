@@ -60,10 +60,7 @@ func (m apiMesh) Open(ctx context.Context, name string, c *livekit.RoomConfigura
 }
 
 func (m apiMesh) Close(ctx context.Context, record *meshpb.Room) error {
-	_, err := m.s.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{
-		Name: record.Name, Epoch: record.Epoch,
-	}}})
-	return placement.Status(err)
+	return m.s.Delete(ctx, record)
 }
 
 func (m apiMesh) SetMetadata(ctx context.Context, record *meshpb.Room, metadata string) (*meshpb.Room, error) {

@@ -42,8 +42,8 @@ const (
 	maxSearched = 1000
 )
 
-// autoCreates returns room.auto_create, or the value with which the room's scope overrides it.
-func (s *Service) autoCreates(room string) bool {
+// AutoCreates returns room.auto_create, or the value with which the room's scope overrides it.
+func (s *Service) AutoCreates(room string) bool {
 	if scope := s.cfg.Config.Scopes.OfRoom(room); scope != nil && scope.AutoCreate != nil {
 		return *scope.AutoCreate
 	}
@@ -53,7 +53,7 @@ func (s *Service) autoCreates(room string) bool {
 // requireRoom applies room.auto_create. It returns a request that cannot create a new room, or a *placement.Error if
 // the room is unknown.
 func (s *Service) requireRoom(ctx context.Context, req placement.Request, how Creation) (placement.Request, error) {
-	if how == Explicit || s.autoCreates(req.Room) {
+	if how == Explicit || s.AutoCreates(req.Room) {
 		return req, nil
 	}
 	record := s.knownRecord(req.Room)
@@ -77,7 +77,7 @@ func (s *Service) requireRoom(ctx context.Context, req placement.Request, how Cr
 
 // knownRecord returns a room's record from the Raft state or from the room on this node, or nil.
 func (s *Service) knownRecord(name string) *meshpb.Room {
-	if record := s.mesh.State().Room(name); record != nil {
+	if record := s.record(name); record != nil {
 		return record
 	}
 	if r := s.Find(name); r != nil {
@@ -152,12 +152,11 @@ func (s *Service) ask(ctx context.Context, name string, nodes []string) (found *
 	return found, answers
 }
 
-// checkNotDeleted rejects the record of a room that this node has seen deleted. A node that lags behind the leader can
+// checkNotClosed rejects the record of a room that this node has seen closed. A node that lags behind the leader can
 // still send such a record, and opening it would bring the room back.
-func (s *Service) checkNotDeleted(record *meshpb.Room) error {
+func (s *Service) checkNotClosed(record *meshpb.Room) error {
 	st := s.mesh.State()
-	if !s.autoCreates(record.Name) && record.Epoch > 0 && record.Epoch <= st.Epoch() &&
-		st.Room(record.Name) == nil && s.Find(record.Name) == nil {
+	if record.Epoch > 0 && record.Epoch <= st.Epoch() && st.Room(record.Name) == nil && s.Find(record.Name) == nil {
 		return missingRoom(record.Name)
 	}
 	return nil

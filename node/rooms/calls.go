@@ -23,6 +23,7 @@ const (
 func (s *Service) serveCalls() {
 	c := s.mesh.Cluster()
 	listRoomsMethod.Serve(c, s.listRooms)
+	awaitDeletionMethod.Serve(c, s.awaitDeletion)
 	findMethod.Serve(c, s.findRoom)
 	forwardMethod.Serve(c, s.forwardParticipant)
 	c.Handle("RemoveParticipant", s.removeParticipant)

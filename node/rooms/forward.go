@@ -39,6 +39,9 @@ func (s *Service) forwardParticipant(ctx context.Context, scope cluster.Scope, q
 
 // forward opens the destination room on this node and makes a local participant appear in it.
 func (s *Service) forward(ctx context.Context, from *room.Room, identity, destination string, returning bool) error {
+	if returning && !s.exists(destination) && s.deleted.Count(destination) > 0 {
+		return placement.Status(missingRoom(destination))
+	}
 	settings, err := s.destinationSettings(from, destination)
 	if err != nil {
 		return err

@@ -28,10 +28,20 @@ func (s *Service) Reports() (out []*meshpb.RoomReport) {
 }
 
 // Provisional implements cluster.RoomHost.
-func (s *Service) Provisional() []*meshpb.Room { return s.open.provisional(s.autoCreates) }
+func (s *Service) Provisional() []*meshpb.Room {
+	s.place(nil) // a room that opened with an outdated record must not wait for the next Raft command
+	return s.open.provisional(s.AutoCreates)
+}
+
+// place passes the current records to the changed rooms and to those that are unsettled.
+func (s *Service) place(changed []string) {
+	s.placing.Lock()
+	defer s.placing.Unlock()
+	s.open.placed(s.record, changed)
+}
 
 // Applied implements cluster.RoomHost.
-func (s *Service) Applied(cmd *meshpb.Command) { s.open.applied(cmd) }
+func (s *Service) Applied(cmd *meshpb.Command) { s.open.applied(s.mesh.State(), cmd) }
 
 // Create implements feature.Rooms.
 func (s *Service) Create(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error) {
@@ -46,8 +56,9 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 	}
 	cfg := s.cfg.Config
 	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name}
+	req.Settings.CreatedByApi = how == Explicit
 	// If joins cannot create rooms, meetings start without a quorum only if CreateRoom works without one.
-	req.Provisional = how == Explicit && !s.autoCreates(name) && cfg.WithoutQuorum == config.Serve
+	req.Provisional = how == Explicit && !s.AutoCreates(name) && cfg.WithoutQuorum == config.Serve
 	if record := s.Unrecorded(name); req.Provisional && record != nil && state.Within(record.Settings, req.Settings.AllowedRegions) {
 		return record, nil
 	}
@@ -69,6 +80,12 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 // Place asks placement for a node that serves a room, and creates the room if necessary. All rooms are created here, so
 // that room.auto_create and the quotas of their scope apply. Errors are of type *placement.Error.
 func (s *Service) Place(ctx context.Context, req placement.Request, how Creation) (placement.Assignment, error) {
+	if record := s.mesh.State().Room(req.Room); record != nil && s.Deleted(record.Sid) {
+		req.DeletedSid = record.Sid
+		if s.mesh.Quorum() { // a leader of an older release does not act on tombstones
+			_ = s.closeRecord(ctx, record) // Join reports a lost quorum
+		}
+	}
 	req, err := s.requireRoom(ctx, req, how)
 	if err != nil {
 		return placement.Assignment{}, err
@@ -117,7 +134,7 @@ func (s *Service) CheckPlace(ctx context.Context, req placement.Request, how Cre
 // nil.
 func (s *Service) Unrecorded(name string) *meshpb.Room {
 	r := s.Find(name)
-	if r == nil || s.mesh.State().Room(name) != nil || r.Epoch() > 0 && s.mesh.Quorum() {
+	if r == nil || s.record(name) != nil || r.Epoch() > 0 && s.mesh.Quorum() {
 		return nil
 	}
 	return r.Record()

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/room"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -21,6 +23,8 @@ type registry struct {
 	env   room.Env
 	log   *slog.Logger
 	peers func() []string // returns the nodes with a working link
+	// deleted reports whether a SID has a tombstone.
+	deleted func(sid string) bool
 
 	mu   sync.Mutex         // guards the fields below
 	open map[string]*served // by name
@@ -41,16 +45,21 @@ type served struct {
 	// recorded is true if the Raft state has ever contained a record of the room. Only then does a missing record mean
 	// that the room was closed.
 	recorded bool
-	// removed is true if the leader has removed this node from the room, because the node is unreachable or has no
-	// participants.
-	removed bool
-	// deleted is true if the room was closed while this node served it.
-	deleted bool
+	// unlisted is true if the leader does not count this node's participants: it has removed the node from the room, or
+	// the assignment is not committed.
+	unlisted bool
+	// detachedFrom is the epoch at which the room timed out while this node was unlisted, or 0. lastSettings holds its
+	// settings at that time, if known.
+	detachedFrom uint64
+	lastSettings *meshpb.RoomSettings
+	// closed is true if the room was closed while this node was listed: it was empty, or a node of an older release, which
+	// writes no tombstone, deleted it.
+	closed bool
 }
 
 func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registry {
 	return &registry{
-		env: env, peers: peers, log: log,
+		env: env, peers: peers, log: log, deleted: func(string) bool { return false },
 		open: make(map[string]*served), unsettled: make(map[string]bool), crashes: make(map[string]crash),
 	}
 }
@@ -66,7 +75,10 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 	if region := rs.env.Region(); !state.Allowed(record.Settings, region) {
 		return nil, fmt.Errorf("rooms: room %q may not be served in region %s", record.Name, region)
 	}
-	s := rs.open[record.Name]
+	if rs.deleted(record.Sid) {
+		return nil, missingRoom(record.Name)
+	}
+	s := rs.live(record.Name)
 	if s != nil && s.room.Epoch() >= record.Epoch {
 		return s.room, nil
 	}
@@ -98,26 +110,28 @@ func (rs *registry) findOthers(r *room.Room) {
 }
 
 // applied is called for each command in the Raft log, before placed is called with the resulting state.
-func (rs *registry) applied(cmd *meshpb.Command) {
+func (rs *registry) applied(before *state.State, cmd *meshpb.Command) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	self := rs.env.Self()
 	switch b := cmd.Body.(type) {
 	case *meshpb.Command_OpenRoom:
 		if s := rs.open[b.OpenRoom.Name]; s != nil && b.OpenRoom.Node == self {
-			s.removed = false
+			s.unlisted = false
 		}
 	case *meshpb.Command_ServeRoom:
 		if s := rs.open[b.ServeRoom.Name]; s != nil && b.ServeRoom.Node == self {
-			s.removed = false
+			s.unlisted = false
 		}
 	case *meshpb.Command_UnserveRoom:
 		if s := rs.open[b.UnserveRoom.Name]; s != nil && b.UnserveRoom.Node == self {
-			s.removed = true
+			s.unlisted = true
 		}
 	case *meshpb.Command_CloseRoom:
 		if s := rs.open[b.CloseRoom.Name]; s != nil && b.CloseRoom.Epoch == s.room.Epoch() {
-			s.deleted = !s.removed
+			record := before.Room(b.CloseRoom.Name)
+			_, listed := state.Serving(record, self)
+			s.closed, s.lastSettings = s.closed || listed || !s.unlisted, cmp.Or(record.GetSettings(), s.lastSettings)
 		}
 	}
 }
@@ -140,7 +154,8 @@ func (rs *registry) recorded(record *meshpb.Room) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if s := rs.open[record.GetName()]; s != nil && s.room.Epoch() == record.GetEpoch() {
-		s.recorded = true
+		_, listed := state.Serving(record, rs.env.Self())
+		s.recorded, s.unlisted = true, !listed
 	}
 }
 
@@ -192,7 +207,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []str
 	}
 	out := make(map[*room.Room]*meshpb.Room)
 	for name := range due {
-		s := rs.open[name]
+		s := rs.live(name)
 		if s == nil {
 			continue
 		}
@@ -207,11 +222,12 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []str
 		case record != nil && (record.Epoch == s.room.Epoch() || s.room.Epoch() == 0 && fits):
 			s.recorded = true
 			out[s.room] = record
-		case !s.recorded && !s.deleted && (record == nil || record.Epoch < s.room.Epoch()):
+		case !s.recorded && !s.closed && (record == nil || record.Epoch < s.room.Epoch()):
 			// The room is not in the Raft state yet.
-		case !s.deleted && fits:
+		case !s.closed && fits:
 			// The room was closed while this node was partitioned. Keep its participants connected.
-			s.recorded, s.removed = record != nil, false
+			s.recorded, s.unlisted = record != nil, false
+			s.detachedFrom = max(s.detachedFrom, s.room.Epoch())
 			s.room.Detach()
 			rs.findOthers(s.room)
 			if record != nil {
@@ -221,7 +237,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []str
 			delete(rs.open, name)
 			rs.log.Info("room closed", "room", name, "epoch", s.room.Epoch())
 			reason, action := livekit.DisconnectReason_ROOM_DELETED, livekit.LeaveRequest_DISCONNECT
-			if record != nil && !s.deleted { // the room still exists, but this node must not serve it
+			if record != nil && !s.closed { // the room still exists, but this node must not serve it
 				reason, action = livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT
 			}
 			rs.closeLater(s.room, reason, action)
@@ -245,6 +261,17 @@ func (rs *registry) provisionalRooms() (out []*room.Room) {
 	return out
 }
 
+// detached reports whether a provisional room has timed out in Raft, and returns its last committed settings, or nil. The
+// room itself misses updates that this node applies together with the closing.
+func (rs *registry) detached(r *room.Room) (bool, *meshpb.RoomSettings) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if s := rs.open[r.Name()]; s != nil && s.room == r {
+		return s.detachedFrom > 0, s.lastSettings
+	}
+	return false, nil
+}
+
 // provisionalEmptyTimeout is how long a room that was opened without a quorum may stay empty. The delay gives its first
 // participant time to connect.
 const provisionalEmptyTimeout = 30 * time.Second
@@ -259,8 +286,12 @@ func (rs *registry) provisional(autoCreates func(room string) bool) []*meshpb.Ro
 		if !here.Visited && !autoCreates(r.Name()) {
 			timeout = max(timeout, time.Duration(r.Record().GetSettings().GetEmptyTimeoutS())*time.Second)
 		}
-		if here.Participants > 0 || here.EmptyForMs < timeout.Milliseconds() {
-			out = append(out, r.Record())
+		detached, settings := rs.detached(r)
+		if here.Participants > 0 || !detached && here.EmptyForMs < timeout.Milliseconds() {
+			if record := proto.CloneOf(r.Record()); record != nil {
+				record.Settings = cmp.Or(settings, record.Settings)
+				out = append(out, record)
+			}
 			continue
 		}
 		rs.mu.Lock()

@@ -49,7 +49,7 @@ func closeCommand(r *meshpb.Room) *meshpb.Command {
 }
 
 func (f *follower) apply(cmd *meshpb.Command) {
-	f.rooms.applied(cmd)
+	f.rooms.applied(f.st, cmd)
 	next, res := state.Apply(f.st, cmd)
 	if res.Error != nil {
 		f.tb.Fatal(res.Error)
@@ -95,7 +95,7 @@ func TestRoomClosesWhenItsRecordWasNeverSeen(t *testing.T) {
 		if _, err := f.rooms.get(res.Room); err != nil {
 			t.Fatal(err)
 		}
-		f.rooms.applied(closeCommand(res.Room))
+		f.rooms.applied(st, closeCommand(res.Room))
 		st, _ = state.Apply(st, closeCommand(res.Room))
 		if f.follow(st); f.rooms.find("brief") != nil {
 			t.Error("the room is still open")

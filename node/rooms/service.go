@@ -51,6 +51,7 @@ type Service struct {
 	log      *slog.Logger
 	open     *registry
 	omitted  *store.Table[*livekit.ParticipantInfo]
+	deleted  *store.Table[*meshpb.Room] // labelled by room name
 	updates  updateLimiter
 	opening  *openings
 	searches leaky.Keyed // by room name
@@ -58,6 +59,8 @@ type Service struct {
 	unwatch  func()
 	ctx      context.Context // canceled by Leave
 	cancel   context.CancelFunc
+
+	placing sync.Mutex // ensures that rooms receive their records in order
 
 	mu sync.Mutex // ensures that no goroutine is added to wg after ctx is canceled
 	wg sync.WaitGroup
@@ -68,10 +71,13 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Scopes),
 		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
+		deleted:  store.NewTable(cfg.Store, deletedKind, func(r *meshpb.Room) []string { return []string{r.Name} }),
 		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched}, limits: limit.Set(cfg.Config.Limit),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
+	s.open.deleted = s.Deleted
+	s.deleted.Watch(s.enforceDeletion)
 	s.serveCalls()
 	for _, p := range excessiveLimits(cfg.Config) {
 		s.log.Warn("the node " + p.Text)
@@ -97,7 +103,7 @@ func (s *Service) Start() {
 	s.unwatch = s.mesh.Watch(func(st *state.State) {
 		rooms.follow(st)
 		s.opening.follow(st)
-		s.open.placed(st.Room, changedRooms(last, st))
+		s.place(changedRooms(last, st))
 		last = st
 	})
 }
@@ -136,7 +142,7 @@ func (s *Service) All() []*room.Room { return s.open.all() }
 
 // Open returns the room for a placement record, opening it on this node if necessary.
 func (s *Service) Open(record *meshpb.Room) (*room.Room, error) {
-	if err := s.checkNotDeleted(record); err != nil {
+	if err := s.checkNotClosed(record); err != nil {
 		return nil, err
 	}
 	r, err := s.open.get(record)

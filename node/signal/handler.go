@@ -282,6 +282,9 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) fun
 				return
 			}
 		}
+		if m.GetJoin().GetParticipant().GetState() == livekit.ParticipantInfo_DISCONNECTED {
+			return // it only precedes the LeaveRequest of a refusal
+		}
 		once.Do(func() {
 			traces.End(ctx, nil) // the trace covers only the join, not the whole session
 			if join := m.GetJoin(); join != nil && h.cfg.Joined != nil {

@@ -94,6 +94,13 @@ func (t *Table[M]) Find(label string) []Row[M] { return t.rows(t.labelled(label)
 // Count returns how many entries have a label, without decoding them.
 func (t *Table[M]) Count(label string) int { return len(t.labelled(label)) }
 
+// Len returns the number of entries, including those that expired within the last minute.
+func (t *Table[M]) Len() int {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	return t.index.byKey.Len()
+}
+
 // Entries returns all entries with their versions, for Merge on another node. They must not be modified.
 func (t *Table[M]) Entries() []*meshpb.Entry { return t.entries("") }
 
@@ -130,7 +137,12 @@ func (t *Table[M]) Watch(fn func(id string)) {
 
 // Commit writes an entry through Raft. Without a quorum it fails with Unavailable within 5 s.
 func (t *Table[M]) Commit(ctx context.Context, id string, m M) error {
-	e, err := t.entry(id, m, t.index.kind.Life)
+	return t.CommitFor(ctx, id, m, t.index.kind.Life)
+}
+
+// CommitFor is like Commit, but overrides the Kind's lifetime.
+func (t *Table[M]) CommitFor(ctx context.Context, id string, m M, life time.Duration) error {
+	e, err := t.entry(id, m, life)
 	if err != nil {
 		return err
 	}
