@@ -133,7 +133,8 @@ func removeCommand() *cobra.Command {
 		Use:   "remove NODE",
 		Short: "Remove a permanently lost node from the cluster",
 		Long: `Remove a permanently lost node, so that it no longer counts towards the quorum. Nodes that are stopped
-cleanly leave on their own, and lost nodes are removed automatically after a day.`,
+cleanly leave on their own unless fewer than three voters would remain. Any other node is removed
+automatically after a day offline.`,
 		Example: "  maille node remove paris-1",
 		Args:    oneArg("the name of a node"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.RemoveResponse, error) {

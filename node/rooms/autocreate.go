@@ -51,8 +51,11 @@ func (s *Service) AutoCreates(room string) bool {
 }
 
 // requireRoom applies room.auto_create. It returns a request that cannot create a new room, or a *placement.Error if
-// the room is unknown.
+// the room is unknown or the client comes from a deleted one.
 func (s *Service) requireRoom(ctx context.Context, req placement.Request, how Creation) (placement.Request, error) {
+	if s.Deleted(req.FormerSid) {
+		return req, missingRoom(req.Room)
+	}
 	if how == Explicit || s.AutoCreates(req.Room) {
 		return req, nil
 	}
