@@ -87,7 +87,7 @@ func (m *devMesh) start(n *devNode) error {
 	if err != nil {
 		return err
 	}
-	network := demo.NewNetwork()
+	network := demo.NewNetwork(cfg.Ports.MediaUDP)
 	opened, err := node.New(node.Options{
 		Config: cfg, Identity: id, Operator: m.operator, Log: m.log, Spans: spans, Net: network, Demo: m.demo,
 		CPU: func() float64 { return 0 }, // the nodes share a process, so CPU load must not affect placement

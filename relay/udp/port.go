@@ -35,15 +35,29 @@ type Queue interface {
 	Write(ms []Message)
 }
 
+// Lent is a conn whose creator must be able to close it at any time. A Port replaces a kernel socket with sockets of its
+// own, so closing the conn is not enough. NewPort therefore passes the Port to Opened.
+type Lent struct {
+	net.PacketConn
+	Opened func(*Port)
+}
+
 // NewPort returns a port with n queues, of which only the first receives datagrams until Steer is called. It takes
 // ownership of c. now is the clock of Datagram.At and of Wait, and must advance like the time package's.
 func NewPort(c net.PacketConn, n int, now func() int64) *Port {
 	f := new(fallbacks)
+	lent, isLent := c.(Lent)
+	if isLent {
+		c = lent.PacketConn
+	}
 	p := newKernelPort(c, n, now, f)
 	if p == nil {
 		p = newPumpedPort(c, n, now)
 	}
 	p.fallbacks = f
+	if isLent {
+		lent.Opened(p)
+	}
 	return p
 }
 

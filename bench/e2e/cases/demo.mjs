@@ -3,6 +3,7 @@ import path from "node:path";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
+import { Person } from "../lib/people.mjs";
 
 const tiles = (page) =>
   page.locator("#grid > li").evaluateAll((all) =>
@@ -32,8 +33,21 @@ async function guest(ctx) {
   await page.screenshot({ path: path.join(ctx.out, "demo-guest.png") });
 }
 
+async function exchangeData({ people: { ada, blaise } }, text) {
+  for (const [from, to] of [[ada, blaise], [blaise, ada]]) {
+    await until(`${to.name} receives data from ${from.name} ${text} the crash`, 5, async () => {
+      await from.ask(5, "publishData", text, { reliable: true });
+      return (await to.seen({ type: "data", text })).length > 0;
+    });
+  }
+}
+
 async function stop(ctx) {
   const { page } = ctx.guests[0].view;
+  for (const [name, region] of [["ada", "paris"], ["blaise", "lyon"]]) {
+    ctx.people[name] = await Person.enter(ctx, `${ctx.room}-sdk`, { name, url: `${nodes.lyon.ws}?region=${region}` }, { publish: false });
+  }
+  await exchangeData(ctx, "before");
   await page.getByRole("button", { name: "Stop the node in Paris" }).press("Enter");
   let said;
   await until("the page says for how long nothing came", 15, async () => {
@@ -47,6 +61,9 @@ async function stop(ctx) {
     const button = await page.textContent("#demo-stop");
     return button.startsWith("Stop the node") || button;
   });
+  // A node that shuts down instead of crashing closes the data channels, and a resume does not reopen them.
+  await ctx.people.ada.reconnected(0);
+  await exchangeData(ctx, "after");
 }
 
 async function leave(ctx) {
@@ -59,6 +76,6 @@ async function leave(ctx) {
 
 export default [
   { name: "a visitor brings a guest from another region", seconds: 40, run: guest, vital: true },
-  { name: "the meeting goes on when the node of the visitor stops", seconds: 60, run: stop, vital: true, allow: { reconnects: ["visitor"] } },
+  { name: "the meeting goes on when the node of the visitor stops", seconds: 60, run: stop, vital: true, allow: { reconnects: ["visitor", "ada"] } },
   { name: "the guest leaves with the visitor", seconds: 20, run: leave },
 ];

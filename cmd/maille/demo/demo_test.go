@@ -12,6 +12,9 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/proto/livekit"
+
+	"maille/relay"
+	"maille/relay/udp"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -96,7 +99,7 @@ func TestRequests(t *testing.T) {
 
 // After Cut, peers see their connections close and no new sockets can be opened.
 func TestCut(t *testing.T) {
-	n := NewNetwork()
+	n := NewNetwork(0)
 	l, err := n.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -121,6 +124,29 @@ func TestCut(t *testing.T) {
 	if _, err := n.ListenPacket("udp", "127.0.0.1:0"); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("it still opens sockets: %v", err)
 	}
+}
+
+// A media port that survived Cut would let the node close its clients' data channels, which a crashed process cannot do.
+func TestCutClosesMediaPort(t *testing.T) {
+	free, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	addr := free.LocalAddr().(*net.UDPAddr)
+	_ = free.Close()
+	n := NewNetwork(addr.Port)
+	c, err := n.ListenPacket("udp", addr.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := udp.NewPort(c, 2, relay.Now)
+	defer port.Close()
+	n.Cut()
+	again, err := net.ListenUDP("udp", addr)
+	if err != nil {
+		t.Fatalf("a socket is still open: %v", err)
+	}
+	_ = again.Close()
 }
 
 // The tune is never silent, because Opus transmits nothing during silence.

@@ -6,24 +6,32 @@ import (
 	"sync"
 
 	"maille/mesh"
+	"maille/relay/udp"
 )
 
 // Network wraps the host network for one node. Cut closes all of the node's sockets, as the operating system does when
 // a process is killed.
 type Network struct {
+	mediaPort int
+
 	mu   sync.Mutex // guards the fields below
 	open map[interface{ Close() error }]struct{}
 	cut  bool
 }
 
-// NewNetwork returns a network that works until Cut is called.
-func NewNetwork() *Network { return &Network{open: make(map[interface{ Close() error }]struct{})} }
+// NewNetwork returns a network that works until Cut is called. mediaPort is the node's UDP port for clients.
+func NewNetwork(mediaPort int) *Network {
+	return &Network{mediaPort: mediaPort, open: make(map[interface{ Close() error }]struct{})}
+}
 
-// ListenPacket returns the socket unwrapped, because the media fast path needs a *net.UDPConn.
+// ListenPacket does not hide the *net.UDPConn, which the fast paths need.
 func (n *Network) ListenPacket(network, addr string) (net.PacketConn, error) {
 	c, err := mesh.OS.ListenPacket(network, addr)
 	if err != nil {
 		return nil, err
+	}
+	if c.LocalAddr().(*net.UDPAddr).Port == n.mediaPort {
+		return udp.Lent{PacketConn: c, Opened: func(p *udp.Port) { _ = n.add(p) }}, n.add(c)
 	}
 	return c, n.add(c)
 }
