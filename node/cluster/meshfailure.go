@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -61,36 +62,77 @@ func (s *stalledPeers) clear(node string) {
 // connections are closed on cancellation, because the client's own pings would take 4 s to detect the failure.
 func (m *Mesh) WhileResponsive(node string) context.Context { return m.stalled.watch(node).Context }
 
-// ProbeQuiet probes each of the given nodes whose link is silent but not yet down. Call it when something else also
-// suggests a failure, such as a client that has lost its connection.
+// Unresponsive returns the nodes for which WhileResponsive is canceled, in order.
+func (m *Mesh) Unresponsive() (nodes []string) {
+	m.stalled.mu.Lock()
+	defer m.stalled.mu.Unlock()
+	for node, r := range m.stalled.nodes {
+		if r.Err() != nil {
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}
+
+// ProbeQuiet closes the link to each of the given nodes that is silent and does not answer a probe. Call it when
+// something else also suggests a failure, such as a client that has lost its connection.
 func (m *Mesh) ProbeQuiet(nodes []string) {
 	for _, node := range nodes {
-		if s := m.Session(node); s != nil && s.Quiet() {
-			m.probe(s)
+		if s := m.Session(node); s != nil && silent(s) && m.probe(s) {
+			s.GiveUp()
 		}
 	}
 }
 
+func silent(s *link.Session) bool { return s.Quiet() || s.Overdue() }
+
 // probe calls the peer of a silent link over TCP, because the fault may affect only the link's network path. If the
-// peer does not respond, probe closes the link and marks the peer as stalled.
-func (m *Mesh) probe(s *link.Session) {
+// peer does not respond, probe marks it as stalled and returns true.
+func (m *Mesh) probe(s *link.Session) bool {
 	peer := s.Peer()
 	r := m.stalled.watch(peer)
-	if r.Err() != nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(m.ctx, probeTimeout+probeRoundTrips*s.RTT())
+	ctx, cancel := context.WithTimeout(r, probeTimeout+probeRoundTrips*s.RTT())
 	defer cancel()
+	defer context.AfterFunc(m.ctx, cancel)()
 	_, err := m.placementStatus(ctx, peer)
+	if r.Err() != nil {
+		return true // another probe has finished first
+	}
 	// If the process has exited, the connection is refused, which produces a different error code.
-	if status.Code(err) != codes.DeadlineExceeded || m.Hears(peer) || r.Err() != nil {
-		return
+	if status.Code(err) != codes.DeadlineExceeded || m.responds(peer) {
+		return false
 	}
 	m.log.Warn("node is unresponsive; its clients will resume on other nodes", "peer", peer)
 	r.cancel()
-	s.GiveUp()
-	if current := m.Session(peer); current != nil && current != s { // the peer has reconnected in the meantime
+	if m.responds(peer) { // it has recovered or reconnected in the meantime
 		m.stalled.clear(peer)
+		return false
+	}
+	return true
+}
+
+func (m *Mesh) responds(peer string) bool {
+	s := m.Session(peer)
+	return s != nil && !silent(s)
+}
+
+// watchOverdue probes a peer whenever its link warns of a failure, until the link session ends. It leaves the link up,
+// so if the peer was only paused, its clients resume on it and their media is not interrupted again.
+func (m *Mesh) watchOverdue(s *link.Session) {
+	for {
+		select {
+		case <-s.Done():
+			return
+		case <-m.ctx.Done():
+			return
+		case <-s.OverdueChanged():
+		}
+		if s.Overdue() {
+			m.probe(s)
+		} else {
+			m.stalled.clear(s.Peer())
+		}
 	}
 }
 
@@ -100,11 +142,8 @@ func (m *Mesh) watchProcess(s *link.Session) {
 	ctx, cancel := context.WithCancel(m.ctx)
 	defer cancel()
 	fault.Critical(&m.wg, func() {
-		select {
-		case <-s.Done():
-			cancel()
-		case <-ctx.Done():
-		}
+		defer cancel()
+		m.watchOverdue(s)
 	})
 	for ctx.Err() == nil {
 		m.watchConnection(ctx, s)

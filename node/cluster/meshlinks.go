@@ -54,7 +54,7 @@ func (m *Mesh) Linked(peer string) bool {
 // Hears implements Transport.
 func (m *Mesh) Hears(peer string) bool {
 	s := m.Session(peer)
-	return s != nil && !s.Quiet()
+	return s != nil && !s.Quiet() && (!s.Overdue() || m.WhileResponsive(peer).Err() == nil)
 }
 
 // Send implements Transport.

@@ -43,8 +43,12 @@ const proxyOpenTimeout = 3 * time.Second
 // also returns for a broken connection.
 const overloadedCode = codes.ResourceExhausted
 
+// unreachableReason is the close reason of a socket whose media node was lost.
+const unreachableReason = "the media node is unreachable"
+
 // proxied is a Session on the entry node that forwards to the media node.
 type proxied struct {
+	node   string
 	stream grpc.BidiStreamingClient[meshpb.Frame, meshpb.Frame]
 	cancel context.CancelFunc
 	unit   *fault.Unit // a panic cancels the stream
@@ -70,6 +74,9 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 	life, cancel := context.WithCancel(traces.Carry(s.ctx, ctx))
 	unwatch := context.AfterFunc(responsive, cancel)
 	context.AfterFunc(life, func() { unwatch() })
+	if link := s.mesh.Session(peer); link != nil {
+		context.AfterFunc(life, link.Watch())
+	}
 	stop := context.AfterFunc(ctx, cancel)
 	defer stop()
 	stream, err := meshrpc.NewSignalClient(cc).Proxy(life)
@@ -97,7 +104,7 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 		return nil, fmt.Errorf("join: signalling through %s: %w", peer, err)
 	}
 	unit := s.cfg.Faults.Unit(fault.Session, func(error) { cancel() }, "room", j.Room, "identity", j.Identity)
-	return &proxied{stream: stream, cancel: cancel, unit: unit}, nil
+	return &proxied{node: peer, stream: stream, cancel: cancel, unit: unit}, nil
 }
 
 // Run forwards messages in both directions until one side closes.
@@ -133,7 +140,7 @@ func (p *proxied) respond(c signal.Conn) error {
 		f, err := p.stream.Recv()
 		if err != nil {
 			// The client will try to resume, and placement picks another node.
-			c.Close(signal.CloseInterrupted, "the media node is unreachable")
+			c.Close(signal.CloseInterrupted, unreachableReason)
 			return err
 		}
 		switch b := f.Body.(type) {

@@ -10,7 +10,8 @@ import (
 
 // liveness tracks whether the peer is alive and how quickly it responds.
 type liveness struct {
-	s *Session
+	s     *Session
+	early overdueDetector
 
 	lastReceived atomic.Int64 // arrival time of the last packet, on the relay.Now clock
 	// outage is the duration of the outage that has just ended, in nanoseconds. recoverFromOutage resets it to 0.
@@ -74,13 +75,29 @@ func (l *liveness) checkQUICActivity(now int64) {
 	}
 	received := l.s.conn.ConnectionStats().PacketsReceived
 	if before := l.lastReceived.Load(); received > l.quicReceived && l.quicCheckedAt > before && l.lastReceived.CompareAndSwap(before, l.quicCheckedAt) {
+		if l.quicCheckedAt > l.early.probedAt.Load() {
+			l.early.noteReceived(l.quicCheckedAt)
+		}
 		l.noteSilence(l.quicCheckedAt - before)
 	}
 	l.quicReceived, l.quicCheckedAt = received, now
 }
 
 // noteReceived records that a datagram arrived.
-func (l *liveness) noteReceived(now int64) { l.noteSilence(now - l.lastReceived.Swap(now)) }
+func (l *liveness) noteReceived(now int64) {
+	l.noteSilence(now - l.lastReceived.Swap(now))
+	if l.early.noteReceived(now) {
+		l.s.wake()
+	}
+}
+
+// quietAt returns the time from which a silent peer is probed every quietProbeInterval.
+func (l *liveness) quietAt() int64 {
+	if l.early.watchers.Load() > 0 {
+		return l.lastReceived.Load() + int64(quietProbeInterval)
+	}
+	return l.lastReceived.Load() + int64(quietThreshold)
+}
 
 // noteSilence starts the recovery if the silence that has just ended was an outage.
 func (l *liveness) noteSilence(silence int64) {
@@ -140,6 +157,9 @@ func (l *liveness) noteSlowestResponse(slowest int64) {
 // ignorePause excludes the time during which this process was suspended from the peer's silent period, because packets
 // that arrived during that time have not been read yet.
 func (l *liveness) ignorePause(late, now int64) {
+	if at := l.early.probedAt.Load(); at != 0 && !l.early.isOverdue() {
+		l.early.probedAt.CompareAndSwap(at, min(at+late, now))
+	}
 	if heard := l.lastReceived.Load(); heard < now {
 		l.lastReceived.CompareAndSwap(heard, min(heard+late, now))
 	}

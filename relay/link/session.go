@@ -87,6 +87,7 @@ func (s *Session) init() {
 	s.frames.init(s, s.conn)
 	s.control.init()
 	s.queue.init()
+	s.liveness.early.changed = make(chan struct{}, 1)
 	s.channels.s, s.channels.out, s.channels.in = s, make(map[string]*channel), make(map[string]chan struct{})
 	s.outgoing.init(s)
 	s.incoming.byHandle = make(map[uint16]*Upstream)
@@ -205,17 +206,18 @@ func (s *Session) maintain() {
 			probedFor, nextProbe = suspected, now
 		}
 		s.recoverFromOutage(late)
-		quiet := suspected != 0 || now-s.liveness.lastReceived.Load() > int64(quietThreshold)
+		quietAt := s.liveness.quietAt()
+		quiet := suspected != 0 || now >= quietAt
 		if quiet && now < nextProbe && now-lastProbe >= int64(quietProbeInterval) {
 			lastProbe = now
-			s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
+			s.sendProbe(id, now)
 		}
 		if now >= nextProbe {
 			nextProbe = now + int64(probeInterval)
 			lastProbe = now
 			id++
 			s.liveness.probeSentAt[id%uint32(len(s.liveness.probeSentAt))].Store(now)
-			s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
+			s.sendProbe(id, now)
 			s.delay.measure()
 			if id%probesPerStats == 0 {
 				s.sendStats()
@@ -226,14 +228,22 @@ func (s *Session) maintain() {
 			s.tuneDirect(now)
 			s.shedding.tune(now)
 		}
-		next := min(nextProbe, s.sendFeedback(now), s.checkDirect(now))
+		overdueAt := s.liveness.early.update(now, late, s.liveness.slowestResponse.Load(), int64(s.RTT()))
+		next := min(nextProbe, overdueAt, s.sendFeedback(now), s.checkDirect(now))
 		if quiet {
 			next = min(next, lastProbe+int64(quietProbeInterval))
+		} else {
+			next = min(next, quietAt)
 		}
 		wait := max(time.Duration(min(next, silent+1)-now), time.Millisecond)
 		due = now + int64(wait)
 		timer.Reset(wait)
 	}
+}
+
+func (s *Session) sendProbe(id uint32, now int64) {
+	s.liveness.early.noteProbe(now)
+	s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
 }
 
 // probesPerStats is the number of probe intervals between stream statistics reports, which amounts to two seconds.
