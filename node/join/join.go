@@ -33,7 +33,8 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 		return nil, err
 	}
 	if j.Reconnect {
-		return s.resume(ctx, j)
+		session, err := s.resume(ctx, j)
+		return s.withHandover(j, session), err
 	}
 	if err := s.checkLoad(j); err != nil {
 		return nil, err
