@@ -99,7 +99,7 @@ func (p *httpPort) Close() error {
 // meetingPage returns the handler of the built-in meeting page.
 func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) http.Handler {
 	page := web.Options{
-		Stuck: stuck, Log: d.Log,
+		Stuck: stuck, Unresponsive: m.Unresponsive, Log: d.Log,
 		Regions: func() (out []web.Region) {
 			// The page sends its token to the node that the user picks, so only verified nodes are listed.
 			for _, n := range m.Members().Nodes {

@@ -54,6 +54,9 @@ type Options struct {
 	// Links returns this node's links, for the network panel. If it is nil, the panel shows no round-trip times between
 	// nodes.
 	Links func() []Link
+	// Unresponsive returns the names of the nodes that have stopped responding to this one. The page asks for them when
+	// its own node is silent. It may be nil.
+	Unresponsive func() []string
 	// Stuck reports whether new clients should avoid this node. If so, / responds to health checks with 406, as
 	// LiveKit's server does. It may be nil.
 	Stuck func() bool
@@ -85,8 +88,9 @@ type asset struct {
 	tag  string
 }
 
-// Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json and /links.json, and POST
-// /dev/token. For health checks and LiveKit clients, which do not accept HTML, / responds to any method with "OK".
+// Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json, /links.json and
+// /unresponsive.json, and POST /dev/token. For health checks and LiveKit clients, which do not accept HTML, /
+// responds to any method with "OK".
 func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
@@ -100,6 +104,7 @@ func Handler(opts Options) http.Handler {
 	mux.HandleFunc("GET /assets/{name}", p.serveAsset)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
+	mux.HandleFunc("GET /unresponsive.json", p.serveUnresponsive)
 	if opts.DevToken != nil {
 		// Prevent other sites from obtaining a token through a visitor's browser (CSRF).
 		mux.Handle("POST /dev/token", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.serveToken)))
@@ -197,6 +202,15 @@ func (p *page) serveLinks(w http.ResponseWriter, _ *http.Request) {
 	list := []Link{}
 	if p.opts.Links != nil {
 		list = append(list, p.opts.Links()...)
+	}
+	writeJSON(w, list)
+}
+
+func (p *page) serveUnresponsive(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Access-Control-Allow-Origin", "*")
+	list := []string{}
+	if p.opts.Unresponsive != nil {
+		list = append(list, p.opts.Unresponsive()...)
 	}
 	writeJSON(w, list)
 }

@@ -14,6 +14,7 @@ export class DataLine {
   reset() {
     this.sequence = 0;
     this.sent = [];
+    this.heldAfter = null; // the last number sent before hold
     this.last = new Map(); // last number read, by the sender's sid
   }
 
@@ -26,14 +27,19 @@ export class DataLine {
     const sequence = ++this.sequence, bytes = encodeData({ ...packet, sequence });
     this.sent.push({ sequence, bytes });
     if (this.sent.length > KEPT) this.sent.shift();
-    this.channel.send(bytes);
+    if (this.heldAfter === null) this.channel.send(bytes);
     return true;
   }
 
+  // hold keeps new packets until resend, because they would overtake those that the node has missed.
+  hold() { this.heldAfter ??= this.sequence; }
+
   // resend repeats all packets after the last one that the node has; 0 if that is unknown.
   resend(last) {
-    if (!last || !this.open) return;
-    for (const { sequence, bytes } of this.sent) if (sequence > last) this.channel.send(bytes);
+    const after = Math.min(last || Infinity, this.heldAfter ?? Infinity);
+    this.heldAfter = null;
+    if (!this.open) return;
+    for (const { sequence, bytes } of this.sent) if (sequence > after) this.channel.send(bytes);
   }
 
   receive(bytes, reliable) {

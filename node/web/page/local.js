@@ -133,6 +133,9 @@ export class Local {
     }
   }
 
+  // pending is true while the node has not confirmed a track, which a resume would then lose.
+  get pending() { return [...this.slots.values()].some((s) => !s.info); }
+
   // publications and remute are called after a resume.
   publications() {
     return [...this.slots.values()].filter((s) => s.info).map((s) => ({ cid: s.cid, track: s.info }));

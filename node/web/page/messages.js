@@ -11,7 +11,7 @@ message("SignalResponse", `1 join ?JoinResponse; 2 answer ?SessionDescription; 3
   12 connectionQuality ?ConnectionQualityUpdate; 13 streamStateUpdate ?StreamStateUpdate;
   14 subscribedQualityUpdate ?SubscribedQualityUpdate; 16 refreshToken ?string;
   17 trackUnpublished ?TrackUnpublishedResponse; 18 pong ?int; 19 reconnect ?ReconnectResponse; 20 pongResp ?Pong;
-  22 requestResponse ?RequestResponse`);
+  22 requestResponse ?RequestResponse; 25 mediaSectionsRequirement ?MediaSectionsRequirement`);
 
 message("SessionDescription", "1 type string; 2 sdp string; 3 id int; 4 midToTrackId map");
 message("TrickleRequest", "1 candidateInit string; 2 target int; 3 final bool");
@@ -44,7 +44,9 @@ message("ParticipantInfo", `1 sid string; 2 identity string; 3 state int; 4 trac
   1000 node string`);
 message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 canPublishSources []int; 10 canUpdateMetadata bool");
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
-  11 mimeType string; 12 mid string; 17 stream string`);
+  10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string`);
+message("SimulcastCodecInfo", "1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer");
+message("MediaSectionsRequirement", "1 numAudios int; 2 numVideos int");
 message("ParticipantUpdate", "1 participants []ParticipantInfo");
 message("TrackPublishedResponse", "1 cid string; 2 track TrackInfo");
 message("TrackUnpublishedResponse", "1 trackSid string");

@@ -86,6 +86,7 @@ export class Subscriber extends Peer {
   constructor(iceServers, send, onState, onTrack, onData) {
     super(iceServers, Target.SUBSCRIBER, send, onState);
     this.mids = {};
+    this.channels = new Map(); // by label
     this.pc.ontrack = ({ track, streams, transceiver }) => {
       // The stream is called "participant|track"; older forms name the track elsewhere.
       const [participant = "", part = ""] = (streams[0] ? streams[0].id : "").split("|");
@@ -94,6 +95,7 @@ export class Subscriber extends Peer {
       if (sid) onTrack(sid, participant, track);
     };
     this.pc.ondatachannel = ({ channel }) => {
+      this.channels.set(channel.label, channel);
       channel.binaryType = "arraybuffer";
       channel.onmessage = ({ data }) => onData(new Uint8Array(data), channel.label === "_reliable");
     };

@@ -7,6 +7,7 @@ import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
 import { Local } from "./local.js";
 import { Stats } from "./stats.js";
+import { Watchdog } from "./watchdog.js";
 import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
 import * as chat from "./chat.js";
 
@@ -44,6 +45,7 @@ export class Session {
       try {
         await this.join();
         this.begun = true;
+        this.watchdog = new Watchdog(this);
         this.on.state("connected");
         return;
       } catch (err) {
@@ -58,6 +60,13 @@ export class Session {
     if (!(err instanceof Refused) || !["unreachable", "busy", "silent", "blocked", "node"].includes(err.kind)) return false;
     this.bases.push(this.bases.shift());
     return true;
+  }
+
+  // failOver abandons a node that the node at base has lost too, and reconnects through base.
+  failOver(base) {
+    this.witness = base;
+    if (this.opening) this.opening.attempt.abort();
+    else this.socket.end();
   }
 
   async join() {
@@ -79,10 +88,13 @@ export class Session {
   }
 
   async open(resume) {
+    if (this.witness) this.bases = [...new Set([this.witness, ...this.bases.slice(1), this.bases[0]])];
+    this.witness = null;
+    this.opening = { base: this.bases[0], since: performance.now(), attempt: new AbortController() };
     const socket = await Socket.open(this.bases[0], query(this.token, this.region, resume), {
       message: (m) => this.socket === socket && this.receive(m),
       close: () => this.socket === socket && this.lost(),
-    });
+    }, this.opening.attempt.signal).finally(() => { this.opening = null; });
     if (this.ended) {
       socket.close();
       throw new Refused("left", "1");
@@ -146,6 +158,7 @@ export class Session {
   receive(m) {
     if (m.answer) this.publisher.answered(m.answer);
     else if (m.offer) this.subscriber.offered(m.offer);
+    else if (m.mediaSectionsRequirement) this.publisher.negotiate();
     else if (m.trickle) this.trickled(m.trickle);
     else if (m.update) this.updated(m.update.participants);
     else if (m.trackPublished) this.local.published(m.trackPublished);
@@ -249,6 +262,7 @@ export class Session {
     if (this.waiter) this.waiter(new Refused("unreachable")); // whoever joins now tries again
     if (this.recovering || !this.begun) return;
     this.recovering = true;
+    this.data.hold();
     clearTimeout(this.grace);
     this.on.state("reconnecting");
     let last = new Refused("unreachable");
@@ -273,7 +287,7 @@ export class Session {
     if (this.ended) return true;
     if (this.socket) this.socket.close();
     this.socket = null;
-    if (this.anew || !(await this.resume())) {
+    if (this.anew || this.local.pending || !(await this.resume())) {
       this.dropLine();
       this.anew = false;
       try {
@@ -304,9 +318,10 @@ export class Session {
       syncState: {
         offer, answer, subscription: {}, publishTracks: this.local.publications(),
         datachannelReceiveStates: this.data.states(),
-        dataChannels: [this.publisher.reliable, this.publisher.lossy].map((c) => ({
-          label: c.label, id: c.id || 0, target: Target.PUBLISHER,
-        })),
+        dataChannels: [
+          ...[this.publisher.reliable, this.publisher.lossy].map((c) => ({ label: c.label, id: c.id || 0, target: Target.PUBLISHER })),
+          ...[...this.subscriber.channels.values()].map((c) => ({ label: c.label, id: c.id, target: Target.SUBSCRIBER })),
+        ],
       },
     });
     if (reconnect) for (const p of [this.publisher, this.subscriber]) p.configure(reconnect.iceServers);
@@ -314,8 +329,9 @@ export class Session {
     this.local.remute();
     this.views.clear();
     await pause(300); // an ICE restart shows in the state only once checks begin
+    if (socket.ended) throw new Refused("unreachable");
     await this.up();
-    if (reconnect) this.data.resend(reconnect.lastMessageSeq);
+    this.data.resend(reconnect ? reconnect.lastMessageSeq : 0);
     return true;
   }
 
@@ -336,6 +352,7 @@ export class Session {
     this.ended = true;
     clearTimeout(this.grace);
     this.stats.stop();
+    this.watchdog?.stop();
     if (this.waiter) this.waiter(new Refused(why ? why.kind : "left", why ? why.text : "1"));
     this.dropLine();
     this.local.stop();

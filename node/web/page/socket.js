@@ -18,6 +18,8 @@ export function query(token, region, resume) {
   const q = new URLSearchParams({
     access_token: token, auto_subscribe: "1", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0",
   });
+  // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
+  if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");
   if (region) q.set("region", region);
   if (resume) {
     q.set("reconnect", "1");
@@ -28,19 +30,20 @@ export function query(token, region, resume) {
 
 export class Socket {
   // open resolves with a socket whose first message has arrived, at socket.first; all
-  // messages after it go to on.message, and on.close is called once when it ends.
-  static async open(base, q, on) {
+  // messages after it go to on.message, and on.close is called once when it ends. signal abandons the attempt.
+  static async open(base, q, on, signal) {
     const url = new URL("/rtc", base);
     const ws = new URL(url);
     ws.protocol = url.protocol.replace("http", "ws");
     ws.search = q;
     const socket = new Socket(new WebSocket(ws), on);
+    signal.onabort = () => socket.end();
     try {
       await socket.ready;
       return socket;
     } catch (err) {
       socket.close();
-      throw err instanceof Refused ? err : await why(url, q);
+      throw err instanceof Refused ? err : signal.aborted ? new Refused("unreachable") : await why(url, q);
     }
   }
 
@@ -48,6 +51,7 @@ export class Socket {
     this.ws = ws;
     this.on = on;
     this.rtt = 0;
+    this.pingedAt = 0; // when the first ping since the last message was sent
     this.heard = performance.now();
     ws.binaryType = "arraybuffer";
     this.ready = new Promise((resolve, reject) => {
@@ -69,6 +73,7 @@ export class Socket {
   receive(data) {
     if (typeof data === "string") return; // the node answers binary with binary
     this.heard = performance.now();
+    this.pingedAt = 0;
     let message;
     try {
       message = decodeResponse(new Uint8Array(data));
@@ -85,16 +90,23 @@ export class Socket {
   keepAlive(interval, timeout) {
     clearInterval(this.pinger);
     if (!interval) return;
-    const ping = () => this.send({ pingReq: { timestamp: Date.now(), rtt: Math.round(this.rtt) } });
-    ping();
+    this.ping();
     this.pinger = setInterval(() => {
       if (timeout && performance.now() - this.heard > timeout * 1000) {
         this.end();
         return;
       }
-      ping();
+      this.ping();
     }, interval * 1000);
   }
+
+  ping() {
+    this.pingedAt ||= performance.now();
+    this.send({ pingReq: { timestamp: Date.now(), rtt: Math.round(this.rtt) } });
+  }
+
+  // node is the name of the media node.
+  get node() { return (this.first.join || this.first.reconnect)?.serverInfo?.nodeId.replace(/^ND_/, ""); }
 
   send(request) {
     if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(request));
