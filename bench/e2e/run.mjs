@@ -6,7 +6,8 @@
 //
 // --only runs the cases and acts whose name holds TEXT (and what they need), --keep
 // leaves everything running at the end until Ctrl-C. --timings runs the acts in
-// lib/timings.mjs, and checks their measurements against its limits.
+// lib/timings.mjs, and checks their measurements against its limits. Acts marked
+// as benchmarks run only then.
 import { access, mkdir, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -33,6 +34,7 @@ import https from "./cases/https.mjs";
 import demo from "./cases/demo.mjs";
 import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
+import failover from "./cases/failover.mjs";
 import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
 import gated from "./cases/gated.mjs";
@@ -106,6 +108,7 @@ const after = [
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...proxies,
+  ...failover,
   ...matrix,
   soak,
   { name: "alerts", cases: alerts },
@@ -129,7 +132,7 @@ const cluster = new Cluster(binary, path.join(out, "maille.log"));
 const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, people: {}, guests: [], browser: null, site: null };
 let stopping = false;
 
-const selected = (list) => list.filter((act) => asked(opt.only, act) && (!opt.timings || act.name in limits));
+const selected = (list) => list.filter((act) => asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
 
 async function main() {
   await rm(out, { recursive: true, force: true });

@@ -32,12 +32,14 @@ type site struct {
 	IPv6      string `json:"ipv6"`
 }
 
-// request sets the path between two sites if Path is set. Otherwise it forwards TCP connections from a free port in
-// From to a loopback port in To, without delay, and is answered with the free port. The empty name is the namespace in
-// which this process was started.
+// request sets the path between two sites if Path is set, and cuts or restores one direction if Cut is set.
+//
+// Otherwise it forwards TCP connections from a free port in From to a loopback port in To, without delay, and is
+// answered with the free port. The empty name is the namespace in which this process was started.
 type request struct {
 	From, To string
 	Path     *netpath.Path
+	Cut      *bool
 	Port     int // 0 means the same number as the free port
 }
 
@@ -88,6 +90,9 @@ func describe(network *wan.Network) (map[string]site, error) {
 }
 
 func (r request) apply(network *wan.Network) (any, error) {
+	if r.Cut != nil {
+		return nil, network.Cut(r.From, r.To, *r.Cut)
+	}
 	if r.Path == nil {
 		return forward(network.Region(r.From), network.Region(r.To), r.Port)
 	}

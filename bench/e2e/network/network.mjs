@@ -146,6 +146,17 @@ export class Network {
   }
 
   /**
+   * Drops all packets in one direction, or stops doing so.
+   * @param {string} from
+   * @param {string} to
+   * @param {boolean} [cut]
+   * @returns {Promise<void>}
+   */
+  async cut(from, to, cut = true) {
+    await this.#request({ from, to, cut });
+  }
+
+  /**
    * Makes a TCP port of a site reachable on this process's loopback address, without delay.
    * @param {string} site
    * @param {number} [port] by default, the port that is returned
