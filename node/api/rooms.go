@@ -324,6 +324,8 @@ func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, 
 		case a.Node != "" && moves < len(nodes)+2: // a participant can move between nodes during the lookup
 			moves++
 			nodes = append([]string{a.Node}, slices.DeleteFunc(nodes, func(n string) bool { return n == a.Node })...)
+		case a.Node != "":
+			return true, status.Errorf(codes.Unavailable, "the participant is migrating between the nodes of room %q; retry", record.Name)
 		case !a.Absent:
 			return true, nil
 		}

@@ -39,6 +39,8 @@ type Claims struct {
 	Job *Job `json:"mailleJob,omitempty"`
 	// Moved is true in the token with which MoveParticipant sends a participant to another room.
 	Moved bool `json:"mailleMoved,omitempty"`
+	// Muted identifies the tracks of a moved participant that were muted remotely, if the client may have missed that.
+	Muted []string `json:"mailleMuted,omitempty"`
 	// Staying is true if the token's API key was revoked after the participant joined. Such a token is valid only for
 	// the meeting identified by Session.
 	Staying bool `json:"-"`
@@ -58,6 +60,11 @@ type Session struct {
 	Version uint32 `json:"version"`
 	// Joined is when the participant joined, in Unix milliseconds.
 	Joined int64 `json:"joined"`
+	// Fence, Origin and Clock are from the session's record: see roompb.Member.JoinedNs and roompb.History. Older releases
+	// omit them. The numbers are encoded as strings, because they do not fit in a float64.
+	Fence  int64  `json:"fence,omitempty,string"`
+	Origin string `json:"origin,omitempty"`
+	Clock  int64  `json:"clock,omitempty,string"`
 	// Tracks lists the SIDs of the participant's published tracks.
 	Tracks []string `json:"tracks,omitempty"`
 	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It

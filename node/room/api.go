@@ -13,9 +13,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/room/history"
+	"maille/node/room/media"
 	"maille/node/room/session"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	roompb "maille/proto/room"
 	"maille/relay/fault"
 )
 
@@ -53,11 +56,14 @@ func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb
 		answer proto.Message
 		node   string
 		err    = errPanic // until call returns
+		w      *write
 	)
 	started := false
 	closed := r.call(func() {
 		started = true
+		r.written = nil
 		answer, node, err = call(r, request)
+		w, r.written = r.written, nil
 	})
 	// A call that crashed the room must not be retried on another node, where it would do the same.
 	if closed != nil && !started {
@@ -65,6 +71,11 @@ func (r *Room) Call(ctx context.Context, method string, request []byte) (*meshpb
 	}
 	if answer == nil {
 		return &meshpb.RoomAnswer{Node: node}, err
+	}
+	if w != nil && err == nil {
+		if err := w.acknowledge(ctx); err != nil {
+			return nil, err
+		}
 	}
 	b, invalid := proto.Marshal(answer)
 	return &meshpb.RoomAnswer{Answer: b}, cmp.Or(invalid, err)
@@ -153,6 +164,9 @@ func (r *Room) sendData(request []byte) (proto.Message, string, error) {
 	if err := r.data.Send(u, d.Kind == livekit.DataPacket_RELIABLE, d.DestinationIdentities, d.DestinationSids); err != nil {
 		return nil, "", status.Error(codes.InvalidArgument, err.Error())
 	}
+	if d.Kind == livekit.DataPacket_RELIABLE {
+		r.written = &write{room: r}
+	}
 	return new(livekit.SendDataResponse), "", nil
 }
 
@@ -168,20 +182,24 @@ func onParticipant[In any, Request interface {
 			return nil, "", err
 		}
 		m := r.roster.Get(request.GetIdentity())
+		p := r.local[request.GetIdentity()]
 		switch {
+		case m == nil && p != nil && p.takeover != nil:
+			return nil, "", errMigrating(p.identity)
 		case m == nil:
 			return nil, "", r.participantNotFound(request.GetIdentity())
 		case m.Node != r.env.Self():
 			return nil, m.Node, nil
 		}
 		if f := r.forwarded[request.GetIdentity()]; f != nil {
+			r.written = &write{room: cmp.Or(f.from.source, r)}
 			answer, err := f.handleRequest(request)
 			return answer, "", err
 		}
-		p := r.local[request.GetIdentity()]
 		if p == nil || p.session.State >= session.Moving {
-			return nil, "", status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", request.GetIdentity())
+			return nil, "", errMigrating(request.GetIdentity())
 		}
+		r.written = p.newWrite()
 		var answer proto.Message
 		err := errPanic // until do returns
 		_ = r.guard(p, func() { answer, err = do(p, request) })
@@ -232,10 +250,7 @@ func (p *Participant) muteTrack(m *livekit.MuteRoomTrackRequest) (proto.Message,
 	if !m.Muted && p.member().Info.Tracks[i].Muted && !p.room.env.RemoteUnmute() {
 		return nil, errRemoteUnmute
 	}
-	if p.publisher.Known(m.TrackSid) { // send this first: clients revert a mute that they learn of from a participant update
-		p.Tell(&livekit.MuteTrackRequest{Sid: m.TrackSid, Muted: m.Muted})
-	}
-	p.publisher.Mute(m.TrackSid, m.Muted, true)
+	p.publisher.MuteRemotely(m.TrackSid, m.Muted)
 	return &livekit.MuteRoomTrackResponse{Track: p.member().Info.Tracks[i]}, nil
 }
 
@@ -244,17 +259,13 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message
 	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
 		return nil, err
 	}
+	changes := history.Described(u.Name, u.Metadata, u.Attributes)
 	if u.Permission != nil {
 		p.info.Permission = changedPermission(p.info.Permission, u.Permission)
-		p.claims.Video.SetPermission(u.Permission)
-		p.publisher.Permitted()
-		if !u.Permission.CanPublishData {
-			p.data.Withdraw()
-		}
-		p.subscriber.Update()
-		p.data.Update()
+		p.applyPermission()
+		changes = append(changes, &roompb.Change{Field: roompb.Change_PERMISSION})
 	}
-	p.room.announce(p)
+	p.Record(changes...)
 	p.refreshToken()
 	return p.member().Info, nil
 }
@@ -270,8 +281,10 @@ func changedPermission(old, requested *livekit.ParticipantPermission) *livekit.P
 }
 
 func (p *Participant) updateSubscriptions(u *livekit.UpdateSubscriptionsRequest) (proto.Message, error) {
-	p.subscriber.Choose(&livekit.UpdateSubscription{TrackSids: u.TrackSids, Subscribe: u.Subscribe, ParticipantTracks: u.ParticipantTracks})
+	choice := &livekit.UpdateSubscription{TrackSids: u.TrackSids, Subscribe: u.Subscribe, ParticipantTracks: u.ParticipantTracks}
+	p.subscriber.Choose(choice)
 	p.subscriber.Update()
+	p.Record(subscriptionChanges(choice, false)...)
 	return new(livekit.UpdateSubscriptionsResponse), nil
 }
 
@@ -283,13 +296,19 @@ func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (proto.Messa
 	}
 	c := p.Current()
 	c.Session, c.Job, c.RoomConfig, c.RoomPreset = nil, nil, nil, ""
-	c.Video, c.Moved = c.Video.MovedTo(m.DestinationRoom), true
+	c.Video, c.Moved, c.Muted = c.Video.MovedTo(m.DestinationRoom), true, media.MissedMutes(p.history)
 	if regions := p.room.regions(); len(regions) > 0 {
 		c.LimitRegions(strings.Join(regions, ","))
 	}
-	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
-	p.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
+	p.move(p.room.env.Token(c))
 	return new(livekit.MoveParticipantResponse), nil
+}
+
+// move ends the session. Its tombstone keeps the token for a client that does not receive it now.
+func (p *Participant) move(token string) {
+	p.moveToken = token
+	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: token}})
+	p.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
 }
 
 const (

@@ -75,8 +75,7 @@ func (r *Room) evict(c roster.Change) {
 	switch {
 	case p == nil, c.New.LosesTo(p.member()): // the report predates this node's takeover
 	case c.New.Info.Sid == p.info.Sid:
-		p.closeSocket(signal.CloseInterrupted, "moved to another node")
-		r.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_DISCONNECT)
+		p.yield()
 	default:
 		r.remove(p, livekit.DisconnectReason_DUPLICATE_IDENTITY, livekit.LeaveRequest_DISCONNECT)
 	}
@@ -189,7 +188,7 @@ func (r *Room) measureLevels() {
 	}
 	own := &roompb.Levels{Levels: levels}
 	if len(levels) > 0 || r.hadSpeakers {
-		r.exchange.TellAll(own)
+		r.exchange.TellActive(own)
 	}
 	r.hadSpeakers = len(levels) > 0
 	r.receiveLevels(r.env.Self(), own)
@@ -246,7 +245,9 @@ func (r *Room) rateConnections() {
 		quality, score := p.stats().Quality()
 		own.Qualities = append(own.Qualities, &livekit.ConnectionQualityInfo{ParticipantSid: p.info.Sid, Quality: quality, Score: score})
 	}
-	r.exchange.TellAll(own)
+	if !r.Standby() {
+		r.exchange.TellActive(own)
+	}
 	r.receiveQualities(r.env.Self(), own)
 }
 

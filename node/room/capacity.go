@@ -22,31 +22,14 @@ const peerSyncTimeout = time.Second
 func (r *Room) AwaitPeers(ctx context.Context) { r.awaitPeers(ctx, r.env.Now().Add(peerSyncTimeout)) }
 
 func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, until.Sub(r.env.Now()))
-	defer cancel()
-	synced := make(chan struct{})
-	if r.call(func() { r.peerWaiters = append(r.peerWaiters, synced) }) != nil {
-		return
+	var silent []string
+	synced := func() bool {
+		silent = r.exchange.Silent()
+		return len(silent) == 0
 	}
-	select {
-	case <-synced:
-	case <-r.done:
-	case <-ctx.Done():
-		_ = r.call(func() {
-			r.log.Info("timed out waiting for other nodes to report their participants", "peers", r.exchange.Silent())
-		})
+	if !r.await(ctx, until.Sub(r.env.Now()), synced) && len(silent) > 0 {
+		r.log.Info("timed out waiting for other nodes to report their participants", "peers", silent)
 	}
-}
-
-// wakePeerWaiters unblocks AwaitPeers once all nodes have reported. The loop calls it after every iteration.
-func (r *Room) wakePeerWaiters() {
-	if len(r.peerWaiters) == 0 || len(r.exchange.Silent()) > 0 {
-		return
-	}
-	for _, waiter := range r.peerWaiters {
-		close(waiter)
-	}
-	r.peerWaiters = nil
 }
 
 // awaitInitialSync delays a join until the other nodes have reported their participants. It returns immediately if this

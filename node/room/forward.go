@@ -2,6 +2,7 @@ package room
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -10,12 +11,14 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/proto/livekit"
+	roompb "maille/proto/room"
 	"maille/relay/audio"
 )
 
@@ -28,6 +31,7 @@ import (
 // rooms never wait for each other.
 type forwarding struct {
 	into   *Room
+	source *Room   // nil for a caller
 	caller *Caller // nil if the source is a participant of another room
 
 	mu        sync.Mutex // guards the fields below
@@ -74,16 +78,22 @@ func (r *Room) NodeOf(identity string) (node string, err error) {
 }
 
 // Forward forwards a participant into another room on this node. It must not be called from either room's loop.
-func (r *Room) Forward(identity string, into *Room) error {
-	f, there := &forwarding{into: into}, false
+// restored is true if the request comes from Env.Forward rather than the server API.
+func (r *Room) Forward(ctx context.Context, identity string, into *Room, restored bool) error {
+	f, there := &forwarding{into: into, source: r}, false
+	var w *write
 	err := r.callErr(func() error {
 		if f := r.forwarded[identity]; f != nil && f.from.caller != nil {
 			return status.Errorf(codes.FailedPrecondition, "participant %q is a phone caller or an ingress, which cannot be forwarded", identity)
 		}
 		p := r.local[identity]
 		if p == nil || !p.present || p.takeover != nil {
-			return status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", identity)
+			return errMigrating(identity)
 		}
+		if _, wanted := p.forwards[into.name]; restored && !wanted {
+			return status.Errorf(codes.Aborted, "participant %q is no longer forwarded", identity)
+		}
+		w = p.newWrite()
 		if old := p.forwards[into.name]; old != nil && old.into == into {
 			_, _, over := old.state()
 			there = !over
@@ -91,21 +101,31 @@ func (r *Room) Forward(identity string, into *Room) error {
 		f.member, f.tracks = p.member(), p.publisher.Forwardable()
 		return nil
 	})
-	if err != nil || there {
+	if err == nil && !there {
+		err = w.target.startForward(f, restored)
+	}
+	if err != nil || restored {
 		return err
 	}
-	if err := into.callErr(func() error { return into.addForwarded(f) }); err != nil {
+	return w.acknowledge(ctx)
+}
+
+func (p *Participant) startForward(f *forwarding, restored bool) error {
+	if err := f.into.callErr(func() error { return f.into.addForwarded(f) }); err != nil {
 		return err
 	}
-	left := true
-	err = r.call(func() {
-		if p := r.local[identity]; p != nil {
-			left = false
-			p.setForward(into.name, f)
-			r.announce(p)
+	err := p.room.callErr(func() error {
+		if p.ended() {
+			return errMigrating(p.identity)
 		}
+		if p.setForward(f.into.name, f); restored {
+			p.room.announce(p)
+		} else {
+			p.Record(&roompb.Change{Field: roompb.Change_FORWARD, Key: f.into.name, On: true})
+		}
+		return nil
 	})
-	if left {
+	if err != nil {
 		f.end()
 	}
 	return err
@@ -118,9 +138,25 @@ func (p *Participant) setForward(to string, f *forwarding) {
 	p.forwards[to] = f
 }
 
-// restoreForwards restarts the forwarding that was set up by another node or by the client's previous session.
+// restoreForwards restarts the forwarding that was set up by another node or by the client's previous session. The
+// history takes precedence over the given destinations.
 func (p *Participant) restoreForwards(to []string) {
+	for _, c := range p.history.Changes {
+		if c.Field == roompb.Change_FORWARD {
+			to = append(slices.Clip(to), c.Key)
+		}
+	}
 	for _, name := range to {
+		f, started := p.forwards[name]
+		if c := history.Find(p.history, roompb.Change_FORWARD, name); c != nil && !c.On {
+			if delete(p.forwards, name); f != nil {
+				f.end()
+			}
+			continue
+		}
+		if started {
+			continue
+		}
 		p.setForward(name, nil)
 		p.room.env.Forward(p.room, p.identity, name, func() {
 			p.room.post(func() {
@@ -146,8 +182,13 @@ func (p *Participant) checkForwards() {
 		if f == nil {
 			continue
 		}
-		if _, _, over := f.state(); over {
-			delete(p.forwards, name)
+		if _, _, over := f.state(); !over {
+			continue
+		}
+		delete(p.forwards, name)
+		if why := f.reason(); why == livekit.DisconnectReason_PARTICIPANT_REMOVED || why == livekit.DisconnectReason_ROOM_DELETED {
+			p.Record(&roompb.Change{Field: roompb.Change_FORWARD, Key: name})
+		} else {
 			p.room.announce(p)
 		}
 	}
@@ -241,7 +282,10 @@ func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 	if _, _, over := f.from.state(); !over && f.from.caller != nil {
 		_ = f.from.caller.unit.Do(func() { f.from.caller.Ended(why) })
 	}
-	f.from.end()
+	f.from.update(func() { f.from.ended, f.from.endReason = true, why })
+	if source := f.from.source; source != nil {
+		source.notify(func(e *pendingEvents) { e.forwards = true })
+	}
 	f.publisher.Forward(nil, nil)
 	r.reportGone(identity, why)
 	r.noteEmpty()
@@ -266,3 +310,5 @@ func (f *forwarded) Tell(proto.Message)                                         
 func (f *forwarded) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
 func (f *forwarded) Changed()                                                     {} // sync already reports changes
 func (f *forwarded) Do(func())                                                    {}
+func (f *forwarded) History() *roompb.History                                     { return nil }
+func (f *forwarded) Record(...*roompb.Change)                                     {}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/guard"
+	"maille/node/room/history"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/room/view"
@@ -176,6 +176,12 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		r.env.Refuse(guard.Token)
 		return false
 	}
+	if t := r.expulsion(p.join); t != nil {
+		refuseExpelled(c, t)
+		return false
+	}
+	p.inherit()
+	p.raiseFence()
 	old, known := r.local[p.identity], r.roster.Get(p.identity)
 	if old == nil && known == nil && r.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
 		return false
@@ -185,18 +191,13 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		delete(r.local, p.identity)
 		r.remove(old, livekit.DisconnectReason_DUPLICATE_IDENTITY, livekit.LeaveRequest_DISCONNECT)
 	}
-	if s := p.claims.Session; known != nil && s != nil && s.Omitted && s.Sid == known.Info.Sid {
-		p.info.Metadata = known.Info.Metadata
-		maps.Copy(p.info.Attributes, known.Info.Attributes)
-		r.setNodeAttribute(p.info.Attributes)
-	}
 	if f := r.forwarded[p.identity]; f != nil {
 		r.endForwarded(f, livekit.DisconnectReason_DUPLICATE_IDENTITY)
 	}
 	if known != nil {
 		p.restoreForwards(known.Forwards)
-		// Make sure this join is ordered after the previous one, even if the other node's clock is ahead.
-		p.joinedNS = max(p.joinedNS, known.JoinedNs+1)
+	} else {
+		p.restoreForwards(nil)
 	}
 	p.newcomer = old == nil && known == nil
 	// Announce a replaced session immediately. Do the same for a WHIP encoder, which sends no requests after its
@@ -209,6 +210,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	if s := p.join.SyncState; s != nil {
 		p.restore(s)
 	}
+	p.restoreSubscriptions()
 	for _, req := range p.join.Tracks {
 		p.publisher.Add(req)
 	}
@@ -318,6 +320,10 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	}
 	p.session.State = session.Over
 	defer p.release(reason)
+	last := p.tombstone(reason)
+	if len(last) > 0 && history.Expelled(last[0]) {
+		r.share(last[0])
+	}
 	r.env.Left(p.info)
 	r.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
@@ -330,7 +336,7 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	p.data.Close()
 	if r.local[p.identity] == p {
 		delete(r.local, p.identity)
-		r.reportGone(p.identity, reason)
+		r.reportGone(p.identity, reason, last...)
 	}
 	r.noteEmpty()
 	r.log.Info("participant left", "identity", p.identity, "sid", p.info.Sid, "reason", reason)

@@ -51,11 +51,11 @@ func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	return node, moving
 }
 
-// Knows reports whether the roster contains the given session, even if the session's node has failed.
+// Knows reports whether this node has a record of the given session, even if the session has ended.
 func (r *Room) Knows(identity, sid string) (known bool) {
 	_ = r.call(func() {
 		m := r.roster.Get(identity)
-		known = m != nil && m.Info.Sid == sid
+		known = m != nil && m.Info.Sid == sid || r.roster.Tombstone(sid) != nil
 	})
 	return known
 }
@@ -195,6 +195,7 @@ func (r peers) Members() (out []*roompb.Member) {
 
 func (r peers) Changed(node string, changes []roster.Change) {
 	r.apply(changes)
+	r.reconcile()
 	r.evictLateJoiners(changes)
 	// If the other node had taken over one of this node's sessions, clients have seen that node's version numbers. The
 	// next version announced here must be higher.

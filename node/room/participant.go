@@ -13,6 +13,7 @@ import (
 	"maille/node/auth"
 	"maille/node/guard"
 	"maille/node/room/data"
+	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
@@ -44,7 +45,7 @@ type localMember struct {
 	room      *Room
 	info      *livekit.ParticipantInfo // does not include the tracks
 	version   uint64                   // version last reported to other nodes
-	joinedNS  int64                    // resolves identity conflicts; see roster.Member
+	joinedNS  int64                    // the fencing number; see roompb.Member
 	publisher *media.Publisher
 }
 
@@ -82,6 +83,8 @@ type Participant struct {
 	holdsOffers bool
 	heldOffer   func()
 
+	history   *roompb.History
+	moveToken string // set when MoveParticipant ends the session
 	session   session.Session
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
@@ -134,6 +137,10 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 		ClientProtocol: j.Client.GetClientProtocol(), Capabilities: j.Client.GetCapabilities(),
 	}
 	livekit.SetNode(p.info, r.env.Self())
+	p.history = &roompb.History{Origin: p.info.Sid}
+	if len(j.Claims.Muted) > 0 {
+		history.Add(p.history, now, media.MutesOf(j.Claims.Muted)...)
+	}
 	return p
 }
 
@@ -188,7 +195,7 @@ func (p *Participant) Changed() {
 		return
 	}
 	m := p.member()
-	now, size := p.room.env.Now().UnixNano(), float64(max(proto.Size(m.Info)+proto.Size(m.Permission), minChangeCost))
+	now, size := p.room.env.Now().UnixNano(), float64(max(proto.Size(m.Info)+proto.Size(m.Permission)+proto.Size(m.History), minChangeCost))
 	if p.updateLimiter.Level(now, changeRate) == 0 {
 		p.updateLimiter.Add(size, now, changeRate) // the first update after a pause is allowed regardless of size
 	} else if !p.updateLimiter.Take(size, now, changeRate, changeBurst) {
@@ -213,7 +220,7 @@ func (p *Participant) markPresent() {
 // client may never send a request, so it is announced once it becomes active.
 func (r *Room) announce(p *Participant) {
 	p.tokenUnchecked = true
-	if p.present = p.present || p.session.Active; !p.present {
+	if p.present = p.present || p.session.Active; !p.present || p.ended() {
 		return
 	}
 	if p.takeover != nil {
@@ -226,24 +233,25 @@ func (r *Room) announce(p *Participant) {
 	p.nextVersion()
 	now := p.member()
 	p.updateForwards(now)
-	r.reportMember(now)
+	r.reportMember(now, p.replaced()...)
 }
 
 func (p *Participant) member() *roster.Member {
 	m := p.localMember.member()
 	m.Forwards, m.Info.DataTracks = slices.Sorted(maps.Keys(p.forwards)), p.data.Tracks()
+	m.History = proto.CloneOf(p.history)
 	return m
 }
 
 // reportMember reports a local participant to the roster and the other nodes. reportGone reports that one has left.
-func (r *Room) reportMember(m *roster.Member) {
-	r.apply(r.exchange.Report(&roompb.Roster{Members: []*roompb.Member{m.Member}}))
+func (r *Room) reportMember(m *roster.Member, replaced ...*roompb.Tombstone) {
+	r.apply(r.exchange.Report(&roompb.Roster{Members: []*roompb.Member{m.Member}, Tombstones: replaced}))
 }
 
-func (r *Room) reportGone(identity string, why livekit.DisconnectReason) {
+func (r *Room) reportGone(identity string, why livekit.DisconnectReason, last ...*roompb.Tombstone) {
 	own, current := r.roster.Claim(r.env.Self(), identity), r.roster.Get(identity)
-	takenOver := own != nil && current.Node != own.Node && current.Info.Sid == own.Info.Sid
-	r.apply(r.exchange.Report(&roompb.Roster{Gone: []string{identity}, GoneReasons: []int32{int32(why)}, TakenOver: takenOver}))
+	takenOver := own != nil && current != nil && current.Info.Sid == own.Info.Sid && (current.Node != own.Node || r.roster.Stale(own.Member))
+	r.apply(r.exchange.Report(&roompb.Roster{Gone: []string{identity}, GoneReasons: []int32{int32(why)}, TakenOver: takenOver, Tombstones: last}))
 }
 
 // Current returns the claims for a new token: the claims from the join, with all later changes applied.
@@ -254,9 +262,10 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
+	c.Session.Fence, c.Session.Origin, c.Session.Clock = p.joinedNS, p.history.Origin, p.history.Clock
 	c.Session.Layout = p.tokenLayout
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
-	c.Video, c.Moved = c.Video.WithinRoom(), false
+	c.Video, c.Moved, c.Muted = c.Video.WithinRoom(), false, nil
 	return c
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/guard"
 	"maille/node/limit"
+	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -103,12 +104,11 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 	case *livekit.SignalRequest_AddTrack:
 		p.publisher.Add(m.AddTrack)
 	case *livekit.SignalRequest_Mute:
-		if !p.publisher.Mute(m.Mute.GetSid(), m.Mute.GetMuted(), false) {
+		if !p.publisher.Mute(m.Mute.GetSid(), m.Mute.GetMuted()) {
 			p.Answer(m.Mute, livekit.RequestResponse_NOT_FOUND, "no such track to mute")
 		}
 	case *livekit.SignalRequest_Subscription:
-		p.subscriber.Choose(m.Subscription)
-		p.subscriber.Update()
+		p.subscribe(m.Subscription)
 	case *livekit.SignalRequest_TrackSetting:
 		p.subscriber.Set(m.TrackSetting)
 	case *livekit.SignalRequest_SubscriptionPermission:
@@ -146,6 +146,7 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 		p.Answer(u, livekit.RequestResponse_LIMIT_EXCEEDED, status.Convert(err).Message())
 		return
 	}
+	history.Add(p.history, p.room.env.Now(), history.Overriding(p.history, history.Described(u.Name, u.Metadata, u.Attributes))...)
 	p.Changed()
 	p.Answer(u, livekit.RequestResponse_OK, "")
 	p.refreshToken()

@@ -1,10 +1,8 @@
 package room
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -24,11 +22,16 @@ func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 	if s.room.call(func() { p = s.room.resume(s.join, c) }); p == nil {
 		p = s.takeOver(c)
 	}
-	if p == nil {
-		refuse(c, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
-		return nil
+	if p != nil {
+		return s.read(ctx, p, c)
 	}
-	return s.read(ctx, p, c)
+	var t *roompb.Tombstone
+	if _ = s.room.call(func() { t = s.room.expulsion(s.join) }); t != nil {
+		refuseExpelled(c, t)
+	} else {
+		refuse(c, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
+	}
+	return nil
 }
 
 // resume attaches a new socket to a participant and resends the state it may have missed. It returns nil if the
@@ -50,7 +53,11 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 		return p
 	}
 	_ = r.guard(p, func() {
+		reclaimed := p.reclaim()
 		p.resendState()
+		if reclaimed {
+			p.enforce(p.history.Changes)
+		}
 		if j.SyncState != nil {
 			p.handleSyncState(j.SyncState)
 		}
@@ -87,7 +94,7 @@ func (p *Participant) resendState() {
 	p.Tell(&livekit.ReconnectResponse{
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
-	p.publisher.ResumedMutes()
+	p.publisher.RestoreMutes()
 	p.sendRoster()
 	p.Tell(&livekit.RoomUpdate{Room: p.room.info()})
 	p.refreshToken()
@@ -139,6 +146,7 @@ func (p *Participant) handleSyncState(s *livekit.SyncState) {
 
 func (p *Participant) restore(s *livekit.SyncState) {
 	p.subscriber.Choose(s.GetSubscription())
+	p.restoreSubscriptions()
 	p.subscriber.Set(&livekit.UpdateTrackSettings{TrackSids: s.GetTrackSidsDisabled(), Disabled: true})
 	p.data.Replay(s.GetDatachannelReceiveStates())
 	p.data.Republish(s.GetPublishDataTracks())
@@ -180,7 +188,7 @@ func (p *Participant) socketLost(c signal.Conn) {
 }
 
 // A client can resume on another node if its own node has failed or asked it to migrate. The new node takes over the
-// participant using its roster entry or, if there is none, the client's token. The client keeps its peer connections
+// participant using its record or, if there is none, the client's token. The client keeps its peer connections
 // and receives a new DTLS fingerprint. Its tracks keep their sids, so other participants only notice a short pause.
 //
 // The new node reports the participant once the client's tracks have arrived. Until then, the other nodes keep using
@@ -197,6 +205,7 @@ const (
 )
 
 type takeoverState struct {
+	prior *roompb.Member // see priorSession
 	// tracks holds the participant's published tracks by sid. The value is nil for tracks known only from the token.
 	tracks   map[string]*livekit.TrackInfo
 	codecs   []byte // from the token, see auth.Session
@@ -205,13 +214,16 @@ type takeoverState struct {
 	offered  bool // the node sent an offer without waiting for the sync_state
 }
 
-// priorSession returns the roster entry of the session to resume, and its tracks in the form of takeoverState.tracks.
-// It returns nil if this node does not know the session or has already ended it. JoinedNs is 0 if the session is known
+// priorSession returns the record of the session to resume, and its tracks in the form of takeoverState.tracks.
+// It returns nil if this node does not know the session or the session has ended. JoinedNs is 0 if the session is known
 // only from the token.
 func (r *Room) priorSession(j *signal.Join) (*roompb.Member, map[string]*livekit.TrackInfo) {
 	s := j.Claims.Session
 	if s != nil && (s.Room != r.Sid() || s.Sid == "" || j.ParticipantSid != "" && s.Sid != j.ParticipantSid) {
 		s = nil
+	}
+	if r.expulsion(j) != nil {
+		return nil, nil
 	}
 	prior := new(roompb.Member)
 	if m := r.roster.Get(j.Identity); m != nil {
@@ -222,10 +234,21 @@ func (r *Room) priorSession(j *signal.Join) (*roompb.Member, map[string]*livekit
 	} else {
 		// If this node ended the session, it also closed the peer connections, so the client cannot reuse them.
 		left := r.participantView.Left(j.Identity)
-		if s == nil || left != nil && left.Sid == s.Sid && livekit.NodeOf(left) == r.env.Self() {
-			return nil, nil
+		sid := j.ParticipantSid
+		if s != nil {
+			sid = s.Sid
 		}
-		prior.Info = &livekit.ParticipantInfo{Sid: s.Sid, JoinedAt: s.Joined / 1000, JoinedAtMs: s.Joined}
+		t := r.roster.Tombstone(sid)
+		switch {
+		case left != nil && left.Sid == sid && livekit.NodeOf(left) == r.env.Self(), t.GetEnded():
+			return nil, nil
+		case t != nil && t.Member.Info.Identity == j.Identity:
+			prior = proto.CloneOf(t.Member)
+		case s == nil:
+			return nil, nil
+		default:
+			prior.Info = &livekit.ParticipantInfo{Sid: s.Sid, JoinedAt: s.Joined / 1000, JoinedAtMs: s.Joined}
+		}
 	}
 	tracks := make(map[string]*livekit.TrackInfo)
 	if s != nil && s.Sid == prior.Info.Sid {
@@ -270,18 +293,12 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 		return false
 	}
 	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = prior.Info.Sid, prior.Info.JoinedAt, prior.Info.JoinedAtMs
-	if prior.JoinedNs != 0 {
-		p.info.Name, p.info.Metadata = prior.Info.Name, prior.Info.Metadata
-		maps.Copy(p.info.Attributes, prior.Info.Attributes)
-		r.setNodeAttribute(p.info.Attributes)
-		p.publisher.Permission = prior.Permission
-		p.info.Permission = proto.Clone(prior.Info.Permission).(*livekit.ParticipantPermission)
-		p.claims.Video.SetPermission(p.info.Permission)
-	}
+	p.inherit()
+	p.publisher.Permission = prior.Permission
 	p.version = prior.Version
 	p.nextVersion()
-	p.joinedNS = max(p.joinedNS, prior.JoinedNs+1)
-	p.present, p.takeover = true, &takeoverState{tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
+	p.raiseFence()
+	p.present, p.takeover = true, &takeoverState{prior: prior, tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
 		p.takeover.codecs = s.Codecs
 		if p.quirks.Has(quirks.SyncAfterConnect) {
@@ -354,9 +371,8 @@ func (p *Participant) finishTakeover() {
 		return
 	}
 	p.takeover = nil
-	if prior := cmp.Or(p.room.roster.BySid(p.info.Sid), p.room.activity.Lost(p.info.Sid)); prior != nil {
-		p.restoreForwards(prior.Forwards)
-	}
+	p.restoreForwards(a.prior.Forwards)
+	p.renewShared()
 	p.room.announce(p)
 	p.sendSpeakers()
 	p.room.log.Info("participant takeover complete", "identity", p.identity, "sid", p.info.Sid, "tracks", len(p.publisher.Published()))

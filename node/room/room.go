@@ -25,6 +25,7 @@ import (
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	roompb "maille/proto/room"
 	"maille/relay/fault"
 )
 
@@ -36,6 +37,13 @@ type Env interface {
 	Token(c *auth.Claims) string
 	// Left saves the participant state that is needed to rejoin but does not fit in the token.
 	Left(p *livekit.ParticipantInfo)
+	// ShareChanges sends an excerpt of a session's record to all nodes. SharedChanges returns those of all its owners.
+	ShareChanges(room string, t *roompb.Tombstone)
+	SharedChanges(room, identity, origin string) []*roompb.Tombstone
+	// Isolated reports whether the cluster has other nodes, and none of them is responsive.
+	Isolated() bool
+	// Idle is called on the loop of a standby that is no longer needed. It must not wait for the room.
+	Idle(r *Room)
 	RemoteUnmute() bool
 	// Limits and Audio return those sections of the configuration.
 	Limits() limit.Set
@@ -109,22 +117,29 @@ type Room struct {
 	hadSpeakers     bool                            // the last report to other nodes listed active speakers
 	qualities       *quality.Reports
 
-	local       map[string]*Participant   // by identity
-	recorders   map[string]*Recorder      // by identity
-	forwarded   map[string]*forwarded     // forwarded participants and callers, by identity
-	lastInfo    *livekit.Room             // room info last sent to clients
-	switched    map[string]protocolSwitch // clients that should use a protocol other than UDP
-	emptySince  time.Time                 // when the last local participant left, ignoring agents and egress; zero if occupied
-	visited     bool                      // a participant other than an agent or egress has joined here
-	closing     *session.End              // leave reason sent to clients; nil until Close
-	ended       []*Participant            // participants removed by Close
-	peerWaiters []chan struct{}           // closed once the other nodes have reported; see AwaitPeers
-	departed    departures
-	applying    int  // calls of apply that have not returned; see guard
-	broken      bool // a participant's panic has left the shared state inconsistent
+	local      map[string]*Participant   // by identity
+	recorders  map[string]*Recorder      // by identity
+	forwarded  map[string]*forwarded     // forwarded participants and callers, by identity
+	lastInfo   *livekit.Room             // room info last sent to clients
+	switched   map[string]protocolSwitch // clients that should use a protocol other than UDP
+	emptySince time.Time                 // when the last local participant left, ignoring agents and egress; zero if occupied
+	visited    bool                      // a participant other than an agent or egress has joined here
+	closing    *session.End              // leave reason sent to clients; nil until Close
+	ended      []*Participant            // participants removed by Close
+	waiters    waiters
+	departed   departures
+	applying   int  // calls of apply that have not returned; see guard
+	broken     bool // a participant's panic has left the shared state inconsistent
+
+	written       *write // set by an apiCall whose answer must wait for other nodes
+	isolatedTicks int    // consecutive ticks at which Env.Isolated was true
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
+	return start(env, record, false, log)
+}
+
+func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 	r := &Room{
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
@@ -132,10 +147,11 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL(env.Audio())), qualities: quality.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
-		forwarded: make(map[string]*forwarded), departed: make(departures),
+		forwarded: make(map[string]*forwarded), departed: make(departures), waiters: make(waiters),
 	}
 	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
+	r.exchange.SetStandby(standby)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, session.ResumeWithin, r.introduce, r.log)
@@ -190,8 +206,9 @@ func (r *Room) loop() {
 			r.slowTick()
 		case <-token.C:
 			r.forEach((*Participant).refreshToken)
+			r.forEach((*Participant).renewShared)
 		}
-		r.wakePeerWaiters()
+		r.waiters.wake()
 	}
 	for n := len(r.inbox); n > 0 && !r.crashed(); n-- {
 		(<-r.inbox)() // admit any queued participants, so that they are told to leave too
@@ -204,6 +221,9 @@ func (r *Room) tick() {
 	}
 	r.exchange.Tick()
 	r.apply(r.roster.Expire(r.env.Now()))
+	r.reconcile()
+	r.exchange.Recruit()
+	r.noteIsolation()
 	r.data.Tick()
 	r.tracks.Route()
 	r.expire()
@@ -239,6 +259,7 @@ func (r *Room) slowTick() {
 		p.publisher.RepeatQualities()
 	})
 	r.rateConnections()
+	r.closeIdleStandby()
 }
 
 // post queues a function to run on the loop. It returns false if the room has closed.
@@ -293,11 +314,14 @@ type pendingEvents struct {
 	links  []string     // nodes whose link went up or down
 	record *meshpb.Room // nil if placement is unchanged
 	detach bool         // the room must become provisional; see Detach
-	// forwards is true if a participant forwarded into this room has changed.
+	// forwards is true if a participant forwarded into or from this room has changed.
 	forwards bool
 	fault    bool // a participant, caller or recorder has panicked
 	revoked  bool // tokens have been revoked
 	keys     bool // the signing keys have changed
+
+	activated bool     // the room is no longer a standby
+	shared    []string // identities; see ChangesShared
 }
 
 func (r *Room) notify(add func(*pendingEvents)) {
@@ -359,11 +383,19 @@ func (r *Room) handleEvents() {
 	}
 	if len(e.links) > 0 {
 		r.tracks.Route()
+		r.exchange.Recruit()
+	}
+	if e.activated {
+		r.activated()
+	}
+	for _, identity := range e.shared {
+		r.mergeShared(identity)
 	}
 	if e.forwards {
 		for _, f := range r.forwarded {
 			f.sync()
 		}
+		r.forEach((*Participant).checkForwards)
 	}
 	if e.fault {
 		r.removeFailed()

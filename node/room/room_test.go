@@ -46,6 +46,9 @@ func (a *loneNode) Send(string, string, []byte) error            { return nil }
 func (a *loneNode) Offer(string, string, []byte) error           { return nil }
 func (a *loneNode) Linked(string) bool                           { return false }
 func (a *loneNode) RegionOf(node string) string                  { return node }
+func (a *loneNode) Draining(string) bool                         { return false }
+func (a *loneNode) Standbys(*meshpb.Room) []string               { return nil }
+func (a *loneNode) Hears(node string) bool                       { return a.Linked(node) }
 func (a *loneNode) Gateways(nodes []string) []string             { return nodes }
 func (a *loneNode) Pull(string, string, *track.Track) Upstream   { return nil }
 func (a *loneNode) Revoke(string, relay.TrackID)                 {}
@@ -72,6 +75,11 @@ func (a *loneNode) Now() time.Time {
 	}
 	return time.Now()
 }
+
+func (a *loneNode) Isolated() bool                                   { return false }
+func (a *loneNode) Idle(*Room)                                       {}
+func (a *loneNode) ShareChanges(string, *roompb.Tombstone)           {}
+func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone { return nil }
 
 // holds reports whether a participant is connected to the room on this node.
 func (r *Room) holds(identity string) (ok bool) {

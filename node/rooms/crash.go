@@ -27,12 +27,16 @@ type crash struct {
 }
 
 // create starts a room, unless it has panicked too recently. The caller holds mu.
-func (rs *registry) create(record *meshpb.Room) (r *room.Room, err error) {
+func (rs *registry) create(record *meshpb.Room, standby bool) (r *room.Room, err error) {
 	last := rs.crashes[record.Name]
 	if wait := last.at.Add(last.delay).Sub(rs.env.Now()); wait > 0 {
 		return nil, fmt.Errorf("rooms: room %q keeps failing on this node, and can reopen in %v", record.Name, wait.Round(time.Second))
 	}
-	err = rs.env.Faults().Unit(fault.Room, nil, "room", record.Name).Do(func() { r = room.New(rs.env, record, rs.log) })
+	start := room.New
+	if standby {
+		start = room.NewStandby
+	}
+	err = rs.env.Faults().Unit(fault.Room, nil, "room", record.Name).Do(func() { r = start(rs.env, record, rs.log) })
 	if err != nil {
 		rs.noteCrash(record.Name)
 	}

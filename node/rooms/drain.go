@@ -27,6 +27,7 @@ const (
 // Drain implements feature.Drainer. Clients resume on other nodes, a few at a time, and keep their sessions and peer
 // connections. Drain returns early if no other node can accept them.
 func (s *Service) Drain(ctx context.Context, limit time.Duration) {
+	defer s.handOver(ctx)
 	if s.Clients() == 0 {
 		return
 	}

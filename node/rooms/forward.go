@@ -50,7 +50,7 @@ func (s *Service) forward(ctx context.Context, from *room.Room, identity, destin
 	if err != nil {
 		return err
 	}
-	return from.Forward(identity, into)
+	return from.Forward(ctx, identity, into, returning)
 }
 
 // destinationSettings returns the settings of a room into which a participant is moved or forwarded. They keep the

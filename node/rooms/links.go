@@ -13,14 +13,14 @@ var errNoTrack = errors.New("rooms: no such track on this node")
 
 // LinkChanged implements cluster.RoomHost.
 func (s *Service) LinkChanged(peer string) {
-	for _, r := range s.All() {
+	for _, r := range s.open.all() {
 		r.LinkChanged(peer)
 	}
 }
 
 // NodeGone implements cluster.RoomHost.
 func (s *Service) NodeGone(node string) {
-	for _, r := range s.All() {
+	for _, r := range s.open.all() {
 		r.NodeGone(node)
 	}
 }
@@ -28,7 +28,11 @@ func (s *Service) NodeGone(node string) {
 // Message implements cluster.RoomHost.
 func (s *Service) Message(from *link.Session, channel string, msg []byte) {
 	name, lossy := exchange.RoomOf(channel)
-	switch r := s.Find(name); {
+	r := s.open.find(name)
+	if r == nil && !lossy {
+		r = s.standBy(from.Peer(), name, msg)
+	}
+	switch {
 	case r == nil:
 		if answer := exchange.NotServed(msg); answer != nil {
 			_ = from.Send(channel, answer) // if this fails, the peer retries
@@ -42,7 +46,7 @@ func (s *Service) Message(from *link.Session, channel string, msg []byte) {
 
 // ServeTrack implements cluster.RoomHost.
 func (s *Service) ServeTrack(peer string, ref link.TrackRef) (*track.Track, error) {
-	r := s.Find(ref.Room)
+	r := s.open.find(ref.Room) // older releases can route through a standby
 	if r == nil {
 		return nil, errNoTrack
 	}

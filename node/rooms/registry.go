@@ -66,7 +66,10 @@ func newRegistry(env room.Env, peers func() []string, log *slog.Logger) *registr
 
 // get returns the room for a placement record, opening it on this node if necessary. If an instance with an older epoch
 // is open, get closes it. A provisional instance is merged into the new one instead.
-func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
+func (rs *registry) get(record *meshpb.Room) (*room.Room, error) { return rs.openRoom(record, false) }
+
+// openRoom implements get. Unless standby is true, it activates a room that is open as a standby.
+func (rs *registry) openRoom(record *meshpb.Room, standby bool) (*room.Room, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if rs.closed {
@@ -79,6 +82,14 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 		return nil, missingRoom(record.Name)
 	}
 	s := rs.live(record.Name)
+	if s != nil && s.room.Standby() && !standby {
+		if s.room.Epoch() == 0 && record.Epoch == 0 && !state.Within(&meshpb.RoomSettings{AllowedRegions: s.regions}, record.GetSettings().GetAllowedRegions()) {
+			rs.dropStandby(s.room) // it is for a meeting with another region limit
+			s = nil
+		} else {
+			s.room.Activate()
+		}
+	}
 	if s != nil && s.room.Epoch() >= record.Epoch {
 		return s.room, nil
 	}
@@ -86,7 +97,7 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 		s.room.Place(record)
 		return s.room, nil
 	}
-	r, err := rs.create(record)
+	r, err := rs.create(record, standby)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +106,9 @@ func (rs *registry) get(record *meshpb.Room) (*room.Room, error) {
 	}
 	s = &served{room: r, regions: record.GetSettings().GetAllowedRegions()}
 	rs.open[record.Name], rs.unsettled[record.Name] = s, true
+	if standby {
+		return r, nil
+	}
 	rs.log.Info("room opened", "room", record.Name, "epoch", record.Epoch, "sid", record.Sid)
 	if record.Epoch == 0 {
 		rs.findOthers(s.room)
@@ -159,7 +173,7 @@ func (rs *registry) recorded(record *meshpb.Room) {
 	}
 }
 
-// find returns a room that is open on this node, or nil.
+// find returns a room that is open on this node, or nil. Like all, it includes standbys.
 func (rs *registry) find(name string) *room.Room {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -235,7 +249,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []str
 			}
 		default:
 			delete(rs.open, name)
-			rs.log.Info("room closed", "room", name, "epoch", s.room.Epoch())
+			rs.log.Info("room closed", "room", name, "epoch", s.room.Epoch(), "standby", s.room.Standby())
 			reason, action := livekit.DisconnectReason_ROOM_DELETED, livekit.LeaveRequest_DISCONNECT
 			if record != nil && !s.closed { // the room still exists, but this node must not serve it
 				reason, action = livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT
@@ -254,7 +268,7 @@ func (rs *registry) provisionalRooms() (out []*room.Room) {
 		switch s := rs.open[name]; {
 		case s == nil:
 			delete(rs.unsettled, name)
-		case s.room.Epoch() == 0:
+		case s.room.Epoch() == 0 && !s.room.Standby():
 			out = append(out, s.room)
 		}
 	}

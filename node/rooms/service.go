@@ -3,11 +3,14 @@ package rooms
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/feature"
@@ -52,6 +55,8 @@ type Service struct {
 	open     *registry
 	omitted  *store.Table[*livekit.ParticipantInfo]
 	deleted  *store.Table[*meshpb.Room] // labelled by room name
+	changes  *store.Table[*roompb.Tombstone]
+	members  atomic.Pointer[view.Snapshot] // see env.members
 	updates  updateLimiter
 	opening  *openings
 	searches leaky.Keyed // by room name
@@ -78,6 +83,9 @@ func New(cfg Config) *Service {
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
 	s.open.deleted = s.Deleted
 	s.deleted.Watch(s.enforceDeletion)
+	s.changes = store.NewTable[*roompb.Tombstone](cfg.Store, changesKind, nil)
+	s.changes.Watch(s.changesShared)
+	cfg.Mesh.OnMembers(func() { s.members.Store(new(cfg.Mesh.Members())) })
 	s.serveCalls()
 	for _, p := range excessiveLimits(cfg.Config) {
 		s.log.Warn("the node " + p.Text)
@@ -134,11 +142,16 @@ func (s *Service) spawn(r *room.Room, failed, work func()) {
 	}
 }
 
-// Find returns a room that is open on this node, or nil.
-func (s *Service) Find(name string) *room.Room { return s.open.find(name) }
+// Find returns a room that is open on this node, or nil. Like All, it ignores standbys.
+func (s *Service) Find(name string) *room.Room {
+	if r := s.open.find(name); r != nil && !r.Standby() {
+		return r
+	}
+	return nil
+}
 
 // All returns the rooms that are open on this node, sorted by name.
-func (s *Service) All() []*room.Room { return s.open.all() }
+func (s *Service) All() []*room.Room { return slices.DeleteFunc(s.open.all(), (*room.Room).Standby) }
 
 // Open returns the room for a placement record, opening it on this node if necessary.
 func (s *Service) Open(record *meshpb.Room) (*room.Room, error) {

@@ -32,6 +32,9 @@ type encoding struct {
 	// muted is true from the first packet dropped because of Mute until the next forwarded keyframe. It is guarded by
 	// deliverMu.
 	muted bool
+	// Audio packets before unmutedSeq are dropped until guardUntil. deliverMu guards both.
+	unmutedSeq uint16
+	guardUntil int64
 	// keepUntil is the time until which the ring keeps every packet for ringAge, because a sink may NACK it, or because
 	// it may belong to a keyframe whose first packet is still missing. Afterwards the ring keeps only what a replay can
 	// use. It is guarded by deliverMu.

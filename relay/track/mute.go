@@ -1,19 +1,22 @@
 package track
 
-import "maille/relay"
+import (
+	"time"
+
+	"maille/relay"
+)
 
 // A muted publisher may keep sending media. It usually sends black frames, but a malicious client could send anything.
-// Package audio silences a muted publisher's audio. Its video is dropped by the track on the publisher's node, before
-// being stored or sent over a link.
+// The track on the publisher's node drops it, before it is stored or sent over a link.
 
-// Mute(true) makes a video track drop all packets. Mute(false) unmutes the track and requests keyframes, and each
+// Mute(true) makes a track drop all packets. Mute(false) unmutes the track and requests keyframes, and each video
 // encoding resumes at its next keyframe. A muted track does not forward keyframe requests. Muting does not change the
 // demand, because the publisher would then need an extra round trip to resume.
 func (t *Track) Mute(muted bool) {
 	if muted {
 		t.mutedAt.Store(t.now())
 	}
-	if t.muted.Swap(muted) == muted || muted {
+	if t.muted.Swap(muted) == muted || muted || t.kind == relay.Audio {
 		return
 	}
 	demand := t.Demand()
@@ -24,6 +27,9 @@ func (t *Track) Mute(muted bool) {
 	}
 }
 
+// unmuteGuard is how long after an unmute retransmissions of the muted audio are dropped. Clients keep packets for less.
+const unmuteGuard = int64(5 * time.Second)
+
 // dropsMuted reports whether p must be dropped because of Mute. The caller must hold e.deliverMu.
 func (t *Track) dropsMuted(e *encoding, p *relay.Packet) bool {
 	if t.muted.Load() {
@@ -31,9 +37,11 @@ func (t *Track) dropsMuted(e *encoding, p *relay.Packet) bool {
 		return true
 	}
 	if !e.muted {
-		return false
+		return p.Arrived < e.guardUntil && int16(p.Seq-e.unmutedSeq) < 0
 	}
-	if !p.Keyframe || !p.FrameStart {
+	if t.kind == relay.Audio {
+		e.unmutedSeq, e.guardUntil = p.Seq, p.Arrived+unmuteGuard
+	} else if !p.Keyframe || !p.FrameStart {
 		return true // a decoder needs the keyframe first
 	}
 	e.muted = false
@@ -51,7 +59,7 @@ func (t *Track) dropsMuted(e *encoding, p *relay.Packet) bool {
 // request.
 func (t *Track) dropMuted(p *relay.Packet) {
 	t.drops.Add(relay.DropMuted)
-	if t.Demand().HasSpatial(p.Encoding) {
+	if t.kind == relay.Video && t.Demand().HasSpatial(p.Encoding) {
 		t.keyframe(p.Encoding)
 	}
 }

@@ -32,6 +32,11 @@ type Node interface {
 	// Offer queues a best-effort message. Newer messages may displace older ones. It never blocks.
 	Offer(node, channel string, msg []byte) error
 	Linked(node string) bool
+	// Hears reports whether a node is linked and responsive.
+	Hears(node string) bool
+	Draining(node string) bool
+	// Standbys returns the responsive nodes that may keep a copy of a room's records, in order of preference.
+	Standbys(record *meshpb.Room) []string
 	// RegionOf returns the region of a node, or "" if it is unknown.
 	RegionOf(node string) string
 	// Gateways sorts the nodes of a region by preference. The first reachable node is the region's gateway.
@@ -71,7 +76,9 @@ type Exchange struct {
 	// unknown is the set of nodes that sent messages before gossip discovered them.
 	unknown map[string]bool
 	// asked is the set of nodes from which a snapshot has been requested.
-	asked map[string]bool
+	asked   map[string]bool
+	awaited uint64 // the version that peers are to confirm
+	standbyState
 	// Drops counts data messages that were dropped.
 	Drops struct {
 		Unreachable   atomic.Uint64 // no route to the node, or no recipient there
@@ -86,6 +93,9 @@ type peer struct {
 	synced  bool           // the peer was sent a snapshot on the current link session, so it can receive deltas
 	placed  bool           // listed in the placement record, rather than self-announced
 	partial *roompb.Roster // the parts of a snapshot that have arrived so far
+	// standby and confirms are from the peer's latest message. confirmed is the latest version that it has confirmed.
+	standby, confirms bool
+	confirmed         uint64
 	reliableData
 	resyncState
 }
@@ -98,6 +108,8 @@ func New(node Node, room Room, members *roster.Roster, record *meshpb.Room, log 
 		version: uint64(node.Now().UnixNano()),
 		peers:   make(map[string]*peer), former: make(map[string]bool), unknown: make(map[string]bool), asked: make(map[string]bool),
 	}
+	e.opened = node.Now()
+	e.recruited, e.older, e.recalled = make(map[string]time.Time), make(map[string]bool), make(map[string]bool)
 	e.instance.Store(&Instance{Sid: record.Sid, Epoch: record.Epoch})
 	if _, err := members.Snapshot(node.Self(), &roompb.Roster{Version: e.version}); err != nil {
 		panic(err) // an empty snapshot is always valid
@@ -134,10 +146,15 @@ func (e *Exchange) greet(p *peer) {
 	e.requestSnapshot(p)
 }
 
-func (e *Exchange) sendSnapshot(p *peer) {
+func (e *Exchange) sendSnapshot(p *peer) { e.sendRecords(p, false) }
+
+// sendRecords sends a snapshot. It includes the members of the other nodes if all is true, and otherwise only of those
+// that may have failed.
+func (e *Exchange) sendRecords(p *peer, all bool) {
+	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool { return node != e.node.Self() && (all || !e.node.Hears(node)) })
 	again := p.synced
 	p.synced = true
-	for i, part := range e.snapshotParts() {
+	for i, part := range e.snapshotParts(tombstones) {
 		m := &roompb.RoomMessage{Body: &roompb.RoomMessage_Snapshot{Snapshot: part}}
 		if i > 0 {
 			m.Body = &roompb.RoomMessage_Delta{Delta: part}
@@ -149,6 +166,7 @@ func (e *Exchange) sendSnapshot(p *peer) {
 	if !again && p.synced {
 		e.renew(p)
 	}
+	e.requestConfirmation(p)
 }
 
 func (e *Exchange) requestSnapshot(p *peer) {
@@ -163,7 +181,7 @@ func NotServed(msg []byte) []byte {
 	if proto.Unmarshal(msg, m) != nil || !m.GetWant().GetAnswer() {
 		return nil
 	}
-	m.Body = &roompb.RoomMessage_NotServed{NotServed: new(roompb.NotServed)}
+	m.Body = &roompb.RoomMessage_NotServed{NotServed: &roompb.NotServed{CanStandBy: true}}
 	b, _ := proto.Marshal(m) // cannot fail: m was just unmarshaled
 	return b
 }
@@ -184,6 +202,7 @@ func (e *Exchange) Report(delta *roompb.Roster) []roster.Change {
 		return nil
 	}
 	e.TellAll(&roompb.RoomMessage{Body: &roompb.RoomMessage_Delta{Delta: delta}})
+	e.Recruit()
 	return changes
 }
 
@@ -231,7 +250,7 @@ func (e *Exchange) encode(body proto.Message) ([]byte, error) {
 		m = oneof.Set(new(roompb.RoomMessage), body)
 	}
 	is := e.Instance()
-	m.RoomSid, m.Epoch = is.Sid, is.Epoch
+	m.RoomSid, m.Epoch, m.Standby, m.Confirms = is.Sid, is.Epoch, e.Standby(), true
 	return proto.Marshal(m)
 }
 
@@ -239,6 +258,7 @@ func (e *Exchange) encode(body proto.Message) ([]byte, error) {
 func (e *Exchange) Concerns(m *roompb.RoomMessage) bool { return instanceOf(m) == e.Instance() }
 
 func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
+	e.noteRelease(node, m)
 	if m.GetNotServed() != nil {
 		e.handleNotServed(node)
 		return
@@ -250,7 +270,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	if p == nil {
 		return
 	}
-	p.lastReceived = e.node.Now()
+	p.lastReceived, p.standby, p.confirms = e.node.Now(), m.Standby, m.Confirms
 	if m = p.assemble(m); m == nil {
 		return
 	}
@@ -272,12 +292,20 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 		}
 	case *roompb.RoomMessage_Want:
 		p.synced = false // the peer may have just opened the room and missed earlier messages
-		e.sendSnapshot(p)
+		e.sendRecords(p, b.Want.GetRecall())
+		if b.Want.GetRecall() {
+			e.Tell(node, new(roompb.Confirmed)) // ends the answer
+		}
+	case *roompb.RoomMessage_Confirm:
+		e.handleConfirm(p, b.Confirm)
+	case *roompb.RoomMessage_Confirmed:
+		e.handleConfirmed(p, b.Confirmed)
 	case *roompb.RoomMessage_Forward:
 		e.forward(b.Forward, false)
 	case *roompb.RoomMessage_Bye:
 		e.remove(node)
 		e.forget(node)
+		e.Recruit()
 	default:
 		e.receive(p, m)
 	}

@@ -77,9 +77,9 @@ func (e *Exchange) handleOtherInstance(node string, m *roompb.RoomMessage) bool 
 	return false
 }
 
-// announce asks a node whether it serves another instance of this provisional room.
+// announce asks a node whether it has the room open, or another instance of it.
 func (e *Exchange) announce(node string) {
-	if b, err := e.encode(&roompb.SnapshotRequest{Answer: true}); err == nil && e.node.Send(node, Channel(e.name), b) == nil {
+	if e.ask(node, &roompb.SnapshotRequest{Answer: true}) {
 		e.asked[node] = true
 	}
 }

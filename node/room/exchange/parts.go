@@ -15,8 +15,9 @@ const (
 
 // snapshotParts returns this node's snapshot, in as many parts as its size requires. The parts have consecutive versions
 // that end at the current one, so that older releases can apply the first as a snapshot and the others as deltas.
-func (e *Exchange) snapshotParts() []*roompb.Roster {
-	part, size := &roompb.Roster{Version: e.version}, 0
+func (e *Exchange) snapshotParts(tombstones []*roompb.Tombstone) []*roompb.Roster {
+	part := &roompb.Roster{Tombstones: tombstones}
+	size := proto.Size(part)
 	parts := []*roompb.Roster{part}
 	for _, m := range e.room.Members() {
 		n := proto.Size(m)

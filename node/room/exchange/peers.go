@@ -34,9 +34,10 @@ func (e *Exchange) Place(record *meshpb.Room) {
 }
 
 func (e *Exchange) Linked(node string) {
+	delete(e.older, node) // it may have been upgraded
 	p := e.peers[node]
 	if p == nil {
-		if e.Instance().Epoch == 0 && e.node.Linked(node) {
+		if (e.Instance().Epoch == 0 || e.former[node]) && e.node.Linked(node) {
 			e.announce(node)
 		}
 		return
@@ -130,8 +131,11 @@ func (e *Exchange) Regions() map[string][]string {
 			listed[node] = true
 		}
 	}
-	for node := range e.peers {
-		if region := e.node.RegionOf(node); !listed[node] && region != "" {
+	for node, p := range e.peers {
+		if listed[node] || p.standby {
+			continue
+		}
+		if region := e.node.RegionOf(node); region != "" {
 			out[region] = append(slices.Clone(out[region]), node)
 		}
 	}

@@ -45,6 +45,9 @@ func (s *side) Self() string                      { return s.name }
 func (s *side) Offer(_, _ string, _ []byte) error { return nil }
 func (s *side) Linked(string) bool                { return true }
 func (s *side) RegionOf(string) string            { return "eu" }
+func (s *side) Draining(string) bool              { return false }
+func (s *side) Standbys(*meshpb.Room) []string    { return nil }
+func (s *side) Hears(node string) bool            { return s.Linked(node) }
 func (s *side) Gateways(nodes []string) []string  { return nodes }
 func (s *side) Refuse(guard.Reason)               {}
 func (s *side) Now() time.Time                    { return *s.now }

@@ -33,6 +33,8 @@ func (p *fakeParticipant) Info() *livekit.ParticipantInfo { return p.info }
 func (p *fakeParticipant) Join() *signal.Join             { return p.join }
 func (p *fakeParticipant) Quirks() quirks.Quirk           { return quirks.Of(p.join.Client, p.join.SinglePC) }
 func (p *fakeParticipant) Tell(m proto.Message)           { p.received = append(p.received, m) }
+func (p *fakeParticipant) History() *roompb.History       { return nil }
+func (p *fakeParticipant) Record(...*roompb.Change)       {}
 func (p *fakeParticipant) Changed()                       {}
 func (p *fakeParticipant) Do(f func())                    { f() }
 

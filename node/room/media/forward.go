@@ -67,8 +67,9 @@ func (p *Publisher) Forward(list []Forwardable, s *livekit.SubscriptionPermissio
 			pub = p.forward(f)
 		} else {
 			copyInfo(pub, f.info)
-			pub.silence(f.info.Muted)
 		}
+		pub.blocked = f.local
+		pub.silence(f.info.Muted)
 		now[f.info.Sid] = pub
 	}
 	for from, pub := range p.forwarded {

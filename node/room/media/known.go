@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"maille/proto/livekit"
-	"maille/relay"
 )
 
 // livekit-client registers a track that it publishes only after it has applied the SDP answer that contains the track's
@@ -30,12 +29,6 @@ type endedTrack struct {
 	until time.Time // when to notify the client
 }
 
-// Known reports whether the client is assumed to have registered a track that it publishes.
-func (p *Publisher) Known(sid string) bool {
-	pub := p.published[relay.TrackID(sid)]
-	return pub != nil && pub.known
-}
-
 // TellKnown sends the messages that were delayed until the client registered its tracks. It also notifies the client
 // when each track gets its first subscriber, which may be a link to another node. The client must have an open
 // signalling socket.
@@ -44,9 +37,7 @@ func (p *Publisher) TellKnown() {
 	for _, pub := range p.published {
 		if !pub.known && pub.knownBy(now) {
 			pub.known = true
-			if pub.mutedByOther {
-				p.p.Tell(&livekit.MuteTrackRequest{Sid: pub.info.Sid, Muted: pub.info.Muted})
-			}
+			p.restoreMute(pub)
 			p.sendQualityUpdate(pub)
 		}
 		if pub.known && !pub.subscribedSent && pub.variants[0].track.Sinks() > 0 {

@@ -35,9 +35,8 @@ type publication struct {
 	firstPacketAt  time.Time        // when the first packet was observed
 	subscribedSent bool             // the publisher was notified of its first subscriber
 	counters       quality.Counters // values at the last quality rating
-	// mutedByOther is set by a remote mute, and cleared when the publisher changes the mute state itself.
-	mutedByOther bool
-	mutedAt      time.Time // time of the last remote mute
+	blocked        bool             // muted remotely, so not even agents and recorders receive its audio
+	mutedAt        time.Time        // when the client was last asked to apply a remote mute
 }
 
 // variant is one codec of a publication. Its relay track exists from the start and is available to all nodes. Clients
@@ -110,6 +109,9 @@ func (pub *publication) negotiated(t rtc.Published) {
 func (pub *publication) silence(muted bool) {
 	for _, v := range pub.variants {
 		v.silence(muted)
+		if v.gate != nil {
+			v.track.Mute(muted && pub.blocked)
+		}
 	}
 }
 
@@ -205,54 +207,6 @@ func (p *Publisher) RepeatQualities() {
 		}
 		if pub.repeats > 0 && p.sendQualityUpdate(pub) {
 			pub.repeats--
-		}
-	}
-}
-
-// muteRevertWindow is how long after a remote mute livekit-client may revert it by accident. This happens if the client
-// sees the mute in its own participant update before it has applied the mute request. The revert arrives within a round
-// trip, after which the client confirms the mute.
-const muteRevertWindow = 2 * time.Second
-
-// Mute mutes or unmutes a track, and returns false if there is no such track. byOther is true if the request did not
-// come from the publisher.
-func (p *Publisher) Mute(sid string, muted, byOther bool) bool {
-	for _, pub := range p.pending {
-		if pub.info.Sid == sid {
-			pub.info.Muted = muted
-			return true
-		}
-	}
-	pub := p.published[relay.TrackID(sid)]
-	if pub == nil {
-		return false
-	}
-	now := p.tracks.node.Now()
-	if !byOther && !muted && pub.mutedByOther && pub.info.Muted && now.Sub(pub.mutedAt) < muteRevertWindow {
-		p.p.Tell(&livekit.MuteTrackRequest{Sid: sid, Muted: true})
-		return true
-	}
-	if pub.mutedByOther = byOther; byOther {
-		pub.mutedAt = now
-	}
-	if pub.info.Muted != muted {
-		pub.info.Muted = muted
-		pub.silence(muted)
-		if !muted && pub.known && pub.qualityUpdate != nil {
-			pub.qualitySent = true
-			p.p.Tell(pub.qualityUpdate) // clients may have stopped their encodings while muted
-		}
-		p.p.Changed()
-	}
-	return true
-}
-
-// ResumedMutes resends remote mutes to a resumed client. It must be called before any participant update is sent, or
-// the client would revert them.
-func (p *Publisher) ResumedMutes() {
-	for sid, pub := range p.published {
-		if pub.mutedByOther {
-			p.p.Tell(&livekit.MuteTrackRequest{Sid: string(sid), Muted: pub.info.Muted})
 		}
 	}
 }

@@ -98,6 +98,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 			return livekit.RequestResponse_LIMIT_EXCEEDED, err.Error()
 		}
 		p.pending[req.Cid] = pub
+		p.inheritMute(pub)
 	}
 	p.p.Tell(&livekit.TrackPublishedResponse{Cid: pub.cid, Track: pub.info})
 	return livekit.RequestResponse_OK, ""
@@ -158,6 +159,7 @@ func (p *Publisher) Started(t rtc.Published) {
 	pub.negotiated(t)
 	p.addBackups(pub)
 	if pub.resumed {
+		pub.mutedAt = p.tracks.node.Now() // the client is about to see the track in a participant update
 		p.expectBackups(pub)
 		p.probeAt = p.tracks.node.Now().Add(probeDelay)
 	} else {

@@ -46,6 +46,7 @@ func (p *Publisher) Continue(t *livekit.TrackPublishedResponse, known *livekit.T
 		return false
 	}
 	p.pending[t.Cid] = pub
+	p.restoreMute(pub)
 	return true
 }
 

@@ -24,6 +24,7 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	roompb "maille/proto/room"
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/audio"
@@ -57,6 +58,9 @@ type Participant interface {
 	Answer(request proto.Message, result livekit.RequestResponse_Reason, text string)
 	// Changed reports to the room that the participant or its tracks changed.
 	Changed()
+	// History returns the server API's changes to the session. Record adds to them, and implies Changed.
+	History() *roompb.History
+	Record(changes ...*roompb.Change)
 	// Do runs slow calls in order, outside the loop.
 	Do(f func())
 }

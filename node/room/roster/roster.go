@@ -2,7 +2,8 @@
 //
 // Each node reports only its own participants: first a snapshot, then deltas, and digests that let the other nodes
 // detect a lost delta (see proto/room). The same reports produce the same roster on every node, regardless of arrival
-// order. If two nodes report the same identity, the participant that joined last wins.
+// order. If two nodes report the same identity, the record with the higher fencing number wins. A session that
+// leaves the roster is remembered in a tombstone, which hides the reports of its earlier owners (tombstones.go).
 package roster
 
 import (
@@ -41,7 +42,9 @@ type Roster struct {
 	sorted     []*Member          // sorted by identity
 	// migrating lists the identities that stay in the roster between their old node's last report and their new node's
 	// first. The value is the deadline, which is zero until Expire sets it.
-	migrating map[string]time.Time
+	migrating  map[string]time.Time
+	tombstones tombstones
+	touched    map[string]bool // see Touched
 }
 
 type report struct {
@@ -53,6 +56,7 @@ func New() *Roster {
 	return &Roster{
 		nodes: make(map[string]*report), byIdentity: make(map[string]*Member),
 		bySid: make(map[string]*Member), byTrack: make(map[string]*Member), migrating: make(map[string]time.Time),
+		touched: make(map[string]bool),
 	}
 }
 
@@ -71,7 +75,7 @@ func (r *Roster) Snapshot(node string, s *roompb.Roster) ([]Change, error) {
 	}
 	old := r.reported(node)
 	r.nodes[node] = &report{s.Version, members}
-	return r.update(maps.Keys(old), maps.Keys(members)), nil
+	return r.update(maps.Keys(old), maps.Keys(members), r.bury(s.Tombstones)), nil
 }
 
 // Delta replaces the members listed in the delta and removes the members that have left.
@@ -95,13 +99,18 @@ func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 	}
 	known.version = d.Version
 	maps.Copy(known.members, listed)
-	for _, identity := range d.Gone {
-		if m := known.members[identity]; d.TakenOver && m != nil && m == r.byIdentity[identity] {
+	for i, identity := range d.Gone {
+		m := known.members[identity]
+		if d.TakenOver && m != nil && m == r.byIdentity[identity] {
 			r.migrating[identity] = time.Time{}
+		}
+		if m != nil && m.History == nil && i < len(d.GoneReasons) { // other members come with a tombstone
+			reason := livekit.DisconnectReason(d.GoneReasons[i])
+			r.tombstones.add(&roompb.Tombstone{Member: m.Member, Node: node, Reason: reason, Ended: Ends(reason)})
 		}
 		delete(known.members, identity)
 	}
-	changes := r.update(maps.Keys(listed), slices.Values(d.Gone))
+	changes := r.update(maps.Keys(listed), slices.Values(d.Gone), r.bury(d.Tombstones))
 	for i, c := range changes {
 		if at := slices.Index(d.Gone, c.Identity()); c.New == nil && at >= 0 && at < len(d.GoneReasons) {
 			changes[i].Reason = livekit.DisconnectReason(d.GoneReasons[at])
@@ -114,8 +123,10 @@ func (r *Roster) Delta(node string, d *roompb.Roster) ([]Change, error) {
 // sent, so this only has to cover a few retransmissions.
 const migrationTimeout = 2 * time.Second
 
-// Expire removes migrated members whose new node has not reported them in time. Call it periodically.
+// Expire removes old tombstones, and migrated members whose new node has not reported them in time. Call it
+// periodically.
 func (r *Roster) Expire(now time.Time) []Change {
+	r.tombstones.expire(now)
 	var expired []string
 	for identity, deadline := range r.migrating {
 		if deadline.IsZero() {
@@ -157,7 +168,12 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 	slices.Sort(identities)
 	r.sorted = slices.Clone(r.sorted) // callers of Members may still be reading the old slice
 	for _, id := range slices.Compact(identities) {
-		old, now := r.byIdentity[id], r.latest(id)
+		r.touched[id] = true
+		old := r.byIdentity[id]
+		if old != nil {
+			r.keepLast(old)
+		}
+		now := r.latest(id)
 		if _, migrating := r.migrating[id]; old == now || migrating && now == nil {
 			continue
 		}
@@ -166,14 +182,35 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 		if old != nil && now != nil && old.Node == now.Node && old.Version == now.Version && old.Info.Sid == now.Info.Sid {
 			continue // repeated report, no change
 		}
-		out = append(out, Change{Old: old, New: now})
+		c := Change{Old: old, New: now}
+		if now == nil && r.Stale(old.Member) {
+			c.Reason = r.Tombstone(old.Info.Sid).Reason
+		}
+		out = append(out, c)
 	}
 	return out
 }
 
+// Touched returns the identities whose records may have changed since the last call, including records that lost.
+func (r *Roster) Touched() []string {
+	if len(r.touched) == 0 {
+		return nil
+	}
+	defer clear(r.touched)
+	return slices.Sorted(maps.Keys(r.touched))
+}
+
+// Version returns the version of a node's report, or 0 if the node has not reported.
+func (r *Roster) Version(node string) uint64 {
+	if n := r.nodes[node]; n != nil {
+		return n.version
+	}
+	return 0
+}
+
 func (r *Roster) latest(identity string) (last *Member) {
 	for _, n := range r.nodes {
-		if m := n.members[identity]; m != nil && (last == nil || last.LosesTo(m)) {
+		if m := n.members[identity]; m != nil && !r.Stale(m.Member) && (last == nil || last.LosesTo(m)) {
 			last = m
 		}
 	}

@@ -1,0 +1,133 @@
+package room
+
+import (
+	"context"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/room/history"
+	"maille/node/signal"
+	"maille/proto/livekit"
+	roompb "maille/proto/room"
+)
+
+// A server API call that changes a session is added to the session's history, and is acknowledged once another node
+// holds it.
+
+// Record implements media.Participant. It adds changes to the history and replicates them, regardless of the client's
+// rate limit.
+func (p *Participant) Record(changes ...*roompb.Change) {
+	history.Add(p.history, p.room.env.Now(), changes...)
+	p.room.share(p.member().AsTombstone())
+	p.room.announce(p)
+}
+
+// History implements media.Participant.
+func (p *Participant) History() *roompb.History { return p.history }
+
+// share sends the server API's changes to all nodes, in case the owner and the standby fail together. The records of a
+// room that is restricted to some regions stay in those regions.
+func (r *Room) share(t *roompb.Tombstone) {
+	if len(r.regions()) == 0 {
+		r.env.ShareChanges(r.name, &roompb.Tombstone{Member: history.Excerpt(t.Member), Reason: t.Reason, MoveToken: t.MoveToken})
+	}
+}
+
+// renewShared keeps the changes that are not in the client's token from expiring.
+func (p *Participant) renewShared() {
+	if slices.ContainsFunc(p.history.Changes, func(c *roompb.Change) bool { return !history.InToken(c) && !c.Released }) {
+		p.room.share(p.member().AsTombstone())
+	}
+}
+
+// enforce puts changes from another owner's record into effect.
+func (p *Participant) enforce(changes []*roompb.Change) {
+	p.room.setNodeAttribute(p.info.Attributes)
+	p.publisher.RestoreMutes()
+	p.restoreSubscriptions()
+	p.applyPermission()
+	if p.takeover == nil && slices.ContainsFunc(changes, func(c *roompb.Change) bool { return c.Field == roompb.Change_FORWARD }) {
+		p.restoreForwards(nil)
+	}
+	p.room.announce(p)
+	p.refreshToken()
+}
+
+func (p *Participant) applyPermission() {
+	p.claims.Video.SetPermission(p.info.Permission)
+	p.publisher.Permitted()
+	if !p.info.Permission.CanPublishData {
+		p.data.Withdraw()
+	}
+	p.subscriber.Update()
+	p.data.Update()
+}
+
+func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*roompb.Change) {
+	sids := slices.Clone(u.GetTrackSids())
+	for _, t := range u.GetParticipantTracks() {
+		sids = append(sids, t.GetTrackSids()...)
+	}
+	for _, sid := range sids {
+		out = append(out, &roompb.Change{Field: roompb.Change_SUBSCRIPTION, Key: sid, On: u.Subscribe, Released: byClient})
+	}
+	return out
+}
+
+// subscribe handles a client's own subscription request, which replaces the server API's choice for those tracks.
+func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
+	p.subscriber.Choose(u)
+	p.subscriber.Update()
+	if released := history.Overriding(p.history, subscriptionChanges(u, true)); len(released) > 0 {
+		p.Record(released...)
+	}
+}
+
+func (p *Participant) restoreSubscriptions() {
+	for _, c := range p.history.Changes {
+		if c.Field == roompb.Change_SUBSCRIPTION && !c.Released {
+			p.subscriber.Choose(&livekit.UpdateSubscription{TrackSids: []string{c.Key}, Subscribe: c.On})
+		}
+	}
+}
+
+// write describes a server API call that has been executed but not acknowledged.
+type write struct {
+	room   *Room
+	target *Participant // nil if the call does not concern a client's session
+	socket signal.Conn  // the target's, before the call
+	// witnessed is true if socket can be trusted without a wait, which a call that closes it does not allow.
+	witnessed bool
+}
+
+// acknowledge returns nil once the call's effect would survive the loss of this node. If no other node is reachable, a
+// client that has stayed connected holds the second copy, so that hosts can moderate on a cluster's last node.
+func (w write) acknowledge(ctx context.Context) error {
+	r, p := w.room, w.target
+	copied := r.AwaitCopy(ctx)
+	if p == nil {
+		return nil
+	}
+	return r.callErr(func() error {
+		t := r.roster.Tombstone(p.info.Sid)
+		expelled := history.Expelled(t)
+		switch {
+		case p.ended() && !expelled && (!t.GetEnded() || t.Node != r.env.Self() || t.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY):
+			return errMigrating(p.identity)
+		case copied, w.socket != nil && (p.conn == w.socket || expelled && w.witnessed):
+			return nil
+		}
+		return status.Errorf(codes.Unavailable, "neither participant %q nor another node is reachable, so the change may be lost; retry", p.identity)
+	})
+}
+
+// newWrite must be called before the call is executed.
+func (p *Participant) newWrite() *write {
+	return &write{room: p.room, target: p, socket: p.conn, witnessed: p.room.settledAlone()}
+}
+
+func errMigrating(identity string) error {
+	return status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", identity)
+}
