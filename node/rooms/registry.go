@@ -238,7 +238,7 @@ func (rs *registry) records(lookup func(name string) *meshpb.Room, changed []str
 			out[s.room] = record
 		case !s.recorded && !s.closed && (record == nil || record.Epoch < s.room.Epoch()):
 			// The room is not in the Raft state yet.
-		case !s.closed && fits:
+		case !s.closed && fits && !s.room.Standby():
 			// The room was closed while this node was partitioned. Keep its participants connected.
 			s.recorded, s.unlisted = record != nil, false
 			s.detachedFrom = max(s.detachedFrom, s.room.Epoch())
