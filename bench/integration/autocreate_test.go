@@ -70,7 +70,6 @@ func TestAutoCreateOff(t *testing.T) {
 		ann.Stays()
 		c.wantRooms(leader, 1)
 
-		// The other nodes have not applied the deletion when the join arrives.
 		refreshed, _ := ann.refreshed(t)
 		c.backend(leader, &auth.Grants{RoomCreate: true}).do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: "standup"}, new(livekit.DeleteRoomResponse))
 		if _, err := c.Connect(others[0], client.Options{Token: refreshed}, ""); err == nil {
@@ -81,9 +80,7 @@ func TestAutoCreateOff(t *testing.T) {
 		if _, err := c.Nodes[others[0]].Node.Placement().Join(t.Context(), placement.Request{Room: "standup", Existing: true}); !errors.Is(err, placement.ErrNotFound) {
 			t.Errorf("the leader's answer to a node that still knows the room: %v", err)
 		}
-		if _, err := c.Connect(leader, client.Options{Token: refreshed, SDK: livekit.ClientInfo_JS, After: ann.Client}, ""); err == nil || !strings.Contains(err.Error(), "HTTP 404") {
-			t.Errorf("a resume in a deleted room: %v", err)
-		}
+		c.wantRoomDeleted(leader, ann)
 		c.wantRooms(leader, 0)
 
 		c.JoinAs(others[0], &auth.Claims{Identity: "bob", Video: &auth.Grants{RoomJoin: true, RoomCreate: true, Room: "own"}})

@@ -22,6 +22,15 @@ import (
 // Join implements signal.Host. It asks placement which node should serve the participant, and opens the session on that
 // node. If that node is unreachable or overloaded, Join asks for another one.
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
+	session, err := s.join(ctx, j)
+	// If joins may create the room, only its deletion can make it missing, and the leader may know that before this node.
+	if sid := formerRoom(j); errors.Is(err, signal.ErrRoomMissing) && sid != "" && (s.rooms.Deleted(sid) || s.rooms.AutoCreates(j.Room)) {
+		return refuseDeleted(j)
+	}
+	return session, err
+}
+
+func (s *Service) join(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	if err := s.checkToken(ctx, j); err != nil {
 		return nil, err
 	}
@@ -52,7 +61,9 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 		if err == nil {
 			return session, nil
 		}
-		avoid = append(avoid, a.Node)
+		if !s.rooms.Deleted(a.Sid) { // otherwise the node is healthy, and can serve the next room of that name
+			avoid = append(avoid, a.Node)
+		}
 		if errors.Is(err, errOverloaded) && ctx.Err() == nil {
 			avoid, refused = append(avoid, s.rooms.Overloaded(j.Room)...), true
 			continue
@@ -96,6 +107,9 @@ const maxAvoid = 2
 // participant, unless takeOver is set. With takeOver, the node adopts a participant whose previous node has failed or
 // has asked it to move.
 func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.Assignment, takeOver bool) (signal.Session, error) {
+	if s.rooms.Deleted(formerRoom(j)) {
+		return deletedSession{j}, nil
+	}
 	if j.Reconnect {
 		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may be resuming because one of these nodes failed
 	}
@@ -171,6 +185,7 @@ func creation(j *signal.Join) rooms.Creation { return rooms.Creation(j.Claims.Vi
 func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
 		Room: j.Room, Region: s.regionOf(j, avoid), Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
+		FormerSid: formerRoom(j),
 		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.mesh.Cluster().Hears(s.mesh.Raft().Leader()),
 	}
 }

@@ -1,0 +1,94 @@
+package integration
+
+import (
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/bench/load/client"
+	"maille/node/auth"
+	"maille/proto/livekit"
+)
+
+func (c *Cluster) deleteRoom(node, room string) {
+	c.t.Helper()
+	c.backend(node, &auth.Grants{RoomCreate: true}).do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: room}, new(livekit.DeleteRoomResponse))
+}
+
+// wantRoomDeleted checks that livekit-client is told about the deletion when it resumes and when it reconnects fully.
+func (c *Cluster) wantRoomDeleted(node string, p *Client) {
+	c.t.Helper()
+	for _, after := range []*client.Client{p.Client, nil} {
+		messages := make(chan *livekit.SignalResponse, 100)
+		_, _ = c.Connect(node, client.Options{ // the error depends on how far the client gets before the socket closes
+			Token: p.Token(), SDK: livekit.ClientInfo_JS, After: after, OnSignal: func(m *livekit.SignalResponse) { messages <- m },
+		}, "")
+		time.Sleep(time.Second)
+		if len(messages) != 2 || (<-messages).GetLeave() != nil || (<-messages).GetLeave().GetReason() != livekit.DisconnectReason_ROOM_DELETED {
+			c.t.Errorf("resume=%v through %s: want a response, and then ROOM_DELETED", after != nil, node)
+		}
+	}
+}
+
+func TestDeletedRoomsNameIsFreeImmediately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 441, 100*time.Millisecond, "paris", "lyon", "brest")
+		leader, others := c.Leader()
+		ann := c.joinMigratable(others[0], "ann")
+		token, _ := ann.refreshed(t)
+		c.deleteRoom(leader, "standup")
+		c.wantRooms(others[0], 0)
+		bob := c.Join(others[0], "standup", "bob")
+		if bob.Join().Room.Sid == ann.Join().Room.Sid {
+			t.Error("bob joined the deleted room")
+		}
+		ann.Ends("ROOM_DELETED DISCONNECT")
+		c.wantRoomDeleted(others[1], ann)
+		c.wantJoin("another SDK's reconnect", others[0], token, http.StatusNotFound)
+		bob.Stays()
+	})
+}
+
+// After 25 s the leader has removed the partitioned node from the room. After 70 s the room has timed out, and the one
+// that is deleted is its successor.
+func TestHealedPartitionKeepsRoomDeleted(t *testing.T) {
+	for _, duration := range []time.Duration{25 * time.Second, 70 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			c := Start(t, 442, 20*time.Millisecond, "paris", "lyon", "brest")
+			ann := c.joinMigratable("paris", "ann")
+			time.Sleep(5 * time.Second)
+			c.Net.Cut("node-paris", "node-lyon")
+			c.Net.Cut("node-paris", "node-brest")
+			time.Sleep(duration)
+			c.createRoom("lyon", &livekit.CreateRoomRequest{Name: "standup"})
+			c.deleteRoom("lyon", "standup")
+			c.Net.Heal("node-paris", "node-lyon")
+			c.Net.Heal("node-paris", "node-brest")
+			time.Sleep(20 * time.Second)
+			ann.Ends("ROOM_DELETED DISCONNECT")
+			c.wantRoomDeleted("brest", ann)
+			c.wantRooms("lyon", 0)
+		})
+	}
+}
+
+// The partitioned node has seen neither the room nor its deletion.
+func TestReconnectBehindPartitionKeepsRoomDeleted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 443, 20*time.Millisecond, "paris", "lyon", "brest")
+		time.Sleep(5 * time.Second)
+		c.Net.Cut("node-paris", "node-lyon")
+		c.Net.Cut("node-paris", "node-brest")
+		waitQuorumLoss()
+		token, _ := c.Join("lyon", "standup", "ann").refreshed(t)
+		c.deleteRoom("lyon", "standup")
+		ann, err := c.Connect("paris", client.Options{Token: token}, "")
+		check(t, err)
+		c.Net.Heal("node-paris", "node-lyon")
+		c.Net.Heal("node-paris", "node-brest")
+		time.Sleep(20 * time.Second)
+		ann.Ends("ROOM_DELETED DISCONNECT")
+		c.wantRooms("lyon", 0)
+	})
+}
