@@ -28,6 +28,11 @@ const recallTimeout = 500 * time.Millisecond
 func (r *Room) Recall(ctx context.Context, j *signal.Join) (moveToken string) {
 	s := j.Claims.Session
 	if s == nil && !j.Reconnect {
+		r.post(func() {
+			if r.exchange.Unheard() {
+				r.exchange.Recall() // see supersede
+			}
+		})
 		return ""
 	}
 	asked := false
@@ -229,10 +234,12 @@ func (r *Room) reconcile() {
 		if p == nil {
 			continue
 		}
-		if p.merge(r.roster.Records(identity, r.env.Self())); p.ended() || r.roster.Tombstone(p.info.Sid) == nil || !r.roster.Stale(p.member().Member) {
-			continue
-		}
+		records := r.roster.Records(identity, r.env.Self())
+		p.merge(records)
 		switch t := r.roster.Tombstone(p.info.Sid); {
+		case p.ended():
+		case t == nil || !r.roster.Stale(p.member().Member):
+			p.supersede(records)
 		case !t.Ended:
 			p.yield()
 		case t.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY:
@@ -240,6 +247,20 @@ func (r *Room) reconcile() {
 		default:
 			r.remove(p, t.Reason, livekit.LeaveRequest_RECONNECT)
 		}
+	}
+}
+
+// supersede orders a participant who has just joined after its session on a failed node. A join does not wait for that
+// session's record, whose fencing number may come from a clock that is ahead.
+func (p *Participant) supersede(records []*roompb.Tombstone) {
+	r := p.room
+	lost := func(t *roompb.Tombstone) bool {
+		return !t.Ended && t.Member.Info.Sid != p.info.Sid && t.Member.JoinedNs >= p.joinedNS && !r.env.Hears(t.Node)
+	}
+	if p.newcomer && p.conn != nil && r.env.Now().Sub(p.session.Began) < peerSyncTimeout && slices.ContainsFunc(records, lost) {
+		p.raiseFence()
+		r.announce(p)
+		p.refreshToken()
 	}
 }
 

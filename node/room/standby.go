@@ -62,7 +62,7 @@ func (r *Room) AwaitCopy(ctx context.Context) (copied bool) {
 
 // noteIsolation counts ticks rather than time, because a process that was suspended has not yet seen its sockets close.
 func (r *Room) noteIsolation() {
-	if r.isolatedTicks++; !r.env.Isolated() {
+	if r.isolatedTicks++; r.roster.Empty() || !r.env.Isolated() {
 		r.isolatedTicks = 0
 	}
 }

@@ -132,3 +132,15 @@ func TestMutedAcrossSequenceWrap(t *testing.T) {
 		}
 	}
 }
+
+// A subscriber may take muted audio for lost packets. Their retransmissions are dropped too.
+func TestMutedAudio(t *testing.T) {
+	track, to := New("TR_1", relay.Audio, "audio/opus"), new(sink)
+	defer track.Close()
+	track.Attach(to, relay.UpTo(0, 1))
+	for i, seq := range []uint16{65534, 65535, 0, 65535, 1} {
+		track.Mute(i == 1)
+		track.Push(packet(seq, func(p *relay.Packet) { p.Arrived = relay.Now() }))
+	}
+	equal(t, "passed", to.seqs, []uint16{65534, 0, 1})
+}

@@ -133,6 +133,16 @@ func (e *Exchange) Recall() {
 	}
 }
 
+// Unheard reports whether placement lists an unresponsive node whose participants this node does not know.
+func (e *Exchange) Unheard() bool {
+	for node, p := range e.peers {
+		if p.placed && !e.roster.Knows(node) && !e.node.Hears(node) {
+			return true
+		}
+	}
+	return false
+}
+
 // Recalling reports whether a responsive node has yet to answer Recall.
 func (e *Exchange) Recalling() bool {
 	for node := range e.recalled {
