@@ -44,6 +44,23 @@ func TestEarlyDetectionIsRevoked(t *testing.T) {
 	})
 }
 
+// The leader disappears while a resume waits for its placement decision.
+func TestLeaderLostDuringResume(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 34, 5*time.Millisecond, "paris", "lyon", "brest")
+		leader, others := c.Leader()
+		ann := c.joinMigratable(others[0], "ann")
+		time.Sleep(2 * time.Second)
+		c.Crash(others[0])
+		time.Sleep(300 * time.Millisecond)
+		c.Kill(leader)
+		startedAt := time.Now()
+		if c.resumeVia(others[1], ann); time.Since(startedAt) > 1500*time.Millisecond {
+			t.Errorf("ann is back after %v", time.Since(startedAt))
+		}
+	})
+}
+
 func TestNoFalseFailover(t *testing.T) {
 	for name, disturb := range map[string]func(*Cluster){
 		"bursty loss": func(c *Cluster) { // the profile "bad" of bench/load/wan

@@ -41,7 +41,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 	for range maxResumeAttempts {
 		if next.Node == "" {
 			var err error
-			if next, err = s.place(ctx, j, avoid); err != nil {
+			if next, err = s.placeResume(ctx, j, avoid); err != nil {
 				if left.Node == "" {
 					return nil, placementError(err)
 				}
@@ -66,6 +66,19 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 		next = placement.Assignment{}
 	}
 	return nil, signal.Unavailable("the session was not found; retry", nil)
+}
+
+// placeResume is like place, but stops waiting for a leader that becomes unresponsive.
+func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []string) (placement.Assignment, error) {
+	if leader := s.mesh.WhileResponsive(s.mesh.Raft().Leader()); leader.Err() == nil {
+		attempt, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(leader, cancel)()
+		if a, err := s.place(attempt, j, avoid); err == nil || leader.Err() == nil {
+			return a, err
+		}
+	}
+	return s.place(ctx, j, avoid)
 }
 
 // seats looks up which node serves a participant.

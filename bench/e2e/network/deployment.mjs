@@ -49,9 +49,10 @@ export class Deployment {
    * @param {(a: string, b: string) => import("./network.mjs").Path} options.pathOf from a region to a later one, or to one of CLIENT_SITES
    * @param {string[]} [options.chromiumFlags]
    * @param {Record<string, string>} [options.firefoxEnv]
+   * @param {(network: Network, region: string) => Promise<object>} [options.settings] further configuration of a node
    * @returns {Promise<Deployment>}
    */
-  static async start(ctx, { regions, pathOf, chromiumFlags = [], firefoxEnv }) {
+  static async start(ctx, { regions, pathOf, chromiumFlags = [], firefoxEnv, settings }) {
     const out = path.join(ctx.out, ctx.room);
     await mkdir(out);
     const network = await Network.open([...regions, ...CLIENT_SITES]);
@@ -62,7 +63,7 @@ export class Deployment {
     }
     const testPage = `http://${network.sites[regions[0]].ipv4}:${await network.serve(regions[0], Number(new URL(ctx.site.url).port))}`;
     const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv });
-    await deployment.#startNodes();
+    await deployment.#startNodes(settings);
     return deployment;
   }
 
@@ -76,7 +77,7 @@ export class Deployment {
     const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
-    const instance = await (browser === "firefox" ? this.#launch(browser, name) : (this.#chromium ??= this.#launch(browser, name)));
+    const instance = await (browser === "firefox" ? this.#launch(browser, name) : this.chromium());
     const view = await open(instance, name, url, this.out);
     const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: `${node.ws}?region=${region}`, v0: client !== "1pc" });
     this.ctx.people[name] = person;
@@ -87,8 +88,15 @@ export class Deployment {
     return person;
   }
 
-  async #startNodes() {
+  /** @returns {Promise<import("playwright-core").Browser>} the browser that all Chromium participants share */
+  chromium() {
+    return (this.#chromium ??= this.#launch("chromium", "chromium"));
+  }
+
+  async #startNodes(settings) {
     const { ctx, network, regions } = this;
+    const more = {};
+    for (const region of regions) more[region] = await settings?.(network, region);
     const served = new Served(ctx.binary, this.out, "", regions, (region) => ({
       advertise: network.sites[region].ipv4,
       advertise_extra: [network.sites[region].ipv6],
@@ -96,6 +104,7 @@ export class Deployment {
       admin: `127.0.0.1:${ADMIN_PORT}`,
       ports: {},
       room: {},
+      ...more[region],
     }));
     served.wrap = (region, command) => network.sites[region].command(...command);
     for (const region of regions) {
