@@ -182,7 +182,7 @@ func (hs *handshake) fire(n *Network) {
 	defer c.mu.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if hs.done {
+	if hs.done || n.postponed(hs, c.h) {
 		return
 	}
 	now, remote := n.now(), c.h.find(hs.to.Addr())

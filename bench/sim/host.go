@@ -24,6 +24,7 @@ type Host struct {
 	ips       []netip.Addr
 	down      bool
 	isolated  bool
+	thawAt    int64 // see Network.Freeze
 	links     map[*Host]*link
 	udp       map[netip.AddrPort]*udpConn
 	listeners map[netip.AddrPort]*listener

@@ -124,6 +124,24 @@ func (n *Network) Isolate(host string) { n.change(func() { n.host(host).isolated
 // Rejoin undoes Isolate.
 func (n *Network) Rejoin(host string) { n.change(func() { n.host(host).isolated = false }) }
 
+// Freeze makes a host look like one whose process is suspended for d. It still accepts TCP connections, and none time
+// out. What it is sent, and the TCP data that it writes, arrives afterwards. Its UDP packets are dropped. The goroutines
+// and timers that use the host keep running.
+func (n *Network) Freeze(host string, d time.Duration) {
+	n.change(func() { n.host(host).thawAt = max(n.host(host).thawAt, n.now()+int64(d)) })
+}
+
+// postponed reschedules ev and returns true if the host is frozen. n.mu must be held.
+func (n *Network) postponed(ev event, h *Host) bool {
+	frozen := h.frozen()
+	if frozen {
+		n.schedule(h.thawAt, ev)
+	}
+	return frozen
+}
+
+func (h *Host) frozen() bool { return h.thawAt != 0 && h.thawAt > h.n.now() }
+
 // Kill simulates a power failure: the host's sockets close without notifying their peers, which only notice through
 // timeouts. The host cannot open sockets until Revive is called.
 func (n *Network) Kill(host string) { n.stop(host, true) }
@@ -199,7 +217,7 @@ func (n *Network) host(name string) *Host {
 func (n *Network) stop(host string, silent bool) {
 	n.mu.Lock()
 	h := n.host(host)
-	h.down = h.down || silent
+	h.down, h.thawAt = h.down || silent, 0
 	udp, listeners, streams := h.udp, h.listeners, h.streams
 	h.udp, h.listeners, h.streams = map[netip.AddrPort]*udpConn{}, map[netip.AddrPort]*listener{}, map[*stream]struct{}{}
 	n.mu.Unlock()

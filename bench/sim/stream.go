@@ -180,6 +180,9 @@ func (s *stream) fire(n *Network) {
 	defer n.mu.Unlock()
 	now, l := n.now(), n.link(s.h, s.peer.h)
 	switch {
+	case n.postponed(s, s.h) || n.postponed(s, s.peer.h):
+		s.armed = true
+		return
 	case !l.open() || !n.link(s.peer.h, s.h).open():
 		// Acknowledgements use the other direction, so a cut in one direction stalls both.
 		s.stall(n, now)
@@ -291,7 +294,7 @@ func (r *reset) fire(n *Network) {
 	defer r.s.mu.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.link(r.s.peer.h, r.s.h).open() {
+	if !n.postponed(r, r.s.h) && !n.postponed(r, r.s.peer.h) && n.link(r.s.peer.h, r.s.h).open() {
 		r.s.fail(syscall.ECONNRESET)
 	}
 }

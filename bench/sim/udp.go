@@ -47,6 +47,8 @@ func (d *datagram) fire(n *Network) {
 	l := n.link(d.link.from, d.link.to)
 	if !l.open() {
 		l.stats.Cut++
+	} else if n.postponed(d, l.to) {
+		d = nil
 	} else if s, ok := lookup(l.to.udp, d.to); !ok || !s.accepts(d.from) {
 		l.stats.NoSocket++
 	} else if size := uint64(len(d.buf)); !s.put(d) {
@@ -177,7 +179,7 @@ func (c *udpConn) send(b []byte, to netip.AddrPort) (int, error) {
 		return 0, opError("write", "udp", c.local, net.ErrClosed)
 	}
 	host := c.h.find(to.Addr())
-	if host == nil {
+	if host == nil || c.h.frozen() {
 		return len(b), nil
 	}
 	l := n.link(c.h, host)
