@@ -91,9 +91,9 @@ func TestDataStaysInOrderDuringPartitions(t *testing.T) {
 	})
 }
 
-// A resuming client is told which of its messages arrived. The node replays only the messages that the client missed,
-// excluding those addressed to other participants.
-func TestResumeReplaysData(t *testing.T) {
+// A resuming client is told which of its messages arrived. Its own node replays nothing, because SCTP retransmits and
+// some SDKs do not drop duplicates.
+func TestResumeRepeatsNoData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 33, 20*time.Millisecond, "paris", "lyon")
 		resumed := make(chan *livekit.ReconnectResponse, 1)
@@ -119,15 +119,15 @@ func TestResumeReplaysData(t *testing.T) {
 		bob.Resume()
 		sync := &livekit.SyncState{DatachannelReceiveStates: []*livekit.DataChannelReceiveState{{PublisherSid: ann.Join().Participant.Sid, LastSeq: 6}}}
 		bob.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: sync}})
-		// Data sent during the ICE restart is lost, and SCTP retransmits it one or more times.
-		bob.Wait("replay", func() bool { return len(bob.Data()) >= 9+3 })
-		time.Sleep(time.Second) // give any unexpected extra messages time to arrive
+		time.Sleep(time.Second)
+		ann.SendData(true, numberedPayload(10, 10))
+		bob.Wait("the next message", func() bool { return len(bob.Data()) > 9 })
 		var again []uint32
 		for _, p := range bob.Data()[9:] {
 			again = append(again, p.Sequence)
 		}
-		if !slices.Equal(again, []uint32{7, 8, 10}) {
-			t.Errorf("replayed %v, want 7, 8 and 10: 9 was for another", again)
+		if !slices.Equal(again, []uint32{11}) {
+			t.Errorf("received %v after the resume, want 11", again)
 		}
 	})
 }

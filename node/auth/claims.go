@@ -73,6 +73,8 @@ type Session struct {
 	// Layout describes the node's latest offer (see rtc.Peer.Layout), for clients that may need an offer from their next
 	// node before they send their state.
 	Layout string `json:"layout,omitempty"`
+	// Listed identifies the other sessions that the client knows, in a small room (see view.Listing).
+	Listed []string `json:"listed,omitempty"`
 	// Omitted is true if the metadata or attributes were left out of the token because they are too long.
 	Omitted bool `json:"omitted,omitempty"`
 	// Regions lists the regions that the room is restricted to. They also apply if this token reopens the room.

@@ -34,7 +34,7 @@ func (r *Room) apply(changes []roster.Change) {
 		}
 	}
 	all, own := r.participantView.Change(changes, r.env.Now())
-	r.sendUpdates(all)
+	r.sendChanges(all)
 	for _, u := range own {
 		if p := r.local[u.Identity()]; p != nil {
 			p.sendUpdates([]view.Update{u})

@@ -182,6 +182,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	}
 	p.inherit()
 	p.raiseFence()
+	p.orderAfterEarlierSessions()
 	old, known := r.local[p.identity], r.roster.Get(p.identity)
 	if old == nil && known == nil && r.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
 		return false
@@ -205,6 +206,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	p.present = old != nil || known != nil || len(p.join.Tracks) > 0
 	r.enter(p, c)
 	p.sendJoinResponse()
+	p.setListing(r.participantView.Listed())
 	p.refreshToken()
 	r.announce(p)
 	if s := p.join.SyncState; s != nil {
@@ -243,7 +245,7 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 	if !isAgentOrEgress(p.info) {
 		r.emptySince, r.visited = time.Time{}, true
 	}
-	p.data.Open()
+	p.data.Open(p.takeover != nil)
 }
 
 // negotiate sends the first offer or, in single peer connection mode, answers the offer in the join request.

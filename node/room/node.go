@@ -208,6 +208,7 @@ func (r peers) Changed(node string, changes []roster.Change) {
 }
 
 func (r peers) Deliver(d *roompb.Data) { r.data.Deliver(d) }
+func (r peers) Greet(node string)      { r.data.Greet(node) }
 func (r peers) Renewed(node string)    { r.data.Renewed(node) }
 
 func (r peers) Forget(node string) {
@@ -232,6 +233,8 @@ func (r peers) Message(node string, m *roompb.RoomMessage) {
 		r.receiveQualities(node, b.Qualities)
 	case *roompb.RoomMessage_Order:
 		r.execute(b.Order)
+	case *roompb.RoomMessage_DataSync:
+		r.data.Sync(node, b.DataSync)
 	case *roompb.RoomMessage_DataDemand:
 		r.data.Demand(node, b.DataDemand)
 	case *roompb.RoomMessage_TrackData:

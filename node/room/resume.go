@@ -95,7 +95,11 @@ func (p *Participant) resendState() {
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
 	p.publisher.RestoreMutes()
+	if s := p.join.Claims.Session; s != nil && s.Sid == p.info.Sid {
+		p.listing.Resumed(s.Listed, p.room.env.Now())
+	}
 	p.sendRoster()
+	p.setListing(p.room.participantView.Listed())
 	p.Tell(&livekit.RoomUpdate{Room: p.room.info()})
 	p.refreshToken()
 	p.sendMediaState()
@@ -108,6 +112,7 @@ func (p *Participant) resendState() {
 func (p *Participant) sendRoster() {
 	p.clientView.Resumed()
 	p.quietUntil = time.Time{}
+	p.sendUnlisted()
 	gone, here := p.room.participantView.Everything(p.member().Info)
 	p.sendUpdates(gone)
 	p.sendUpdates(here)
@@ -122,6 +127,9 @@ func (p *Participant) sendMediaState() {
 func (p *Participant) endQuiet() {
 	if p.conn != nil && !p.quietUntil.IsZero() && !p.room.env.Now().Before(p.quietUntil) {
 		p.sendRoster()
+		if p.setListing(p.room.participantView.Listed()) {
+			p.refreshToken()
+		}
 		p.sendMediaState()
 	}
 }
@@ -297,6 +305,8 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	p.publisher.Permission = prior.Permission
 	p.version = prior.Version
 	p.nextVersion()
+	p.version += takeoverVersionGap
+	p.nextVersion()
 	p.raiseFence()
 	p.present, p.takeover = true, &takeoverState{prior: prior, tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
@@ -307,6 +317,9 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	}
 	p.Do(func() { p.holdsOffers = true })
 	r.enter(p, c)
+	if !r.env.Hears(livekit.NodeOf(prior.Info)) {
+		p.data.Salvage()
+	}
 	p.resendState()
 	if p.join.SyncState != nil {
 		p.rebuild(p.join.SyncState)
@@ -429,5 +442,6 @@ func (r *Room) migrate(p *Participant) {
 		return
 	}
 	p.session.State = session.Moving
+	p.data.Pause()
 	p.askToResume(livekit.DisconnectReason_MIGRATION)
 }

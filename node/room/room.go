@@ -154,7 +154,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 	r.exchange.SetStandby(standby)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
-	r.data = data.NewHub(env, r.roster, r.exchange, session.ResumeWithin, r.introduce, r.log)
+	r.data = data.NewHub(env, r.roster, r.exchange, r.introduce, r.log)
 	r.applySettings()
 	r.participantView = view.NewParticipants(r.roster)
 	r.activity = events.New(env.Self())
@@ -229,6 +229,7 @@ func (r *Room) tick() {
 	r.expire()
 	r.participantView.Expire(r.env.Now())
 	r.sendUpdates(r.participantView.Due(r.env.Now()))
+	r.sendMissedDepartures()
 	r.forEach((*Participant).tick)
 }
 

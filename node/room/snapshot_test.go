@@ -43,6 +43,8 @@ func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 	if err := l.rooms["paris"].call(func() {
 		paris := l.rooms["paris"]
 		sender := paris.data.NewClient(&Participant{localMember: localMember{info: paris.roster.Get("observer-lyon").Info}}, nil, nil)
+		sender.Open(true)
+		defer sender.Close()
 		if got := sender.LastSequence(); got != 2 {
 			t.Errorf("paris has the data up to %d, want 2", got)
 		}

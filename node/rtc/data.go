@@ -54,10 +54,12 @@ type dataChannels struct {
 	meterMu sync.Mutex // guards meters
 	meters  [numChannels]dataMeter
 
-	mu      sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
-	former  map[Channel]uint16                    // see Former.Channels and AgreeChannels
-	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
-	waiting [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
+	mu           sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
+	former       map[Channel]uint16                    // see Former.Channels and AgreeChannels
+	out          [numChannels]*datachannel.DataChannel // nil until the channel is open
+	waiting      [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
+	written      uint64                                // bytes of reliable messages handed to the transport
+	salvageUntil time.Time                             // see SalvageData
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }
@@ -215,8 +217,25 @@ func (d *dataChannels) send(ch Channel, b []byte) error {
 		d.dropped.Add(1)
 		return fmt.Errorf("rtc: send: %w", err)
 	}
+	if ch == Reliable {
+		d.written += uint64(len(b))
+	}
 	d.sent.Add(1)
 	return nil
+}
+
+// ReliableProgress returns the total bytes of the reliable messages that SendData has accepted, and how many of them the
+// client has acknowledged. A closed peer, which rejects messages, never appears to have caught up.
+func (p *Peer) ReliableProgress() (accepted, acknowledged uint64) {
+	d := &p.data
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	w := &d.waiting[Reliable]
+	accepted = d.written + uint64(w.bytes-w.queue.Len()*messageOverhead)
+	if p.closing() {
+		return accepted + 1, 0
+	}
+	return accepted, d.written - min(d.written, uint64(d.buffered(Reliable)))
 }
 
 // flush sends the queued messages. It runs as a scheduled job, because the transport holds its own lock while it

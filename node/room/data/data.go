@@ -1,7 +1,7 @@
 // Package data carries data packets, stored blobs and data tracks between the participants of a room.
 //
 // Data packets go through the room's loop, since their rate is low. Reliable packets are delivered exactly once and in
-// order, even across link failures (see package delivery), and are replayed to clients that missed them while resuming.
+// order, even across link and node failures (see package delivery), and are replayed to clients that change nodes.
 // Data track packets bypass the loop, which only computes their destinations. Unless documented otherwise, all
 // functions must be called from the room's loop.
 package data
@@ -11,9 +11,9 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	mathrand "math/rand/v2"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -38,10 +38,9 @@ type Hub struct {
 	// introduce announces a participant to the local clients before its first data packet is delivered.
 	introduce func(identity string)
 
-	clients   map[string]*Client            // by identity
-	listeners map[string]func(*roompb.Data) // local participants without a client, by identity
-	recent    *delivery.Recent
-	resent    atomic.Uint64 // count of duplicate packets
+	clients   map[string]*Client   // by identity
+	listeners map[string]*listener // local participants without a client, by identity
+	packets   *delivery.Log
 
 	answers map[string]func(*livekit.RpcResponse) // response handlers for server RPCs, by request ID
 
@@ -60,20 +59,23 @@ type Client struct {
 	p        media.Participant
 	up, down *rtc.Peer
 
-	lastSequence uint32 // sequence number of the client's last reliable packet
-	blobs        blobs
-	published    map[uint16]*dataTrack                 // by the client's handle
-	byHandle     atomic.Pointer[map[uint16]*dataTrack] // copy of published for the goroutine that reads packets
-	subs         map[string]*subscription              // by sid
-	choices      map[string]choice                     // by sid
-	lastHandle   uint16
+	recipient
+	checkpoint checkpoint
+	reorder    delivery.Reorder
+
+	blobs      blobs
+	published  map[uint16]*dataTrack                 // by the client's handle
+	byHandle   atomic.Pointer[map[uint16]*dataTrack] // copy of published for the goroutine that reads packets
+	subs       map[string]*subscription              // by sid
+	choices    map[string]choice                     // by sid
+	lastHandle uint16
 }
 
-// NewHub returns a Hub for an empty room. keep is how long packets are retained for resuming clients.
-func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, keep time.Duration, introduce func(identity string), log *slog.Logger) *Hub {
+// NewHub returns a Hub for an empty room.
+func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, introduce func(identity string), log *slog.Logger) *Hub {
 	h := &Hub{
-		node: node, log: log, roster: members, exchange: x, introduce: introduce, recent: delivery.NewRecent(keep),
-		clients: make(map[string]*Client), listeners: make(map[string]func(*roompb.Data)), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
+		node: node, log: log, roster: members, exchange: x, introduce: introduce, packets: delivery.NewLog(mathrand.Uint64() | 1),
+		clients: make(map[string]*Client), listeners: make(map[string]*listener), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
 		requestedByPeers: make(map[string]map[string]bool), requestedFromPeers: make(map[string][]string),
 	}
 	h.remote.Store(new(map[string]*dataTrack))
@@ -89,11 +91,11 @@ func (h *Hub) NewClient(p media.Participant, up, down *rtc.Peer) *Client {
 	return c
 }
 
-func (c *Client) Open() { c.hub.clients[c.p.Info().Identity] = c }
-
 func (c *Client) Close() {
 	c.Withdraw()
 	if id := c.p.Info().Identity; c.hub.clients[id] == c {
+		c.reorder.Stop()
+		c.publishInOrder()
 		delete(c.hub.clients, id)
 	}
 	maps.DeleteFunc(c.hub.requests, func(_ uint64, r blobRequest) bool { return r.from == c })
@@ -104,8 +106,8 @@ func (c *Client) Close() {
 func (h *Hub) Drops() map[string]uint64 {
 	d := &h.exchange.Drops
 	return map[string]uint64{
-		"resent": h.resent.Load(), "unreachable": d.Unreachable.Load(),
-		"unknown_sender": d.UnknownSender.Load(), "expired": d.Expired.Load(),
+		"resent": h.packets.Duplicates.Load(), "unreachable": d.Unreachable.Load(),
+		"unknown_sender": d.UnknownSender.Load(), "expired": d.Expired.Load(), "missing": h.packets.Skipped.Load(),
 	}
 }
 
@@ -119,24 +121,24 @@ func (c *Client) charge(ch rtc.Channel, receivers, bytes int) {
 	}
 }
 
-// Reasons for dropping a well-formed packet.
-var (
-	errNoRecipients = errors.New("data: none of the recipients are in the room")
-	errResent       = errors.New("data: duplicate packet")
-)
+var errNoRecipients = errors.New("data: none of the recipients are in the room")
 
 func (c *Client) Publish(reliable bool, raw []byte) {
-	d, err := c.accept(reliable, raw)
-	switch err {
-	case nil:
-		c.charge(channelOf(d), c.hub.route(d), len(raw))
-		c.hub.dispatchRPCReply(d)
-	case errResent:
-		c.hub.resent.Add(1)
-	default:
+	switch d, err := c.accept(reliable, raw); {
+	case err != nil:
 		c.hub.node.Refuse(guard.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
+	case d.Sequence == 0:
+		c.publish(d)
+	default:
+		c.reorder.Push(d)
+		c.publishInOrder()
 	}
+}
+
+func (c *Client) publish(d *roompb.Data) {
+	c.charge(channelOf(d), c.hub.route(d), len(d.Packet))
+	c.hub.dispatchRPCReply(d)
 }
 
 // PublishRaw broadcasts a message from a data channel with a custom label, as the payload of a reliable user packet.
@@ -165,15 +167,10 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Sequence != 0 {
-		if s.Sequence <= c.lastSequence {
-			return nil, errResent // clients retransmit packets that may have been lost
-		}
-		c.lastSequence = s.Sequence
-	}
 	d := &roompb.Data{
 		Packet: s.Packet, Reliable: reliable, Sender: info.Identity, SenderSid: info.Sid,
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
+		Labeled: reliable && info.Permission.Hidden,
 	}
 	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
 		return nil, errNoRecipients
@@ -220,17 +217,30 @@ func (h *Hub) SendFrom(identity, sid string, p *livekit.DataPacket) {
 	}
 }
 
-// route delivers a packet locally and sends it to the nodes of its recipients. It returns the approximate number of
-// recipients.
+// route delivers a packet locally and sends it to other nodes. It returns the approximate number of recipients.
 func (h *Hub) route(d *roompb.Data) (receivers int) {
+	if d.Reliable {
+		h.routeReliable(d)
+	} else {
+		h.routeLossy(d)
+	}
+	if len(d.Destinations) > 0 {
+		return len(d.Destinations)
+	}
+	receivers = len(h.clients)
+	for node := range h.exchange.Nodes() {
+		receivers += h.roster.Count(node)
+	}
+	return receivers
+}
+
+// routeLossy sends a packet only to the nodes of its recipients.
+func (h *Hub) routeLossy(d *roompb.Data) {
 	h.Deliver(d)
 	if len(d.Destinations) == 0 {
-		receivers = len(h.clients)
 		for node := range h.exchange.Nodes() {
-			receivers += h.roster.Count(node)
 			h.exchange.Send(node, d)
 		}
-		return receivers
 	}
 	nodes := make(map[string]bool)
 	for _, id := range d.Destinations {
@@ -239,44 +249,50 @@ func (h *Hub) route(d *roompb.Data) (receivers int) {
 			h.exchange.Send(m.Node, d)
 		}
 	}
-	return len(d.Destinations)
 }
 
-// Deliver sends a packet to its local recipients, excluding the sender.
+// Deliver sends a packet to its local recipients, excluding the sender. A reliable packet waits for its predecessors.
 func (h *Hub) Deliver(d *roompb.Data) {
-	if d.Reliable && !h.recent.Add(d, h.node.Now()) {
-		h.resent.Add(1)
-		return
+	if d.Reliable {
+		h.deliverEntries(h.packets.Add(d, h.node.Now()))
+	} else {
+		h.fanOut(d, func(*recipient) bool { return true })
 	}
+}
+
+func (h *Hub) fanOut(d *roompb.Data, needs func(*recipient) bool) {
 	h.introduce(d.Sender)
 	if len(d.Destinations) == 0 {
 		for _, c := range h.clients {
-			c.receive(d)
-		}
-		for id, receive := range h.listeners {
-			if id != d.Sender {
-				receive(d)
+			if needs(&c.recipient) {
+				c.receive(d)
 			}
 		}
 	}
 	for _, id := range d.Destinations {
-		if c := h.clients[id]; c != nil {
+		if c := h.clients[id]; c != nil && needs(&c.recipient) {
 			c.receive(d)
 		}
-		if receive := h.listeners[id]; receive != nil && id != d.Sender {
-			receive(d)
+	}
+	for id, l := range h.listeners {
+		if id != d.Sender && addressedTo(d, id) && needs(&l.recipient) {
+			l.receive(d)
 		}
 	}
+}
+
+type listener struct {
+	recipient
+	receive func(*roompb.Data)
 }
 
 // Listen registers a function to receive the packets for a participant that has no client. A nil function removes the
 // registration.
 func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
-	if receive == nil {
-		delete(h.listeners, identity)
-		return
+	delete(h.listeners, identity)
+	if m := h.roster.Get(identity); m != nil && receive != nil {
+		h.listeners[identity] = &listener{recipient{session: h.packets.Session(m.Info.Sid, h.node.Now())}, receive}
 	}
-	h.listeners[identity] = receive
 }
 
 // receive sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
@@ -288,42 +304,6 @@ func (c *Client) receive(d *roompb.Data) {
 	if err := c.down.SendData(channelOf(d), d.Packet); err != nil {
 		c.hub.exchange.Drops.Unreachable.Add(1)
 	}
-}
-
-// LastSequence returns the sequence number of the client's last reliable packet, from which a resumed client continues.
-// For a client that migrated from another node, this is the last packet relayed by that node.
-func (c *Client) LastSequence() uint32 {
-	if c.lastSequence == 0 {
-		c.lastSequence = c.hub.recent.Last(c.p.Info().Sid)
-	}
-	return c.lastSequence
-}
-
-// Replay sends a resumed client the reliable packets that it missed according to its sync_state.
-func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
-	received := make(map[string]uint32, len(states))
-	for _, s := range states {
-		received[s.PublisherSid] = s.LastSeq
-	}
-	info := c.p.Info()
-	c.hub.recent.Expire(c.hub.node.Now())
-	for _, d := range c.hub.recent.After(time.UnixMilli(info.JoinedAtMs), received) {
-		if len(d.Destinations) == 0 || slices.Contains(d.Destinations, info.Identity) {
-			c.receive(d)
-		}
-	}
-}
-
-// maxDepartedSenders is how many departed senders are remembered in case they resume on another node.
-const maxDepartedSenders = 256
-
-func (h *Hub) Tick() {
-	now := h.node.Now()
-	h.recent.Expire(now)
-	if h.recent.Senders() > len(h.roster.Members())+maxDepartedSenders {
-		h.recent.Forget(func(sid string) bool { return h.roster.BySid(sid) == nil })
-	}
-	h.expireRequests(now)
 }
 
 // serverIdentity is the sender identity of the server's own RPC requests. Clients address their responses to it.
@@ -340,7 +320,9 @@ func (h *Hub) Request(to string, q *livekit.RpcRequest, answer func(*livekit.Rpc
 		return nil, err
 	}
 	h.answers[q.Id] = answer
-	h.Deliver(&roompb.Data{Packet: b, Reliable: true, Destinations: []string{to}})
+	if c := h.clients[to]; c != nil { // not retained, because the response must reach this node
+		c.receive(&roompb.Data{Packet: b, Reliable: true})
+	}
 	return func() { delete(h.answers, q.Id) }, nil
 }
 

@@ -77,8 +77,8 @@ func (c *Client) Choose(u *livekit.UpdateDataSubscription) {
 			c.choices[w.TrackSid] = choice{w.Subscribe, w.GetOptions().GetTargetFps()}
 		}
 	}
-	if !c.Update() && len(u.GetUpdates()) > 0 {
-		c.Resumed()
+	if !c.Update() && len(u.GetUpdates()) > 0 && len(c.subs) > 0 {
+		c.sendHandles()
 	}
 }
 
@@ -153,12 +153,20 @@ func (c *Client) sendHandles() {
 }
 
 func (c *Client) Resumed() {
+	if c.flow == leaving {
+		c.catchUp()
+	}
 	if len(c.subs) > 0 {
 		c.sendHandles()
 	}
 }
 
 func (h *Hub) Follow(changes []roster.Change) {
+	for _, c := range changes {
+		if c.New != nil {
+			h.packets.Session(c.New.Info.Sid, h.node.Now()) // older releases do not report when a session joined
+		}
+	}
 	has := func(m *roster.Member) bool { return m != nil && len(m.Info.DataTracks) > 0 }
 	if slices.ContainsFunc(changes, func(c roster.Change) bool { return has(c.Old) || has(c.New) }) {
 		h.tracksSeen = true

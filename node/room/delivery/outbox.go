@@ -1,9 +1,10 @@
-// Package delivery delivers reliable data between two nodes exactly once and in order, even across link failures.
+// Package delivery delivers a room's reliable data exactly once and in order, across link and node failures.
 //
-// The sender wraps each packet in a numbered parcel and keeps it in an Outbox until it is acknowledged. When the route
-// changes, unacknowledged parcels are retransmitted. The receiver's Inbox drops duplicates. Recent retains the last few
-// seconds of packets for clients that resume. All three types use bounded memory, and none of them performs I/O, blocks
-// or reads the clock.
+// Between two nodes, the sender wraps each packet in a numbered parcel and keeps it in an Outbox until it is
+// acknowledged. When the route changes, unacknowledged parcels are retransmitted. The receiver's Inbox drops duplicates.
+// Each node's Log then orders the packets, retains them, and fetches those that a failed node sent only to others. A
+// Session says which of them a participant still needs. All types use bounded memory, and none of them performs I/O,
+// blocks or reads the clock. Nodes exchange durations, never times, so their clocks need not agree.
 package delivery
 
 import (
@@ -61,7 +62,7 @@ func (o *Outbox) Push(d *roompb.Data, now time.Time) {
 	}
 }
 
-func (o *Outbox) Next() *roompb.Parcel {
+func (o *Outbox) Next(now time.Time) *roompb.Parcel {
 	if o.sent == len(o.queue) || o.sent >= parcelsInFlight {
 		return nil
 	}
@@ -71,7 +72,7 @@ func (o *Outbox) Next() *roompb.Parcel {
 	}
 	o.sent++
 	o.sentBytes += p.size
-	return &roompb.Parcel{Run: o.run, Number: o.first + uint64(o.sent) - 1, Oldest: o.first, Data: p.data}
+	return &roompb.Parcel{Run: o.run, Number: o.first + uint64(o.sent) - 1, Oldest: o.first, Data: p.data, QueuedMs: ageMs(p.at, now)}
 }
 
 func (o *Outbox) Ack(a *roompb.ParcelAck) {
@@ -82,6 +83,9 @@ func (o *Outbox) Ack(a *roompb.ParcelAck) {
 
 // Sent returns the number of parcels that have been sent but not acknowledged.
 func (o *Outbox) Sent() int { return o.sent }
+
+// Unsent returns the number of parcels that wait for a route or for an acknowledgement of earlier ones.
+func (o *Outbox) Unsent() int { return len(o.queue) - o.sent }
 
 // Rewind makes Next return all unacknowledged parcels again, for retransmission on a new route.
 func (o *Outbox) Rewind() { o.sent, o.sentBytes = 0, 0 }
@@ -118,10 +122,14 @@ type Inbox struct {
 }
 
 func (i *Inbox) Take(p *roompb.Parcel, size int) bool {
-	if p.Run < i.run {
+	switch {
+	case p.Run == i.run:
+	case p.Data.Origin != 0:
+		// Runs come from the sender's clock, which may have been set back. The Log drops duplicates and fills gaps.
+		*i = Inbox{run: p.Run, last: p.Number - 1}
+	case p.Run < i.run:
 		return false
-	}
-	if p.Run > i.run {
+	default:
 		*i = Inbox{run: p.Run}
 	}
 	i.parcels++ // duplicates are acknowledged again

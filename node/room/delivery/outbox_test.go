@@ -34,7 +34,7 @@ func TestParcelsArriveInOrder(t *testing.T) {
 		pushed, last := 0, -1
 		var missed uint64
 		send := func() {
-			for p := out.Next(); p != nil; p = out.Next() {
+			for p := out.Next(time.Time{}); p != nil; p = out.Next(time.Time{}) {
 				inFlight = append(inFlight, proto.Clone(p).(*roompb.Parcel))
 			}
 		}

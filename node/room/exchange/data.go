@@ -60,6 +60,12 @@ func (e *Exchange) Send(node string, d *roompb.Data) {
 	}
 }
 
+// Backlogged reports whether reliable packets are waiting to be sent to a node.
+func (e *Exchange) Backlogged(node string) bool {
+	p := e.peers[node]
+	return p != nil && p.out != nil && p.out.Unsent() > 0
+}
+
 func (e *Exchange) flush(p *peer) {
 	if p.out == nil {
 		return
@@ -69,7 +75,7 @@ func (e *Exchange) flush(p *peer) {
 		p.out.Rewind()
 	}
 	for p.via != "" {
-		parcel := p.out.Next()
+		parcel := p.out.Next(e.node.Now())
 		if parcel == nil {
 			return
 		}
@@ -119,6 +125,7 @@ func (e *Exchange) receive(p *peer, m *roompb.RoomMessage) {
 			return
 		}
 		if p.in.Take(b.Parcel, len(b.Parcel.Data.Packet)) {
+			b.Parcel.Data.AgeMs += b.Parcel.QueuedMs
 			e.room.Deliver(b.Parcel.Data)
 		}
 		if p.in.Due() {

@@ -52,6 +52,8 @@ type Room interface {
 	Deliver(d *roompb.Data)
 	// Message is called for messages that are neither roster reports nor data packets.
 	Message(node string, m *roompb.RoomMessage)
+	// Greet is called before a snapshot is sent to a node, to send what that node must have by then.
+	Greet(node string)
 	// Renewed is called when the link session to a node has lost messages or may have been re-established.
 	Renewed(node string)
 	// Forget discards the state that a node reported, other than its roster entries.
@@ -154,6 +156,7 @@ func (e *Exchange) sendRecords(p *peer, all bool) {
 	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool { return node != e.node.Self() && (all || !e.node.Hears(node)) })
 	again := p.synced
 	p.synced = true
+	e.room.Greet(p.node)
 	for i, part := range e.snapshotParts(tombstones) {
 		m := &roompb.RoomMessage{Body: &roompb.RoomMessage_Snapshot{Snapshot: part}}
 		if i > 0 {

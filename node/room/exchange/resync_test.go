@@ -54,6 +54,7 @@ func (s *side) Now() time.Time                    { return *s.now }
 func (s *side) Members() []*roompb.Member         { return s.members }
 func (s *side) Changed(string, []roster.Change)   {}
 func (s *side) Deliver(d *roompb.Data)            { s.packets = append(s.packets, string(d.Packet)) }
+func (s *side) Greet(string)                      {}
 func (s *side) Renewed(string)                    { s.renewals++ }
 func (s *side) Forget(string)                     {}
 func (s *side) Merged()                           {}

@@ -96,6 +96,7 @@ func (l *fakeNode) open() (out []string) {
 type emptyRoom struct{ exchange.Room }
 
 func (emptyRoom) Members() []*roompb.Member { return nil }
+func (emptyRoom) Greet(string)              {}
 func (emptyRoom) Renewed(string)            {}
 
 // loop stands in for a room's loop: it runs functions one at a time and reroutes tracks on link changes.

@@ -64,6 +64,13 @@ const (
 	// FreshSections: with encoded transforms (used for E2EE), Safari sometimes loses a track whose m-line carried another
 	// track before (livekit/livekit#4474). Each track therefore gets an unused m-line.
 	FreshSections
+	// ShortResend: after a resume, livekit-client resends only its last one or two reliable packets and those that it held
+	// back while resuming, and none at all if last_message_seq is 0. The node therefore answers 1 instead of 0, and
+	// recovers what it can from the browser's SCTP retransmissions.
+	ShortResend
+	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
+	// knows; see view.Listing.
+	DepartureBySid
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
@@ -85,6 +92,11 @@ var table = []struct {
 	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
+	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
+		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
+		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")
+	}},
+	{DepartureBySid, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},

@@ -40,15 +40,18 @@ func (u Update) Identity() string { return u.info.Identity }
 
 type Participants struct {
 	roster      *roster.Roster
-	waiting     map[string]Update      // updates for the next batch, by identity
-	lastBatchAt time.Time              // when the last batch was sent
-	left        map[string]left        // by identity
-	versions    map[string]sentVersion // by participant sid
+	waiting     map[string]Update        // updates for the next batch, by identity
+	lastBatchAt time.Time                // when the last batch was sent
+	left        map[string]left          // by identity
+	versions    map[string]sentVersion   // by participant sid
+	newest      map[string]newestSession // by identity
+	absentSince map[string]time.Time     // by sid; see Missed
 }
 
 type left struct {
-	Update
-	at time.Time
+	last    *livekit.ParticipantInfo // final state of the session that left this node's roster, or nil
+	visible *livekit.ParticipantInfo // the departure that other participants may see, or nil
+	at      time.Time
 }
 
 // sentVersion is the highest version of a session that has been sent to clients.
@@ -60,6 +63,7 @@ type sentVersion struct {
 func NewParticipants(r *roster.Roster) *Participants {
 	return &Participants{
 		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]sentVersion),
+		newest: make(map[string]newestSession), absentSince: make(map[string]time.Time),
 	}
 }
 
@@ -70,6 +74,9 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 	for _, c := range changes {
 		u := p.update(c, now)
 		identity := u.info.Identity
+		if w, waits := p.waiting[identity]; waits && u.hidden && (!w.hidden || w.vanished != nil) {
+			u.vanished = p.left[identity].visible // u replaces an update that the others have not received
+		}
 		switch {
 		case !p.quiet(c):
 			delete(p.waiting, identity)
@@ -101,23 +108,29 @@ func (p *Participants) quiet(c roster.Change) bool {
 func publishes(info *livekit.ParticipantInfo) bool { return len(info.Tracks)+len(info.DataTracks) > 0 }
 
 func (p *Participants) update(c roster.Change, now time.Time) Update {
+	identity := c.Identity()
 	if c.New == nil {
 		u := Update{info: ended(c.Old, c.Reason), hidden: c.Old.Hidden}
-		p.left[u.info.Identity] = left{u, now}
+		visible := p.left[identity].visible
+		if !u.hidden {
+			u.info = p.asNewest(u.info, now)
+			visible = u.info
+		}
+		p.left[identity] = left{u.info, visible, now}
 		return u
 	}
 	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden}
 	p.versions[u.info.Sid] = sentVersion{u.info.Version, now}
-	switch {
-	case c.Old == nil:
-	case c.Old.Info.Sid != c.New.Info.Sid:
+	if c.Old != nil && c.Old.Info.Sid != c.New.Info.Sid {
 		u.before = ended(c.Old, livekit.DisconnectReason_DUPLICATE_IDENTITY)
-	case c.New.Hidden && !c.Old.Hidden:
-		u.vanished = ended(c.Old, livekit.DisconnectReason_UNKNOWN_REASON)
-		p.left[u.info.Identity] = left{Update{info: u.vanished}, now}
 	}
-	if !u.hidden {
-		delete(p.left, u.info.Identity)
+	switch {
+	case !u.hidden:
+		u.info = p.asNewest(u.info, now)
+		delete(p.left, identity)
+	case c.Old != nil && !c.Old.Hidden:
+		u.vanished = p.asNewest(ended(c.Old, livekit.DisconnectReason_UNKNOWN_REASON), now)
+		p.left[identity] = left{u.vanished, u.vanished, now}
 	}
 	return u
 }
@@ -142,7 +155,10 @@ func ended(m *roster.Member, why livekit.DisconnectReason) *livekit.ParticipantI
 func (p *Participants) Expire(now time.Time) {
 	maps.DeleteFunc(p.left, func(_ string, l left) bool { return now.Sub(l.at) > leftRetention })
 	maps.DeleteFunc(p.versions, func(sid string, v sentVersion) bool {
-		return now.Sub(v.at) > leftRetention && p.roster.BySid(sid) == nil
+		return now.Sub(v.at) > leftRetention && p.roster.BySid(sid) == nil && p.roster.Tombstone(sid) == nil
+	})
+	maps.DeleteFunc(p.newest, func(identity string, n newestSession) bool {
+		return now.Sub(n.at) > leftRetention && p.roster.Get(identity) == nil
 	})
 }
 
@@ -168,13 +184,13 @@ func (p *Participants) Introduce(identity string) []Update {
 }
 
 // Left returns the final info of a participant that left recently, or nil.
-func (p *Participants) Left(identity string) *livekit.ParticipantInfo { return p.left[identity].info }
+func (p *Participants) Left(identity string) *livekit.ParticipantInfo { return p.left[identity].last }
 
 // Everything returns the updates for a resuming client: the recently departed participants and the current ones.
 func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []Update) {
 	for identity, l := range p.left {
-		if identity != self.Identity { // a participant that became hidden must not see itself leave
-			gone = append(gone, l.Update)
+		if l.visible != nil && identity != self.Identity { // a participant that became hidden must not see itself leave
+			gone = append(gone, Update{info: l.visible})
 		}
 	}
 	for _, info := range append(p.Others(self.Identity), p.withValidVersion(self)) {
@@ -186,7 +202,7 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []U
 func (p *Participants) Others(identity string) (out []*livekit.ParticipantInfo) {
 	for _, m := range p.roster.Members() {
 		if m.Info.Identity != identity && !m.Hidden {
-			out = append(out, p.withValidVersion(m.Info))
+			out = append(out, p.withValidJoinTime(p.withValidVersion(m.Info)))
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +20,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// client applies participant updates as livekit-client does, ignoring older versions of a known session.
+// client applies participant updates as livekit-client does, ignoring older versions of a known session, and older
+// sessions of a known identity.
 type client struct {
 	Viewer
 	known map[string]*livekit.ParticipantInfo
@@ -29,7 +31,13 @@ func (c *client) receive(messages []*livekit.SignalResponse) {
 	for _, m := range messages {
 		for _, p := range m.GetUpdate().GetParticipants() {
 			old := c.known[p.Identity]
+			for _, k := range c.known {
+				if p.Identity == "" && k.Sid == p.Sid {
+					delete(c.known, k.Identity)
+				}
+			}
 			switch {
+			case old != nil && old.Sid != p.Sid && cmp.Or(cmp.Compare(p.JoinedAtMs, old.JoinedAtMs), cmp.Compare(p.Sid, old.Sid)) < 0:
 			case p.State == livekit.ParticipantInfo_DISCONNECTED:
 				delete(c.known, p.Identity)
 			case old == nil || old.Sid != p.Sid || old.Version <= p.Version:
@@ -76,10 +84,12 @@ func TestClientsKnowTheRoster(t *testing.T) {
 					Identity: who, Sid: rapid.SampledFrom([]string{"PA_1", "PA_2"}).Draw(t, "session") + who,
 					Version: uint32(100*rapid.IntRange(1, 50).Draw(t, "version") + step), Metadata: fmt.Sprint(step),
 				}
+				info.JoinedAtMs = int64(rapid.IntRange(1, 3).Draw(t, "clock"))
 				if rapid.Bool().Draw(t, "publishes") {
 					info.Tracks = []*livekit.TrackInfo{{Sid: "TR_" + who}}
 				}
 				delta.Members = []*roompb.Member{{Info: info, Version: uint64(info.Version), JoinedNs: int64(rapid.IntRange(1, 3).Draw(t, "joined"))}}
+				delta.Members[0].Hidden = rapid.IntRange(0, 3).Draw(t, "hidden") == 3
 			case "goes":
 				delta.Gone = []string{who}
 			case "resumes":
@@ -114,12 +124,12 @@ func TestClientsKnowTheRoster(t *testing.T) {
 		for _, c := range clients {
 			for _, m := range members.Members() {
 				got := c.known[m.Info.Identity]
-				if m.Info.Identity != c.Identity && (got == nil || got.Sid != m.Info.Sid || got.Metadata != m.Info.Metadata) {
+				if m.Info.Identity != c.Identity && !m.Hidden && (got == nil || got.Sid != m.Info.Sid || got.Metadata != m.Info.Metadata) {
 					t.Fatalf("%s knows %v, want %v", c.Identity, got, m.Info)
 				}
 			}
 			for id := range c.known {
-				if id != c.Identity && members.Get(id) == nil {
+				if id != c.Identity && (members.Get(id) == nil || members.Get(id).Hidden) {
 					t.Fatalf("%s still knows %s", c.Identity, id)
 				}
 			}

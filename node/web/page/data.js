@@ -3,6 +3,7 @@
 import { encodeData, decodeData } from "./messages.js";
 
 const KEPT = 64; // sent packets kept for a resume
+const RECENT = 10000; // ms; receivers still recognize packets of this age as duplicates
 
 export class DataLine {
   constructor(onPacket) {
@@ -25,7 +26,7 @@ export class DataLine {
   send(packet) {
     if (!this.open) return false;
     const sequence = ++this.sequence, bytes = encodeData({ ...packet, sequence });
-    this.sent.push({ sequence, bytes });
+    this.sent.push({ sequence, bytes, at: performance.now() });
     if (this.sent.length > KEPT) this.sent.shift();
     if (this.heldAfter === null) this.channel.send(bytes);
     return true;
@@ -34,12 +35,14 @@ export class DataLine {
   // hold keeps new packets until resend, because they would overtake those that the node has missed.
   hold() { this.heldAfter ??= this.sequence; }
 
-  // resend repeats all packets after the last one that the node has; 0 if that is unknown.
+  // resend repeats all packets after the last one that the node has. 0 means none or unknown, so only recent ones are safe.
   resend(last) {
     const after = Math.min(last || Infinity, this.heldAfter ?? Infinity);
     this.heldAfter = null;
     if (!this.open) return;
-    for (const { sequence, bytes } of this.sent) if (sequence > after) this.channel.send(bytes);
+    for (const { sequence, bytes, at } of this.sent) {
+      if (sequence > after || !last && performance.now() - at < RECENT) this.channel.send(bytes);
+    }
   }
 
   receive(bytes, reliable) {

@@ -41,7 +41,7 @@ message("ServerInfo", "2 version string; 4 region string; 5 nodeId string");
 message("ICEServer", "1 urls []string; 2 username string; 3 credential string");
 message("ParticipantInfo", `1 sid string; 2 identity string; 3 state int; 4 tracks []TrackInfo; 9 name string;
   10 version int; 11 permission ParticipantPermission; 12 region string; 14 kind int; 15 attributes map;
-  1000 node string`);
+  17 joinedAtMs int; 1000 node string`);
 message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 canPublishSources []int; 10 canUpdateMetadata bool");
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
   10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string`);

@@ -22,11 +22,11 @@ export class Roster {
   update(infos) {
     const joined = [], left = [];
     for (const info of infos) {
-      const known = this.people.get(info.identity);
+      const known = info.identity ? this.people.get(info.identity) : this.bySid(info.sid);
       if (info.state === ParticipantState.DISCONNECTED) {
-        // This also removes the old session of somebody who has joined again with a new sid.
-        if (known && known.sid === info.sid && info.identity !== this.me) {
-          this.people.delete(info.identity);
+        // After a resume, the sid can be that of a later session which this page has missed.
+        if (known && (known.sid === info.sid || info.joinedAtMs > known.joinedAtMs) && known.identity !== this.me) {
+          this.people.delete(known.identity);
           left.push(known);
         }
         continue;
@@ -76,7 +76,7 @@ function person(info, known) {
   const tracks = new Map();
   for (const t of info.tracks) tracks.set(t.sid, t);
   return {
-    sid: info.sid, identity: info.identity, version: info.version,
+    sid: info.sid, identity: info.identity, version: info.version, joinedAtMs: info.joinedAtMs,
     name: info.name || info.identity,
     region: info.region, node: info.node,
     permission: info.permission, tracks, hand: raisedAt(info.attributes),

@@ -1,0 +1,140 @@
+package data
+
+import (
+	"time"
+
+	"maille/node/room/delivery"
+	"maille/node/room/quirks"
+	"maille/proto/livekit"
+)
+
+// A client that resumes on the same node keeps its SCTP association, which retransmits whatever it has missed. A client
+// that moves to another node starts a new association, so the new node has to replay.
+
+// flow says whether reliable packets are sent to a client.
+type flow uint8
+
+const (
+	flowing flow = iota
+	// arriving: the client has moved here and has not sent its sync_state. It would discard a replay that follows a
+	// newer packet.
+	arriving
+	// leaving: the client has been asked to move. Its next node could not know about later packets, and would repeat
+	// them.
+	leaving
+)
+
+// recipient selects the reliable packets for one local participant.
+type recipient struct {
+	session  *delivery.Session
+	receipts delivery.Receipts
+	flow     flow
+}
+
+// checkpoint relates a position in the log to the bytes that had been written to a client by then.
+type checkpoint struct {
+	serial   uint64
+	position delivery.Cursor // nil once the client has acknowledged the bytes
+	written  uint64
+}
+
+// Open adds the client to the room. moved is true if its session started on another node.
+func (c *Client) Open(moved bool) {
+	h, info, now := c.hub, c.p.Info(), c.hub.node.Now()
+	h.clients[info.Identity] = c
+	if moved {
+		c.session, c.flow = h.packets.Session(info.Sid, now), arriving
+		c.reorder.Start(now)
+		return
+	}
+	c.session, c.checkpoint.serial = h.packets.Join(info.Sid, now), h.packets.Serial()
+	h.report()
+}
+
+// salvageTimeout ends before livekit-client sends again, 2 s after the ReconnectResponse, and leaves time for the SCTP
+// handshake. Chromium retransmits 0.4, 1.2 and 2.8 s after the first unacknowledged packet, and then every 3 s.
+const salvageTimeout = 1400 * time.Millisecond
+
+// Salvage recovers the packets that a client wrote to its previous node after that node had failed. It delays the data
+// channels, so it is limited to clients that have used them. Those without sequence numbers do not pause while they resume.
+func (c *Client) Salvage() {
+	if c.p.Quirks().Has(quirks.ShortResend) && c.session.Sequence() > 0 {
+		c.up.SalvageData(salvageTimeout)
+	}
+}
+
+// LastSequence returns the sequence number after which a resumed client must resend its reliable packets.
+func (c *Client) LastSequence() uint32 {
+	if c.session.Tracked() && c.p.Quirks().Has(quirks.ShortResend) {
+		return max(c.session.Sequence(), 1) // gives up the first packet to get the others
+	}
+	return c.session.Sequence()
+}
+
+// Replay sends a client that has moved here the reliable packets that it missed, according to its sync_state.
+func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
+	if c.flow != arriving {
+		return
+	}
+	c.receipts = delivery.Receipts{Last: make(map[string]uint32, len(states)), At: c.hub.node.Now()}
+	for _, s := range states {
+		c.receipts.Last[s.PublisherSid] = s.LastSeq
+	}
+	c.catchUp()
+}
+
+// Pause stops the reliable packets to a client that is about to move, until it resumes here after all.
+func (c *Client) Pause() {
+	if c.flow != flowing {
+		return
+	}
+	c.checkpoint = checkpoint{}
+	c.checkAcknowledged(c.hub.packets.Position())
+	c.flow = leaving
+	c.hub.report()
+}
+
+func (c *Client) catchUp() {
+	c.flow = flowing
+	for e := range c.hub.packets.Since(c.checkpoint.serial) {
+		if addressedTo(e.Data, c.p.Info().Identity) && c.session.Needs(e, c.receipts) {
+			c.receive(e.Data)
+		}
+	}
+}
+
+// checkAcknowledged advances the session's cursor as the client's SCTP stack acknowledges packets. position is the log's
+// current position.
+func (c *Client) checkAcknowledged(position delivery.Cursor) {
+	serial := c.hub.packets.Serial()
+	if c.checkpoint.position == nil && c.checkpoint.serial == serial {
+		return
+	}
+	written, acknowledged := c.down.ReliableProgress()
+	confirm := func() {
+		if c.checkpoint.position != nil && acknowledged >= c.checkpoint.written {
+			c.session.Acknowledge(c.checkpoint.position)
+			c.checkpoint.position = nil
+		}
+	}
+	confirm()
+	if c.flow == flowing && c.checkpoint.position == nil {
+		c.checkpoint = checkpoint{serial, position, written}
+		confirm()
+	}
+}
+
+// publishInOrder publishes the client's sequenced packets that are not waiting for a predecessor.
+func (c *Client) publishInOrder() {
+	for {
+		last := c.session.Sequence()
+		switch d := c.reorder.Pop(last, c.hub.node.Now()); {
+		case d == nil:
+			return
+		case d.Sequence <= last:
+			c.hub.packets.Duplicates.Add(1)
+		default:
+			c.publish(d)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package delivery
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// maxAbsentSessions limits the sessions that are remembered outside the roster, where the participants of a failed
+	// node are until they resume. It equals roster.MaxMembers.
+	maxAbsentSessions = 5000
+	// replayWindow limits the replay from a sender that the client does not list. SDKs forget a sender 30 s after its
+	// last packet, so the client may have received older packets and would not recognize them.
+	replayWindow = 28 * time.Second
+	// blindReplayWindow applies instead if an older release is involved, because there is no cursor to protect clients
+	// that never list a sender. It covers the detection of a failure and two attempts to resume.
+	blindReplayWindow = 10 * time.Second
+)
+
+// Session is what a node knows about one participant's reliable packets, whichever node serves the participant.
+type Session struct {
+	sequence uint32 // highest sequence number released here
+	expired  uint32 // highest sequence number that has left some node's log
+	newest   *Entry // the last packet that it sent, while that is retained
+	tracked  bool   // the state goes back to the join
+
+	joinedAt time.Time // on this node's clock, and never early; zero if unknown
+	cursor   Cursor    // the client needs no packet up to here
+
+	changed bool // since the last report
+	usedAt  time.Time
+}
+
+func (l *Log) session(sid string, now time.Time) *Session {
+	if l.sessions[sid] == nil {
+		l.sessions[sid] = new(Session)
+	}
+	l.sessions[sid].usedAt = now
+	return l.sessions[sid]
+}
+
+// Session returns the state of a session that has already joined, here or on another node.
+func (l *Log) Session(sid string, now time.Time) *Session {
+	s := l.session(sid, now)
+	s.joinedBy(now)
+	return s
+}
+
+// Join starts a session. It is not entitled to any packet that this node holds or has been offered.
+func (l *Log) Join(sid string, now time.Time) *Session {
+	s := l.Session(sid, now)
+	s.tracked, s.changed, s.cursor = true, true, l.Position()
+	for _, o := range l.offers {
+		s.cursor = s.cursor.merge(o.cursor)
+	}
+	return s
+}
+
+func (s *Session) joinedBy(t time.Time) {
+	if s.joinedAt.IsZero() || t.Before(s.joinedAt) {
+		s.joinedAt = t
+	}
+}
+
+func (l *Log) expireSessions(now time.Time, present func(sid string) bool) {
+	var absent []string
+	for sid, s := range l.sessions {
+		switch {
+		case present(sid):
+			s.usedAt = now
+		case now.Sub(s.usedAt) > idleTimeout:
+			delete(l.sessions, sid)
+		case len(l.sessions) > maxAbsentSessions:
+			absent = append(absent, sid)
+		}
+	}
+	if excess := len(absent) - maxAbsentSessions; excess > 0 {
+		slices.SortFunc(absent, func(a, b string) int { return l.sessions[a].usedAt.Compare(l.sessions[b].usedAt) })
+		for _, sid := range absent[:excess] {
+			delete(l.sessions, sid)
+		}
+	}
+}
+
+// Sequence returns the highest sequence number that is known to have arrived from the client.
+func (s *Session) Sequence() uint32 { return max(s.sequence, s.expired) }
+
+// Tracked reports whether a Sequence of 0 means that nothing has arrived, rather than that nothing is known.
+func (s *Session) Tracked() bool { return s.tracked }
+
+// Acknowledge records that the client has received its packets up to a position.
+func (s *Session) Acknowledge(position Cursor) { s.cursor, s.changed = s.cursor.merge(position), true }
+
+// Receipts is what a client reported when it moved to this node. The zero value is for a client that joined here.
+type Receipts struct {
+	Last map[string]uint32 // sequence number by sid, see Label
+	At   time.Time
+}
+
+// Needs reports whether a packet was sent after the session joined, and has not reached it through another node.
+func (s *Session) Needs(e *Entry, r Receipts) bool {
+	if e.at.Before(s.joinedAt) {
+		return false
+	}
+	if !r.At.IsZero() {
+		sid, sequence := Label(e.Data)
+		if last, listed := r.Last[sid]; listed && sequence != 0 {
+			return sequence > last
+		}
+		window := replayWindow
+		switch {
+		case e.Origin == 0 && sequence == 0:
+			window = 0
+		case e.Origin == 0 || !s.tracked:
+			window = blindReplayWindow
+		}
+		if r.At.Sub(e.at) > window {
+			return false
+		}
+	}
+	return e.Origin == 0 || e.Number > s.cursor[e.Origin]
+}
