@@ -92,3 +92,17 @@ func TestReconnectBehindPartitionKeepsRoomDeleted(t *testing.T) {
 		c.wantRooms("lyon", 0)
 	})
 }
+
+func TestMissedMoveOutlivesDeletedRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 444, 0, "paris")
+		token, _ := c.joinMigratable("paris", "ann").refreshed(t)
+		c.backend("paris", &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "main"}).do("RoomService/MoveParticipant",
+			&livekit.MoveParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "main"}, new(livekit.MoveParticipantResponse))
+		c.deleteRoom("paris", "standup")
+		ann, err := c.Connect("paris", client.Options{Token: token}, "")
+		if check(t, err); ann.Join().Room.Name != "main" {
+			t.Errorf("ann is in %v", ann.Join().Room)
+		}
+	})
+}

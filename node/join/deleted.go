@@ -3,6 +3,8 @@ package join
 import (
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/room"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -16,36 +18,45 @@ func formerRoom(j *signal.Join) string {
 	return j.Claims.Session.Room
 }
 
-// refuseDeleted answers a client that is reconnecting to a deleted room, so that it stops trying.
-func refuseDeleted(j *signal.Join) (signal.Session, error) {
-	if !j.Reconnect && !ignoresFirstLeave(j) {
-		return nil, signal.ErrRoomMissing
+// answerDeleted answers a client that is reconnecting to a deleted room, so that it stops trying. If the participant was
+// moved out before the deletion, as from a breakout room, the client is sent to its new room instead.
+func (s *Service) answerDeleted(ctx context.Context, j *signal.Join) (signal.Session, error) {
+	switch token := s.rooms.MissedMove(j); {
+	case token != "" && j.Reconnect:
+		return refusal{&livekit.LeaveRequest{Reason: livekit.DisconnectReason_MIGRATION, Action: livekit.LeaveRequest_RECONNECT, CanReconnect: true}}, nil
+	case token != "":
+		return s.joinMoved(ctx, j, token)
 	}
-	return deletedSession{j}, nil
+	leave := &livekit.LeaveRequest{Reason: livekit.DisconnectReason_ROOM_DELETED, Action: livekit.LeaveRequest_DISCONNECT}
+	switch needsResponse := ignoresFirstLeave(j); {
+	case j.Reconnect && needsResponse:
+		return refusal{new(livekit.ReconnectResponse), leave}, nil
+	case j.Reconnect:
+		return refusal{leave}, nil
+	case needsResponse:
+		return refusal{&livekit.JoinResponse{
+			Room: &livekit.Room{Name: j.Room, Sid: formerRoom(j)},
+			Participant: &livekit.ParticipantInfo{
+				Sid: j.Claims.Session.Sid, Identity: j.Identity, State: livekit.ParticipantInfo_DISCONNECTED, DisconnectReason: leave.Reason,
+			},
+			ServerInfo: &livekit.ServerInfo{Protocol: room.Protocol}, SubscriberPrimary: !j.SinglePC,
+		}, leave}, nil
+	}
+	return nil, signal.ErrRoomMissing
 }
 
 func ignoresFirstLeave(j *signal.Join) bool {
 	return j.Client.GetSdk() == livekit.ClientInfo_JS
 }
 
-// deletedSession only tells the client that its room was deleted.
-type deletedSession struct{ join *signal.Join }
+// refusal is a session that sends its messages and ends.
+type refusal []proto.Message
 
-func (d deletedSession) Run(_ context.Context, c signal.Conn) error {
-	const reason = livekit.DisconnectReason_ROOM_DELETED
-	// If the first write fails, so does the second.
-	switch j := d.join; {
-	case !ignoresFirstLeave(j):
-	case j.Reconnect:
-		_ = c.Write(livekit.Respond(new(livekit.ReconnectResponse)))
-	default:
-		_ = c.Write(livekit.Respond(&livekit.JoinResponse{
-			Room: &livekit.Room{Name: j.Room, Sid: formerRoom(j)},
-			Participant: &livekit.ParticipantInfo{
-				Sid: j.Claims.Session.Sid, Identity: j.Identity, State: livekit.ParticipantInfo_DISCONNECTED, DisconnectReason: reason,
-			},
-			ServerInfo: &livekit.ServerInfo{Protocol: room.Protocol}, SubscriberPrimary: !j.SinglePC,
-		}))
+func (r refusal) Run(_ context.Context, c signal.Conn) error {
+	for _, m := range r {
+		if err := c.Write(livekit.Respond(m)); err != nil {
+			return err
+		}
 	}
-	return c.Write(livekit.Respond(&livekit.LeaveRequest{Reason: reason, Action: livekit.LeaveRequest_DISCONNECT}))
+	return nil
 }

@@ -25,7 +25,7 @@ func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, err
 	session, err := s.join(ctx, j)
 	// If joins may create the room, only its deletion can make it missing, and the leader may know that before this node.
 	if sid := formerRoom(j); errors.Is(err, signal.ErrRoomMissing) && sid != "" && (s.rooms.Deleted(sid) || s.rooms.AutoCreates(j.Room)) {
-		return refuseDeleted(j)
+		return s.answerDeleted(ctx, j)
 	}
 	return session, err
 }
@@ -108,7 +108,7 @@ const maxAvoid = 2
 // has asked it to move.
 func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.Assignment, takeOver bool) (signal.Session, error) {
 	if s.rooms.Deleted(formerRoom(j)) {
-		return deletedSession{j}, nil
+		return s.answerDeleted(ctx, j)
 	}
 	if j.Reconnect {
 		s.mesh.ProbeQuiet(state.ServingNodes(a.Record)) // the client may be resuming because one of these nodes failed

@@ -1,6 +1,7 @@
 package rooms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/cluster"
+	"maille/node/signal"
 	"maille/node/store"
 	"maille/placement"
 	"maille/placement/state"
@@ -37,6 +39,16 @@ const awaitDeletionMethod cluster.Method[*livekit.Room, *livekit.Room] = "AwaitR
 func (s *Service) Deleted(sid string) bool {
 	_, ok := s.deleted.Get(sid)
 	return ok
+}
+
+// MissedMove returns the token with which the server API moved a client out of a room that is now deleted, or "". The
+// client must have a refreshed token.
+func (s *Service) MissedMove(j *signal.Join) (token string) {
+	session := j.Claims.Session
+	for _, t := range (env{s}).SharedChanges(j.Room, j.Identity, cmp.Or(session.Origin, session.Sid)) {
+		token = cmp.Or(t.MoveToken, token)
+	}
+	return token
 }
 
 // record returns a room's record from the Raft state, or nil if there is none or the room was deleted.
