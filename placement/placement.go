@@ -153,6 +153,7 @@ type Service struct {
 	now          func() time.Time
 	logger       *slog.Logger
 	decisions    decisionLocks
+	guards       guardLocks
 	observations observations
 	promise      promise
 	// largeWrite holds a token while the leader commits the settings of a large room; see propose.

@@ -25,6 +25,8 @@ func (s *Service) propose(ctx context.Context, cmd *meshpb.Command) (*meshpb.Res
 		}
 	}
 	switch {
+	case len(state.Guards(cmd.GetWriteEntries())) > 0:
+		return s.proposeGuarded(ctx, cmd)
 	case open != nil && s.log.State().Room(open.Name) == nil: // Apply ignores the settings for an existing room
 		name, settings = open.Name, open.Settings
 	case update != nil:

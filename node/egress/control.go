@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,13 +13,17 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/egress/cast"
+	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
 // Stop stops a recording, whichever node runs it.
 func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
-	info, err := s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Stop = true })
+	info, err := s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+		o.Stop = true
+		return nil
+	})
 	if status.Code(err) == codes.ResourceExhausted {
 		info, err = s.stopDirectly(q.EgressId)
 	}
@@ -73,7 +78,10 @@ func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo
 	if err := checkLayout(q.Layout); err != nil {
 		return nil, err
 	}
-	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Layout = q.Layout })
+	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+		o.Layout = q.Layout
+		return nil
+	})
 }
 
 // maxURLsPerUpdate limits the work of an UpdateStream call. It exceeds maxOutputs because duplicates are ignored.
@@ -98,51 +106,65 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	if err := checkURLLengths(q.AddOutputUrls); err != nil {
 		return nil, err
 	}
-	urls := p.live.urls
-	if o := s.lastCommand(q.EgressId); o.GetOtherStreams() {
-		urls = o.Streams
-	}
-	if urls, err = cast.Remove(urls, q.RemoveOutputUrls); errors.Is(err, cast.ErrNoStream) {
-		return nil, status.Errorf(codes.NotFound, "egress %q has %v", q.EgressId, err)
-	} else if err != nil {
-		return nil, invalid("egress %q has %v", q.EgressId, err)
-	}
-	for _, u := range q.AddOutputUrls {
-		if !slices.Contains(urls, u) {
-			urls = append(urls, u)
+	change := func(o *meshpb.RecordingOrder) error {
+		if !o.OtherStreams {
+			o.Streams, o.OtherStreams = slices.Clone(p.live.urls), true
 		}
+		return updateStreams(o, q)
 	}
-	if err := checkStreams(urls); err != nil {
+	// The destination check can wait for DNS, so it runs only for a valid change, and outside the transaction.
+	if err := change(cmp.Or(s.lastCommand(q.EgressId), new(meshpb.RecordingOrder))); err != nil {
 		return nil, err
 	}
 	if err := s.checkStreamDestinations(s.ctx, q.AddOutputUrls...); err != nil {
 		return nil, err
 	}
-	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) { o.Streams, o.OtherStreams = urls, true })
+	return s.sendCommand(q.EgressId, change)
 }
 
-// sendCommand sends a command to the node that runs a recording.
-func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder)) (*livekit.EgressInfo, error) {
-	rec, info := s.get(id)
-	if info == nil {
-		return nil, notFound(id)
+func updateStreams(o *meshpb.RecordingOrder, q *livekit.UpdateStreamRequest) (err error) {
+	if o.Streams, err = cast.Remove(o.Streams, q.RemoveOutputUrls); errors.Is(err, cast.ErrNoStream) {
+		return status.Errorf(codes.NotFound, "egress %q has %v", q.EgressId, err)
+	} else if err != nil {
+		return invalid("egress %q has %v", q.EgressId, err)
 	}
-	if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
-		return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
+	for _, u := range q.AddOutputUrls {
+		if !slices.Contains(o.Streams, u) {
+			o.Streams = append(o.Streams, u)
+		}
 	}
-	o := s.lastCommand(id)
-	if o == nil {
-		o = new(meshpb.RecordingOrder)
-	}
-	change(o)
-	o.AtNs = time.Now().UnixNano()
-	if !o.Stop && proto.Size(o) > ordinaryCommandSize && s.reserveOnly(commandsPrefix) {
-		return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")
-	}
-	if err := s.commands.Put(id, o); err != nil {
-		return nil, err
-	}
-	return public(rec, info), nil
+	return checkStreams(o.Streams)
+}
+
+// sendCommand sends a command to the node that runs a recording. Each command includes the earlier ones.
+func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder) error) (*livekit.EgressInfo, error) {
+	return store.Transact(s.ctx, s.deps.Store, func(tx *store.Tx) (*livekit.EgressInfo, error) {
+		if err := tx.Lock(s.ctx, "egress", id); err != nil {
+			return nil, err
+		}
+		rec, info := s.get(id)
+		if info == nil {
+			return nil, notFound(id)
+		}
+		if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
+			return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
+		}
+		o := s.lastCommand(id)
+		if o == nil {
+			o = new(meshpb.RecordingOrder)
+		}
+		if err := change(o); err != nil {
+			return nil, err
+		}
+		o.AtNs = time.Now().UnixNano()
+		if !o.Stop && proto.Size(o) > ordinaryCommandSize && s.reserveOnly(commandsPrefix) {
+			return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")
+		}
+		if err := s.commands.PutIn(s.ctx, tx, id, o); err != nil {
+			return nil, err
+		}
+		return public(rec, info), nil
+	})
 }
 
 // onCommand applies the latest command to a recording that runs on this node.

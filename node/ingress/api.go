@@ -65,55 +65,58 @@ func (s *Service) list(ctx context.Context, q *livekit.ListIngressRequest) (*liv
 	return out, nil
 }
 
+// idLocks is the space for store.Tx.Lock.
+const idLocks = "ingress"
+
 // update changes an ingress. As in LiveKit, its encoder is disconnected, and reconnects with the new settings.
 func (s *Service) update(ctx context.Context, q *livekit.UpdateIngressRequest) (*livekit.IngressInfo, error) {
-	unlock, err := s.changing.Lock(ctx, q.IngressId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	in, err := s.get(ctx, q.IngressId)
-	if err != nil {
-		return nil, err
-	}
-	info := in.Info
-	if !info.Reusable {
-		return nil, invalid("ingress is not reusable and cannot be modified; delete it and create another one")
-	}
-	info.Name, info.RoomName = cmp.Or(q.Name, info.Name), cmp.Or(q.RoomName, info.RoomName)
-	info.ParticipantIdentity, info.ParticipantName = cmp.Or(q.ParticipantIdentity, info.ParticipantIdentity), cmp.Or(q.ParticipantName, info.ParticipantName)
-	info.ParticipantMetadata = cmp.Or(q.ParticipantMetadata, info.ParticipantMetadata)
-	info.Audio, info.Video = cmp.Or(q.Audio, info.Audio), cmp.Or(q.Video, info.Video)
-	info.EnableTranscoding, info.Enabled = cmp.Or(q.EnableTranscoding, info.EnableTranscoding), cmp.Or(q.Enabled, info.Enabled)
-	in.Revision = rand.Text()
-	if err := s.check(in); err != nil {
-		return nil, err
-	}
-	if err := s.ingresses.Commit(ctx, q.IngressId, in); err != nil {
-		return nil, err
-	}
-	return s.describe(in, s.stateOf(in)), nil
+	return store.Transact(ctx, s.deps.Store, func(tx *store.Tx) (*livekit.IngressInfo, error) {
+		if err := tx.Lock(ctx, idLocks, q.IngressId); err != nil {
+			return nil, err
+		}
+		in, err := s.get(ctx, q.IngressId)
+		if err != nil {
+			return nil, err
+		}
+		info := in.Info
+		if !info.Reusable {
+			return nil, invalid("ingress is not reusable and cannot be modified; delete it and create another one")
+		}
+		info.Name, info.RoomName = cmp.Or(q.Name, info.Name), cmp.Or(q.RoomName, info.RoomName)
+		info.ParticipantIdentity, info.ParticipantName = cmp.Or(q.ParticipantIdentity, info.ParticipantIdentity), cmp.Or(q.ParticipantName, info.ParticipantName)
+		info.ParticipantMetadata = cmp.Or(q.ParticipantMetadata, info.ParticipantMetadata)
+		info.Audio, info.Video = cmp.Or(q.Audio, info.Audio), cmp.Or(q.Video, info.Video)
+		info.EnableTranscoding, info.Enabled = cmp.Or(q.EnableTranscoding, info.EnableTranscoding), cmp.Or(q.Enabled, info.Enabled)
+		in.Revision = rand.Text()
+		if err := s.check(in); err != nil {
+			return nil, err
+		}
+		if err := s.ingresses.CommitIn(ctx, tx, q.IngressId, in); err != nil {
+			return nil, err
+		}
+		return s.describe(in, s.stateOf(in)), nil
+	})
 }
 
 func (s *Service) delete(ctx context.Context, q *livekit.DeleteIngressRequest) (*livekit.IngressInfo, error) {
-	unlock, err := s.changing.Lock(ctx, q.IngressId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	in, err := s.get(ctx, q.IngressId)
-	if err != nil {
-		return nil, err
-	}
-	state := s.stateOf(in)
-	if err := s.ingresses.CommitDelete(ctx, q.IngressId); err != nil {
-		return nil, err
-	}
-	for _, row := range s.streams.List(streamID(q.IngressId, "")) {
-		if !active(row.Value.State) { // an active stream deletes its own entry
-			s.streams.Delete(row.ID)
+	return store.Transact(ctx, s.deps.Store, func(tx *store.Tx) (*livekit.IngressInfo, error) {
+		if err := tx.Lock(ctx, idLocks, q.IngressId); err != nil {
+			return nil, err
 		}
-	}
-	state.Status = livekit.IngressState_ENDPOINT_INACTIVE
-	return s.describe(in, state), nil
+		in, err := s.get(ctx, q.IngressId)
+		if err != nil {
+			return nil, err
+		}
+		state := s.stateOf(in)
+		if err := s.ingresses.CommitDeleteIn(ctx, tx, q.IngressId); err != nil {
+			return nil, err
+		}
+		for _, row := range s.streams.List(streamID(q.IngressId, "")) {
+			if !active(row.Value.State) { // an active stream deletes its own entry
+				s.streams.Delete(row.ID)
+			}
+		}
+		state.Status = livekit.IngressState_ENDPOINT_INACTIVE
+		return s.describe(in, state), nil
+	})
 }

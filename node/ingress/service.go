@@ -32,7 +32,6 @@ type Service struct {
 	checkURL  func(context.Context, feed.Env, string) error
 	ingresses *store.Table[*meshpb.Ingress]       // by ingress ID
 	streams   *store.Table[*meshpb.IngressStream] // by streamID
-	changing  store.KeyLock                       // held from reading an ingress until its change is committed
 	connects  leaky.Keyed                         // by ingress ID
 	listeners []*feed.Listener
 

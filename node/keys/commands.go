@@ -13,6 +13,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/auth"
+	"maille/node/store"
 	adminpb "maille/proto/admin"
 	linkpb "maille/proto/link"
 )
@@ -90,22 +91,25 @@ func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, all
 			return nil, status.Errorf(codes.FailedPrecondition, "%s runs a version that only uses the keys in its node.yaml; upgrade it first", n.Name)
 		}
 	}
-	k.changing.Lock()
-	defer k.changing.Unlock()
-	set, _ := k.apply()
-	defer k.apply() // so that Describe and Agreed reflect the change when the command returns
-	switch req.Action + " " + req.Kind {
-	case "add api":
-		return k.addAPIKey(ctx, set, req.Id, req.Replaces)
-	case "withdraw api":
-		return k.revokeAPIKey(ctx, set, req, allNodes)
-	case "rotate gossip":
-		return k.rotate(ctx)
-	}
-	return nil, status.Errorf(codes.InvalidArgument, "this version cannot %s keys of kind %s", req.Action, req.Kind)
+	return store.Transact(ctx, k.cfg.Store, func(tx *store.Tx) (*adminpb.ChangeKeyResponse, error) {
+		if err := lockKeys(ctx, tx); err != nil {
+			return nil, err
+		}
+		set, _ := k.apply()
+		defer k.apply() // so that Describe and Agreed reflect the change when the command returns
+		switch req.Action + " " + req.Kind {
+		case "add api":
+			return k.addAPIKey(ctx, tx, set, req.Id, req.Replaces)
+		case "withdraw api":
+			return k.revokeAPIKey(ctx, tx, set, req, allNodes)
+		case "rotate gossip":
+			return k.rotate(ctx, tx)
+		}
+		return nil, status.Errorf(codes.InvalidArgument, "this version cannot %s keys of kind %s", req.Action, req.Kind)
+	})
 }
 
-func (k *Keyring) addAPIKey(ctx context.Context, set Set, id, replaces string) (*adminpb.ChangeKeyResponse, error) {
+func (k *Keyring) addAPIKey(ctx context.Context, tx *store.Tx, set Set, id, replaces string) (*adminpb.ChangeKeyResponse, error) {
 	if id == "" {
 		id = "API" + rand.Text()[:12]
 	}
@@ -125,7 +129,7 @@ func (k *Keyring) addAPIKey(ctx context.Context, set Set, id, replaces string) (
 	if replaces != "" {
 		old, err := set.replaced(k.cfg.Config, replaces, id)
 		if err == nil {
-			err = k.commit(ctx, API+replaces, old)
+			err = k.commit(ctx, tx, API+replaces, old)
 		}
 		if err != nil {
 			return nil, err
@@ -139,7 +143,7 @@ func (k *Keyring) addAPIKey(ctx context.Context, set Set, id, replaces string) (
 		key.Secret = out.Secret
 	}
 	entry := &linkpb.APIKey{Secret: key.Secret, SinceMs: time.Now().UnixMilli(), Restored: known, Successor: &key.Successor}
-	if err := k.commit(ctx, API+id, entry); err != nil {
+	if err := k.commit(ctx, tx, API+id, entry); err != nil {
 		return nil, err
 	}
 	return out, nil
@@ -152,7 +156,7 @@ func (k *Keyring) scopeName(id string) string {
 	return ""
 }
 
-func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
+func (k *Keyring) revokeAPIKey(ctx context.Context, tx *store.Tx, set Set, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
 	id := req.Id
 	others := set.apiKeys(k.cfg.Config.APIKeys())
 	key, known := others[id]
@@ -175,7 +179,7 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, set Set, req *adminpb.Change
 	if key.State == auth.Valid && !slices.ContainsFunc(k.verifier.Lineage(successor), k.verifier.Has) {
 		successor = set.presumedSuccessor(k.cfg.Config, id, now)
 	}
-	if err := k.commit(ctx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: now.UnixMilli(), Successor: &successor}); err != nil {
+	if err := k.commit(ctx, tx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: now.UnixMilli(), Successor: &successor}); err != nil {
 		return nil, err
 	}
 	k.apply()
@@ -206,17 +210,17 @@ func (k *Keyring) stallsWebhooks(id string) bool {
 
 // rotate replaces the gossip key and then the token key. If a rotation is already in progress, rotate completes it
 // instead of starting another, so that an operator can safely repeat the command.
-func (k *Keyring) rotate(ctx context.Context) (*adminpb.ChangeKeyResponse, error) {
+func (k *Keyring) rotate(ctx context.Context, tx *store.Tx) (*adminpb.ChangeKeyResponse, error) {
 	set, gossip := k.current()
 	next, inProgress := set.Gossip, set.Gossip != nil && !k.Agreed()
 	if !inProgress {
 		next = &linkpb.MeshKey{Secret: newSecret(), Previous: gossip[0], SinceMs: time.Now().UnixMilli()}
-		if err := k.commit(ctx, Gossip, next); err != nil {
+		if err := k.commit(ctx, tx, Gossip, next); err != nil {
 			return nil, err
 		}
 	}
 	if !inProgress || set.Token.GetSinceMs() < next.SinceMs {
-		if err := k.commit(ctx, Token, &linkpb.MeshKey{Secret: newSecret(), Previous: set.Token.GetSecret(), SinceMs: time.Now().UnixMilli()}); err != nil {
+		if err := k.commit(ctx, tx, Token, &linkpb.MeshKey{Secret: newSecret(), Previous: set.Token.GetSecret(), SinceMs: time.Now().UnixMilli()}); err != nil {
 			return nil, err
 		}
 	}

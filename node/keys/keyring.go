@@ -60,7 +60,6 @@ type Keyring struct {
 	ctx      context.Context // canceled by Close
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
-	changing sync.Mutex // serializes Change; readers never take it
 
 	mu     sync.Mutex // guards the fields below
 	set    Set
@@ -177,7 +176,13 @@ func (k *Keyring) wait(interval time.Duration) bool {
 func (k *Keyring) legacy() bool { return k.cfg.Store.Format() < 2 }
 
 func (k *Keyring) createTokenKey() {
-	if err := k.commit(k.ctx, Token, &linkpb.MeshKey{Secret: newSecret(), SinceMs: time.Now().UnixMilli()}); err != nil {
+	_, err := store.Transact(k.ctx, k.cfg.Store, func(tx *store.Tx) (any, error) {
+		if err := lockKeys(k.ctx, tx); err != nil || k.read().Token != nil {
+			return nil, err
+		}
+		return nil, k.commit(k.ctx, tx, Token, &linkpb.MeshKey{Secret: newSecret(), SinceMs: time.Now().UnixMilli()})
+	})
+	if err != nil {
 		k.cfg.Log.Debug("token key not created yet", "err", err)
 	}
 }
@@ -228,15 +233,18 @@ func (k *Keyring) current() (set Set, gossip [][]byte) {
 	return k.set, k.gossip
 }
 
+// lockKeys locks all keys together, because a change depends on the others: the last valid key cannot be revoked.
+func lockKeys(ctx context.Context, tx *store.Tx) error { return tx.Lock(ctx, "keys", "") }
+
 // commit writes the entry with the given name through Raft. It can take seconds, so the caller must not hold mu.
-func (k *Keyring) commit(ctx context.Context, name string, key proto.Message) error {
+func (k *Keyring) commit(ctx context.Context, tx *store.Tx, name string, key proto.Message) error {
 	b, err := proto.Marshal(key)
 	if err != nil {
 		return err
 	}
 	value := new(emptypb.Empty)
 	value.ProtoReflect().SetUnknown(b)
-	return k.table.Commit(ctx, name[len(Prefix):], value)
+	return k.table.CommitIn(ctx, tx, name[len(Prefix):], value)
 }
 
 func newSecret() []byte {

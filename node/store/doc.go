@@ -7,6 +7,8 @@
 //   - table.go: Table.Commit is for configuration. It returns once Raft has committed the entry, and fails without a quorum.
 //   - table.go: Table.Put is for writes that must succeed without a quorum. The entry is provisional, like a room opened
 //     without a quorum: it takes effect immediately, is saved in the node's journal, and is committed as soon as possible.
+//   - transact.go: Transact is for a write that depends on a read, such as an update or a uniqueness check. Each locked
+//     name has a counter in Raft, its guard, and the leader refuses the write if the guard has changed since the read.
 //   - table.go: Table.Share is for short-lived handover data, which is never committed or stored.
 //
 // The writer also announces each entry to its peers, which do not forward it. This makes the entry visible while Raft is

@@ -7,15 +7,14 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// KeyLock is a set of mutexes, by key, that serializes the reads and commits of an entry on one node. The
-// zero value is ready to use.
-type KeyLock struct {
+// keyLock is a set of mutexes, by key, that serializes one node's transactions. The zero value is ready to use.
+type keyLock struct {
 	mu   sync.Mutex               // guards held
 	held map[string]chan struct{} // closed on unlock
 }
 
-// Lock waits until key is free. It returns a gRPC status error if ctx ends first.
-func (l *KeyLock) Lock(ctx context.Context, key string) (unlock func(), err error) {
+// lock waits until key is free. It returns a gRPC status error if ctx ends first.
+func (l *keyLock) lock(ctx context.Context, key string) (unlock func(), err error) {
 	for {
 		released, acquired := l.tryLock(key)
 		if acquired {
@@ -34,7 +33,7 @@ func (l *KeyLock) Lock(ctx context.Context, key string) (unlock func(), err erro
 	}
 }
 
-func (l *KeyLock) tryLock(key string) (released chan struct{}, acquired bool) {
+func (l *keyLock) tryLock(key string) (released chan struct{}, acquired bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if released := l.held[key]; released != nil {

@@ -41,14 +41,16 @@ type Store struct {
 	wg      sync.WaitGroup
 	unwatch func()
 	divert  func(*meshpb.Entry) bool // see Divert
+	locks   keyLock
 
 	mu          sync.Mutex   // guards the fields below, and the contents of the tables
 	base        *state.State // the Raft state, or Config.Stored until Raft has caught up
 	live        *state.State // Raft's state
 	overlay     map[string]*overlayEntry
 	tables      []*index
-	lastVersion int64         // the greatest version seen
-	changed     chan struct{} // closed and replaced after each change
+	guards      map[string]int64 // the versions that this node has committed, which base may not have yet
+	lastVersion int64            // the greatest version seen
+	changed     chan struct{}    // closed and replaced after each change
 }
 
 // overlayEntry is an entry that this node knows about but that is not yet in its copy of the Raft state.
@@ -66,7 +68,7 @@ type overlayEntry struct {
 func Open(cfg Config) (*Store, error) {
 	s := &Store{
 		cfg: cfg, wake: make(chan struct{}, 1), overlay: make(map[string]*overlayEntry), changed: make(chan struct{}),
-		base: cfg.Raft.State(), live: state.New(), unwatch: func() {},
+		base: cfg.Raft.State(), live: state.New(), unwatch: func() {}, guards: make(map[string]int64),
 	}
 	if cfg.Stored != nil && cfg.Stored.Index() > s.base.Index() {
 		s.base = cfg.Stored

@@ -85,7 +85,12 @@ func (s *Store) announce(o *overlayEntry) {
 
 // commitNow returns once Raft has committed an entry and the entry is readable on this node.
 func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
-	write := &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true}
+	return s.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true})
+}
+
+// commitLast is like commitNow, for a command that consists of guards followed by one entry.
+func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) error {
+	e := write.Entries[write.Guards]
 	res, err := s.submit(ctx, write)
 	if errors.Is(err, placement.ErrInvalid) { // the leader still uses store format 1
 		if s.diverted(e) {
@@ -99,11 +104,19 @@ func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
 	if err != nil {
 		return placement.Status(err)
 	}
+	if res.Conflict {
+		return conflictError{res.Index}
+	}
 	s.follow()
 	s.announce(&overlayEntry{
 		Entry:  &meshpb.Entry{Key: e.Key, Value: e.Value, Version: res.Version, Node: e.Node, Deleted: e.Deleted, ExpiresMs: e.ExpiresMs},
 		source: s.cfg.Cluster.Self(), index: res.Index,
 	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, g := range state.Guards(write) {
+		s.guards[g.Key] = g.Version
+	}
 	return nil
 }
 

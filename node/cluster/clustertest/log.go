@@ -50,6 +50,9 @@ func (n *Network) Commits() int {
 func (n *Network) Apply(cmd *meshpb.Command) *meshpb.Result {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if res := n.log.state.CheckGuards(cmd.GetWriteEntries()); res != nil {
+		return res
+	}
 	cmd.NowMs = time.Now().UnixMilli()
 	next, res := state.Apply(n.log.state, cmd)
 	n.log.commits++

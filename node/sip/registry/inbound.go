@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"maille/node/store"
 	"maille/proto/livekit"
 )
 
@@ -26,33 +27,33 @@ func (r *Registry) createInbound(ctx context.Context, c *livekit.CreateSIPInboun
 	}
 	t.SipTrunkId = "ST_" + rand.Text()[:12]
 	t.CreatedAt = timestamppb.New(time.Now())
-	return r.putInbound(ctx, t)
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPInboundTrunkInfo, error) { return r.putInbound(ctx, tx, t) })
 }
 
 func (r *Registry) updateInbound(ctx context.Context, u *livekit.UpdateSIPInboundTrunkRequest) (*livekit.SIPInboundTrunkInfo, error) {
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.Lock(ctx, u.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	old, err := trunk(r.inbound, nil, u.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	t := u.GetReplace()
-	if t == nil {
-		if u.GetUpdate() == nil {
-			return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
-		}
-		if t, err = updatedInbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPInboundTrunkInfo, error) {
+		if err := tx.Lock(ctx, idLocks, u.SipTrunkId); err != nil {
 			return nil, err
 		}
-	}
-	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
-	return r.putInbound(ctx, t)
+		old, err := trunk(r.inbound, nil, u.SipTrunkId)
+		if err != nil {
+			return nil, err
+		}
+		t := proto.CloneOf(u.GetReplace())
+		if t == nil {
+			if u.GetUpdate() == nil {
+				return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
+			}
+			if t, err = updatedInbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+				return nil, err
+			}
+		}
+		t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
+		return r.putInbound(ctx, tx, t)
+	})
 }
 
 func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUpdate) (_ *livekit.SIPInboundTrunkInfo, err error) {
@@ -75,12 +76,12 @@ func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUp
 	return t, nil
 }
 
-func (r *Registry) putInbound(ctx context.Context, t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
+func (r *Registry) putInbound(ctx context.Context, tx *store.Tx, t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
 	if err := checkInbound(t); err != nil {
 		return nil, err
 	}
 	t.UpdatedAt = timestamppb.New(time.Now())
-	if err := r.inbound.Commit(ctx, t.SipTrunkId, t); err != nil {
+	if err := r.inbound.CommitIn(ctx, tx, t.SipTrunkId, t); err != nil {
 		return nil, err
 	}
 	t.AuthPassword = ""

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"maille/node/config"
+	"maille/node/store"
 	"maille/proto/livekit"
 )
 
@@ -39,33 +40,33 @@ func (r *Registry) createOutbound(ctx context.Context, c *livekit.CreateSIPOutbo
 	}
 	t.SipTrunkId = "ST_" + rand.Text()[:12]
 	t.CreatedAt = timestamppb.New(time.Now())
-	return r.putOutbound(ctx, t)
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPOutboundTrunkInfo, error) { return r.putOutbound(ctx, tx, t) })
 }
 
 func (r *Registry) updateOutbound(ctx context.Context, u *livekit.UpdateSIPOutboundTrunkRequest) (*livekit.SIPOutboundTrunkInfo, error) {
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.Lock(ctx, u.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	old, err := trunk(r.outbound, nil, u.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	t := u.GetReplace()
-	if t == nil {
-		if u.GetUpdate() == nil {
-			return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
-		}
-		if t, err = updatedOutbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPOutboundTrunkInfo, error) {
+		if err := tx.Lock(ctx, idLocks, u.SipTrunkId); err != nil {
 			return nil, err
 		}
-	}
-	t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
-	return r.putOutbound(ctx, t)
+		old, err := trunk(r.outbound, nil, u.SipTrunkId)
+		if err != nil {
+			return nil, err
+		}
+		t := proto.CloneOf(u.GetReplace())
+		if t == nil {
+			if u.GetUpdate() == nil {
+				return nil, status.Error(codes.InvalidArgument, "set replace to the whole trunk, or update to the fields that change")
+			}
+			if t, err = updatedOutbound(proto.CloneOf(old), u.GetUpdate()); err != nil {
+				return nil, err
+			}
+		}
+		t.SipTrunkId, t.CreatedAt, t.AuthPassword = old.SipTrunkId, old.CreatedAt, updatedPassword(old, t)
+		return r.putOutbound(ctx, tx, t)
+	})
 }
 
 func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrunkUpdate) (_ *livekit.SIPOutboundTrunkInfo, err error) {
@@ -92,12 +93,12 @@ func updatedOutbound(t *livekit.SIPOutboundTrunkInfo, u *livekit.SIPOutboundTrun
 	return t, nil
 }
 
-func (r *Registry) putOutbound(ctx context.Context, t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
+func (r *Registry) putOutbound(ctx context.Context, tx *store.Tx, t *livekit.SIPOutboundTrunkInfo) (*livekit.SIPOutboundTrunkInfo, error) {
 	if err := r.checkOutbound(t); err != nil {
 		return nil, err
 	}
 	t.UpdatedAt = timestamppb.New(time.Now())
-	if err := r.outbound.Commit(ctx, t.SipTrunkId, t); err != nil {
+	if err := r.outbound.CommitIn(ctx, tx, t.SipTrunkId, t); err != nil {
 		return nil, err
 	}
 	t.AuthPassword = ""

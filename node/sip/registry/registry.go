@@ -30,6 +30,12 @@ const (
 	maxTrunksSize = 8 << 20
 )
 
+// The spaces for store.Tx.Lock, in locking order.
+const (
+	idLocks  = "sip-id"
+	pinLocks = "sip-pin"
+)
+
 var (
 	ruleKind     = store.Kind{Name: "SIP dispatch rules", Prefix: "sip/rule/", MaxEntries: maxRules, MaxBytes: maxRulesSize, Life: store.Forever}
 	inboundKind  = store.Kind{Name: "inbound SIP trunks", Prefix: "sip/trunk/", MaxEntries: maxTrunks, MaxBytes: maxTrunksSize, Life: store.Forever}
@@ -38,6 +44,7 @@ var (
 
 // Registry gives a node access to the trunks and dispatch rules. It is safe for concurrent use.
 type Registry struct {
+	store    *store.Store
 	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN and by room
 	inbound  *store.Table[*livekit.SIPInboundTrunkInfo]
 	outbound *store.Table[*livekit.SIPOutboundTrunkInfo]
@@ -48,16 +55,12 @@ type Registry struct {
 	configured   config.SIPTrunks
 	presets      map[string]*livekit.RoomConfiguration
 	destinations destination.Policy
-
-	// A commit takes a round trip, during which other requests must not act on the old state. The ids lock is held from
-	// the time a trunk or rule is read until its update or deletion is committed. The pins lock is held from a rule's
-	// conflict check until the rule is committed. A request that needs both must acquire ids first.
-	ids, pins store.KeyLock
 }
 
 // New returns a Registry whose tables are kept in s.
 func New(s *store.Store, c config.Config, destinations destination.Policy) *Registry {
 	r := &Registry{
+		store:    s,
 		rules:    store.NewTable(s, ruleKind, ruleLabels),
 		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
 		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),

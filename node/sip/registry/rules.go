@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"maille/node/sip/number"
+	"maille/node/store"
 	"maille/proto/livekit"
 )
 
@@ -27,34 +28,34 @@ func (r *Registry) createRule(ctx context.Context, c *livekit.CreateSIPDispatchR
 	}
 	rule.SipDispatchRuleId = "SDR_" + rand.Text()[:12]
 	rule.CreatedAt = timestamppb.New(time.Now())
-	return r.putRule(ctx, nil, rule)
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPDispatchRuleInfo, error) { return r.putRule(ctx, tx, nil, rule) })
 }
 
 func (r *Registry) updateRule(ctx context.Context, u *livekit.UpdateSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
-	unlock, err := r.ids.Lock(ctx, u.SipDispatchRuleId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	old, err := r.rule(ctx, u.SipDispatchRuleId)
-	if err != nil {
-		return nil, err
-	}
-	rule := u.GetReplace()
-	if rule == nil {
-		if u.GetUpdate() == nil {
-			return nil, status.Error(codes.InvalidArgument, "set replace to the whole rule, or update to the fields that change")
-		}
-		if rule, err = updatedRule(proto.CloneOf(old), u.GetUpdate()); err != nil {
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPDispatchRuleInfo, error) {
+		if err := tx.Lock(ctx, idLocks, u.SipDispatchRuleId); err != nil {
 			return nil, err
 		}
-	}
-	rule.SipDispatchRuleId, rule.CreatedAt = old.SipDispatchRuleId, old.CreatedAt
-	return r.putRule(ctx, old, rule)
+		old, err := r.rule(ctx, u.SipDispatchRuleId)
+		if err != nil {
+			return nil, err
+		}
+		rule := proto.CloneOf(u.GetReplace())
+		if rule == nil {
+			if u.GetUpdate() == nil {
+				return nil, status.Error(codes.InvalidArgument, "set replace to the whole rule, or update to the fields that change")
+			}
+			if rule, err = updatedRule(proto.CloneOf(old), u.GetUpdate()); err != nil {
+				return nil, err
+			}
+		}
+		rule.SipDispatchRuleId, rule.CreatedAt = old.SipDispatchRuleId, old.CreatedAt
+		return r.putRule(ctx, tx, old, rule)
+	})
 }
 
 // putRule stores a rule. old is the rule that it replaces, or nil.
-func (r *Registry) putRule(ctx context.Context, old, rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInfo, error) {
+func (r *Registry) putRule(ctx context.Context, tx *store.Tx, old, rule *livekit.SIPDispatchRuleInfo) (*livekit.SIPDispatchRuleInfo, error) {
 	scope, scoped := r.Scope(ctx), false
 	if scope != nil {
 		scoped = true
@@ -65,11 +66,9 @@ func (r *Registry) putRule(ctx context.Context, old, rule *livekit.SIPDispatchRu
 	if err := cmp.Or(r.checkRule(rule), r.checkScope(scope, rule), r.checkQuota(old, rule)); err != nil {
 		return nil, err
 	}
-	unlock, err := r.pins.Lock(ctx, pinOf(rule))
-	if err != nil {
+	if err := tx.Lock(ctx, pinLocks, pinOf(rule)); err != nil {
 		return nil, err
 	}
-	defer unlock()
 	for _, other := range r.RulesWithPIN(pinOf(rule)) {
 		switch {
 		case other.SipDispatchRuleId == rule.SipDispatchRuleId || !r.conflict(other, rule):
@@ -80,7 +79,7 @@ func (r *Registry) putRule(ctx context.Context, old, rule *livekit.SIPDispatchRu
 		}
 	}
 	rule.UpdatedAt = timestamppb.New(time.Now())
-	if err := r.rules.Commit(ctx, rule.SipDispatchRuleId, rule); err != nil {
+	if err := r.rules.CommitIn(ctx, tx, rule.SipDispatchRuleId, rule); err != nil {
 		return nil, err
 	}
 	return unmarked(rule), nil
@@ -153,14 +152,14 @@ func (r *Registry) listRules(ctx context.Context, l *livekit.ListSIPDispatchRule
 }
 
 func (r *Registry) deleteRule(ctx context.Context, d *livekit.DeleteSIPDispatchRuleRequest) (*livekit.SIPDispatchRuleInfo, error) {
-	unlock, err := r.ids.Lock(ctx, d.SipDispatchRuleId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	rule, err := r.rule(ctx, d.SipDispatchRuleId)
-	if err != nil {
-		return nil, err
-	}
-	return unmarked(rule), r.rules.CommitDelete(ctx, d.SipDispatchRuleId)
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPDispatchRuleInfo, error) {
+		if err := tx.Lock(ctx, idLocks, d.SipDispatchRuleId); err != nil {
+			return nil, err
+		}
+		rule, err := r.rule(ctx, d.SipDispatchRuleId)
+		if err != nil {
+			return nil, err
+		}
+		return unmarked(rule), r.rules.CommitDeleteIn(ctx, tx, d.SipDispatchRuleId)
+	})
 }

@@ -54,19 +54,19 @@ func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkReq
 	if err := r.requireUnscoped(ctx); err != nil {
 		return nil, err
 	}
-	unlock, err := r.ids.Lock(ctx, d.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	if out, ok := r.outbound.Get(d.SipTrunkId); ok {
-		return outboundInfo(out), r.outbound.CommitDelete(ctx, d.SipTrunkId)
-	}
-	in, err := trunk(r.inbound, nil, d.SipTrunkId)
-	if err != nil {
-		return nil, err
-	}
-	return inboundInfo(in), r.inbound.CommitDelete(ctx, d.SipTrunkId)
+	return store.Transact(ctx, r.store, func(tx *store.Tx) (*livekit.SIPTrunkInfo, error) {
+		if err := tx.Lock(ctx, idLocks, d.SipTrunkId); err != nil {
+			return nil, err
+		}
+		if out, ok := r.outbound.Get(d.SipTrunkId); ok {
+			return outboundInfo(out), r.outbound.CommitDeleteIn(ctx, tx, d.SipTrunkId)
+		}
+		in, err := trunk(r.inbound, nil, d.SipTrunkId)
+		if err != nil {
+			return nil, err
+		}
+		return inboundInfo(in), r.inbound.CommitDeleteIn(ctx, tx, d.SipTrunkId)
+	})
 }
 
 func inboundInfo(t *livekit.SIPInboundTrunkInfo) *livekit.SIPTrunkInfo {
