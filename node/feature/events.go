@@ -16,6 +16,8 @@ type Events struct {
 	Faults *fault.Monitor
 
 	subscribers []func(*livekit.WebhookEvent)
+	repeat      func(*livekit.WebhookEvent)
+	witness     func(*livekit.WebhookEvent, string)
 	refusals    []func(RefusedCall)
 	calls       sync.Map // netip.Addr by call ID
 }
@@ -32,6 +34,27 @@ func (es *Events) Publish(e *livekit.WebhookEvent) {
 	e.CreatedAt = time.Now().Unix()
 	for _, fn := range es.subscribers {
 		fn(e)
+	}
+}
+
+// SubscribeRepeats is like Subscribe, for Repeat and Witness. Only webhooks subscribe, because other features would act
+// twice.
+func (es *Events) SubscribeRepeats(repeat func(*livekit.WebhookEvent), witness func(e *livekit.WebhookEvent, producer string)) {
+	es.repeat, es.witness = repeat, witness
+}
+
+// Repeat sends backends an event that may have been published before.
+func (es *Events) Repeat(e *livekit.WebhookEvent) {
+	if e.CreatedAt = time.Now().Unix(); es.repeat != nil {
+		es.repeat(e)
+	}
+}
+
+// Witness passes on an event that the node named producer should publish, to be repeated if that node fails. If the
+// producer is this node, which has not published the event, it is repeated immediately.
+func (es *Events) Witness(e *livekit.WebhookEvent, producer string) {
+	if e.CreatedAt = time.Now().Unix(); es.witness != nil {
+		es.witness(e, producer)
 	}
 }
 

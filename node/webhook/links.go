@@ -44,11 +44,12 @@ func (s *Service) nodeChanged(node string) {
 
 func (s *Service) encode(peer, key string) []byte {
 	var item *meshpb.OutboxItem
-	s.locked(func() { item = s.outbox.encode(peer, key, time.Now()) })
+	var clock int64
+	s.locked(func() { item, clock = s.outbox.encode(peer, key, time.Now()), s.outbox.clock.read(time.Now()) })
 	if item == nil {
 		return nil
 	}
-	return marshal(&meshpb.OutboxMessage{Items: []*meshpb.OutboxItem{item}})
+	return marshal(&meshpb.OutboxMessage{Items: []*meshpb.OutboxItem{item}, Clock: clock})
 }
 
 func (s *Service) receive(peer string, msg []byte) {
@@ -61,6 +62,7 @@ func (s *Service) receive(peer string, msg []byte) {
 		if s.state == created {
 			return // Start will request a new hello from the peer
 		}
+		s.outbox.clock.follow(m.Clock, now)
 		for _, item := range m.Items {
 			s.outbox.receive(peer, item, now)
 		}

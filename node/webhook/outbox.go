@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"maille/proto/livekit"
 )
 
 const (
@@ -28,7 +30,7 @@ const (
 	sweepInterval = time.Minute
 	// maxRecent limits the size of each generation of outbox.recent. It is large enough to cover the few seconds that
 	// an offer can be in transit, even while a backlog drains.
-	maxRecent = 100_000
+	maxRecent = 200_000
 )
 
 // peer is a connected node that has sent its hello message. A new peer value is created for each link.
@@ -41,6 +43,9 @@ type peer struct {
 	since    time.Time
 	unsynced bool // this node owes the peer a synced message
 	asked    bool // this node is waiting for a hello from the peer
+
+	deduplicates bool
+	stoppedAt    time.Time // when the peer announced its shutdown, or zero
 }
 
 func (p *peer) serves(q *queue) bool { return q.to.perEgress || slices.Contains(p.targets, q.target) }
@@ -77,6 +82,8 @@ type effects interface {
 	save(key string, value []byte)
 	// finished reports that an event held by this node needs no more delivery attempts.
 	finished(e *Event)
+	// repeat signals that outbox.takeRepeats may return events.
+	repeat()
 	drop(reason string, err error)
 }
 
@@ -89,6 +96,11 @@ type outbox struct {
 	run        int64
 	configured []string // target IDs
 	lastAt     int64    // highest Event.At seen
+	clock      clock
+	stopping   bool
+
+	witness *witness
+	repeats []*livekit.WebhookEvent // to be produced before any later event
 
 	peers    map[string]*peer
 	links    uint64               // last value assigned to peer.link
@@ -100,7 +112,7 @@ type outbox struct {
 	// markers maps the key of each finished event to the holders that have not yet confirmed deleting it.
 	markers map[string][]string
 	// recent holds the keys of recently finished events in two generations, so that late offers from previously unknown
-	// holders are recognized as duplicates.
+	// holders are recognized as duplicates. It also holds their values of deliveryID.
 	recent  [2]map[string]bool
 	sweptAt time.Time
 }
@@ -110,17 +122,22 @@ func newOutbox(self string, targets []string, do effects, now time.Time) *outbox
 		scheduler: newScheduler(targets), do: do, self: self, hash: hashName(self), run: now.UnixNano(), configured: targets,
 		peers: make(map[string]*peer), vanished: make(map[*peer]time.Time), syncing: make(map[string]time.Time),
 		markers: make(map[string][]string), recent: [2]map[string]bool{{}, {}}, sweptAt: now,
+		clock: clock{now.UnixNano(), now}, witness: newWitness(),
 	}
 }
 
 // stamp returns the timestamp (Event.At) for a new event.
 func (o *outbox) stamp(now time.Time) int64 {
-	o.lastAt = max(o.lastAt+1, now.UnixNano())
+	o.lastAt = max(o.lastAt+1, o.clock.read(now))
 	return o.lastAt
 }
 
 // produce adds an event that this node generated.
 func (o *outbox) produce(e *Event, now time.Time) {
+	if o.isRepeat(e) {
+		o.do.finished(e)
+		return
+	}
 	if o.full(e) {
 		o.do.drop(full, errFull)
 		o.do.finished(e)
@@ -243,6 +260,7 @@ func (o *outbox) linkDown(name string, now time.Time) {
 	if p := o.peers[name]; p != nil {
 		delete(o.peers, name)
 		o.vanished[p], o.stale = now.Add(vanishHold), true
+		o.peerLost(p, now)
 	}
 }
 
@@ -288,6 +306,7 @@ func (o *outbox) finish(key, source string, now time.Time) {
 // announce stores a done marker for a removed event, and notifies all of its holders except source.
 func (o *outbox) announce(d *delivery, source string) {
 	o.remember(d.key)
+	o.remember(deliveryID(d.Event))
 	o.do.finished(d.Event)
 	owed := slices.DeleteFunc(d.holderNames(), func(name string) bool { return name == source })
 	o.setMarker(d.key, owed)
@@ -321,6 +340,7 @@ func (o *outbox) isFinished(key string) bool {
 func (o *outbox) sweep(now time.Time) (nextAt time.Time) {
 	if now.Sub(o.sweptAt) >= sweepInterval {
 		o.sweptAt, o.recent = now, [2]map[string]bool{{}, o.recent[0]}
+		o.witness.sweep(now)
 		oldest := timeKey(now.Add(-Lifetime).UnixNano())
 		for _, q := range o.queues {
 			for len(q.waiting) > 0 && q.waiting[0].key < oldest {
@@ -339,7 +359,7 @@ func (o *outbox) sweep(now time.Time) (nextAt time.Time) {
 			}
 		}
 	}
-	if len(o.byKey)+len(o.markers)+len(o.recent[0])+len(o.recent[1]) == 0 {
+	if len(o.byKey)+len(o.markers)+len(o.recent[0])+len(o.recent[1])+o.witness.count == 0 {
 		return time.Time{}
 	}
 	return o.sweptAt.Add(sweepInterval)

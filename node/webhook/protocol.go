@@ -34,7 +34,9 @@ func (o *outbox) encode(to, item string, now time.Time) *meshpb.OutboxItem {
 	d, out := o.byKey[key], new(meshpb.OutboxItem)
 	switch {
 	case kind == askHello || kind == sayHello:
-		out.Body = &meshpb.OutboxItem_Hello{Hello: &meshpb.OutboxHello{Run: o.run, Targets: o.configured, Ask: kind == askHello}}
+		out.Body = &meshpb.OutboxItem_Hello{Hello: &meshpb.OutboxHello{
+			Run: o.run, Targets: o.configured, Ask: kind == askHello, Deduplicates: true, Stopping: o.stopping,
+		}}
 	case kind == sayDone:
 		out.Body = &meshpb.OutboxItem_Done{Done: key}
 	case kind == sayForgotten:
@@ -82,10 +84,14 @@ func (o *outbox) receiveHello(from string, m *meshpb.OutboxHello, now time.Time)
 	}
 	if p := o.peers[from]; p != nil && p.run == m.Run {
 		p.asked = p.asked && m.Ask
+		if m.Stopping {
+			p.stoppedAt = now
+		}
 		return
 	}
 	o.links++
-	o.peers[from] = &peer{name: from, hash: hashName(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true}
+	o.peers[from] = &peer{name: from, hash: hashName(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
+	delete(o.witness.failedAt, from)
 	o.syncing[from], o.stale = now.Add(syncTimeout), true
 	maps.DeleteFunc(o.vanished, func(p *peer, _ time.Time) bool { return p.name == from })
 	for key, owed := range o.markers {
@@ -156,8 +162,10 @@ func (o *outbox) receiveStored(from string, m *meshpb.OutboxStored, now time.Tim
 	d.reschedule()
 }
 
-// askPeers requests a hello from every peer. A peer's reply confirms that it has handled all earlier messages.
+// askPeers announces the shutdown and requests a hello from every peer. A peer's reply confirms that it has handled all
+// earlier messages.
 func (o *outbox) askPeers() {
+	o.stopping = true
 	for _, p := range o.peers {
 		p.asked = true
 		o.do.queue(p.name, askHello)

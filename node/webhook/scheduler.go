@@ -41,6 +41,7 @@ type delivery struct {
 	queue   *queue
 	holders []holder
 	removed bool
+	added   time.Time
 
 	copyDeadline time.Time // end of the wait for a copy; zero once another node has the event
 	heldUntil    time.Time // no attempt starts before this time
@@ -54,7 +55,8 @@ type delivery struct {
 	sending      bool
 }
 
-func (d *delivery) at() time.Time { return time.Unix(0, d.At) }
+// at returns when the event occurred. Event.At can be ahead of this node's time; see clock.
+func (d *delivery) at() time.Time { return earlier(time.Unix(0, d.At), d.added) }
 
 func (d *delivery) readyAt() time.Time { return later(d.due, later(d.copyDeadline, d.heldUntil)) }
 
@@ -119,7 +121,7 @@ func (p *scheduler) add(e *Event, heldUntil, now time.Time) *delivery {
 		q = &queue{queueKey: k, to: t, hash: hashName(e.Room), moved: now}
 		p.queues[k] = q
 	}
-	d := &delivery{Event: e, key: Key(e), queue: q, heldUntil: heldUntil}
+	d := &delivery{Event: e, key: Key(e), queue: q, heldUntil: heldUntil, added: now}
 	q.waiting = slices.Insert(q.waiting, q.search(d), d)
 	p.byKey[d.key] = d
 	p.held, t.held = p.held.plus(usageOf(e)), t.held.plus(usageOf(e))
@@ -176,8 +178,8 @@ func (p *scheduler) setActive(q *queue, active bool) {
 	q.schedule()
 }
 
-// next returns the deliveries to start now; the caller must call attempted for each. It also returns when to call next
-// again if nothing happens in the meantime; zero means never.
+// next returns the deliveries to start now; the caller must call attempted or release for each. It also returns when to
+// call next again if nothing happens in the meantime; zero means never.
 func (p *scheduler) next(now time.Time) (start []*delivery, nextAt time.Time) {
 	for id, t := range p.targets {
 		d, at := t.take(now)
@@ -192,8 +194,8 @@ func (p *scheduler) next(now time.Time) (start []*delivery, nextAt time.Time) {
 	return start, nextAt
 }
 
-// attempted records the outcome of an attempt. Unless the delivery is to be retried, it is removed.
-func (p *scheduler) attempted(d *delivery, a outcome, now time.Time, random float64) (retry bool) {
+// release frees the request slot that next gave to d.
+func (d *delivery) release(now time.Time) {
 	q, t := d.queue, d.queue.to
 	d.sending = false
 	t.busy--
@@ -202,6 +204,12 @@ func (p *scheduler) attempted(d *delivery, a outcome, now time.Time, random floa
 	} else {
 		t.busyOvertaken--
 	}
+}
+
+// attempted records the outcome of an attempt. Unless the delivery is to be retried, it is removed.
+func (p *scheduler) attempted(d *delivery, a outcome, now time.Time, random float64) (retry bool) {
+	q, t := d.queue, d.queue.to
+	d.release(now)
 	d.due = now.Add(retryBackoff.Jittered(d.tries, random))
 	d.tries++
 	t.noteOutcome(q, a)

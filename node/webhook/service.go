@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// maxEvents limits the number of events waiting to enter the outbox.
-	maxEvents = 4096
+	// maxEvents limits the number of events waiting to enter the outbox. At most half are witnessed events.
+	maxEvents = 8192
 	// joinTimeout is how long a node that has just started waits for its links before it sends events. Without links,
 	// it would wrongly consider itself the sender for rooms whose earlier events are on other nodes.
 	joinTimeout = 10 * time.Second
@@ -66,7 +66,8 @@ type Service struct {
 
 	onProduced, onFinished func(*Event)
 
-	events  chan *livekit.WebhookEvent
+	events  chan incoming
+	repeats chan struct{} // capacity 1
 	wake    chan struct{} // capacity 1
 	closing chan struct{}
 	intake  sync.WaitGroup
@@ -89,7 +90,8 @@ func New(d feature.Deps) (*Service, error) {
 		faults: d.Faults, scopes: d.Config.Scopes, endpoints: endpointsOf(d.Config), random: rand.Float64,
 		client: newClient(d.Faults, d.Net.DialContext), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net)),
 		onProduced: func(*Event) {}, onFinished: func(*Event) {},
-		events: make(chan *livekit.WebhookEvent, maxEvents), wake: make(chan struct{}, 1), closing: make(chan struct{}),
+		events: make(chan incoming, maxEvents), repeats: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
 	now := time.Now()
 	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.endpoints)), s, now)
@@ -113,6 +115,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.Cluster.OnChange(s.nodeChanged)
 	relayMethod.Serve(d.Cluster, s.serveRelay)
 	d.Events.Subscribe(s.event)
+	d.Events.SubscribeRepeats(s.event, s.witness)
 	d.Problems(s.problems)
 	return s, nil
 }
@@ -191,13 +194,30 @@ func (s *Service) wakeUp() {
 	}
 }
 
+// incoming is an event that this node has published, or that it expects producer to publish.
+type incoming struct {
+	*livekit.WebhookEvent
+	witnessed bool
+	producer  string
+}
+
+// witness queues an event of another node, unless the queue is half full. It never blocks.
+func (s *Service) witness(e *livekit.WebhookEvent, producer string) {
+	if s.wanted(e) && len(s.events) < maxEvents/2 {
+		select {
+		case s.events <- incoming{e, true, producer}:
+		default:
+		}
+	}
+}
+
 // event queues an event that this node generated. It never blocks.
 func (s *Service) event(e *livekit.WebhookEvent) {
 	if !s.wanted(e) {
 		return
 	}
 	select {
-	case s.events <- e:
+	case s.events <- incoming{WebhookEvent: e}:
 	default:
 		s.drop(full, errFull)
 	}
@@ -208,7 +228,9 @@ func (s *Service) takeEvents() {
 	for {
 		select {
 		case e := <-s.events:
-			s.produce(e)
+			s.admit(e)
+		case <-s.repeats:
+			s.produceAll(s.outbox.takeRepeats)
 		case <-s.closing:
 			s.takeQueued()
 			return
@@ -219,7 +241,21 @@ func (s *Service) takeEvents() {
 // takeQueued moves the events that are queued now into the outbox. Only one goroutine may read the queue at a time.
 func (s *Service) takeQueued() {
 	for range len(s.events) {
-		s.produce(<-s.events)
+		s.admit(<-s.events)
+	}
+	s.produceAll(s.outbox.takeRepeats)
+}
+
+func (s *Service) admit(in incoming) {
+	s.produceAll(func() []*livekit.WebhookEvent { return s.outbox.admit(in, time.Now()) })
+}
+
+// produceAll produces the events that take returns. It calls take with mu held.
+func (s *Service) produceAll(take func() []*livekit.WebhookEvent) {
+	var list []*livekit.WebhookEvent
+	s.update(func(time.Time) { list = take() })
+	for _, e := range list {
+		s.produce(e)
 	}
 }
 
@@ -298,6 +334,11 @@ func (s *Service) step() (nextAt time.Time) {
 	}
 	start, at := o.next(now)
 	for _, d := range start {
+		if o.isRepeat(d.Event) {
+			o.skip(d, now)
+			s.wakeUp()
+			continue
+		}
 		via := o.route(d)
 		s.unit(d.Name, d.Id).Go(&s.wg, func() { s.deliver(d, via) })
 	}
@@ -342,6 +383,13 @@ func (s *Service) notifyFinished() {
 }
 
 // These methods and drop implement the effects interface.
+
+func (s *Service) repeat() {
+	select {
+	case s.repeats <- struct{}{}:
+	default:
+	}
+}
 
 func (s *Service) queue(peer, item string)       { s.channel.Queue(peer, item) }
 func (s *Service) save(key string, value []byte) { s.journal.Put(key, value) }
