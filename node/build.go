@@ -21,6 +21,7 @@ import (
 	"maille/node/join"
 	"maille/node/keys"
 	"maille/node/legacy"
+	"maille/node/lifecycle"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
 	"maille/node/room"
@@ -173,13 +174,22 @@ func (b *builder) buildCore() (err error) {
 	b.legacy.ShareRevocations(b.revocations)
 	b.keep(b.legacy, b.keyring)
 
+	reports, err := lifecycle.Open(lifecycle.Config{
+		Config: cfg, Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Leader: b.mesh.Raft().Leader,
+		Store: entries, Events: events, Faults: b.faults, Log: b.log,
+	})
+	if err != nil {
+		return err
+	}
+	b.keep(reports)
+
 	media, err := openMediaPorts(o, addresses, refused, b.faults, b.log)
 	if err != nil {
 		return err
 	}
 	b.rooms = rooms.New(rooms.Config{
 		Config: cfg, Version: CompatVersion, Mesh: b.mesh, Store: entries, Engine: media.engine,
-		Keyring: b.keyring, Revocations: b.revocations, Events: events, Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
+		Keyring: b.keyring, Revocations: b.revocations, Events: reports.Sessions(), Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
 	})
 	b.engine = media.engine
 	b.keep(media, b.rooms)

@@ -26,7 +26,7 @@ func (r *Room) apply(changes []roster.Change) {
 		return
 	}
 	r.applying++ // not decremented by a defer, so that guard can tell that a panic interrupted this call
-	r.report(r.activity.Changes(changes, r.env.Now()))
+	r.activity.Changes(changes, r.info(), r.env.Now())
 	for _, c := range changes {
 		r.evict(c)
 		if c.New == nil && c.Old.Node != r.env.Self() {
@@ -48,19 +48,10 @@ func (r *Room) apply(changes []roster.Change) {
 	r.applying--
 }
 
-// report adds the room info to each event and passes it to the node.
-func (r *Room) report(list []*livekit.WebhookEvent) {
-	if len(list) == 0 {
-		return
-	}
-	room := r.info()
-	for _, e := range list {
-		e.Room = room
-		if e.Track != nil {
-			e.Room = &livekit.Room{Sid: r.Sid(), Name: r.name}
-		}
-		r.env.Event(e)
-	}
+// connected reports whether a local participant is in contact with this node. One without a client always is.
+func (r *Room) connected(identity string) bool {
+	p := r.local[identity]
+	return p == nil || p.session.Socket && p.session.Connected
 }
 
 // evict removes a local participant whose identity or session now belongs to another node.

@@ -97,6 +97,7 @@ func (r *Room) shutDown() {
 		_ = rec.unit.Do(rec.Ended)
 	}
 	clear(r.recorders)
+	_ = r.unit.Do(func() { r.activity.Close(reason, r.info(), r.env.Now()) })
 	_ = r.unit.Do(r.exchange.Close)
 	_ = r.unit.Do(r.tracks.Close)
 }

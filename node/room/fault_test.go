@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/room/events"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -23,7 +24,7 @@ type faultyNode struct {
 	monitor *fault.Monitor
 	crashed chan struct{}
 	token   atomic.Value // identity for which Token panics
-	events  atomic.Bool  // Event panics
+	events  atomic.Bool  // publishing an event panics
 }
 
 func (n *faultyNode) Faults() *fault.Monitor { return n.monitor }
@@ -36,10 +37,12 @@ func (n *faultyNode) Token(c *auth.Claims) string {
 	return "token"
 }
 
-func (n *faultyNode) Event(*livekit.WebhookEvent) {
-	if n.events.Load() {
-		panic("a bug in Event")
-	}
+func (n *faultyNode) Events() *events.Log {
+	return events.New(eventSink{n.loneNode, func() {
+		if n.events.Load() {
+			panic("a bug in Publish")
+		}
+	}})
 }
 
 func newFaultyRoom(t *testing.T) (*testRoom, *faultyNode) {

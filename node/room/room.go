@@ -50,8 +50,8 @@ type Env interface {
 	Audio() config.Audio
 	// NodeAttribute reports whether the maille.node attribute should be set on participants.
 	NodeAttribute() bool
-	// Event receives a room event. It must not block.
-	Event(e *livekit.WebhookEvent)
+	// Events returns the node's event log.
+	Events() *events.Log
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 	Version() string
@@ -111,7 +111,7 @@ type Room struct {
 	tracks          *media.Tracks
 	data            *data.Hub
 	participantView *view.Participants
-	activity        *events.Log
+	activity        *events.Room
 	speakers        *view.Speakers
 	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
 	hadSpeakers     bool                            // the last report to other nodes listed active speakers
@@ -157,7 +157,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 	r.data = data.NewHub(env, r.roster, r.exchange, r.introduce, r.log)
 	r.applySettings()
 	r.participantView = view.NewParticipants(r.roster)
-	r.activity = events.New(env.Self())
+	r.activity = env.Events().Room(r.roster)
 	r.lastInfo = r.info()
 	r.place(record)
 	r.unit.Go(nil, r.run) // Close waits for done
@@ -253,7 +253,7 @@ func (p *Participant) tick() {
 
 func (r *Room) slowTick() {
 	r.exchange.Digests()
-	r.report(r.activity.Due(r.env.Now(), r.exchange.First()))
+	r.activity.Check(r.connected, r.info(), r.env.Now())
 	r.sendRoomUpdate(true)
 	r.forEach(func(p *Participant) {
 		p.subscriber.Check()

@@ -15,6 +15,7 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/limit"
+	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -31,6 +32,19 @@ func TestMain(m *testing.M) {
 
 // testICE is the ICE server configuration of the test node.
 var testICE = []*livekit.ICEServer{{Urls: []string{"turn:turn.example.org:3478", "turns:turn.example.org:443"}, Username: "u", Credential: "c"}}
+
+// eventSink implements events.Node without a store or a disk.
+type eventSink struct {
+	*loneNode
+	published func()
+}
+
+func (s eventSink) Publish(*livekit.WebhookEvent)       { s.published() }
+func (eventSink) Repeat(*livekit.WebhookEvent)          {}
+func (eventSink) Witness(*livekit.WebhookEvent, string) {}
+func (eventSink) Note(string) events.Note               { return events.Note{} }
+func (eventSink) AddNote(string, events.Note)           {}
+func (eventSink) Save(string, *livekit.WebhookEvent)    {}
 
 // loneNode is a node without links.
 type loneNode struct {
@@ -59,7 +73,7 @@ func (a *loneNode) RemoteUnmute() bool                           { return false 
 func (a *loneNode) Limits() limit.Set                            { return limit.Set{} }
 func (a *loneNode) Audio() config.Audio                          { return config.Audio{} }
 func (a *loneNode) NodeAttribute() bool                          { return false }
-func (a *loneNode) Event(*livekit.WebhookEvent)                  {}
+func (a *loneNode) Events() *events.Log                          { return events.New(eventSink{a, func() {}}) }
 func (a *loneNode) ICEServers(*auth.Claims) []*livekit.ICEServer { return testICE }
 func (a *loneNode) Version() string                              { return "0.0.0" }
 func (a *loneNode) Void(*auth.Claims, time.Time)                 {}

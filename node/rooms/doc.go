@@ -12,6 +12,5 @@
 //   - standby.go: Service.standBy opens a room that only keeps a copy of another node's session records.
 //   - changes.go: env.ShareChanges sends the server API's changes to a session to all nodes.
 //   - calls.go: Service.callRoom executes server API methods that other nodes forward.
-//   - events.go: lifecycle.follow publishes room_started and room_finished.
 //   - drain.go: Service.Drain moves clients to other nodes.
 package rooms

@@ -9,6 +9,7 @@ import (
 	"maille/node/guard"
 	"maille/node/limit"
 	"maille/node/room"
+	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/placement/policy"
 	"maille/proto/livekit"
@@ -21,23 +22,23 @@ import (
 // env implements room.Env.
 type env struct{ s *Service }
 
-func (e env) Self() string                      { return e.s.cfg.Config.Name }
-func (e env) Region() string                    { return e.s.cfg.Config.Region }
-func (e env) Engine() *rtc.Engine               { return e.s.cfg.Engine }
-func (e env) Version() string                   { return e.s.cfg.Version }
-func (e env) Now() time.Time                    { return time.Now() }
-func (e env) RemoteUnmute() bool                { return e.s.cfg.Config.Room.RemoteUnmute }
-func (e env) NodeAttribute() bool               { return e.s.cfg.Config.Room.NodeAttribute }
-func (e env) Limits() limit.Set                 { return e.s.limits }
-func (e env) Audio() config.Audio               { return e.s.cfg.Config.Audio }
-func (e env) Event(event *livekit.WebhookEvent) { e.s.cfg.Events.Publish(event) }
-func (e env) Refuse(why guard.Reason)           { e.s.cfg.Refused.Add(why) }
-func (e env) Linked(node string) bool           { return e.s.mesh.Linked(node) }
-func (e env) Gateways(nodes []string) []string  { return policy.Gateways(e.s.mesh.Members(), nodes) }
-func (e env) Allows(key, room string) bool      { return e.s.cfg.Config.Scopes.Allows(key, room) }
-func (e env) Faults() *fault.Monitor            { return e.s.cfg.Faults }
-func (e env) Crashed(r *room.Room)              { e.s.open.crashed(r) }
-func (e env) Left(p *livekit.ParticipantInfo)   { e.s.shareOmitted(p) }
+func (e env) Self() string                     { return e.s.cfg.Config.Name }
+func (e env) Region() string                   { return e.s.cfg.Config.Region }
+func (e env) Engine() *rtc.Engine              { return e.s.cfg.Engine }
+func (e env) Version() string                  { return e.s.cfg.Version }
+func (e env) Now() time.Time                   { return time.Now() }
+func (e env) RemoteUnmute() bool               { return e.s.cfg.Config.Room.RemoteUnmute }
+func (e env) NodeAttribute() bool              { return e.s.cfg.Config.Room.NodeAttribute }
+func (e env) Limits() limit.Set                { return e.s.limits }
+func (e env) Audio() config.Audio              { return e.s.cfg.Config.Audio }
+func (e env) Events() *events.Log              { return e.s.cfg.Events }
+func (e env) Refuse(why guard.Reason)          { e.s.cfg.Refused.Add(why) }
+func (e env) Linked(node string) bool          { return e.s.mesh.Linked(node) }
+func (e env) Gateways(nodes []string) []string { return policy.Gateways(e.s.mesh.Members(), nodes) }
+func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Scopes.Allows(key, room) }
+func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
+func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
+func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
 
 func (e env) Token(c *auth.Claims) string {
 	token, err := e.s.cfg.Keyring.Verifier().Refresh(c)

@@ -13,12 +13,12 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/keys"
 	"maille/node/limit"
 	"maille/node/overload"
 	"maille/node/room"
+	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/store"
 	"maille/placement/state"
@@ -40,7 +40,7 @@ type Config struct {
 	Engine      *rtc.Engine
 	Keyring     *keys.Keyring
 	Revocations *keys.Revocations
-	Events      *feature.Events
+	Events      *events.Log
 	Refused     *guard.Counts
 	Log         *slog.Logger
 	Faults      *fault.Monitor
@@ -106,10 +106,8 @@ func New(cfg Config) *Service {
 
 // Start starts following the Raft state, until Close is called.
 func (s *Service) Start() {
-	rooms := newLifecycle(s.mesh.Raft().Stored(), s.mesh.IsLeader, s.cfg.Events)
 	last := state.New()
 	s.unwatch = s.mesh.Watch(func(st *state.State) {
-		rooms.follow(st)
 		s.opening.follow(st)
 		s.place(changedRooms(last, st))
 		last = st

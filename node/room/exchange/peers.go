@@ -164,13 +164,3 @@ func (e *Exchange) Missing() (nodes []string) {
 	}
 	return nodes
 }
-
-// First reports whether this node's name sorts first among the reachable nodes that serve the room.
-func (e *Exchange) First() bool {
-	for node := range e.peers {
-		if node < e.node.Self() && e.node.Linked(node) {
-			return false
-		}
-	}
-	return true
-}
