@@ -46,6 +46,7 @@ func (s *Service) leadLoop(ctx context.Context) {
 				s.observations.reset()
 				clear(s.unverified)
 				since = s.now()
+				_ = s.withCommitTimeout(ctx, s.log.Settle) // otherwise the first join does it
 			}
 			since, changed = s.maintain(ctx, since)
 		}

@@ -56,6 +56,7 @@ type Config struct {
 // Consensus is one Raft server. Its methods may be called from any goroutine.
 type Consensus struct {
 	settledTerm atomic.Uint64 // see Settle
+	settling    chan struct{} // holds a token while Settle writes to the log
 
 	cfg     Config
 	id      string // incarnation
@@ -109,6 +110,7 @@ func Open(cfg Config) (*Consensus, error) {
 	c := &Consensus{
 		cfg:               cfg,
 		timings:           cfg.Timings,
+		settling:          make(chan struct{}, 1),
 		fsm:               newFSM(cfg.OnApply),
 		inFlight:          make(chan struct{}, maxInFlight),
 		raftDown:          make(chan struct{}),

@@ -97,6 +97,15 @@ func (c *Consensus) Settle(ctx context.Context) error {
 	if c.settledTerm.Load() == term {
 		return nil
 	}
+	select { // the joins that an election has delayed share one barrier
+	case c.settling <- struct{}{}:
+		defer func() { <-c.settling }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if c.settledTerm.Load() == term {
+		return nil
+	}
 	if err := c.Barrier(ctx); err != nil {
 		return err
 	}
