@@ -16,8 +16,10 @@ import (
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/placement"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 )
 
 // joinStatus returns the HTTP status and body with which a node answers /rtc/validate, and checks that a join agrees.
@@ -188,7 +190,9 @@ func TestRegionLimitIsNeverLost(t *testing.T) {
 		c.backend("lyon", &auth.Grants{RoomAdmin: true, Room: "secret", DestinationRoom: "breakout"}).do("RoomService/MoveParticipant", move, new(livekit.MoveParticipantResponse))
 		time.Sleep(time.Second)
 		for room, token := range map[string]string{"secret": own, "breakout": bob.Token()} {
-			api.do("RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: room}, new(livekit.DeleteRoomResponse))
+			timeout := placement.CloseCommand(&meshpb.Room{Name: room, Epoch: c.Show("paris", room).Room.Epoch})
+			_, err := c.Nodes["lyon"].Node.Placement().Submit(t.Context(), timeout)
+			check(t, err)
 			time.Sleep(time.Second)
 			c.wantJoin("reopening "+room, "lyon", token, http.StatusOK)
 			inParis(room)
