@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room"
+	"maille/node/room/quirks"
 	"maille/node/signal"
 	"maille/proto/livekit"
 )
@@ -28,7 +29,7 @@ func (s *Service) answerDeleted(ctx context.Context, j *signal.Join) (signal.Ses
 		return s.joinMoved(ctx, j, token)
 	}
 	leave := &livekit.LeaveRequest{Reason: livekit.DisconnectReason_ROOM_DELETED, Action: livekit.LeaveRequest_DISCONNECT}
-	switch needsResponse := ignoresFirstLeave(j); {
+	switch needsResponse := quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresFirstLeave); {
 	case j.Reconnect && needsResponse:
 		return refusal{new(livekit.ReconnectResponse), leave}, nil
 	case j.Reconnect:
@@ -43,10 +44,6 @@ func (s *Service) answerDeleted(ctx context.Context, j *signal.Join) (signal.Ses
 		}, leave}, nil
 	}
 	return nil, signal.ErrRoomMissing
-}
-
-func ignoresFirstLeave(j *signal.Join) bool {
-	return j.Client.GetSdk() == livekit.ClientInfo_JS
 }
 
 // refusal is a session that sends its messages and ends.

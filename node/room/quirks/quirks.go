@@ -48,6 +48,9 @@ const (
 	// events for new participants and tracks, and does not emit them until its next reconnect. The page would never
 	// show them, so the node delays these updates until that period is over.
 	QuietAfterRejoin
+	// IgnoresFirstLeave: if a LeaveRequest is the first message of a reconnect, livekit-client for the web ignores its action
+	// and reason and keeps retrying. A final refusal must therefore follow a ReconnectResponse or a JoinResponse.
+	IgnoresFirstLeave
 	// BrokenH264: LiveKit's server lists the H.264 encoder of one Android phone as unusable. H.264 is also left out of
 	// the SDP answer, in case its SDK ignores the list of enabled codecs.
 	BrokenH264
@@ -97,6 +100,7 @@ var table = []struct {
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")
 	}},
 	{DepartureBySid, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
+	{IgnoresFirstLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},

@@ -8,6 +8,7 @@ import (
 )
 
 func TestQuirks(t *testing.T) {
+	web := QuietAfterRejoin | ShortResend | DepartureBySid | IgnoresFirstLeave
 	old := StreamIsTrack | KnowsSids | AnswersAreFailures
 	for _, tt := range []struct {
 		name   string
@@ -18,12 +19,12 @@ func TestQuirks(t *testing.T) {
 		{"no client info", nil, false, FixedCertificate | TrackByPacket | NoInactiveSections | old},
 		{"Go SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_GO, Protocol: 17}, true, FixedCertificate | TrackByPacket},
 		{"Go SDK on two connections", &livekit.ClientInfo{Sdk: livekit.ClientInfo_GO, Protocol: 17}, false, FixedCertificate | TrackByPacket | NoInactiveSections},
-		{"Chromium", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, false, QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"Chromium on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, true, AV1NeedsDescriptor | QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"Firefox", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, false, FixedCertificate | AnswerBeforeMedia | SmallBundle | QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"Firefox on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, true, FixedCertificate | AnswerBeforeMedia | SmallBundle | NoInactiveSections | AV1NeedsDescriptor | QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, QuietAfterRejoin | ShortResend | DepartureBySid | FreshSections},
-		{"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false, QuietAfterRejoin | ShortResend | DepartureBySid | FreshSections},
+		{"Chromium", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, false, web},
+		{"Chromium on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, true, AV1NeedsDescriptor | web},
+		{"Firefox", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, false, FixedCertificate | AnswerBeforeMedia | SmallBundle | web},
+		{"Firefox on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, true, FixedCertificate | AnswerBeforeMedia | SmallBundle | NoInactiveSections | AV1NeedsDescriptor | web},
+		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, web | FreshSections},
+		{"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false, web | FreshSections},
 		{"Swift SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Os: "ios", Protocol: 16}, false, SyncAfterConnect},
 		{"Swift SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Os: "ios", Protocol: 16}, true, 0},
 		{"Android SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_ANDROID, Protocol: 13}, false, IgnoresCloseFrame | AnswersAreFailures},
@@ -32,9 +33,9 @@ func TestQuirks(t *testing.T) {
 		{"Rust SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, false, 0},
 		{"Rust SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, true, 0},
 		{"WHIP", &livekit.ClientInfo{OtherSdks: ViaHTTP, Protocol: 17}, true, FixedCertificate | TrackByPacket | AV1NeedsDescriptor | OneOffer},
-		{"protocol 9", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 9}, false, old | QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"protocol 10", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 10}, false, KnowsSids | AnswersAreFailures | QuietAfterRejoin | ShortResend | DepartureBySid},
-		{"protocol 12", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 12}, false, AnswersAreFailures | QuietAfterRejoin | ShortResend | DepartureBySid},
+		{"protocol 9", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 9}, false, old | web},
+		{"protocol 10", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 10}, false, KnowsSids | AnswersAreFailures | web},
+		{"protocol 12", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 12}, false, AnswersAreFailures | web},
 	} {
 		if got := Of(tt.client, tt.single); got != tt.want {
 			t.Errorf("%s: quirks %b, want %b", tt.name, got, tt.want)
