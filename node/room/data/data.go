@@ -107,7 +107,7 @@ func (h *Hub) Drops() map[string]uint64 {
 	d := &h.exchange.Drops
 	return map[string]uint64{
 		"resent": h.packets.Duplicates.Load(), "unreachable": d.Unreachable.Load(),
-		"unknown_sender": d.UnknownSender.Load(), "expired": d.Expired.Load(), "missing": h.packets.Skipped.Load(),
+		"unknown_sender": d.UnknownSender.Load(), "expired": d.Expired.Load() + h.packets.Skipped.Load(),
 	}
 }
 
