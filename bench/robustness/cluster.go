@@ -1,0 +1,179 @@
+package robustness
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
+	"maille/bench/sim"
+	"maille/node"
+	"maille/node/config"
+	adminpb "maille/proto/admin"
+)
+
+const (
+	clusterName = "robustness"
+	apiKey      = "APIbackend"
+	spareKey    = "APIspare" // for schedule.RevokeKey
+	apiSecret   = "a-secret-for-simulations-of-32-bytes-or-more"
+	gossipKey   = "0123456789abcdef0123456789abcdef"
+
+	// healthCheckDelay is how long the load balancer keeps using a node that has stopped responding.
+	healthCheckDelay = time.Second
+)
+
+// machine is what remains of a node between its processes.
+type machine struct {
+	*sim.Host
+	options node.Options
+	process *process // nil while the node is down or stopping
+	// The load balancer avoids the node between these times.
+	unhealthyFrom, unhealthyUntil time.Time
+}
+
+// process is one run of a node. It is also that node's mesh.Net and log destination.
+type process struct {
+	*machine
+	run   *run
+	node  *node.Node
+	close func()
+	// dead is set when the process is killed. Its goroutines still have to end, without any visible effect.
+	dead atomic.Bool
+}
+
+func (p *process) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
+	if p.dead.Load() {
+		return nil, net.ErrClosed
+	}
+	return p.Host.DialContext(ctx, network, addr)
+}
+
+// Write receives one line of the node's log.
+func (p *process) Write(b []byte) (int, error) {
+	if _, line, _ := strings.Cut(strings.TrimSpace(string(b)), " "); !p.dead.Load() {
+		if p.run.logf("%s", line); strings.Contains(line, " panic=") {
+			p.run.record(history.Event{Kind: history.Panicked, Node: p.Name(), Error: line})
+		}
+	}
+	return len(b), nil
+}
+
+func nodeIP(i int) string { return fmt.Sprintf("10.0.%d.1", i+1) }
+
+func (r *run) newDir() string { return must(os.MkdirTemp(r.dir, "")) }
+
+func (r *run) newMachine(i int) *machine {
+	cfg := config.Default()
+	cfg.Name, cfg.Region, cfg.Cluster = schedule.NodeName(i), schedule.Regions[i%len(schedule.Regions)], clusterName
+	cfg.Bind, cfg.Advertise = nodeIP(i), nodeIP(i)
+	cfg.DataDir, cfg.CertsDir = r.newDir(), r.newDir()
+	cfg.Keys = map[string]string{apiKey: apiSecret, spareKey: apiSecret + "-spare"}
+	cfg.GossipKeys = [][]byte{[]byte(gossipKey)}
+	cfg.Webhook = config.Webhook{URLs: []string{"http://backend/"}, APIKey: apiKey}
+	cfg.BootstrapExpect = min(r.Nodes, 5)
+	for seed := range r.Nodes {
+		if seed != i {
+			cfg.Seeds = append(cfg.Seeds, nodeIP(seed)+":7946")
+		}
+	}
+	m := &machine{Host: r.net.Host(cfg.Name, cfg.Region, cfg.Bind)}
+	m.options = node.Options{
+		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
+	}
+	return m
+}
+
+func (r *run) addNode() {
+	m := r.newMachine(len(r.machines))
+	r.locked(func() { r.machines = append(r.machines, m) })
+	r.boot(m)
+}
+
+func (r *run) boot(m *machine) {
+	p, o, level := &process{machine: m, run: r}, m.options, slog.LevelError
+	if r.log != nil {
+		level = slog.LevelInfo
+	}
+	o.Net, o.Log = p, slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))
+	p.node = must(node.New(o))
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		if err := p.node.Run(ctx); err != nil && !p.dead.Load() {
+			r.record(history.Event{Kind: history.Panicked, Node: m.Name(), Error: err.Error()})
+		}
+	})
+	p.close = func() {
+		cancel()
+		wg.Wait()
+		_ = p.node.Close() // fails if a fault has closed its sockets or cut it off
+	}
+	r.locked(func() { m.process, m.unhealthyUntil = p, time.Now().Add(healthCheckDelay) })
+}
+
+func (r *run) startCluster() {
+	for range r.Nodes {
+		r.addNode()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	for _, p := range r.running() {
+		must(p.node.WaitLeader(ctx, r.Nodes))
+		must(p.node.WaitLinks(ctx, r.Nodes))
+	}
+}
+
+func (r *run) running() (all []*process) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, m := range r.machines {
+		if m.process != nil {
+			all = append(all, m.process)
+		}
+	}
+	return all
+}
+
+// balance chooses a node as a load balancer would. Half of the time it prefers the given region.
+func (r *run) balance(random *rand.Rand, region string) *machine {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	healthy := slices.DeleteFunc(slices.Clone(r.machines), func(m *machine) bool { return now.After(m.unhealthyFrom) && now.Before(m.unhealthyUntil) })
+	if len(healthy) == 0 {
+		return r.machines[0]
+	}
+	if i := slices.IndexFunc(healthy, func(m *machine) bool { return m.Region() == region }); i >= 0 && random.IntN(2) == 0 {
+		return healthy[i]
+	}
+	return healthy[random.IntN(len(healthy))]
+}
+
+// raft returns the leader and the voters according to the leader, or nothing if no node leads a quorum.
+func (r *run) raft() (leader string, voters []string) {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel() // so that a node does not wait for its peers' reports
+	for _, p := range r.running() {
+		s, err := p.node.Admin().Status(ctx, new(adminpb.StatusRequest))
+		if err != nil || !s.Quorum || s.Leader != p.Name() {
+			continue
+		}
+		for _, n := range s.Nodes {
+			if n.Raft == "leader" || n.Raft == "voter" {
+				voters = append(voters, n.Name)
+			}
+		}
+		return s.Leader, voters
+	}
+	return "", nil
+}

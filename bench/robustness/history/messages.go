@@ -1,0 +1,151 @@
+package history
+
+import "slices"
+
+const (
+	// joinTolerance is the uncertainty about whether a message or a join came first, when they reach different nodes.
+	joinTolerance = Second
+	// failoverTime is how long a client can take to resume, if one attempt runs into the SDK's 15 s timeout.
+	failoverTime = 25 * Second
+)
+
+// messages returns the Sent events, and the SendData calls in the same form with an empty Sid.
+func (c *checker) messages() []Event {
+	all := slices.Clone(c.events[Sent])
+	for _, call := range c.events[Call] {
+		if call.Name == "SendData" {
+			call.At, call.Until = call.Since, call.At
+			all = append(all, call)
+		}
+	}
+	return all
+}
+
+func (c *checker) checkMessages() {
+	type pair struct{ receiver, other string }
+	messages, sent := c.messages(), make(map[string]Event)
+	for _, m := range messages {
+		sent[m.ID] = m
+	}
+	received, latest := make(map[pair]bool), make(map[pair]Event)
+	for _, r := range c.events[Received] {
+		m := sent[r.ID]
+		c.checked(Order)
+		if received[pair{r.Sid, r.ID}] {
+			c.violated(Order, "%s received %s twice", r.Page, r.ID)
+		} else if before, ok := latest[pair{r.Sid, m.Sid}]; ok && c.precedes(m, before) {
+			c.violated(Order, "%s received %s after %s", r.Page, r.ID, before.ID)
+		}
+		received[pair{r.Sid, r.ID}], latest[pair{r.Sid, m.Sid}] = true, m
+
+		c.checked(Privacy)
+		if joined := c.first(Joined, ofSession(r.Sid)); m.Room != r.Room || c.acceptedBy(m)+joinTolerance < joined.Since {
+			c.violated(Privacy, "%s joined %s at %d and received %s, sent to %s at %d", r.Page, r.Room, joined.Since, r.ID, m.Room, m.At)
+		}
+	}
+	for _, v := range c.events[View] {
+		joined := c.first(Joined, ofSession(v.Sid))
+		var lost []string
+		for _, m := range messages {
+			due := m.Room == v.Room && m.Identity != v.Identity && m.Error == "" && m.At > joined.At+joinTolerance
+			if due && c.applies(Delivery, c.lossExemption(m, joined)) && !received[pair{v.Sid, m.ID}] {
+				lost = append(lost, m.ID)
+			}
+		}
+		if len(lost) > 0 {
+			c.violated(Delivery, "%s never received %v, the first sent at %d", v.Page, lost, sent[lost[0]].At)
+		}
+	}
+}
+
+// precedes reports whether message a must arrive before message b of the same sender.
+func (c *checker) precedes(a, b Event) bool {
+	if a.Kind == Call {
+		return a.Error == "" && a.Until < b.At && !c.disrupted(a.At, b.Until)
+	}
+	return a.Seq < b.Seq
+}
+
+// acceptedBy returns the latest time at which a message can first have reached a node.
+func (c *checker) acceptedBy(m Event) Time {
+	if m.Kind == Call {
+		if m.Error != "" {
+			return Forever
+		}
+		return m.Until
+	}
+	at := m.At
+	for _, t := range c.events[Transmitted] {
+		if t.ID != m.ID {
+			continue
+		}
+		if !c.endangered(t) {
+			return t.At
+		}
+		at = Forever // SCTP retransmits it
+	}
+	return at
+}
+
+// endangered reports whether a fault can have kept a transmitted message from reaching two nodes.
+func (c *checker) endangered(t Event) bool {
+	attached := c.first(Joined, ofSession(t.Sid)).At
+	for _, r := range c.events[Resumed] {
+		if r.Sid == t.Sid && r.Node == t.Node && r.At <= t.At {
+			attached = r.At
+		}
+	}
+	return c.has(Fault, func(f Event) bool {
+		switch {
+		case f.At > t.At+transitTime:
+			return false
+		case f.Name == Offline: // SCTP's backoff can double the outage
+			return f.Identity == t.Identity && t.At <= 2*f.Until-f.At+Second
+		case f.Node != t.Node && f.Peer != t.Node:
+			return false
+		}
+		return f.disrupts(t.At, Forever) || f.Name == Down && f.At >= attached
+	})
+}
+
+// lossExemption returns why a message need not reach the session that started with the given event, or "".
+func (c *checker) lossExemption(m, receiver Event) string {
+	if m.Kind == Call {
+		if c.doubleFault(m.At, m.At+failoverTime) {
+			return "double fault"
+		}
+		return ""
+	}
+	ended := c.first(Ended, ofSession(m.Sid)).At
+	transmitted, safe, last := false, false, m.At
+	for _, t := range c.events[Transmitted] {
+		if t.ID == m.ID {
+			stayed := ended == Forever && !c.has(Resumed, func(r Event) bool { return r.Sid == m.Sid && r.At >= t.At && r.Node != t.Node }) &&
+				!c.has(Fault, func(f Event) bool { return f.Node == t.Node && (f.Name == Down || f.Name == Stopping) })
+			transmitted, safe, last = true, safe || stayed || !c.endangered(t), t.At
+		}
+	}
+	switch {
+	case ended != Forever && (!transmitted || ended < last+Second || c.unheardEnd(m, ended)):
+		return "the sender's session ended"
+	case !transmitted && m.Seq == 1:
+		return "the SDK cannot resend its first message"
+	case transmitted && !safe:
+		return "written to a failed connection"
+	case m.RoomSid != receiver.RoomSid && c.disrupted(m.At, m.At):
+		return "provisional room"
+	case c.doubleFault(m.At, last+failoverTime):
+		return "double fault"
+	}
+	return ""
+}
+
+// unheardEnd reports whether the server may have ended the sender's session before the sender learned of it.
+func (c *checker) unheardEnd(m Event, ended Time) bool {
+	joined := c.first(Joined, ofSession(m.Sid))
+	return c.has(Opened, func(o Event) bool { return o.Identity == m.Identity && o.At > joined.Since && o.At < ended }) ||
+		c.has(Call, func(call Event) bool {
+			ends := call.Name == "DeleteRoom" || call.Identity == m.Identity && (call.Name == "RemoveParticipant" || call.Name == "MoveParticipant")
+			return ends && call.Since < ended
+		})
+}

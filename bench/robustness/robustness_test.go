@@ -1,0 +1,127 @@
+package robustness
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"maille/bench/robustness/history"
+	"maille/bench/robustness/schedule"
+)
+
+var (
+	seeds   = flag.String("seeds", "1-12", "the seeds of TestSeeds, such as 7 or 1-100,250")
+	files   = flag.String("schedules", "testdata/*.txt", "the files of TestSchedules")
+	repeat  = flag.Int("repeat", 1, "how often to run each schedule")
+	shrinks = flag.Int("shrink", 1, "how many failing schedules to shrink")
+	out     = flag.String("out", "", "a directory that receives the log and the schedule of each failure")
+)
+
+// job is a schedule to run, and the arguments that select it.
+type job struct {
+	schedule.Schedule
+	name, args string
+}
+
+func TestSeeds(t *testing.T) {
+	var jobs []job
+	for part := range strings.SplitSeq(*seeds, ",") {
+		var first, last uint64
+		if n, _ := fmt.Sscanf(part, "%d-%d", &first, &last); n == 0 {
+			t.Fatalf("-seeds: %q is not a seed or a range", part)
+		}
+		for seed := first; seed <= max(first, last); seed++ {
+			jobs = append(jobs, job{schedule.Generate(seed), fmt.Sprint("seed-", seed), fmt.Sprint("-run TestSeeds -seeds ", seed)})
+		}
+	}
+	counts := runAll(t, jobs)
+	for _, name := range []string{"sessions: taken over", "delivery: checked", "acknowledged: checked", "webhooks: checked", "recovery: audio streams"} {
+		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
+			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
+		}
+	}
+}
+
+// The schedules that have failed in the past are stored as text, so that they do not depend on the generator.
+func TestSchedules(t *testing.T) {
+	var jobs []job
+	for _, file := range must(filepath.Glob(*files)) {
+		s := must(schedule.Parse(string(must(os.ReadFile(file)))))
+		jobs = append(jobs, job{s, strings.TrimSuffix(filepath.Base(file), ".txt"), "-run TestSchedules -schedules " + file})
+	}
+	if len(jobs) == 0 {
+		t.Fatalf("no file matches %s", *files)
+	}
+	runAll(t, jobs)
+}
+
+// runAll runs the jobs on all cores, and reports the failures and the totals.
+func runAll(t *testing.T, jobs []job) history.Counts {
+	if testing.Short() {
+		t.Skip("each schedule takes about half a second")
+	}
+	var (
+		mu     sync.Mutex // guards counts and failed
+		counts = make(history.Counts)
+		failed int
+		wg     sync.WaitGroup
+	)
+	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
+	for _, j := range slices.Repeat(jobs, *repeat) {
+		cores <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-cores }()
+			report, log := execute(j.Schedule, *out != "")
+			violations := slices.CompactFunc(report.Violations, func(a, b history.Violation) bool { return a.Invariant == b.Invariant })
+			mu.Lock()
+			for name, n := range report.Counts {
+				counts[name] += n
+			}
+			for _, v := range violations {
+				counts["VIOLATED: "+string(v.Invariant)]++
+			}
+			failed += min(len(violations), 1)
+			shrink := failed <= *shrinks
+			mu.Unlock()
+			if len(violations) > 0 {
+				t.Error(explain(j, violations, log, shrink))
+			}
+		})
+	}
+	wg.Wait()
+	t.Logf("%d of %d runs failed\n%v", failed, len(jobs)**repeat, counts)
+	return counts
+}
+
+// explain describes a failure, and saves it if -out is set.
+func explain(j job, violations []history.Violation, log []byte, shrink bool) string {
+	var b strings.Builder
+	for _, v := range violations {
+		fmt.Fprintf(&b, "\n%s: %v", j.name, v)
+	}
+	if shrink {
+		j.Schedule = schedule.Shrink(j.Schedule, func(s schedule.Schedule) bool {
+			report, shorterLog := execute(s, *out != "")
+			fails := slices.ContainsFunc(report.Violations, func(v history.Violation) bool { return v.Invariant == violations[0].Invariant })
+			if fails {
+				log = shorterLog
+			}
+			return fails
+		})
+		fmt.Fprintf(&b, "\nshrunk schedule:\n%v", j.Schedule)
+	}
+	if *out != "" {
+		base := filepath.Join(*out, j.name)
+		check(os.MkdirAll(*out, 0o755))
+		check(os.WriteFile(base+".log", log, 0o644))
+		check(os.WriteFile(base+".txt", []byte(j.String()), 0o644))
+	}
+	fmt.Fprintf(&b, "\nreplay with logs: go test ./bench/robustness %s -repeat 5 -shrink 0 -out $PWD/bench/out/robustness", j.args)
+	return b.String()
+}
