@@ -55,7 +55,7 @@ func TestHandoverNeverLowersFaultTolerance(t *testing.T) {
 			} else {
 				m.servers[slices.Index(m.servers, step.server)].Voter = step.action == "promote"
 			}
-			if steps > 3*size || voters() < minVoters || tolerance(m.running) < 0 || tolerance(m.staying) < afterCrash {
+			if steps > 3*size || voters() < 3 || tolerance(m.running) < 0 || tolerance(m.staying) < afterCrash {
 				t.Fatalf("step %d, %s %s, leaves %v", steps, step.action, step.server.Name, m.servers)
 			}
 		}
@@ -132,7 +132,7 @@ func TestOneOfThreeKeepsItsVoteUntilRemoved(t *testing.T) {
 		m.join(stopped, "a", stopped.self.Region)
 		m.shutDown(stopped)
 		time.Sleep(2 * maintenanceInterval)
-		if serving := m.up()[0].raft.State().Room("a").Serving; len(serving) > 0 {
+		if serving := m.up()[0].raft.State().Room("a").GetServing(); len(serving) > 0 {
 			t.Errorf("the room is still served by %v", serving)
 		}
 		time.Sleep(replaceVoterAfter + holdDown)
