@@ -60,11 +60,11 @@ type Session struct {
 	Version uint32 `json:"version"`
 	// Joined is when the participant joined, in Unix milliseconds.
 	Joined int64 `json:"joined"`
-	// Fence, Origin and Clock are from the session's record: see roompb.Member.JoinedNs and roompb.History. Older releases
-	// omit them. The numbers are encoded as strings, because they do not fit in a float64.
-	Fence  int64  `json:"fence,omitempty,string"`
-	Origin string `json:"origin,omitempty"`
-	Clock  int64  `json:"clock,omitempty,string"`
+	// Fence, Origin and History are from the session's record: see roompb.Member.JoinedNs and history.ForToken. Older
+	// releases omit them. Fence is encoded as a string, because it does not fit in a float64.
+	Fence   int64  `json:"fence,omitempty,string"`
+	Origin  string `json:"origin,omitempty"`
+	History []byte `json:"history,omitempty"`
 	// Tracks lists the SIDs of the participant's published tracks.
 	Tracks []string `json:"tracks,omitempty"`
 	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It

@@ -263,7 +263,7 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
-	c.Session.Fence, c.Session.Origin, c.Session.Clock = p.joinedNS, p.history.Origin, p.history.Clock
+	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, history.ForToken(p.history)
 	c.Session.Layout, c.Session.Listed = p.tokenLayout, p.listing.Entries
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
 	c.Video, c.Moved, c.Muted = c.Video.WithinRoom(), false, nil

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/auth"
 	"maille/node/room/history"
 	"maille/node/room/roster"
 	"maille/node/signal"
@@ -129,15 +130,8 @@ func (p *Participant) inherit() {
 		return
 	}
 	records, s := r.recordsOf(p.join), claims.Session
-	var clock int64
-	switch {
-	case s == nil:
-	case s.Fence != 0:
-		clock = s.Clock
-	case !claims.NotBefore.IsZero(): // from an older release
-		clock = claims.NotBefore.UnixNano()
-	}
-	p.history = &roompb.History{Origin: origin, Clock: clock, Floor: clock}
+	p.history = tokenHistory(claims, origin)
+	clock := p.history.Clock
 	if last := latest(records).GetMember(); last != nil {
 		h := last.History
 		current := s == nil || last.JoinedNs >= s.Fence && (last.Info.Sid != s.Sid || last.Version >= uint64(s.Version))
@@ -165,6 +159,24 @@ func (p *Participant) inherit() {
 	}
 }
 
+// tokenHistory returns the history of the values in a token.
+func tokenHistory(c *auth.Claims, origin string) *roompb.History {
+	h := new(roompb.History)
+	switch s := c.Session; {
+	case s == nil:
+	case s.Fence != 0 && proto.Unmarshal(s.History, h) == nil:
+		if s.Omitted { // any record is better than the values that were left out
+			h.Changes = slices.DeleteFunc(h.Changes, func(change *roompb.Change) bool {
+				return change.Field == roompb.Change_METADATA || change.Field == roompb.Change_ATTRIBUTE && len(c.Attributes) == 0
+			})
+		}
+	case !c.NotBefore.IsZero(): // from an older release
+		h = &roompb.History{Clock: c.NotBefore.UnixNano(), Floor: c.NotBefore.UnixNano()}
+	}
+	h.Origin = origin
+	return h
+}
+
 func (p *Participant) setDescription(from *livekit.ParticipantInfo) {
 	p.info.Name, p.info.Metadata, p.info.Attributes = from.Name, from.Metadata, make(map[string]string)
 	maps.Copy(p.info.Attributes, from.Attributes)
@@ -180,7 +192,7 @@ func (p *Participant) reclaim() bool {
 	}
 	if own := p.member(); !c.Session.Omitted {
 		p.setDescription(&livekit.ParticipantInfo{Name: c.Name, Metadata: c.Metadata, Attributes: c.Attributes, Permission: c.Permission()})
-		p.history = &roompb.History{Origin: p.history.Origin, Clock: c.Session.Clock, Floor: c.Session.Clock}
+		p.history = tokenHistory(c, p.history.Origin)
 		history.Merge(p.history, p.info, own.Member)
 		p.room.setNodeAttribute(p.info.Attributes)
 	}

@@ -2,6 +2,7 @@ package room
 
 import (
 	"testing"
+	"time"
 
 	"maille/node/auth"
 	"maille/node/signal"
@@ -86,11 +87,15 @@ func TestStaleOwnerDoesNotReviveASession(t *testing.T) {
 
 func TestClientReturnsToAnEarlierOwner(t *testing.T) {
 	l := splitSession(t)
+	l.with("paris", func(p *Participant) {
+		_, _ = p.update(&livekit.UpdateParticipantRequest{Name: "Host", Metadata: "missed"})
+	})
+	l.network.advance(11 * time.Second) // more than the skew
 	l.with("brest", func(p *Participant) { _, _ = p.update(&livekit.UpdateParticipantRequest{Name: "Guest"}) })
 	l.migrate("brest", "paris")
 	l.with("paris", func(p *Participant) {
-		if p.info.Name != "Guest" {
-			t.Errorf("the name is %q again", p.info.Name)
+		if p.info.Name != "Guest" || p.info.Metadata != "missed" {
+			t.Errorf("a call was undone: %v", p.info)
 		}
 	})
 	l.heal("paris", "brest")

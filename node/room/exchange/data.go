@@ -51,7 +51,7 @@ func (e *Exchange) Send(node string, d *roompb.Data) {
 		}
 		p.out.Push(d, e.node.Now())
 		e.flush(p)
-	default:
+	case !p.standby:
 		if via := e.NextHop(node); via != "" {
 			e.Offer(node, via, d)
 		} else {

@@ -92,6 +92,26 @@ func priority(c *roompb.Change) int {
 // InToken reports whether a change is to a field that refreshed tokens contain.
 func InToken(c *roompb.Change) bool { return c.Field <= roompb.Change_ATTRIBUTE }
 
+// maxTokenSize limits the changes that a token lists, in bytes, because clients put it in the URL. It allows about ten.
+const maxTokenSize = 256
+
+// ForToken encodes when the values in a token were changed, so that a node that has only the token can merge records later.
+func ForToken(h *roompb.History) []byte {
+	out, size := &roompb.History{Clock: h.Clock, Floor: h.Floor}, 0
+	for _, c := range h.Changes {
+		if !InToken(c) {
+			continue
+		}
+		if size += proto.Size(c); size <= maxTokenSize {
+			out.Changes = append(out.Changes, c)
+		} else {
+			out.Floor = max(out.Floor, c.Time)
+		}
+	}
+	b, _ := proto.Marshal(out) // cannot fail: the keys were decoded from protobuf
+	return b
+}
+
 // Merge adds the changes of another record that h lacks, copies their values to info, and returns them.
 func Merge(h *roompb.History, info *livekit.ParticipantInfo, from *roompb.Member) (added []*roompb.Change) {
 	own := byField(h.Changes)
