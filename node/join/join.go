@@ -186,7 +186,7 @@ func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
 		Room: j.Room, Region: s.regionOf(j, avoid), Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
 		FormerSid:   formerRoom(j),
-		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.mesh.Cluster().Hears(s.mesh.Raft().Leader()),
+		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.leaderAvailable(),
 	}
 }
 

@@ -81,6 +81,18 @@ func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []strin
 	return s.place(ctx, j, avoid)
 }
 
+// leaderAvailable reports whether this node receives data from the leader and from a majority of the nodes. A leader
+// takes seconds to notice that it has lost its quorum.
+func (s *Service) leaderAvailable() bool {
+	heard := 1
+	for _, peer := range s.mesh.Peers() {
+		if s.mesh.Hears(peer) {
+			heard++
+		}
+	}
+	return 2*heard > len(s.mesh.Members().Nodes) && s.mesh.Cluster().Hears(s.mesh.Raft().Leader())
+}
+
 // seats looks up which node serves a participant.
 type seats interface {
 	Seat(identity, sid string) (node string, moving bool)
