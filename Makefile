@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e soak picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady explore e2e soak bursts picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -70,6 +70,9 @@ e2e: build $(NODE_MODULES) ## test real Chromium and Firefox with the unmodified
 soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
 	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
 
+bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
+	node bench/e2e/bursts/run.mjs --maille bin/maille --out bench/out/bursts $(ARGS)
+
 picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
 	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg
 
@@ -94,7 +97,7 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
 
-bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (6 min, requires root and an idle machine); ARGS='--only drain' selects acts
+bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --timings $(ARGS)
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (5 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server

@@ -27,6 +27,7 @@ function continuousMicrophone() {
 
 /** Runs in the page: records when the decoder has played new audio of each speaker. */
 function recordPlayout(client, speakers) {
+  window.LivekitClient?.setLogLevel("warn"); // passing debug messages to the test would slow the resume down
   client.playout = Object.fromEntries(speakers.map((name) => [name, []]));
   const last = {};
   setInterval(() => {
@@ -103,8 +104,8 @@ async function loseDestination(ctx) {
   await measure(ctx, "destination lost", async () => {
     await deployment.served.crash(VICTIM);
     await all(ctx.affected.map((p) => p.view.page.waitForFunction((region) => {
-      const { room } = window.client;
-      return room.serverInfo.region === region && room.engine.pcManager.publisher.getConnectionState() === "connecting";
+      const { engine } = window.client.room;
+      return engine.latestJoinResponse.serverInfo.region === region && engine.pcManager.publisher.getConnectionState() === "connecting";
     }, NEIGHBOUR, { polling: 10 })));
     await unplug(ctx, NEIGHBOUR);
   });
