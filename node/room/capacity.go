@@ -35,7 +35,7 @@ func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
 // awaitInitialSync delays a join until the other nodes have reported their participants. It returns immediately if this
 // node has already processed a join.
 func (r *Room) awaitInitialSync(ctx context.Context) {
-	if until := r.opened.Add(peerSyncTimeout); !r.decided.Load() && r.env.Now().Before(until) {
+	if until := r.opened.Load().Add(peerSyncTimeout); !r.decided.Load() && r.env.Now().Before(until) {
 		r.awaitPeers(ctx, until)
 	}
 	r.decided.Store(true)

@@ -98,8 +98,6 @@ type write struct {
 	room   *Room
 	target *Participant // nil if the call does not concern a client's session
 	socket signal.Conn  // the target's, before the call
-	// witnessed is true if socket can be trusted without a wait, which a call that closes it does not allow.
-	witnessed bool
 }
 
 // acknowledge returns nil once the call's effect would survive the loss of this node. If no other node is reachable, a
@@ -116,7 +114,7 @@ func (w write) acknowledge(ctx context.Context) error {
 		switch {
 		case p.ended() && !expelled && (!t.GetEnded() || t.Node != r.env.Self() || t.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY):
 			return errMigrating(p.identity)
-		case copied, w.socket != nil && (p.conn == w.socket || expelled && w.witnessed):
+		case copied, w.socket != nil && (p.conn == w.socket || expelled):
 			return nil
 		}
 		return status.Errorf(codes.Unavailable, "neither participant %q nor another node is reachable, so the change may be lost; retry", p.identity)
@@ -125,7 +123,7 @@ func (w write) acknowledge(ctx context.Context) error {
 
 // newWrite must be called before the call is executed.
 func (p *Participant) newWrite() *write {
-	return &write{room: p.room, target: p, socket: p.conn, witnessed: p.room.settledAlone()}
+	return &write{room: p.room, target: p, socket: p.conn}
 }
 
 func errMigrating(identity string) error {

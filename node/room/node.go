@@ -47,6 +47,11 @@ func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 		if m != nil && m.Node != r.env.Self() && (sid == "" || sid == m.Info.Sid) && r.env.Linked(m.Node) {
 			node = m.Node
 		}
+		// Recall can return the record of a healthy node that placement does not list yet.
+		t := r.roster.Tombstone(sid)
+		if m == nil && t != nil && t.Reason == livekit.DisconnectReason_UNKNOWN_REASON && !r.roster.Knows(t.Node) && r.env.Hears(t.Node) {
+			node = t.Node
+		}
 	})
 	return node, moving
 }
@@ -250,7 +255,7 @@ func (r peers) Message(node string, m *roompb.RoomMessage) {
 // participants yet.
 func (r *Room) Participants() (out []*livekit.ParticipantInfo, err error) {
 	err = r.callErr(func() error {
-		if silent := r.exchange.Silent(); len(silent) > 0 && r.env.Now().Sub(r.opened) < peerSyncTimeout {
+		if silent := r.exchange.Silent(); len(silent) > 0 && r.env.Now().Sub(*r.opened.Load()) < peerSyncTimeout {
 			return &IncompleteError{Room: r.name, Nodes: silent}
 		}
 		for _, m := range r.roster.Members() {

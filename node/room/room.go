@@ -102,9 +102,9 @@ type Room struct {
 	pending pendingEvents // events not yet handled by the loop
 	wake    chan struct{} // capacity 1; signals that events are pending
 	inbox   chan func()
-	done    chan struct{} // closed when the loop has exited
-	opened  time.Time
-	decided atomic.Bool // at least one join has been admitted or rejected
+	done    chan struct{}             // closed when the loop has exited
+	opened  atomic.Pointer[time.Time] // or activated
+	decided atomic.Bool               // at least one join has been admitted or rejected
 
 	roster          *roster.Roster
 	exchange        *exchange.Exchange
@@ -143,12 +143,13 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 	r := &Room{
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
-		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}), opened: env.Now(),
+		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}),
 		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL(env.Audio())), qualities: quality.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded), departed: make(departures), waiters: make(waiters),
 	}
+	r.opened.Store(new(env.Now()))
 	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.exchange.SetStandby(standby)
@@ -223,6 +224,7 @@ func (r *Room) tick() {
 	r.apply(r.roster.Expire(r.env.Now()))
 	r.reconcile()
 	r.exchange.Recruit()
+	r.exchange.GreetLateNodes()
 	r.noteIsolation()
 	r.data.Tick()
 	r.tracks.Route()

@@ -27,6 +27,7 @@ func (r *Room) Standby() bool { return r.exchange.Standby() }
 // Activate turns a standby into an ordinary room. It does not wait for the room.
 func (r *Room) Activate() {
 	if r.exchange.SetStandby(false) {
+		r.opened.Store(new(r.env.Now()))
 		r.notify(func(e *pendingEvents) { e.activated = true })
 	}
 }
@@ -36,11 +37,11 @@ func (r *Room) activated() {
 	if !r.emptySince.IsZero() {
 		r.emptySince = r.env.Now()
 	}
-	r.exchange.Digests() // tells the other nodes
+	r.exchange.Activated()
 }
 
 func (r *Room) closeIdleStandby() {
-	if r.Standby() && r.roster.Empty() && r.env.Now().Sub(r.opened) > standbyIdleTimeout {
+	if r.Standby() && r.roster.Empty() && r.env.Now().Sub(*r.opened.Load()) > standbyIdleTimeout {
 		r.env.Idle(r)
 	}
 }

@@ -98,6 +98,7 @@ type peer struct {
 	// standby and confirms are from the peer's latest message. confirmed is the latest version that it has confirmed.
 	standby, confirms bool
 	confirmed         uint64
+	greetings         int // sent by GreetLateNodes
 	reliableData
 	resyncState
 }

@@ -20,6 +20,8 @@ const (
 	recruitTimeout = 400 * time.Millisecond
 	// recruitInterval is how often the same node is asked.
 	recruitInterval = 2 * time.Second
+	// maxGreetings covers the time in which a node opens a room after its assignment. Digests find a slower node.
+	maxGreetings = 3
 	// recallInterval is the minimum time between searches for a standby, which any client can trigger.
 	recallInterval = time.Second
 )
@@ -38,6 +40,27 @@ type standbyState struct {
 // next message. Like Standby, it is safe to call from any goroutine.
 func (e *Exchange) SetStandby(standby bool) bool { return e.standby.Swap(standby) }
 func (e *Exchange) Standby() bool                { return e.standby.Load() }
+
+// Activated tells the other nodes that this one is no longer a standby, and requests the reports that it lacks.
+func (e *Exchange) Activated() {
+	e.Digests()
+	for node, p := range e.peers {
+		if !e.roster.Knows(node) {
+			e.greet(p)
+		}
+	}
+}
+
+// GreetLateNodes makes a standby repeat its greeting to nodes that had not opened the room yet. They do not greet the
+// standby, because placement does not list it. Call it periodically.
+func (e *Exchange) GreetLateNodes() {
+	for node, p := range e.peers {
+		if e.Standby() && p.greetings < maxGreetings && !e.asked[node] && !e.roster.Knows(node) {
+			p.greetings++
+			e.greet(p)
+		}
+	}
+}
 
 // IsStandby reports whether another node is a standby.
 func (e *Exchange) IsStandby(node string) bool { return e.peers[node] != nil && e.peers[node].standby }
