@@ -10,7 +10,7 @@ const [ENTRY, VICTIM, NEIGHBOUR] = ["paris", "lyon", "marseille"];
 const REGIONS = [ENTRY, VICTIM, NEIGHBOUR];
 const pathOf = (a, b) => ({ rtt: a === VICTIM && b === NEIGHBOUR ? 1 : 8 });
 // Starting a browser delays the nodes, which makes them more tolerant of silence for a while.
-const SETTLE_MS = 15_000;
+const SETTLE_MS = 10_000;
 const PAUSE_MS = 300;
 
 /** Runs in the page: replaces the microphone's beeps with a continuous signal. */
@@ -76,6 +76,10 @@ async function measure(ctx, what, fault) {
   const since = Date.now();
   await fault();
   for (const [name, gap] of await gaps(ctx, since)) ctx.report.measure(`${what}: audio gap, ${name}`, gap, "ms");
+  for (const p of ctx.affected.filter(({ name }) => name !== "page")) {
+    const [{ at }] = await p.seen({ type: "signal reconnecting" });
+    ctx.report.measure(`${what}: detection and the SDK's random delay, ${p.name}`, at - since, "ms");
+  }
   const left = await ctx.people.host.seen({ type: "left" });
   assert(left.length === 0, `sessions ended instead of resuming: ${JSON.stringify(left)}`);
 }
@@ -138,8 +142,11 @@ const act = (name, start, cases) => ({
 });
 
 export default [
-  act("unplugged", (ctx) => meet(ctx, CLIENTS), { "the host of their node disappears": (ctx) => measure(ctx, "node unplugged", () => unplug(ctx, VICTIM)) }),
-  act("frozen", (ctx) => meet(ctx, CLIENTS), { "their node hangs": (ctx) => measure(ctx, "node frozen", () => freeze(ctx)) }),
+  // One client at a time, because concurrent resumes compete for this machine's CPU.
+  ...CLIENTS.flatMap((client) => [
+    act(`unplugged-${client}`, (ctx) => meet(ctx, [client]), { "the node's host disappears": (ctx) => measure(ctx, "node unplugged", () => unplug(ctx, VICTIM)) }),
+    act(`frozen-${client}`, (ctx) => meet(ctx, [client]), { "the node hangs": (ctx) => measure(ctx, "node frozen", () => freeze(ctx)) }),
+  ]),
   act("twice", (ctx) => meet(ctx, ["1pc", "2pc"], (a, b) => (a === ENTRY && b === VICTIM ? { rtt: 100 } : pathOf(a, b))), {
     "the destination of their resume disappears": loseDestination,
   }),

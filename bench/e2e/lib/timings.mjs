@@ -25,8 +25,12 @@ export const limits = {
   "proxy-traefik": { "traefik, node killed: longest audio gap": 1500 },
   // 1.5 s, and the random delay of up to 500 ms before livekit-client reconnects.
   "proxy-frozen": { "haproxy, node frozen: longest audio gap": 2000 },
-  "failover-unplugged": { "node unplugged: audio gap, 1pc": 1200, "node unplugged: audio gap, 2pc": 1200, "node unplugged: audio gap, page": 1000 },
-  "failover-frozen": { "node frozen: audio gap, 1pc": 1200, "node frozen: audio gap, 2pc": 1200, "node frozen: audio gap, page": 1000 },
+  "failover-unplugged-1pc": { "node unplugged: audio gap, 1pc": 1200 },
+  "failover-unplugged-2pc": { "node unplugged: audio gap, 2pc": 1200 },
+  "failover-unplugged-page": { "node unplugged: audio gap, page": 1000 },
+  "failover-frozen-1pc": { "node frozen: audio gap, 1pc": 1200 },
+  "failover-frozen-2pc": { "node frozen: audio gap, 2pc": 1200 },
+  "failover-frozen-page": { "node frozen: audio gap, page": 1000 },
   "failover-twice": { "destination lost: audio gap, 1pc": 3000, "destination lost: audio gap, 2pc": 3000 },
   "failover-false-alarms": {},
 };
