@@ -317,7 +317,7 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	}
 	p.Do(func() { p.holdsOffers = true })
 	r.enter(p, c)
-	if !r.env.Hears(livekit.NodeOf(prior.Info)) {
+	if from := livekit.NodeOf(prior.Info); !r.env.Draining(from) || !r.env.Hears(from) { // a client can notice a crash first
 		p.data.Salvage()
 	}
 	p.resendState()
