@@ -71,7 +71,8 @@ func (c *checker) checkDeletions() {
 				continue
 			}
 			exemption := ""
-			if opened := c.first(Joined, func(e Event) bool { return e.RoomSid == j.RoomSid }); c.disrupted(opened.Since, opened.At) {
+			committed := c.has(Webhook, func(w Event) bool { return w.Name == "room_started" && w.RoomSid == j.RoomSid && w.At <= call.Since })
+			if opened := c.first(Joined, func(e Event) bool { return e.RoomSid == j.RoomSid }); !committed && c.disrupted(opened.Since, opened.At) {
 				exemption = "provisional room"
 			}
 			if !c.applies(Deletion, exemption) {
