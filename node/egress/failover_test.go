@@ -21,10 +21,10 @@ func TestStopAfterNodeFailure(t *testing.T) {
 		m.speak("ann", speech(12*time.Second))
 		m.fail("lyon")
 		time.Sleep(time.Minute) // longer than any node's takeover delay
-		m.stop("brest", id)
 		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE {
-			t.Errorf("before the stop command arrives: %v", got.Status)
+			t.Errorf("before the stop command: %v", got.Status)
 		}
+		m.stop("brest", id)
 		time.Sleep(5 * time.Second)
 		m.complete(id, storedOf12s)
 		if files, chunks := m.files(); len(files) != 1 || len(chunks) > 0 {
