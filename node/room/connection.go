@@ -51,8 +51,14 @@ func (c *connection) Published(t rtc.Published) {
 	c.post(func(p *Participant) { p.publisher.Started(t) })
 }
 
+// Unpublished keeps the tracks of a closed connection in the record. They end with the session, or continue on the node to
+// which the client has moved.
 func (c *connection) Unpublished(sid relay.TrackID) {
-	c.post(func(p *Participant) { p.publisher.Stopped(sid) })
+	c.post(func(p *Participant) {
+		if !p.pub.Closing() {
+			p.publisher.Stopped(sid)
+		}
+	})
 }
 
 func (c *connection) Demand(id relay.TrackID, want relay.LayerSet) {

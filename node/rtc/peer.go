@@ -145,6 +145,9 @@ func (p *Peer) Close() error {
 	return nil
 }
 
+// Closing reports whether the peer has started to close.
+func (p *Peer) Closing() bool { return p.closing() }
+
 func (p *Peer) startClose(why error) {
 	p.once.Do(func() {
 		close(p.done)

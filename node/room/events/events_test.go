@@ -239,6 +239,14 @@ func TestEvents(t *testing.T) {
 			m.wait(IsolationTimeout - time.Second)
 			m.paris.cut = false
 		},
+		"a stale owner unpublishes": func(m *mesh) {
+			m.paris.cut = true
+			m.lyon.serve("PA_1", active, "TR_1")
+			m.paris.serve("PA_1", active)
+			m.paris.cut = false
+			m.lyon.serve("PA_1", active, "TR_1")
+			m.expect(3*time.Second, timedOut+" joined published")
+		},
 		"the owner is cut off with its client": func(m *mesh) {
 			for range 2 {
 				m.paris.cut = true

@@ -43,6 +43,8 @@ const (
 	Retention = time.Hour
 	// maxEnded limits each generation of Log.ended to about 5 MiB. Forgetting a session can only cause a duplicate.
 	maxEnded = 100_000
+	// maxUnpublished limits session.unpublished to twice the tracks of a participant who shares a screen.
+	maxUnpublished = 8
 )
 
 // Log derives the events of one node. It is safe for concurrent use.
@@ -71,6 +73,8 @@ type session struct {
 
 	joined bool
 	tracks []*livekit.TrackInfo
+	// unpublished holds the sids of the last tracks that this node has unpublished as the owner.
+	unpublished []string
 	// foreign is true if another process has owned the session, and may have reported more than this node has seen.
 	foreign bool
 	// awaited holds the sids of the tracks that have not reached the new owner since the takeover at movedAt.

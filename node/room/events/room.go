@@ -145,6 +145,12 @@ func (r *Room) update(s *session, m *roster.Member, info *livekit.Room) {
 	emit := func(e *livekit.WebhookEvent) {
 		changed = true
 		emitter(e)
+		switch {
+		case e.Event == TrackUnpublished && l.owns(s):
+			s.unpublished = append(s.unpublished[max(0, len(s.unpublished)+1-maxUnpublished):], e.Track.Sid)
+		case e.Event == TrackPublished && !l.owns(s) && slices.Contains(s.unpublished, e.Track.Sid) && !s.note.left():
+			l.addNote(s) // this node was a stale owner, and only new IDs can restore the track
+		}
 	}
 	if !s.joined && m.Info.State == livekit.ParticipantInfo_ACTIVE {
 		s.joined = true
