@@ -335,6 +335,9 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	p.endForwards()
 	p.subscriber.Close()
 	p.publisher.Close()
+	if reason == livekit.DisconnectReason_CLIENT_INITIATED {
+		p.data.Flush()
+	}
 	p.data.Close()
 	if r.local[p.identity] == p {
 		delete(r.local, p.identity)

@@ -168,6 +168,7 @@ func (p *Participant) askToResume(reason livekit.DisconnectReason) {
 	if p.conn != nil {
 		p.closeSocket(signal.CloseInterrupted, reason.String())
 		p.pub.SignallingLost()
+		p.data.SignallingLost()
 	}
 	p.session.Lost(p.room.env.Now())
 }
@@ -191,6 +192,7 @@ func (p *Participant) socketLost(c signal.Conn) {
 		p.conn = nil
 		p.room.env.Left(p.info)
 		p.pub.SignallingLost()
+		p.data.SignallingLost()
 		p.session.Lost(p.room.env.Now())
 	}
 }

@@ -62,6 +62,7 @@ type Client struct {
 	recipient
 	checkpoint checkpoint
 	reorder    delivery.Reorder
+	rejected   bool // the last reliable packet was rejected, which explains a gap
 
 	blobs      blobs
 	published  map[uint16]*dataTrack                 // by the client's handle
@@ -94,8 +95,6 @@ func (h *Hub) NewClient(p media.Participant, up, down *rtc.Peer) *Client {
 func (c *Client) Close() {
 	c.Withdraw()
 	if id := c.p.Info().Identity; c.hub.clients[id] == c {
-		c.reorder.Stop()
-		c.publishInOrder()
 		delete(c.hub.clients, id)
 	}
 	maps.DeleteFunc(c.hub.requests, func(_ uint64, r blobRequest) bool { return r.from == c })
@@ -126,13 +125,13 @@ var errNoRecipients = errors.New("data: none of the recipients are in the room")
 func (c *Client) Publish(reliable bool, raw []byte) {
 	switch d, err := c.accept(reliable, raw); {
 	case err != nil:
+		c.rejected = c.rejected || reliable
 		c.hub.node.Refuse(guard.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
 	case d.Sequence == 0:
 		c.publish(d)
 	default:
-		c.reorder.Push(d)
-		c.publishInOrder()
+		c.publishSequenced(d)
 	}
 }
 

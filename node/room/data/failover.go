@@ -6,6 +6,7 @@ import (
 	"maille/node/room/delivery"
 	"maille/node/room/quirks"
 	"maille/proto/livekit"
+	roompb "maille/proto/room"
 )
 
 // A client that resumes on the same node keeps its SCTP association, which retransmits whatever it has missed. A client
@@ -44,7 +45,6 @@ func (c *Client) Open(moved bool) {
 	h.clients[info.Identity] = c
 	if moved {
 		c.session, c.flow = h.packets.Session(info.Sid, now), arriving
-		c.reorder.Start(now)
 		return
 	}
 	c.session, c.checkpoint.serial = h.packets.Join(info.Sid, now), h.packets.Serial()
@@ -122,6 +122,42 @@ func (c *Client) checkAcknowledged(position delivery.Cursor) {
 		c.checkpoint = checkpoint{serial, position, written}
 		confirm()
 	}
+}
+
+// Resumed is called after the client has been sent a ReconnectResponse.
+func (c *Client) Resumed() {
+	c.reorder.Resumed(c.hub.node.Now())
+	if c.flow == leaving {
+		c.catchUp()
+	}
+	if len(c.subs) > 0 {
+		c.sendHandles()
+	}
+}
+
+// SignallingLost is called when the client has lost its socket. Packets that have overtaken others then stay unpublished
+// unless it resumes here, because it resends them all to its next node.
+func (c *Client) SignallingLost() {
+	if c.reorder.Resent(c.hub.node.Now()) {
+		c.Flush()
+	}
+	c.reorder.Interrupted()
+}
+
+// Flush publishes the packets that are waiting for a predecessor.
+func (c *Client) Flush() {
+	c.reorder.Stop()
+	c.publishInOrder()
+}
+
+func (c *Client) publishSequenced(d *roompb.Data) {
+	now := c.hub.node.Now()
+	if d.Sequence > c.session.Sequence()+1 && !c.rejected && c.p.Quirks().Has(quirks.ShortResend) {
+		c.reorder.Suspect(now)
+	}
+	c.rejected = false
+	c.reorder.Push(d, now)
+	c.publishInOrder()
 }
 
 // publishInOrder publishes the client's sequenced packets that are not waiting for a predecessor.

@@ -152,15 +152,6 @@ func (c *Client) sendHandles() {
 	c.p.Tell(&livekit.DataTrackSubscriberHandles{SubHandles: handles})
 }
 
-func (c *Client) Resumed() {
-	if c.flow == leaving {
-		c.catchUp()
-	}
-	if len(c.subs) > 0 {
-		c.sendHandles()
-	}
-}
-
 func (h *Hub) Follow(changes []roster.Change) {
 	for _, c := range changes {
 		if c.New != nil {

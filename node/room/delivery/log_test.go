@@ -162,20 +162,29 @@ func TestLogIsBounded(t *testing.T) {
 
 func TestReorder(t *testing.T) {
 	var r Reorder
-	r.Start(start)
-	last := uint32(4)
-	for _, step := range []struct {
-		sequence, want uint32
-		at             time.Duration
-	}{{6, 4, 0}, {5, 6, 0}, {8, 6, time.Second}, {10, 10, reorderTimeout}} {
-		r.Push(&roompb.Data{Sequence: step.sequence})
-		for d := r.Pop(last, start.Add(step.at)); d != nil; d = r.Pop(last, start.Add(step.at)) {
+	last, now := uint32(4), start
+	push := func(why string, after time.Duration, sequence, want uint32) {
+		now = now.Add(after)
+		r.Push(&roompb.Data{Sequence: sequence}, now)
+		for d := r.Pop(last, now); d != nil; d = r.Pop(last, now) {
 			last = d.Sequence
 		}
-		if last != step.want {
-			t.Errorf("after %d: published up to %d, want %d", step.sequence, last, step.want)
+		if last != want {
+			t.Errorf("%s: published up to %d, want %d", why, last, want)
 		}
 	}
+	r.Suspect(now)
+	push("between two attempts", 0, 6, 4)
+	r.Interrupted()
+	push("without a socket", 10*time.Second, 7, 4)
+	r.Resumed(now)
+	push("the resend", 2*time.Second, 5, 7)
+	r.Resumed(now)
+	push("a resend with a gap", 2*time.Second, 9, 7)
+	push("the gap is final", resendGrace, 10, 10)
+	r.Suspect(now)
+	push("an unexplained gap", 0, 12, 10)
+	push("no resume follows", reorderTimeout, 13, 13)
 }
 
 func TestInboxAcceptsRestartWithEarlierClock(t *testing.T) {

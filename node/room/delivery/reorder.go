@@ -11,27 +11,56 @@ import (
 )
 
 const (
-	// reorderTimeout is how long after a takeover a gap can still close. livekit-client resends after 2 s.
-	reorderTimeout = 2500 * time.Millisecond
-	// reorderBytes limits the packets that wait for it, to a quarter of a second at a client's maximum rate.
-	reorderBytes = 256 << 10
+	// resendDelay is slightly less than the 2 s for which livekit-client sends nothing after a ReconnectResponse. The
+	// first packet after it starts the resend, or is a retransmission just ahead of it.
+	resendDelay = 1900 * time.Millisecond
+	// resendGrace is how long after that packet a gap can still close.
+	resendGrace = 300 * time.Millisecond
+	// reorderTimeout limits the wait for a resend, and for a resume by a client whose socket still seems open. It covers
+	// livekit-client's longest pause before its fourth attempt.
+	reorderTimeout = 4 * time.Second
+	// reorderBytes and reorderPackets limit the packets that wait. They allow for a minute of chat.
+	reorderBytes   = 256 << 10
+	reorderPackets = 1024
 )
 
-// Reorder sorts the first packets of a client that has moved to this node. New packets can overtake those that the
-// client resends, and those that are still in transit from its previous node. The zero value holds nothing back.
+// Reorder holds back a client's packets while it may still resend earlier ones. livekit-client defers packets during
+// each attempt to resume, but not between attempts, so later packets can overtake them. After a takeover, earlier packets
+// can also be in transit from the previous node. The zero value holds nothing back.
 type Reorder struct {
-	deadline time.Time
-	packets  []*roompb.Data // sorted by sequence number
-	bytes    int
+	interrupted        bool
+	resendAt, deadline time.Time
+	packets            []*roompb.Data // sorted by sequence number
+	bytes              int
 }
 
-// Start is called at the takeover.
-func (r *Reorder) Start(now time.Time) { r.deadline = now.Add(reorderTimeout) }
+// Interrupted records that the client has no socket. Gaps stay open until it resumes.
+func (r *Reorder) Interrupted() { r.interrupted = true }
+
+// Resumed records that the client has been told what to resend.
+func (r *Reorder) Resumed(now time.Time) {
+	r.interrupted, r.resendAt, r.deadline = false, now.Add(resendDelay), now.Add(reorderTimeout)
+}
+
+// Suspect records a gap that may come from an attempt to resume which this node has not seen.
+func (r *Reorder) Suspect(now time.Time) {
+	if len(r.packets) == 0 && !now.Before(r.deadline) {
+		r.resendAt, r.deadline = time.Time{}, now.Add(reorderTimeout)
+	}
+}
 
 // Stop ends the wait for missing packets.
-func (r *Reorder) Stop() { r.deadline = time.Time{} }
+func (r *Reorder) Stop() { r.interrupted, r.resendAt, r.deadline = false, time.Time{}, time.Time{} }
 
-func (r *Reorder) Push(d *roompb.Data) {
+// Resent reports whether the client has just resent what it could, so that the remaining gaps will not close.
+func (r *Reorder) Resent(now time.Time) bool {
+	return !r.interrupted && r.resendAt.IsZero() && r.deadline.Sub(now) <= resendGrace
+}
+
+func (r *Reorder) Push(d *roompb.Data, now time.Time) {
+	if !r.resendAt.IsZero() && !now.Before(r.resendAt) {
+		r.resendAt, r.deadline = time.Time{}, now.Add(resendGrace)
+	}
 	i, _ := slices.BinarySearchFunc(r.packets, d, func(a, b *roompb.Data) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	r.packets = slices.Insert(r.packets, i, d)
 	r.bytes += proto.Size(d)
@@ -43,7 +72,7 @@ func (r *Reorder) Pop(last uint32, now time.Time) *roompb.Data {
 		return nil
 	}
 	d := r.packets[0]
-	if d.Sequence > last+1 && now.Before(r.deadline) && r.bytes <= reorderBytes {
+	if d.Sequence > last+1 && (r.interrupted || now.Before(r.deadline)) && r.bytes <= reorderBytes && len(r.packets) <= reorderPackets {
 		return nil
 	}
 	r.packets = slices.Delete(r.packets, 0, 1)
