@@ -146,7 +146,7 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.mesh, err = cluster.OpenMesh(cluster.MeshConfig{
 		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Faults: b.faults, Log: b.log,
-		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(),
+		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(), ClockOffset: o.ClockOffset,
 	})
 	if err != nil {
 		return err

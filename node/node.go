@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
@@ -45,6 +46,9 @@ type Options struct {
 	// CPU returns this node's CPU usage, from 0 to 1. If it is nil, the CPU and memory usage of the process and its
 	// children is measured.
 	CPU func() float64
+	// ClockOffset simulates clock skew in tests. It shifts the time of sessions, tokens, placement, webhooks and the
+	// versions of stored entries.
+	ClockOffset time.Duration
 	// SetMemoryLimit receives the soft memory limit for the Go runtime whenever it changes. Set it, using
 	// debug.SetMemoryLimit, only if the node has the process to itself.
 	SetMemoryLimit func(bytes int64)

@@ -90,6 +90,11 @@ func (r *run) newMachine(i int) *machine {
 	m.options = node.Options{
 		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
 	}
+	for _, s := range r.Steps {
+		if s.Op == schedule.Skew && s.Target == cfg.Name {
+			m.options.ClockOffset = s.For
+		}
+	}
 	return m
 }
 

@@ -42,6 +42,7 @@ type Cluster struct {
 	log       *slog.Logger
 	faults    *fault.Monitor
 	started   time.Time
+	offset    time.Duration
 	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
@@ -70,6 +71,9 @@ func New(self string, t Transport, faults *fault.Monitor, log *slog.Logger) *Clu
 	fault.Critical(&c.wg, c.watchUnlinked)
 	return c
 }
+
+// Now returns this node's time. Use it for timestamps that other nodes see, so that simulations can skew it.
+func (c *Cluster) Now() time.Time { return time.Now().Add(c.offset) }
 
 // Close drops all queued messages and waits for the Cluster's goroutines.
 func (c *Cluster) Close() {

@@ -46,6 +46,8 @@ type MeshConfig struct {
 	DialOptions   []grpc.DialOption
 	Log           *slog.Logger
 	Faults        *fault.Monitor
+	// ClockOffset is added to Cluster.Now.
+	ClockOffset time.Duration
 }
 
 // RoomHost is the interface through which a Mesh accesses the rooms on its node.
@@ -141,6 +143,7 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.cluster = New(c.Name, m, cfg.Faults, m.log)
+	m.cluster.offset = cfg.ClockOffset
 	m.server = rpc.NewServer(cfg.Identity, cfg.Allow, append(recoverCalls(cfg.Faults), cfg.ServerOptions...)...)
 	meshrpc.RegisterPlacementServer(m.server, m.placement.Server())
 	meshrpc.RegisterRoomsServer(m.server, &callServer{mesh: m})
@@ -149,7 +152,7 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 
 func (m *Mesh) newPlacement() (*placement.Service, error) {
 	return placement.New(placement.Config{
-		Self: m.self.Name, Log: m.raft, View: m.Members, Logger: m.log,
+		Self: m.self.Name, Log: m.raft, View: m.Members, Logger: m.log, Now: func() time.Time { return time.Now().Add(m.cfg.ClockOffset) },
 		BootstrapExpect: m.cfg.Config.BootstrapExpect, Regions: m.cfg.Config.AllowedRegions,
 		Rooms:       func() []*meshpb.RoomReport { return m.Rooms.Reports() },
 		Provisional: func() []*meshpb.Room { return m.Rooms.Provisional() },

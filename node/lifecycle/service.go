@@ -53,7 +53,7 @@ type Service struct {
 
 // Open loads the rooms and sessions that were open when the node stopped.
 func Open(cfg Config) (*Service, error) {
-	d, saved, err := openDisk(cfg.Config, time.Now())
+	d, saved, err := openDisk(cfg.Config, cfg.Cluster.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (s *Service) Sessions() *events.Log { return s.sessions }
 
 // Start follows the Raft state until Close is called, and resolves missing sessions until Leave is.
 func (s *Service) Start() {
-	s.unwatch = s.cfg.Raft.Watch(func(st *state.State) { s.rooms.follow(st, s.cfg.Leader(), time.Now()) })
+	s.unwatch = s.cfg.Raft.Watch(func(st *state.State) { s.rooms.follow(st, s.cfg.Leader(), s.cfg.Cluster.Now()) })
 	s.cfg.Faults.Loop(s.ctx, &s.wg, "lifecycle", s.run)
 }
 
@@ -85,7 +85,7 @@ func (s *Service) run() {
 			return
 		case <-tick.C:
 		}
-		now := time.Now()
+		now := s.cfg.Cluster.Now()
 		s.disk.tick(now)
 		s.rooms.observe(s.cfg.Leader(), now)
 		if q := s.sessions.Due(now, s.cfg.Raft.Quorum()); len(q.Sids) > 0 {

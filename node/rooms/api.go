@@ -44,7 +44,7 @@ func (m apiMesh) Faults() *fault.Monitor       { return m.s.cfg.Faults }
 func (m apiMesh) Allows(key, room string) bool { return m.s.cfg.Config.Scopes.Allows(key, room) }
 
 func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
-	now := time.Now()
+	now := m.s.mesh.Cluster().Now()
 	before, err := room.RevokeBefore(q, now)
 	if err == nil {
 		err = m.s.cfg.Revocations.CheckQuota(q.Room)

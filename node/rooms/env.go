@@ -26,7 +26,7 @@ func (e env) Self() string                     { return e.s.cfg.Config.Name }
 func (e env) Region() string                   { return e.s.cfg.Config.Region }
 func (e env) Engine() *rtc.Engine              { return e.s.cfg.Engine }
 func (e env) Version() string                  { return e.s.cfg.Version }
-func (e env) Now() time.Time                   { return time.Now() }
+func (e env) Now() time.Time                   { return e.s.mesh.Cluster().Now() }
 func (e env) RemoteUnmute() bool               { return e.s.cfg.Config.Room.RemoteUnmute }
 func (e env) NodeAttribute() bool              { return e.s.cfg.Config.Room.NodeAttribute }
 func (e env) Limits() limit.Set                { return e.s.limits }
@@ -53,7 +53,7 @@ func (e env) Voided(c *auth.Claims) bool {
 }
 
 func (e env) Void(c *auth.Claims, before time.Time) {
-	v := auth.Revoke(c, time.Now())
+	v := auth.Revoke(c, e.Now())
 	if !before.IsZero() {
 		v = v.Before(before)
 	}

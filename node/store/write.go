@@ -41,7 +41,7 @@ func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) 
 	if s.takesReserve(t, e) {
 		return nil, status.Errorf(codes.ResourceExhausted, "%s: the cluster's store is full; maille status shows which kinds use the most", t.kind.Name)
 	}
-	s.lastVersion = max(s.lastVersion+1, now.UnixNano())
+	s.lastVersion = max(s.lastVersion+1, s.cfg.Cluster.Now().UnixNano())
 	e.Version = s.lastVersion
 	return e, nil
 }

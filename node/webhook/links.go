@@ -45,7 +45,9 @@ func (s *Service) nodeChanged(node string) {
 func (s *Service) encode(peer, key string) []byte {
 	var item *meshpb.OutboxItem
 	var clock int64
-	s.locked(func() { item, clock = s.outbox.encode(peer, key, time.Now()), s.outbox.clock.read(time.Now()) })
+	s.locked(func() {
+		item, clock = s.outbox.encode(peer, key, s.cluster.Now()), s.outbox.clock.read(s.cluster.Now())
+	})
 	if item == nil {
 		return nil
 	}

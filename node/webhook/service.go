@@ -93,7 +93,7 @@ func New(d feature.Deps) (*Service, error) {
 		events: make(chan incoming, maxEvents), repeats: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
-	now := time.Now()
+	now := s.cluster.Now()
 	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.endpoints)), s, now)
 	s.outbox.share = shareOf(len(s.endpoints))
 	var unused []string
@@ -140,7 +140,7 @@ func (s *Service) Close() error {
 	close(s.closing)
 	s.intake.Wait()
 	o := s.outbox
-	s.await(drainTimeout, func() bool { return s.state == created || !o.busy() && !o.hasUntried(time.Now().Add(copyTimeout)) })
+	s.await(drainTimeout, func() bool { return s.state == created || !o.busy() && !o.hasUntried(s.cluster.Now().Add(copyTimeout)) })
 	s.update(func(time.Time) { s.state = stopping })
 	s.await(responseTimeout, func() bool { return !o.busy() && s.relaying == 0 })
 	s.takeQueued() // a Raft leader still produces room events while it shuts down
@@ -157,7 +157,7 @@ func (s *Service) Close() error {
 
 // await polls a condition, with mu held, until it is true or the timeout expires.
 func (s *Service) await(timeout time.Duration, condition func() bool) {
-	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
+	for deadline := s.cluster.Now().Add(timeout); s.cluster.Now().Before(deadline); time.Sleep(pollInterval) {
 		var ok bool
 		if s.locked(func() { ok = condition() }); ok {
 			return
@@ -170,7 +170,7 @@ func (s *Service) update(fn func(now time.Time)) {
 	defer s.wakeUp()
 	s.locked(func() {
 		if s.state != closed {
-			fn(time.Now())
+			fn(s.cluster.Now())
 		}
 	})
 }
@@ -247,7 +247,7 @@ func (s *Service) takeQueued() {
 }
 
 func (s *Service) admit(in incoming) {
-	s.produceAll(func() []*livekit.WebhookEvent { return s.outbox.admit(in, time.Now()) })
+	s.produceAll(func() []*livekit.WebhookEvent { return s.outbox.admit(in, s.cluster.Now()) })
 }
 
 // produceAll produces the events that take returns. It calls take with mu held.
@@ -274,7 +274,7 @@ func (s *Service) fanOut(from *livekit.WebhookEvent) {
 	}
 	for _, e := range s.targets(from) {
 		e.Room, e.Id, e.Name, e.Body = roomOf(from), from.Id, from.Event, body
-		s.locked(func() { e.At = s.outbox.stamp(time.Now()) })
+		s.locked(func() { e.At = s.outbox.stamp(s.cluster.Now()) })
 		if err := checkSize(e); err != nil {
 			s.drop(tooLarge, err)
 			continue
@@ -288,8 +288,8 @@ func (s *Service) fanOut(from *livekit.WebhookEvent) {
 func (s *Service) run() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	for joining := time.Now().Add(joinTimeout); ; {
-		now, ready := time.Now(), true
+	for joining := s.cluster.Now().Add(joinTimeout); ; {
+		now, ready := s.cluster.Now(), true
 		if now.Before(joining) {
 			if s.joined() {
 				joining = now
@@ -305,7 +305,7 @@ func (s *Service) run() {
 		if nextAt = earlier(nextAt, s.counters.report(s.log, now, s.waiting())); nextAt.IsZero() {
 			timer.Stop()
 		} else {
-			timer.Reset(time.Until(nextAt))
+			timer.Reset(nextAt.Sub(s.cluster.Now()))
 		}
 		select {
 		case <-s.ctx.Done():
@@ -320,7 +320,7 @@ func (s *Service) run() {
 func (s *Service) step() (nextAt time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o, now := s.outbox, time.Now()
+	o, now := s.outbox, s.cluster.Now()
 	if s.state != running {
 		return time.Time{}
 	}
