@@ -38,8 +38,8 @@ func execute(s schedule.Schedule, logging bool) (report history.Report, log []by
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestWorker$", "-worker-dir="+dir, fmt.Sprint("-worker-log=", logging))
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // prints the goroutines
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }        // prints the goroutines
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=512MiB") // halves the CPU time
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(s.String()), &stdout, &stderr
 	if err = cmd.Run(); err == nil {
 		err = json.NewDecoder(&stdout).Decode(&report)

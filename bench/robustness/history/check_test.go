@@ -1,0 +1,131 @@
+package history
+
+import (
+	"slices"
+	"testing"
+)
+
+// meeting returns a correct history. Ann and Bob chat, the host acts on Ann, her node is killed, and she resumes.
+func meeting() []Event {
+	page := func(identity, node string) func(Event) Event {
+		return func(e Event) Event {
+			e.Page, e.Identity, e.Sid, e.Room, e.RoomSid, e.Node = identity+"1", identity, "PA_"+identity, "main", "RM_1", node
+			return e
+		}
+	}
+	ann, movedAnn, bob := page("ann", "n1"), page("ann", "n2"), page("bob", "n2")
+	roster := func() []Participant {
+		return []Participant{
+			{"ann", "PA_ann", map[string]string{"role": "guest"}, map[string]bool{"TR_ann": true}},
+			{"bob", "PA_bob", nil, map[string]bool{"TR_bob": false}},
+		}
+	}
+	return []Event{
+		ann(Event{Kind: Opened}), ann(Event{Kind: Joined, At: 100}), bob(Event{Kind: Opened}), bob(Event{Kind: Joined, At: 100}),
+		{Kind: Webhook, ID: "started", Name: "room_started", RoomSid: "RM_1"},
+		{Kind: Webhook, ID: "ann joined", Name: "participant_joined", Sid: "PA_ann"},
+		{Kind: Webhook, ID: "ann published", Name: "track_published", Sid: "PA_ann", Track: "TR_ann"},
+		{Kind: Webhook, ID: "bob joined", Name: "participant_joined", Sid: "PA_bob"},
+		{Kind: Webhook, ID: "bob published", Name: "track_published", Sid: "PA_bob", Track: "TR_bob"},
+		{Kind: Webhook, ID: "bob joined", Name: "participant_joined", Sid: "PA_bob"},
+		ann(Event{Kind: Sent, At: 2000, ID: "before", Seq: 1}), ann(Event{Kind: Transmitted, At: 2000, ID: "before"}),
+		bob(Event{Kind: Received, At: 2020, ID: "before"}),
+		ann(Event{Kind: Call, Since: 3000, At: 3100, Name: "MutePublishedTrack", Track: "TR_ann"}),
+		ann(Event{Kind: Call, Since: 3000, At: 3100, Name: "UpdateParticipant", Key: "role", Value: "guest"}),
+		{Kind: Call, Name: "CreateSIPDispatchRule", Key: "rule/1", Value: "1234"},
+		{Kind: Fault, At: 4000, Until: 9000, Name: Down, Node: "n1"},
+		ann(Event{Kind: Sent, At: 4100, ID: "to the dead node", Seq: 2}), ann(Event{Kind: Transmitted, At: 4100, ID: "to the dead node"}),
+		movedAnn(Event{Kind: Resumed, At: 4500, Seq: 1}),
+		movedAnn(Event{Kind: Sent, At: 5000, ID: "deferred", Seq: 3}), movedAnn(Event{Kind: Transmitted, At: 6500, ID: "deferred"}),
+		bob(Event{Kind: Received, At: 6520, ID: "deferred"}),
+		movedAnn(Event{Kind: View, Participants: roster(), Hears: []string{"bob"}}), bob(Event{Kind: View, Participants: roster()}),
+		{Kind: Listing, Room: "main", RoomSid: "RM_1", Participants: roster()},
+		{Kind: Cluster, Nodes: 3, Voters: 3},
+		{Kind: Stored, Entries: map[string]string{"rule/1": "1234"}},
+		{Kind: Restored, Entries: map[string]string{"rule/1": "1234"}},
+	}
+}
+
+type change func([]Event) []Event
+
+func with(events ...Event) change { return func(h []Event) []Event { return append(h, events...) } }
+
+func without(id string, kinds ...Kind) change {
+	return func(h []Event) []Event {
+		return slices.DeleteFunc(h, func(e Event) bool { return e.ID == id && slices.Contains(kinds, e.Kind) })
+	}
+}
+
+func edit(k Kind, f func(*Event)) change {
+	return func(h []Event) []Event {
+		for i := range h {
+			if h[i].Kind == k {
+				f(&h[i])
+			}
+		}
+		return h
+	}
+}
+
+func TestCorrectHistoryPasses(t *testing.T) {
+	report := Check(meeting())
+	if len(report.Violations) > 0 || report.Counts["delivery: checked"] != 2 || report.Counts["sessions: taken over"] != 1 {
+		t.Errorf("%v\n%v", report.Violations, report.Counts)
+	}
+}
+
+func TestEachInvariantCanFail(t *testing.T) {
+	receive := func(id string) change {
+		return with(Event{Kind: Received, At: 7000, Sid: "PA_bob", Room: "main", ID: id})
+	}
+	call := func(name, value string) change {
+		return with(Event{Kind: Call, Since: 3200, At: 3300, Name: name, Value: value, Identity: "ann", Sid: "PA_ann", Room: "main", RoomSid: "RM_1"})
+	}
+	webhook := func(name, sid string) change {
+		return with(Event{Kind: Webhook, ID: "extra", Name: name, Sid: sid, RoomSid: "RM_2"})
+	}
+	for _, tt := range []struct {
+		name   string
+		want   Invariant
+		change change
+	}{
+		{"lost message", Delivery, without("before", Received)},
+		{"no resend", Delivery, without("deferred", Transmitted, Received)},
+		{"lost SendData", Delivery, with(Event{Kind: Call, Since: 3000, At: 3100, Name: "SendData", Room: "main", ID: "api"})},
+		{"duplicate message", Order, receive("deferred")},
+		{"late message", Order, receive("to the dead node")},
+		{"message from before the join", Privacy, edit(Joined, func(e *Event) { e.Since = 3500 })},
+		{"muted microphone is live", Acknowledged, edit(View, func(e *Event) { e.Participants[0].Muted["TR_ann"] = false })},
+		{"attribute returns", Acknowledged, edit(View, func(e *Event) { e.Participants[0].State["role"] = "admin" })},
+		{"moved participant is back", Acknowledged, call("MoveParticipant", "side")},
+		{"removed participant is back", Acknowledged, call("RemoveParticipant", "")},
+		{"room metadata is lost", Acknowledged, call("UpdateRoomMetadata", "agenda")},
+		{"rule is lost", Acknowledged, edit(Stored, func(e *Event) { clear(e.Entries) })},
+		{"deleted room is back", Deletion, call("DeleteRoom", "")},
+		{"join enters a dying room", Deletion, with(
+			Event{Kind: Call, Name: "DeleteRoom", At: 50}, Event{Kind: Opened, Page: "eve1", At: 50},
+			Event{Kind: Closed, Page: "eve1", At: 90, Reason: "ROOM_DELETED"},
+		)},
+		{"ghost", Roster, edit(View, func(e *Event) { e.Participants = append(e.Participants, Participant{Identity: "eve"}) })},
+		{"unlisted participant", Roster, edit(Listing, func(e *Event) { e.Participants = e.Participants[:1] })},
+		{"no participant_left", Webhooks, webhook("participant_joined", "PA_eve")},
+		{"false participant_left", Webhooks, webhook("participant_left", "PA_bob")},
+		{"track before participant", Webhooks, webhook("track_published", "PA_eve")},
+		{"no track_published", Webhooks, without("bob published", Webhook)},
+		{"no room_finished", Webhooks, webhook("room_started", "")},
+		{"one PIN twice", Unique, edit(Stored, func(e *Event) { e.Entries["rule/2"] = "1234" })},
+		{"one identity twice", Unique, edit(View, func(e *Event) { e.Identity = "ann" })},
+		{"single voter after a stop", Voters, with(Event{Kind: Stopped, Voters: 1})},
+		{"quorum lost for good", Voters, edit(Cluster, func(e *Event) { e.Error = "without a quorum" })},
+		{"incomplete snapshot", Snapshot, edit(Restored, func(e *Event) { clear(e.Entries) })},
+		{"no audio", Recovery, edit(View, func(e *Event) { e.Hears = nil })},
+		{"still reconnecting", Recovery, edit(View, func(e *Event) { e.Error = "not connected" })},
+		{"disconnected", Recovery, with(Event{Kind: Closed, Page: "eve1", Reason: "JOIN_FAILURE"})},
+		{"panic", Process, with(Event{Kind: Panicked})},
+	} {
+		got := Check(tt.change(meeting())).Violations
+		if !slices.ContainsFunc(got, func(v Violation) bool { return v.Invariant == tt.want }) {
+			t.Errorf("%s: got %v, want a violation of %s", tt.name, got, tt.want)
+		}
+	}
+}
