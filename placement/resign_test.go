@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	"maille/mesh/view"
 	"maille/placement/consensus"
 	meshpb "maille/proto/mesh"
