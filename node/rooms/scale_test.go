@@ -8,25 +8,22 @@ import (
 	"testing/synctest"
 
 	"maille/node/config"
-	"maille/node/feature"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-// follower passes each new state to a registry and a lifecycle, as Service.Start does.
+// follower passes each new state to a registry, as Service.Start does.
 type follower struct {
 	tb      testing.TB
 	st      *state.State
 	rooms   *registry
-	events  *lifecycle
 	visited []string // the rooms whose record the registry has looked up
 }
 
 // newFollower returns a follower for a node on which all of the cluster's rooms are open.
 func newFollower(tb testing.TB, rooms int) *follower {
 	f := &follower{tb: tb, st: state.New(), rooms: newRegistry(&blockingEnv{}, func() []string { return nil }, slog.New(slog.DiscardHandler))}
-	f.events = newLifecycle(f.st, func() bool { return true }, new(feature.Events))
 	tb.Cleanup(func() { f.rooms.close(livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.LeaveRequest_RECONNECT) })
 	st := f.st
 	for i := range rooms {
@@ -60,7 +57,6 @@ func (f *follower) apply(cmd *meshpb.Command) {
 func (f *follower) follow(next *state.State) {
 	last := f.st
 	f.st, f.visited = next.AtIndex(last.Index()+1), f.visited[:0]
-	f.events.follow(f.st)
 	f.rooms.placed(func(name string) *meshpb.Room {
 		f.visited = append(f.visited, name)
 		return f.st.Room(name)
