@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	roompb "maille/proto/room"
 )
 
