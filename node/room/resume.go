@@ -319,9 +319,6 @@ func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
 	}
 	p.Do(func() { p.holdsOffers = true })
 	r.enter(p, c)
-	if from := livekit.NodeOf(prior.Info); !r.env.Draining(from) || !r.env.Hears(from) { // a client can notice a crash first
-		p.data.Salvage()
-	}
 	p.resendState()
 	if p.join.SyncState != nil {
 		p.rebuild(p.join.SyncState)

@@ -54,12 +54,11 @@ type dataChannels struct {
 	meterMu sync.Mutex // guards meters
 	meters  [numChannels]dataMeter
 
-	mu           sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
-	former       map[Channel]uint16                    // see Former.Channels and AgreeChannels
-	out          [numChannels]*datachannel.DataChannel // nil until the channel is open
-	waiting      [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
-	written      uint64                                // bytes of reliable messages handed to the transport
-	salvageUntil time.Time                             // see SalvageData
+	mu      sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
+	former  map[Channel]uint16                    // see Former.Channels and AgreeChannels
+	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
+	waiting [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
+	written uint64                                // bytes of reliable messages handed to the transport
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }

@@ -94,7 +94,6 @@ func (c *sctpConn) Close() error { return c.close() }
 // here from another node.
 func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 	p := t.peer
-	p.salvage(conn)
 	association, err := sctp.ClientContext(t.ctx, sctp.WithNetConn(conn), sctp.WithLoggerFactory(p.engine.pionLog), sctp.WithMTU(sctpMTU),
 		sctp.WithMaxMessageSize(t.maxMessage), sctp.WithMaxReceiveBufferSize(sctpReceive))
 	if err != nil {

@@ -1,8 +1,6 @@
 package data
 
 import (
-	"time"
-
 	"maille/node/room/delivery"
 	"maille/node/room/quirks"
 	"maille/proto/livekit"
@@ -49,18 +47,6 @@ func (c *Client) Open(moved bool) {
 	}
 	c.session, c.checkpoint.serial = h.packets.Join(info.Sid, now), h.packets.Serial()
 	h.report()
-}
-
-// salvageTimeout ends before livekit-client sends again, 2 s after the ReconnectResponse, and leaves time for the SCTP
-// handshake. Chromium retransmits 0.4, 1.2 and 2.8 s after the first unacknowledged packet, and then every 3 s.
-const salvageTimeout = 1400 * time.Millisecond
-
-// Salvage recovers the packets that a client wrote to its previous node after that node had failed. It delays the data
-// channels, so it is limited to clients that have used them. Those without sequence numbers do not pause while they resume.
-func (c *Client) Salvage() {
-	if c.p.Quirks().Has(quirks.ShortResend) && c.session.Sequence() > 0 {
-		c.up.SalvageData(salvageTimeout)
-	}
 }
 
 // LastSequence returns the sequence number after which a resumed client must resend its reliable packets.

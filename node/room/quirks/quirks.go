@@ -69,7 +69,7 @@ const (
 	FreshSections
 	// ShortResend: after a resume, livekit-client resends only its last one or two reliable packets and those that it held
 	// back while resuming, and none at all if last_message_seq is 0. The node therefore answers 1 instead of 0, and
-	// recovers what it can from the browser's SCTP retransmissions.
+	// takes a gap in the sequence numbers as a sign that the client is resuming.
 	ShortResend
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
 	// knows; see view.Listing.

@@ -91,15 +91,12 @@ func (s *SCTP) Idle() bool {
 
 // Chunk types (RFC 9260 section 3.2, RFC 3758, RFC 6525, RFC 8260).
 const (
-	chunkData      = 0
-	chunkInit      = 1
-	chunkSack      = 3
-	chunkCookie    = 10
-	chunkCookieAck = 11
-	chunkIData     = 64
-	chunkReconfig  = 130
-	chunkForward   = 192
-	chunkIForward  = 194
+	chunkData     = 0
+	chunkSack     = 3
+	chunkIData    = 64
+	chunkReconfig = 130
+	chunkForward  = 192
+	chunkIForward = 194
 )
 
 const (
@@ -150,9 +147,6 @@ func (s *SCTP) weigh(b []byte) (w weight, ok bool) {
 		case chunkForward, chunkIForward:
 			w.cost += n / 4 / skipsPerCost
 			ok = true
-		case chunkCookie, chunkCookieAck:
-			// A client that has moved here retransmits the data of its previous association until the handshake ends.
-			w.hasTSN, ok = w.hasTSN && s.hasAck, true
 		case chunkReconfig:
 			ok = s.reconfig(c, &w)
 		default:
