@@ -62,9 +62,6 @@ func (e *Exchange) GreetLateNodes() {
 	}
 }
 
-// IsStandby reports whether another node is a standby.
-func (e *Exchange) IsStandby(node string) bool { return e.peers[node] != nil && e.peers[node].standby }
-
 // TellActive is like TellAll, but skips standbys.
 func (e *Exchange) TellActive(body proto.Message) {
 	b, err := e.encode(body)
