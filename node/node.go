@@ -127,7 +127,10 @@ func (n *Node) Run(ctx context.Context) error {
 // Close tells clients to reconnect to other nodes, leaves the cluster, and closes all ports. It returns once all of the
 // node's goroutines have exited.
 func (n *Node) Close() (err error) {
-	n.closed.Do(func() { err = n.parts.close() })
+	n.closed.Do(func() {
+		n.mesh.Resign() // first, because a leader needs its features to act on the rooms that it opens
+		err = n.parts.close()
+	})
 	return err
 }
 

@@ -219,14 +219,16 @@ func (m *Mesh) awaitStart() bool {
 	return m.isStarted()
 }
 
-// Close hands over this node's Raft vote, leaves the cluster and closes the ports.
+// Resign hands this node's Raft leadership and vote to other nodes, ahead of Close. It must not be called before Start.
+func (m *Mesh) Resign() {
+	m.placement.Resign(m.ctx, func(voter bool) {
+		// Cannot fail: Start has validated the rest of the metadata.
+		_ = m.gossip.Update(func(n *view.Node) { n.Voter, n.State = voter, view.Draining })
+	})
+}
+
+// Close leaves the cluster and closes the ports.
 func (m *Mesh) Close() error {
-	if m.isStarted() {
-		m.placement.Resign(m.ctx, func(voter bool) {
-			// Cannot fail: Start has validated the rest of the metadata.
-			_ = m.gossip.Update(func(n *view.Node) { n.Voter, n.State = voter, view.Draining })
-		})
-	}
 	m.cancel()
 	m.cluster.Close()
 	var errs []error
