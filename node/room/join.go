@@ -353,9 +353,23 @@ func (p *Participant) release(reason livekit.DisconnectReason) {
 		if reason == livekit.DisconnectReason_MIGRATION {
 			p.room.linger()
 		}
+		if mayContinue(reason) && !p.quirks.Has(quirks.FixedCertificate) {
+			p.pub.Silence()
+			p.sub.Silence()
+		}
 		defer p.sub.Close()
 		p.pub.Close()
 	})
+}
+
+// mayContinue reports whether a client that misses the end of its session may resume on a node that has missed it too.
+func mayContinue(reason livekit.DisconnectReason) bool {
+	switch reason {
+	case livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.DisconnectReason_MIGRATION, livekit.DisconnectReason_STATE_MISMATCH,
+		livekit.DisconnectReason_SIGNAL_CLOSE, livekit.DisconnectReason_CONNECTION_TIMEOUT:
+		return true
+	}
+	return false
 }
 
 // lingerDuration is how long the old peer connections of a migrated client are kept open. Closing them too early would

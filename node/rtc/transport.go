@@ -21,6 +21,8 @@ const maxEarlyPackets = 64
 
 // transport connects a peer to its client. It holds the ICE session, and runs DTLS (dtls.go) and SCTP (sctp.go) over it.
 type transport struct {
+	silent atomic.Bool // see Peer.Silence
+
 	peer    *Peer
 	ice     *icelite.Session
 	records *recordConn
@@ -201,7 +203,14 @@ type nowhere struct{}
 
 func (nowhere) WriteTo(b []byte, _ net.Addr) (int, error) { return len(b), nil }
 
+// Silence stops all DTLS output, so that Close does not notify the client. A DTLS alert or an SCTP abort closes a
+// browser's data channels for good, even if it then resumes on another node.
+func (p *Peer) Silence() { p.transport.silent.Store(true) }
+
 func (t *transport) sendDTLS(b []byte) {
+	if t.silent.Load() {
+		return
+	}
 	t.ice.Write(b)
 	t.peer.jobs.repeat.RunAt(t.repeats.sent(b, t.peer.engine.now()))
 }
