@@ -9,6 +9,7 @@ import (
 	"maille/node/config"
 	"maille/node/limit"
 	"maille/node/room"
+	"maille/node/room/events"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -26,6 +27,7 @@ func (s *blockingEnv) Limits() limit.Set      { return limit.Set{} }
 func (s *blockingEnv) Audio() config.Audio    { return config.Audio{} }
 func (s *blockingEnv) Now() time.Time         { return time.Now() }
 func (s *blockingEnv) Faults() *fault.Monitor { return nil }
+func (s *blockingEnv) Events() *events.Log    { return events.New(nil) }
 func (s *blockingEnv) Self() string {
 	if s.on.Load() {
 		<-s.gate
