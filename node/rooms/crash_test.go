@@ -11,6 +11,7 @@ import (
 	"maille/node/guard"
 	"maille/node/limit"
 	"maille/node/room"
+	"maille/node/room/events"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -30,6 +31,7 @@ func (e *crashingEnv) Audio() config.Audio    { return config.Audio{} }
 func (e *crashingEnv) Now() time.Time         { return time.Now() }
 func (e *crashingEnv) Refuse(guard.Reason)    {}
 func (e *crashingEnv) Faults() *fault.Monitor { return e.monitor }
+func (e *crashingEnv) Events() *events.Log    { return events.New(nil) }
 func (e *crashingEnv) Crashed(r *room.Room)   { e.rooms.crashed(r) }
 func (e *crashingEnv) Linked(string) bool     { panic("a bug") }
 
