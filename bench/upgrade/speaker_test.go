@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -84,6 +85,14 @@ func (s *speaker) follow(ctx context.Context, nodes []*node, tracks []*client.Pu
 			return fmt.Errorf("%s was disconnected: %w", speakerName, old.Err())
 		}
 		attemptCtx, cancel := context.WithTimeout(ctx, resumeTimeout)
+		if !strings.HasPrefix(fmt.Sprint(old.Err()), "leave: ") { // only the entry node stopped, so the peer connections stay
+			for old.ResumeAt(attemptCtx, "ws://"+nodes[attempt%len(nodes)].signalAddr()) != nil && attemptCtx.Err() == nil {
+				attempt++
+				time.Sleep(pollInterval)
+			}
+			cancel()
+			continue
+		}
 		next, err := client.Connect(attemptCtx, client.Options{
 			URL: "ws://" + nodes[attempt%len(nodes)].signalAddr(), Token: old.Token(), SDK: livekit.ClientInfo_JS, After: old,
 		})
