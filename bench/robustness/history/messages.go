@@ -66,7 +66,7 @@ func (c *checker) precedes(a, b Event) bool {
 	return a.Seq < b.Seq
 }
 
-// acceptedBy returns the latest time at which a message can first have reached a node.
+// acceptedBy returns the latest time at which a message can first have reached a node in order.
 func (c *checker) acceptedBy(m Event) Time {
 	if m.Kind == Call {
 		if m.Error != "" {
@@ -79,15 +79,30 @@ func (c *checker) acceptedBy(m Event) Time {
 		if t.ID != m.ID {
 			continue
 		}
-		if !c.endangered(t) {
+		if !c.endangered(t) && !c.overtakes(m, t.At) {
 			return t.At
 		}
-		at = Forever // SCTP retransmits it
+		at = Forever // SCTP or the SDK retransmits it
 	}
 	return at
 }
 
-// endangered reports whether a fault can have kept a transmitted message from reaching two nodes.
+// overtakes reports whether the SDK still deferred a recent predecessor of a message at the given time. The node then
+// holds the message back until the SDK resends both.
+func (c *checker) overtakes(m Event, at Time) bool {
+	transmitted := make(map[string]bool)
+	for _, t := range c.events[Transmitted] {
+		if t.Sid == m.Sid && t.At <= at {
+			transmitted[t.ID] = true
+		}
+	}
+	return c.has(Sent, func(p Event) bool {
+		return p.Sid == m.Sid && p.Seq < m.Seq && p.At >= at-failoverTime && !transmitted[p.ID]
+	})
+}
+
+// endangered reports whether a fault can have kept a transmitted message from reaching two nodes, or from reaching
+// the sender's next node ahead of its successors.
 func (c *checker) endangered(t Event) bool {
 	attached := c.first(Joined, ofSession(t.Sid)).At
 	for _, r := range c.events[Resumed] {
@@ -102,7 +117,9 @@ func (c *checker) endangered(t Event) bool {
 		case f.Name == Offline: // SCTP's backoff can double the outage
 			return f.Identity == t.Identity && t.At <= 2*f.Until-f.At+Second
 		case f.Node != t.Node && f.Peer != t.Node:
-			return false
+			return f.Name == Unreachable && f.disrupts(t.At, Forever) && c.has(Resumed, func(r Event) bool {
+				return r.Sid == t.Sid && r.Node == f.Node && r.At >= t.At-transitTime && f.disrupts(r.At, r.At)
+			})
 		}
 		return f.disrupts(t.At, Forever) || f.Name == Down && f.At >= attached
 	})
@@ -126,7 +143,7 @@ func (c *checker) lossExemption(m, receiver Event) string {
 		}
 	}
 	switch {
-	case ended != Forever && (!transmitted || ended < last+Second || c.unheardEnd(m, ended)):
+	case ended != Forever && (!transmitted || ended < last+Second || c.overtakes(m, last) || c.unheardEnd(m, ended)):
 		return "the sender's session ended"
 	case !transmitted && m.Seq == 1:
 		return "the SDK cannot resend its first message"

@@ -168,7 +168,9 @@ func TestReorder(t *testing.T) {
 		now = now.Add(after)
 		r.Push(&roompb.Data{Sequence: sequence}, now)
 		for d := r.Pop(last, now); d != nil; d = r.Pop(last, now) {
-			last = d.Sequence
+			if last = d.Sequence; last == 6 && d.AgeMs != 12_000 {
+				t.Errorf("a packet that waited for 12 s is %d ms old", d.AgeMs)
+			}
 		}
 		if last != want {
 			t.Errorf("%s: published up to %d, want %d", why, last, want)

@@ -30,7 +30,7 @@ const (
 type Reorder struct {
 	interrupted        bool
 	resendAt, deadline time.Time
-	packets            []*roompb.Data // sorted by sequence number
+	packets            []Entry // sorted by sequence number
 	bytes              int
 }
 
@@ -61,8 +61,10 @@ func (r *Reorder) Push(d *roompb.Data, now time.Time) {
 	if !r.resendAt.IsZero() && !now.Before(r.resendAt) {
 		r.resendAt, r.deadline = time.Time{}, now.Add(resendGrace)
 	}
-	i, _ := slices.BinarySearchFunc(r.packets, d, func(a, b *roompb.Data) int { return cmp.Compare(a.Sequence, b.Sequence) })
-	r.packets = slices.Insert(r.packets, i, d)
+	i, _ := slices.BinarySearchFunc(r.packets, d.Sequence, func(e Entry, n uint32) int {
+		return cmp.Or(cmp.Compare(e.Sequence, n), -1) // after an earlier copy
+	})
+	r.packets = slices.Insert(r.packets, i, Entry{Data: d, at: now})
 	r.bytes += proto.Size(d)
 }
 
@@ -71,11 +73,12 @@ func (r *Reorder) Pop(last uint32, now time.Time) *roompb.Data {
 	if len(r.packets) == 0 {
 		return nil
 	}
-	d := r.packets[0]
+	d, at := r.packets[0].Data, r.packets[0].at
 	if d.Sequence > last+1 && (r.interrupted || now.Before(r.deadline)) && r.bytes <= reorderBytes && len(r.packets) <= reorderPackets {
 		return nil
 	}
 	r.packets = slices.Delete(r.packets, 0, 1)
 	r.bytes -= proto.Size(d)
+	d.AgeMs = ageMs(at, now) // keeps it from participants who joined while it waited
 	return d
 }
