@@ -13,6 +13,7 @@ import (
 	"maille/node/auth"
 	"maille/node/room/events"
 	"maille/node/room/media"
+	"maille/node/rtc"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -109,7 +110,7 @@ func TestPanicClosesTheRoom(t *testing.T) {
 		"in a roster change": func(s *testRoom) {
 			_ = s.room.call(func() {
 				p := s.room.local["ann"]
-				_ = s.room.guard(p, func() { s.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT) })
+				_ = s.room.guard(p, func() { p.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil) })
 			})
 		},
 	} {
