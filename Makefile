@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady explore e2e soak bursts picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -46,6 +46,10 @@ race-short: ## run the quick tests of the concurrent packages with the race dete
 
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	.ci/steady.py $(ARGS)
+
+SEEDS ?= 1-2000
+robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
+	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
 AWAY ?= 0
 store-test: ## record to a real S3 server that is killed during uploads; WEED=/path/to/weed is the SeaweedFS binary, AWAY=10m sets the downtime

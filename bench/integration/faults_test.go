@@ -40,18 +40,6 @@ func TestLeaderFailureLosesNoPackets(t *testing.T) {
 	})
 }
 
-// A client that disappears without sending a leave request is removed after a timeout.
-func TestVanishedClientIsRemoved(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := Start(t, 22, 20*time.Millisecond, "paris", "lyon")
-		ann := c.Join("paris", "standup", "ann")
-		bob := c.Join("lyon", "standup", "bob")
-		bob.Wait("ann", func() bool { return len(bob.Participants()) == 1 })
-		check(t, ann.Drop())
-		bob.Wait("ann to leave", func() bool { return len(bob.Participants()) == 0 })
-	})
-}
-
 // A node that shuts down asks its clients to reconnect. The other participants see them leave.
 func TestShutdownAsksClientsToReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -95,37 +95,6 @@ func TestMigration(t *testing.T) {
 	})
 }
 
-// After a node fails, its participants resume on other nodes with the same SID, even if the room has already removed
-// them.
-func TestResumeAfterNodeFailure(t *testing.T) {
-	for name, forgotten := range map[string]bool{"immediately": false, "after removal from the room": true} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := Start(t, 62, 20*time.Millisecond, "paris", "lyon", "brest")
-				c.Single = true
-				bob := c.Join("lyon", "standup", "bob")
-				ann := c.joinMigratable("paris", "ann")
-				audio := ann.PublishAudio(20)
-				bob.WaitPackets(audio.Info.Sid, 100)
-				time.Sleep(time.Second)
-				c.Kill("paris")
-				if forgotten {
-					bob.Wait("ann to leave", func() bool { return len(bob.Participants()) == 0 })
-				} else {
-					time.Sleep(2 * time.Second) // let the other nodes detect the failure
-				}
-				again := c.resumeVia("lyon", ann)
-				again.Republish(audio)
-				bob.Wait("ann", func() bool {
-					return bob.Participants()["ann"].GetSid() == ann.Join().Participant.Sid
-				})
-				bob.More(audio.Info.Sid, 100)
-				ann.Drop()
-			})
-		})
-	}
-}
-
 // A participant who publishes RED audio migrates to another node and continues without RED. Subscribers keep using the
 // same m-line.
 func TestAudioWithoutREDAfterMigration(t *testing.T) {
