@@ -78,6 +78,9 @@ func Open(cfg Config) (*Bridge, error) {
 	b.channel = cfg.Cluster.OpenChannel(cluster.ChannelConfig{Name: floodChannel, Up: b.sendAll, Encode: b.encode, Receive: b.receive})
 	b.publish(slices.Collect(maps.Values(b.entries)))
 	cfg.Store.Divert(b.divert)
+	if !cfg.Member {
+		cfg.Store.ExpectSwitch()
+	}
 	return b, nil
 }
 

@@ -32,16 +32,17 @@ type Config struct {
 
 // Store is one node's copy of the entries. It is safe for concurrent use.
 type Store struct {
-	cfg     Config
-	journal *journal.Journal
-	channel *cluster.Channel
-	wake    chan struct{}   // capacity 1; signals that there may be entries to commit
-	ctx     context.Context // canceled by Close
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
-	unwatch func()
-	divert  func(*meshpb.Entry) bool // see Divert
-	locks   keyLock
+	cfg      Config
+	journal  *journal.Journal
+	channel  *cluster.Channel
+	wake     chan struct{}   // capacity 1; signals that there may be entries to commit
+	ctx      context.Context // canceled by Close
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	unwatch  func()
+	divert   func(*meshpb.Entry) bool // see Divert
+	switchBy time.Time                // see ExpectSwitch
+	locks    keyLock
 
 	mu          sync.Mutex   // guards the fields below, and the contents of the tables
 	base        *state.State // the Raft state, or Config.Stored until Raft has caught up
