@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"maille/bench/sim"
 	"maille/node"
 	"maille/node/config"
+	"maille/placement/state"
 	adminpb "maille/proto/admin"
 )
 
@@ -98,10 +100,11 @@ func (r *run) newMachine(i int) *machine {
 	return m
 }
 
-func (r *run) addNode() {
+func (r *run) addMachine() *machine {
 	m := r.newMachine(len(r.machines))
+	m.unhealthyUntil = time.Now().Add(time.Hour)
 	r.locked(func() { r.machines = append(r.machines, m) })
-	r.boot(m)
+	return m
 }
 
 func (r *run) boot(m *machine) {
@@ -123,18 +126,44 @@ func (r *run) boot(m *machine) {
 		wg.Wait()
 		_ = p.node.Close() // fails if a fault has closed its sockets or cut it off
 	}
-	r.locked(func() { m.process, m.unhealthyUntil = p, time.Now().Add(healthCheckDelay) })
+	wg.Go(func() { p.awaitReady(ctx) })
+	r.locked(func() { m.process = p })
+}
+
+// awaitReady adds the node to the load balancer once it passes the health check.
+func (p *process) awaitReady(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(healthCheckDelay / 2):
+		}
+		if _, err := fetch(p.Host, must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.Name()+":7880/readyz", nil))); err == nil {
+			p.run.locked(func() {
+				if p.process == p {
+					p.unhealthyUntil = time.Now().Add(healthCheckDelay / 2)
+				}
+			})
+			return
+		}
+	}
 }
 
 func (r *run) startCluster() {
 	for range r.Nodes {
-		r.addNode()
+		r.boot(r.addMachine())
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for _, p := range r.running() {
 		must(p.node.WaitLeader(ctx, r.Nodes))
 		must(p.node.WaitLinks(ctx, r.Nodes))
+	}
+	time.Sleep(healthCheckDelay)
+	// A restart before the switch would keep the cluster in store format 1, in which PINs are not unique across nodes.
+	for r.includes(schedule.ClaimPIN) && must(r.running()[0].saveSnapshot()).Format() < state.Format {
+		check(ctx.Err())
+		time.Sleep(time.Second)
 	}
 }
 

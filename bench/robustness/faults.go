@@ -60,7 +60,8 @@ func (r *run) inject(s schedule.Step) bool {
 		}
 	case schedule.AddNode:
 		r.recordFault(s, history.Event{Name: history.Harmless})
-		r.addNode()
+		m := r.addMachine()
+		r.steps.Go(func() { r.boot(m) })
 	case schedule.Skew: // see newMachine
 		r.record(history.Event{Kind: history.Fault, Name: history.Skewed, Reason: string(s.Op), Node: p.Name(), Until: history.Forever})
 	default:

@@ -21,6 +21,10 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	}
 	if c.doubleFault(call.Since, Forever) {
 		exemption = "double fault"
+	} else if call.Name != "MoveParticipant" && call.Name != "RemoveParticipant" && c.has(Call, func(move Event) bool {
+		return move.Name == "MoveParticipant" && move.Sid == call.Sid && move.Since < call.Since && c.disrupted(move.Since, call.Since)
+	}) {
+		exemption = "the session was moved behind a partition"
 	}
 	if !c.applies(Acknowledged, exemption) {
 		return

@@ -127,8 +127,13 @@ func (c *checker) endangered(t Event) bool {
 
 // lossExemption returns why a message need not reach the session that started with the given event, or "".
 func (c *checker) lossExemption(m, receiver Event) string {
+	if c.crossedPartition(receiver.Sid, m.At) || c.crossedPartition(m.Sid, m.At) {
+		return "takeover across a partition"
+	}
 	if m.Kind == Call {
-		if c.doubleFault(m.At, m.At+failoverTime) {
+		// Until the quorum is back, the room's record names only nodes that no longer have the room.
+		restarting := c.has(Fault, func(f Event) bool { return f.Name == Down && f.disrupts(m.At, m.At) && c.doubleFault(f.At, f.At) })
+		if restarting || c.doubleFault(m.At, m.At+failoverTime) {
 			return "double fault"
 		}
 		return ""
@@ -151,10 +156,30 @@ func (c *checker) lossExemption(m, receiver Event) string {
 		return "written to a failed connection"
 	case m.RoomSid != receiver.RoomSid && c.disrupted(m.At, m.At):
 		return "provisional room"
-	case c.doubleFault(m.At, last+failoverTime):
+	case !c.has(Fault, func(f Event) bool { return f.Name != Skewed && f.At <= last+Second }):
+		return "" // delivered before the first fault
+	case c.doubleFault(m.At, last+failoverTime), !transmitted && c.doubleFault(m.At-failoverTime, m.At):
 		return "double fault"
 	}
 	return ""
+}
+
+// crossedPartition reports whether a session moved to a node that was cut off both then and when a message was sent. That
+// node knows neither what the session has sent nor what it has received.
+func (c *checker) crossedPartition(sid string, sent Time) bool {
+	const deferTime = 2*Second + transitTime // the SDK defers messages for 2 s after a resume
+	node := c.first(Joined, ofSession(sid)).Node
+	for _, r := range c.events[Resumed] {
+		if r.Sid != sid || r.Node == node {
+			continue
+		}
+		if node = r.Node; sent <= r.At+deferTime && c.has(Fault, func(f Event) bool {
+			return f.Name == Unreachable && (f.Node == node || f.Peer == node) && f.At <= min(sent+transitTime, r.At) && r.At <= f.Until+Second
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // unheardEnd reports whether the server may have ended the sender's session before the sender learned of it.
