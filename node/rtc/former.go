@@ -41,6 +41,7 @@ func (p *Peer) Resume(f Former) (err error) {
 		if theirs, err = sdp.Check(f.Theirs, sdp.AnswerBounds); err != nil {
 			return err
 		}
+		p.transport.anticipate(theirs)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -56,6 +57,17 @@ func (p *Peer) Resume(f Former) (err error) {
 	}
 	p.down.requests.requested += len(ours.Sections)
 	return nil
+}
+
+// anticipate lets the DTLS handshake of a resumed Downlink start before the client's answer arrives, because Chromium
+// keeps the certificate and the role of its previous answer. If the answer is lost with the WebSocket, livekit-client
+// would otherwise wait 17 s for the handshake before it reconnects.
+func (t *transport) anticipate(previous *sdp.Description) {
+	remote, err := previous.Transport()
+	if err != nil || !t.peer.options.EagerHandshake || remote.Setup != sdp.Active {
+		return
+	}
+	locked(&t.mu, func() { t.agreed = agree(remote, false, t.peer.options) })
 }
 
 // catchUp handles an answer to the previous node's last offer, which the client sends to this node if it migrated in the

@@ -29,6 +29,7 @@ type Options struct {
 	// EagerHandshake makes the node the DTLS client when it answers, and sends the ClientHello right after the first
 	// connectivity check. The client is then connected a round trip earlier. It must accept a ClientHello before it has
 	// nominated a path, support SRTP with AES-GCM, and be able to change its DTLS role when it moves to another node.
+	// It must also keep its certificate when it moves; see transport.anticipate.
 	EagerHandshake bool
 
 	// The following options are workarounds for particular clients. Chromium and Safari need none of them.

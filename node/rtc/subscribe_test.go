@@ -234,6 +234,26 @@ func TestAnswerOfAnotherOfferIsIgnored(t *testing.T) {
 	})
 }
 
+func TestResumedDownlinkConnectsWithoutAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		d := w.downlink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) { w.check(s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient)) })
+		defer d.pc.GracefulClose()
+		d.peer.options.EagerHandshake = true
+		d.onOffer = func(sdp string, _ uint32) {
+			w.check(d.pc.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: sdp}))
+			answer, err := d.pc.CreateAnswer(nil)
+			w.check(err)
+			// pion cannot change servers, so this answer stands in for the one to the previous node.
+			w.check(d.peer.Resume(Former{Ours: sdp, Theirs: answer.SDP}))
+			w.check(d.pc.SetLocalDescription(answer))
+		}
+		w.check(d.peer.Negotiate())
+		w.wait("connected", func() bool { return d.last() == Connected })
+	})
+}
+
 func TestRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
