@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const CHECK_INTERVAL_MS = 250;
+const CHECK_INTERVAL_MS = 500;
 const CHECK_TIMEOUT_MS = 1000;
 
 export class Balancer {

@@ -11,7 +11,7 @@ import { rosterEntry } from "./page/roster.mjs";
 import { IDENTITIES, REGIONS } from "./schedule.mjs";
 
 // Rosters converge within 20 s of a session's timeout. The report of a client that vanished can take 75 s.
-const SETTLE_TIMEOUT_MS = 45_000;
+const SETTLE_TIMEOUT_MS = 30_000;
 const WEBHOOK_TIMEOUT_MS = 90_000;
 const CHECK_INTERVAL_MS = 500;
 

@@ -52,11 +52,10 @@ export class Rig extends EventEmitter {
     ctx.undo.push(() => this.balancer.close());
     for (const identity of IDENTITIES) {
       const { page } = await open(await deployment.chromium(), identity, deployment.testPage, deployment.out, { watch: false });
-      await page.exposeFunction("record", (event) => void this.emit("page", event));
       const frontend = new Frontend();
       // Any site can lend its address to the balancer, because no fault cuts a client's path.
       const port = await network.serve(REGIONS[0], await frontend.listen(this.balancer));
-      this.users[identity] = new User(page, frontend, `ws://${network.sites[REGIONS[0]].ipv4}:${port}`);
+      this.users[identity] = new User(page, frontend, `ws://${network.sites[REGIONS[0]].ipv4}:${port}`, (event) => this.emit("page", event));
     }
   }
 

@@ -9,10 +9,11 @@ export class User {
    * @param {import("playwright-core").Page} page
    * @param {import("./balancer.mjs").Frontend} frontend
    * @param {string} url of the frontend
+   * @param {(event: object) => void} record receives the page's events with each call of ask or reload
    */
-  constructor(page, frontend, url) {
+  constructor(page, frontend, url, record) {
     this.#page = page;
-    Object.assign(this, { frontend, url });
+    Object.assign(this, { frontend, url, record });
   }
 
   /**
@@ -21,7 +22,7 @@ export class User {
    * @returns {Promise<any>}
    */
   ask(method) {
-    return this.#inTurn(method, () => this.#page.evaluate((method) => window.participant[method](), method));
+    return this.#inTurn(method, () => this.#call(method));
   }
 
   /**
@@ -40,8 +41,15 @@ export class User {
    */
   reload() {
     return this.#inTurn("reload", async () => {
-      if (await this.#page.evaluate(() => window.participant.leave())) await this.#page.reload();
+      if (await this.#call("leave")) await this.#page.reload();
     });
+  }
+
+  async #call(method) {
+    const reply = await this.#page.evaluate(async (method) => JSON.stringify([await window.participant[method](), window.participant.events.splice(0)]), method);
+    const [result, events] = JSON.parse(reply);
+    for (const event of events) this.record(event);
+    return result;
   }
 
   /** Keeps calls from running during a reload. */

@@ -1,8 +1,8 @@
-// An application on the unmodified livekit-client. It passes the events of bench/robustness/history to window.record.
+// An application on the unmodified livekit-client. It records the events of bench/robustness/history.
 import { rosterEntry } from "./roster.mjs";
 
 const LK = window.LivekitClient;
-const CHAT_INTERVAL_MS = 300;
+const CHAT_INTERVAL_MS = 400;
 const FRAME_INTERVAL_MS = 250;
 const JOIN_RETRY_MS = 1000;
 const MEDIA_WINDOW_MS = 700;
@@ -53,9 +53,11 @@ class Participant {
   #publishing = new Set();
   #chatting = true;
   #chatted;
+  /** Collected by the test. */
+  events = [];
 
   record(kind, fields) {
-    if (this.#open || kind === "sent") window.record({ at: Date.now(), kind, ...this.#names, ...this.#session, ...fields });
+    if (this.#open) this.events.push({ at: Date.now(), kind, ...this.#names, ...this.#session, ...fields });
   }
 
   /** Joins, retrying like a user would, and publishes the given sources. */
@@ -142,9 +144,9 @@ class Participant {
   async #say() {
     // The SDK never sends the messages that it defers during a full reconnect.
     if (!this.#session || (this.#room.engine.attemptingReconnect && this.#sequence === 0)) return;
-    const sent = { at: Date.now(), ...this.#session, id: `message:${this.#names.page}:${++this.#messages};`, seq: ++this.#sequence };
-    await this.#room.localParticipant.publishData(new TextEncoder().encode(sent.id), { reliable: true }).catch((err) => (sent.error = String(err)));
+    const sent = { id: `message:${this.#names.page}:${++this.#messages};`, seq: ++this.#sequence };
     this.record("sent", sent);
+    await this.#room.localParticipant.publishData(new TextEncoder().encode(sent.id), { reliable: true }).catch(console.warn);
   }
 
   #publication(source) {
@@ -197,6 +199,7 @@ class Participant {
   }
 }
 
+LK.setLogLevel("warn");
 window.participant = new Participant();
 
 const { send } = RTCDataChannel.prototype;
