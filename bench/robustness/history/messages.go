@@ -130,6 +130,10 @@ func (c *checker) lossExemption(m, receiver Event) string {
 	if c.crossedPartition(receiver.Sid, m.At) || c.crossedPartition(m.Sid, m.At) {
 		return "takeover across a partition"
 	}
+	back := c.first(Resumed, func(r Event) bool { return r.Sid == receiver.Sid && r.At+transitTime >= m.At })
+	if back.At != Forever && back.Seq == 0 && c.doubleFault(receiver.At, m.At) {
+		return "double fault" // no node knows the receiver's session, so none can tell what it may receive
+	}
 	if m.Kind == Call {
 		// Until the quorum is back, the room's record names only nodes that no longer have the room.
 		restarting := c.has(Fault, func(f Event) bool { return f.Name == Down && f.disrupts(m.At, m.At) && c.doubleFault(f.At, f.At) })
