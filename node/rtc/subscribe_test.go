@@ -238,7 +238,9 @@ func TestResumedDownlinkConnectsWithoutAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
 		defer w.close()
-		d := w.downlink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) { w.check(s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient)) })
+		d := w.downlink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) {
+			w.check(s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient))
+		})
 		defer d.pc.GracefulClose()
 		d.peer.options.EagerHandshake = true
 		d.onOffer = func(sdp string, _ uint32) {
