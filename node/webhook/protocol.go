@@ -91,7 +91,7 @@ func (o *outbox) receiveHello(from string, m *meshpb.OutboxHello, now time.Time)
 	}
 	o.links++
 	o.peers[from] = &peer{name: from, hash: hashName(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
-	delete(o.witness.failedAt, from)
+	delete(o.witness.lostAt, from)
 	o.syncing[from], o.stale = now.Add(syncTimeout), true
 	maps.DeleteFunc(o.vanished, func(p *peer, _ time.Time) bool { return p.name == from })
 	for key, owed := range o.markers {

@@ -31,11 +31,11 @@ type witness struct {
 	bySubject map[string][]witnessed // oldest first
 	count     int
 	sweptAt   time.Time
-	failedAt  map[string]time.Time // when the link to a node closed without notice
+	lostAt    map[string]time.Time // when the link to a node closed
 }
 
 func newWitness() *witness {
-	return &witness{bySubject: make(map[string][]witnessed), failedAt: make(map[string]time.Time)}
+	return &witness{bySubject: make(map[string][]witnessed), lostAt: make(map[string]time.Time)}
 }
 
 // repeatable reports whether several nodes can produce an event with the given name.
@@ -49,10 +49,10 @@ func subjectOf(e *livekit.WebhookEvent) string {
 	return e.GetParticipant().GetSid() + " " + e.GetRoom().GetName()
 }
 
-// add keeps an event. If its producer has just failed, it returns the events to repeat.
+// add keeps an event. If its producer has just been lost, it returns the events to repeat.
 func (w *witness) add(e *livekit.WebhookEvent, producer string, now time.Time) []*livekit.WebhookEvent {
 	w.sweep(now)
-	if now.Sub(w.failedAt[producer]) < witnessTimeout {
+	if now.Sub(w.lostAt[producer]) < witnessTimeout {
 		return append(w.take(e, now), e)
 	}
 	if subject := subjectOf(e); w.count < maxWitnessed {
@@ -113,7 +113,7 @@ func (w *witness) sweep(now time.Time) {
 	if now.Sub(w.sweptAt) >= time.Second {
 		w.sweptAt = now
 		w.drop(func(e witnessed) bool { return now.Sub(e.at) >= witnessTimeout })
-		maps.DeleteFunc(w.failedAt, func(_ string, at time.Time) bool { return now.Sub(at) >= witnessTimeout })
+		maps.DeleteFunc(w.lostAt, func(_ string, at time.Time) bool { return now.Sub(at) >= witnessTimeout })
 	}
 }
 
@@ -149,8 +149,8 @@ func (o *outbox) takeRepeats() (out []*livekit.WebhookEvent) {
 // peerLost repeats a peer's events, except those that it handed over in a clean shutdown. An older release does not
 // announce its shutdown, so none of its events are repeated.
 func (o *outbox) peerLost(p *peer, now time.Time) {
-	if p.deduplicates && p.stoppedAt.IsZero() {
-		o.witness.failedAt[p.name] = now
+	if p.deduplicates { // even after a clean shutdown: a Raft leader can still commit rooms once its outbox has closed
+		o.witness.lostAt[p.name] = now
 	}
 	o.witness.drop(func(e witnessed) bool { return e.producer == p.name && (!p.deduplicates || !e.at.After(p.stoppedAt)) })
 	o.repeats = append(o.repeats, o.witness.takeFrom(p.name, now)...)
