@@ -29,6 +29,8 @@ type Error struct {
 	Detail string
 	// Err is the underlying cause. It is not included in the message.
 	Err error
+	// Temporary is true if the token may be valid, and this node lacks the keys to verify it.
+	Temporary bool
 }
 
 // Error returns a message that clients can show to users.
@@ -66,8 +68,11 @@ func KindOf(err error) Kind {
 // Status returns the HTTP status for an *Error, and 0 for other errors. A missing grant is also 401, as in LiveKit's
 // server, because LiveKit clients stop retrying on that status.
 func Status(err error) int {
-	if KindOf(err) == 0 {
+	switch e, ok := errors.AsType[*Error](err); {
+	case !ok:
 		return 0
+	case e.Temporary:
+		return http.StatusServiceUnavailable
 	}
 	return http.StatusUnauthorized
 }

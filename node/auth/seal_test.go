@@ -2,6 +2,7 @@ package auth
 
 import (
 	"encoding/base64"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,29 @@ func TestSeal(t *testing.T) {
 		got, err := v.Verify(tt.token)
 		if KindOf(err) != tt.want || err == nil && got.Staying != tt.staying {
 			t.Errorf("%s: %+v, %v", tt.name, got, err)
+		}
+	}
+}
+
+func TestNodeWithoutClusterKeysAsksForRetry(t *testing.T) {
+	r := sealingRing(map[string]APIKey{key: {Secret: secret}})
+	sealed := refreshWith(t, r, "ann")
+	r.Legacy = true
+	signed := refreshWith(t, r, "ann")
+	for _, tt := range []struct {
+		name, token string
+		ring        *Ring
+		want        int
+	}{
+		{"signed by the cluster", signed, &Ring{API: r.API}, http.StatusServiceUnavailable},
+		{"sealed, API key in the store", sealed, &Ring{}, http.StatusServiceUnavailable},
+		{"another cluster's key", signed, &Ring{API: r.API, Mesh: map[string][]byte{"cd34": []byte(secret)}}, http.StatusUnauthorized},
+		{"backend token", sign(`{"alg":"HS256","kid":"ab12"}`, valid, secret), &Ring{}, http.StatusUnauthorized},
+	} {
+		v := verifier()
+		v.Use(tt.ring)
+		if _, err := v.Verify(tt.token); Status(err) != tt.want {
+			t.Errorf("%s: status %d (%v), want %d", tt.name, Status(err), err, tt.want)
 		}
 	}
 }

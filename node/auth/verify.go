@@ -93,7 +93,7 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 		jwt.WithLeeway(Leeway),
 		jwt.WithTimeFunc(func() time.Time { return now }),
 	}
-	_, err := jwt.NewParser(rules...).ParseWithClaims(token, &p, func(t *jwt.Token) (any, error) {
+	parsed, err := jwt.NewParser(rules...).ParseWithClaims(token, &p, func(t *jwt.Token) (any, error) {
 		// A token with an unknown critical extension is invalid (RFC 7515, 4.1.11).
 		if _, ok := t.Header["crit"]; ok {
 			return nil, &Error{Kind: Malformed, Detail: "its header requires unsupported extensions"}
@@ -106,7 +106,11 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 		err = jwt.NewValidator(rules...).Validate(&p)
 	}
 	if err != nil {
-		return nil, classify(err)
+		e := classify(err)
+		if (e.Kind == WrongSignature || e.Kind == UnknownKey) && len(ring.Mesh) == 0 && namesClusterKey(parsed, &p) {
+			e.Temporary, e.Detail = true, "this node has not received the cluster's keys yet; retry"
+		}
+		return nil, e
 	}
 	c := p.claims()
 	c.Staying = staying
@@ -126,7 +130,12 @@ func (v *Verifier) Verify(token string) (*Claims, error) {
 	return c, nil
 }
 
-func classify(err error) error {
+// namesClusterKey reports whether a token claims to be a refreshed one that a cluster signing key has signed or sealed.
+func namesClusterKey(t *jwt.Token, p *payload) bool {
+	return t != nil && (p.Session != nil || p.Moved) && (t.Header["kid"] != nil || t.Header[sealHeader] != nil)
+}
+
+func classify(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
