@@ -12,7 +12,9 @@ import (
 // changesKind holds what the server API has changed in sessions, in the memory of every node, so that the changes
 // survive the loss of all nodes of a room. The ID is ORIGIN/OWNER/ROOM: a stale owner cannot overwrite a later one's entry.
 // Owners renew their entries every five minutes. The quota allows a change to every participant of several full nodes.
-var changesKind = store.Kind{Name: "participant changes", Prefix: "changes/", MaxEntries: 20_000, MaxBytes: 32 << 20, Life: 11 * time.Minute}
+var changesKind = store.Kind{
+	Name: "participant changes", Prefix: "changes/", MaxEntries: 20_000, MaxBytes: 32 << 20, Life: 11 * time.Minute, Relay: true,
+}
 
 func roomOfChanges(id string) string {
 	_, rest, _ := strings.Cut(id, "/")

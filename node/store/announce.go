@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"maille/placement/state"
@@ -10,13 +12,18 @@ import (
 const channelName = "entries"
 
 // announceAll sends a newly connected peer the entries that this node has written but Raft has not replicated yet.
-// While there is a quorum, there are very few.
+// While there is a quorum, there are very few. It also sends the orphaned entries of tables with Kind.Relay.
 func (s *Store) announceAll(peer string) {
+	linked := s.cfg.Cluster.Peers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for key, o := range s.overlay {
 		if o.source == s.cfg.Cluster.Self() {
 			s.channel.Queue(peer, key)
+		} else if t := s.tableOf(key); t != nil && t.kind.Relay && o.source != "" {
+			if o.orphaned = o.orphaned || o.source == peer || !slices.Contains(linked, o.source); o.orphaned {
+				s.channel.Queue(peer, key)
+			}
 		}
 	}
 }

@@ -62,6 +62,7 @@ type overlayEntry struct {
 	provisional bool   // not yet committed by the source node
 	index       uint64 // log index, if it is committed
 	journaled   bool
+	orphaned    bool // the source has lost its link since, and possibly its memory
 }
 
 // Open creates a Store and loads its journal. The Store can be read immediately, but replicates only after Start is

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type text = *wrapperspb.StringValue
 
-var notes = store.Kind{Name: "notes", Prefix: "note/", MaxEntries: 100, MaxBytes: 1 << 20, Life: store.Forever}
+var notes = store.Kind{Name: "notes", Prefix: "note/", MaxEntries: 100, MaxBytes: 1 << 20, Life: store.Forever, Relay: true}
 
 type node struct {
 	*clustertest.Node
@@ -270,6 +270,19 @@ func TestSharedEntryIsNeverCommitted(t *testing.T) {
 			t.Error("it was committed")
 		}
 	}, "a", "b")
+}
+
+func TestSharedEntryOutlivesItsWriter(t *testing.T) {
+	run(t, func(_ *testing.T, f *fixture) {
+		f.must(f.nodes["a"].notes.Share("mute", wrapperspb.String("x")))
+		f.expect("mute", "x")
+		for _, name := range []string{"a", "b", "c"} {
+			f.crash(name)
+			time.Sleep(time.Second)
+			f.start(name)
+			f.expect("mute", "x")
+		}
+	}, "a", "b", "c")
 }
 
 func TestMessagesPerWriteAreLinear(t *testing.T) {

@@ -27,6 +27,8 @@ type Kind struct {
 	MaxEntries, MaxBytes int
 	// Operator lets the table use operatorReserve.
 	Operator bool
+	// Relay makes peers pass shared entries on to nodes that connect later, if the writer may have failed.
+	Relay bool
 	// Life is how long an entry lasts after its last write.
 	Life time.Duration
 }
