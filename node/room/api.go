@@ -294,14 +294,19 @@ func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (proto.Messa
 	if !p.room.env.Allows(p.claims.Key, m.DestinationRoom) {
 		return nil, status.Errorf(codes.PermissionDenied, "room %q is outside the scope of the API key that issued the token of %q", m.DestinationRoom, p.identity)
 	}
+	p.move(p.tokenFor(m.DestinationRoom))
+	return new(livekit.MoveParticipantResponse), nil
+}
+
+// tokenFor returns a token that takes the participant's current state to another room.
+func (p *Participant) tokenFor(room string) string {
 	c := p.Current()
 	c.Session, c.Job, c.RoomConfig, c.RoomPreset = nil, nil, nil, ""
-	c.Video, c.Moved, c.Muted = c.Video.MovedTo(m.DestinationRoom), true, media.MissedMutes(p.history)
+	c.Video, c.Moved, c.Muted = c.Video.MovedTo(room), true, media.MissedMutes(p.history)
 	if regions := p.room.regions(); len(regions) > 0 {
 		c.LimitRegions(strings.Join(regions, ","))
 	}
-	p.move(p.room.env.Token(c))
-	return new(livekit.MoveParticipantResponse), nil
+	return p.room.env.Token(c)
 }
 
 // move ends the session. Its tombstone keeps the token for a client that does not receive it now.

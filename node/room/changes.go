@@ -112,6 +112,8 @@ func (w write) acknowledge(ctx context.Context) error {
 		t := r.roster.Tombstone(p.info.Sid)
 		expelled := history.Expelled(t)
 		switch {
+		case p.peerToken, t.GetMoveToken() != "" && t.MoveToken != p.moveToken: // another owner has moved the participant
+			return errMigrating(p.identity)
 		case p.ended() && !expelled && (!t.GetEnded() || t.Node != r.env.Self() || t.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY):
 			return errMigrating(p.identity)
 		case copied, w.socket != nil && (p.conn == w.socket || expelled):

@@ -85,6 +85,7 @@ type Participant struct {
 
 	history   *roompb.History
 	moveToken string // set when MoveParticipant ends the session
+	peerToken bool   // moveToken is from another owner, so it lacks this node's changes
 	session   session.Session
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate

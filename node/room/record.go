@@ -289,7 +289,7 @@ func (p *Participant) merge(records []*roompb.Tombstone) {
 		switch {
 		case history.Origin(t.Member) != p.history.Origin && t.Member.Info.Sid != p.info.Sid:
 		case t.MoveToken != "":
-			p.move(t.MoveToken)
+			p.followMove(t)
 			return
 		case history.Expelled(t):
 			p.room.remove(p, t.Reason, livekit.LeaveRequest_DISCONNECT)
@@ -301,4 +301,20 @@ func (p *Participant) merge(records []*roompb.Tombstone) {
 	if len(added) > 0 {
 		p.enforce(added)
 	}
+}
+
+// followMove completes a move that another owner has executed. A later owner issues a new token, because it may have
+// acknowledged further calls before it learned of the move.
+func (p *Participant) followMove(t *roompb.Tombstone) {
+	c, err := p.room.env.Verify(t.MoveToken)
+	if err != nil || p.room.env.Voided(c) || p.joinedNS <= t.Member.JoinedNs {
+		p.peerToken = true
+		p.move(t.MoveToken)
+		return
+	}
+	history.Merge(p.history, p.info, t.Member)
+	if !proto.Equal(p.info.Permission, p.claims.Permission()) {
+		p.claims.Video.SetPermission(p.info.Permission)
+	}
+	p.move(p.tokenFor(c.Video.Room))
 }

@@ -35,6 +35,8 @@ type Env interface {
 	Engine() *rtc.Engine
 	// Token signs a new token for a participant (LiveKit's refresh_token).
 	Token(c *auth.Claims) string
+	// Verify returns the claims of a result of Token, from any node.
+	Verify(token string) (*auth.Claims, error)
 	// Left saves the participant state that is needed to rejoin but does not fit in the token.
 	Left(p *livekit.ParticipantInfo)
 	// ShareChanges sends an excerpt of a session's record to all nodes. SharedChanges returns those of all its owners.

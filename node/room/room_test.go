@@ -77,6 +77,7 @@ func (a *loneNode) Events() *events.Log                          { return events
 func (a *loneNode) ICEServers(*auth.Claims) []*livekit.ICEServer { return testICE }
 func (a *loneNode) Version() string                              { return "0.0.0" }
 func (a *loneNode) Void(*auth.Claims, time.Time)                 {}
+func (a *loneNode) Verify(string) (*auth.Claims, error)          { return nil, new(auth.Error) }
 func (a *loneNode) Voided(*auth.Claims) bool                     { return false }
 func (a *loneNode) Forward(*Room, string, string, func())        {}
 func (a *loneNode) Allows(string, string) bool                   { return true }

@@ -48,6 +48,10 @@ func (e env) Token(c *auth.Claims) string {
 	return token
 }
 
+func (e env) Verify(token string) (*auth.Claims, error) {
+	return e.s.cfg.Keyring.Verifier().Verify(token)
+}
+
 func (e env) Voided(c *auth.Claims) bool {
 	return e.s.cfg.Revocations.Covers(c) || e.s.cfg.Keyring.Verifier().Ended(c.Key)
 }

@@ -156,9 +156,9 @@ func copyValue(to, from *livekit.ParticipantInfo, c *roompb.Change) {
 	}
 }
 
-// Excerpt returns the part of a record that Merge reads.
+// Excerpt returns the part of a record that Merge reads, and its fencing number.
 func Excerpt(m *roompb.Member) *roompb.Member {
-	out := &roompb.Member{Info: &livekit.ParticipantInfo{Sid: m.Info.Sid, Identity: m.Info.Identity}, History: m.History}
+	out := &roompb.Member{Info: &livekit.ParticipantInfo{Sid: m.Info.Sid, Identity: m.Info.Identity}, JoinedNs: m.JoinedNs, History: m.History}
 	for _, c := range m.History.GetChanges() {
 		copyValue(out.Info, m.Info, c)
 	}
