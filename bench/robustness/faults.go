@@ -59,8 +59,11 @@ func (r *run) inject(s schedule.Step) bool {
 			r.stop(s, p)
 		}
 	case schedule.AddNode:
-		r.recordFault(s, history.Event{Name: history.Harmless})
 		m := r.addMachine()
+		r.recordFault(s, history.Event{Name: history.Harmless, Node: m.Name()})
+		if s.Arg == "unchecked" { // as with round-robin DNS, clients arrive before the node is ready
+			r.locked(func() { m.unhealthyUntil = time.Time{} })
+		}
 		r.steps.Go(func() { r.boot(m) })
 	case schedule.Skew: // see newMachine
 		r.record(history.Event{Kind: history.Fault, Name: history.Skewed, Reason: string(s.Op), Node: p.Name(), Until: history.Forever})

@@ -1,5 +1,7 @@
 package history
 
+import "slices"
+
 func (c *checker) checkCalls() {
 	for _, call := range c.events[Call] {
 		if call.Error != "" {
@@ -19,12 +21,8 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	if !open && call.Name != "RemoveParticipant" {
 		return
 	}
-	if c.doubleFault(call.Since, Forever) {
-		exemption = "double fault"
-	} else if call.Name != "MoveParticipant" && call.Name != "RemoveParticipant" && c.has(Call, func(move Event) bool {
-		return move.Name == "MoveParticipant" && move.Sid == call.Sid && move.Since < call.Since && c.disrupted(move.Since, call.Since)
-	}) {
-		exemption = "the session was moved behind a partition"
+	if c.doubleFault(call.Since, Forever) && !c.holderSurvives(call) {
+		exemption = "every node that held the change failed"
 	}
 	if !c.applies(Acknowledged, exemption) {
 		return
@@ -43,6 +41,29 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	if undone {
 		c.violated(Acknowledged, "%s %s%s %q at %d is undone: %s is in %s as %v", call.Name, call.Track, call.Key, call.Value, call.At, page, v.Room, v.self())
 	}
+}
+
+// holderSurvives reports whether a node received a call's change and kept its memory until the end. The session's owner
+// sends the change to all nodes that it can reach.
+func (c *checker) holderSurvives(call Event) bool {
+	var owner Event
+	for _, e := range slices.Concat(c.events[Joined], c.events[Resumed]) {
+		if e.Sid == call.Sid && e.At <= call.At {
+			owner = e
+		}
+	}
+	return c.has(Listing, func(l Event) bool {
+		return !c.has(Fault, func(f Event) bool {
+			switch f.Name {
+			case Down, Stopping:
+				return f.Node == l.Node && f.disrupts(call.Since, Forever)
+			case Unreachable:
+				between := func(node string) bool { return node == l.Node || node == owner.Node }
+				return l.Node != owner.Node && f.disrupts(call.Since, call.At) && between(f.Node) && (f.Peer == "" || between(f.Peer))
+			}
+			return f.Reason == "add-node" && f.Node == l.Node && f.At+relinkTime >= call.Since
+		})
+	})
 }
 
 // explains reports whether value was set by an acknowledged call, or by one that may have taken effect after it.

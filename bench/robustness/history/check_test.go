@@ -129,3 +129,24 @@ func TestEachInvariantCanFail(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeMustSurviveWhileOneHolderDoes(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		fault Event
+		want  bool
+	}{
+		{"third node is healthy", Event{Name: Harmless}, true},
+		{"third node is cut off later", Event{Name: Unreachable, At: 4000}, true},
+		{"third node missed the call", Event{Name: Unreachable, At: 2000}, false},
+		{"third node fails too", Event{Name: Down, At: 4000}, false},
+	} {
+		tt.fault.Kind, tt.fault.Node, tt.fault.Until = Fault, "n3", 9000
+		h := append(meeting(), Event{Kind: Fault, At: 4000, Until: 9000, Name: Down, Node: "n2"}, tt.fault)
+		h = edit(Listing, func(e *Event) { e.Node = "n3" })(h)
+		h = edit(View, func(e *Event) { e.Participants[0].State["role"] = "admin" })(h)
+		if got := slices.ContainsFunc(Check(h).Violations, func(v Violation) bool { return v.Invariant == Acknowledged }); got != tt.want {
+			t.Errorf("%s: violation = %t, want %t", tt.name, got, tt.want)
+		}
+	}
+}
