@@ -124,7 +124,7 @@ func (c *Client) Resumed() {
 // SignallingLost is called when the client has lost its socket. Packets that have overtaken others then stay unpublished
 // unless it resumes here, because it resends them all to its next node.
 func (c *Client) SignallingLost() {
-	if c.reorder.Resent(c.hub.node.Now()) {
+	if c.reorder.Resent() {
 		c.Flush()
 	}
 	c.reorder.Interrupted()

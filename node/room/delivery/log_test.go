@@ -190,6 +190,17 @@ func TestReorder(t *testing.T) {
 	push("no resume follows", reorderTimeout, 13, 13)
 }
 
+func TestLatePacketIsNotAResend(t *testing.T) {
+	for delay, want := range map[time.Duration]bool{time.Second: false, 2100 * time.Millisecond: true, 3 * time.Second: false} {
+		var r Reorder
+		r.Resumed(start)
+		r.Push(&roompb.Data{Sequence: 9}, start.Add(delay))
+		if r.Resent() != want {
+			t.Errorf("a packet %v after the resume: resent is %t", delay, !want)
+		}
+	}
+}
+
 func TestInboxAcceptsRestartWithEarlierClock(t *testing.T) {
 	var in Inbox
 	for _, run := range []uint64{200, 100} {

@@ -14,7 +14,10 @@ const (
 	// resendDelay is slightly less than the 2 s for which livekit-client sends nothing after a ReconnectResponse. The
 	// first packet after it starts the resend, or is a retransmission just ahead of it.
 	resendDelay = 1900 * time.Millisecond
-	// resendGrace is how long after that packet a gap can still close.
+	// resendWindow is how long after resendDelay a resend normally arrives. It allows for the client's round trip. A later
+	// packet may instead have been sent after the attempt failed.
+	resendWindow = 500 * time.Millisecond
+	// resendGrace is how long after the first packet of a resend a gap can still close.
 	resendGrace = 300 * time.Millisecond
 	// reorderTimeout limits the wait for a resend, and for a resume by a client whose socket still seems open. It covers
 	// livekit-client's longest pause before its fourth attempt.
@@ -29,6 +32,7 @@ const (
 // can also be in transit from the previous node. The zero value holds nothing back.
 type Reorder struct {
 	interrupted        bool
+	resent             bool // a packet arrived within resendWindow
 	resendAt, deadline time.Time
 	packets            []Entry // sorted by sequence number
 	bytes              int
@@ -39,13 +43,14 @@ func (r *Reorder) Interrupted() { r.interrupted = true }
 
 // Resumed records that the client has been told what to resend.
 func (r *Reorder) Resumed(now time.Time) {
-	r.interrupted, r.resendAt, r.deadline = false, now.Add(resendDelay), now.Add(reorderTimeout)
+	r.interrupted, r.resent = false, false
+	r.resendAt, r.deadline = now.Add(resendDelay), now.Add(reorderTimeout)
 }
 
 // Suspect records a gap that may come from an attempt to resume which this node has not seen.
 func (r *Reorder) Suspect(now time.Time) {
 	if len(r.packets) == 0 && !now.Before(r.deadline) {
-		r.resendAt, r.deadline = time.Time{}, now.Add(reorderTimeout)
+		r.resent, r.resendAt, r.deadline = false, time.Time{}, now.Add(reorderTimeout)
 	}
 }
 
@@ -53,12 +58,11 @@ func (r *Reorder) Suspect(now time.Time) {
 func (r *Reorder) Stop() { r.interrupted, r.resendAt, r.deadline = false, time.Time{}, time.Time{} }
 
 // Resent reports whether the client has just resent what it could, so that the remaining gaps will not close.
-func (r *Reorder) Resent(now time.Time) bool {
-	return !r.interrupted && r.resendAt.IsZero() && r.deadline.Sub(now) <= resendGrace
-}
+func (r *Reorder) Resent() bool { return r.resent && !r.interrupted }
 
 func (r *Reorder) Push(d *roompb.Data, now time.Time) {
 	if !r.resendAt.IsZero() && !now.Before(r.resendAt) {
+		r.resent = now.Sub(r.resendAt) <= resendWindow
 		r.resendAt, r.deadline = time.Time{}, now.Add(resendGrace)
 	}
 	i, _ := slices.BinarySearchFunc(r.packets, d.Sequence, func(e Entry, n uint32) int {
