@@ -44,6 +44,8 @@ type Mesh interface {
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 	// Hears reports whether node is the local node or has a live link to it.
 	Hears(node string) bool
+	// Peers returns the nodes that are linked to the local node.
+	Peers() []string
 	// Allows reports whether a room is in the scope of an API key.
 	Allows(key, room string) bool
 	// Revoke revokes the tokens that were issued before revoke_token_ts, for a participant who is not in the room.
@@ -227,6 +229,30 @@ func (r rooms) nodesOf(record *meshpb.Room) []string {
 	return append(reachable, unreachable...)
 }
 
+// unlistedNodes returns the reachable nodes that have a room open although its record does not list them. A node that
+// takes over a room without a quorum is listed only once the quorum is back.
+func (r rooms) unlistedNodes(ctx context.Context, record *meshpb.Room) (found []string) {
+	listed := state.ServingNodes(record)
+	nodes := slices.DeleteFunc(append([]string{r.mesh.Self()}, r.mesh.Peers()...), func(node string) bool {
+		return slices.Contains(listed, node) || !r.mesh.Hears(node)
+	})
+	open := make([]*livekit.Room, len(nodes))
+	var wg sync.WaitGroup
+	for i, node := range nodes {
+		r.mesh.Faults().Unit(fault.APICall, nil, "method", "ListRooms").Go(&wg, func() {
+			// The failure of an unrelated node must not fail the call.
+			_ = r.describeOn(ctx, node, []*meshpb.Room{record}, []int{0}, open[i:i+1])
+		})
+	}
+	wg.Wait()
+	for i, node := range nodes {
+		if open[i] != nil {
+			found = append(found, node)
+		}
+	}
+	return found
+}
+
 // participants returns an empty list for a room that does not exist, as LiveKit's server does.
 func (r rooms) participants(ctx context.Context, l *livekit.ListParticipantsRequest) (*livekit.ListParticipantsResponse, error) {
 	out := new(livekit.ListParticipantsResponse)
@@ -282,7 +308,11 @@ func inRoom[In, Out any, Request interface {
 		}
 		out := Response(new(Out))
 		open, err := r.forward(ctx, record, name, request, out)
-		if err == nil && !open && name != "SendData" { // sending data to an empty room succeeds
+		switch {
+		case err != nil || open:
+		case name == "SendData": // it succeeds for an empty room, so the caller would not notice an outdated record
+			_, err = r.forwardTo(ctx, r.unlistedNodes(ctx, record), record, name, request, out)
+		default:
 			err = errEmpty(record)
 		}
 		if name == "PerformRpc" && status.Code(err) == codes.DeadlineExceeded { // the caller's deadline expired
@@ -299,7 +329,10 @@ func inRoom[In, Out any, Request interface {
 // Reads treat a failed node as having no participants. A write that may affect a participant of a failed node is
 // rejected instead: that participant is about to resume on another node and must not escape being removed or muted.
 func (r rooms) forward(ctx context.Context, record *meshpb.Room, method string, request, answer proto.Message) (open bool, err error) {
-	nodes := r.nodesOf(record)
+	return r.forwardTo(ctx, r.nodesOf(record), record, method, request, answer)
+}
+
+func (r rooms) forwardTo(ctx context.Context, nodes []string, record *meshpb.Room, method string, request, answer proto.Message) (open bool, err error) {
 	var unreachable []string
 	for moves := 0; len(nodes) > 0; {
 		node := nodes[0]

@@ -39,6 +39,7 @@ func (m apiMesh) Room(name string) *meshpb.Room              { return m.s.mesh.S
 func (m apiMesh) Rooms() iter.Seq[*meshpb.Room]              { return m.s.mesh.State().Rooms() }
 func (m apiMesh) Describe(record *meshpb.Room) *livekit.Room { return room.Describe(record) }
 func (m apiMesh) Hears(node string) bool                     { return m.s.mesh.Cluster().Hears(node) }
+func (m apiMesh) Peers() []string                            { return m.s.mesh.Peers() }
 
 func (m apiMesh) Faults() *fault.Monitor       { return m.s.cfg.Faults }
 func (m apiMesh) Allows(key, room string) bool { return m.s.cfg.Config.Scopes.Allows(key, room) }
