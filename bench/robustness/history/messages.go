@@ -48,7 +48,11 @@ func (c *checker) checkMessages() {
 		var lost []string
 		for _, m := range messages {
 			due := m.Room == v.Room && m.Identity != v.Identity && m.Error == "" && m.At > joined.At+joinTolerance
-			if due && c.applies(Delivery, c.lossExemption(m, joined)) && !received[pair{v.Sid, m.ID}] {
+			switch {
+			case !due:
+			case received[pair{v.Sid, m.ID}]:
+				c.checked(Delivery)
+			case c.applies(Delivery, c.lossExemption(m, joined)): // the totals count only lost messages as exempt
 				lost = append(lost, m.ID)
 			}
 		}
@@ -132,12 +136,10 @@ func (c *checker) lossExemption(m, receiver Event) string {
 	}
 	back := c.first(Resumed, func(r Event) bool { return r.Sid == receiver.Sid && r.At+transitTime >= m.At })
 	if back.At != Forever && back.Seq == 0 && c.doubleFault(receiver.At, m.At) {
-		return "double fault" // no node knows the receiver's session, so none can tell what it may receive
+		return "no node knows when the receiver joined"
 	}
 	if m.Kind == Call {
-		// Until the quorum is back, the room's record names only nodes that no longer have the room.
-		restarting := c.has(Fault, func(f Event) bool { return f.Name == Down && f.disrupts(m.At, m.At) && c.doubleFault(f.At, f.At) })
-		if restarting || c.doubleFault(m.At, m.At+failoverTime) {
+		if c.doubleFault(m.At, m.At+failoverTime) {
 			return "double fault"
 		}
 		return ""
