@@ -139,6 +139,9 @@ func (c *checker) lossExemption(m, receiver Event) string {
 		return "no node knows when the receiver joined"
 	}
 	if m.Kind == Call {
+		if c.missedDeletion(m, receiver) {
+			return "sent to a deleted room behind a partition"
+		}
 		if c.doubleFault(m.At, m.At+failoverTime) {
 			return "double fault"
 		}
@@ -168,6 +171,16 @@ func (c *checker) lossExemption(m, receiver Event) string {
 		return "double fault"
 	}
 	return ""
+}
+
+// missedDeletion reports whether a SendData call went to a node that has been cut off since the predecessor of the
+// receiver's room was deleted. That node knows only the deleted room.
+func (c *checker) missedDeletion(m, receiver Event) bool {
+	return c.has(Call, func(d Event) bool {
+		return d.Name == "DeleteRoom" && d.Room == m.Room && d.Since < receiver.At && c.has(Fault, func(f Event) bool {
+			return f.Name == Unreachable && (f.Node == m.Node || f.Peer == m.Node) && f.disrupts(m.At, d.At)
+		})
+	})
 }
 
 // crossedPartition reports whether a session moved to a node that was cut off both then and when a message was sent. That
