@@ -97,6 +97,7 @@ func (p *Participant) resendState() {
 	p.publisher.RestoreMutes()
 	if s := p.join.Claims.Session; s != nil && s.Sid == p.info.Sid {
 		p.listing.Resumed(s.Listed, p.room.env.Now())
+		p.room.data.Expect(p.listing.Unknown())
 	}
 	p.sendRoster()
 	p.setListing(p.room.participantView.Listed())

@@ -49,6 +49,14 @@ func (c *Client) Open(moved bool) {
 	h.report()
 }
 
+// Expect records the sessions that a resuming client's token lists. They are entitled to all later packets, even if every
+// node that saw them join has failed.
+func (h *Hub) Expect(sids []string) {
+	for _, sid := range sids {
+		h.packets.Expect(sid, h.node.Now())
+	}
+}
+
 // LastSequence returns the sequence number after which a resumed client must resend its reliable packets.
 func (c *Client) LastSequence() uint32 {
 	if c.session.Tracked() && c.p.Quirks().Has(quirks.ShortResend) {

@@ -131,6 +131,22 @@ func TestSequenceOutlivesPackets(t *testing.T) {
 	}
 }
 
+func TestExpectedSessionGetsLaterPackets(t *testing.T) {
+	first, next, now := NewLog(1), NewLog(2), start.Add(time.Second)
+	accept(next, "ann", 1, 1, start)
+	first.Expect("bob", now)
+	for _, m := range first.Changes(now) {
+		next.Merge("first", m, now)
+	}
+	accept(next, "ann", 2, 1, now)
+	now = now.Add(time.Second)
+	for e := range next.Since(0) {
+		if needs := next.Session("bob", now).Needs(e, Receipts{At: now}); needs != (e.Sequence == 2) {
+			t.Errorf("packet %d: needed is %t", e.Sequence, needs)
+		}
+	}
+}
+
 func TestGapIsSkipped(t *testing.T) {
 	from, to := NewLog(1), NewLog(2)
 	to.Add(accept(from, "ann", 1, 1, start), start)

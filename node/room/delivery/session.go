@@ -46,6 +46,13 @@ func (l *Log) Session(sid string, now time.Time) *Session {
 	return s
 }
 
+// Expect records that a session has joined by now. If it was unknown, the next report includes it.
+func (l *Log) Expect(sid string, now time.Time) {
+	if s := l.session(sid, now); s.joinedAt.IsZero() {
+		s.joinedAt, s.changed = now, true
+	}
+}
+
 // Join starts a session. It is not entitled to any packet that this node holds or has been offered.
 func (l *Log) Join(sid string, now time.Time) *Session {
 	s := l.Session(sid, now)

@@ -62,6 +62,15 @@ func (l *Listing) Resumed(entries []string, now time.Time) {
 	l.unknown, l.deadline = slices.Clone(entries[:min(len(entries), maxListed)]), now.Add(AbsenceTimeout)
 }
 
+// Unknown returns the sids from the client's token that have not been found in the roster yet.
+func (l *Listing) Unknown() (sids []string) {
+	for _, e := range l.unknown {
+		sid, _, _ := strings.Cut(e, ".")
+		sids = append(sids, sid)
+	}
+	return sids
+}
+
 // Departures returns the updates that remove the sessions in the client's token which have been replaced, or have not
 // resumed in time. They have no identity: livekit-client looks it up by the sid, and older versions then remove whichever
 // session has that identity. They must therefore be sent before the roster's changes.
