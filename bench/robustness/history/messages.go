@@ -131,6 +131,9 @@ func (c *checker) endangered(t Event) bool {
 
 // lossExemption returns why a message need not reach the session that started with the given event, or "".
 func (c *checker) lossExemption(m, receiver Event) string {
+	if why := c.sendExemption(m, receiver); why != "" {
+		return why
+	}
 	if c.crossedPartition(receiver.Sid, m.At) || c.crossedPartition(m.Sid, m.At) {
 		return "takeover across a partition"
 	}
@@ -138,6 +141,11 @@ func (c *checker) lossExemption(m, receiver Event) string {
 	if back.At != Forever && back.Seq == 0 && c.doubleFault(receiver.At, m.At) {
 		return "no node knows when the receiver joined"
 	}
+	return ""
+}
+
+// sendExemption returns why the nodes of the receiver's room may not hold a message, or "".
+func (c *checker) sendExemption(m, receiver Event) string {
 	if m.Kind == Call {
 		if c.missedDeletion(m, receiver) {
 			return "sent to a deleted room behind a partition"
