@@ -230,23 +230,24 @@ func (r rooms) nodesOf(record *meshpb.Room) []string {
 }
 
 // unlistedNodes returns the reachable nodes that have a room open although its record does not list them. A node that
-// takes over a room without a quorum is listed only once the quorum is back.
+// takes over a room without a quorum is listed only once the quorum is back, and a standby is never listed.
 func (r rooms) unlistedNodes(ctx context.Context, record *meshpb.Room) (found []string) {
 	listed := state.ServingNodes(record)
 	nodes := slices.DeleteFunc(append([]string{r.mesh.Self()}, r.mesh.Peers()...), func(node string) bool {
 		return slices.Contains(listed, node) || !r.mesh.Hears(node)
 	})
-	open := make([]*livekit.Room, len(nodes))
+	open := make([]bool, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
-		r.mesh.Faults().Unit(fault.APICall, nil, "method", "ListRooms").Go(&wg, func() {
-			// The failure of an unrelated node must not fail the call.
-			_ = r.describeOn(ctx, node, []*meshpb.Room{record}, []int{0}, open[i:i+1])
+		r.mesh.Faults().Unit(fault.APICall, nil, "method", "HoldsRoom").Go(&wg, func() {
+			call := &meshpb.RoomCall{Room: record.Name, Epoch: record.Epoch, Method: "HoldsRoom"}
+			a, err := r.callNode(ctx, node, call, new(livekit.Room), new(livekit.Room))
+			open[i] = err == nil && !a.Absent // an unrelated node's failure, or an older release, must not fail the call
 		})
 	}
 	wg.Wait()
 	for i, node := range nodes {
-		if open[i] != nil {
+		if open[i] {
 			found = append(found, node)
 		}
 	}

@@ -27,10 +27,12 @@ func (s *Service) serveCalls() {
 	findMethod.Serve(c, s.findRoom)
 	forwardMethod.Serve(c, s.forwardParticipant)
 	c.Handle("RemoveParticipant", s.removeParticipant)
+	c.Handle("HoldsRoom", s.holdsRoom)
+	c.Handle("SendData", s.sendData)
 	c.Handle("MoveParticipant", s.moveParticipant)
 	for _, method := range []string{
 		"ListParticipants", "ListParticipantsAfter", "GetParticipant", "MutePublishedTrack", "UpdateParticipant", "UpdateSubscriptions",
-		"SendData", "PerformRpc",
+		"PerformRpc",
 	} {
 		c.Handle(method, s.callRoom)
 	}
@@ -42,6 +44,26 @@ func (s *Service) instance(scope cluster.Scope) *room.Room {
 		return r
 	}
 	return nil
+}
+
+// instanceOrStandby is like instance, but also returns a standby.
+func (s *Service) instanceOrStandby(call *meshpb.RoomCall) *room.Room {
+	if r := s.open.find(call.Room); r != nil && r.Epoch() == call.Epoch {
+		return r
+	}
+	return nil
+}
+
+func (s *Service) holdsRoom(_ context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	return &meshpb.RoomAnswer{Absent: s.instanceOrStandby(call) == nil}, nil
+}
+
+// sendData handles SendData. A standby accepts it too, and retains the message for the clients that have yet to resume.
+func (s *Service) sendData(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	if r := s.instanceOrStandby(call); r != nil {
+		return r.Call(ctx, call.Method, call.Request)
+	}
+	return &meshpb.RoomAnswer{Absent: true}, nil
 }
 
 // RequireLocal implements feature.Rooms.
