@@ -35,7 +35,7 @@ func raftLogger(l *slog.Logger) hclog.Logger {
 var debugPrefixes = []string{
 	"no known peers", "initial configuration", "heartbeat timeout reached", "Election timeout reached",
 	"pre-vote", "entering ", "election won", "duplicate requestVote", "rejecting ", "added peer", "removed peer", "updating peer",
-	"appendEntries rejected",
+	"appendEntries rejected", "peer has newer term",
 	"failed to get previous log", "previous log term mis-match", "clearing log suffix", "skipping application of old log",
 	// The peer closed the connection. The reason is in the peer's own log.
 	"failed to decode incoming command", "failed to flush response",

@@ -47,6 +47,7 @@ func TestRaftLinesGetOperatorLevels(t *testing.T) {
 		"no known peers, aborting election":                "",
 		"pre-vote successful, starting election":           "",
 		"failed to decode incoming command":                "",
+		"peer has newer term, stopping replication":        "",
 		"election won":                                     "",
 		"removed ourself, transitioning to follower":       "INFO",
 		"failed to contact quorum of nodes, stepping down": "WARN",
