@@ -130,6 +130,15 @@ func TestEachInvariantCanFail(t *testing.T) {
 	}
 }
 
+func TestMessagesAfterAnAbortedResumeMayBeLost(t *testing.T) {
+	for aborted, want := range map[Time]bool{4520: false, 7000: true} {
+		h := append(without("deferred", Received)(meeting()), Event{Kind: Aborted, Sid: "PA_ann", At: aborted}, Event{Kind: Ended, Sid: "PA_ann", At: 9000})
+		if got := slices.ContainsFunc(Check(h).Violations, func(v Violation) bool { return v.Invariant == Delivery }); got != want {
+			t.Errorf("aborted at %d: violation is %v, want %v", aborted, got, want)
+		}
+	}
+}
+
 func TestChangeMustSurviveWhileOneHolderDoes(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

@@ -26,6 +26,7 @@ const (
 	Joined      Kind = "joined"      // a JoinResponse, requested at Since
 	Resumed     Kind = "resumed"     // a ReconnectResponse; Seq is its last_message_seq
 	Interrupted Kind = "interrupted" // the page will reconnect, for Reason
+	Aborted     Kind = "aborted"     // the SDK could not create the ICE restart offer of a resume, and will rejoin
 	Ended       Kind = "ended"       // the page gives up its session
 	Closed      Kind = "closed"      // the page is disconnected for good; Reason is a DisconnectReason, ByUser or an error
 	Published   Kind = "published"   // Track

@@ -108,6 +108,9 @@ func (c *checker) overtakes(m Event, at Time) bool {
 // endangered reports whether a fault can have kept a transmitted message from reaching two nodes, or from reaching
 // the sender's next node ahead of its successors.
 func (c *checker) endangered(t Event) bool {
+	if c.first(Aborted, ofSession(t.Sid)).At <= t.At {
+		return true
+	}
 	attached := c.first(Joined, ofSession(t.Sid)).At
 	for _, r := range c.events[Resumed] {
 		if r.Sid == t.Sid && r.Node == t.Node && r.At <= t.At {

@@ -208,3 +208,13 @@ RTCDataChannel.prototype.send = function (packet) {
   const [id] = decode(packet).match(/message:\w+:\d+;/) ?? [];
   if (id) window.participant.record("transmitted", { id });
 };
+
+// Before an ICE restart, the SDK settles an unanswered offer with the previous answer. That fails if the offer adds an m-line.
+const { setRemoteDescription } = RTCPeerConnection.prototype;
+RTCPeerConnection.prototype.setRemoteDescription = function (description) {
+  const previous = description.sdp === this.remoteDescription?.sdp;
+  return setRemoteDescription.call(this, description).catch((err) => {
+    if (previous) window.participant.record("aborted", { reason: String(err) });
+    throw err;
+  });
+};
