@@ -122,6 +122,7 @@ func TestMetaAndLoadReachOtherNodes(t *testing.T) {
 		t.Logf("metadata arrived after %v", took)
 
 		load := view.Load{CPU: 0.5, Rooms: 3, Participants: 40, Tracks: 80, BitsIn: 2e7, BitsOut: 9e8, Bandwidth: 1e9, Busy: true, Memory: 0.25, Overload: view.RefusesRooms}
+		load.Shedding, load.CPUPool, load.Cores = view.BandwidthShortage, 1<<63, 1.5
 		if err := c.nodes[0].Update(func(n *view.Node) { n.Load = load }); err != nil {
 			t.Fatal(err)
 		}

@@ -167,6 +167,9 @@ func loadMessage(n view.Node, version uint64) *meshpb.NodeLoad {
 		Busy:         n.Load.Busy,
 		Memory:       float32(clamp(n.Load.Memory, 1)),
 		Overload:     uint32(n.Load.Overload),
+		Shedding:     uint32(n.Load.Shedding),
+		CpuPool:      n.Load.CPUPool,
+		Cores:        float32(clamp(n.Load.Cores, maxCount)),
 	}
 }
 
@@ -196,6 +199,9 @@ func loadFromMessage(l *meshpb.NodeLoad) view.Load {
 		Busy:         l.Busy,
 		Memory:       clamp(float64(l.Memory), 1),
 		Overload:     view.Overload(min(l.Overload, uint32(view.RefusesJoins))),
+		Shedding:     view.Shortage(min(l.Shedding, uint32(view.BandwidthShortage))),
+		CPUPool:      l.CpuPool,
+		Cores:        clamp(float64(l.Cores), maxCount),
 	}
 }
 

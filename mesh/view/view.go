@@ -67,7 +67,21 @@ type Load struct {
 	Busy bool
 	// Overload says which new work the node refuses.
 	Overload Overload
+	// Shedding says why the node has recently reduced video quality.
+	Shedding Shortage
+	// CPUPool is equal for nodes that compete for the same CPU time. It is 0 if the node's release does not report Shedding.
+	CPUPool uint64
+	Cores   float64 // CPU capacity
 }
+
+// Shortage is the resource that a node lacks.
+type Shortage uint8
+
+const (
+	NoShortage Shortage = iota
+	CPUShortage
+	BandwidthShortage
+)
 
 // Overload is a degree of overload. Each one also refuses the work that the lower ones refuse.
 type Overload uint8

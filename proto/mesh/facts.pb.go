@@ -172,11 +172,14 @@ type NodeLoad struct {
 	Tracks        uint32                 `protobuf:"varint,7,opt,name=tracks,proto3" json:"tracks,omitempty"`
 	BitsIn        uint64                 `protobuf:"varint,8,opt,name=bits_in,json=bitsIn,proto3" json:"bits_in,omitempty"` // bit/s
 	BitsOut       uint64                 `protobuf:"varint,9,opt,name=bits_out,json=bitsOut,proto3" json:"bits_out,omitempty"`
-	Coordinate    []byte                 `protobuf:"bytes,10,opt,name=coordinate,proto3" json:"coordinate,omitempty"` // serialized Coordinate; set only when a node sends its own load
-	Bandwidth     uint64                 `protobuf:"varint,11,opt,name=bandwidth,proto3" json:"bandwidth,omitempty"`  // capacity in bit/s, in each direction; 0 if unknown
-	Busy          bool                   `protobuf:"varint,12,opt,name=busy,proto3" json:"busy,omitempty"`            // the node is near capacity, so another node should be its region's gateway
-	Memory        float32                `protobuf:"fixed32,13,opt,name=memory,proto3" json:"memory,omitempty"`       // fraction of the node's memory limit in use
-	Overload      uint32                 `protobuf:"varint,14,opt,name=overload,proto3" json:"overload,omitempty"`    // 1: refuses new recordings; 2: also new rooms; 3: also new participants
+	Coordinate    []byte                 `protobuf:"bytes,10,opt,name=coordinate,proto3" json:"coordinate,omitempty"`            // serialized Coordinate; set only when a node sends its own load
+	Bandwidth     uint64                 `protobuf:"varint,11,opt,name=bandwidth,proto3" json:"bandwidth,omitempty"`             // capacity in bit/s, in each direction; 0 if unknown
+	Busy          bool                   `protobuf:"varint,12,opt,name=busy,proto3" json:"busy,omitempty"`                       // the node is near capacity, so another node should be its region's gateway
+	Memory        float32                `protobuf:"fixed32,13,opt,name=memory,proto3" json:"memory,omitempty"`                  // fraction of the node's memory limit in use
+	Overload      uint32                 `protobuf:"varint,14,opt,name=overload,proto3" json:"overload,omitempty"`               // 1: refuses new recordings; 2: also new rooms; 3: also new participants
+	Shedding      uint32                 `protobuf:"varint,15,opt,name=shedding,proto3" json:"shedding,omitempty"`               // the node has recently shed video; 1: for lack of CPU; 2: for lack of bandwidth
+	CpuPool       uint64                 `protobuf:"fixed64,16,opt,name=cpu_pool,json=cpuPool,proto3" json:"cpu_pool,omitempty"` // equal for nodes that compete for the same CPU time; 0 from releases that do not shed
+	Cores         float32                `protobuf:"fixed32,17,opt,name=cores,proto3" json:"cores,omitempty"`                    // CPU capacity
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -305,6 +308,27 @@ func (x *NodeLoad) GetMemory() float32 {
 func (x *NodeLoad) GetOverload() uint32 {
 	if x != nil {
 		return x.Overload
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetShedding() uint32 {
+	if x != nil {
+		return x.Shedding
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetCpuPool() uint64 {
+	if x != nil {
+		return x.CpuPool
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetCores() float32 {
+	if x != nil {
+		return x.Cores
 	}
 	return 0
 }
@@ -444,7 +468,7 @@ const file_mesh_facts_proto_rawDesc = "" +
 	" \x01(\x06R\x04keys\x12\x1d\n" +
 	"\n" +
 	"gossip_key\x18\v \x01(\aR\tgossipKey\x12\x10\n" +
-	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xf5\x02\n" +
+	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xc2\x03\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
 	"\n" +
@@ -463,7 +487,10 @@ const file_mesh_facts_proto_rawDesc = "" +
 	"\tbandwidth\x18\v \x01(\x04R\tbandwidth\x12\x12\n" +
 	"\x04busy\x18\f \x01(\bR\x04busy\x12\x16\n" +
 	"\x06memory\x18\r \x01(\x02R\x06memory\x12\x1a\n" +
-	"\boverload\x18\x0e \x01(\rR\boverload\":\n" +
+	"\boverload\x18\x0e \x01(\rR\boverload\x12\x1a\n" +
+	"\bshedding\x18\x0f \x01(\rR\bshedding\x12\x19\n" +
+	"\bcpu_pool\x18\x10 \x01(\x06R\acpuPool\x12\x14\n" +
+	"\x05cores\x18\x11 \x01(\x02R\x05cores\":\n" +
 	"\vGossipState\x12+\n" +
 	"\x05loads\x18\x01 \x03(\v2\x15.maille.mesh.NodeLoadR\x05loads\"l\n" +
 	"\n" +
