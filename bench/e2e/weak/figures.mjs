@@ -1,24 +1,59 @@
-// The table's figures, from a viewer's statistics and decoded frames.
+// The table's figures, from a viewer's statistics and rendered frames.
 
-/** @typedef {{at: number, height: number}} Frame A decoded frame; at is in milliseconds. */
-
-/** @typedef {{at: number, stats: Record<string, any>[]}} Sample The result of getStats at a time. */
-
-// The browser counts a frame interval of three times the average, and at least 150 ms above it, as a freeze.
-const FREEZE_MS = 200;
+/** @typedef {{at: number, height: number}} Frame A rendered frame; at is in milliseconds. */
 
 /**
- * Seconds for which the video was frozen between two samples: the browser's own totalFreezesDuration and
- * totalPausesDuration, plus a freeze that has not ended, which it does not count yet.
- * @param {Sample} first
- * @param {Sample} last
+ * @typedef {object} Sample
+ * @property {number} at
+ * @property {Record<string, any>[]} stats the result of getStats
+ * @property {Record<string, {timestamp: number, rtpTimestamp: number}>} played what was played last, by kind
+ */
+
+const STALL_MS = 200;
+const RTP_TICKS_PER_MS = { audio: 48, video: 90 };
+
+/**
+ * @param {number[]} values
+ * @returns {number} the upper median; NaN without values
+ */
+export const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
+
+/**
+ * Seconds between from and to that lie in gaps of more than STALL_MS between frames, including a gap that has not ended.
  * @param {Frame[]} frames
+ * @param {number} from
+ * @param {number} to
  * @returns {number}
  */
-export function stalled(first, last, frames) {
-  const counted = ({ stats }) => stats.reduce((sum, s) => sum + (s.totalFreezesDuration ?? 0) + (s.totalPausesDuration ?? 0), 0);
-  const open = last.at - frames.findLast((f) => f.at <= last.at).at;
-  return counted(last) - counted(first) + (open > FREEZE_MS ? open / 1000 : 0);
+export function stalled(frames, from, to) {
+  const times = [from, ...frames.map((f) => f.at).filter((at) => at > from && at < to), to];
+  return times.slice(1).map((at, i) => at - times[i]).filter((gap) => gap > STALL_MS).reduce((sum, gap) => sum + gap, 0) / 1000;
+}
+
+/**
+ * How much a counter grew from the first sample to the last, summed over RTP streams.
+ * @param {Sample[]} samples
+ * @param {string} counter
+ * @param {string} [kind] by default, audio and video
+ * @returns {number}
+ */
+export function growth(samples, counter, kind) {
+  const total = ({ stats }) => stats.filter((s) => s.kind && s.kind === (kind ?? s.kind)).reduce((sum, s) => sum + (s[counter] ?? 0), 0);
+  return total(samples.at(-1)) - total(samples[0]);
+}
+
+/**
+ * The median latency that repairs, queues and the jitter buffer add to the path's own, in milliseconds: the jitter buffer
+ * delay on the clean path, plus how much later media is played now, going by its RTP timestamps.
+ * @param {Sample[]} clean
+ * @param {Sample[]} samples
+ * @param {"audio" | "video"} kind
+ * @returns {number}
+ */
+export function addedLatency(clean, samples, kind) {
+  const origin = clean.at(-1).played[kind]?.rtpTimestamp;
+  const lag = (list) => median(list.flatMap((s) => s.played[kind] ?? []).map((p) => p.timestamp - ((p.rtpTimestamp - origin) | 0) / RTP_TICKS_PER_MS[kind]));
+  return (1000 * growth(clean, "jitterBufferDelay", kind)) / growth(clean, "jitterBufferEmittedCount", kind) + lag(samples) - lag(clean);
 }
 
 /**

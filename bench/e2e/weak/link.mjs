@@ -1,4 +1,4 @@
-// An emulated access link: a UDP relay between one browser page and the server, with delay, seeded loss and a
+// An emulated link: a UDP relay between a browser page and the server, or between two nodes, with delay, seeded loss and a
 // rate limit in each direction. Unlike a network namespace it needs no root and reaches a server anywhere.
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -7,7 +7,15 @@ import { connect, createServer, isIPv6 } from "node:net";
 const IP_UDP_BYTES = 28;
 const QUEUE_MS = 300; // drop-tail buffer in front of a rate limit, as in a home router
 
-/** @typedef {{delayMs: number, loss?: number, kbit?: number}} Conditions One direction; loss is from 0 to 1. */
+/**
+ * @typedef {object} Conditions One direction.
+ * @property {number} delayMs
+ * @property {number} [loss] from 0 to 1
+ * @property {number} [burst] the mean number of consecutive datagrams lost; without it, losses are independent
+ * @property {number} [kbit]
+ */
+
+/** @typedef {{address?: string, port?: number}} Listen By default, a free loopback port. */
 
 /** A linear congruential generator with values from 0 to 1. */
 function seeded(seed) {
@@ -18,7 +26,10 @@ function seeded(seed) {
 class Direction {
   /** @type {Conditions} */
   conditions = { delayMs: 0 };
+  offeredBytes = 0;
+  deliveredBytes = 0;
   #random;
+  #inBurst = false;
   #busyUntil = 0;
   #inFlight = [];
 
@@ -28,12 +39,21 @@ class Direction {
 
   /** Calls deliver when a datagram arrives, if it does. Datagrams stay in order. */
   carry(bytes, deliver) {
-    const { delayMs, loss = 0, kbit = Infinity } = this.conditions;
+    const { delayMs, kbit = Infinity } = this.conditions;
     const now = performance.now();
-    if (loss > 0 && this.#random() < loss) return;
-    if (this.#busyUntil - now > QUEUE_MS) return;
+    this.offeredBytes += bytes;
+    if (this.#lose() || this.#busyUntil - now > QUEUE_MS) return;
+    this.deliveredBytes += bytes;
     this.#busyUntil = Math.max(this.#busyUntil, now) + (8 * (bytes + IP_UDP_BYTES)) / kbit;
     if (this.#inFlight.push({ at: this.#busyUntil + delayMs, deliver }) === 1) this.#drain();
+  }
+
+  /** The Gilbert model of bench/load/netpath. */
+  #lose() {
+    const { loss, burst } = this.conditions;
+    if (!loss) return false;
+    if (!burst) return this.#random() < loss;
+    return (this.#inBurst = this.#random() < (this.#inBurst ? 1 - 1 / burst : loss / (1 - loss) / burst));
   }
 
   #drain() {
@@ -53,12 +73,13 @@ export class Link {
   }
 
   /**
-   * Opens a loopback port that leads to one of the server's ICE candidates.
+   * Opens a port that leads to a UDP port of the server.
    * @param {string} address
    * @param {number} port
-   * @returns {Promise<number>} the loopback port
+   * @param {Listen} [listen]
+   * @returns {Promise<number>} the port that was opened
    */
-  async relay(address, port) {
+  async relay(address, port, listen) {
     const front = this.#open("udp4");
     const backs = new Map(); // like a NAT, one outside socket for each of the browser's
     front.on("message", (data, client) => {
@@ -70,7 +91,7 @@ export class Link {
       }
       this.up.carry(data.length, () => this.#send(backs.get(key), data, { address, port }));
     });
-    await once(front.bind(0, "127.0.0.1"), "listening");
+    await once(front.bind(listen?.port ?? 0, listen?.address ?? "127.0.0.1"), "listening");
     return front.address().port;
   }
 
@@ -78,9 +99,10 @@ export class Link {
    * Opens a loopback port that leads to a TCP port of the server. Use it only on a link without loss or rate limit.
    * @param {string} address
    * @param {number} port
+   * @param {Listen} [listen]
    * @returns {Promise<number>} the loopback port
    */
-  async proxy(address, port) {
+  async proxy(address, port, listen) {
     const pipe = (from, direction, to) => {
       from.on("data", (data) => direction.carry(data.length, () => to.write(data)));
       from.on("close", () => direction.carry(0, () => to.end()));
@@ -92,7 +114,7 @@ export class Link {
       this.up.carry(0, () => this.down.carry(0, () => pipe(client, this.up, server))); // the round trip of the handshake
     });
     this.#sockets.push(front);
-    await once(front.listen(0, "127.0.0.1"), "listening");
+    await once(front.listen(listen?.port ?? 0, listen?.address ?? "127.0.0.1"), "listening");
     return front.address().port;
   }
 

@@ -4,13 +4,15 @@
 
 const connections = [];
 const frames = [];
+const relayAddress = new URLSearchParams(location.search).get("relay") ?? "127.0.0.1";
+const receivers = {};
 let room;
 
 /** Returns the candidate with the relay's address, or null for one that the relay cannot carry. */
 async function relayed(candidate) {
   const fields = candidate.split(" ");
   if (fields[2]?.toLowerCase() !== "udp") return null;
-  fields.splice(4, 2, "127.0.0.1", await relayPort(fields[4], Number(fields[5])));
+  fields.splice(4, 2, relayAddress, await relayPort(fields[4], Number(fields[5])));
   return fields.join(" ");
 }
 
@@ -47,11 +49,33 @@ window.RTCPeerConnection = class extends RTCPeerConnection {
 
 const withoutCandidates = ({ type, sdp }) => ({ type, sdp: sdp.replace(/^a=candidate:.*\r\n/gm, "") });
 
-async function recordFrames(track) {
-  for await (const frame of new MediaStreamTrackProcessor({ track, maxBufferSize: 10 }).readable) {
-    frames.push({ at: Date.now(), height: frame.displayHeight });
-    frame.close();
-  }
+function play(track) {
+  receivers[track.kind] = track.receiver;
+  const element = document.body.appendChild(track.attach());
+  if (track.kind !== "video") return;
+  element.width = 160; // compositing in software is expensive
+  element.requestVideoFrameCallback(function rendered(_, { presentationTime, height }) {
+    frames.push({ at: performance.timeOrigin + presentationTime, height });
+    element.requestVideoFrameCallback(rendered);
+  });
+}
+
+/** Firefox cannot read its fake camera from a file. */
+function drawCamera({ width, height, frameRate }) {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height });
+  const g = canvas.getContext("2d", { alpha: false });
+  let n = 0;
+  setInterval(() => {
+    for (const end = n + 60; n < end; n++) {
+      g.fillStyle = `hsl(${(n * 47) % 360} 40% ${30 + (n % 41)}%)`;
+      g.fillRect((n * 131) % (width - 1), (n * 71) % (height - 1), 21, 21);
+    }
+  }, 1000 / frameRate);
+  const [camera] = canvas.captureStream().getTracks();
+  camera.getSettings = () => ({ width, height, frameRate });
+  camera.applyConstraints = async () => {};
+  const getUserMedia = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+  navigator.mediaDevices.getUserMedia = async ({ audio }) => new MediaStream([camera, ...(await getUserMedia({ audio })).getTracks()]);
 }
 
 const statsTypes = ["inbound-rtp", "outbound-rtp", "remote-inbound-rtp"];
@@ -60,20 +84,23 @@ window.participant = {
   /** Returns the duration of Room.connect in milliseconds. */
   async join(url, token, options) {
     room = new LivekitClient.Room({ dynacast: true, ...options });
-    room.on("trackSubscribed", (track) => (track.kind === "video" ? recordFrames(track.mediaStreamTrack) : track.attach()));
+    room.on("trackSubscribed", play);
     const start = performance.now();
     await room.connect(url, token);
     return performance.now() - start;
   },
 
+  drawCamera,
+
   publish: () => room.localParticipant.enableCameraAndMicrophone(),
 
   leave: () => room.disconnect(),
 
-  /** The frames decoded since the last call, and the current statistics; as JSON, which is cheapest to pass out of the page. */
+  /** The frames rendered since the last call, and the current statistics; as JSON, which is cheapest to pass out of the page. */
   async sample() {
     const reports = await Promise.all(connections.filter((c) => c.connectionState !== "closed").map((c) => c.getStats()));
     const stats = reports.flatMap((r) => [...r.values()]).filter((s) => statsTypes.includes(s.type) || s.nominated);
-    return JSON.stringify({ frames: frames.splice(0), at: Date.now(), stats });
+    const played = Object.fromEntries(Object.entries(receivers).map(([kind, r]) => [kind, r.getSynchronizationSources()[0]]));
+    return JSON.stringify({ frames: frames.splice(0), at: Date.now(), stats, played });
   },
 };
