@@ -10,8 +10,8 @@ import (
 // Queue moves the work of some sinks to another goroutine. A packet is added once for all of a track's sinks that share
 // the queue.
 type Queue interface {
-	// Add queues a delivery, or returns false if the queue is full. It must not block. Deliveries must be run one at a
-	// time, in the order in which they were added.
+	// Add queues a delivery, or returns false if the queue is full. It must not block. The deliveries of a track must be
+	// run one at a time, in the order in which they were added.
 	Add(Delivery) bool
 }
 
@@ -20,6 +20,21 @@ type Delivery struct {
 	track *Track
 	taps  []*Tap
 	p     *relay.Packet
+	since int64
+}
+
+// Kind returns whether the packet is audio or video.
+func (d Delivery) Kind() relay.Kind { return d.track.kind }
+
+// Since returns when the packet arrived at the node, or when it was replayed.
+func (d Delivery) Since() int64 { return d.since }
+
+// Sinks returns the maximum number of sinks that receive the packet.
+func (d Delivery) Sinks() int { return len(d.taps) }
+
+// SameFrame reports whether two packets belong to one frame. Neither delivery may have been run.
+func (d Delivery) SameFrame(other Delivery) bool {
+	return d.track == other.track && d.p.Timestamp == other.p.Timestamp
 }
 
 // Run pushes the packet to the sinks that still receive its layer. It must be called at most once.
@@ -59,20 +74,20 @@ func (t *Track) fanOut(p *relay.Packet) (wanted bool) {
 	for _, g := range *t.groups.Load() {
 		if g.gets.Load()&layerOf(p) != 0 {
 			wanted = true
-			t.dispatch(g.queue, g.taps, p)
+			t.dispatch(g.queue, g.taps, p, p.Arrived)
 		}
 	}
 	return wanted
 }
 
 // dispatch passes p to taps that share q, which may be nil.
-func (t *Track) dispatch(q Queue, taps []*Tap, p *relay.Packet) {
+func (t *Track) dispatch(q Queue, taps []*Tap, p *relay.Packet, since int64) {
 	if q == nil {
 		t.push(taps, p)
 		return
 	}
 	p.Retain()
-	if !q.Add(Delivery{t, taps, p}) {
+	if !q.Add(Delivery{t, taps, p, since}) {
 		p.Release()
 		t.drops.Add(relay.DropQueueFull)
 	}

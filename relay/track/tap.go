@@ -143,7 +143,7 @@ func (tap *Tap) replay(e *encoding, now int64) bool {
 	only := []*Tap{tap}
 	for _, p := range packets {
 		if tap.gets.Load()&layerOf(p) != 0 {
-			tap.track.dispatch(tap.queue, only, p)
+			tap.track.dispatch(tap.queue, only, p, now)
 		}
 		p.Release()
 	}

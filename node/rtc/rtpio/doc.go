@@ -10,6 +10,9 @@
 // kernel steers each client's datagrams to the socket of its loop (udp.Port). A track passes each packet once to every
 // shard that has subscribers (track.Queue), whichever goroutine received it.
 //
+// A loop that falls behind reads its socket and forwards audio first, and lets video wait (backlog.go). It measures how
+// far it is behind (pressure.go), so that the node can shed video.
+//
 // A client's media is accepted from any address that has sent an authenticated packet. The first packet from an address
 // goes through ICE, which identifies the likely client from its connectivity checks. Later packets are matched to the
 // client by source address.

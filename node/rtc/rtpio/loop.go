@@ -22,36 +22,56 @@ type loop struct {
 	asleep atomic.Bool  // the loop is waiting, and only wakes up for new work if it is notified
 	busy   atomic.Int64 // total time spent in turns
 	pace   pace
+	lag    lagMeter
 }
 
 func (l *loop) run() {
-	s, in := l.server, make([]udp.Datagram, readBatchSize)
-	for more := false; ; {
-		if !more && l.wait() != nil {
+	s, buffer := l.server, make([]udp.Datagram, readBatchSize)
+	for behind := false; ; {
+		if !behind && l.wait() != nil {
 			return
 		}
-		start, packets := s.now(), 0
-		for range maxTurnReads {
-			n, again, err := l.queue.Poll(in)
-			if err != nil {
-				return
-			}
-			for i := range in[:n] {
-				s.take(&in[i])
-			}
-			if packets, more = packets+n, again; !more {
-				break
-			}
+		l.lag.working.Store(true)
+		start := s.now()
+		in, err := l.read(buffer, start)
+		if err != nil {
+			return
 		}
-		active := int(s.active.Load())
+		hurry := in.more && !in.flooded() // audio is waiting in the socket
+		active, packets, oldest := int(s.active.Load()), in.count, int64(Never)
 		for i := l.index; l.index < active && i < len(s.shards); i += active {
-			packets += s.shards[i].run(start)
+			sent, since := s.shards[i].run(start, hurry)
+			packets, oldest = packets+sent, min(oldest, since)
 		}
-		end := s.now()
+		end, due := s.now(), in.first
+		if l.pace.ticking {
+			due = l.pace.next
+		}
+		behind = in.more || oldest != Never
+		l.lag.turn(min(due, start), end, in.wait(oldest, end))
+		l.lag.working.Store(behind)
 		l.busy.Add(end - start)
 		l.pace.turn(start, packets, active)
 		s.balance(end)
 	}
+}
+
+// read handles the datagrams of one turn.
+func (l *loop) read(buffer []udp.Datagram, now int64) (intake, error) {
+	in := intake{first: now, last: now}
+	for range maxTurnReads {
+		n, more, err := l.queue.Poll(buffer)
+		if err != nil {
+			return in, err
+		}
+		for i := range buffer[:n] {
+			in.add(l.server.take(&buffer[i]), buffer[i].At)
+		}
+		if in.more = more; !more {
+			break
+		}
+	}
+	return in, nil
 }
 
 // wait waits until the next turn is due.

@@ -15,6 +15,8 @@ type sender struct {
 	ready  atomic.Pointer[Client] // clients with queued packets, linked by Client.next
 	busy   atomic.Bool            // a goroutine is flushing
 	sent   atomic.Int64           // packets since the shard last ran
+
+	packets, bytes atomic.Uint64 // since the last call of Server.Pressure
 }
 
 // End unlocks the outbox that Begin locked, and makes sure that it will be flushed.
@@ -44,6 +46,7 @@ type batch struct {
 	messages []udp.Message
 	chunks   []*chunk
 	packets  int
+	bytes    int
 }
 
 var batches = sync.Pool{New: func() any {
@@ -56,7 +59,9 @@ func (s *sender) flush() {
 		b := batches.Get().(*batch)
 		s.send(b)
 		s.sent.Add(int64(b.packets))
-		b.packets = 0
+		s.packets.Add(uint64(b.packets))
+		s.bytes.Add(uint64(b.bytes))
+		b.packets, b.bytes = 0, 0
 		batches.Put(b)
 		s.busy.Store(false)
 	}
@@ -89,6 +94,7 @@ func (b *batch) add(c *Client, at *chunk) {
 			at.writeEach(r)
 		}
 		b.packets += at.packets
+		b.bytes += at.n
 		b.chunks = append(b.chunks, at)
 	}
 }

@@ -72,7 +72,7 @@ func NewServer(cfg Config) *Server {
 		s.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0
 	}
 	for i, queue := range s.port.Queues {
-		shard := &shard{sender: sender{server: s, queue: queue}, byAddr: make(map[netip.AddrPort]*Client)}
+		shard := &shard{sender: sender{server: s, queue: queue}, video: backlog{quota: maxQuota}, byAddr: make(map[netip.AddrPort]*Client)}
 		shard.timers.next.Store(Never)
 		s.shards, s.loops = append(s.shards, shard), append(s.loops, &loop{server: s, index: i, queue: queue})
 	}
@@ -101,16 +101,18 @@ func (s *Server) Close() error {
 // shardOf returns the shard whose loop reads the datagrams from an address.
 func (s *Server) shardOf(a netip.AddrPort) *shard { return s.shards[udp.Slot(a, len(s.shards))] }
 
-// take passes a datagram to the client registered for its source address, or otherwise to Config.Other.
-func (s *Server) take(d *udp.Datagram) {
+// take passes a datagram to the client registered for its source address, and returns that client. Any other datagram
+// goes to Config.Other.
+func (s *Server) take(d *udp.Datagram) *Client {
 	if IsMedia(d.B) {
 		if c := s.shardOf(d.From).clientAt(d.From); c != nil && c.takeDirect(d) {
-			return
+			return c
 		}
 	}
 	if s.other != nil {
 		s.other(d)
 	}
+	return nil
 }
 
 // IsMedia reports whether a datagram is RTP or RTCP (RFC 7983 section 7).

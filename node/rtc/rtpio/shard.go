@@ -5,11 +5,12 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"maille/relay"
 	"maille/relay/track"
 )
 
 // maxDeliveries limits the packets that wait for a shard. A loop that is this far behind, about a second of work, cannot
-// catch up in time, and further packets are dropped.
+// catch up in time, and further packets are dropped. Video in the backlog does not count against audio.
 const maxDeliveries = 1 << 15
 
 // shard holds the pending work of a fixed share of the clients: packets to forward, timed jobs and packets to send. One
@@ -20,6 +21,7 @@ type shard struct {
 	sender  sender
 	timers  timers
 	batch   []track.Delivery // guarded by running
+	video   backlog
 
 	queued     atomic.Bool // deliveries is not empty
 	mu         sync.Mutex  // guards deliveries
@@ -31,9 +33,13 @@ type shard struct {
 
 // Add implements track.Queue.
 func (s *shard) Add(d track.Delivery) bool {
+	limit := maxDeliveries
+	if d.Kind() == relay.Video {
+		limit -= int(s.video.length.Load())
+	}
 	s.mu.Lock()
 	n := len(s.deliveries)
-	if n < maxDeliveries {
+	if n < limit {
 		s.deliveries = append(s.deliveries, d)
 	}
 	if n == 0 {
@@ -43,19 +49,22 @@ func (s *shard) Add(d track.Delivery) bool {
 	if n == 0 {
 		s.notify()
 	}
-	return n < maxDeliveries
+	return n < limit
 }
 
 // notify makes sure that the shard's loop notices work that has just been added.
 func (s *shard) notify() { s.loop.Load().notify() }
 
 // pending reports whether packets are waiting to be forwarded or sent.
-func (s *shard) pending() bool { return s.queued.Load() || s.sender.ready.Load() != nil }
+func (s *shard) pending() bool {
+	return s.queued.Load() || s.sender.ready.Load() != nil || s.video.length.Load() > 0
+}
 
-// run does the work that is due, and returns the number of packets sent.
-func (s *shard) run(now int64) (sent int) {
+// run does the work that is due, and returns the number of packets sent and backlog.oldest. With hurry, it forwards as
+// little video as possible.
+func (s *shard) run(now int64, hurry bool) (sent int, oldest int64) {
 	if !s.pending() && s.timers.next.Load() > now || !s.running.TryLock() {
-		return 0
+		return 0, Never
 	}
 	defer s.running.Unlock()
 	s.timers.run(now)
@@ -65,12 +74,25 @@ func (s *shard) run(now int64) (sent int) {
 		s.queued.Store(false)
 		s.mu.Unlock()
 		for _, d := range s.batch {
-			d.Run()
+			if d.Kind() == relay.Video {
+				s.video.queue.Push(d)
+			} else {
+				d.Run()
+			}
 		}
 		clear(s.batch)
 	}
+	clock, quota := s.sender.server.now, s.video.quota
+	if hurry {
+		quota = minQuota
+	}
+	start := clock()
+	used := s.video.forward(quota)
 	s.sender.flush()
-	return int(s.sender.sent.Swap(0))
+	if used >= minQuota && !hurry {
+		s.video.adapt(used, clock()-start)
+	}
+	return int(s.sender.sent.Swap(0)), s.video.oldest()
 }
 
 // clientAt returns the client that sends from an address, or nil.
