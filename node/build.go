@@ -183,7 +183,7 @@ func (b *builder) buildCore() (err error) {
 	}
 	b.keep(reports)
 
-	media, err := openMediaPorts(o, addresses, refused, b.faults, b.log)
+	media, err := openMediaPorts(o, addresses, refused, b.faults, &b.gate, b.log)
 	if err != nil {
 		return err
 	}
@@ -238,6 +238,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
+		Pressure: b.engine.Media().Pressure, PacketWait: o.PacketWait,
 		Media: b.engine.Media().Load, Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
 	})
 	d.Problems(n.telemetry.Problems)

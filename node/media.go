@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maille/node/guard"
+	"maille/node/overload"
 	"maille/node/rtc"
 	"maille/relay/fault"
 )
@@ -33,7 +34,7 @@ type mediaPorts struct {
 	wg         sync.WaitGroup
 }
 
-func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, faults *fault.Monitor, log *slog.Logger) (*mediaPorts, error) {
+func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, faults *fault.Monitor, gate *overload.Gate, log *slog.Logger) (*mediaPorts, error) {
 	cfg := o.Config
 	addr := cfg.BindAddr
 	if cfg.Dev { // listen on all addresses, because some browsers gather no ICE candidates on loopback
@@ -52,7 +53,7 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, f
 	m := &mediaPorts{opts: o, log: log, faults: faults, advertised: advertised}
 	m.engine, err = rtc.NewEngine(rtc.Config{
 		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(),
-		Log: log, Refused: refused, Faults: faults,
+		Log: log, Refused: refused, Faults: faults, Overload: gate,
 	})
 	if err != nil {
 		_ = udp.Close() // NewEngine may have closed the sockets already

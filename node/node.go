@@ -46,6 +46,9 @@ type Options struct {
 	// CPU returns this node's CPU usage, from 0 to 1. If it is nil, the CPU and memory usage of the process and its
 	// children is measured.
 	CPU func() float64
+	// PacketWait simulates CPU starvation in tests. It replaces the measured time that packets wait for the CPU, which
+	// decides whether the node sheds video.
+	PacketWait func() time.Duration
 	// ClockOffset simulates clock skew in tests. It shifts the time of sessions, tokens, placement, webhooks and the
 	// versions of stored entries.
 	ClockOffset time.Duration

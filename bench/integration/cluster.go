@@ -60,11 +60,13 @@ type Member struct {
 	CertsDir     string // the configured certificate directory, initially empty
 	// CPU is the CPU usage that the node reports, in percent. It is simulated because real CPU time is unrelated to
 	// virtual time.
-	CPU     atomic.Int32
-	options node.Options
-	killed  atomic.Bool
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
+	CPU atomic.Int32
+	// PacketWait is how long the node believes that packets wait for its CPU, in nanoseconds.
+	PacketWait atomic.Int64
+	options    node.Options
+	killed     atomic.Bool
+	cancel     context.CancelFunc
+	wg         sync.WaitGroup
 }
 
 // Start starts a node for each name ("paris", or "paris/2" for a second node in a region), with the given one-way
@@ -140,7 +142,8 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	check(c.t, err)
 	o := node.Options{
 		Config: cfg, Identity: id, Net: process{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()}, Log: logger(),
-		CPU: func() float64 { return float64(m.CPU.Load()) / 100 },
+		CPU:        func() float64 { return float64(m.CPU.Load()) / 100 },
+		PacketWait: func() time.Duration { return time.Duration(m.PacketWait.Load()) },
 	}
 	c.change(&o)
 	o.Log = slog.New(panicWatch{o.Log.Handler(), c})

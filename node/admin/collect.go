@@ -70,6 +70,7 @@ func (c *collector) add(node string, report *adminpb.StatusResponse, err error) 
 			m.DiskFree, m.DiskError = own.DiskFree, own.DiskError
 			m.Settings, m.KeyConflicts = own.Settings, own.KeyConflicts
 			m.ExampleKeys, m.ShortKeys = own.ExampleKeys, own.ShortKeys
+			m.Shedding, m.SheddingCause = own.Shedding, own.SheddingCause
 		}
 	}
 	for _, r := range report.GetRooms() {

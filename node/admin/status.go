@@ -81,6 +81,8 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 			status.DiskFree, status.DiskError = s.cfg.Telemetry.Disk()
 			status.Settings, status.KeyConflicts = s.cfg.Keyring.Fingerprints()
 			status.ExampleKeys, status.ShortKeys = s.weakKeys()
+			shed := s.cfg.Overload.Shedding()
+			status.Shedding, status.SheddingCause = shed.Level.String(), shed.Cause.String()
 		}
 		out.Nodes = append(out.Nodes, status)
 	}

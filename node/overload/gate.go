@@ -1,4 +1,5 @@
-// Package overload decides which new work an overloaded node refuses, so that running meetings keep their quality.
+// Package overload decides which new work an overloaded node refuses, so that running meetings keep their quality, and
+// which video it sheds if that is not enough.
 package overload
 
 import (
@@ -31,8 +32,9 @@ func (w Work) RefusedAt(l view.Overload) bool { return uint8(l) > uint8(w) }
 
 // Gate holds the current overload level of a node. The zero value and a nil *Gate admit everything.
 type Gate struct {
-	level   atomic.Uint32
-	refused [numWork]atomic.Uint64
+	level    atomic.Uint32
+	shedding atomic.Uint32
+	refused  [numWork]atomic.Uint64
 }
 
 func (g *Gate) Set(l view.Overload) { g.level.Store(uint32(l)) }

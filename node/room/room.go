@@ -248,6 +248,7 @@ func (p *Participant) tick() {
 	if p.conn != nil {
 		p.publisher.TellKnown()
 		p.publisher.RestartProbe()
+		p.publisher.FollowShedding()
 	}
 	p.publisher.NoteStreams()
 	if p.conn != nil && p.tokenUnchecked {

@@ -185,6 +185,7 @@ func (p *Peer) updateAllocation(now int64) {
 	var again bool
 	locked(&c.mu, func() {
 		sender.Tick(now, c.bytes.Load())
+		c.checkpoint.Tick(sender, now, p.engine.shedding())
 		c.pacer.set(sender.Pace(now))
 		c.updateRate(now)
 		again = c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.allocatedAt > allocateInterval
@@ -218,6 +219,7 @@ func (p *Peer) allocate(now int64) {
 			c.tracks, c.out = append(c.tracks, t), append(c.out, allocate.Choice{})
 		}
 	}
+	c.oneVideo.Store(len(wanting) == 1)
 	// Each layer switch costs a keyframe, so intermediate layers are skipped while probes keep raising the estimate.
 	demand := allocate.Demand(c.tracks)
 	climbing := sender.Climbing(now) && c.budget < demand
@@ -234,7 +236,7 @@ func (p *Peer) allocate(now int64) {
 		if choice == c.tracks[i].Want {
 			choice = allLayers // lift the limit, in case the client requests a higher layer before the next allocation
 		}
-		s.grant(choice, abrupt, sender.Silent(), now)
+		s.grant(choice, abrupt, sender.Silent() || p.engine.shedding(), now)
 	}
 }
 
@@ -263,8 +265,8 @@ func (s *Subscriber) allocatorTrack(now int64) (allocate.Track, bool) {
 	}, true
 }
 
-// grant applies the allocator's choice. A downgrade made while the client sends no feedback does not delay the next
-// upgrade.
+// grant applies the allocator's choice. A downgrade made while the client sends no feedback, or while the node is
+// overloaded, does not delay the next upgrade.
 func (s *Subscriber) grant(choice allocate.Choice, abrupt, silent bool, now int64) {
 	if s.applyChoice(choice, abrupt, silent, now) {
 		s.refresh()
@@ -296,16 +298,16 @@ func (s *Subscriber) applyChoice(choice allocate.Choice, abrupt, silent bool, no
 	return true
 }
 
-// notifyHeld notifies the handler when the video is paused or resumed because of bandwidth. The caller holds mu.
+// notifyHeld notifies the handler when the node pauses or resumes the video. The caller holds mu.
 func (s *Subscriber) notifyHeld() {
 	a := &s.allocation
-	if a.held == !s.out.granted.On || a.notifying {
+	if a.held == s.out.held() || a.notifying {
 		return
 	}
 	a.notifying = true
 	s.peer.post(func() {
 		s.mu.Lock()
-		held := !s.out.granted.On
+		held := s.out.held()
 		changed := held != a.held && !s.ended
 		a.held, a.notifying = held, false
 		s.mu.Unlock()

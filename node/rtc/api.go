@@ -88,7 +88,7 @@ type Handler interface {
 	// its relay track, not the track's SID. Increases are reported immediately; relay/track decides when to report
 	// decreases.
 	Demand(id relay.TrackID, want relay.LayerSet)
-	// Stream reports whether a subscribed video is paused for lack of bandwidth.
+	// Stream reports whether a subscribed video is paused for lack of bandwidth, or because the node is overloaded.
 	Stream(sid relay.TrackID, held bool)
 	// Data delivers a message from the client; the handler owns the bytes. A slow handler applies backpressure to the
 	// client's channel. Data track packets bypass the event queue: they are delivered from their channel's own

@@ -120,7 +120,7 @@ func (s *Subscriber) timerPending(now int64) bool {
 	case !s.out.video || s.out.requested.Paused:
 		return false
 	}
-	// A video that bandwidth limits waits for the allocator. Otherwise its layer selector looks for a fallback and
-	// repeats keyframe requests, until the whole track has been silent for longPause.
-	return s.out.granted != allLayers || now-s.wokenAt <= longPause
+	// A video that bandwidth or overload limits waits for the limit to end. Otherwise its layer selector looks for a
+	// fallback and repeats keyframe requests, until the whole track has been silent for longPause.
+	return s.out.granted != allLayers || s.out.ceiling != allLayers || now-s.wokenAt <= longPause
 }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"maille/node/guard"
+	"maille/node/overload"
 	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
@@ -40,6 +41,8 @@ type Config struct {
 	Refused *guard.Counts
 	// Faults recovers the panics of peers. It may be nil.
 	Faults *fault.Monitor
+	// Overload says what the node sheds. It may be nil.
+	Overload *overload.Gate
 	// Shards and AllLoops are the fields of rtpio.Config.
 	Shards   int
 	AllLoops bool
@@ -52,6 +55,7 @@ type Engine struct {
 	log       *slog.Logger
 	refused   *guard.Counts
 	faults    *fault.Monitor
+	overload  *overload.Gate
 	admission admission
 	pionLog   logger
 	cert      *certificate
@@ -66,6 +70,7 @@ type Engine struct {
 
 func NewEngine(cfg Config) (*Engine, error) {
 	e := &Engine{now: cfg.Now, log: cfg.Log, pionLog: logger{log: cfg.Log}, refused: cfg.Refused, faults: cfg.Faults, peers: make(map[*Peer]struct{})}
+	e.overload = cfg.Overload
 	e.admission.refused, e.admission.closed = cfg.Refused, make(chan struct{})
 	if e.now == nil {
 		e.now = relay.Now

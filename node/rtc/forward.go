@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 
+	"maille/node/overload"
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/audio"
@@ -35,13 +36,15 @@ type forwarder struct {
 	frames    frames
 	requested layer.Want      // the layers that the client requested
 	granted   allocate.Choice // the video layers that the bandwidth allows
-	want      layer.Want      // requested, limited by granted
+	ceiling   allocate.Choice // the video layers that the node's load allows
+	shed      overload.Shed   // the level that ceiling was derived from
+	want      layer.Want      // requested, limited by granted and ceiling
 	last      int64           // arrival time of the last forwarded packet; set to never initially and while audio is paused
 }
 
 func newForwarder(d Down, now int64) forwarder {
 	f := forwarder{codec: codec.Of(d.Mime), last: never, granted: allLayers, requested: clientRequest(d.MaxSpatial, d.MaxTemporal, d.Paused)}
-	f.want = f.requested
+	f.want, f.ceiling = f.requested, allLayers
 	history := audioHistory
 	if d.Kind == relay.Video {
 		f.video, history = true, videoHistory
@@ -99,7 +102,8 @@ func (f *forwarder) apply(now int64) {
 		return
 	}
 	f.want.Spatial, f.want.Temporal = min(f.requested.Spatial, f.granted.Spatial), min(f.requested.Temporal, f.granted.Temporal)
-	f.want.Paused = f.requested.Paused || !f.granted.On
+	f.want.Spatial, f.want.Temporal = min(f.want.Spatial, f.ceiling.Spatial), min(f.want.Temporal, f.ceiling.Temporal)
+	f.want.Paused = f.requested.Paused || f.held()
 	switch {
 	case f.selector != nil:
 		f.selector.Want(f.want, now)

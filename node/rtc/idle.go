@@ -12,6 +12,7 @@ type activeState struct {
 	repair       leaky.Bucket // retransmission budget in bytes; refills as bytes are sent, see resend
 	pending      pendingList
 	recentlySent recentSends
+	keyframeAt   int64 // arrival time of the latest keyframe that was sent
 
 	reported int64         // when the last sender report was sent
 	reports  [4]sentReport // the most recent sender reports

@@ -35,6 +35,7 @@ type pathToClient struct {
 	sender       atomic.Pointer[bwe.Sender]
 	pacer        pacer
 	short        atomic.Bool   // some video is sent at a lower quality than the client requested
+	oneVideo     atomic.Bool   // the client watches a single video
 	dirty        atomic.Bool   // something changed since the last allocation
 	copies       atomic.Int32  // see bwe.Sender.Copies; 0 before the first report
 	protect      atomic.Bool   // the path is lossy and has spare bandwidth; see protectFrame
@@ -45,6 +46,7 @@ type pathToClient struct {
 	replays  leaky.Bucket // bytes replayed recently; see allowReplay
 
 	mu          sync.Mutex // guards the fields below and *sender, except its History; taken before Subscriber.mu
+	checkpoint  bwe.Checkpoint
 	allocator   allocate.Allocator
 	tracks      []allocate.Track
 	out         []allocate.Choice
@@ -135,6 +137,10 @@ func (p *Peer) transportFeedback(report []byte) {
 		climbing = sender.Climbing(now)
 		c.copies.Store(int32(sender.Copies()))
 		c.protect.Store(sender.Lossy() && c.missing == 0 && c.rate < budget)
+		if p.engine.shedding() {
+			c.copies.Store(1)
+			c.protect.Store(false)
+		}
 	})
 	if changed {
 		p.allocate(now)
@@ -257,7 +263,7 @@ func (p *Peer) startProbe(now int64) {
 	}
 	sender := c.sender.Load()
 	padder, later := p.padder(now)
-	if padder == nil {
+	if padder == nil || p.engine.shedding() {
 		if !later {
 			sender.Assume(now, c.missing)
 		}

@@ -97,7 +97,7 @@ func (s *Subscriber) outdated(seq uint16) bool { return relay.ExtendSeq(s.newest
 
 // resend retransmits p as seq, with redundant copies unless the budget is nearly spent. The caller holds mu.
 func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int, now int64) {
-	size, sent := float64(len(p.Payload)), int64(s.bytes.Load())
+	size, sent := s.repairCost(p), int64(s.bytes.Load())
 	if !s.state().repair.Take(size, sent, repairRate, repairBurst) {
 		s.drops.Add(relay.DropShed)
 		return

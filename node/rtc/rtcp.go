@@ -225,7 +225,7 @@ func (s *Subscriber) storeReport(r *rtcp.ReceptionReport, now int64) (before, la
 func (s *Subscriber) requestKeyframe() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if spatial, ok := s.out.encoding(); ok && s.tap != nil && s.down.Kind == relay.Video {
+	if spatial, ok := s.out.encoding(); ok && s.tap != nil && s.down.Kind == relay.Video && !s.shedsKeyframe() {
 		s.tap.Keyframe(spatial)
 	}
 }

@@ -85,6 +85,9 @@ func (s *Subscriber) Push(p *relay.Packet) {
 		return
 	}
 	s.wake(p.Arrived)
+	if s.peer.ShedLevel() > s.out.shed { // layers return with the next tick, which spreads their keyframes
+		s.followShedding(p.Arrived)
+	}
 	o, why, ok, pad, marker := s.out.pass(p)
 	switch {
 	case ok:
@@ -92,7 +95,7 @@ func (s *Subscriber) Push(p *relay.Packet) {
 		// With SVC, a frame starts with its lowest spatial layer.
 		key := p.Keyframe && p.FrameStart && p.Spatial == p.Encoding && seq > s.newest
 		if key {
-			s.key = seq
+			s.key, s.state().keyframeAt = seq, p.Arrived
 		}
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: marker, key: key})
 		s.noteSent(p, o)

@@ -135,6 +135,7 @@ func (s *Subscriber) refresh() {
 	var keyframe, shown bool
 	locked(&s.mu, func() {
 		s.wake(now)
+		s.followShedding(now)
 		s.out.live(s.track.Live(), now)
 		if tap = s.tap; tap == nil {
 			return
@@ -154,7 +155,8 @@ func (s *Subscriber) replay(tap *track.Tap, wanted uint8, now int64) bool {
 	for layer := int(wanted); layer >= 0; layer-- {
 		encoding := uint8(layer)
 		smallest := layer == 0 || tap.Behind(encoding-1) == 0
-		if !s.peer.path.allowReplay(float64(tap.Behind(encoding)), smallest, now) {
+		bytes := float64(tap.Behind(encoding))
+		if bytes > smallReplay && s.peer.engine.shedding() || !s.peer.path.allowReplay(bytes, smallest, now) {
 			continue
 		}
 		if encoding < wanted {
@@ -212,6 +214,7 @@ func (s *Subscriber) updateTrack(now int64) {
 
 // tick runs the subscriber's timers, which must advance even while no packets arrive. The caller holds mu.
 func (s *Subscriber) tick(now int64) {
+	s.followShedding(now)
 	s.out.live(relay.NoLayers, now)
 	s.releaseIfIdle(now)
 	s.sendSilent(now)

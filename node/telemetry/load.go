@@ -27,10 +27,7 @@ func (s *Service) reportLoad() {
 	sockets := socketLog{log: s.cfg.Log}
 	var detector overload.Detector
 	before, at := s.mediaBytes(), time.Now()
-	load := view.Load{CPU: sample(at).CPU, Bandwidth: float64(s.cfg.Config.BandwidthMbit) * mbit}
-	if load.Bandwidth == 0 {
-		load.Bandwidth = interfaceSpeed("/sys/class/net")
-	}
+	load := view.Load{CPU: sample(at).CPU, Bandwidth: s.bandwidth()}
 	for {
 		select {
 		case <-s.ctx.Done():

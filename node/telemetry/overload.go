@@ -102,7 +102,7 @@ func (s *Service) describe(p pressure) string {
 
 // Problems reports overload, reached limits and recent panics to maille status.
 func (s *Service) Problems() (out []*adminpb.Problem) {
-	node := s.cfg.Config.Name
+	node, out := s.cfg.Config.Name, s.shedProblems()
 	if p := s.pressure.Load(); p.level != view.AcceptsAll {
 		out = append(out, &adminpb.Problem{
 			Urgent: p.level >= view.RefusesRooms, Node: node, Text: s.describe(*p), Next: "add a node to its region, or give it more CPU or memory",

@@ -14,6 +14,7 @@ import (
 	"maille/node/config"
 	"maille/node/overload"
 	"maille/node/room"
+	"maille/node/rtc/rtpio"
 	"maille/node/telemetry/metrics"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -28,9 +29,12 @@ type Config struct {
 	// Sources supplies the metrics of the node's other components. New adds the sources for rooms, links, Raft and
 	// gossip.
 	Sources metrics.Sources
-	// CPU and SetMemoryLimit are the fields of node.Options.
+	// CPU, PacketWait and SetMemoryLimit are the fields of node.Options.
 	CPU            func() float64
+	PacketWait     func() time.Duration
 	SetMemoryLimit func(bytes int64)
+	// Pressure is rtpio.Server.Pressure.
+	Pressure func() (rtpio.Pressure, bool)
 	// Media reports the utilisation of the busiest media shard, and the number of loops that run the shards.
 	Media    func() (busiest float64, loops int)
 	Log      *slog.Logger
@@ -48,6 +52,7 @@ type Service struct {
 	disk          disk
 	rooms         atomic.Pointer[metrics.Rooms]
 	pressure      atomic.Pointer[pressure]
+	shed          shedStats
 	leaderChanges atomic.Uint64
 	gatheredAt    atomic.Int64    // Unix nanoseconds; 0 until the first gather
 	ctx           context.Context // canceled by Close
@@ -69,7 +74,7 @@ func New(cfg Config) *Service {
 		p := s.pressure.Load()
 		shard, loops := cfg.Media()
 		return metrics.Load{
-			Shard: shard, Loops: loops,
+			Shard: shard, Loops: loops, Shed: s.shedMetrics(),
 			CPU: p.CPU, Memory: p.Memory, Level: max(p.level, cfg.Overload.Level()), Refused: cfg.Overload.Refused(),
 			Encoders: cfg.Encoders.InUse(), EncoderLimit: cfg.Encoders.Limit(),
 		}
@@ -86,6 +91,7 @@ func New(cfg Config) *Service {
 // Start starts the background measurements, which run until Close is called.
 func (s *Service) Start() {
 	s.cfg.Faults.Loop(s.ctx, &s.wg, "load report", s.reportLoad)
+	s.cfg.Faults.Loop(s.ctx, &s.wg, "load shedding", s.controlShedding)
 	s.cfg.Faults.Loop(s.ctx, &s.wg, "leader watch", s.watchLeader)
 }
 

@@ -1750,6 +1750,10 @@ type NodeStatus struct {
 	KeyConflicts  []string          `protobuf:"bytes,23,rep,name=key_conflicts,json=keyConflicts,proto3" json:"key_conflicts,omitempty"`                                               // conflicts between node.yaml and keys changed by admin commands
 	ShortKeys     []string          `protobuf:"bytes,24,rep,name=short_keys,json=shortKeys,proto3" json:"short_keys,omitempty"`                                                        // valid API keys whose secret is short enough to be guessed
 	ExampleKeys   []string          `protobuf:"bytes,25,rep,name=example_keys,json=exampleKeys,proto3" json:"example_keys,omitempty"`                                                  // valid API keys whose secret is printed in the documentation
+	// What the overloaded node sheds: repairs, frame_rate, resolution, thumbnail_motion, thumbnails,
+	// main_quality or video. Each includes those before it. Empty if the node sheds nothing.
+	Shedding      string `protobuf:"bytes,26,opt,name=shedding,proto3" json:"shedding,omitempty"`
+	SheddingCause string `protobuf:"bytes,27,opt,name=shedding_cause,json=sheddingCause,proto3" json:"shedding_cause,omitempty"` // cpu or bandwidth
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1957,6 +1961,20 @@ func (x *NodeStatus) GetExampleKeys() []string {
 		return x.ExampleKeys
 	}
 	return nil
+}
+
+func (x *NodeStatus) GetShedding() string {
+	if x != nil {
+		return x.Shedding
+	}
+	return ""
+}
+
+func (x *NodeStatus) GetSheddingCause() string {
+	if x != nil {
+		return x.SheddingCause
+	}
+	return ""
 }
 
 type RoomStatus struct {
@@ -3068,7 +3086,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\tR\x04next\x12\x12\n" +
 	"\x04kind\x18\x05 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04link\x18\x06 \x03(\tR\x04link\"\x9c\x06\n" +
+	"\x04link\x18\x06 \x03(\tR\x04link\"\xdf\x06\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -3099,7 +3117,9 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\rkey_conflicts\x18\x17 \x03(\tR\fkeyConflicts\x12\x1d\n" +
 	"\n" +
 	"short_keys\x18\x18 \x03(\tR\tshortKeys\x12!\n" +
-	"\fexample_keys\x18\x19 \x03(\tR\vexampleKeys\x1a;\n" +
+	"\fexample_keys\x18\x19 \x03(\tR\vexampleKeys\x12\x1a\n" +
+	"\bshedding\x18\x1a \x01(\tR\bshedding\x12%\n" +
+	"\x0eshedding_cause\x18\x1b \x01(\tR\rsheddingCause\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +

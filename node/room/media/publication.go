@@ -28,6 +28,7 @@ type publication struct {
 	qualityUpdate  proto.Message
 	repeats        int
 	probing        int              // remaining intervals during which all layers stay enabled
+	lowestOnly     bool             // see overload.Shed.LimitsPublishers
 	resumed        bool             // taken over from another node
 	known          bool             // the client has registered the track; see TellKnown
 	qualitySent    bool             // a dynacast update has been sent; see sendQualityUpdate
@@ -141,6 +142,9 @@ func (pub *publication) subscribedQualities() *livekit.SubscribedQualityUpdate {
 		if i == 0 && pub.probing > 0 {
 			want = relay.UpTo(relay.MaxSpatial-1, 0)
 		}
+		if pub.lowestOnly && want != relay.NoLayers {
+			want = relay.Spatial(0)
+		}
 		out.SubscribedCodecs = append(out.SubscribedCodecs, &livekit.SubscribedCodec{
 			Codec: shortCodec(v.info.MimeType), Qualities: qualities(len(v.info.Layers), want),
 		})
@@ -185,11 +189,22 @@ func (p *Publisher) Demanded(id relay.TrackID, want relay.LayerSet) {
 	p.sendQualityUpdate(pub)
 }
 
+// FollowShedding limits the layers that the client publishes while the node is severely overloaded. It must be called
+// periodically.
+func (p *Publisher) FollowShedding() {
+	for sid, pub := range p.published {
+		if limited := p.peer.ShedLevel().LimitsPublishers(); limited != pub.lowestOnly {
+			pub.lowestOnly = limited
+			p.Demanded(sid, pub.variants[0].want)
+		}
+	}
+}
+
 // sendQualityUpdate sends the latest dynacast update and reports whether it did so. By default, a client sends all
 // layers of the primary codec and no backup codecs, so the first update is sent only once a different state is needed.
 func (p *Publisher) sendQualityUpdate(pub *publication) bool {
 	backup := slices.ContainsFunc(pub.variants[1:], func(v *variant) bool { return v.want != 0 })
-	if !pub.known || pub.qualityUpdate == nil || !pub.qualitySent && pub.probing > 0 && !backup {
+	if !pub.known || pub.qualityUpdate == nil || !pub.qualitySent && pub.probing > 0 && !backup && !pub.lowestOnly {
 		return false
 	}
 	pub.qualitySent = true

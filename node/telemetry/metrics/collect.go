@@ -86,6 +86,11 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	r.gauge("media_loops", float64(load.Loops), "Goroutines that run the media shards; at most one per core.")
 	r.gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")
 	r.counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
+	r.gauge("packet_wait_seconds", load.Shed.Wait.Seconds(), "Standing queueing delay of packets that wait for the CPU. The node sheds load if it stays above 0.05.")
+	r.gauge("shed_level", float64(load.Shed.Level), "What the node sheds: 0 nothing, 1 padding and repairs, 2 to 4 thumbnail quality, 5 thumbnails, 6 speaker and screen resolution, 7 all video.")
+	for cause, d := range load.Shed.Visible {
+		r.emit(prometheus.CounterValue, "shed_seconds_total", d.Seconds(), "Time at shed level 2 or higher, by the resource that was short.", []string{"cause", cause})
+	}
 	r.gauge("encoders", float64(load.Encoders), "Video encoders that are running for recordings, streams and ingresses.")
 	r.gauge("encoders_limit", float64(load.EncoderLimit), "Video encoders at which the node refuses further ones; see capacity.encoders.")
 	r.counters("api_unimplemented_total", c.APIFields(), "API calls and joins with unknown or unimplemented fields, by whether the fields were ignored or the call was refused.", "action")

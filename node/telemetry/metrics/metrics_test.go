@@ -74,8 +74,11 @@ func mesh(peers int) Sources {
 		Gossip: func() Gossip {
 			return Gossip{Members: map[string]int{"serving": peers, "draining": 1, "left": 1}, Refused: map[string]uint64{"malformed": 5}}
 		},
-		Store:     fakeStore{},
-		Load:      func() Load { return Load{CPU: 0.9, Memory: 0.25, Level: 2, Refused: new(overload.Gate).Refused()} },
+		Store: fakeStore{},
+		Load: func() Load {
+			shed := Shed{Visible: map[string]time.Duration{overload.CPU.String(): 0, overload.Bandwidth.String(): 0}}
+			return Load{CPU: 0.9, Memory: 0.25, Level: 2, Refused: new(overload.Gate).Refused(), Shed: shed}
+		},
 		APIFields: func() map[string]uint64 { return map[string]uint64{"ignored": 0, "refused": 0} },
 		Panics:    (*fault.Monitor)(nil).Counts,
 		Sessions:  func() int { return 12 },
@@ -182,7 +185,7 @@ func TestCardinality(t *testing.T) {
 	allowed := map[string]int{ // maximum number of values per label
 		"region": 1, "node": 1, "service_name": 1, "service_version": 1,
 		"domain": 2, "peer": 255, "kind": 2, "resource": 2, "work": 3, "unit": 12, "feature": 2, "direction": 2, "of": 2, "origin": 2, "where": 6, "reason": int(relay.NumDrops) + 4 + 8,
-		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2, "action": 2,
+		"outcome": len(outcomes) + 2 + 3, "state": 3, "transport": 3, "table": 2, "action": 2, "cause": 2,
 	}
 	series := func(peers int) int {
 		m := start(mesh(peers))

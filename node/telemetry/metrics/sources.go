@@ -111,6 +111,15 @@ type Load struct {
 	Refused map[string]uint64
 	// Encoders is the number of running video encoders, and EncoderLimit the number that the node admits.
 	Encoders, EncoderLimit int
+	Shed                   Shed
+}
+
+// Shed is the state of load shedding.
+type Shed struct {
+	Level int           // an overload.Shed
+	Wait  time.Duration // see overload.Sample
+	// Visible is the total time during which video layers were shed, by cause.
+	Visible map[string]time.Duration
 }
 
 // Raft is the state of Raft on a node.
