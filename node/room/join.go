@@ -363,13 +363,13 @@ func (p *Participant) release(reason livekit.DisconnectReason) {
 }
 
 // mayContinue reports whether a client that misses the end of its session may resume on a node that has missed it too.
+// It is false only if the client or the server API has ended the session, because no takeover outlasts that.
 func mayContinue(reason livekit.DisconnectReason) bool {
 	switch reason {
-	case livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.DisconnectReason_MIGRATION, livekit.DisconnectReason_STATE_MISMATCH,
-		livekit.DisconnectReason_SIGNAL_CLOSE, livekit.DisconnectReason_CONNECTION_TIMEOUT:
-		return true
+	case livekit.DisconnectReason_CLIENT_INITIATED, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.DisconnectReason_ROOM_DELETED:
+		return false
 	}
-	return false
+	return true
 }
 
 // lingerDuration is how long the old peer connections of a migrated client are kept open. Closing them too early would
