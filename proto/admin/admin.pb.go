@@ -2159,6 +2159,9 @@ type LinkStatus struct {
 	Lost            uint64                 `protobuf:"varint,20,opt,name=lost,proto3" json:"lost,omitempty"`                                                                                 // packets that never arrived, not even as a retransmission
 	Refused         map[string]uint64      `protobuf:"bytes,21,rep,name=refused,proto3" json:"refused,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // rejected track subscriptions from the peer, by reason
 	Excess          uint64                 `protobuf:"varint,22,opt,name=excess,proto3" json:"excess,omitempty"`                                                                             // retransmissions that the peer requested beyond its limit
+	FecRatio        float64                `protobuf:"fixed64,23,opt,name=fec_ratio,json=fecRatio,proto3" json:"fec_ratio,omitempty"`                                                        // parity bytes currently sent per media byte; 0 on a clean path
+	FecBytesOut     uint64                 `protobuf:"varint,24,opt,name=fec_bytes_out,json=fecBytesOut,proto3" json:"fec_bytes_out,omitempty"`                                              // the part of bytes_out that is parity
+	FecRecovered    uint64                 `protobuf:"varint,25,opt,name=fec_recovered,json=fecRecovered,proto3" json:"fec_recovered,omitempty"`                                             // datagrams from the peer that were recovered from parity
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2343,6 +2346,27 @@ func (x *LinkStatus) GetRefused() map[string]uint64 {
 func (x *LinkStatus) GetExcess() uint64 {
 	if x != nil {
 		return x.Excess
+	}
+	return 0
+}
+
+func (x *LinkStatus) GetFecRatio() float64 {
+	if x != nil {
+		return x.FecRatio
+	}
+	return 0
+}
+
+func (x *LinkStatus) GetFecBytesOut() uint64 {
+	if x != nil {
+		return x.FecBytesOut
+	}
+	return 0
+}
+
+func (x *LinkStatus) GetFecRecovered() uint64 {
+	if x != nil {
+		return x.FecRecovered
 	}
 	return 0
 }
@@ -3140,7 +3164,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\b_loudest\"7\n" +
 	"\aServing\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\x14\n" +
-	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\xab\x06\n" +
+	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\x91\a\n" +
 	"\n" +
 	"LinkStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3170,7 +3194,10 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\frepairs_late\x18\x13 \x01(\x04R\vrepairsLate\x12\x12\n" +
 	"\x04lost\x18\x14 \x01(\x04R\x04lost\x12?\n" +
 	"\arefused\x18\x15 \x03(\v2%.maille.admin.LinkStatus.RefusedEntryR\arefused\x12\x16\n" +
-	"\x06excess\x18\x16 \x01(\x04R\x06excess\x1a8\n" +
+	"\x06excess\x18\x16 \x01(\x04R\x06excess\x12\x1b\n" +
+	"\tfec_ratio\x18\x17 \x01(\x01R\bfecRatio\x12\"\n" +
+	"\rfec_bytes_out\x18\x18 \x01(\x04R\vfecBytesOut\x12#\n" +
+	"\rfec_recovered\x18\x19 \x01(\x04R\ffecRecovered\x1a8\n" +
 	"\n" +
 	"DropsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

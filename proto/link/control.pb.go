@@ -95,6 +95,8 @@ type Hello struct {
 	// The sender needs no separate media connections. Any media that it does not send as plain UDP
 	// datagrams goes in DATAGRAM frames on this connection.
 	OneConnection bool `protobuf:"varint,8,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
+	// The sender decodes forward error correction in plain UDP datagrams.
+	Fec           bool `protobuf:"varint,9,opt,name=fec,proto3" json:"fec,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,6 +187,13 @@ func (x *Hello) GetOneConnection() bool {
 	return false
 }
 
+func (x *Hello) GetFec() bool {
+	if x != nil {
+		return x.Fec
+	}
+	return false
+}
+
 // The response to a Hello of KIND_CONTROL or KIND_LANE.
 type Welcome struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -197,6 +206,8 @@ type Welcome struct {
 	Direct bool `protobuf:"varint,5,opt,name=direct,proto3" json:"direct,omitempty"`
 	// Same meaning as Hello.one_connection.
 	OneConnection bool `protobuf:"varint,6,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
+	// Same meaning as Hello.fec.
+	Fec           bool `protobuf:"varint,7,opt,name=fec,proto3" json:"fec,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,6 +280,13 @@ func (x *Welcome) GetDirect() bool {
 func (x *Welcome) GetOneConnection() bool {
 	if x != nil {
 		return x.OneConnection
+	}
+	return false
+}
+
+func (x *Welcome) GetFec() bool {
+	if x != nil {
+		return x.Fec
 	}
 	return false
 }
@@ -1179,7 +1197,7 @@ var File_link_control_proto protoreflect.FileDescriptor
 
 const file_link_control_proto_rawDesc = "" +
 	"\n" +
-	"\x12link/control.proto\x12\vmaille.link\"\xce\x02\n" +
+	"\x12link/control.proto\x12\vmaille.link\"\xe0\x02\n" +
 	"\x05Hello\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.link.Hello.KindR\x04kind\x12\x1f\n" +
 	"\vversion_min\x18\x02 \x01(\rR\n" +
@@ -1190,19 +1208,21 @@ const file_link_control_proto_rawDesc = "" +
 	"\asession\x18\x05 \x01(\x06R\asession\x12\x18\n" +
 	"\achannel\x18\x06 \x01(\tR\achannel\x12\x16\n" +
 	"\x06direct\x18\a \x01(\bR\x06direct\x12%\n" +
-	"\x0eone_connection\x18\b \x01(\bR\roneConnection\"O\n" +
+	"\x0eone_connection\x18\b \x01(\bR\roneConnection\x12\x10\n" +
+	"\x03fec\x18\t \x01(\bR\x03fec\"O\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_CONTROL\x10\x01\x12\r\n" +
 	"\tKIND_LANE\x10\x02\x12\x10\n" +
-	"\fKIND_CHANNEL\x10\x03\"\xaa\x01\n" +
+	"\fKIND_CHANNEL\x10\x03\"\xbc\x01\n" +
 	"\aWelcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x18\n" +
 	"\asession\x18\x03 \x01(\x06R\asession\x12\x18\n" +
 	"\arefused\x18\x04 \x01(\tR\arefused\x12\x16\n" +
 	"\x06direct\x18\x05 \x01(\bR\x06direct\x12%\n" +
-	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\"\x9b\x04\n" +
+	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\x12\x10\n" +
+	"\x03fec\x18\a \x01(\bR\x03fec\"\x9b\x04\n" +
 	"\aControl\x12-\n" +
 	"\x06demand\x18\x01 \x01(\v2\x13.maille.link.DemandH\x00R\x06demand\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.link.OpenedH\x00R\x06opened\x120\n" +
