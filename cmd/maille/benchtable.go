@@ -71,6 +71,7 @@ func printResult(w io.Writer, r *result.Result) error {
 			{"added", "added latency"},
 			{"sound_gap", "longest audio gap"},
 			{"picture_gap", "longest video gap"},
+			{"recovery", "back to full quality"},
 		} {
 			if h := times[figure[0]]; h.Count() > 0 {
 				row(figure[1], rounded(h.At(50)), rounded(h.At(95)), rounded(h.At(99)), rounded(h.Max()))

@@ -15,6 +15,7 @@ const (
 	DrainNode  Verb = "drain node"
 	AddNode    Verb = "add node"
 	KillLeader Verb = "kill leader"
+	StarveNode Verb = "starve node"
 	// The actions that restart a node are implemented in restart.go, and the disk faults in disks.go.
 	StartNode     Verb = "start node"
 	RestartNode   Verb = "restart node"
@@ -43,6 +44,7 @@ var actions = []struct{ example, about string }{
 	{"upgrade node lyon", "restarts a node, switching from the --older binary to this one"},
 	{"downgrade node lyon", "restarts a node, switching from this binary to the --older one"},
 	{"freeze node lyon", "suspends a node with SIGSTOP for 10 s"},
+	{"starve node lyon 1/10", "leaves a node that share of one core for 20 s"},
 	{"damage disk lyon", "flips bits in the stored data of a killed node"},
 	{"fill disk lyon", "fills the disk that holds a node's data directory"},
 	{"free disk lyon", "undoes fill disk"},
@@ -66,6 +68,7 @@ type Action struct {
 	Loss     float64 // fraction
 	Delay    time.Duration
 	Rate     float64 // bits per second
+	Sharers  int     // processes on the core of a starved node, including the node
 }
 
 // ParseAction parses an action such as "kill node lyon" or "loss paris-lyon 5%".
@@ -79,6 +82,11 @@ func ParseAction(text string) (Action, error) {
 				a.Region = words[2]
 			}
 			if len(words) <= 3 {
+				return a, nil
+			}
+		case StarveNode:
+			if len(words) == 4 && a.parseShare(words[3]) {
+				a.Region = words[2]
 				return a, nil
 			}
 		case KillLeader:
@@ -115,6 +123,14 @@ func (a *Action) parsePath(s string) (ok bool) {
 		a.From, a.To, ok = strings.Cut(s, "-")
 	}
 	return ok && a.From != "" && a.To != "" && a.From != a.To
+}
+
+// parseShare parses a share of a core, such as "1/10".
+func (a *Action) parseShare(s string) bool {
+	number, found := strings.CutPrefix(s, "1/")
+	var err error
+	a.Sharers, err = strconv.Atoi(number)
+	return found && err == nil && a.Sharers >= 1 && a.Sharers <= maxSharers
 }
 
 func (a *Action) parseValue(s string) bool {

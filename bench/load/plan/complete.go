@@ -33,7 +33,7 @@ func (r *run) warnIfBusy(since usage.Machine) {
 func (r *run) complete(out *result.Result) {
 	out.Name, out.Seed, out.Command, out.Ramp = r.s.Name, r.s.Seed, r.o.Command, r.s.WarmUp()
 	r.mu.Lock()
-	out.RegionGaps = r.gaps
+	out.RegionGaps, out.Starved = r.gaps, r.starved
 	out.Marks = append(out.Marks, r.marks...)
 	out.Tainted = append(out.Tainted, r.notes...)
 	out.Servers = r.costs

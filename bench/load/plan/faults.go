@@ -97,6 +97,8 @@ func (r *run) inject(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 		})
 	case StartNode, RestartNode, UpgradeNode, DowngradeNode, FreezeNode:
 		return r.restart(ctx, a, wg)
+	case StarveNode:
+		return r.starve(ctx, a, wg)
 	case OpenRoom:
 		return r.openRoom(ctx, a, wg)
 	case DamageDisk, FillDisk, FreeDisk:

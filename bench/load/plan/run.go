@@ -103,12 +103,13 @@ type run struct {
 	measured  []wan.Measured
 	before    wan.Load // emulator load before any participant joined
 
-	mu    sync.Mutex // guards the fields below
-	marks []result.Mark
-	notes []string                    // reasons why the results are unreliable
-	live  map[string]*result.Snapshot // latest snapshot from each agent
-	gaps  map[string]result.Hist      // media gaps, by the subscriber's region
-	costs []result.Server             // resource usage of the Targets
+	mu      sync.Mutex // guards the fields below
+	marks   []result.Mark
+	starved []result.Period
+	notes   []string                    // reasons why the results are unreliable
+	live    map[string]*result.Snapshot // latest snapshot from each agent
+	gaps    map[string]result.Hist      // media gaps, by the subscriber's region
+	costs   []result.Server             // resource usage of the Targets
 	// The number of "open room" attempts, and how many of them failed.
 	opened, openFailures int
 }

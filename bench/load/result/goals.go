@@ -18,7 +18,7 @@ func (r *Result) Times() map[string]Hist {
 	added.Merge(&between)
 	all := map[string]Hist{
 		"join": r.Join, "picture": r.Picture, "e2e": r.Delay(), "added": added, "jitter": r.Jitter,
-		"gap": gaps, "sound_gap": r.SoundGaps, "picture_gap": r.PictureGaps,
+		"gap": gaps, "sound_gap": r.SoundGaps, "picture_gap": r.PictureGaps, "recovery": r.Recovery(),
 	}
 	for region, gaps := range r.RegionGaps {
 		all[regionGapPrefix+region] = gaps

@@ -38,6 +38,8 @@ type Result struct {
 	Servers   []Server  `json:"servers"`
 	Links     []Link    `json:"links"`
 	Marks     []Mark    `json:"marks"`
+	// Starved lists the periods in which a fault took CPU time from a node.
+	Starved []Period `json:"starved,omitempty"`
 	// RegionGaps holds the combined audio and video gaps of the participants in each region.
 	RegionGaps map[string]Hist `json:"region_gaps,omitempty"`
 	// Rooms is the outcome of checking the nodes' room records at the end, or nil if they were not checked.

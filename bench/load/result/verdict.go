@@ -124,7 +124,7 @@ func (r *Result) cpuFindings() (out []string) {
 			out = append(out, fmt.Sprintf("This machine can handle about %d participants. For more, use --agents to simulate them on other machines.", fits))
 		}
 	}
-	if others.Part > maxOtherShare {
+	if others.Part > maxOtherShare && len(r.Starved) == 0 {
 		out = append(out, fmt.Sprintf("Other processes used %.0f%% of the CPU. Stop them and repeat the run.", 100*others.Part))
 	}
 	if generator.Part > maxGeneratorShare*own {
