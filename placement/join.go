@@ -97,7 +97,7 @@ func (s *Service) joinLocally(req Request) (Assignment, bool) {
 		return Assignment{}, false
 	}
 	leaderless := s.log.Leaderless() > 0 // joins to an existing room do not wait for an election
-	rows := policy.Explain(s.view(), room, s.policyRequest(req))
+	rows := policy.Explain(s.View(), room, s.policyRequest(req))
 	for i, row := range rows {
 		good := !row.Busy() && row.Again <= rows[0].Again
 		if row.Eligible() && row.Serves && (i == 0 || row.Near() && (good || leaderless && !row.Full())) {
@@ -113,7 +113,7 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 	if room == nil {
 		return Assignment{}, false
 	}
-	plan, err := policy.Join(s.view(), room, s.policyRequest(req))
+	plan, err := policy.Join(s.View(), room, s.policyRequest(req))
 	if err != nil {
 		return Assignment{}, false
 	}
@@ -128,7 +128,7 @@ func (s *Service) joinWithoutQuorum(req Request) (Assignment, bool) {
 // openProvisional opens a new room on the entry node without committing it to Raft. Any node may do this, because the
 // node layer merges rooms with the same name once their nodes can reach each other.
 func (s *Service) openProvisional(req Request) (Assignment, bool) {
-	self, ok := s.view().Node(s.cfg.Self)
+	self, ok := s.View().Node(s.cfg.Self)
 	if !req.Provisional || req.Existing || req.Entry != s.cfg.Self || s.room(req) != nil || !ok ||
 		self.State != view.Serving || slices.Contains(req.Avoid, self.Name) || !state.Allowed(req.Settings, self.Region) {
 		return Assignment{}, false
@@ -199,7 +199,7 @@ func (s *Service) decide(ctx context.Context, req Request) (a Assignment, err er
 		if room == nil && req.Existing {
 			return Assignment{}, &Error{Kind: meshpb.Error_NOT_FOUND, Message: fmt.Sprintf("requested room does not exist: %q", req.Room)}
 		}
-		plan, planErr := policy.Join(s.view(), room, s.policyRequest(req))
+		plan, planErr := policy.Join(s.View(), room, s.policyRequest(req))
 		if planErr != nil {
 			return Assignment{}, toError(planErr)
 		}

@@ -216,12 +216,12 @@ func New(cfg Config) (*Service, error) {
 // Explain returns each node's placement cost for a request, as seen by this node.
 func (s *Service) Explain(req Request) []policy.Row {
 	req, _ = s.applyRegionLimits(req) // cannot fail, because no access token restricts the regions
-	return policy.Explain(s.view(), s.log.State().Room(req.Room), s.policyRequest(req))
+	return policy.Explain(s.View(), s.log.State().Room(req.Room), s.policyRequest(req))
 }
 
-// view returns the gossip view without unverified nodes. If an operator has drained a node, the state recorded in Raft
+// View returns the gossip view without unverified nodes. If an operator has drained a node, the state recorded in Raft
 // overrides the state from gossip, unless the node itself advertises a more restrictive state.
-func (s *Service) view() view.Snapshot {
+func (s *Service) View() view.Snapshot {
 	return withRecordedStates(verifiedNodes(s.cfg.View(), s.cfg.Self, s.log.Servers()), s.log.State())
 }
 

@@ -41,7 +41,7 @@ func (s *Service) applyRegionLimits(req Request) (Request, error) {
 func (s *Service) Check(req Request) error {
 	req, err := s.withDefaults(req)
 	if err == nil {
-		_, err = policy.Join(s.view(), s.room(req), s.policyRequest(req))
+		_, err = policy.Join(s.View(), s.room(req), s.policyRequest(req))
 	}
 	if err != nil {
 		return toError(err)

@@ -180,7 +180,7 @@ func (s *Service) relays() []string {
 	s.mu.Lock()
 	unreachable := s.unreachable
 	s.mu.Unlock()
-	v := s.view()
+	v := s.View()
 	var relays []string
 	for _, n := range v.Nodes {
 		if n.Name != s.cfg.Self && n.Name != unreachable && n.State != view.Left {

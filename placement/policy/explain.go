@@ -27,7 +27,7 @@ type Row struct {
 	Crossing float64 // penalty for connecting to another region
 	New      float64 // penalty for a node that does not serve the room yet
 	Again    float64 // penalty for migrating to a node that may itself restart soon
-	Load     float64 // penalty for CPU or bandwidth utilisation and participant count
+	Load     float64 // penalty for CPU or bandwidth utilisation, participant count and shedding
 
 	// CPU and Network are the node's CPU and bandwidth utilisation, as fractions.
 	CPU, Network float64

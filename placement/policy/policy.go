@@ -4,6 +4,8 @@
 //
 // Two rules are hard constraints rather than costs: a room is served only in its allowed regions, and nodes that are
 // draining or have left get no participants.
+//
+// Mover decides which meetings leave a node that keeps shedding video.
 package policy
 
 import (
@@ -118,6 +120,7 @@ func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 		}
 		rows = append(rows, row)
 	}
+	penaliseShedding(v, rows)
 	slices.SortFunc(rows, func(a, b Row) int {
 		if a.Eligible() != b.Eligible() {
 			if a.Eligible() {
