@@ -24,6 +24,7 @@ import (
 	"maille/node/lifecycle"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
+	"maille/node/rebalance"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
@@ -232,13 +233,17 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms}
 
+	moves := rebalance.New(d, b.mesh, b.rooms.All)
+	b.keep(moves)
+	b.sources.MovedRooms = moves.Moved
+
 	fields := api.NewFields(d.Log)
 	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
 	b.sources.ClientUnsent, b.sources.ClientFallbacks = b.engine.Unsent, b.engine.Media().Fallbacks
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
-		Pressure: b.engine.Media().Pressure, PacketWait: o.PacketWait,
+		Pressure: b.engine.Media().Pressure, PacketWait: o.PacketWait, Rebalance: moves.Observe,
 		Media: b.engine.Media().Load, Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
 	})
 	d.Problems(n.telemetry.Problems)

@@ -191,8 +191,8 @@ func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 }
 
 // regionOf returns a client's region. It uses the first of these that applies: the requested region, if a node serves
-// it; the region configured for the client's address; the region of the draining node that the client is leaving; this
-// node's region.
+// it; the region configured for the client's address; the region of the draining or overloaded node that the client is
+// leaving; this node's region.
 func (s *Service) regionOf(j *signal.Join, avoid []string) string {
 	all := s.mesh.Members()
 	if slices.Contains(all.Regions(), j.Region) {
@@ -202,7 +202,7 @@ func (s *Service) regionOf(j *signal.Join, avoid []string) string {
 		return region
 	}
 	for _, name := range avoid {
-		if from, ok := all.Node(name); ok && from.State == view.Draining {
+		if from, ok := all.Node(name); ok && (from.State == view.Draining || from.Load.Shedding != view.NoShortage) {
 			return from.Region
 		}
 	}

@@ -1,8 +1,6 @@
 package room
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -68,23 +66,6 @@ func (r *Room) Knows(identity, sid string) (known bool) {
 func (r *Room) Record() (record *meshpb.Room) {
 	_ = r.call(func() { record = r.exchange.Record() })
 	return record
-}
-
-// MoveSome asks up to limit clients to migrate to another node. Each client is asked at most once per round. Publishers
-// go first, because a subscriber that migrated at the same time as its publisher would lose media for twice as long.
-func (r *Room) MoveSome(limit int, round int64) (asked int) {
-	_ = r.call(func() {
-		waiting := slices.DeleteFunc(slices.Collect(maps.Values(r.local)), func(p *Participant) bool { return p.moveRound == round || p.session.State != session.Present })
-		slices.SortFunc(waiting, func(a, b *Participant) int {
-			return cmp.Or(-cmp.Compare(min(len(a.publisher.Sids()), 1), min(len(b.publisher.Sids()), 1)), cmp.Compare(a.joinedNS, b.joinedNS))
-		})
-		for _, p := range waiting[:min(limit, len(waiting))] {
-			p.moveRound = round
-			r.migrate(p)
-			asked++
-		}
-	})
-	return asked
 }
 
 func (r *Room) Serve(node string, id relay.TrackID) (*track.Track, error) {

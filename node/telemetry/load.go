@@ -58,6 +58,8 @@ func (s *Service) reportLoad() {
 		s.applyPressure(p)
 		load.Memory, load.Overload = usage.Memory, s.cfg.Overload.Level()
 		load.Busy = policy.Busy(load, load.Busy)
+		load.Cores, load.CPUPool = usage.Cores, usage.CPUPool
+		load.Shedding = s.cfg.Rebalance(policy.Sample{Interval: loadInterval, Cores: usage.OwnCPU * usage.Cores, BitsOut: load.BitsOut})
 		rtts := make(map[string]time.Duration)
 		for _, session := range s.mesh.Sessions() {
 			rtts[session.Peer()] = session.RTT()

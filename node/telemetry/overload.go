@@ -56,7 +56,7 @@ func (s *Service) sampler() func(time.Time) machine.Sample {
 	}
 	return func(time.Time) machine.Sample {
 		cpu := s.cfg.CPU()
-		return machine.Sample{Usage: overload.Usage{CPU: cpu, OwnCPU: cpu}}
+		return machine.Sample{Usage: overload.Usage{CPU: cpu, OwnCPU: cpu}, Cores: 1, CPUPool: machine.PoolID(s.cfg.Config.Name)}
 	}
 }
 

@@ -10,12 +10,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/rtc/rtpio"
 	"maille/node/telemetry/metrics"
+	"maille/placement/policy"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -35,6 +37,8 @@ type Config struct {
 	SetMemoryLimit func(bytes int64)
 	// Pressure is rtpio.Server.Pressure.
 	Pressure func() (rtpio.Pressure, bool)
+	// Rebalance is rebalance.Service.Observe.
+	Rebalance func(policy.Sample) view.Shortage
 	// Media reports the utilisation of the busiest media shard, and the number of loops that run the shards.
 	Media    func() (busiest float64, loops int)
 	Log      *slog.Logger

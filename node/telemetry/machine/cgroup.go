@@ -15,6 +15,8 @@ import (
 type limits struct {
 	cores  float64
 	memory uint64
+	// quotaGroup is the path of the cgroup that limits cores, if one does.
+	quotaGroup string
 }
 
 // restrict lowers l to the limits of the process's cgroups, version 1 or 2, and of their ancestors. In a container the
@@ -26,11 +28,11 @@ func (l *limits) restrict(mount string, groups []procfs.Cgroup) {
 			case g.HierarchyID == 0:
 				l.restrictMemory(numbers(mount, at, "memory.max"))
 				l.restrictMemory(numbers(mount, at, "memory.high"))
-				l.restrictCores(numbers(mount, at, "cpu.max"))
+				l.restrictCores(at, numbers(mount, at, "cpu.max"))
 			case slices.Contains(g.Controllers, "memory"):
 				l.restrictMemory(numbers(mount, "memory", at, "memory.limit_in_bytes"))
 			case slices.Contains(g.Controllers, "cpu"):
-				l.restrictCores(append(numbers(mount, "cpu", at, "cpu.cfs_quota_us"), numbers(mount, "cpu", at, "cpu.cfs_period_us")...))
+				l.restrictCores(at, append(numbers(mount, "cpu", at, "cpu.cfs_quota_us"), numbers(mount, "cpu", at, "cpu.cfs_period_us")...))
 			}
 			if at == "/" {
 				break
@@ -46,9 +48,12 @@ func (l *limits) restrictMemory(bytes []uint64) {
 }
 
 // restrictCores takes a quota and its period.
-func (l *limits) restrictCores(quota []uint64) {
-	if len(quota) == 2 {
-		l.cores = min(l.cores, float64(quota[0])/float64(quota[1]))
+func (l *limits) restrictCores(group string, quota []uint64) {
+	if len(quota) != 2 {
+		return
+	}
+	if cores := float64(quota[0]) / float64(quota[1]); cores < l.cores {
+		l.cores, l.quotaGroup = cores, group
 	}
 }
 

@@ -22,13 +22,18 @@ type Sample struct {
 	overload.Usage
 	// MemoryLimit is the memory available in bytes, or 0 if it is unknown. ChildMemory is the part that ffmpeg uses.
 	MemoryLimit, ChildMemory uint64
+	// Cores is the capacity that OwnCPU is a fraction of.
+	Cores float64
+	// CPUPool is equal for processes that compete for the same CPU time.
+	CPUPool uint64
 }
 
 // Meter measures one process and its children. It is not safe for concurrent use.
 type Meter struct {
-	root   string
-	pid    int
-	memory uint64
+	root     string
+	pid      int
+	memory   uint64
+	hostname string
 	// These functions are replaced in tests.
 	goMemory func() uint64
 	cores    func() (machine, goMax int)
@@ -42,8 +47,9 @@ type Meter struct {
 // NewMeter returns a Meter for this process. memory is its memory limit in bytes. If it is 0, the limit of the cgroup or
 // the size of the machine is used.
 func NewMeter(memory uint64) *Meter {
+	hostname, _ := os.Hostname() // if it is unknown, more processes share a CPUPool
 	return &Meter{
-		root: "/", pid: os.Getpid(), memory: memory, goMemory: goMemory,
+		root: "/", pid: os.Getpid(), memory: memory, hostname: hostname, goMemory: goMemory,
 		cores: func() (int, int) { return runtime.NumCPU(), runtime.GOMAXPROCS(0) },
 	}
 }
@@ -51,7 +57,8 @@ func NewMeter(memory uint64) *Meter {
 // Sample returns the current memory usage, and the CPU usage since the previous call. It reads the limits each time,
 // because a container can be resized while it runs.
 func (m *Meter) Sample(now time.Time) Sample {
-	s := Sample{MemoryLimit: m.memory}
+	_, goMax := m.cores()
+	s := Sample{MemoryLimit: m.memory, Cores: float64(goMax), CPUPool: PoolID(m.hostname)}
 	if proc, err := procfs.NewFS(filepath.Join(m.root, "proc")); err == nil {
 		m.sampleProc(proc, now, &s)
 	}
@@ -70,7 +77,7 @@ func (m *Meter) sampleProc(proc procfs.FS, now time.Time, s *Sample) {
 	if err != nil {
 		return
 	}
-	cpus, goMax := m.cores()
+	cpus, _ := m.cores()
 	available := limits{cores: float64(cpus)}
 	if info, err := proc.Meminfo(); err == nil && info.MemTotalBytes != nil {
 		available.memory = *info.MemTotalBytes
@@ -80,6 +87,7 @@ func (m *Meter) sampleProc(proc procfs.FS, now time.Time, s *Sample) {
 	if s.MemoryLimit == 0 {
 		s.MemoryLimit = available.memory
 	}
+	s.Cores, s.CPUPool = min(s.Cores, available.cores), m.cpuPool(self, available.quotaGroup)
 
 	own := stat.UTime + stat.STime
 	total := own + uint(stat.CUTime+stat.CSTime) // children that have exited
@@ -89,7 +97,7 @@ func (m *Meter) sampleProc(proc procfs.FS, now time.Time, s *Sample) {
 	}
 	total = max(total, m.total) // a child that exits between the two reads is counted by the next sample
 	if ticks := now.Sub(m.at).Seconds() * ticksPerSecond; !m.at.IsZero() && ticks > 0 {
-		s.OwnCPU = min(1, float64(own-m.own)/ticks/min(available.cores, float64(goMax)))
+		s.OwnCPU = min(1, float64(own-m.own)/ticks/s.Cores)
 		s.CPU = min(1, max(s.OwnCPU, float64(total-m.total)/ticks/available.cores))
 		if available.cores < float64(cpus) { // a used-up quota pauses the whole cgroup, whatever the priorities in it
 			s.OwnCPU = s.CPU

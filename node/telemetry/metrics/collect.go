@@ -91,6 +91,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	for cause, d := range load.Shed.Visible {
 		r.emit(prometheus.CounterValue, "shed_seconds_total", d.Seconds(), "Time at shed level 2 or higher, by the resource that was short.", []string{"cause", cause})
 	}
+	r.counter("overload_moved_rooms_total", c.MovedRooms(), "Meetings that this node moved to another node because it kept shedding video.")
 	r.gauge("encoders", float64(load.Encoders), "Video encoders that are running for recordings, streams and ingresses.")
 	r.gauge("encoders_limit", float64(load.EncoderLimit), "Video encoders at which the node refuses further ones; see capacity.encoders.")
 	r.counters("api_unimplemented_total", c.APIFields(), "API calls and joins with unknown or unimplemented fields, by whether the fields were ignored or the call was refused.", "action")

@@ -59,7 +59,8 @@ func mesh(peers int) Sources {
 			}
 			return r
 		},
-		Guards: func() map[string]uint64 { return map[string]uint64{"packet": 6} },
+		MovedRooms: func() uint64 { return 2 },
+		Guards:     func() map[string]uint64 { return map[string]uint64{"packet": 6} },
 		TURN: func() turn.Stats {
 			return turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, Refused: map[string]uint64{"rate": 10}}
 		},

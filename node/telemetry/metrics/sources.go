@@ -30,6 +30,8 @@ type Sources struct {
 	// RoomState is the usage of the budget for room records, which is exported like a table of the store.
 	RoomState func() []store.Usage
 	Load      func() Load
+	// MovedRooms counts the rooms that left this node because it was overloaded.
+	MovedRooms func() uint64
 	// APIFields counts the requests with unknown or unimplemented fields, by action.
 	APIFields func() map[string]uint64
 	// Panics counts recovered panics, by kind of unit.

@@ -1,0 +1,83 @@
+package room
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"maille/node/room/quirks"
+	"maille/node/room/session"
+	"maille/proto/livekit"
+)
+
+// activeSubscriptions is about how many of a client's subscriptions carry media, however large the room is: a 3x3 grid
+// and three speakers.
+const activeSubscriptions = 12
+
+// migrationOrder returns the local clients. Publishers go first, because a subscriber that migrated at the same time as
+// its publisher would lose media for twice as long.
+func (r *Room) migrationOrder() []*Participant {
+	return slices.SortedFunc(maps.Values(r.local), func(a, b *Participant) int {
+		return cmp.Or(-cmp.Compare(min(len(a.publisher.Sids()), 1), min(len(b.publisher.Sids()), 1)), cmp.Compare(a.joinedNS, b.joinedNS))
+	})
+}
+
+// MoveSome asks up to limit clients to migrate to another node. Each client is asked at most once per round.
+func (r *Room) MoveSome(limit int, round int64) (asked int) {
+	_ = r.call(func() {
+		for _, p := range r.migrationOrder() {
+			if asked < limit && p.moveRound != round && p.session.State == session.Present {
+				p.moveRound = round
+				r.migrate(p)
+				asked++
+			}
+		}
+	})
+	return asked
+}
+
+// Mobility describes how a room could leave a node that keeps running.
+type Mobility struct {
+	// Movable lists the identities to pass to MoveClient, in order.
+	Movable []string
+	// The other fields are those of policy.Meeting.
+	Rejoining, Fixed, Streams int
+}
+
+// Mobility returns the zero value if the room is closed.
+func (r *Room) Mobility() (m Mobility) {
+	_ = r.call(func() {
+		m.Fixed = len(r.forwarded) + len(r.recorders)
+		m.Streams = m.Fixed
+		for _, p := range r.migrationOrder() {
+			m.Streams += len(p.publisher.Sids()) + min(p.subscriber.Count(), activeSubscriptions)
+			if !p.movable() {
+				m.Fixed++
+				continue
+			}
+			m.Movable = append(m.Movable, p.identity)
+			if p.quirks.Has(quirks.FixedCertificate) {
+				m.Rejoining++
+			}
+		}
+	})
+	return m
+}
+
+// MoveClient asks a client to migrate, unless it cannot do so safely. It reports whether it has asked.
+func (r *Room) MoveClient(identity string) (asked bool) {
+	_ = r.call(func() {
+		p := r.local[identity]
+		if asked = p != nil && p.movable(); asked {
+			r.migrate(p)
+		}
+	})
+	return asked
+}
+
+// movable reports whether a client is connected and will return after a migration. Of the clients that must rejoin,
+// only a browser is sure to: a WHIP session ends, and a program may exit or lose its place in a file.
+func (p *Participant) movable() bool {
+	connected := p.session.State == session.Present && p.session.Socket && p.session.Connected && p.takeover == nil
+	return connected && (!p.quirks.Has(quirks.FixedCertificate) || p.join.Client.GetSdk() == livekit.ClientInfo_JS)
+}
