@@ -75,6 +75,8 @@ require (
 	pgregory.net/rapid v1.3.0
 )
 
+require github.com/klauspost/reedsolomon v1.14.2
+
 require (
 	github.com/armon/go-metrics v0.4.1 // indirect
 	github.com/asticode/go-astikit v0.30.0 // indirect

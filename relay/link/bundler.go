@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/relay"
+	"maille/relay/link/fec"
 	"maille/relay/link/path"
 	"maille/relay/wire"
 )
@@ -47,12 +48,14 @@ func (s *Session) bundle() {
 		case <-timer.C:
 		}
 		for s.ctx.Err() == nil {
-			wait, more := b.step(relay.Now())
-			if more {
+			now := relay.Now()
+			wait, more := b.step(now)
+			parityWait := b.sendParity(now)
+			if more || parityWait == 0 {
 				continue
 			}
 			b.out.flush()
-			timer.Reset(wait)
+			timer.Reset(min(wait, parityWait))
 			break
 		}
 	}
@@ -91,7 +94,10 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	case audio.p == nil && held > 0:
 		return max(time.Duration(held), time.Millisecond), false
 	}
-	limit := b.maxDatagram(direct, now)
+	limit, withParity := b.maxDatagram(direct, now), direct && s.parity.ratio() > 0
+	if withParity {
+		limit -= fec.Overhead
+	}
 	bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, limit)
 	b.copies.adapt(s.sent.Loss())
 	for ; audio.p != nil; audio = b.nextAudio() {
@@ -103,16 +109,20 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	if b.copies.beforeVideo(now, bundle.Frames() > 0) {
 		b.addAudioCopies(&bundle, now)
 	}
+	audioFrames := bundle.Frames()
 	if held == 0 {
 		b.fill(&bundle, now)
 	}
+	audioOnly := bundle.Frames() == audioFrames
 	if bundle.Frames() == 0 {
 		freeDatagram(bundle.Seal(0))
 		return idleWait, false
 	}
 	b.addAudioCopies(&bundle, now)
 	b.copies.datagrams++
-	if worthPadding(bundle.Len(), b.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.hasPending() {
+	if withParity {
+		s.parity.protect(&bundle, !audioOnly, now)
+	} else if worthPadding(bundle.Len(), b.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.hasPending() {
 		bundle.Pad(b.lastSize)
 	}
 	b.lastSize = bundle.Len()
@@ -244,6 +254,7 @@ const maxChainFields = 2 + 4
 
 func (o *outStream) countSent(e entry) {
 	if e.repair {
+		o.s.counters.resentBytes.Add(uint64(len(e.p.Payload)))
 		return
 	}
 	o.packets.Add(1)
@@ -312,12 +323,18 @@ func (b *bundler) send(bundle *wire.Bundle, direct bool, now int64) {
 	size := bundle.Len() + path.Overhead
 	s.delay.measureWithMedia(size, now)
 	d := bundle.Seal(s.sent.NoteSent(size, !direct && s.frames.backlog.waiting > 0, now))
+	s.counters.sent.packets.Add(uint64(bundle.Frames()))
+	b.transmit(d, direct, now)
+}
+
+// transmit sends a datagram allocated by newDatagram, and charges it to the rate limit and the pacer.
+func (b *bundler) transmit(d []byte, direct bool, now int64) {
+	s, size := b.s, len(d)+path.Overhead
 	if b.limiter.Limits() {
 		b.limiter.Take(size, now)
 	}
 	s.counters.sent.datagrams.Add(1)
 	s.counters.sent.bytes.Add(uint64(len(d)))
-	s.counters.sent.packets.Add(uint64(bundle.Frames()))
 	if !direct {
 		if !s.frames.trySend(d) {
 			s.counters.drops.Add(relay.DropSend)

@@ -21,17 +21,6 @@ func TestBlockedAudioIsDroppedAfterTimeout(t *testing.T) {
 	}
 }
 
-func TestRepeatsRepairs(t *testing.T) {
-	for _, c := range []struct {
-		loss, cap float64
-		want      bool
-	}{{.001, 0, false}, {.01, 0, true}, {.05, 0, true}, {.05, 1e6, false}, {.2, 0, false}} {
-		if got := repeatsRepairs(relay.Video, c.loss, c.cap); got != c.want {
-			t.Errorf("loss %v cap %v: %v", c.loss, c.cap, got)
-		}
-	}
-}
-
 // Padding never takes a datagram over the size limit, which is lower after media falls back to QUIC.
 func TestPaddingStaysBelowTheLimit(t *testing.T) {
 	for _, c := range []struct {

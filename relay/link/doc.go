@@ -16,13 +16,13 @@
 //
 // Receive path:
 //   - directReceiver.run (directreceive.go) or datagramFrames.read (frames.go) reads the datagram.
-//   - Session.receive (receive.go) unpacks it.
+//   - Session.receive (receive.go) unpacks it, and any lost datagrams that it recovers (package fec).
 //   - Upstream.receiveFrame (upstream.go) detects losses and duplicates (package repair) and pushes the packet into the
 //     track. When direct datagrams queue up, this step runs on several goroutines, divided by stream (receivers.go).
 //
 // The receiver reports which datagrams arrived and requests repairs, that is, retransmissions of lost packets
 // (feedback.go). Package path estimates the path's capacity from these reports. The sender adjusts the link's rate
-// limit, the datagram size, the redundancy of audio (audiocopies.go) and of repairs (repeatedrepairs.go), and the set
+// limit, the datagram size, the redundancy of audio (audiocopies.go), forward error correction (parity.go), and the set
 // of layers that it sends (shed.go).
 //
 // Queues and request budgets grow with the link's packet rate, up to fixed maximums (capacity.go).

@@ -73,7 +73,7 @@ func (s *Session) sendFeedback(now int64) (next int64) {
 		}
 		next = s.arrivals.Due(now)
 	}
-	return min(next, s.repairs.requestDue(now), s.repairs.sendAgain(now), s.sendRepeatedRepairs(now))
+	return min(next, s.repairs.requestDue(now), s.repairs.sendAgain(now))
 }
 
 // sendAgain sends the repeated repair requests that are due.

@@ -1,12 +1,14 @@
 package link
 
 import (
+	"bytes"
 	"context"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/relay"
+	"maille/relay/link/fec"
 	"maille/relay/link/path"
 	"maille/relay/track"
 	"maille/relay/wire"
@@ -80,7 +82,14 @@ func FuzzReceive(f *testing.F) {
 	first, second := frame.Split()
 	bundle.Add(&first)
 	bundle.Add(&second)
-	f.Add(bundle.Seal(7))
+	f.Add(bytes.Clone(bundle.Seal(7)))
+	encoder := fec.NewEncoder()
+	bundle.Protect(encoder.Add(bundle.Encoded(), 1))
+	f.Add(bundle.Seal(8))
+	parity, _ := encoder.Parity(wire.MaxDatagram, 1)
+	f.Add(wire.AppendParity(nil, parity))
+	f.Add([]byte{byte(wire.TypeProtected), 0, 0, 0})
+	f.Add([]byte{byte(wire.TypeParity), 0, 0, 0, 0, 1})
 	f.Add(wire.AppendAsk(nil, []wire.Gap{{Handle: 3, From: 0, Mask: 0xffffffff}}))
 	report, _ := wire.AppendReport(nil, 0, 1, []wire.Arrival{{Got: true, At: 5}, {}, {Got: true, At: 6}})
 	f.Add(report)
@@ -103,7 +112,7 @@ func FuzzReceive(f *testing.F) {
 			bn.send(&bundle, false, relay.Now())
 		}
 		for i := range 3 {
-			s.receive(b, relay.Now(), relay.Now()+int64(i), false)
+			s.receive(b, relay.Now(), relay.Now()+int64(i), i > 0 && wire.TypeOf(b) >= wire.TypeProtected)
 			s.sendFeedback(relay.Now() + int64(i)*int64(path.ReportEvery))
 		}
 		bn.release()

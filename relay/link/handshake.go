@@ -88,7 +88,7 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 	}
 	answer := func(direct bool) error {
 		return writeMessage(stream, &linkpb.Welcome{
-			Name: e.cfg.Self, Version: version, Session: hello.Session, Direct: direct, OneConnection: true,
+			Name: e.cfg.Self, Version: version, Session: hello.Session, Direct: direct, OneConnection: true, Fec: direct,
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
@@ -100,7 +100,7 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 		}
 		return
 	}
-	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Direct, hello.OneConnection}, false)
+	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Direct, hello.OneConnection, hello.Fec}, false)
 	switch err := e.admit(s); {
 	case errors.Is(err, errBusy):
 		e.refuse(conn, refusedBusy)
@@ -159,6 +159,7 @@ type peerConn struct {
 	direct bool // the peer accepts direct datagrams
 	// oneConnection is set if the peer does not need a separate media connection (see legacypeers.go).
 	oneConnection bool
+	fec           bool // the peer accepts parity
 }
 
 // dial opens one connection and exchanges hello and welcome on it.
@@ -178,7 +179,7 @@ func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hell
 		_ = conn.CloseWithError(codeRefused, "")
 		return peerConn{}, fmt.Errorf("link: handshake with %s: %w", peer, err)
 	}
-	return peerConn{conn, stream, answer.Direct, answer.OneConnection}, nil
+	return peerConn{conn, stream, answer.Direct, answer.OneConnection, answer.Fec}, nil
 }
 
 func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, kind linkpb.Hello_Kind, session uint64) (*quic.Stream, *linkpb.Welcome, error) {
@@ -192,7 +193,7 @@ func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, 
 	}
 	hello := &linkpb.Hello{
 		Kind: kind, VersionMin: version, VersionMax: version, Name: e.cfg.Self, Session: session,
-		Direct: kind == linkpb.Hello_KIND_CONTROL && e.supportsDirect(), OneConnection: true,
+		Direct: kind == linkpb.Hello_KIND_CONTROL && e.supportsDirect(), OneConnection: true, Fec: e.supportsDirect(),
 	}
 	if err := writeMessage(stream, hello); err != nil {
 		return nil, nil, err

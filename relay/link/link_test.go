@@ -204,8 +204,7 @@ func TestStats(t *testing.T) {
 		if want := 500*1198.0 + 100*80; demand < .8*want || demand > 1.2*want {
 			t.Errorf("demand %.0f bytes a second, want about %.0f", demand, want)
 		}
-		// Most requests cover one or two packets. 5% of the requests are lost, and at this loss rate repairs are sent
-		// twice.
+		// Most requests cover one or two packets. Parity recovers some packets before they are requested.
 		if x.b.Asked < 50 || x.a.Answered < x.b.Asked/2 || x.a.Answered > 4*x.b.Asked {
 			t.Errorf("asked %d, answered %d, late %d", x.b.Asked, x.a.Answered, x.b.RepairsLate)
 		}

@@ -155,7 +155,7 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 	if !o.s.spend(bits.OnesCount32(mask)) {
 		return
 	}
-	now, twice := relay.Now(), repeatsRepairs(o.track.Kind(), o.s.sent.Loss(), o.s.sent.RateCap())
+	now := relay.Now()
 	for ; mask != 0; mask &= mask - 1 {
 		seq := from + uint16(bits.TrailingZeros32(mask))
 		var ok bool
@@ -168,10 +168,7 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 			continue
 		}
 		if p := o.track.Lookup(encoding, seq); p != nil {
-			e := o.sendAgain(p)
-			if twice {
-				o.s.repeatRepair(e)
-			}
+			o.sendAgain(p)
 			p.Release()
 		} else {
 			o.s.counters.repairMisses.Add(1)
@@ -180,18 +177,13 @@ func (o *outStream) answerRepair(encoding uint8, from uint16, mask uint32) {
 }
 
 // sendAgain queues a packet for retransmission.
-func (o *outStream) sendAgain(p *relay.Packet) entry {
+func (o *outStream) sendAgain(p *relay.Packet) {
 	e := entry{p: p, out: o, at: relay.Now(), repair: true}
 	locked(&o.mu, func() {
 		if h := o.history[p.Encoding]; h != nil {
 			e.prev, e.hasPrev = h.Previous(p.Seq)
 		}
 	})
-	o.requeue(e)
-	return e
-}
-
-func (o *outStream) requeue(e entry) {
 	o.repairs.Add(1)
 	o.s.counters.answered.Add(1)
 	o.s.queue.push(e)

@@ -69,7 +69,6 @@ type queue struct {
 	mu         sync.Mutex // guards the fields below and the pending packets of every stream
 	audio      packetQueue
 	repair     packetQueue
-	repeated   packetQueue // repairs to be sent a second time; see repeatRepair
 	rooms      map[string]*roomQueue
 	active     []*roomQueue // rooms with pending video; turn is the index of the next one to send
 	turn       int
@@ -340,7 +339,6 @@ func (q *queue) release() {
 	q.closed = true
 	q.audio.release()
 	q.repair.release()
-	q.repeated.release()
 	for _, r := range q.active {
 		for _, o := range r.active {
 			o.pending.release()

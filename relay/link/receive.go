@@ -11,10 +11,11 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 	var err error
 	switch wire.TypeOf(b) {
 	case wire.TypeMedia, wire.TypePadded:
-		if s.mediaInQUIC.Load() == direct {
-			s.mediaInQUIC.Store(!direct)
-		}
 		err = s.receiveBundle(b, at, now, direct)
+	case wire.TypeProtected, wire.TypeParity:
+		if err = wire.ErrInvalid; direct {
+			err = s.receiveCoded(b, at, now)
+		}
 	case wire.TypeReport:
 		err = s.handleReport(b, now)
 	case wire.TypeAsk:
@@ -62,11 +63,36 @@ func (s *Session) receiveBundle(b []byte, at, now int64, direct bool) error {
 	if err != nil {
 		return err
 	}
+	s.noteArrival(seq, len(b), at, now, direct)
+	if direct {
+		return s.receiveFrames(rest, fromDirect, now)
+	}
+	return s.receiveFrames(rest, fromQUIC, now)
+}
+
+// noteArrival counts a bundle or parity datagram, and includes it in the next report.
+func (s *Session) noteArrival(seq uint16, size int, at, now int64, direct bool) {
+	if s.mediaInQUIC.Load() == direct {
+		s.mediaInQUIC.Store(!direct)
+	}
 	s.counters.received.datagrams.Add(1)
-	s.counters.received.bytes.Add(uint64(len(b)))
+	s.counters.received.bytes.Add(uint64(size))
 	if s.arrivals.Note(seq, at, now) {
 		s.wake()
 	}
+}
+
+// bundleOrigin is how a bundle reached this node.
+type bundleOrigin uint8
+
+const (
+	fromQUIC bundleOrigin = iota
+	fromDirect
+	fromParity
+)
+
+// receiveFrames passes the frames of a bundle to their streams.
+func (s *Session) receiveFrames(rest []byte, origin bundleOrigin, now int64) (err error) {
 	for len(rest) > 0 {
 		var f wire.Frame
 		if rest, err = f.Next(rest); err != nil {
@@ -76,7 +102,9 @@ func (s *Session) receiveBundle(b []byte, at, now int64, direct bool) error {
 		switch u := s.incoming.get(uint32(f.Handle)); {
 		case u == nil:
 			s.counters.drops.Add(relay.DropUnknown)
-		case direct:
+		case origin == fromParity:
+			s.receivers.addCopy(u, &f, now)
+		case origin == fromDirect:
 			s.receivers.add(u, &f, now)
 		default:
 			u.receiveFrame(&f, now)

@@ -38,7 +38,7 @@ type receiver struct {
 
 type assignedFrame struct {
 	wire.Frame
-	joined *relay.Packet // the packet that the frame completes, if it was split
+	joined *relay.Packet // the packet that the frame completes, if it was split or copied
 	to     *Upstream
 	now    int64
 }
@@ -52,16 +52,24 @@ func (r *receivers) plan(datagrams int) {
 
 // add passes a frame to its stream, at the latest after flush is called.
 func (r *receivers) add(u *Upstream, f *wire.Frame, now int64) {
-	if r.count == 0 {
-		u.receiveFrame(f, now)
+	if r.count > 0 && f.Part == wire.Whole {
+		r.assign(u, f, nil, now)
 		return
 	}
-	var joined *relay.Packet
-	if f.Part != wire.Whole { // here, because the session's Joiner would evict the halves of a receiver that falls behind
-		if joined = u.assemble(f); joined == nil {
-			return
-		}
+	// Halves are joined here, because the session's Joiner would evict those of a receiver that falls behind.
+	r.addCopy(u, f, now)
+}
+
+// addCopy is like add, but the caller may reuse the frame's memory immediately.
+func (r *receivers) addCopy(u *Upstream, f *wire.Frame, now int64) {
+	if r.count == 0 {
+		u.receiveFrame(f, now)
+	} else if p := u.assemble(f); p != nil {
+		r.assign(u, f, p, now)
 	}
+}
+
+func (r *receivers) assign(u *Upstream, f *wire.Frame, joined *relay.Packet, now int64) {
 	// Fibonacci hashing, because consecutive handles tend to alternate between audio and video.
 	to := &r.all[int(f.Handle*40503)*r.count>>16]
 	to.next = append(to.next, assignedFrame{*f, joined, u, now})

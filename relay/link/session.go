@@ -41,6 +41,7 @@ type Session struct {
 	delay    delay
 	media    mediaConnection
 	repairs  repairRequests
+	parity   parity
 	shedding shedding
 	direct   *direct // nil unless both nodes accept direct datagrams
 	queue    queue
@@ -79,6 +80,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 		s.direct = newDirect(s)
 	}
 	s.media.needed = !g.oneConnection
+	s.parity.accepted = g.fec
 	return s
 }
 
@@ -227,6 +229,7 @@ func (s *Session) maintain() {
 			s.shedding.tuneSize()
 			s.tuneDirect(now)
 			s.shedding.tune(now)
+			s.tuneParity(now)
 		}
 		overdueAt := s.liveness.early.update(now, late, s.liveness.slowestResponse.Load(), int64(s.RTT()))
 		next := min(nextProbe, overdueAt, s.sendFeedback(now), s.checkDirect(now))

@@ -13,6 +13,9 @@ type counters struct {
 	asks           atomic.Uint64
 	repairMisses   atomic.Uint64
 	audioCopies    atomic.Uint64
+	resentBytes    atomic.Uint64 // payload of retransmissions and audio copies
+	parityBytes    atomic.Uint64
+	recovered      atomic.Uint64
 	answered       atomic.Uint64
 	lateRepairs    atomic.Uint64
 	refusedPulls   atomic.Uint64
@@ -41,6 +44,10 @@ type Stats struct {
 	Cap   float64
 	// Doubled counts redundant copies of audio packets, sent to compensate for loss.
 	Doubled uint64
+	// ParityRatio is the current ratio of parity to other bytes, and ParityBytes is the part of Sent.Bytes that was
+	// parity. Recovered counts the peer's datagrams that were recovered from parity.
+	ParityRatio            float64
+	ParityBytes, Recovered uint64
 	// Demand is the combined rate of the layers that the peer has requested, including shed layers, in bytes per second
 	// over the last 200 ms.
 	Demand float64
@@ -96,6 +103,7 @@ func (s *Session) Stats() Stats {
 		Excess: c.excess.Load(), OffersLost: c.offersLost.Load(), Refusals: s.outgoing.refusedTracks.snapshot(),
 		Answered: c.answered.Load(), RepairsLate: c.lateRepairs.Load(), Demand: math.Float64frombits(c.demand.Load()),
 		Doubled: c.audioCopies.Load(), Drops: c.drops.Snapshot(),
+		ParityRatio: s.parity.ratio(), ParityBytes: c.parityBytes.Load(), Recovered: c.recovered.Load(),
 	}
 	if n := c.channelFull.Load(); n > 0 {
 		st.Drops["channel_full"] = n

@@ -2,7 +2,7 @@
 //
 // A media datagram is called a bundle, and consists of a three-byte header followed by frames. A frame contains one RTP
 // packet, or half of an oversized one, with the RTP header replaced by a header of 11 to 26 bytes. Reports, repair
-// requests and probes are sent as separate datagrams. The package does not allocate.
+// requests, parity and probes are sent as separate datagrams. The package does not allocate.
 package wire
 
 import "errors"
@@ -24,6 +24,10 @@ const (
 	TypeCheck  Type = 7 // connectivity check; the reply is TypePassed
 	TypePassed Type = 8
 	TypeTime   Type = 9 // path delay measurement
+
+	// These types are sent only to peers that have announced forward error correction.
+	TypeProtected Type = 10 // a bundle followed by its two-byte index
+	TypeParity    Type = 11
 )
 
 // Decoding errors. Callers only count them.

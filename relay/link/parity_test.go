@@ -1,0 +1,132 @@
+package link
+
+import (
+	"bytes"
+	"math"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/relay"
+	"maille/relay/link/fec"
+	"maille/relay/track"
+	"maille/relay/wire"
+
+	linkpb "maille/proto/link"
+)
+
+func TestParityIsNegotiated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, overseas)
+		defer p.stop()
+		if a, b := p.sessions(t); !a.parity.accepted || !b.parity.accepted {
+			t.Errorf("accepted by the dialed node: %t, by the dialing node: %t", a.parity.accepted, b.parity.accepted)
+		}
+
+		p.a.Forget("b")
+		settle(time.Second)
+		to, _ := resolve(t.Context(), "10.0.0.2:7883")
+		conn, err := p.a.transport.Dial(t.Context(), to, p.a.cfg.TLS.ClientTLS("b", ALPN), quicConfig())
+		if err != nil {
+			t.Fatal(err)
+		}
+		stream, err := conn.OpenStream()
+		if err != nil {
+			t.Fatal(err)
+		}
+		released := &linkpb.Hello{Kind: linkpb.Hello_KIND_CONTROL, VersionMin: 1, VersionMax: 1, Name: "a", Direct: true, OneConnection: true}
+		if err := writeMessage(stream, released); err != nil {
+			t.Fatal(err)
+		}
+		settle(500 * ms)
+		if s := p.b.Session("a"); s == nil || s.parity.accepted {
+			t.Error("want a session without parity for a peer that does not announce it")
+		}
+	})
+}
+
+// Packets around the size at which a datagram is full are recovered from parity alone, which fits the size limit too.
+func TestParityCoversFullDatagrams(t *testing.T) {
+	for _, limit := range []int{wire.MaxDatagram, smallDirect} {
+		from, to := bareSession(t), bareSession(t)
+		from.direct = &direct{s: from}
+		from.direct.inUse.Store(true)
+		from.direct.small.Store(limit == smallDirect)
+		from.media.needed = true // no delay measurements, which would need a socket
+		from.parity.ratioBits.Store(math.Float64bits(1000))
+		here, got := track.New("TR_v", relay.Video, ""), new(sink)
+		here.Attach(got, relay.AllLayers)
+		o, err := from.outgoing.open(&opening{handle: to.Pull(TrackRef{ID: "TR_v"}, here).handle, ref: TrackRef{ID: "TR_v"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.setLayers(relay.AllLayers)
+		b, now := &bundler{s: from}, relay.Now()
+		for i := range 40 {
+			sent := fill(uint16(i), limit-40+i)
+			from.queue.push(entry{p: sent, out: o, at: now})
+			for more := true; more; now += int64(ms) {
+				_, more = b.step(now)
+				b.sendParity(now)
+			}
+			for _, d := range b.out.next {
+				if len(d) > limit {
+					t.Fatalf("datagram of %d bytes, limit %d", len(d), limit)
+				}
+				if wire.TypeOf(d) == wire.TypeParity {
+					to.receive(d, now, now, true)
+				}
+			}
+			b.out.next = nil
+			if got.len() != i+1 || !bytes.Equal(got.packets[i].Payload, sent.Payload) {
+				t.Fatalf("limit %d: packet of %d bytes was not recovered", limit, len(sent.Payload))
+			}
+		}
+		here.Close()
+	}
+}
+
+// The decoder reuses its memory while the receivers of a busy link still hold the frames that it has recovered.
+func TestRecoveredFramesSurviveABacklog(t *testing.T) {
+	const count = 100
+	s, encoder := bareSession(t), fec.NewEncoder()
+	here, got := track.New("TR_v", relay.Video, ""), new(sink)
+	defer here.Close()
+	here.Attach(got, relay.AllLayers)
+	u := s.Pull(TrackRef{ID: "TR_v"}, here)
+	s.initUnits(nil)
+	defer s.receivers.stop()
+	s.receivers.plan(count)
+	for seq := range uint16(count) {
+		bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, wire.MaxDatagram)
+		bundle.Add(&wire.Frame{Handle: u.handle, Seq: seq, Payload: []byte{byte(seq)}})
+		encoder.Add(bundle.Encoded(), 1)
+		p, _ := encoder.Parity(wire.MaxDatagram, 1)
+		s.receive(wire.AppendParity(nil, p), 1, 1, true)
+	}
+	s.receivers.flush()
+	s.receivers.wait()
+	if got.len() != count {
+		t.Fatalf("%d of %d packets recovered", got.len(), count)
+	}
+	for i, p := range got.packets {
+		if p.Payload[0] != byte(i) {
+			t.Fatalf("packet %d has the payload of packet %d", i, p.Payload[0])
+		}
+	}
+}
+
+// A lossy path has room for the video and its retransmissions, but not for all the parity that its loss calls for.
+func TestParityYieldsToVideo(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ld := load{videos: 4, videoPPS: 125, size: 1198, audios: 1, warm: 4 * time.Second, measured: 15 * time.Second}
+		x := deliver(t, conditions{Delay: 50 * ms, Loss: .03, Rate: 5.7e6, Queue: 700_000}, ld, nil)
+		x.log(t)
+		if x.a.ParityBytes == 0 || x.video.share() < .99 || x.audio.at(.95) > 150*ms {
+			t.Errorf("%d bytes of parity, video %v, audio %v", x.a.ParityBytes, &x.video, &x.audio)
+		}
+	})
+}
