@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"maille/node/rtc/playout"
 	"maille/relay"
 	"maille/relay/leaky"
 )
@@ -12,6 +13,7 @@ type activeState struct {
 	repair       leaky.Bucket // retransmission budget in bytes; refills as bytes are sent, see resend
 	pending      pendingList
 	recentlySent recentSends
+	playout      playout.Delay
 	keyframeAt   int64 // arrival time of the latest keyframe that was sent
 
 	reported int64         // when the last sender report was sent
@@ -30,7 +32,7 @@ func (s *Subscriber) state() *activeState {
 func (s *Subscriber) activate() {
 	s.wake(s.peer.engine.now())
 	s.active = new(activeState)
-	s.active.writer.header.PlayoutDelay, _ = s.peer.options.Playout.value(s.down.Kind)
+	s.active.writer.header.PlayoutDelay = s.peer.options.initialPlayout()
 	s.active.repair.Add(repairBurst-repairStart, int64(s.bytes.Load()), repairRate)
 	for encoding := range uint8(relay.MaxSpatial) {
 		if c, ok := s.track.LastClock(encoding); ok {

@@ -81,6 +81,34 @@ func TestUplinkLossIsRepaired(t *testing.T) {
 	}
 }
 
+func TestLostNacksAreRepeatedForLibwebrtc(t *testing.T) {
+	for _, libwebrtc := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestEnv(t)
+			defer w.close()
+			u := w.uplink()
+			defer u.pc.GracefulClose()
+			u.peer.options.Libwebrtc = libwebrtc
+			cam := u.video("cam", "")[0]
+			w.check(u.peer.Expect(Expect{Sid: "TR_V", Cid: "cam", Kind: relay.Video}))
+			u.negotiate()
+			w.wait("connected", func() bool { return u.last() == Connected })
+			go readAll(cam)
+			var cut atomic.Value
+			w.router.AddChunkFilter(func(c vnet.Chunk) bool { return cut.Load() != c.SourceAddr().(*net.UDPAddr).IP.String() })
+			// One frame is lost, and then the NACKs of the first 40 ms.
+			for _, from := range []string{"", "", "", clientIP, serverIP, ""} {
+				cut.Store(from)
+				cam.frame(false)
+				time.Sleep(40 * time.Millisecond)
+			}
+			if e := u.find("TR_V").Track.Stats().Encodings[0]; (e.Lost == 0) != libwebrtc {
+				t.Errorf("libwebrtc %t: %+v", libwebrtc, e)
+			}
+		})
+	}
+}
+
 // readAll answers the node's NACKs as a browser does, with RTX packets that carry the repaired-rid extension.
 func readAll(s *clientStream) {
 	for {

@@ -16,6 +16,8 @@ const (
 	// Requests for the same packet are one RTT apart, clamped to gapRetryMin and gapRetryMax, in nanoseconds.
 	// gapRetryInterval is used until the RTT has been measured.
 	gapRetryInterval, gapRetryMin, gapRetryMax = 80 * 1e6, 30 * 1e6, 250 * 1e6
+	// gapRepeatInterval is the time between the repetitions of gapList.Repeat, in nanoseconds.
+	gapRepeatInterval = 15 * 1e6
 	// gapTries limits the requests for one packet. After that, a keyframe is needed.
 	gapTries = 8
 	// maxGaps limits how many missing packets are tracked. Beyond that, they are abandoned and the stream continues.
@@ -29,6 +31,7 @@ type gapList struct {
 	newest  uint16
 	list    []request // oldest first
 	rtt     int64     // time from request to retransmission in nanoseconds; 0 if unknown
+	askedAt int64     // time of the last repetition
 	broken  bool      // a packet was abandoned since the last keyframe
 }
 
@@ -113,6 +116,23 @@ func (g *gapList) Due(now, queue int64) (seqs []uint16, more bool) {
 	g.list = due(g.list, now, interval, gapTries, func(r request) { seqs = append(seqs, r.seq) })
 	g.broken = g.broken || len(g.list) < before
 	return seqs, len(g.list) > 0
+}
+
+// Repeat returns the packets that were already requested, at most every gapRepeatInterval. It is for publishers that
+// retransmit a packet only once per round trip. A lost NACK then costs this interval instead of a round trip, and so does
+// a retry that the publisher ignores because its own RTT estimate is longer. A long list indicates an outage or
+// congestion, and is not repeated.
+func (g *gapList) Repeat(now int64) (seqs []uint16) {
+	if now-g.askedAt < gapRepeatInterval || len(g.list) >= burstLoss {
+		return nil
+	}
+	g.askedAt = now
+	for _, r := range g.list {
+		if r.tries > 0 {
+			seqs = append(seqs, r.seq)
+		}
+	}
+	return seqs
 }
 
 const (

@@ -26,6 +26,9 @@ type Options struct {
 	Codecs []string
 	// PadVideo allows RTP padding on video packets, which makes them cheaper to send (see alignment).
 	PadVideo bool
+	// Libwebrtc is set for a client that is built on libwebrtc. It follows an adaptive playout delay, and ignores a
+	// repeated NACK for one round trip after it has retransmitted the packet.
+	Libwebrtc bool
 	// EagerHandshake makes the node the DTLS client when it answers, and sends the ClientHello right after the first
 	// connectivity check. The client is then connected a round trip earlier. It must accept a ClientHello before it has
 	// nominated a path, support SRTP with AES-GCM, and be able to change its DTLS role when it moves to another node.
@@ -180,40 +183,4 @@ func (s *Subscriber) sendSilent(now int64) {
 	o := s.out.numbers.Pad(now)
 	s.newest = relay.ExtendSeq(s.newest, o.Seq)
 	s.write(&paced{b: b, out: o, silence: silences[s.out.codec] != nil})
-}
-
-const (
-	// playoutUnit is the resolution of the playout-delay header extension.
-	playoutUnit = 10 * time.Millisecond
-	// MaxPlayout is the longest delay that fits in the extension's 12 bits.
-	MaxPlayout = 0xfff * playoutUnit
-)
-
-// Playout limits how long a client buffers video for smooth playback (the playout-delay header extension). The zero
-// value leaves the choice to the client. Values are rounded up to 10 ms and capped at MaxPlayout. A Max below Min means
-// no maximum.
-type Playout struct{ Min, Max time.Duration }
-
-// value returns the extension's value for a media kind, or false if the extension is not used.
-func (p Playout) value(k relay.Kind) (uint32, bool) {
-	if p == (Playout{}) || k != relay.Video {
-		return 0, false
-	}
-	units := func(d time.Duration) uint32 {
-		return uint32((min(max(d, 0), MaxPlayout) + playoutUnit - 1) / playoutUnit)
-	}
-	minUnits, maxUnits := units(p.Min), units(p.Max)
-	if maxUnits < minUnits {
-		maxUnits = units(MaxPlayout)
-	}
-	return minUnits<<12 | maxUnits, true
-}
-
-// endPlayoutDelay stops sending the extension once the client reports a received packet, because the client remembers
-// the value. The caller holds mu.
-func (s *Subscriber) endPlayoutDelay() {
-	h := s.report
-	if h.Highest != 0 && s.sent.Load() > 0 && uint16(h.Highest)-s.initialSeq <= uint16(s.newest)-s.initialSeq {
-		s.delay = false
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/playout"
 	"maille/relay"
 )
 
@@ -89,6 +90,53 @@ func TestPlayoutDelayIsSentUntilClientReports(t *testing.T) {
 	})
 }
 
+func TestPlayoutDelayAdaptsToRepairs(t *testing.T) {
+	raised, _ := Playout{Min: playout.Limit}.value(relay.Video)
+	const floor, configured = 0x001fff, 0x003fff
+	for name, tt := range map[string]struct {
+		options               Options
+		upstream              bool
+		before, during, after uint32 // the extension's value; 0 if it is absent
+	}{
+		"loss on the downlink": {Options{Libwebrtc: true}, false, 0, raised, floor},
+		"loss upstream":        {Options{Libwebrtc: true}, true, 0, raised, floor},
+		"another client":       {},
+		"configured delay":     {Options{Libwebrtc: true, Playout: Playout{Min: 30 * time.Millisecond}}, false, configured, configured, configured},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+			s.peer.options, s.delay, s.bound.Load().ids.PlayoutDelay = tt.options, tt.before != 0, 4
+			f := newPacketFeed(webrtc.MimeTypeVP8, 100)
+			send := func(frames int) uint32 {
+				for range frames {
+					f.at += 32e6
+					f.push(tr)
+				}
+				if w := &s.active.writer; w.ids.PlayoutDelay != 0 {
+					return w.header.PlayoutDelay
+				}
+				return 0
+			}
+			before := send(30)
+			for range 2 {
+				if !tt.upstream {
+					send(5)
+					s.answerNacks(f.at, []uint16{uint16(s.newest) - 5})
+					continue
+				}
+				f.seq++
+				send(5)
+				f.seq -= 6
+				f.push(tr)
+				f.seq += 5
+			}
+			if during, after := send(10), send(400); before != tt.before || during != tt.during || after != tt.after {
+				t.Errorf("%06x before, %06x during and %06x after the loss", before, during, after)
+			}
+		})
+	}
+}
+
 func TestNoPlayoutDelayByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMeeting(t, watchCam)
@@ -100,7 +148,7 @@ func TestNoPlayoutDelayByDefault(t *testing.T) {
 	})
 }
 
-// On a single connection, the extension is negotiated only in the sections in which the node sends video.
+// On a single connection, the extension is negotiated in every video section, whether or not it is in use.
 func TestPlayoutDelayOnSingleConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
@@ -115,8 +163,8 @@ func TestPlayoutDelayOnSingleConnection(t *testing.T) {
 			t.Error("not in the answer")
 		}
 		for part := range strings.SplitSeq(d.text, "\r\nm=") {
-			sends, has := strings.Contains(part, "a=sendonly"), strings.Contains(part, uriPlayout)
-			if want := sends && strings.HasPrefix(part, "video"); has != want {
+			has := strings.Contains(part, uriPlayout)
+			if want := strings.HasPrefix(part, "video"); has != want {
 				t.Errorf("has it: %t, want %t:\n%s", has, want, part)
 			}
 		}

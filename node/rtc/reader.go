@@ -148,13 +148,19 @@ func (p *Peer) requestMissing(now int64) (next int64) {
 		var due []uint16
 		var some bool
 		locked(&r.mu, func() {
-			due, some = r.due(now, p.inbound.queue.Load())
+			queue := p.inbound.queue.Load()
+			due, some = r.due(now, queue)
+			r.pub.nacked.Add(uint64(len(due)))
+			if p.options.Libwebrtc && queue == 0 && !p.engine.shedding() && r.pub.track.Kind() == relay.Video {
+				if all := r.gaps.Repeat(now); all != nil {
+					due = all
+				}
+			}
 		})
 		if some {
 			next = now + int64(nackInterval)
 		}
 		if len(due) > 0 {
-			r.pub.nacked.Add(uint64(len(due)))
 			p.sendNack(r.stream.SSRC, due)
 		}
 	}

@@ -106,6 +106,7 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 	if !ok {
 		return
 	}
+	s.state().playout.Repaired(now, o.Timestamp)
 	s.state().recentlySent.Add(seq, now)
 	if b.rtx == 0 && (b.ids.TransportCC != 0 || b.ids.Descriptor != 0 || b.ids.PlayoutDelay != 0 || s.out.svc) {
 		return // without RTX, a resent packet must be byte-identical; see sentExtensions

@@ -260,10 +260,7 @@ func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.B
 	if s.kind == "application" {
 		return out
 	}
-	uris := p.extensions(s)
-	// Sections that share a codec list can differ only in their last header extension, so its URI is part of the cache
-	// key.
-	out.AddBlock(blocks.get(keyOf(s.codecs, uris[len(uris)-1]), func() sdp.Block { return formatLines(s, uris, ids) }))
+	out.AddBlock(blocks.get(keyOf(s.codecs, s.kind), func() sdp.Block { return formatLines(s, p.extensions(s), ids) }))
 	up := p.up.sections[s.mid]
 	if up != nil && len(up.Rids) > 0 {
 		for _, rid := range up.Rids {
@@ -324,7 +321,10 @@ func (s *Subscriber) declare(out *sdp.Section) {
 func (p *Peer) extensions(s *section) []string {
 	kind := relayKind(s.kind)
 	uris := p.role.extensions(kind)
-	if _, delay := p.options.Playout.value(kind); delay && s.sub != nil {
+	delay := p.options.Playout != Playout{} || p.options.adaptsPlayout()
+	// Every video section needs it. Chromium never offers an extension again that an answer has left out, and new
+	// transceivers inherit the extensions of the first one (libwebrtc's HeaderExtensionNegotiateMemory).
+	if delay && kind == relay.Video && p.role.sends() {
 		return append(slices.Clone(uris), uriPlayout)
 	}
 	return uris

@@ -97,6 +97,9 @@ func (s *Subscriber) Push(p *relay.Packet) {
 		if key {
 			s.key, s.state().keyframeAt = seq, p.Arrived
 		}
+		if p.FrameStart && s.out.video && seq > s.newest && s.peer.options.adaptsPlayout() {
+			s.adaptPlayout(p.Arrived, o.Timestamp)
+		}
 		s.send(&paced{s: s, b: b, p: p, out: o, marker: marker, key: key})
 		s.noteSent(p, o)
 		if marker && s.peer.path.protect.Load() {
@@ -123,6 +126,7 @@ func (s *Subscriber) noteSent(p *relay.Packet, o rewrite.Out) {
 		s.newest = seq
 		return
 	}
+	s.state().playout.Repaired(p.Arrived, o.Timestamp)
 	s.state().recentlySent.Add(o.Seq, p.Arrived)
 	s.state().pending.Came(p.Encoding, p.Seq)
 }

@@ -148,9 +148,12 @@ func hasBrokenH264(c *livekit.ClientInfo) bool {
 	return strings.EqualFold(c.GetOs(), "android") && strings.EqualFold(c.GetDeviceModel(), "Xiaomi 2201117TI")
 }
 
-// AcceptsPadding reports whether a client is known to accept RTP padding on packets that carry media.
-// Browsers and the SDKs built on libwebrtc do. The jitter buffer of the Go SDK discards such packets.
-func AcceptsPadding(c *livekit.ClientInfo) bool {
+// AcceptsPadding reports whether a client is known to accept RTP padding on packets that carry media. The jitter buffer of
+// the Go SDK discards such packets.
+func AcceptsPadding(c *livekit.ClientInfo) bool { return UsesLibwebrtc(c) }
+
+// UsesLibwebrtc reports whether a client is known to be built on libwebrtc, as browsers and the native SDKs are.
+func UsesLibwebrtc(c *livekit.ClientInfo) bool {
 	switch c.GetSdk() {
 	case livekit.ClientInfo_JS, livekit.ClientInfo_UNITY_WEB,
 		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER, livekit.ClientInfo_REACT_NATIVE,
