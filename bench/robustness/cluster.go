@@ -41,6 +41,8 @@ type machine struct {
 	process *process // nil while the node is down or stopping
 	// The load balancer avoids the node between these times.
 	unhealthyFrom, unhealthyUntil time.Time
+	// overloads is the number of schedule.Overload steps in effect.
+	overloads atomic.Int32
 }
 
 // process is one run of a node. It is also that node's mesh.Net and log destination.
@@ -91,6 +93,9 @@ func (r *run) newMachine(i int) *machine {
 	m := &machine{Host: r.net.Host(cfg.Name, cfg.Region, cfg.Bind)}
 	m.options = node.Options{
 		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
+	}
+	if r.includes(schedule.Overload) {
+		m.options.PacketWait = m.packetWait
 	}
 	for _, s := range r.Steps {
 		if s.Op == schedule.Skew && s.Target == cfg.Name {

@@ -49,6 +49,8 @@ func (r *run) inject(s schedule.Step) bool {
 			r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name(), Peer: to.Name()})
 			r.cut(p.Name(), to.Name(), s.For)
 		}
+	case schedule.Overload:
+		r.overload(s, p.machine)
 	case schedule.Drain:
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
 		r.steps.Go(func() { r.drain(p, s.For) })

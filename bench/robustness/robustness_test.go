@@ -58,7 +58,9 @@ func TestSchedules(t *testing.T) {
 	if len(jobs) == 0 {
 		t.Fatalf("no file matches %s", *files)
 	}
-	runAll(t, jobs)
+	if counts := runAll(t, jobs); len(jobs) >= 10 && counts["faults: overload"] > 0 && counts["overload: sessions moved"] == 0 {
+		t.Error("no overload moved a meeting")
+	}
 }
 
 // runAll runs the jobs on all cores, and reports the failures and the totals.

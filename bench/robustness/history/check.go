@@ -22,6 +22,7 @@ const (
 	Voters       Invariant = "voters"       // a clean stop does not lower fault tolerance
 	Snapshot     Invariant = "snapshot"     // a snapshot is complete
 	Recovery     Invariant = "recovery"     // clients reconnect and media flows again
+	Overload     Invariant = "overload"     // overload ends no session, stops no audio, and causes few moves
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
@@ -66,6 +67,7 @@ func Check(events []Event) Report {
 	c.checkDeletions()
 	c.checkRosters()
 	c.checkMedia()
+	c.checkOverload()
 	c.checkMessages()
 	c.checkWebhooks()
 	c.checkStore()

@@ -34,6 +34,7 @@ const (
 	Sent        Kind = "sent"        // the application sends message ID, which gets sequence number Seq
 	Transmitted Kind = "transmitted" // the SDK writes message ID to its data channel with Node
 	Received    Kind = "received"    // the application receives message ID
+	Sampled     Kind = "sampled"     // like a View, but during an overload, and without the other Participants
 )
 
 // Events outside the pages.
@@ -73,6 +74,7 @@ const (
 	Unreachable = "unreachable" // the node is frozen, or cut off from Peer or from all nodes
 	Offline     = "offline"     // the client has no network
 	Harmless    = "harmless"    // drains, socket cuts and added nodes, which excuse nothing
+	Overloaded  = "overloaded"  // the node is short of CPU
 	Skewed      = "skewed"      // the node's clock is wrong
 )
 

@@ -29,6 +29,8 @@ type generator struct {
 	rand    *rand.Rand
 	users   []string // those who join at the start
 	regions []string // where users join
+	// overloadOnly leaves the faults out of incidents, so that nothing excuses an interruption.
+	overloadOnly bool
 }
 
 func pick[T any](g *generator, from ...T) T { return from[g.rand.IntN(len(from))] }
@@ -67,6 +69,9 @@ func Generate(seed uint64) Schedule {
 		}
 	}
 	at := g.resize(3 * time.Second)
+	if seed >= FirstOverloadSeed {
+		at, g.overloadOnly = g.overload(at), g.oneIn(2)
+	}
 	for range 1 + g.rand.IntN(3) {
 		g.incident(at)
 		at += g.between(100, 5000)
@@ -108,8 +113,10 @@ func (g *generator) incident(at time.Duration) {
 			fault.Target, fault.Arg = fault.Arg, fault.Target
 		}
 	}
-	g.add(fault)
-	if g.oneIn(2) {
+	if !g.overloadOnly {
+		g.add(fault)
+	}
+	if !g.overloadOnly && g.oneIn(2) {
 		g.add(Step{At: at + g.between(-2000, 500), Op: pick(g, clientFaults...), Target: victim, For: g.between(0, 4000)})
 	}
 	near := func() time.Duration {

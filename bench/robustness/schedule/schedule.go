@@ -53,6 +53,7 @@ const (
 	Kill       Op = "kill"      // the process dies and its connections are reset
 	PowerOff   Op = "power-off" // the host disappears silently
 	Freeze     Op = "freeze"
+	Overload   Op = "overload" // the node measures a shortage of CPU, but runs at full speed
 	Drain      Op = "drain"
 	Stop       Op = "stop"        // drains briefly and shuts down
 	Partition  Op = "partition"   // from all other nodes, but not from clients or the backend
