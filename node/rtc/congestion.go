@@ -22,8 +22,9 @@ const (
 // receives the client's packets.
 type pathFromClient struct {
 	estimate bwe.Uplink
-	queue    atomic.Int64 // see bwe.Uplink.Queue
-	releases int          // how many more times to send rembUnlimited
+	packets  [2]packetRate // by relay.Kind
+	queue    atomic.Int64  // see bwe.Uplink.Queue
+	releases int           // how many more times to send rembUnlimited
 }
 
 // measure adds a packet of n bytes to the uplink estimate; see bwe.Uplink.Packet for queue. If the publisher must be

@@ -96,7 +96,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	if broken && (!shed || !congested) {
 		t.Broken(r.encoding)
 	}
-	if shed {
+	if r.excessive(now) || shed {
 		r.drop(p, relay.DropShed)
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"maille/node/overload"
 	"maille/relay"
 	"maille/relay/allocate"
+	"maille/relay/leaky"
 )
 
 const (
@@ -13,6 +14,10 @@ const (
 	// shedKeyframeInterval is how long after a keyframe a client's request for another is ignored while the node sheds,
 	// in nanoseconds. A keyframe goes to all subscribers of its layer, and clients repeat their requests.
 	shedKeyframeInterval = 2e9
+	// A client floods the node if it publishes more than floodRate packets per second of one kind, which is about
+	// 45 Mbit/s of video, beyond a burst of floodBurst, which covers a 4K keyframe. The flood is over after floodTimeout
+	// nanoseconds within that rate.
+	floodRate, floodBurst, floodTimeout = 5000, 1000, 1e9
 )
 
 // shedding reports whether the node is overloaded, and must not send padding or redundant packets.
@@ -52,6 +57,25 @@ func (s *Subscriber) repairCost(p *relay.Packet) float64 {
 		return shedRepairCost * float64(len(p.Payload))
 	}
 	return float64(len(p.Payload))
+}
+
+// packetRate detects a flood of published packets.
+type packetRate struct {
+	recent     leaky.Bucket
+	floodUntil int64
+	blocked    bool
+}
+
+// excessive counts a packet and reports whether it must be dropped. Once the node sheds, a flood is dropped for as long
+// as it lasts, so that the other meetings return to full quality.
+func (r *reader) excessive(now int64) bool {
+	p := r.pub.peer
+	rate := &p.inbound.packets[r.pub.track.Kind()]
+	if !rate.recent.Take(1, now, floodRate, floodBurst) {
+		rate.floodUntil = now + floodTimeout
+	}
+	rate.blocked = now < rate.floodUntil && (rate.blocked || p.engine.shedding())
+	return rate.blocked
 }
 
 // shedsKeyframe reports whether the client's keyframe request must be ignored. The caller holds mu.
