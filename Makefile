@@ -88,8 +88,8 @@ $(VENV)/ready: bench/e2e/sdk/requirements.txt
 	$(VENV)/bin/uv pip install -q --no-deps --python $(VENV)/bin/python -r $<
 	touch $@
 
-bench-link: ## compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
-	go test -count=1 -v -run '^TestDeliveryUnderLoss$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link
+bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
+	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10
 
 bench-forward: ## measure the time, allocations and instruction count (if the machine has counters) of forwarding a packet to subscribers in one process
 	go test -run '^$$' -bench Forward -count 3 ./node/rtc

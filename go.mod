@@ -31,6 +31,7 @@ require (
 	github.com/hashicorp/serf v0.10.4
 	github.com/icholy/digest v1.2.0
 	github.com/johannesboyne/gofakes3 v1.4.0
+	github.com/klauspost/reedsolomon v1.14.2
 	github.com/mattn/go-isatty v0.0.22
 	github.com/mholt/acmez/v3 v3.1.7
 	github.com/minio/minio-go/v7 v7.4.1
@@ -74,8 +75,6 @@ require (
 	google.golang.org/protobuf v1.36.12
 	pgregory.net/rapid v1.3.0
 )
-
-require github.com/klauspost/reedsolomon v1.14.2
 
 require (
 	github.com/armon/go-metrics v0.4.1 // indirect

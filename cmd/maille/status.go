@@ -195,6 +195,10 @@ func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 		}
 	})
 	for _, l := range s.Links {
+		if l.FecBytesOut > 0 || l.FecRecovered > 0 {
+			fmt.Fprintf(w, "  forward error correction on the link to %s: %.0f%% parity now, %s sent, %d datagrams recovered\n",
+				l.Peer, 100*l.FecRatio, humanize.Bytes(l.FecBytesOut), l.FecRecovered)
+		}
 		if len(l.Drops) > 0 {
 			fmt.Fprintf(w, "  packets dropped on the link to %s: %s\n", l.Peer, drops(l.Drops))
 		}

@@ -30,6 +30,7 @@ func TestPrintStatus(t *testing.T) {
 				Peer: "lyon", Up: true, RttMs: 9.04, Loss: 0.0123, QueueMs: 12.34, EstimateBps: 24.31e6, DemandBps: 31e6, Lanes: 1,
 				StreamsOut: 280, StreamsIn: 120, BytesOut: 12_345_678_901, BytesIn: 801_000_000, RepairsAnswered: 1204, RepairsAsked: 311, Lost: 7,
 				RepairsLate: 5, Drops: map[string]uint64{"shed": 12, "queue_full": 3}, Refused: map[string]uint64{"loop": 2}, Excess: 9,
+				FecRatio: 0.15, FecBytesOut: 2_500_000, FecRecovered: 41,
 			},
 			{Peer: "marseille"},
 			{Peer: "rennes", Up: true, RttMs: 5, DemandBps: 1e6},
@@ -63,6 +64,7 @@ PEER       RTT    LOSS   QUEUE   DEMAND  LIMIT  MEDIA   STREAMS  BYTES         R
 lyon       9.0ms  1.23%  12.3ms  31.0M   24.3M  quic    280/120  12 GB/801 MB  1204/311  5     7
 marseille  DOWN   -      -       -       -      -       -        -             -         -     -
 rennes     5.0ms  0.00%  0.0ms   1.0M    -      direct  0/0      0 B/0 B       0/0       0     0
+  forward error correction on the link to lyon: 15% parity now, 2.5 MB sent, 41 datagrams recovered
   packets dropped on the link to lyon: queue_full 3, shed 12
   tracks refused to lyon: loop 2
   lyon exceeded its retransmission request limit by 9 packets

@@ -148,6 +148,7 @@ func fillLink(l *adminpb.LinkStatus, st link.Stats, totals map[metrics.Key]metri
 	l.PacketsIn, l.BytesIn = st.Received.Packets, st.Received.Bytes
 	l.DemandBps = st.Demand * bits
 	l.RepairsAsked, l.RepairsAnswered, l.RepairsLate = st.Asked, st.Answered, st.RepairsLate
+	l.FecRatio, l.FecBytesOut, l.FecRecovered = st.ParityRatio, st.ParityBytes, st.Recovered
 	l.Drops, l.Refused, l.Excess = st.Drops, st.Refusals, st.Excess
 	l.Lost = totals[metrics.Key{Where: metrics.LinkIn, Peer: l.Peer}].Lost
 	for _, t := range st.Streams {

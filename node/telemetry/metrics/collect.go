@@ -222,6 +222,8 @@ func (r emitter) link(name string, st *link.Stats) {
 	r.counter("link_repairs_late_total", st.RepairsLate, "Missing packets that arrived after they had been declared lost.", peer...)
 	r.counter("link_repairs_excess_total", st.Excess, "Packets that the peer asked to have retransmitted in excess of the per-peer limit.", peer...)
 	r.counter("link_tracks_refused_total", st.RefusedPulls, "Track requests from the peer that were rejected.", peer...)
+	r.counter("link_fec_bytes_total", st.ParityBytes, "Parity bytes sent for forward error correction. They are included in maille_link_bytes_total.", peer...)
+	r.counter("link_fec_recovered_total", st.Recovered, "Lost datagrams from the peer that forward error correction recovered.", peer...)
 	r.counter("link_audio_doubled_total", st.Doubled, "Audio packets sent twice as a precaution against packet loss.", peer...)
 }
 

@@ -40,7 +40,7 @@ func mesh(peers int) Sources {
 	for i := range peers {
 		peer := fmt.Sprintf("n%d", i)
 		if links[peer] = nil; i > 0 {
-			links[peer] = &link.Stats{RTT: 40 * time.Millisecond, Cap: 1e6, Demand: 1e6, Lanes: 1, Received: link.Traffic{Packets: 7}, RepairsLate: 8, RefusedPulls: 9}
+			links[peer] = &link.Stats{RTT: 40 * time.Millisecond, Cap: 1e6, Demand: 1e6, Lanes: 1, Received: link.Traffic{Packets: 7}, RepairsLate: 8, RefusedPulls: 9, ParityBytes: 10, Recovered: 11}
 		}
 		for _, where := range []string{LinkSession, LinkIn, LinkOut} {
 			totals[Key{Where: where, Peer: peer}] = Counts{Packets: 1, Lost: 2, Repaired: 3, Drops: drops}
@@ -142,6 +142,8 @@ func TestScrape(t *testing.T) {
 		`maille_packets_dropped_total{reason="shed",where="link"} 18`,
 		`maille_link_packets_dropped_total{peer="n0",reason="shed"} 9`,
 		`maille_link_demand_bytes_per_second{peer="n1"} 1e+06`,
+		`maille_link_fec_bytes_total{peer="n1"} 10`,
+		`maille_link_fec_recovered_total{peer="n1"} 11`,
 		`maille_link_repairs_late_total{peer="n1"} 8`,
 		`maille_link_tracks_refused_total{peer="n1"} 9`,
 		`maille_raft_leaderless_seconds 2`,

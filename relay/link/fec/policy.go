@@ -7,7 +7,7 @@ import (
 
 const (
 	// Below minRTT, even a second retransmission arrives before a viewer notices.
-	minRTT = 40 * time.Millisecond
+	minRTT = 50 * time.Millisecond
 	// Parity is sent while the loss rate is at least minLoss, at which a camera loses about one packet per minute. It
 	// stops after cleanTimeout without any loss.
 	minLoss      = 0.0002
