@@ -62,6 +62,22 @@ groups:
           summary: "{{ $labels.instance }} is short of CPU or memory"
           description: Meetings continue, and new work goes to other nodes. Add a node to the region.
 
+      - alert: MailleSheddingVideo
+        expr: rate(maille_shed_seconds_total[5m]) > 0.2
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is short of {{ $labels.cause }} and reduces video quality {{ $value | humanizePercentage }} of the time"
+          description: Thumbnails lose frame rate and resolution first. Audio continues. Add a node to the region.
+
+      - alert: MaillePausingVideo
+        expr: quantile_over_time(0.5, maille_shed_level[2m]) >= 5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded and pauses video (shed level {{ $value }})"
+          description: Level 5 pauses thumbnails, 6 also lowers the resolution of speakers and screens, and 7 pauses all video. Audio continues.
+
       - alert: MailleRefusingMeetings
         expr: sum by (instance) (increase(maille_overload_refused_total{work=~"room|join"}[5m])) > 0
         for: 2m

@@ -153,7 +153,7 @@ rollback_window_s: 3600
 # Network capacity of this node in Mbit/s, in each direction. At about 85% of its
 # bandwidth or CPU capacity, new participants are placed on another node. 0 means the link
 # speed of the network interface. Virtual machines often report none, in which case only
-# CPU load counts.
+# CPU load counts. A node that sends more than 95% of its bandwidth sheds video.
 bandwidth_mbit: 0
 
 # Client networks of each region. The longest prefix wins. A client outside all listed

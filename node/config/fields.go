@@ -186,7 +186,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },
-		Doc: "Network capacity of this node in Mbit/s, in each direction. At about 85% of its\nbandwidth or CPU capacity, new participants are placed on another node. 0 means the link\nspeed of the network interface. Virtual machines often report none, in which case only\nCPU load counts.",
+		Doc: "Network capacity of this node in Mbit/s, in each direction. At about 85% of its\nbandwidth or CPU capacity, new participants are placed on another node. 0 means the link\nspeed of the network interface. Virtual machines often report none, in which case only\nCPU load counts. A node that sends more than 95% of its bandwidth sheds video.",
 	},
 	{
 		Key: "region_cidrs", Example: "region_cidrs:\n  paris: [10.1.0.0/16, 2001:db8:1::/48]\n  lyon: [10.2.0.0/16]", ptr: func(c *Config) any { return &c.RegionCIDRs },
