@@ -50,7 +50,7 @@ func TestProgressLine(t *testing.T) {
 	a.Delay.Add(10 * time.Millisecond)
 	b.Delay.AddN(30*time.Millisecond, 3)
 	want := "  12 s  24/30        16.0  2.00%           30        30  1/20                 0.25   0.50  1 failed to join"
-	if got := progressLine(12*time.Second, []*result.Snapshot{a, b}, 0.5); got != want {
+	if got := progressLine(12*time.Second, []*result.Snapshot{a, b}, "0.50"); got != want {
 		t.Errorf("\n%s, want\n%s", got, want)
 	}
 }
