@@ -26,9 +26,7 @@ func (r *run) baseline() (b baseline, err error) {
 	if b.generator, err = usage.Process(os.Getpid()); err != nil {
 		return b, err
 	}
-	if b.overflowed, err = usage.Overflows(); err != nil {
-		return b, err
-	}
+	b.overflowed = r.collector.overflows()
 	b.overload = overload{late: r.sender.late.Load(), ticks: r.sender.ticks.Load()}
 	for _, s := range r.sender.sources {
 		if s.isVideo() {
@@ -52,11 +50,15 @@ func (r *run) assess() (m result.Machine, after baseline, tainted []string, err 
 	}
 	used := after.machine.Since(r.before.machine)
 	m = result.Machine{Name: name, Cores: runtime.NumCPU(), All: used.All, Idle: used.Idle, Stolen: used.Stolen, Generator: after.generator - r.before.generator}
+	return m, after, taintReasons(m, r.overloadUntil(after)), nil
+}
+
+// overloadUntil returns the signs of overload between the end of the ramp and after.
+func (r *run) overloadUntil(after baseline) overload {
 	r.collector.mu.Lock()
-	waited := r.collector.longestWait
-	r.collector.mu.Unlock()
-	return m, after, taintReasons(m, overload{
+	defer r.collector.mu.Unlock()
+	return overload{
 		late: after.overload.late - r.before.overload.late, ticks: after.overload.ticks - r.before.overload.ticks,
-		wait: waited, overflowed: after.overflowed - r.before.overflowed,
-	}), nil
+		wait: r.collector.longestWait, overflowed: after.overflowed - r.before.overflowed,
+	}
 }

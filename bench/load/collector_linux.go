@@ -56,6 +56,7 @@ type collector struct {
 	receivers   []*receiver
 	totals      *receive.Totals
 	longestWait time.Duration // longest interval between two reads
+	overflowed  int           // datagrams that the released sockets dropped
 	batch       *wire.Batch
 	// Scratch space for one packet.
 	plain  []byte
@@ -81,6 +82,7 @@ func (l *receiver) reset() {
 	l.collector.mu.Lock()
 	defer l.collector.mu.Unlock()
 	for _, s := range l.sockets {
+		l.collector.overflowed += s.Overflows()
 		s.Release()
 	}
 	l.sockets, l.keys, l.recorder = nil, new(wire.Keys), twcc.NewRecorder(l.ssrc)
@@ -231,12 +233,27 @@ func (h *collector) sum() counts {
 	return counts{received: t.Sound.Received + t.Video.Received, lost: t.Sound.Lost + t.Video.Lost, bytes: t.Sound.Bytes + t.Video.Bytes}
 }
 
+// overflows returns how many datagrams the participants' sockets have dropped. The counter of the network namespace
+// would include the drops of an overloaded server.
+func (h *collector) overflows() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	n := h.overflowed
+	for _, l := range h.receivers {
+		for _, s := range l.sockets {
+			n += s.Overflows()
+		}
+	}
+	return n
+}
+
 // resetCounts resets the counters and returns their previous values.
 func (h *collector) resetCounts(now time.Time) counts {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before, t := h.sum(), h.totals
 	t.Sound, t.Video, t.Encodings, t.Events, h.longestWait = result.Count{}, result.Count{}, [4]int64{}, result.Events{}, 0
+	clear(t.Frames[:])
 	t.Jitter.Reset()
 	for _, to := range t.Needed {
 		clear(to)

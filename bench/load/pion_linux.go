@@ -124,7 +124,7 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.SetNet(wire.Network{Net: n, Coalesced: !p.run.plan.Steady, Opened: p.receiver.addSocket})
+	s.SetNet(wire.Network{Net: n, Coalesced: !p.run.unbatched, Opened: p.receiver.addSocket})
 	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"maille/bench/load/clip"
 )
 
 // Plan describes the work of one load generator process. It is sent to the process as JSON.
@@ -88,7 +90,7 @@ type Group struct {
 
 // Limits of a plan.
 const (
-	maxParticipants = 10_000 // each uses about 200 kB of memory and two sockets
+	MaxParticipants = 10_000 // each uses about 200 kB of memory and two sockets
 	maxRegions      = 255    // a stamp stores the region in one byte
 )
 
@@ -97,6 +99,14 @@ const (
 const MinFrameRate, MaxFrameRate = 15, 30
 
 func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }
+
+// frameSizes returns the width and height of a camera's layers, smallest first.
+func (p *Plan) frameSizes() [3][2]int {
+	if clip.Layered(p.Codec) {
+		return clip.SVCSizes
+	}
+	return clip.Sizes
+}
 
 // check validates the plan and fills in defaults.
 func (p *Plan) check() error {
@@ -139,8 +149,8 @@ func (p *Plan) check() error {
 			p.Regions = append(slices.Clone(p.Regions), g.Region)
 		}
 	}
-	if participants == 0 || participants > maxParticipants {
-		return fmt.Errorf("the plan has %d participants; one process can simulate 1 to %d", participants, maxParticipants)
+	if participants == 0 || participants > MaxParticipants {
+		return fmt.Errorf("the plan has %d participants; one process can simulate 1 to %d", participants, MaxParticipants)
 	}
 	if len(p.Regions) > maxRegions {
 		return fmt.Errorf("the plan has %d regions; the limit is %d", len(p.Regions), maxRegions)

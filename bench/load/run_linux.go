@@ -20,6 +20,8 @@ type run struct {
 	participants []*participant
 	collector    *collector
 	sender       *sender
+	// unbatched turns off the batching that saves CPU time here, but also on the servers; see Plan.Steady.
+	unbatched bool
 
 	mu      sync.Mutex // guards results
 	results result.Result
@@ -44,11 +46,7 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
-	start := time.Now()
-	r := &run{plan: p, collector: newCollector(len(p.Regions), epoch(start)), sender: &sender{start: start, interval: sendInterval}}
-	if p.Steady {
-		r.sender.interval = steadySendInterval
-	}
+	r := newRun(p, p.Steady)
 	if err := r.createParticipants(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
@@ -82,6 +80,15 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 	others.Wait()
 	r.collector.close()
 	return out, err
+}
+
+func newRun(p Plan, unbatched bool) *run {
+	start := time.Now()
+	s := &sender{start: start, interval: sendInterval}
+	if unbatched {
+		s.interval = unbatchedSendInterval
+	}
+	return &run{plan: p, collector: newCollector(len(p.Regions), epoch(start)), sender: s, unbatched: unbatched}
 }
 
 // createParticipants creates the participants, interleaving the groups so that they join in round-robin order.

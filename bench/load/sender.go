@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"math/rand/v2"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,17 +14,19 @@ import (
 type sender struct {
 	start    time.Time
 	interval time.Duration // how often the sources are polled
-	sources  []*source
 	ticks    atomic.Int64
 	late     atomic.Int64 // ticks that ran more than one interval late
+
+	mu      sync.Mutex // guards sources and their conversations, once run has started
+	sources []*source
 }
 
 const (
 	// sendInterval batches sends, which avoids a wake-up for every packet. This delays media by half the interval on
 	// average, but the delay occurs before the send time is stamped.
 	sendInterval = 10 * time.Millisecond
-	// steadySendInterval replaces sendInterval if Plan.Steady is set.
-	steadySendInterval = time.Millisecond
+	// unbatchedSendInterval replaces sendInterval where the servers' CPU time is measured.
+	unbatchedSendInterval = time.Millisecond
 )
 
 // epoch is the start time of the process. All loops wake up at multiples of their intervals after the epoch, so that
@@ -36,7 +39,7 @@ func (b epoch) next(now time.Time, interval time.Duration) time.Time {
 }
 
 func (d *sender) add(s *source, r *rand.Rand) {
-	s.due = d.start.Add(time.Duration(r.Int64N(int64(s.interval))))
+	s.due = time.Now().Add(time.Duration(r.Int64N(int64(s.interval))))
 	d.sources = append(d.sources, s)
 }
 
@@ -46,6 +49,7 @@ func (d *sender) run(ctx context.Context, r *rand.Rand) {
 	for ctx.Err() == nil {
 		now := time.Now()
 		time.Sleep(epoch(d.start).next(now, d.interval).Sub(now))
+		d.mu.Lock()
 		for _, s := range d.sources {
 			for now := time.Now(); !s.due.After(now); s.due = s.due.Add(s.interval) {
 				d.ticks.Add(1)
@@ -55,5 +59,6 @@ func (d *sender) run(ctx context.Context, r *rand.Rand) {
 				s.tick(s.due, d.start, r, buf)
 			}
 		}
+		d.mu.Unlock()
 	}
 }

@@ -25,22 +25,32 @@ type overload struct {
 }
 
 // taintReasons returns the reasons, if any, why the results of this process are unreliable.
-func taintReasons(m result.Machine, s overload) (tainted []string) {
+func taintReasons(m result.Machine, s overload) []string {
+	return append(machineReasons(m), s.reasons()...)
+}
+
+// machineReasons describes what disturbed the machine as a whole.
+func machineReasons(m result.Machine) (out []string) {
 	all := max(m.All.Seconds(), .01)
-	idle, stolen := m.Idle.Seconds()/all, m.Stolen.Seconds()/all
-	for _, c := range []struct {
-		bad  bool
-		text string
-	}{
-		{idle < minIdle, fmt.Sprintf("the machine was overloaded (%.0f%% idle)", 100*idle)},
-		{stolen > maxStolen, fmt.Sprintf("other virtual machines took %.0f%% of the CPU time (steal time)", 100*stolen)},
-		{float64(s.late) > maxLate*float64(s.ticks), fmt.Sprintf("%d of %d video frames and audio packets were sent late", s.late, s.ticks)},
-		{s.wait > maxWait, fmt.Sprintf("received packets waited up to %s to be read", s.wait.Round(time.Millisecond))},
-		{s.overflowed > 0, fmt.Sprintf("%d packets were dropped because a socket buffer was full", s.overflowed)},
-	} {
-		if c.bad {
-			tainted = append(tainted, c.text)
-		}
+	if idle := m.Idle.Seconds() / all; idle < minIdle {
+		out = append(out, fmt.Sprintf("the machine was overloaded (%.0f%% idle)", 100*idle))
 	}
-	return tainted
+	if stolen := m.Stolen.Seconds() / all; stolen > maxStolen {
+		out = append(out, fmt.Sprintf("other virtual machines took %.0f%% of the CPU time (steal time)", 100*stolen))
+	}
+	return out
+}
+
+// reasons describes how the load generator fell behind.
+func (s overload) reasons() (out []string) {
+	if float64(s.late) > maxLate*float64(s.ticks) {
+		out = append(out, fmt.Sprintf("%d of %d video frames and audio packets were sent late", s.late, s.ticks))
+	}
+	if s.wait > maxWait {
+		out = append(out, fmt.Sprintf("received packets waited up to %s to be read", s.wait.Round(time.Millisecond)))
+	}
+	if s.overflowed > 0 {
+		out = append(out, fmt.Sprintf("%d packets were dropped because a socket buffer was full", s.overflowed))
+	}
+	return out
 }

@@ -40,6 +40,19 @@ func (t Target) read(ctx context.Context) (reading, error) {
 	return v, nil
 }
 
+// checkTargets checks that the servers accept participants and that their metrics can be read.
+func checkTargets(ctx context.Context, targets []Target) error {
+	for _, t := range targets {
+		if err := t.Reachable(ctx); err != nil {
+			return err
+		}
+		if _, err := t.read(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // readTargets records the resource usage of the servers between start and end.
 func (r *run) readTargets(ctx context.Context, start, end time.Time) {
 	var before []reading

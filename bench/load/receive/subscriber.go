@@ -161,6 +161,7 @@ func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 	if t.stream != nil && shown.Number == m.Number {
 		t.stream.cancelRetries()
 	}
+	s.totals.Frames[shown.Encoding]++
 	if started && before != shown.Encoding {
 		s.totals.Events.Switches++
 	}

@@ -11,6 +11,7 @@ import (
 type Totals struct {
 	Sound, Video result.Count
 	Encodings    [4]int64 // video packets by encoding
+	Frames       [4]int64 // rendered frames by encoding
 	Events       result.Events
 	Jitter       result.Hist
 	// Delay holds the one-way latencies of the current second, indexed by the publisher's region and then the

@@ -14,19 +14,38 @@ import (
 	"maille/bench/load/result"
 )
 
-//go:embed page.html page.js uplot
+//go:embed page.html page.js capacity.html capacity.js uplot
 var files embed.FS
 
 // pageData is the input of the page.html template. The template escapes everything except the scripts and the style
 // sheet, which are embedded in this package.
 type pageData struct {
 	*Summary
-	Mesh          *meshMap
-	Shares        []result.Share
-	Rows          []row
-	Plots         plots
+	Mesh   *meshMap
+	Shares []result.Share
+	Rows   []row
+	Plots  plots
+	assets
+}
+
+// assets holds the plotting library and the script of a page.
+type assets struct {
 	Style         template.CSS
 	Library, Code template.JS
+}
+
+func assetsWith(script string) assets {
+	licence := "/*\n" + strings.ReplaceAll(embedded("uplot/LICENSE"), "*/", "* /") + "*/\n"
+	return assets{
+		Style:   template.CSS(embedded("uplot/uPlot.min.css")),
+		Library: template.JS(licence + embedded("uplot/uPlot.iife.min.js")),
+		Code:    template.JS(embedded(script)),
+	}
+}
+
+func embedded(name string) string {
+	b, _ := files.ReadFile(name) // embedded, so it cannot fail
+	return string(b)
 }
 
 // row is one distribution in the page's results table.
@@ -87,11 +106,7 @@ func formatMS(v float64) string {
 }
 
 func page(w io.Writer, r *result.Result, s *Summary) error {
-	read := func(name string) string {
-		b, _ := files.ReadFile(name) // embedded, so it cannot fail
-		return string(b)
-	}
-	t, err := template.New("page").Funcs(functions).Parse(read("page.html"))
+	t, err := template.New("page").Funcs(functions).Parse(embedded("page.html"))
 	if err != nil {
 		return err
 	}
@@ -107,10 +122,7 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 			{"Audio gap", "each participant's longest audio dropout", s.GapMS.Sound},
 			{"Video gap", "each participant's longest video freeze", s.GapMS.Picture},
 		},
-		Style: template.CSS(read("uplot/uPlot.min.css")),
-		Library: template.JS("/*\n" + strings.ReplaceAll(read("uplot/LICENSE"), "*/", "* /") + "*/\n" +
-			read("uplot/uPlot.iife.min.js")),
-		Code: template.JS(read("page.js")),
+		assets: assetsWith("page.js"),
 	})
 }
 

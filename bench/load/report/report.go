@@ -23,16 +23,20 @@ const (
 // Write creates dir and writes four files to it: summary.json for scripts (see Summary), series.csv with one row per
 // second, report.html for viewing in a browser, and result.json with the full data for Read.
 func Write(dir string, r *result.Result, goals []result.Goal) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("report: %w", err)
-	}
 	s := Summarize(r, goals)
-	for name, write := range map[string]func(io.Writer) error{
+	return writeFiles(dir, map[string]func(io.Writer) error{
 		resultFile:     func(w io.Writer) error { return json.NewEncoder(w).Encode(r) },
 		"summary.json": func(w io.Writer) error { return indented(w, s) },
 		"series.csv":   func(w io.Writer) error { return series(w, r) },
 		"report.html":  func(w io.Writer) error { return page(w, r, s) },
-	} {
+	})
+}
+
+func writeFiles(dir string, writers map[string]func(io.Writer) error) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("report: %w", err)
+	}
+	for name, write := range writers {
 		if err := create(filepath.Join(dir, name), write); err != nil {
 			return fmt.Errorf("report: %w", err)
 		}

@@ -79,33 +79,3 @@ func parseMachine(b []byte) (all, idle, stolen time.Duration, err error) {
 	}
 	return all, idle, stolen, nil
 }
-
-// Overflows returns how many UDP packets were dropped in this network namespace because a receive buffer was full. It
-// reads /proc/net/snmp, where a line of counter names is followed by a line of values.
-func Overflows() (int, error) {
-	b, err := os.ReadFile("/proc/self/net/snmp")
-	if err != nil {
-		return 0, err
-	}
-	return parseOverflows(string(b))
-}
-
-func parseOverflows(text string) (int, error) {
-	var names []string
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0] != "Udp:" {
-			continue
-		}
-		if names == nil {
-			names = fields
-			continue
-		}
-		for i, name := range names[:min(len(names), len(fields))] {
-			if name == "RcvbufErrors" {
-				return strconv.Atoi(fields[i])
-			}
-		}
-	}
-	return 0, fmt.Errorf("no RcvbufErrors in %q", text)
-}

@@ -22,13 +22,3 @@ func TestParseCPUTimes(t *testing.T) {
 		t.Error("a truncated line was accepted")
 	}
 }
-
-func TestParseOverflows(t *testing.T) {
-	const snmp = "Tcp: RcvbufErrors\nTcp: 3\nUdp: InDatagrams NoPorts InErrors OutDatagrams RcvbufErrors SndbufErrors\nUdp: 10 0 5 10 5 0\nUdpLite: InDatagrams\nUdpLite: 0\n"
-	if n, err := parseOverflows(snmp); n != 5 || err != nil {
-		t.Errorf("%d %v", n, err)
-	}
-	if _, err := parseOverflows("Udp: InDatagrams\nUdp: 1\n"); err == nil {
-		t.Error("a missing counter was read as zero")
-	}
-}

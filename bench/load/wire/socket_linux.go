@@ -126,6 +126,15 @@ func (s *Socket) Close() error {
 	return nil
 }
 
+// Overflows returns how many datagrams the kernel has dropped because the receive buffer was full, or 0 before Linux
+// 4.12. It must not be called after Release.
+func (s *Socket) Overflows() int {
+	var info [unix.SK_MEMINFO_VARS]uint32
+	size := uint32(unsafe.Sizeof(info))
+	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(s.fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	return int(info[unix.SK_MEMINFO_DROPS])
+}
+
 // Release closes the descriptor. It must not be called concurrently with Batch.Read.
 func (s *Socket) Release() {
 	_ = s.Close()
