@@ -18,3 +18,21 @@ flags_of() {
 	IFS=: read -r cameras microphones people more <<< "$1"
 	echo "--video-publishers $cameras --audio-publishers $microphones --subscribers $people $more"
 }
+
+# The configuration of LiveKit's server in comparisons.
+key=bench secret=a-secret-of-this-namespace-alone-0123456789
+peer_config="
+port: 7980
+bind_addresses: [127.0.0.1]
+prometheus: {port: 7989}
+keys: {$key: $secret}
+logging: {level: error}
+rtc:
+  node_ip: 127.0.0.1
+  udp_port: 7982
+  tcp_port: 7981
+  use_external_ip: false
+  enable_loopback_candidate: true
+  stun_servers: ['127.0.0.1:7982']
+  batch_io: {batch_size: 128, max_flush_interval: 2ms} # as its documentation advises for high load
+"

@@ -4,24 +4,9 @@
 # All other arguments are passed to maille bench versus.
 [ -x "${PEER:-}" ] || { echo "set PEER=/path/to/livekit-server to the server binary to compare with"; exit 1; }
 source "$(dirname "$0")/alone.sh"
-key=bench secret=a-secret-of-this-namespace-alone-0123456789
 # Each meeting gets new servers, because a process keeps much of the memory that an earlier meeting needed.
 start_servers() {
-	"$PEER" --config-body "
-port: 7980
-bind_addresses: [127.0.0.1]
-prometheus: {port: 7989}
-keys: {$key: $secret}
-logging: {level: error}
-rtc:
-  node_ip: 127.0.0.1
-  udp_port: 7982
-  tcp_port: 7981
-  use_external_ip: false
-  enable_loopback_candidate: true
-  stun_servers: ['127.0.0.1:7982']
-  batch_io: {batch_size: 128, max_flush_interval: 2ms} # as its documentation advises for high load
-" > /dev/null &
+	"$PEER" --config-body "$peer_config" > /dev/null &
 	bin/maille dev --regions paris > /dev/null &
 	listening 7980
 	listening 7880

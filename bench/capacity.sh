@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Finds the capacity of a maille node, or of LiveKit's server if $PEER names its binary, with $BUDGET percent of core 0. The load
+# generator runs on the other cores. Arguments are passed to maille bench capacity. Requires root, for the cgroup.
+source "$(dirname "$0")/alone.sh"
+# In microseconds. A server that has used its quota waits for the next period, so the default of 100 ms would decide the latency.
+period=10000
+quota=$((period * ${BUDGET:-50} / 100))
+parent=/sys/fs/cgroup
+[ -e $parent/cgroup.controllers ] || parent+=/cpu # cgroup v1
+group=$(mktemp -d $parent/maille-capacity-XXXXXX)
+clean_up() {
+	for pid in $(jobs -p); do kill -KILL "$pid" || true; done
+	wait
+	rmdir "$group"
+}
+trap 'clean_up 2> /dev/null' EXIT
+# The highest weight keeps other processes from taking a part of the budget.
+if [ -e "$group/cpu.max" ]; then
+	echo "$quota $period" > "$group/cpu.max"
+	echo 10000 > "$group/cpu.weight"
+else
+	echo $period > "$group/cpu.cfs_period_us"
+	echo $quota > "$group/cpu.cfs_quota_us"
+	echo 262144 > "$group/cpu.shares"
+fi
+limited() {
+	echo 0 > "$group/cgroup.procs"
+	exec taskset -c 0 "$@" > /dev/null
+}
+if [ -n "${PEER:-}" ]; then
+	limited "$PEER" --config-body "$peer_config" &
+	listening 7980
+	server=(--target "ws://$key:$secret@127.0.0.1:7980" --metrics 127.0.0.1:7989)
+else
+	# LiveKit's server accepts meetings at any CPU usage, so the node does too.
+	limited env MAILLE_CAPACITY_OVERLOAD=serve bin/maille dev --regions paris &
+	listening 7880
+	server=(--target ws://127.0.0.1:7880 --metrics 127.0.0.1:6789)
+fi
+taskset -c "1-$(($(nproc) - 1))" bin/maille bench capacity "${server[@]}" "$@"
