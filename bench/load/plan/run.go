@@ -75,13 +75,8 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 		if len(r.s.Faults) > 0 {
 			return nil, fmt.Errorf("%s injects faults, so it must start its own nodes; leave out --target, or choose another scenario", r.s.Name)
 		}
-		for _, t := range o.Targets {
-			if err := t.Reachable(ctx); err != nil {
-				return nil, err
-			}
-			if _, err := t.read(ctx); err != nil {
-				return nil, err
-			}
+		if err := checkTargets(ctx, o.Targets); err != nil {
+			return nil, err
 		}
 		return r.execute(ctx)
 	}
