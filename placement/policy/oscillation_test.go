@@ -110,6 +110,9 @@ func (c *movingCluster) execute(t *rapid.T, move Move) {
 }
 
 func TestMeetingsDoNotOscillate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 30 hours")
+	}
 	movedTwice := false
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawMovingCluster(t, "paris", "lyon", "brest")
