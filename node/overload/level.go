@@ -36,6 +36,15 @@ type Detector struct {
 	level    view.Overload
 }
 
+// Unshed returns the usage to assume for a sample that was taken at a shed level. The CPU time that shedding frees is not
+// spare capacity, so the usage cannot fall while video is reduced.
+func (d *Detector) Unshed(u Usage, level Shed) Usage {
+	if level >= ShedFrameRate {
+		u.CPU, u.OwnCPU = max(u.CPU, d.smoothed.CPU), max(u.OwnCPU, d.smoothed.OwnCPU)
+	}
+	return u
+}
+
 // Add takes the next sample and returns the level.
 func (d *Detector) Add(u Usage) view.Overload {
 	s := &d.smoothed

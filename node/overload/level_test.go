@@ -10,6 +10,27 @@ import (
 	"maille/mesh/view"
 )
 
+func TestSheddingMakesNoRoomForNewWork(t *testing.T) {
+	var d Detector
+	for _, step := range []struct {
+		cpu  float64
+		shed Shed
+		want view.Overload
+	}{
+		{0.1, ShedVideo, view.AcceptsAll}, // another process has the CPU
+		{1, ShedNothing, view.RefusesJoins},
+		{0.6, ShedFrameRate, view.RefusesJoins},
+		{0.6, ShedNothing, view.AcceptsAll},
+	} {
+		for range 10 {
+			d.Add(d.Unshed(Usage{CPU: step.cpu, OwnCPU: step.cpu}, step.shed))
+		}
+		if d.level != step.want {
+			t.Errorf("%+v: level %d", step, d.level)
+		}
+	}
+}
+
 func TestDetector(t *testing.T) {
 	own := func(cpu ...float64) (out []Usage) {
 		for _, c := range cpu {

@@ -27,7 +27,8 @@ func (s *Service) reportLoad() {
 	sockets := socketLog{log: s.cfg.Log}
 	var detector overload.Detector
 	before, at := s.mediaBytes(), time.Now()
-	load := view.Load{CPU: sample(at).CPU, Bandwidth: s.bandwidth()}
+	load := view.Load{CPU: sample(at).CPU}
+	bandwidth := s.bandwidth()
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -38,13 +39,14 @@ func (s *Service) reportLoad() {
 			fault.Critical(&s.wg, s.disk.check)
 		}
 		sockets.update(time.Now(), s.cfg.Sources.ClientUnsent(), s.cfg.Sources.ClientFallbacks())
-		usage := sample(time.Now())
+		usage, shed := sample(time.Now()), s.cfg.Overload.Shedding()
+		unshed := detector.Unshed(usage.Usage, shed.Level)
 		// The gate is set before gathering, which waits for the rooms and is slow on an overloaded node.
-		s.applyPressure(pressure{usage, detector.Add(usage.Usage), s.pressure.Load().limit})
+		s.applyPressure(pressure{usage, detector.Add(unshed), s.pressure.Load().limit})
 		sum := s.gather()
 		// Smooth the CPU usage, so that the short bursts caused by joins and keyframes do not send participants to
 		// another node.
-		load.CPU += (s.placementCPU(usage.CPU) - load.CPU) * float64(loadInterval) / float64(cpuWindow)
+		load.CPU += (s.placementCPU(unshed.CPU) - load.CPU) * float64(loadInterval) / float64(cpuWindow)
 		load.Rooms, load.Participants = sum.Rooms, sum.Participants
 		load.Tracks = sum.Published.Audio + sum.Published.Video
 		media, now := s.mediaBytes(), time.Now()
@@ -53,6 +55,9 @@ func (s *Service) reportLoad() {
 			load.BitsOut = float64(media.out-before.out) * 8 / seconds
 		}
 		before, at = media, now
+		if load.Bandwidth = bandwidth; shed.Cause == overload.Bandwidth {
+			load.Bandwidth = min(bandwidth, max(load.BitsOut, 1)) // what shedding frees is not spare capacity
+		}
 		p := *s.pressure.Load()
 		p.limit = reachedLimit(s.cfg.Config.Limit, sum, load)
 		s.applyPressure(p)
