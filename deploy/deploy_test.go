@@ -84,6 +84,7 @@ func TestPorts(t *testing.T) {
 var notSettings = []string{
 	"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "livekit.yaml", "maille.regions",
 	"admin_call", "admin_call_refused", "api_call_refused", "join_refused", "permission_denied",
+	"frame_rate", "thumbnail_motion", "main_quality",
 }
 
 // Every setting mentioned in the operator docs exists and is written with its section prefix.

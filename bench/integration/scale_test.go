@@ -70,7 +70,7 @@ func TestTwiceTheNodesCarryALargerMeeting(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := StartWith(t, 23, 5*time.Millisecond, func(c *config.Config) { c.BandwidthMbit = 2 }, names...)
 			speaker := c.Join("lyon-1", "standup", "speaker")
-			camera := speaker.PublishVideo(1, 30, 4000) // the smallest encoding is 240 kbit/s
+			camera := speaker.PublishVideo(1, 30, 4120) // 247 kbit/s, so that 7 viewers fill a node without making it shed
 			on := make(map[string]int)
 			for regions := []string{"paris", "lyon", "brest"}; ; viewers++ {
 				region := regions[viewers%len(regions)]
