@@ -21,6 +21,7 @@ type bundler struct {
 	limiter          path.Limiter // enforces the link's rate limit
 	pace             path.Limiter // paces direct datagrams
 	pacedAt          int64        // when pace was last updated
+	tails            tailProbes
 	copies           audioCopies
 	out              directSender
 	coalescer        coalescer
@@ -50,12 +51,12 @@ func (s *Session) bundle() {
 		for s.ctx.Err() == nil {
 			now := relay.Now()
 			wait, more := b.step(now)
-			parityWait := b.sendParity(now)
-			if more || parityWait == 0 {
+			extraWait := min(b.sendTailProbe(now), b.sendParity(now))
+			if more || extraWait == 0 {
 				continue
 			}
 			b.out.flush()
-			timer.Reset(min(wait, parityWait))
+			timer.Reset(min(wait, extraWait))
 			break
 		}
 	}
@@ -223,6 +224,9 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 	}
 	if !e.repair {
 		f.Prev, f.HasPrev, f.HasSSRC = e.out.noteSent(e.p)
+		if e.out.track.Kind() == relay.Video {
+			b.noteTail(&f)
+		}
 	}
 	if f.HasSSRC && f.HasPrev && !bundle.Holds(&f) {
 		f.HasSSRC = false // defer the SSRC to avoid a split, except on a stream's first packet

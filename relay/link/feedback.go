@@ -39,11 +39,11 @@ type repeatedRequest struct {
 	b  []byte // allocated by newDatagram
 }
 
-// noteGap marks the stream as having a gap for requestDue to handle, and wakes the maintain goroutine.
+// noteGap marks the stream as having a gap for requestDue to handle. It wakes the maintain goroutine even if the stream
+// is already listed, because the new gap is due before those that wait for a repair.
 func (r *repairRequests) noteGap(u *Upstream) {
-	if r.markGap(u) {
-		r.s.wake()
-	}
+	r.markGap(u)
+	r.s.wake()
 }
 
 // markGap adds the stream to withGaps. It returns false if the stream was already listed.

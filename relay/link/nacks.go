@@ -35,7 +35,9 @@ func (u *Upstream) Resend(spatial uint8, seqs []uint16) {
 		}
 	}
 	w.Unlock()
-	u.s.repairs.noteGap(u)
+	if u.s.repairs.markGap(u) {
+		u.s.wake()
+	}
 }
 
 // forwardNACKs sends an encoding's pending NACKs to the peer. NACKs for packets that the repair chain is still trying

@@ -45,22 +45,30 @@ func TestParityIsNegotiated(t *testing.T) {
 	})
 }
 
+// bareParityLink returns two sessions without a network, and the ends of a video stream between them. The sender has
+// unlimited credit for parity. Its datagrams stay in its bundler.
+func bareParityLink(t *testing.T) (from, to *Session, o *outStream, got *sink) {
+	from, to = bareSession(t), bareSession(t)
+	from.direct = &direct{s: from}
+	from.direct.inUse.Store(true)
+	from.media.needed = true // no delay measurements, which would need a socket
+	from.parity.ratioBits.Store(math.Float64bits(1000))
+	here, got := track.New("TR_v", relay.Video, ""), new(sink)
+	here.Attach(got, relay.AllLayers)
+	o, err := from.outgoing.open(&opening{handle: to.Pull(TrackRef{ID: "TR_v"}, here).handle, ref: TrackRef{ID: "TR_v"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.setLayers(relay.AllLayers)
+	t.Cleanup(here.Close)
+	return from, to, o, got
+}
+
 // Packets around the size at which a datagram is full are recovered from parity alone, which fits the size limit too.
 func TestParityCoversFullDatagrams(t *testing.T) {
 	for _, limit := range []int{wire.MaxDatagram, smallDirect} {
-		from, to := bareSession(t), bareSession(t)
-		from.direct = &direct{s: from}
-		from.direct.inUse.Store(true)
+		from, to, o, got := bareParityLink(t)
 		from.direct.small.Store(limit == smallDirect)
-		from.media.needed = true // no delay measurements, which would need a socket
-		from.parity.ratioBits.Store(math.Float64bits(1000))
-		here, got := track.New("TR_v", relay.Video, ""), new(sink)
-		here.Attach(got, relay.AllLayers)
-		o, err := from.outgoing.open(&opening{handle: to.Pull(TrackRef{ID: "TR_v"}, here).handle, ref: TrackRef{ID: "TR_v"}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.setLayers(relay.AllLayers)
 		b, now := &bundler{s: from}, relay.Now()
 		for i := range 40 {
 			sent := fill(uint16(i), limit-40+i)
@@ -82,7 +90,6 @@ func TestParityCoversFullDatagrams(t *testing.T) {
 				t.Fatalf("limit %d: packet of %d bytes was not recovered", limit, len(sent.Payload))
 			}
 		}
-		here.Close()
 	}
 }
 

@@ -16,6 +16,10 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 		if err = wire.ErrInvalid; direct {
 			err = s.receiveCoded(b, at, now)
 		}
+	case wire.TypeTails:
+		if err = wire.ErrInvalid; direct {
+			err = s.handleTailProbe(b, now)
+		}
 	case wire.TypeReport:
 		err = s.handleReport(b, now)
 	case wire.TypeAsk:
@@ -103,6 +107,7 @@ func (s *Session) receiveFrames(rest []byte, origin bundleOrigin, now int64) (er
 		case u == nil:
 			s.counters.drops.Add(relay.DropUnknown)
 		case origin == fromParity:
+			f.Recovered = true
 			s.receivers.addCopy(u, &f, now)
 		case origin == fromDirect:
 			s.receivers.add(u, &f, now)

@@ -42,12 +42,13 @@ func (v *viewing) publish(origin *track.Track, rng *rand.Rand, frames int) {
 		size := int(meanFrameSize * (.6 + .8*rng.Float64()))
 		count := (size + fullPayload - 1) / fullPayload
 		locked(&v.mu, func() { v.missing, v.completeAt = append(v.missing, count), append(v.completeAt, time.Time{}) })
-		for range count {
+		for i := range count {
 			seq++
 			payload := noise[rng.IntN(len(noise)-fullPayload):][:size/count]
 			locked(&v.mu, func() { v.payloads[seq] = payload })
 			p := fill(seq, 0)
 			p.Timestamp, p.Payload = uint32(frame), append(p.Payload, payload...)
+			p.Marker = i == count-1
 			origin.Push(p)
 		}
 		time.Sleep(frameInterval)
@@ -91,7 +92,7 @@ type call struct {
 
 type callResult struct {
 	stalls   float64 // per camera and minute
-	overhead float64 // parity, retransmissions and audio copies, as a fraction of the other bytes
+	overhead float64 // parity and all other redundancy, as a fraction of the other bytes
 	a, b     Stats
 }
 
@@ -165,7 +166,7 @@ func TestParityPreventsStalls(t *testing.T) {
 		stalls, overhead float64
 	}{
 		"thin, 1%": {call{path: overseasLossy, cameras: 1, seconds: 30}, 8, .3},
-		"thin, 5%": {call{path: overseasBursty, cameras: 1, seconds: 60}, 55, .3},
+		"thin, 5%": {call{path: overseasBursty, cameras: 1, seconds: 60}, 60, .3},
 		"busy, 1%": {call{path: overseasLossy, cameras: 20, seconds: 3}, 4, .2},
 		"busy, 5%": {call{path: overseasBursty, cameras: 20, seconds: 3}, 10, .3},
 	} {

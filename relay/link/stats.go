@@ -13,7 +13,7 @@ type counters struct {
 	asks           atomic.Uint64
 	repairMisses   atomic.Uint64
 	audioCopies    atomic.Uint64
-	resentBytes    atomic.Uint64 // payload of retransmissions and audio copies
+	resentBytes    atomic.Uint64 // retransmissions, audio copies and tail loss probes
 	parityBytes    atomic.Uint64
 	recovered      atomic.Uint64
 	answered       atomic.Uint64

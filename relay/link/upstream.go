@@ -184,7 +184,12 @@ func (u *Upstream) receivePacket(p *relay.Packet, f *wire.Frame, now int64) {
 		in.ssrc = f.SSRC
 	}
 	before := in.LateRepairs
-	duplicate, gapped := in.Receive(f.Seq, f.Prev, f.HasPrev, now)
+	var duplicate, gapped bool
+	if f.Recovered {
+		duplicate, gapped = in.Recover(f.Seq, f.Prev, f.HasPrev, now)
+	} else {
+		duplicate, gapped = in.Receive(f.Seq, f.Prev, f.HasPrev, now)
+	}
 	u.s.counters.lateRepairs.Add(in.LateRepairs - before)
 	if gapped {
 		u.s.repairs.noteGap(u)

@@ -28,6 +28,7 @@ const (
 	// These types are sent only to peers that have announced forward error correction.
 	TypeProtected Type = 10 // a bundle followed by its two-byte index
 	TypeParity    Type = 11
+	TypeTails     Type = 12 // tail loss probe
 )
 
 // Decoding errors. Callers only count them.

@@ -73,6 +73,9 @@ type Frame struct {
 	Offset uint16
 
 	Payload []byte
+
+	// Recovered is set by the receiver if parity supplied the frame. It is not encoded.
+	Recovered bool
 }
 
 const (

@@ -36,7 +36,7 @@ type Link struct {
 	RTT time.Duration
 	// Arrived and Lost count datagrams since the start of the session, before any recovery.
 	Arrived, Lost uint64
-	// Sent counts bytes. It includes Parity, and Resent, which is retransmissions and audio copies.
+	// Sent counts bytes. It includes Parity, and Resent, which is all other redundancy, such as retransmissions.
 	Sent, Parity, Resent uint64
 	// Demand is the rate of the requested media, including shed layers, and Cap is the rate limit or 0. Both are in
 	// bytes per second.

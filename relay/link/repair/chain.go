@@ -118,14 +118,19 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	}
 	c.Received++
 	*c.at(seq) = seenPacket{seq: seq, state: seenReceived}
-	if hasPrev && prev-c.newest <= maxUnknownRun {
-		c.advance(prev) // a packet that was repaired upstream is sent after newer ones
-	}
-	gapped = c.notePrevious(prev, hasPrev, now)
+	gapped = hasPrev && c.Expect(prev, now)
 	if i := c.gapWith(seq); i >= 0 && c.gaps[i].to == seq {
 		c.shrink(i, now)
 	}
 	return false, gapped
+}
+
+// Recover is like Receive for a packet that was recovered from parity, which is neither reordered nor retransmitted.
+func (c *Chain) Recover(seq, prev uint16, hasPrev bool, now int64) (duplicate, gapped bool) {
+	if c.state(seq) == seenMissing && c.gapWith(seq) >= 0 {
+		*c.at(seq) = seenPacket{}
+	}
+	return c.Receive(seq, prev, hasPrev, now)
 }
 
 // advance makes seq the newest sequence number, unless it is older.
@@ -141,23 +146,26 @@ func (c *Chain) advance(seq uint16) {
 	c.newest = seq
 }
 
-// notePrevious records the predecessor of a received packet. It returns true if that reveals a new gap.
-func (c *Chain) notePrevious(prev uint16, hasPrev bool, now int64) (gapped bool) {
-	if !hasPrev || c.state(prev) != seenNothing {
+// Expect records that a packet was sent. It returns true if that reveals a new gap.
+func (c *Chain) Expect(seq uint16, now int64) (gapped bool) {
+	if seq-c.newest <= maxUnknownRun {
+		c.advance(seq) // even a predecessor can be ahead: a packet that was repaired upstream is sent after newer ones
+	}
+	if c.state(seq) != seenNothing {
 		return false
 	}
-	behind := int16(c.newest - prev)
+	behind := int16(c.newest - seq)
 	if behind < 0 || behind >= chainWindow {
 		return false
 	}
-	*c.at(prev) = seenPacket{seq: prev, state: seenMissing}
-	if c.gapWith(prev) >= 0 {
+	*c.at(seq) = seenPacket{seq: seq, state: seenMissing}
+	if c.gapWith(seq) >= 0 {
 		return false // already covered by an existing gap
 	}
 	if len(c.gaps) >= maxGaps {
 		c.giveUp(0)
 	}
-	c.gaps = append(c.gaps, gap{from: c.unknownBefore(prev), to: prev, noticed: now, due: now + c.reorderWait})
+	c.gaps = append(c.gaps, gap{from: c.unknownBefore(seq), to: seq, noticed: now, due: now + c.reorderWait})
 	return true
 }
 
