@@ -234,8 +234,11 @@ func TestShedStopsFloodingPublisher(t *testing.T) {
 		c.Join("paris", "other", "watcher").WaitPackets(flood.Info.Sid, 10)
 		cost.Store(int64(200 * time.Microsecond))
 		flood.SetFrameRate(10_000)
-		time.Sleep(3 * time.Second)
+		time.Sleep(time.Second)
 		p.expect("during the flood", fullPanel)
+		if shed := c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`]; shed > 0 {
+			t.Errorf("video was shed for %.1f s", shed)
+		}
 		cost.Store(0)
 	})
 }

@@ -1,6 +1,8 @@
 package overload
 
 import (
+	"time"
+
 	"maille/relay"
 	"maille/relay/allocate"
 )
@@ -83,6 +85,14 @@ type Shedding struct {
 
 // SetShedding publishes a Shedder's decision.
 func (g *Gate) SetShedding(s Shedding) { g.shedding.Store(uint32(s.Cause)<<8 | uint32(s.Level)) }
+
+// SetWait publishes the latest Sample.Wait.
+func (g *Gate) SetWait(wait time.Duration) { g.behind.Store(wait > calmWait) }
+
+// Strained reports whether the node sheds, or has just started to fall behind its packets.
+func (g *Gate) Strained() bool {
+	return g != nil && (g.behind.Load() || g.Shedding().Level != ShedNothing)
+}
 
 // Shedding is cheap enough to be called for each packet.
 func (g *Gate) Shedding() Shedding {

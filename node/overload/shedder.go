@@ -14,6 +14,9 @@ const (
 	stepSamples = 3
 	// No step is taken while the queue will be empty within drainTime, or shrinks by fastDrain seconds per second.
 	drainTime, fastDrain = time.Second, 0.5
+	// A wait that grows by fastGrowth seconds per second means twice the load that the node can carry. Halving the frame
+	// rate is then not enough, and a lower resolution needs keyframes, which are behind the queue.
+	fastGrowth = 0.5
 
 	// trafficLimit is the share of the bandwidth that media may use. The rest is for signalling and link-layer headers.
 	// Nothing is restored above calmTraffic.
@@ -82,15 +85,18 @@ func (s *Shedder) Add(in Sample) Shedding {
 	if s.calm += in.Elapsed; wait > calmWait || s.traffic > calmTraffic {
 		s.calm = 0
 	}
-	if s.queue.persists(s.now, wait) {
-		s.shed(cause)
+	if growth, ok := s.queue.persists(s.now, wait); ok {
+		s.shed(cause, growth)
 	} else if s.state.Level != ShedNothing {
 		s.restore()
 	}
 	return s.state
 }
 
-func (s *Shedder) shed(cause Cause) {
+func (s *Shedder) shed(cause Cause, growth float64) {
+	if growth >= fastGrowth && s.state.Level != ShedNothing && !s.restored {
+		s.state.Level = max(s.state.Level, ShedThumbnailMotion-1)
+	}
 	s.state = Shedding{min(s.state.Level+1, ShedVideo), cause}
 	// Only the first step counts as a relapse. Further ones may be needed just to drain the queue.
 	switch a := &s.attempts[s.state.Level]; {
@@ -126,18 +132,21 @@ type standingQueue struct {
 	since, wait time.Duration // the first sample of the observation
 }
 
-// persists reports whether an observation has just ended with a queue that does not drain.
-func (q *standingQueue) persists(now, wait time.Duration) bool {
+// persists reports whether an observation has just ended with a queue that does not drain, and by how many seconds
+// per second the wait has grown.
+func (q *standingQueue) persists(now, wait time.Duration) (growth float64, ok bool) {
 	before := *q
 	switch {
 	case wait < lateWait:
 		q.samples = 0
-	case q.samples == 0 || q.samples == stepSamples:
+	case q.samples == 0:
 		*q = standingQueue{1, now, wait}
-		rate := min(float64(wait)/float64(drainTime), fastDrain)
-		return before.samples > 0 && float64(before.wait-wait) < rate*float64(now-before.since)
+	case q.samples == stepSamples:
+		*q = standingQueue{1, now, wait}
+		growth = float64(wait-before.wait) / float64(now-before.since)
+		return growth, -growth < min(float64(wait)/float64(drainTime), fastDrain)
 	default:
 		q.samples++
 	}
-	return false
+	return 0, false
 }

@@ -68,6 +68,13 @@ func TestShedderSettlesAndRecovers(t *testing.T) {
 	}
 }
 
+func TestShedderSkipsStepsUnderSuddenPressure(t *testing.T) {
+	m := model{cpu: 4}
+	if o := m.run(3 * time.Second); o.longest > 700*time.Millisecond || o.at[ShedVideo] > 0 {
+		t.Errorf("%+v", o)
+	}
+}
+
 func TestShedderIgnoresPauses(t *testing.T) {
 	for _, pause := range []time.Duration{80 * time.Millisecond, 400 * time.Millisecond, 10 * time.Second} {
 		m := model{cpu: 0.6, traffic: 0.6}

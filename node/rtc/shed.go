@@ -66,15 +66,15 @@ type packetRate struct {
 	blocked    bool
 }
 
-// excessive counts a packet and reports whether it must be dropped. Once the node sheds, a flood is dropped for as long
-// as it lasts, so that the other meetings return to full quality.
+// excessive counts a packet and reports whether it must be dropped. Once the node falls behind, a flood is dropped for
+// as long as it lasts, so that the other meetings keep their video.
 func (r *reader) excessive(now int64) bool {
 	p := r.pub.peer
 	rate := &p.inbound.packets[r.pub.track.Kind()]
 	if !rate.recent.Take(1, now, floodRate, floodBurst) {
 		rate.floodUntil = now + floodTimeout
 	}
-	rate.blocked = now < rate.floodUntil && (rate.blocked || p.engine.shedding())
+	rate.blocked = now < rate.floodUntil && (rate.blocked || p.engine.overload.Strained())
 	return rate.blocked
 }
 

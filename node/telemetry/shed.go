@@ -57,6 +57,7 @@ func (s *Service) controlShedding() {
 		}
 		now := shedder.Add(sample)
 		s.shed.wait.Store(int64(sample.Wait))
+		s.cfg.Overload.SetWait(sample.Wait)
 		s.cfg.Overload.SetShedding(now)
 		logged = s.logShedding(now, logged)
 		if now.Level == overload.ShedNothing && sample.Wait == 0 && media.Packets == 0 {

@@ -37,14 +37,14 @@ func (t *Track) each(taps []*Tap, f func(*Tap)) {
 }
 
 // push pushes p to those of the sinks that receive its layer. It is each for the packet path: it prepares for a panic
-// once per packet rather than once per sink.
-func (t *Track) push(taps []*Tap, p *relay.Packet) {
+// once per packet rather than once per sink. It returns the number of those sinks.
+func (t *Track) push(taps []*Tap, p *relay.Packet) (sinks int) {
 	for layer := layerOf(p); len(taps) > 0; {
 		current := 0
 		err := t.isolation.Load().unit.Do(func() {
 			for i, tap := range taps {
 				if tap.gets.Load()&layer != 0 {
-					current = i
+					current, sinks = i, sinks+1
 					tap.sink.Push(p)
 				}
 			}
@@ -55,6 +55,7 @@ func (t *Track) push(taps []*Tap, p *relay.Packet) {
 		taps[current].fail(err)
 		taps = taps[current+1:]
 	}
+	return sinks
 }
 
 // fail detaches a sink that panicked and notifies it.

@@ -29,18 +29,17 @@ func (d Delivery) Kind() relay.Kind { return d.track.kind }
 // Since returns when the packet arrived at the node, or when it was replayed.
 func (d Delivery) Since() int64 { return d.since }
 
-// Sinks returns the maximum number of sinks that receive the packet.
-func (d Delivery) Sinks() int { return len(d.taps) }
-
 // SameFrame reports whether two packets belong to one frame. Neither delivery may have been run.
 func (d Delivery) SameFrame(other Delivery) bool {
 	return d.track == other.track && d.p.Timestamp == other.p.Timestamp
 }
 
-// Run pushes the packet to the sinks that still receive its layer. It must be called at most once.
-func (d Delivery) Run() {
-	d.track.push(d.taps, d.p)
+// Run pushes the packet to the sinks that still receive its layer, and returns their number. It must be called at most
+// once.
+func (d Delivery) Run() (sinks int) {
+	sinks = d.track.push(d.taps, d.p)
 	d.p.Release()
+	return sinks
 }
 
 // tapGroup contains the taps that share a queue, or those that have none.

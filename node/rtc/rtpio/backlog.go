@@ -30,9 +30,8 @@ type backlog struct {
 func (b *backlog) forward(quota int) (used int) {
 	for sameFrame := false; b.queue.Len() > 0 && (used < quota || sameFrame); {
 		d := b.queue.Pop()
-		used += d.Sinks()
-		sameFrame = used >= quota && b.queue.Len() > 0 && d.SameFrame(*b.queue.At(0))
-		d.Run()
+		sameFrame = b.queue.Len() > 0 && d.SameFrame(*b.queue.At(0))
+		used += d.Run()
 	}
 	b.length.Store(int32(b.queue.Len()))
 	return used
