@@ -92,6 +92,10 @@ func TestTwiceTheNodesCarryALargerMeeting(t *testing.T) {
 			if len(on) != len(names) {
 				t.Errorf("%d of %d nodes serve participants", len(on), len(names))
 			}
+			for _, n := range on {
+				viewers -= max(n-7, 0) // they joined between two load reports, and make the node shed video
+			}
+			t.Logf("%d of them fit", viewers)
 		})
 		return viewers
 	}
