@@ -9,6 +9,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/room"
 	"maille/placement/policy"
+	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
@@ -19,6 +20,8 @@ const (
 	replicationDelay = 500 * time.Millisecond
 	// clientInterval paces the migrations. A join costs about 5 ms of CPU time, so they use a tenth of a core.
 	clientInterval = 50 * time.Millisecond
+	// resumeDelay is how long the last client may take to be placed. livekit-client waits for up to 500 ms.
+	resumeDelay = time.Second
 )
 
 var (
@@ -101,6 +104,25 @@ func (s *Service) move(m policy.Move, rooms map[string]*room.Room) {
 		}
 	}
 	s.locked(func() { s.mover.Sent(time.Now(), sent) })
+	s.sleep(resumeDelay)
+	s.announce(sent, m.To.Name)
+}
+
+// announce reports a move to the rooms' other nodes. A node that misses it may move a client once more.
+func (s *Service) announce(sent []*meshpb.OfferedRoom, to string) {
+	byNode := make(map[string][]*meshpb.OfferedRoom)
+	for _, r := range sent {
+		for _, node := range state.ServingNodes(s.mesh.State().Room(r.Name)) {
+			if node != to && s.mesh.Linked(node) {
+				byNode[node] = append(byNode[node], r)
+			}
+		}
+	}
+	for node, rooms := range byNode {
+		ctx, cancel := context.WithTimeout(s.ctx, callTimeout)
+		_, _ = movedMethod.Call(ctx, s.deps.Cluster, node, cluster.Scope{}, &meshpb.MoveOffer{Rooms: rooms})
+		cancel()
+	}
 }
 
 // assign adds the receiving node to the records of the offered rooms. It returns the rooms before the first failure.

@@ -23,7 +23,10 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-const offerMethod cluster.Method[*meshpb.MoveOffer, *meshpb.MoveAnswer] = "OfferRooms"
+const (
+	offerMethod cluster.Method[*meshpb.MoveOffer, *meshpb.MoveAnswer] = "OfferRooms"
+	movedMethod cluster.Method[*meshpb.MoveOffer, *meshpb.MoveAnswer] = "RoomsMoved" // uses only the offer's rooms
+)
 
 // moveProblemDuration is how long maille status reports a move, so that an operator who follows an alert still sees it.
 const moveProblemDuration = 10 * time.Minute
@@ -51,6 +54,7 @@ func New(d feature.Deps, mesh *cluster.Mesh, rooms func() []*room.Room) *Service
 	s := &Service{deps: d, mesh: mesh, rooms: rooms, due: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	offerMethod.Serve(d.Cluster, s.answer)
+	movedMethod.Serve(d.Cluster, s.notice)
 	d.Problems(s.problems)
 	return s
 }
@@ -127,6 +131,11 @@ func (s *Service) answer(_ context.Context, _ cluster.Scope, offer *meshpb.MoveO
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return &meshpb.MoveAnswer{Accepted: s.ctx.Err() == nil && s.mover.Accept(time.Now(), v, offer)}, nil
+}
+
+func (s *Service) notice(_ context.Context, _ cluster.Scope, moved *meshpb.MoveOffer) (*meshpb.MoveAnswer, error) {
+	s.locked(func() { s.mover.Noticed(time.Now(), moved.Rooms) })
+	return new(meshpb.MoveAnswer), nil
 }
 
 // Moved returns the number of rooms that this node has moved away.

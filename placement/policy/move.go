@@ -20,7 +20,11 @@ const (
 	// half of that node's load, but not a meeting that saturates it alone.
 	demandMargin = 1.5
 	// maxTargets limits the nodes that one attempt considers, because each costs a placement for every meeting.
+	// Further nodes are considered only for the rooms that they already serve.
 	maxTargets = 3
+	// newTargetMargin is how much cheaper than a room's other nodes a node must be to be added. Views differ slightly, so
+	// nodes of similar cost would split the clients.
+	newTargetMargin = newNodeCost / 2
 )
 
 // The reasons why Plan finds no move. Operators read them.
@@ -67,11 +71,19 @@ func (m *Mover) Plan(now time.Time, v view.Snapshot, meetings []Meeting) ([]Move
 	var moves []Move
 	s, targets := findStrained(v), 0
 	for _, row := range Explain(v, nil, Request{Room: v.Self, Region: self.Region, Avoid: []string{v.Self}}) {
-		if to, _ := v.Node(row.Node); row.Eligible() && s.relieves(v, self, to) && targets < maxTargets {
-			targets++
-			if offer := m.offer(v, to, meetings, streams); len(offer.Rooms) > 0 {
-				moves = append(moves, Move{to, offer})
-			}
+		to, _ := v.Node(row.Node)
+		if !row.Eligible() || !s.relieves(v, self, to) || len(moves) == maxTargets {
+			continue
+		}
+		candidates := meetings
+		if targets++; targets > maxTargets {
+			candidates = slices.DeleteFunc(slices.Clone(meetings), func(c Meeting) bool {
+				_, serves := state.Serving(c.Record, to.Name)
+				return !serves
+			})
+		}
+		if offer := m.offer(v, to, candidates, streams); len(offer.Rooms) > 0 {
+			moves = append(moves, Move{to, offer})
 		}
 	}
 	switch {
@@ -133,16 +145,17 @@ func attracts(v view.Snapshot, room *meshpb.Room, to view.Node, left []string) b
 	if !state.Allowed(room.Settings, to.Region) {
 		return false
 	}
-	nodes := state.ServingNodes(room)
+	nodes, margin := state.ServingNodes(room), 0.0
 	if !slices.Contains(nodes, to.Name) {
-		nodes = append(nodes, to.Name)
+		nodes, margin = append(nodes, to.Name), newTargetMargin
 	}
-	// Join takes the nodes' regions from v, so one list is enough.
+	// Explain takes the nodes' regions from v, so one list is enough.
 	after := &meshpb.Room{Settings: room.Settings, Serving: map[string]*meshpb.NodeList{to.Region: {Nodes: nodes}}}
 	for _, name := range left {
 		if from, ok := v.Node(name); ok {
-			plan, err := Join(v, after, Request{Room: room.Name, Region: from.Region, Avoid: []string{v.Self}})
-			if err != nil || plan.Node != to.Name {
+			rows := Explain(v, after, Request{Room: room.Name, Region: from.Region, Avoid: []string{v.Self}})
+			rival := func(r Row) bool { return r.Eligible() && r.Serves && r.Cost() < rows[0].Cost()+margin }
+			if rows[0].Node != to.Name || slices.ContainsFunc(rows[1:], rival) {
 				return false
 			}
 		}

@@ -59,6 +59,12 @@ func TestPlan(t *testing.T) {
 		"all overloaded":   {func(s *overloadScene) { s.b.Load.Shedding, s.c.Load.CPU = view.BandwidthShortage, 0.8 }, ErrNoCapacity},
 		"overseas":         {func(s *overloadScene) { s.b.State, s.RTT[view.Pair("a", "c")] = view.Left, time.Second/5 }, ErrNoCapacity},
 		"older release":    {func(s *overloadScene) { s.c.Load = view.Load{} }, ErrMixedReleases},
+		"already relayed": {func(s *overloadScene) {
+			s.meetings[0].Record, s.meetings[1].Record = nil, roomOn("large", "a", "b")
+			for _, name := range []string{"d", "e", "f"} {
+				s.Nodes = append(s.Nodes, view.Node{Name: name, Region: "paris", Load: s.c.Load})
+			}
+		}, "large to b"},
 		"allowed regions": {func(s *overloadScene) {
 			s.b.State, s.meetings[1].Record.Settings.AllowedRegions = view.Draining, []string{"paris"}
 		}, "small to c"},

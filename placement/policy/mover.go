@@ -102,6 +102,14 @@ func (m *Mover) Sent(now time.Time, rooms []*meshpb.OfferedRoom) {
 	m.remember(now, rooms)
 }
 
+// Noticed records another node's move of rooms that this node serves too, because placement may have sent some of the
+// clients here. A node that has long been shedding has received none, and must not wait with its own move.
+func (m *Mover) Noticed(now time.Time, rooms []*meshpb.OfferedRoom) {
+	if m.pressure < moveDelay/2 {
+		m.remember(now, rooms)
+	}
+}
+
 func (m *Mover) remember(now time.Time, rooms []*meshpb.OfferedRoom) {
 	if m.histories == nil {
 		m.histories = make(map[roomInstance]moveHistory)
