@@ -44,11 +44,11 @@ func TestUnreachablePeerWarningsAreRateLimited(t *testing.T) {
 
 func TestRaftLinesGetOperatorLevels(t *testing.T) {
 	for msg, want := range map[string]string{
-		"no known peers, aborting election":                "",
-		"pre-vote successful, starting election":           "",
-		"failed to decode incoming command":                "",
-		"peer has newer term, stopping replication":        "",
-		"election won":                                     "",
+		"no known peers, aborting election":         "",
+		"pre-vote successful, starting election":    "",
+		"failed to decode incoming command":         "",
+		"peer has newer term, stopping replication": "",
+		"election won": "",
 		"removed ourself, transitioning to follower":       "INFO",
 		"failed to contact quorum of nodes, stepping down": "WARN",
 		"failed to append to logs":                         "ERROR",
