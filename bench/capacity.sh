@@ -37,4 +37,5 @@ else
 	listening 7880
 	server=(--target ws://127.0.0.1:7880 --metrics 127.0.0.1:6789)
 fi
-taskset -c "1-$(($(nproc) - 1))" bin/maille bench capacity "${server[@]}" "$@"
+# On a single core, a garbage collection pauses the generator, and the burst that follows overloads the server.
+GOGC=off GOMEMLIMIT=4GiB taskset -c "1-$(($(nproc) - 1))" bin/maille bench capacity "${server[@]}" "$@"
