@@ -136,6 +136,7 @@ func (f *capacityFlags) run(cmd *cobra.Command, s *plan.Scenario) error {
 		return err
 	}
 	defer meetings.Close()
+	useHugePages(0)
 	if os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(generatorGCPercent))
 	}

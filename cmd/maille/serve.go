@@ -87,6 +87,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	if err != nil {
 		return err
 	}
+	useHugePages(uint64(cfg.Capacity.MemoryMB) << 20)
 	o := node.Options{Config: cfg, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		o.SetMemoryLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
