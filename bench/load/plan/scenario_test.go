@@ -110,6 +110,7 @@ func TestActions(t *testing.T) {
 		"delay a-b 20ms":     {Verb: Delay, From: "a", To: "b", Delay: 20 * time.Millisecond},
 		"rate a-b 1.5Mbit":   {Verb: Rate, From: "a", To: "b", Rate: 1.5e6},
 		"kill leader":        {Verb: KillLeader},
+		"starve node a 1/8":  {Verb: StarveNode, Region: "a", Sharers: 8},
 		"heal a-b":           {Verb: Heal, From: "a", To: "b"},
 		"add node marseille": {Verb: AddNode, Region: "marseille"},
 	} {
@@ -122,6 +123,7 @@ func TestActions(t *testing.T) {
 	for _, text := range []string{
 		"", "kill", "kill node a b", "kill leader a", "cut", "cut a", "cut a-a", "cut -b", "cut a-b now", "loss a-b", "loss a-b 5", "loss a-b 101%",
 		"loss a-b -1%", "loss a-b NaN%", "delay a-b 5", "delay a-b 11s", "rate a-b 0Mbit", "rate a-b 5", "rate a-b NaNMbit", "node kill",
+		"starve node a", "starve node a 8", "starve node a 1/0", "starve node a 1/101",
 	} {
 		if a, err := ParseAction(text); err == nil {
 			t.Errorf("%q: no error but %+v", text, a)
