@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts picture store-test bench-link bench-forward bench-serial bench-peer bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -96,6 +96,9 @@ bench-forward: ## measure the time, allocations and instruction count (if the ma
 
 bench-serial: ## measure the largest share of a 16-shard node's CPU time that one goroutine or one lock carries (2 min)
 	go test -v -run '^$$' -bench SerialFraction -benchtime 750x ./node/rtc
+
+bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
+	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
 
 bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
