@@ -1,6 +1,7 @@
 package link
 
 import (
+	"strings"
 	"time"
 
 	"maille/relay/wire"
@@ -46,6 +47,11 @@ func (d *audioCopies) adapt(loss float64) {
 // add schedules copies of a packet that was just added to a bundle.
 func (d *audioCopies) add(e entry, prev uint16, hasPrev bool, now int64) {
 	if d.perPacket == 0 {
+		return
+	}
+	// RED already repeats the previous packet. Inside QUIC, copying it would take as much of a small congestion window as
+	// the lowest video layer needs.
+	if !e.out.s.isDirect() && strings.EqualFold(e.out.track.Mime(), "audio/red") {
 		return
 	}
 	e.p.Retain()

@@ -326,7 +326,7 @@ func (b *bundler) send(bundle *wire.Bundle, direct bool, now int64) {
 	s := b.s
 	size := bundle.Len() + path.Overhead
 	s.delay.measureWithMedia(size, now)
-	d := bundle.Seal(s.sent.NoteSent(size, !direct && s.frames.backlog.waiting > 0, now))
+	d := bundle.Seal(s.sent.NoteSent(size, !direct && s.frames.holds(), now))
 	s.counters.sent.packets.Add(uint64(bundle.Frames()))
 	b.transmit(d, direct, now)
 }

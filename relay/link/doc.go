@@ -6,7 +6,8 @@
 // are opaque to this package.
 //
 // Media is normally sent in direct datagrams, which bypass QUIC but share its UDP socket. If the path drops them (see
-// directcheck.go), media falls back to QUIC DATAGRAM frames and is subject to QUIC's congestion control.
+// directcheck.go), media falls back to QUIC DATAGRAM frames and is subject to QUIC's congestion control. The
+// link then sheds to the rate that the congestion window sustains (shedquic.go, windowprobe.go).
 //
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).

@@ -36,6 +36,8 @@ const (
 	// already queued inside QUIC.
 	backlogBytes = 2 * path.FullPacket
 	backlogTime  = .005
+	// lossyBacklogBytes replaces backlogBytes while loss keeps the window so small that one packet can take 30 ms.
+	lossyBacklogBytes = path.FullPacket / 2
 	// framesPollInterval is how often a blocked bundler checks whether QUIC can accept more data.
 	framesPollInterval = int64(1e6)
 )
@@ -54,12 +56,13 @@ func (f *datagramFrames) init(s *Session, conn *quic.Conn) {
 // trySend sends a datagram allocated by newDatagram without blocking. If the queue is full, it drops the datagram and
 // returns false.
 func (f *datagramFrames) trySend(b []byte) bool {
-	n := len(b)
+	n := int64(len(b))
+	f.accepted.Add(n) // before QUIC can count the datagram as sent, or backlog would record a false minimum
 	select {
 	case f.queue <- b:
-		f.accepted.Add(int64(n))
 		return true
 	default:
+		f.accepted.Add(-n)
 		freeDatagram(b)
 		return false
 	}
@@ -87,21 +90,51 @@ func (f *datagramFrames) hasRoom(now int64) bool {
 	if len(f.queue) >= framesQueueSize/4 {
 		return false
 	}
-	st := f.conn.ConnectionStats()
-	f.backlog.poll(f.accepted.Load(), int64(st.BytesSent), now)
-	return float64(f.backlog.waiting) <= max(backlogBytes, windowRate(&st)*backlogTime)
+	window := f.poll(&f.backlog, now)
+	allowed := float64(backlogBytes)
+	if f.s.shedding.lossyWindow.Load() {
+		allowed = lossyBacklogBytes
+	}
+	return float64(f.backlog.waiting) <= max(allowed, window.Rate()*backlogTime)
 }
 
-// windowRate returns how many bytes per second the congestion window allows.
-func windowRate(st *quic.ConnectionStats) float64 {
-	return float64(st.CongestionWindow) / max(st.SmoothedRTT.Seconds(), .001)
+// holds reports whether a datagram's delay would reflect QUIC's backlog rather than the path. NewReno keeps a backlog
+// while it fills a deep buffer, so the delay does count once the RTT has risen.
+func (f *datagramFrames) holds() bool { return f.backlog.waiting > 0 && !f.window().Queueing() }
+
+// minPacketOverhead is the least that QUIC adds to a packet: path.Overhead with a one-byte packet number.
+const minPacketOverhead = path.Overhead - 1
+
+// poll updates a backlog estimate and returns the congestion window.
+func (f *datagramFrames) poll(g *backlog, now int64) path.WindowSample {
+	st := f.conn.ConnectionStats()
+	g.poll(f.accepted.Load(), int64(st.BytesSent)-int64(st.PacketsSent)*minPacketOverhead, now)
+	return windowOf(&st)
+}
+
+func (f *datagramFrames) window() path.WindowSample {
+	st := f.conn.ConnectionStats()
+	return windowOf(&st)
+}
+
+func windowOf(st *quic.ConnectionStats) path.WindowSample {
+	return path.WindowSample{
+		Size: st.CongestionWindow, PacketSize: smallPacket, Sent: st.PacketsSent, Lost: st.PacketsLost, RTT: st.SmoothedRTT, MinRTT: st.MinRTT,
+	}
+}
+
+// boundQueue keeps the bandwidth estimator from mistaking a wait for the congestion window for a queue on the path.
+// QUIC's RTT does not include that wait.
+func (f *datagramFrames) boundQueue(now int64) {
+	st := f.conn.ConnectionStats()
+	f.s.sent.NoteQueueBound(now, st.LatestRTT-st.MinRTT)
 }
 
 // acceptsAudio reports whether an audio packet can be sent now. Audio is not subject to hasRoom, but part of the queue
 // is reserved for probes and feedback.
 func (f *datagramFrames) acceptsAudio() bool { return len(f.queue) < framesQueueSize/2 }
 
-// backlog estimates how many bytes QUIC has accepted but not yet sent. QUIC's sent counter includes its own headers, so
+// backlog estimates how many bytes QUIC has accepted but not yet sent. QUIC's sent counter includes its own frames, so
 // the difference between the two counters drifts. The recent minimum of that difference is taken to represent an empty
 // queue.
 type backlog struct {
@@ -142,6 +175,9 @@ func (f *datagramFrames) read(conn *quic.Conn) error {
 		}
 		for b != nil {
 			now := relay.Now()
+			if wire.TypeOf(b) == wire.TypeReport && !f.s.isDirect() {
+				f.boundQueue(now)
+			}
 			f.s.receive(b, now, now, false)
 			for waiting.Len() < f.s.unprocessedLimit() {
 				once.checked = false

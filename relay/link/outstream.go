@@ -41,6 +41,9 @@ type outStream struct {
 	// layers that are currently shed.
 	layerBytes [relay.MaxSpatial * relay.MaxTemporal]atomic.Uint64
 	shedLayers atomic.Uint32
+	// layerRates is the average of layerBytes per second. It is accessed only by the maintain goroutine.
+	layerRates  [relay.MaxSpatial][relay.MaxTemporal]float64
+	noticeUntil atomic.Int64 // see noticeFallback
 
 	packets atomic.Uint64
 	bytes   atomic.Uint64
@@ -52,15 +55,19 @@ type outStream struct {
 // Push implements relay.Sink.
 func (o *outStream) Push(p *relay.Packet) {
 	layer := p.Spatial*relay.MaxTemporal + p.Temporal
-	if relay.LayerSet(o.layers.Load())>>layer&1 == 0 {
-		o.noteOmitted(p)
-		return
-	}
 	replayed := o.replays.isActive(p.Encoding)
 	if !replayed {
 		o.layerBytes[layer].Add(uint64(len(p.Payload)) + path.Overhead)
 	}
-	if o.shedLayers.Load()>>layer&1 != 0 {
+	shed := o.shedLayers.Load()
+	if shed != 0 && p.FrameStart && p.Spatial == 0 {
+		o.noticeFallback(relay.Now())
+	}
+	if relay.LayerSet(o.layers.Load())>>layer&1 == 0 {
+		o.noteOmitted(p)
+		return
+	}
+	if shed>>layer&1 != 0 {
 		o.dropped.Add(1)
 		o.s.counters.drops.Add(relay.DropShed)
 		o.noteOmitted(p)
@@ -80,6 +87,7 @@ var _ track.StallSink = (*outStream)(nil)
 
 // Stalled implements track.StallSink.
 func (o *outStream) Stalled(running relay.LayerSet, _ int64) {
+	running &^= relay.LayerSet(o.shedLayers.Load())
 	if relay.LayerSet(o.layers.Load())&^running != 0 {
 		o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Stalled{Stalled: &linkpb.Stalled{
 			Handle: uint32(o.handle), Running: uint32(running),
@@ -137,7 +145,7 @@ func (o *outStream) answerNACK(encoding uint8, seqs []uint32) {
 			missing = append(missing, seq)
 			continue
 		}
-		if relay.LayerSet(o.layers.Load()).Has(p.Spatial, p.Temporal) {
+		if relay.LayerSet(o.layers.Load()&^o.shedLayers.Load()).Has(p.Spatial, p.Temporal) {
 			o.sendAgain(p)
 		}
 		p.Release()

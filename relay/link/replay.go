@@ -60,7 +60,7 @@ func (o *outStream) setLayers(layers relay.LayerSet) {
 	var groups, refused [relay.MaxSpatial]bool
 	active := uint32(0)
 	for enc := range uint8(relay.MaxSpatial) {
-		if !layers.HasSpatial(enc) || old.HasSpatial(enc) {
+		if !layers.HasSpatial(enc) || old.HasSpatial(enc) || o.isShed(enc) {
 			continue
 		}
 		if groups[enc] = o.startReplay(enc, now); groups[enc] {
@@ -98,7 +98,11 @@ func (o *outStream) startReplay(enc uint8, now int64) bool {
 func (s *Session) spendReplay(n int, now int64) bool {
 	rate := min(max(replayShare*float64(s.rates.sentBytes.perSecond.Load()), minReplayRate), maxReplayRate)
 	burst := rate / 2
-	if limit := s.sent.RateCap(); limit > 0 {
+	limit := s.sent.RateCap()
+	if limit == 0 && s.shedding.lossyWindow.Load() {
+		limit = s.frames.window().Rate()
+	}
+	if limit > 0 {
 		rate, burst = replayShare*limit, min(limit*replayBurstTime.Seconds(), burst)
 	}
 	s.budget.Lock()
@@ -120,6 +124,9 @@ func (b *bundler) replayPace() float64 {
 // keyframeRequested forwards the peer's keyframe request. It ignores requests that the peer sent before receiving a
 // replay, because the replay already satisfies them.
 func (o *outStream) keyframeRequested(spatial uint8) {
+	if o.isShed(spatial) {
+		return
+	}
 	if at := o.replays.sentAt[spatial]; at == 0 || relay.Now()-at > o.s.liveness.smoothedResponse.Load()+keyframeRequestSlack {
 		o.keyframe(spatial)
 	}

@@ -232,7 +232,7 @@ func (s *Session) maintain() {
 			s.tuneParity(now)
 		}
 		overdueAt := s.liveness.early.update(now, late, s.liveness.slowestResponse.Load(), int64(s.RTT()))
-		next := min(nextProbe, overdueAt, s.sendFeedback(now), s.checkDirect(now))
+		next := min(nextProbe, overdueAt, s.sendFeedback(now), s.checkDirect(now), s.probeWindow(now))
 		if quiet {
 			next = min(next, lastProbe+int64(quietProbeInterval))
 		} else {

@@ -15,11 +15,14 @@ type shedding struct {
 	s *Session
 
 	reducedSize bool         // datagrams are smaller than wire.MaxDatagram
+	lossyWindow atomic.Bool  // media is inside QUIC, and loss keeps its congestion window small
 	longestWait atomic.Int64 // longest queueing time since tune last ran, in nanoseconds
 	heldByQUIC  atomic.Int64 // nanoseconds that packets were blocked only by a full QUIC queue, since tune last ran
 
 	// The fields below are accessed only by the maintain goroutine.
 	shedder      path.Shedder
+	window       path.Window
+	probe        windowProbe
 	layerLoads   []path.Layer
 	tunedAt      int64
 	lastDropped  uint64
@@ -47,8 +50,9 @@ func (d *shedding) tune(now int64) {
 	seconds := float64(now-d.tunedAt) / 1e9
 	d.lastDropped, d.tunedAt = dropped, now
 	d.layerLoads = d.layerLoads[:0]
-	demand, sentRate := 0.0, 0.0
-	for _, o := range d.s.outgoing.all() {
+	var demand, sentRate, audio float64
+	streams := d.s.outgoing.all()
+	for _, o := range streams {
 		from := len(d.layerLoads)
 		d.layerLoads = o.layerLoads(d.layerLoads, seconds)
 		for _, l := range d.layerLoads[from:] {
@@ -56,6 +60,7 @@ func (d *shedding) tune(now int64) {
 		}
 		sentRate += path.SentRate(d.layerLoads[from:])
 		if o.track.Kind() == relay.Audio {
+			audio += path.SentRate(d.layerLoads[from:])
 			d.layerLoads = d.layerLoads[:from] // audio is never shed
 		}
 	}
@@ -65,12 +70,18 @@ func (d *shedding) tune(now int64) {
 		overloaded = true
 	}
 	overloaded = overloaded && !d.s.liveness.outagePossible(now) && !d.s.trial.Running()
+	inQUIC := !d.s.isDirect()
+	d.s.queue.windowLimited.Store(inQUIC && d.s.sent.RateCap() == 0 && !d.s.frames.window().Queueing())
+	d.lossyWindow.Store(inQUIC && d.window.Lossy())
+	if inQUIC {
+		d.fitWindow(now, overloaded, audio, streams)
+		return
+	}
+	d.probe.active = false
 	if !overloaded && d.s.sent.RateCap() == 0 {
 		capacity = 0 // unknown, because the link has not reached the path's capacity
 	}
-	growing := !d.s.isDirect() && d.windowGrows(now) && d.s.sent.RateCap() == 0
-	changed := d.shedder.Decide(now, overloaded, growing, capacity, d.layerLoads)
-	if !changed {
+	if !d.shedder.Decide(now, overloaded, false, capacity, d.layerLoads) {
 		return
 	}
 	for _, l := range d.layerLoads {
@@ -83,8 +94,7 @@ func (d *shedding) tune(now int64) {
 // windowGrows reports whether QUIC's congestion window is still growing, which means that throughput will soon
 // increase.
 func (d *shedding) windowGrows(now int64) bool {
-	st := d.s.conn.ConnectionStats()
-	window := windowRate(&st)
+	window := d.s.frames.window().Rate()
 	if window > d.lastWindow*windowGrowth {
 		d.windowGrewAt, d.lastWindow = now, window
 	}
@@ -103,20 +113,29 @@ const (
 
 // layerLoads appends the stream's active and shed layers to dst.
 func (o *outStream) layerLoads(dst []path.Layer, seconds float64) []path.Layer {
-	shed := relay.LayerSet(o.shedLayers.Load())
+	wanted, shed := relay.LayerSet(o.layers.Load()), relay.LayerSet(o.shedLayers.Load())
 	for sp := range uint8(relay.MaxSpatial) {
 		for te := range uint8(relay.MaxTemporal) {
-			n := o.layerBytes[sp*relay.MaxTemporal+te].Swap(0)
-			if n == 0 && !shed.Has(sp, te) {
+			rate := float64(o.layerBytes[sp*relay.MaxTemporal+te].Swap(0)) / max(seconds, 0.01)
+			o.averageRate(sp, te, rate)
+			if !wanted.Has(sp, te) {
+				rate = 0
+			}
+			if rate == 0 && !shed.Has(sp, te) {
 				continue
 			}
 			dst = append(dst, path.Layer{
 				Handle: o.handle, Watchers: o.watchers.Load(), Spatial: sp, Temporal: te, Shed: shed.Has(sp, te),
-				Rate: float64(n) / max(seconds, 0.01),
+				Rate: rate,
 			})
 		}
 	}
 	return dst
+}
+
+// isShed reports whether a whole spatial layer is shed. It needs no keyframe until it is restored.
+func (o *outStream) isShed(spatial uint8) bool {
+	return relay.LayerSet(o.shedLayers.Load()).Has(spatial, 0)
 }
 
 // shedLayer either sheds a layer and drops its queued packets, or restores it and requests the keyframe needed to
@@ -131,7 +150,7 @@ func (o *outStream) shedLayer(spatial, temporal uint8, shed bool) {
 		o.shedLayers.Or(bit)
 		return
 	}
-	if o.shedLayers.And(^bit)&bit != 0 && temporal == 0 {
+	if o.shedLayers.And(^bit)&bit != 0 && temporal == 0 && relay.LayerSet(o.layers.Load()).HasSpatial(spatial) {
 		o.keyframe(spatial)
 	}
 }

@@ -219,6 +219,13 @@ func (g *Sent) Clear() {
 	}
 }
 
+// NoteQueueBound passes an upper bound on the path's queueing delay to the estimator.
+func (g *Sent) NoteQueueBound(now int64, bound time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.estimate.BoundQueue(now, int64(bound))
+}
+
 // NoteDelay passes a transit time measurement to the estimator. The measurement must not include scheduling delays.
 func (g *Sent) NoteDelay(now, delay int64) {
 	g.mu.Lock()

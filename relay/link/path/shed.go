@@ -110,10 +110,7 @@ func (d *Shedder) restore(now int64, capacity float64, layers []Layer) bool {
 	if now-d.calmSince < d.restoreWait || now-d.restoredAt < restoreMin {
 		return false
 	}
-	slices.SortFunc(layers, func(a, b Layer) int {
-		return cmp.Or(cmp.Compare(a.Spatial, b.Spatial), cmp.Compare(a.Temporal, b.Temporal),
-			cmp.Compare(b.Watchers, a.Watchers), cmp.Compare(a.Rate, b.Rate), cmp.Compare(a.Handle, b.Handle))
-	})
+	slices.SortFunc(layers, restoreOrder)
 	total, changed, left, all := SentRate(layers), false, max(d.restoreCount, 1), capacity == 0 && d.restoreCount == 0
 	whole := true
 	for i := range layers {
@@ -138,6 +135,11 @@ func (d *Shedder) restore(now int64, capacity float64, layers []Layer) bool {
 		d.restoreCount, d.restoreWait = 0, restoreMin
 	}
 	return changed
+}
+
+func restoreOrder(a, b Layer) int {
+	return cmp.Or(cmp.Compare(a.Spatial, b.Spatial), cmp.Compare(a.Temporal, b.Temporal),
+		cmp.Compare(b.Watchers, a.Watchers), cmp.Compare(a.Rate, b.Rate), cmp.Compare(a.Handle, b.Handle))
 }
 
 func SentRate(layers []Layer) (sum float64) {

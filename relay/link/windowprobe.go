@@ -1,0 +1,38 @@
+package link
+
+import (
+	"time"
+
+	"maille/relay"
+	"maille/relay/link/path"
+	"maille/relay/wire"
+)
+
+// windowProbe fills QUIC's congestion window with padding, because only a full window grows. Growing it with a restored
+// layer instead would freeze the video that waits behind that layer. It is accessed only by the maintain goroutine.
+type windowProbe struct {
+	active  bool
+	backlog backlog
+}
+
+// paddingInterval is how often padding is sent. It is also the longest time for which padding delays media.
+const paddingInterval = 5 * time.Millisecond
+
+// probeWindow sends padding if nothing else is waiting. It returns the time at which it should be called again.
+func (s *Session) probeWindow(now int64) (next int64) {
+	p := &s.shedding.probe
+	if !p.active {
+		return relay.Never
+	}
+	window := s.frames.poll(&p.backlog, now)
+	if p.backlog.waiting == 0 && !s.queue.waiting() {
+		for range min(1+int(window.Rate()*paddingInterval.Seconds()/smallPacket), framesQueueSize/4-len(s.frames.queue)) {
+			bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, smallDatagram)
+			bundle.Pad(smallDatagram)
+			s.counters.sent.datagrams.Add(1)
+			s.counters.sent.bytes.Add(smallDatagram)
+			s.frames.trySend(bundle.Seal(s.sent.NoteSent(smallDatagram+path.Overhead, false, now)))
+		}
+	}
+	return now + int64(paddingInterval)
+}
