@@ -150,6 +150,8 @@ type Down struct {
 	// audio.Silent.
 	MaxSpatial, MaxTemporal uint8
 	Paused                  bool // start paused; see Subscriber.Pause
+	// Muted lets the track wait longer for its negotiation in a large meeting, until Peer.Unmuted is called.
+	Muted bool
 	// Stereo marks the audio as stereo in the node's offers. On a Duplex the client makes the offers instead.
 	Stereo bool
 	// CutTrailer strips LiveKit's packet trailers, which the client would otherwise decode as part of the frame.

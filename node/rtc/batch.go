@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"slices"
 	"time"
 
 	"maille/node/rtc/sdp"
@@ -19,6 +20,10 @@ const (
 	// quietPauseDivisor shortens the pause for the first change after a quiet period. The shorter pause
 	// still lets a new participant's microphone and camera share one negotiation.
 	quietPauseDivisor = 8
+	// The pause is mutedPauseFactor times as long while only muted tracks are waiting, up to maxMutedBatch of them. Most
+	// participants of a large meeting join muted, and each join would otherwise keep all the others negotiating.
+	mutedPauseFactor = 5
+	maxMutedBatch    = 32
 
 	// firstVideoBatch is how many video m-lines a negotiation adds when many are missing and it also adds audio
 	// m-lines.
@@ -32,8 +37,48 @@ func (p *Peer) batchDelay(minDelay time.Duration) time.Duration {
 	if len(p.down.unassigned) > firstVideoBatch/2 { // the batch is already large; this also covers video deferred by videoInBatch
 		return minDelay
 	}
-	pause := min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
+	pause := p.negotiationPause()
 	return max(minDelay, pause/quietPauseDivisor, time.Until(p.down.answeredAt.Add(pause)))
+}
+
+// negotiationPause is not positive in a small meeting. The caller holds mu.
+func (p *Peer) negotiationPause() time.Duration {
+	return min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
+}
+
+// collectMuted postpones a negotiation while it would only add muted tracks. It returns false if the peer closes.
+func (p *Peer) collectMuted() bool {
+	var deadline time.Time
+	locked(&p.mu, func() { deadline = p.down.answeredAt.Add(mutedPauseFactor * p.negotiationPause()) })
+	for time.Now().Before(deadline) && p.addsOnlyMuted() {
+		select {
+		case <-p.done:
+			return false
+		case <-p.down.offers.urgent:
+			signal(p.down.offers.urgent) // for collectChanges
+			return true
+		case <-p.down.changed:
+		case <-time.After(time.Until(deadline)):
+		}
+	}
+	return true
+}
+
+func (p *Peer) addsOnlyMuted() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := len(p.down.unassigned)
+	return p.down.onlyMuted && n > 0 && n <= maxMutedBatch && len(p.down.ended) == 0
+}
+
+// Unmuted ends the longer wait of a track that was subscribed with Down.Muted.
+func (p *Peer) Unmuted(sid relay.TrackID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if slices.Contains(p.down.unassigned, p.down.subs[sid]) {
+		p.down.onlyMuted = false
+		p.schedule()
+	}
 }
 
 // videoInBatch returns how many of the missing video m-lines the next negotiation adds. missing is indexed by

@@ -80,7 +80,7 @@ func (p *Peer) Restart() error {
 // sendOffers sends an offer after each change, once the previous offer has been answered.
 func (p *Peer) sendOffers() {
 	wait := firstOfferDelay
-	for await(p, p.down.changed) && p.collectChanges(p.batchDelay(wait)) {
+	for await(p, p.down.changed) && p.collectMuted() && p.collectChanges(p.batchDelay(wait)) {
 		wait = offerInterval
 		if err := p.offer(); err != nil {
 			p.startClose(fmt.Errorf("rtc: offer: %w", err))

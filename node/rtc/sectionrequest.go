@@ -98,7 +98,7 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 
 // requestSections asks the client for offers, one at a time.
 func (p *Peer) requestSections() {
-	for await(p, p.down.changed) && await(p, time.After(p.batchDelay(requestDelay))) {
+	for await(p, p.down.changed) && p.collectMuted() && await(p, time.After(p.batchDelay(requestDelay))) {
 		p.request()
 	}
 }

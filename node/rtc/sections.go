@@ -46,6 +46,7 @@ type downlink struct {
 	subs       map[relay.TrackID]*Subscriber
 	count      [2]int        // number of subs, by relay.Kind
 	unassigned []*Subscriber // waiting for a section, oldest first
+	onlyMuted  bool          // all unassigned tracks are muted
 	ended      []*Subscriber // ended, but still holding a section
 	vacant     []*Subscriber // senders available for reuse; see openSections
 	changed    chan struct{} // signalled when renegotiation is needed
@@ -86,6 +87,7 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 			return nil, err
 		}
 	} else {
+		p.down.onlyMuted = d.Muted && (p.down.onlyMuted || len(p.down.unassigned) == 0)
 		p.down.unassigned = append(p.down.unassigned, s)
 		p.schedule()
 	}
@@ -343,7 +345,7 @@ func (p *Peer) leaveRejected() {
 func (p *Peer) displace(sub *Subscriber) {
 	if sub != nil && !slices.Contains(p.down.ended, sub) {
 		sub.leave()
-		p.down.unassigned = append(p.down.unassigned, sub)
+		p.down.unassigned, p.down.onlyMuted = append(p.down.unassigned, sub), false
 	}
 }
 

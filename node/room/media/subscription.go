@@ -44,7 +44,7 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 	down := rtc.Down{
 		Sid: sid, Stream: s.streamID(m, info), Kind: t.Kind(), Mime: t.Mime(),
 		Refused: func() { s.tracks.post(func() { s.codecRefused(sid, sub) }) },
-		Paused:  settings.GetDisabled(), Stereo: info.Stereo, Class: s.tracks.class(m.Info.Identity, info),
+		Paused:  settings.GetDisabled(), Muted: info.Muted, Stereo: info.Stereo, Class: s.tracks.class(m.Info.Identity, info),
 		// When bandwidth is insufficient, video is paused only for clients that allow it. This matches LiveKit's
 		// default.
 		Keep: allowPause == nil || !*allowPause, Declared: declaredRates(info, codec),
@@ -121,6 +121,9 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 		return // only a faulty node reports this; an m-line cannot change its kind
 	}
 	s.slots.changed = s.slots.changed || info.Muted != sub.info.Muted
+	if sub.info.Muted && !info.Muted {
+		s.p.Do(func() { s.peer.Unmuted(relay.TrackID(info.Sid)) })
+	}
 	sub.info = info
 	if sub.codec == nil {
 		return

@@ -1,0 +1,46 @@
+package rtc
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/relay"
+	"maille/relay/track"
+)
+
+func TestMutedTracksWaitLongerInALargeMeeting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		c := newSlowClient(w, 50*time.Millisecond)
+		subscribe := func(sid relay.TrackID, muted bool) {
+			_, err := c.peer.Subscribe(Down{Sid: sid, Stream: "PA_a|" + string(sid), Kind: relay.Audio, Mime: MimeRED, Muted: muted}, track.New(sid, relay.Audio, MimeRED))
+			w.check(err)
+		}
+		after := func(d time.Duration, tracks int) {
+			t.Helper()
+			c.run(d)
+			c.wantTracks(tracks)
+		}
+		subscribe("TR_small", true)
+		after(200*time.Millisecond, 1)
+		subscribeToParticipants(t, c.peer, 0, 150)
+		after(time.Second, 301)
+
+		subscribe("TR_muted", true)
+		after(2*maxPause, 301)
+		after((mutedPauseFactor-2)*maxPause, 302)
+
+		subscribe("TR_unmuted", true)
+		after(2*maxPause, 302)
+		c.peer.Unmuted("TR_unmuted")
+		after(600*time.Millisecond, 303)
+
+		subscribe("TR_first", true)
+		after(2*maxPause, 303)
+		subscribe("TR_live", false)
+		subscribe("TR_last", true)
+		after(600*time.Millisecond, 306)
+	})
+}
