@@ -55,6 +55,8 @@ type Plan struct {
 	// Chromium's codec lists in each m-line, and WebSocket compression. Otherwise every second participant uses two
 	// peer connections, and offers list four codecs.
 	Chromium bool `json:"chromium"`
+	// MutedLast gives the muted tracks to the participants that join last, so that they join while media is flowing.
+	MutedLast bool `json:"muted_last,omitempty"`
 	// The mean intervals at which each participant leaves and rejoins (Return), switches to the next page of its layout
 	// (Page), mutes or unmutes (Mute), and sends a chat message (Chat). 0 means never.
 	Return time.Duration `json:"return"`
@@ -99,6 +101,14 @@ const (
 const MinFrameRate, MaxFrameRate = 15, 30
 
 func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }
+
+// startsMuted reports whether track n of a room's tracks of one kind, in join order, is one of the muted ones.
+func (p *Plan) startsMuted(n, tracks, muted int) bool {
+	if p.MutedLast {
+		return n >= tracks-muted
+	}
+	return n < muted
+}
 
 // frameSizes returns the width and height of a camera's layers, smallest first.
 func (p *Plan) frameSizes() [3][2]int {

@@ -158,7 +158,7 @@ func (r *run) newParticipant(g *Group, n int, talks map[string]*conversation) (*
 		if err != nil {
 			return nil, err
 		}
-		if n%g.People < k.muted {
+		if p.startsMuted(n%g.People, k.have, k.muted) {
 			s.muted.Store(true)
 			s.turnChanged = one.turn
 		}

@@ -260,7 +260,7 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 	return load.Plan{
 		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.WarmUp(), Settle: s.Settle, Duration: s.Duration,
 		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
-		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat,
+		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
 		// Participants take turns only within their own region, so each region gets a share of the speaking time.
 		Talk: float64(r.Microphones) / float64(max(microphones, 1)),
 		Groups: []load.Group{{

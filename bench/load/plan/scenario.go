@@ -46,8 +46,9 @@ type Scenario struct {
 	Rooms       int      `yaml:"rooms"`
 	Room        string   `yaml:"-"`
 	NoSimulcast bool     `yaml:"no_simulcast"`
-	Steady      bool     `yaml:"steady"`   // see load.Plan
-	Chromium    bool     `yaml:"chromium"` // see load.Plan
+	Steady      bool     `yaml:"steady"`     // see load.Plan
+	Chromium    bool     `yaml:"chromium"`   // see load.Plan
+	MutedLast   bool     `yaml:"muted_last"` // see load.Plan
 	Regions     []Region `yaml:"regions"`
 	// Return, Mute and Chat are the mean intervals between rejoins, mute toggles and chat messages, counted across all
 	// participants. Page is the mean interval at which each participant switches to the next page of its layout. 0
