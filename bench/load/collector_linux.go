@@ -268,6 +268,9 @@ func (h *collector) resetCounts(now time.Time) counts {
 func (h *collector) finish(out *result.Result, regions []string, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	for _, l := range h.receivers {
+		l.stats.End(now.UnixNano())
+	}
 	t := h.totals
 	out.Sound, out.Video, out.Events, out.Jitter = t.Sound, t.Video, t.Events, t.Jitter.Clone()
 	copy(out.Encodings[:], t.Encodings[:])

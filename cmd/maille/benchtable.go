@@ -80,7 +80,8 @@ func printResult(w io.Writer, r *result.Result) error {
 	})
 	fmt.Fprintf(w, "\njoined   %d of %d, %d disconnected\n", r.People.Joined, r.People.Planned, r.People.Dropped)
 	fmt.Fprintf(w, "lost     %.2f%% of audio, %.2f%% of video\n", 100*r.Sound.Loss(), 100*r.Video.Loss())
-	fmt.Fprintf(w, "freezes  %d, %s in total; %d keyframe requests\n", r.Events.Freezes, rounded(r.Events.Frozen), r.Events.PLI)
+	fmt.Fprintf(w, "freezes  %d, %s in total (%.2f%% of the viewing time); %d keyframe requests\n",
+		r.Events.Freezes, rounded(r.Events.Frozen), 100*r.Events.FrozenShare(), r.Events.PLI)
 	fmt.Fprintf(w, "cores    %s (nodes, participants, other processes)\n", cores(r))
 	return err
 }

@@ -322,6 +322,10 @@ func TestLostReferenceFreezesVideo(t *testing.T) {
 	if _, video, _, _ := s.Gaps(int64(startTime + 10*time.Second)); frozen != 1 || watched != 1 || video < 5*time.Second || totals.Events.PLI < 8 {
 		t.Errorf("%d of %d frozen, gap %s, %d keyframe requests", frozen, watched, video, totals.Events.PLI)
 	}
+	s.End(int64(startTime + 10*time.Second))
+	if share := totals.Events.FrozenShare(); share < .5 || share > .95 {
+		t.Errorf("frozen for %.0f%% of the time, want the unfinished freeze to count", 100*share)
+	}
 }
 
 // Receiver reports echo the last sender report, from which servers compute the round-trip time.

@@ -168,7 +168,13 @@ func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 	if s.FirstPicture == 0 {
 		s.FirstPicture = at
 	}
-	if gap := t.show(shown, at); t.freezes(gap) {
+	s.countGap(t, t.show(shown, at))
+}
+
+// countGap records the time for which one frame was displayed.
+func (s *Subscriber) countGap(t *track, gap time.Duration) {
+	s.totals.Events.Watched += gap
+	if t.freezes(gap) {
 		s.totals.Events.Freezes++
 		s.totals.Events.Frozen += gap
 	}
@@ -220,6 +226,15 @@ func (s *Subscriber) Begin(at int64) {
 	}
 }
 
+// End counts the freezes that are still in progress when the measurement ends.
+func (s *Subscriber) End(at int64) {
+	for _, t := range s.tracks {
+		if t.frozen(at) {
+			s.countGap(t, time.Duration(at-max(t.shown, t.since)))
+		}
+	}
+}
+
 // Gaps returns the longest gap in any audio track and in any video track. Video gaps that are still in progress are
 // included. Audio gaps in progress are not, because they cannot be distinguished from silence. hasSound and hasPicture
 // report whether a track of that kind was received.
@@ -242,11 +257,10 @@ func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPi
 // Still returns how many of the displayed videos are frozen, and how many are displayed in total.
 func (s *Subscriber) Still(at int64) (frozen, watched int) {
 	for _, t := range s.tracks {
-		if !t.video || t.hidden || t.number == 0 {
-			continue
+		if t.displayed() {
+			watched++
 		}
-		watched++
-		if at-max(t.shown, t.since) > int64(stallThreshold) {
+		if t.frozen(at) {
 			frozen++
 		}
 	}

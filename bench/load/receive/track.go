@@ -203,6 +203,12 @@ func (t *track) hasReferences(s *stamp.Stamp) bool {
 	return s.Base == l.base
 }
 
+func (t *track) displayed() bool { return t.video && !t.hidden && t.number != 0 }
+
+func (t *track) frozen(at int64) bool {
+	return t.displayed() && at-max(t.shown, t.since) > int64(stallThreshold)
+}
+
 // freezes reports whether a gap between two frames is a freeze as browsers define it: longer than both three times the
 // average interval and the average plus 150 ms (W3C webrtc-stats, freezeCount).
 func (t *track) freezes(gap time.Duration) bool {

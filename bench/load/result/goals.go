@@ -49,12 +49,18 @@ func (r *Result) Added() (within, between Hist) {
 	return within, between
 }
 
+// FrozenShare returns the fraction of the viewing time during which video was frozen, or 0 without video. Unlike the
+// number of freezes, it does not depend on the size or the duration of a run.
+func (e *Events) FrozenShare() float64 {
+	return float64(e.Frozen) / float64(max(e.Watched, e.Frozen, 1))
+}
+
 // fractions returns the metrics that goals express as percentages. numbers returns the plain counts.
 func (r *Result) fractions() map[string]float64 {
 	both := r.Sound
 	both.merge(&r.Video)
 	return map[string]float64{
-		"loss": both.Loss(), "sound_loss": r.Sound.Loss(), "video_loss": r.Video.Loss(),
+		"loss": both.Loss(), "sound_loss": r.Sound.Loss(), "video_loss": r.Video.Loss(), "frozen": r.Events.FrozenShare(),
 		"joined": float64(r.People.Joined) / float64(max(r.People.Planned, 1)),
 	}
 }

@@ -89,6 +89,7 @@ func (c *Count) merge(o *Count) {
 }
 
 func (e *Events) merge(o *Events) {
+	e.Watched += o.Watched
 	e.Freezes, e.Frozen, e.Switches = e.Freezes+o.Freezes, e.Frozen+o.Frozen, e.Switches+o.Switches
 	e.PLI, e.NACK, e.Keyframes = e.PLI+o.PLI, e.NACK+o.NACK, e.Keyframes+o.Keyframes
 }

@@ -97,6 +97,7 @@ func (c Count) Loss() float64 {
 type Events struct {
 	Freezes  int64         `json:"freezes"` // as browsers count them
 	Frozen   time.Duration `json:"frozen"`  // total duration of the freezes
+	Watched  time.Duration `json:"watched"` // total time for which videos were displayed, including Frozen
 	Switches int64         `json:"switches"`
 	// PLI and NACK count the requests that subscribers sent. Keyframes counts the keyframe requests that reached
 	// publishers.

@@ -6,4 +6,4 @@ steady: true
 cores: 2
 regions:
   - {name: paris, people: 25, cameras: 5}
-goals: [loss<1%, joined>=100%]
+goals: [loss<1%, joined>=100%, frozen<0.5%]

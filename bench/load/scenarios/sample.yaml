@@ -50,6 +50,8 @@ rooms: 1
 regions:
   - {name: paris, nodes: 1, people: 8, cameras: 3, microphones: 4, screens: 0, muted_cameras: 0, muted_microphones: 0}
   - {name: lyon, nodes: 1, people: 4, cameras: 1, microphones: 2, screens: 0}
+# Gives the muted tracks to the participants that join last instead, so that they join while media is flowing.
+muted_last: false
 
 # Mean intervals between participant activities; 0s means never.
 #   return: one of the participants leaves and rejoins
@@ -75,7 +77,8 @@ faults:
 
 # The goals that the run must meet to pass. --slo overrides them. A goal such as gap@lyon.p95 covers the participants of
 # one region. rooms_lost, rooms_wrong and rooms_refused count lost rooms, inconsistent room records and failures to
-# open a room.
+# open a room. frozen is the share of the viewing time during which video was frozen.
 goals:
   - join.p95<3s
   - gap.p95<6s
+  - frozen<10%

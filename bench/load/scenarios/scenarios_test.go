@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"maille/bench/load/plan"
@@ -20,6 +22,10 @@ func TestScenarios(t *testing.T) {
 		}
 		if s.About == "" || len(s.About) > 80 || len(s.Goals) == 0 {
 			t.Errorf("%s: want goals and an about line of at most 80 characters", name)
+		}
+		video := slices.ContainsFunc(s.Regions, func(r plan.Region) bool { return r.Cameras+r.Screens > 0 })
+		if video && !slices.ContainsFunc(s.Goals, func(goal string) bool { return strings.HasPrefix(goal, "frozen<") }) {
+			t.Errorf("%s: want a goal that limits frozen video", name)
 		}
 	}
 	if _, err := plan.Parse("sample.yaml", Sample()); err != nil {
