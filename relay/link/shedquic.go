@@ -30,15 +30,16 @@ func (d *shedding) fitWindow(now int64, overloaded bool, audio float64, streams 
 		}
 	}
 	capacity, probe := d.window.Capacity(audio, d.layerLoads)
-	if video := path.SentRate(d.layerLoads); video > capacity && d.window.AtRisk(audio+video) {
+	video := path.SentRate(d.layerLoads)
+	if video > capacity && d.window.AtRisk(audio+video) {
 		overloaded = true
 	}
 	limit := d.s.sent.RateCap()
 	switch {
 	case limit > 0 && limit < capacity:
 		capacity, probe = limit, false
-	case !overloaded && !d.window.Lossy() && sample.Queueing():
-		capacity = limit // the window cannot be probed, so restored layers have to grow it
+	case !overloaded && !d.window.Lossy() && (sample.Queueing() || video > maxPaddingRate):
+		capacity, probe = limit, false // the window cannot be probed, so restored layers have to grow it
 	}
 	d.probe.active = probe
 	growing := d.windowGrows(now) && limit == 0 && !d.window.Lossy()

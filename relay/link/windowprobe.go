@@ -15,8 +15,14 @@ type windowProbe struct {
 	backlog backlog
 }
 
-// paddingInterval is how often padding is sent. It is also the longest time for which padding delays media.
-const paddingInterval = 5 * time.Millisecond
+const (
+	// paddingInterval is how often padding is sent. It also limits how much of the window one burst takes from media.
+	paddingInterval = 5 * time.Millisecond
+	// maxPaddingBurst is in datagrams, and leaves the rest of the queue to audio and feedback.
+	maxPaddingBurst = framesQueueSize / 4
+	// maxPaddingRate is in bytes per second. It cannot fill the window of a link that carries much more than that.
+	maxPaddingRate = float64(maxPaddingBurst * smallDatagram * (time.Second / paddingInterval))
+)
 
 // probeWindow sends padding if nothing else is waiting. It returns the time at which it should be called again.
 func (s *Session) probeWindow(now int64) (next int64) {
@@ -26,7 +32,7 @@ func (s *Session) probeWindow(now int64) (next int64) {
 	}
 	window := s.frames.poll(&p.backlog, now)
 	if p.backlog.waiting == 0 && !s.queue.waiting() {
-		for range min(1+int(window.Rate()*paddingInterval.Seconds()/smallPacket), framesQueueSize/4-len(s.frames.queue)) {
+		for range min(1+int(window.Rate()*paddingInterval.Seconds()/smallPacket), maxPaddingBurst-len(s.frames.queue)) {
 			bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, smallDatagram)
 			bundle.Pad(smallDatagram)
 			s.counters.sent.datagrams.Add(1)
