@@ -278,7 +278,8 @@ func (r *run) finish() error {
 	defer r.mu.Unlock()
 	out := &r.results
 	out.Ended, out.Tainted = time.Now(), tainted
-	r.collector.finish(out, r.plan.Regions, out.Ended)
+	// The other regions' participants leave at the planned end. If this process is late, their absence is not a freeze.
+	r.collector.finish(out, r.plan.Regions, out.Begun.Add(min(out.Ended.Sub(out.Begun), r.plan.Ramp+r.plan.Duration)))
 	if r.before == nil {
 		out.Tainted = []string{"the run ended before all participants had joined"}
 		return nil
