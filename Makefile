@@ -127,8 +127,9 @@ bench-scale: ## measure the control plane in virtual time with 80 rooms per node
 	TMPDIR=$$(test -d /dev/shm && echo /dev/shm) go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
 
 bench-smoke: build ## run two load tests with 30 participants each (under 2 min); skipped if WAN emulation is not available
-	@for scenario in lossy-wan kill-node; do \
-		bin/maille bench run $$scenario --ramp 5s --duration 20s --slo '$(SMOKE)' --out bench/out/smoke/$$scenario; code=$$?; \
+	@for run in lossy-wan:auto kill-node:quic; do \
+		scenario=$${run%:*}; \
+		MAILLE_LINKS_MEDIA=$${run#*:} bin/maille bench run $$scenario --ramp 5s --duration 20s --slo '$(SMOKE)' --out bench/out/smoke/$$scenario; code=$$?; \
 		case $$code in \
 			0) ;; \
 			4) echo "$$scenario: all participants joined; the timings are unreliable because this machine is busy" ;; \
