@@ -16,6 +16,8 @@ const (
 	// rembUnlimited bits per second, and repeats it rembRepeats times in case of packet loss.
 	rembUnlimited = 1e9
 	rembRepeats   = 5
+	// probeSectionLimit is the number of m-lines up to which a negotiation is cheap enough to start one for a probe.
+	probeSectionLimit = 128
 )
 
 // pathFromClient detects congestion on a publisher's uplink. Except for queue, it is only used by the goroutine that
@@ -36,6 +38,9 @@ func (r *reader) measure(now int64, n int, queue float64) {
 		return
 	}
 	c.queue.Store(c.estimate.Queue())
+	if c.estimate.TakeProbe() {
+		peer.post(peer.requestProbe)
+	}
 	bitrate := 8 * c.estimate.Limit()
 	switch {
 	case r.codec.extensions.TransportCC == 0: // without transport-cc, the client might adopt a REMB as its target bitrate
@@ -49,4 +54,14 @@ func (r *reader) measure(now int64, n int, queue float64) {
 		return
 	}
 	peer.sendControl(&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: float32(bitrate), SSRCs: []uint32{r.stream.SSRC}})
+}
+
+// requestProbe makes libwebrtc probe its uplink, which it does after every answer (see sdp.Section.AllowBitrate). Only the
+// client of a Duplex can be asked for an offer.
+func (p *Peer) requestProbe() {
+	var sections int
+	locked(&p.mu, func() { sections = len(p.sections) })
+	if p.role == Duplex && p.options.Libwebrtc && sections <= probeSectionLimit && !p.engine.shedding() {
+		p.h.Sections(0, 0)
+	}
 }

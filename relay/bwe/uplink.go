@@ -21,9 +21,8 @@ const (
 	uplinkCut, uplinkMinShare, uplinkSteady = 1.1, 0.65, 0.88
 	// uplinkMinRate, in bytes per second, is enough to keep a camera's lowest layer running.
 	uplinkMinRate = 10_000
-	// The limit grows by the fraction uplinkGrowth per second, and is lifted after uplinkLimitTimeout nanoseconds
-	// without queueing.
-	uplinkGrowth, uplinkLimitTimeout = 0.04, 10e9
+	// The limit grows by the fraction uplinkGrowth per second, until the congestion ends; see relief.
+	uplinkGrowth = 0.04
 	// If the queue persists after uplinkCuts consecutive rate reductions, it is attributed to cross traffic. No limit
 	// is then applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
 	uplinkCuts, uplinkYield = 2, 30e9
@@ -73,6 +72,7 @@ type Uplink struct {
 	cuts       int
 	lastQueued int64 // when a queue was last seen
 	yieldEnd   int64
+	relief     relief
 }
 
 // Packet records a packet of size bytes, including all headers. queue comes from StreamDelay, and must be infinite for
@@ -99,11 +99,14 @@ func (u *Uplink) update(now int64) {
 		u.congested(now)
 	case u.queue > uplinkEmpty:
 		u.fullSince, u.lastQueued = 0, now
-	case u.limit == 0 || now-u.lastQueued > uplinkLimitTimeout:
-		u.fullSince, u.limit, u.cuts = 0, 0, 0
+	case u.limit == 0:
+		u.fullSince = 0
 	default:
 		u.fullSince, u.cuts = 0, 0
 		u.limit = max(u.limit*(1+uplinkGrowth*uplinkWindow/1e9), uplinkSteady*u.capacity)
+	}
+	if u.relief.ended(u.bytes/float64(now-u.windowStart)*1e9, now-u.lastQueued) {
+		u.limit, u.cuts = 0, 0
 	}
 }
 
@@ -119,7 +122,7 @@ func (u *Uplink) congested(now int64) {
 	if lasted < uplinkGrace || u.cuts > 0 && lasted < uplinkDrain {
 		return
 	}
-	u.fullSince = 0
+	u.fullSince, u.relief.capacity = 0, u.fullBytes/lasted*1e9
 	if now < u.yieldEnd || u.fullAudio < uplinkAudioShare*u.fullBytes {
 		return
 	}

@@ -60,6 +60,33 @@ func TestUplinkQueueIsDrained(t *testing.T) {
 	}
 }
 
+func TestUplinkProbesOnceWhenCongestionEnds(t *testing.T) {
+	for congested := 10 * time.Second; congested < 30*time.Second; congested += time.Second {
+		p := newPublisher(.11*mbit, 1.4*mbit)
+		p.rate, p.video = .4*mbit, .34*mbit
+		if p.run(congested); p.TakeProbe() || p.Limit() == 0 {
+			t.Errorf("a probe or no limit after %v of congestion", congested)
+		}
+		p.rate = 20 * mbit
+		if p.run(8 * time.Second); !p.TakeProbe() || p.Limit() != 0 {
+			t.Errorf("no probe, or a limit of %.0f, 8 s after %v of congestion", p.Limit(), congested)
+		}
+		if p.run(time.Minute); p.TakeProbe() {
+			t.Error("a second probe")
+		}
+	}
+}
+
+func TestUplinkThatKeptItsRateDoesNotProbe(t *testing.T) {
+	p := newPublisher(.04*mbit, 1.4*mbit)
+	p.rate = 1 * mbit
+	p.run(3 * time.Second)
+	p.rate = 20 * mbit
+	if p.run(time.Minute); p.TakeProbe() {
+		t.Error("a probe")
+	}
+}
+
 // When there is little audio, the browser's own congestion control is sufficient.
 func TestUplinkWithLittleAudioIsNotLimited(t *testing.T) {
 	p := newPublisher(.04*mbit, 2*mbit)
