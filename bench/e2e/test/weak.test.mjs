@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addedLatency, stalled } from "../weak/figures.mjs";
+import { audioLatency, stalled, videoLatency } from "../weak/figures.mjs";
 import { Link } from "../weak/link.mjs";
 
 test("a stall is a gap of more than 200 ms, even if it has not ended", () => {
@@ -10,12 +10,17 @@ test("a stall is a gap of more than 200 ms, even if it has not ended", () => {
   assert.equal(stalled([], 0, 1000), 1);
 });
 
-test("added latency includes the clean jitter buffer, across a timestamp wrap", () => {
+test("audio latency includes the clean jitter buffer, across a timestamp wrap", () => {
   const sample = (second, lateMs) => ({
-    stats: [{ kind: "video", jitterBufferDelay: second, jitterBufferEmittedCount: 20 * second }],
-    played: { video: { timestamp: 1000 * second + lateMs, rtpTimestamp: (90_000 * (second - 3)) >>> 0 } },
+    stats: [{ kind: "audio", jitterBufferDelay: second, jitterBufferEmittedCount: 20 * second }],
+    played: { timestamp: 1000 * second + lateMs, rtpTimestamp: (48_000 * (second - 3)) >>> 0 },
   });
-  assert.equal(addedLatency([sample(1, 0), sample(2, 0)], [sample(4, 120)], "video"), 170);
+  assert.equal(audioLatency([sample(1, 0), sample(2, 0)], [sample(4, 120)]), 170);
+});
+
+test("video latency includes a queue that lasts for the whole phase", () => {
+  const frame = (ms, queueMs) => ({ rtpTimestamp: (90 * ms) >>> 0, received: ms + queueMs, at: ms + queueMs + 40 });
+  assert.equal(videoLatency([frame(-500, 0), frame(100, 300), frame(200, 300)], 0, 1000), 340);
 });
 
 test("the link loses the given share of datagrams, in bursts of the given mean length", () => {

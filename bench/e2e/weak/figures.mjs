@@ -1,12 +1,12 @@
 // The table's figures, from a viewer's statistics and rendered frames.
 
-/** @typedef {{at: number, height: number}} Frame A rendered frame; at is in milliseconds. */
+/** @typedef {{at: number, received: number, rtpTimestamp: number, height: number}} Frame A rendered frame; times are in milliseconds. */
 
 /**
  * @typedef {object} Sample
  * @property {number} at
  * @property {Record<string, any>[]} stats the result of getStats
- * @property {Record<string, {timestamp: number, rtpTimestamp: number}>} played what was played last, by kind
+ * @property {{timestamp: number, rtpTimestamp: number}} [played] the audio that was played last
  */
 
 const STALL_MS = 200;
@@ -43,17 +43,30 @@ export function growth(samples, counter, kind) {
 }
 
 /**
- * The median latency that repairs, queues and the jitter buffer add to the path's own, in milliseconds: the jitter buffer
- * delay on the clean path, plus how much later media is played now, going by its RTP timestamps.
+ * The median latency that repairs, queues and the jitter buffer add to audio, in milliseconds: the jitter buffer delay on
+ * the clean path, plus how much later audio is played now, going by its RTP timestamps.
  * @param {Sample[]} clean
  * @param {Sample[]} samples
- * @param {"audio" | "video"} kind
  * @returns {number}
  */
-export function addedLatency(clean, samples, kind) {
-  const origin = clean.at(-1).played[kind]?.rtpTimestamp;
-  const lag = (list) => median(list.flatMap((s) => s.played[kind] ?? []).map((p) => p.timestamp - ((p.rtpTimestamp - origin) | 0) / RTP_TICKS_PER_MS[kind]));
-  return (1000 * growth(clean, "jitterBufferDelay", kind)) / growth(clean, "jitterBufferEmittedCount", kind) + lag(samples) - lag(clean);
+export function audioLatency(clean, samples) {
+  const origin = clean.at(-1).played?.rtpTimestamp;
+  const lag = (list) => median(list.flatMap((s) => s.played ?? []).map((p) => p.timestamp - ((p.rtpTimestamp - origin) | 0) / RTP_TICKS_PER_MS.audio));
+  return (1000 * growth(clean, "jitterBufferDelay", "audio")) / growth(clean, "jitterBufferEmittedCount", "audio") + lag(samples) - lag(clean);
+}
+
+/**
+ * The same for video: how much later frames are rendered than the fastest frame arrives. A camera's timestamps drift, so
+ * that frame is taken from the phase or the clean second before it.
+ * @param {Frame[]} frames
+ * @param {number} from
+ * @param {number} to
+ * @returns {number}
+ */
+export function videoLatency(frames, from, to) {
+  const near = frames.filter((f) => f.at > from - 1000 && f.at < to);
+  const captured = (f) => ((f.rtpTimestamp - near[0].rtpTimestamp) | 0) / RTP_TICKS_PER_MS.video;
+  return median(near.filter((f) => f.at > from).map((f) => f.at - captured(f))) - Math.min(...near.map((f) => f.received - captured(f)));
 }
 
 /**

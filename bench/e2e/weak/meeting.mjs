@@ -4,7 +4,7 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { interfaceAddress } from "../lib/served.mjs";
 import { token } from "../lib/token.mjs";
-import { addedLatency, growth, quality, recovered, stalled } from "./figures.mjs";
+import { audioLatency, growth, quality, recovered, stalled, videoLatency } from "./figures.mjs";
 import { Link } from "./link.mjs";
 import { startNodes } from "./nodes.mjs";
 import { phases } from "./phases.mjs";
@@ -119,8 +119,8 @@ export class Meeting {
       stalled: stalled(this.#viewer.frames, from, to),
       ...quality(this.#viewer.frames, from, to),
       concealed: growth(viewer, "concealedSamples") / growth(viewer, "totalSamplesReceived"),
-      videoLatency: addedLatency(this.#clean, viewer, "video"),
-      audioLatency: addedLatency(this.#clean, viewer, "audio"),
+      videoLatency: videoLatency(this.#viewer.frames, from, to),
+      audioLatency: audioLatency(this.#clean, viewer),
       kbit: (8 * bytes) / (to - from),
       overhead: bytes / payload - 1,
       recovery: phase.recovery ? await this.#recover(RECOVERY_TIMEOUT_S) : NaN,

@@ -54,8 +54,8 @@ function play(track) {
   const element = document.body.appendChild(track.attach());
   if (track.kind !== "video") return;
   element.width = 160; // compositing in software is expensive
-  element.requestVideoFrameCallback(function rendered(_, { presentationTime, height }) {
-    frames.push({ at: performance.timeOrigin + presentationTime, height });
+  element.requestVideoFrameCallback(function rendered(_, { presentationTime, receiveTime, rtpTimestamp, height }) {
+    frames.push({ at: performance.timeOrigin + presentationTime, received: performance.timeOrigin + receiveTime, rtpTimestamp, height });
     element.requestVideoFrameCallback(rendered);
   });
 }
@@ -100,7 +100,7 @@ window.participant = {
   async sample() {
     const reports = await Promise.all(connections.filter((c) => c.connectionState !== "closed").map((c) => c.getStats()));
     const stats = reports.flatMap((r) => [...r.values()]).filter((s) => statsTypes.includes(s.type) || s.nominated);
-    const played = Object.fromEntries(Object.entries(receivers).map(([kind, r]) => [kind, r.getSynchronizationSources()[0]]));
+    const played = receivers.audio?.getSynchronizationSources()[0];
     return JSON.stringify({ frames: frames.splice(0), at: Date.now(), stats, played });
   },
 };
