@@ -79,3 +79,14 @@ func TestGapsFollowTheRoundTrip(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyDistantPublishersSkipTheReorderingWait(t *testing.T) {
+	for _, tt := range []struct{ rtt, lost, want int }{{20e6, 2, 0}, {100e6, 2, 2}, {100e6, 50, 0}} {
+		g := gapList{rtt: int64(tt.rtt)}
+		g.Seen(0, 0)
+		g.Seen(uint16(tt.lost+1), 0)
+		if got := g.Repeat(); len(got) != tt.want {
+			t.Errorf("%+v: requests %v", tt, got)
+		}
+	}
+}

@@ -197,7 +197,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 		for sid, rtx := range map[string]bool{"TR_VC": true, "TR_AM": false} {
 			in, packets := m.down.got(sid)
 			lost := packets[len(packets)-10]
-			for range 5 {
+			for range 8 {
 				m.check(m.down.pc.WriteRTCP([]rtcp.Packet{&rtcp.TransportLayerNack{
 					MediaSSRC: uint32(in.track.SSRC()),
 					Nacks:     []rtcp.NackPair{{PacketID: lost.SequenceNumber}},
@@ -205,7 +205,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 			s := trafficOf(m.subs[relay.TrackID(sid)])
-			if s.Resent != repairTriesWanted || s.Nacked != 5 {
+			if s.Resent != repairTriesWanted || s.Nacked != 8 {
 				t.Errorf("%s: asked %d times, resent %d", sid, s.Nacked, s.Resent)
 			}
 			if !rtx {
@@ -228,7 +228,7 @@ func TestNackIsAnsweredInRetransmissionFormat(t *testing.T) {
 	})
 }
 
-const repairTriesWanted = 3
+const repairTriesWanted = 6
 
 // The sender reports for a publisher's video and audio both use the publisher's own NTP clock.
 func TestSenderReportsAreInSync(t *testing.T) {

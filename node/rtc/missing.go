@@ -16,8 +16,6 @@ const (
 	// Requests for the same packet are one RTT apart, clamped to gapRetryMin and gapRetryMax, in nanoseconds.
 	// gapRetryInterval is used until the RTT has been measured.
 	gapRetryInterval, gapRetryMin, gapRetryMax = 80 * 1e6, 30 * 1e6, 250 * 1e6
-	// gapRepeatInterval is the time between the repetitions of gapList.Repeat, in nanoseconds.
-	gapRepeatInterval = 15 * 1e6
 	// gapTries limits the requests for one packet. After that, a keyframe is needed.
 	gapTries = 8
 	// maxGaps limits how many missing packets are tracked. Beyond that, they are abandoned and the stream continues.
@@ -31,7 +29,6 @@ type gapList struct {
 	newest  uint16
 	list    []request // oldest first
 	rtt     int64     // time from request to retransmission in nanoseconds; 0 if unknown
-	askedAt int64     // time of the last repetition
 	broken  bool      // a packet was abandoned since the last keyframe
 }
 
@@ -118,17 +115,18 @@ func (g *gapList) Due(now, queue int64) (seqs []uint16, more bool) {
 	return seqs, len(g.list) > 0
 }
 
-// Repeat returns the packets that were already requested, at most every gapRepeatInterval. It is for publishers that
-// retransmit a packet only once per round trip. A lost NACK then costs this interval instead of a round trip, and so does
-// a retry that the publisher ignores because its own RTT estimate is longer. A long list indicates an outage or
-// congestion, and is not repeated.
-func (g *gapList) Repeat(now int64) (seqs []uint16) {
-	if now-g.askedAt < gapRepeatInterval || len(g.list) >= burstLoss {
+// Distant reports whether repairs take so long that the wait for reordering can turn one into a freeze.
+func (g *gapList) Distant() bool { return g.rtt >= protectRTT }
+
+// Repeat returns the packets to request on every check from a publisher that retransmits a packet only once per round
+// trip. A lost NACK then costs one check instead of a round trip, and so does a retry that the publisher ignores because
+// its own RTT estimate is longer. A long list indicates an outage or congestion, and is not repeated.
+func (g *gapList) Repeat() (seqs []uint16) {
+	if len(g.list) >= burstLoss {
 		return nil
 	}
-	g.askedAt = now
 	for _, r := range g.list {
-		if r.tries > 0 {
+		if r.tries > 0 || g.Distant() {
 			seqs = append(seqs, r.seq)
 		}
 	}

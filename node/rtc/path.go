@@ -34,6 +34,7 @@ type pathToClient struct {
 	bytes        atomic.Uint64 // bytes sent in video packets and in packets with transport-cc
 	sender       atomic.Pointer[bwe.Sender]
 	pacer        pacer
+	redundant    copyQueue
 	short        atomic.Bool   // some video is sent at a lower quality than the client requested
 	oneVideo     atomic.Bool   // the client watches a single video
 	dirty        atomic.Bool   // something changed since the last allocation

@@ -164,7 +164,7 @@ func (p *Peer) finish(why error) {
 	for _, s := range p.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
-	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.wait, p.jobs.data, p.jobs.consent, p.jobs.repeat} {
+	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.copies, p.jobs.wait, p.jobs.data, p.jobs.consent, p.jobs.repeat} {
 		j.End()
 	}
 	p.do(p.path.pacer.close)
@@ -230,6 +230,7 @@ type jobs struct {
 	nack    *rtpio.Job // NACKs packets from the client that did not arrive
 	report  *rtpio.Job // allocates bandwidth and sends sender reports
 	pace    *rtpio.Job // sends the packets queued in the pacer
+	copies  *rtpio.Job // sends redundant copies
 	wait    *rtpio.Job // starts subscriptions delayed by Options.AwaitAnswer, or added under Options.OneOffer
 	data    *rtpio.Job // sends queued data channel messages
 	consent *rtpio.Job // applies the ICE timeouts
@@ -245,6 +246,7 @@ func (p *Peer) initJobs() {
 	}
 	if p.role.sends() {
 		j.report, j.pace, j.data = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.sendPaced), c.NewJob(rtpio.Soon, p.data.flush)
+		j.copies = c.NewJob(rtpio.Soon, p.sendCopies)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}

@@ -66,11 +66,15 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	t, now, queue := r.pub.track, p.Arrived, math.Inf(1)
 	congested := r.pub.peer.inbound.queue.Load() > 0
 	var opened, shed, broken bool
+	wait := int64(nackInterval)
 	locked(&r.mu, func() {
 		if retransmitted && !congested {
 			r.gaps.Retransmitted(p.Seq, now)
 		}
 		opened = r.gaps.Seen(p.Seq, now)
+		if opened && r.gaps.Distant() && r.repeatsNacks() {
+			wait = 0
+		}
 		fresh := !retransmitted && p.Seq == r.gaps.newest && len(p.Payload) > 0
 		if len(p.Payload) > 0 {
 			r.inspect.Inspect(p)
@@ -102,7 +106,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	}
 	t.Push(p)
 	if opened {
-		r.pub.peer.jobs.nack.RunAt(now + int64(nackInterval))
+		r.pub.peer.jobs.nack.RunAt(now + wait)
 	}
 }
 
@@ -138,6 +142,12 @@ func (r *reader) due(now, queue int64) (seqs []uint16, more bool) {
 	return r.gaps.Due(now, queue)
 }
 
+// repeatsNacks reports whether gapList.Repeat applies.
+func (r *reader) repeatsNacks() bool {
+	p := r.pub.peer
+	return p.options.Libwebrtc && r.pub.track.Kind() == relay.Video && p.inbound.queue.Load() == 0 && !p.engine.shedding()
+}
+
 // requestMissing sends NACKs every nackInterval while any packets are missing.
 func (p *Peer) requestMissing(now int64) (next int64) {
 	next = rtpio.Never
@@ -148,11 +158,10 @@ func (p *Peer) requestMissing(now int64) (next int64) {
 		var due []uint16
 		var some bool
 		locked(&r.mu, func() {
-			queue := p.inbound.queue.Load()
-			due, some = r.due(now, queue)
+			due, some = r.due(now, p.inbound.queue.Load())
 			r.pub.nacked.Add(uint64(len(due)))
-			if p.options.Libwebrtc && queue == 0 && !p.engine.shedding() && r.pub.track.Kind() == relay.Video {
-				if all := r.gaps.Repeat(now); all != nil {
+			if r.repeatsNacks() {
+				if all := r.gaps.Repeat(); all != nil {
 					due = all
 				}
 			}

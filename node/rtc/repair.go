@@ -77,13 +77,19 @@ func (s *Subscriber) worthRepairing(now int64, seqs []uint16) []uint16 {
 	return seqs
 }
 
-// recent reports whether the packet is in the track's buffer and arrived less than staleLoss ago. The caller holds mu.
-func (s *Subscriber) recent(seq uint16, now int64) bool {
+// lookup returns the packet that was sent as seq, or nil if it is not in the track's buffer. The caller holds mu, and
+// releases the packet.
+func (s *Subscriber) lookup(seq uint16) *relay.Packet {
 	encoding, origin, ok := s.out.numbers.Origin(seq)
 	if !ok {
-		return false
+		return nil
 	}
-	p := s.track.Lookup(encoding, origin)
+	return s.track.Lookup(encoding, origin)
+}
+
+// recent reports whether the packet is in the track's buffer and arrived less than staleLoss ago. The caller holds mu.
+func (s *Subscriber) recent(seq uint16, now int64) bool {
+	p := s.lookup(seq)
 	if p == nil {
 		return false
 	}
@@ -111,19 +117,15 @@ func (s *Subscriber) resend(b *binding, seq uint16, p *relay.Packet, copies int,
 	if b.rtx == 0 && (b.ids.TransportCC != 0 || b.ids.Descriptor != 0 || b.ids.PlayoutDelay != 0 || s.out.svc) {
 		return // without RTX, a resent packet must be byte-identical; see sentExtensions
 	}
-	for n := 1; ; n++ {
-		s.send(&paced{s: s, b: b, p: p, out: o, marker: s.out.marked(p), retransmit: true})
-		if n >= copies || b.rtx == 0 || !s.state().repair.Take(size, sent, repairRate, repairSpare) {
-			return
-		}
-	}
+	s.send(&paced{s: s, b: b, p: p, out: o, marker: s.out.marked(p), retransmit: true})
+	s.scheduleCopies(b, o, copies-1, now)
 }
 
 // protectFrame sends the last packet of a frame twice. A client detects the loss of any other packet immediately, but
 // the loss of the last one only when the next frame arrives. That delay plus a round trip causes a visible freeze. The
 // caller holds mu.
 func (s *Subscriber) protectFrame(b *binding, p *relay.Packet, o rewrite.Out) {
-	if b.rtx != 0 && s.report.RTT >= protectRTT && s.state().repair.Take(float64(len(p.Payload)), int64(s.bytes.Load()), repairRate, repairSpare) {
-		s.send(&paced{s: s, b: b, p: p, out: o, marker: true, retransmit: true})
+	if s.report.RTT >= protectRTT {
+		s.scheduleCopies(b, o, 1, p.Arrived)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/rtpio"
 	"maille/relay"
 )
 
@@ -14,6 +15,40 @@ type keyframeCounter struct{ requests int }
 func (*keyframeCounter) Demand(relay.LayerSet)  {}
 func (*keyframeCounter) Resend(uint8, []uint16) {}
 func (k *keyframeCounter) Keyframe(uint8)       { k.requests++ }
+
+func flushCopies(s *Subscriber) {
+	for at := int64(0); at != rtpio.Never; {
+		at = s.peer.sendCopies(at)
+	}
+}
+
+func TestCopiesAreSpaced(t *testing.T) {
+	s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+	f := newPacketFeed(webrtc.MimeTypeVP8, 500)
+	for range 10 {
+		f.push(tr)
+	}
+	s.peer.path.copies.Store(3)
+	s.answerNacks(f.at, []uint16{uint16(s.newest) - 1})
+	for i, want := range []uint64{1, 1, 2, 2, 3, 3, 3} {
+		if s.peer.sendCopies(f.at + int64(i)*10e6); s.resent.Load() != want {
+			t.Errorf("%d packets resent after %d ms, want %d", s.resent.Load(), 10*i, want)
+		}
+	}
+}
+
+func TestCopiesLeaveRetriesAvailable(t *testing.T) {
+	s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
+	f := newPacketFeed(webrtc.MimeTypeVP8, 100)
+	f.push(tr)
+	s.peer.path.copies.Store(3)
+	for try := range int64(5) {
+		s.answerNacks(f.at+try*100e6, []uint16{uint16(s.newest)})
+		if flushCopies(s); s.resent.Swap(0) != 3 {
+			t.Errorf("NACK %d was not answered three times", try+1)
+		}
+	}
+}
 
 func TestAnswerToNack(t *testing.T) {
 	for name, tt := range map[string]struct {
@@ -43,6 +78,7 @@ func TestAnswerToNack(t *testing.T) {
 				seqs = append(seqs, uint16(s.newest)-uint16(min(tt.ago, 400)-i))
 			}
 			s.answerNacks(f.at+int64(max(tt.ago-400, 0))*1e6, seqs)
+			flushCopies(s)
 			if got := int(s.resent.Load()); got != tt.resent || source.requests != tt.keyframes {
 				t.Errorf("%d packets resent and %d keyframes requested", got, source.requests)
 			}
@@ -66,6 +102,7 @@ func TestFrameEndIsProtectedOnLongLossyPaths(t *testing.T) {
 			}
 			f.push(tr)
 		}
+		flushCopies(s)
 		if got := s.resent.Load(); got != tt.want {
 			t.Errorf("%+v: %d copies", tt, got)
 		}

@@ -20,8 +20,9 @@ const (
 	reorderWindow = 2048
 
 	// MaxResends limits how many times one packet is retransmitted. A client that requests more retransmissions either
-	// has an unusable connection or is sending NACKs to waste the node's bandwidth.
-	MaxResends = 3
+	// has an unusable connection or is sending NACKs to waste the node's bandwidth. At 15% loss, one packet in
+	// 500,000 needs more, and freezes the video until the client requests a keyframe.
+	MaxResends = 6
 )
 
 // Config configures a rewriter.

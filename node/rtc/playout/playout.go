@@ -5,9 +5,9 @@
 package playout
 
 const (
-	// Limit is the highest delay. Unless a room sets sync_streams, browsers do not delay audio to match, so the video
-	// must not fall far behind the audio's own jitter buffer.
-	Limit = 200e6
+	// Limit is the highest delay. With it, a second repair attempt at 100 ms RTT leaves a gap of under 200 ms. More would
+	// spoil lip sync: unless a room sets sync_streams, browsers do not delay audio to match, and buffer it for 40 ms.
+	Limit = 150e6
 	// Floor is the lowest delay that is requested. It equals libwebrtc's render delay, so it adds no latency. A minimum
 	// of 0 would select Chromium's low-latency renderer.
 	Floor = 10e6
