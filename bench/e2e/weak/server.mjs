@@ -30,7 +30,10 @@ export async function startServer({ maille, livekit, url, key, secret, out }) {
     port: 7980,
     bind_addresses: ["127.0.0.1"],
     keys: { [own.name]: own.secret },
-    rtc: { node_ip: "127.0.0.1", udp_port: 7982, tcp_port: 7981, use_external_ip: false, enable_loopback_candidate: true, stun_servers: ["127.0.0.1:7982"] },
+    rtc: {
+      node_ip: "127.0.0.1", udp_port: 7982, tcp_port: 7981, use_external_ip: false, enable_loopback_candidate: true, stun_servers: ["127.0.0.1:7982"],
+      ips: { includes: ["127.0.0.1/32"] }, // every address that it listens on is advertised as node_ip
+    },
   };
   return launch(livekit, ["--config-body", JSON.stringify(config)], out, "ws://127.0.0.1:7980", "/", own);
 }
