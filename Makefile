@@ -107,7 +107,7 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --timings $(ARGS)
 
-bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (5 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
+bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (12 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)

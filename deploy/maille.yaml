@@ -235,7 +235,7 @@ room:
   # selected continuously by audio level. 0 forwards every microphone to every subscriber.
   loudest: 3
   # Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer
-  # delay makes playback smoother. If the minimum and maximum are both 0, clients choose.
+  # delay makes playback smoother. If both limits are 0, it adapts to packet loss.
   min_playout_delay_ms: 0
   # Maximum playout delay for video on clients, in milliseconds, at most 40950. 0 means no
   # limit.

@@ -57,7 +57,7 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
-		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If the minimum and maximum are both 0, clients choose.",
+		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If both limits are 0, it adapts to packet loss.",
 	},
 	{
 		Key: "room.max_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxPlayoutDelayMS },
