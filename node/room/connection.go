@@ -1,6 +1,8 @@
 package room
 
 import (
+	"errors"
+
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/rtc"
@@ -147,6 +149,10 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 			p.session.State, p.session.Connected = session.Moved, false
 		default:
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)
+			if p.conn != nil && errors.Is(why, rtc.ErrLost) {
+				p.session.ClosedAt = p.room.env.Now()
+				return
+			}
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 		}
 	}

@@ -38,7 +38,10 @@ func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 // participant is not on this node.
 func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	p := r.local[j.Identity]
-	if p == nil || p.session.State == session.Moved || p.single() != j.SinglePC || j.ParticipantSid != "" && j.ParticipantSid != p.info.Sid {
+	if p == nil || p.session.State == session.Moved || !p.session.ClosedAt.IsZero() {
+		return nil
+	}
+	if p.single() != j.SinglePC || j.ParticipantSid != "" && j.ParticipantSid != p.info.Sid {
 		return nil
 	}
 	r.log.Info("participant resumed", "identity", p.identity, "sid", p.info.Sid, "reason", j.ReconnectReason)

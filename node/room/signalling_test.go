@@ -1,6 +1,7 @@
 package room
 
 import (
+	"runtime"
 	"testing"
 	"time"
 
@@ -260,4 +261,33 @@ func TestICEServersAreSent(t *testing.T) {
 	if diff := cmp.Diff(testICE, back.GetReconnect().IceServers, protocmp.Transform()); diff != "" {
 		t.Error("reconnect:", diff)
 	}
+}
+
+// The reason for leaving must not depend on whether the leave request or the DTLS alert arrives first.
+func TestLeaveRequestTrailsThePeerConnection(t *testing.T) {
+	s := newTestRoom(t)
+	ann, bob := s.join("ann"), s.join("bob")
+	sidAt(t, ann)
+	sidAt(t, bob)
+	s.stopClock()
+	_ = s.room.call(func() {
+		for _, p := range s.room.local {
+			p.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Closed, rtc.ErrLost)
+		}
+	})
+	if !s.room.holds("ann") {
+		t.Fatal("the room did not wait for a leave request")
+	}
+	ann.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_Leave{Leave: new(livekit.LeaveRequest)}}
+	for s.room.holds("ann") {
+		runtime.Gosched()
+	}
+	_ = s.room.call(func() {
+		if reason := s.room.participantView.Left("ann").GetDisconnectReason(); reason != livekit.DisconnectReason_CLIENT_INITIATED {
+			t.Errorf("ann left with reason %v", reason)
+		}
+	})
+	s.advance(session.LeaveTimeout + 1)
+	_ = s.room.call(s.room.expire)
+	bob.await(t, "a request to rejoin", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }

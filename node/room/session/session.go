@@ -33,6 +33,9 @@ const (
 	ActiveWithin = time.Minute
 	// AnswerWithin is the time allowed for a client to answer an offer, after which it must rejoin (LiveKit's value).
 	AnswerWithin = 15 * time.Second
+	// LeaveTimeout is how long a leave request may trail the end of the peer connection. Clients send the request first,
+	// but the DTLS alert overtakes it when signalling passes through a proxy or another node.
+	LeaveTimeout = 300 * time.Millisecond
 )
 
 type Session struct {
@@ -42,6 +45,8 @@ type Session struct {
 	Active    bool // its media transport has connected at least once
 	// Began is when the client connected to this node. LostAt is when it last lost its socket or media.
 	Began, LostAt time.Time
+	// ClosedAt is when the client closed a peer connection, or zero.
+	ClosedAt time.Time
 	// Offer is the id of the last offer, sent at OfferedAt.
 	Offer     uint32
 	OfferedAt time.Time
@@ -57,6 +62,8 @@ type End struct {
 func (s *Session) Check(now time.Time, unanswered uint32) *End {
 	lost := now.Sub(s.LostAt)
 	switch {
+	case !s.ClosedAt.IsZero() && now.Sub(s.ClosedAt) > LeaveTimeout:
+		return &End{livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT}
 	case s.State >= Moving && !s.Socket && lost > ResumeWithin:
 		return &End{livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT}
 	case s.State == Failing && !s.Socket && lost > FailedWithin:
