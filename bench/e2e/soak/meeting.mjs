@@ -44,6 +44,7 @@ const MEMORY_METRICS = ["process_resident_memory_bytes", "go_memstats_next_gc_by
  * @property {number} freezeMs between two rendered frames
  * @property {number} rebindingMs the same, at the rebinding
  * @property {number} lipSyncMs in the last round
+ * @property {boolean} [slowPresenter] whether a presenter's browser may withhold the upper layer of its screen
  * @property {number} [growth] of each of MEMORY_METRICS, as a ratio; needs a run of many rounds
  */
 
@@ -52,8 +53,8 @@ class Meeting {
   lipSync = [];
   memory = {};
 
-  constructor(ctx, rounds) {
-    Object.assign(this, { ctx, rounds });
+  constructor(ctx, rounds, { slowPresenter }) {
+    Object.assign(this, { ctx, rounds, slowPresenter });
   }
 
   async join() {
@@ -113,10 +114,22 @@ class Meeting {
     const screens = await this.watch(presenter.name, "screen_share");
     await all(screens.map((screen) => screen.request("HIGH")));
     await sleep(Math.max(0, since + 1000 * SHARE_S - Date.now()));
-    await all(screens.map((screen) => screen.advances("decoded", 1, (height) => height === SCREEN_HEIGHT)));
+    await until(`everybody decodes the screen of ${presenter.name} at full size`, 10, async () => {
+      const heights = await all(screens.map(async (screen) => (await screen.advances("decoded", 1)).height));
+      return heights.every((height) => height === SCREEN_HEIGHT) || (await this.withholdsScreen(presenter)) || heights;
+    });
     await this.noteFreezes(screens, since);
     await presenter.ask(15, "screen", false);
     for (const screen of screens) await until(`${screen.name} has ended`, 5, async () => !(await screen.counters()).id);
+  }
+
+  /** A browser that lacks CPU time sends late, which looks like congestion. The node must still request every layer. */
+  async withholdsScreen(presenter) {
+    if (!this.slowPresenter) return false;
+    const layers = (await presenter.ask(5, "sent")).filter(({ source }) => source === "screen_share");
+    const withheld = layers.length > 0 && layers.every((layer) => layer.active && ["bandwidth", "cpu"].includes(layer.qualityLimitationReason));
+    if (withheld) this.ctx.report.figure(`soak: screen of ${presenter.name}`, `limited by the browser (${layers[0].qualityLimitationReason})`);
+    return withheld;
   }
 
   async noteFreezes(playbacks, since) {
@@ -197,7 +210,7 @@ export function soak(minutes, limits) {
   return {
     name: "soak",
     cases: [
-      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds)).join() },
+      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, limits)).join() },
       { name: `${minutes} minutes with screen shares and a NAT rebinding`, seconds: rounds * ROUND_S, vital: true, run: () => meeting.run() },
       check("the simulated participants stayed connected", () => meeting.checkBots()),
       check(`no freeze over ${limits.freezeMs} ms`, () => meeting.checkFreezes(limits)),
@@ -208,4 +221,4 @@ export function soak(minutes, limits) {
 }
 
 /** The first two minutes, with limits that also hold on a machine four times slower than usual. */
-export default soak(2, { freezeMs: 10_000, rebindingMs: 15_000, lipSyncMs: 800 });
+export default soak(2, { freezeMs: 10_000, rebindingMs: 15_000, lipSyncMs: 800, slowPresenter: true });
