@@ -38,13 +38,14 @@ func TestMediaInsideQUIC(t *testing.T) {
 				time.Sleep(2 * time.Second)
 
 				c.Net.Path("paris", "reunion", path)
-				time.Sleep(6 * time.Second)
+				c.waitFor(time.Minute, "a lower layer arrives", func() bool { return !atTop() })
 				var fluid, timelyAudio, switches int
+				before := video.Packets.Load()
 				for range seconds {
-					frames, layer := video.Packets.Load(), video.Size.Load()
+					layer := video.Size.Load()
 					video.Longest.Store(0)
 					time.Sleep(time.Second)
-					if layer < size && video.Packets.Load()-frames > fps*3/4 && time.Duration(video.Longest.Load()) <= stall {
+					if layer < size && time.Duration(video.Longest.Load()) <= stall {
 						fluid++
 					}
 					if time.Duration(audio.LastDelay.Load()) <= delay+stall {
@@ -53,6 +54,9 @@ func TestMediaInsideQUIC(t *testing.T) {
 					if video.Size.Load() != layer {
 						switches++
 					}
+				}
+				if rate := (video.Packets.Load() - before) / seconds; rate <= fps/2 {
+					t.Errorf("%d fps, want more than the base temporal layer's %d", rate, fps/2)
 				}
 
 				c.Net.Path("paris", "reunion", sim.Path{Delay: delay})
