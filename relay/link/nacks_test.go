@@ -45,7 +45,7 @@ func TestNACKsAreSuppressedDuringRepair(t *testing.T) {
 		settle(2 * time.Second)
 		lost, again := sa.Stats().Lost, sa.Stats().Answered
 		t.Logf("%d lost, %d sent again, %d of %d came", lost, again, len(got), packets)
-		if again > 4*lost { // a packet can be requested twice, and its repair can be lost
+		if again > 4*lost { // a packet can be requested again, and its repair can be lost
 			t.Errorf("%d packets sent again for %d lost", again, lost)
 		}
 		if len(got) < packets-3 {

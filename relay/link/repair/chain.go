@@ -16,8 +16,9 @@ const (
 	// maxUnknownRun limits how many packets are requested speculatively, without knowing whether they were sent. A
 	// longer gap is more likely to be a layer that was omitted.
 	maxUnknownRun = 128
-	// maxRequests is the maximum number of times that a missing packet is requested.
-	maxRequests = 2
+	// maxRequests is the maximum number of times that a missing packet is requested and retransmitted. At 5% loss in
+	// bursts, about one attempt in ten fails, and a packet that stays lost freezes its video until the next keyframe.
+	maxRequests = 4
 	// Packets can be reordered, so a repair is requested only after a short wait. The wait adapts to the observed
 	// reordering within these limits.
 	minReorderWait = int64(3 * time.Millisecond)

@@ -84,7 +84,7 @@ func TestChainDetectsLossBeforeLatePacket(t *testing.T) {
 	}
 }
 
-func TestChainAsksTwiceThenGivesUp(t *testing.T) {
+func TestChainRetriesThenGivesUp(t *testing.T) {
 	var c Chain
 	c.Receive(1, 0, false, 0)
 	c.Receive(3, 2, true, 0)
@@ -100,7 +100,7 @@ func TestChainAsksTwiceThenGivesUp(t *testing.T) {
 	if asks != maxRequests || c.Lost != 1 {
 		t.Errorf("asked %d times, lost %d", asks, c.Lost)
 	}
-	if now > int64(600*ms) {
+	if now > maxVideoRepairTime {
 		t.Errorf("given up only after %v", time.Duration(now))
 	}
 	if dup, _ := c.Receive(2, 1, true, now); dup || c.Lost != 0 {
@@ -115,11 +115,12 @@ func TestChainSkipsLateRequests(t *testing.T) {
 		rtt  time.Duration
 		want int
 	}{
-		{relay.Audio, 100 * ms, 2},
+		{relay.Audio, 100 * ms, 3},
 		{relay.Audio, 250 * ms, 1},
 		{relay.Audio, 390 * ms, 1},
 		{relay.Audio, 450 * ms, 0},
-		{relay.Video, 300 * ms, 2},
+		{relay.Video, 100 * ms, 4},
+		{relay.Video, 300 * ms, 3},
 		{relay.Video, 600 * ms, 1},
 		{relay.Video, 1100 * ms, 0},
 	} {
@@ -188,7 +189,7 @@ func TestChainPassesEachPacketOnce(t *testing.T) {
 	})
 }
 
-func TestHistoryRepeatsAtMostTwice(t *testing.T) {
+func TestHistoryLimitsRepairs(t *testing.T) {
 	h := NewHistory(relay.Audio)
 	if _, has, ssrc := h.Note(5, 9, false); has || !ssrc {
 		t.Error("the first packet of a stream has a predecessor or lacks the SSRC")
@@ -200,9 +201,9 @@ func TestHistoryRepeatsAtMostTwice(t *testing.T) {
 		t.Error("a changed SSRC is not sent")
 	}
 	now := int64(0)
-	for i := range 4 {
+	for i := range maxRequests + 2 {
 		now += int64(minRepairInterval)
-		if got := h.MayRepair(7, now); got != (i < maxRepairs) {
+		if got := h.MayRepair(7, now); got != (i < maxRequests) {
 			t.Errorf("repeat %d: %v", i, got)
 		}
 	}

@@ -10,9 +10,6 @@ const (
 	// These sizes match the track's ring buffer, from which repairs are sent.
 	videoHistory = 1024
 	audioHistory = 256
-	// maxRepairs is the maximum number of retransmissions per packet. If more are needed, the path is too lossy for
-	// repairs.
-	maxRepairs = 2
 	// minRepairInterval is the minimum time between two repairs of the same packet. The peer sends duplicates of each
 	// request within 8 ms, and a new request only after a round trip plus 10 ms.
 	minRepairInterval = 9 * time.Millisecond
@@ -64,7 +61,7 @@ func (h *History) Note(seq uint16, ssrc uint32, keyframe bool) (prev uint16, has
 // MayRepair reports whether a packet was sent and may be retransmitted now. If so, it counts the retransmission.
 func (h *History) MayRepair(seq uint16, now int64) bool {
 	s := h.slot(seq)
-	if !s.valid || s.seq != seq || s.repairs >= maxRepairs {
+	if !s.valid || s.seq != seq || s.repairs >= maxRequests {
 		return false
 	}
 	tick := uint16(now / int64(time.Millisecond))
