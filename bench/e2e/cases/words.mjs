@@ -191,11 +191,19 @@ async function topics(ctx) {
   }
 }
 
+/** On a slow machine, a debug message for each of hundreds of packets blocks a page until its ping times out. */
+const withoutDebugLog = (run) => async (ctx) => {
+  const setLevel = (level) => Promise.all(Object.values(ctx.people).map((p) => p.do(5, (_, level) => window.LivekitClient.setLogLevel(level), level)));
+  await setLevel("info");
+  await run(ctx);
+  await setLevel("debug");
+};
+
 export default [
   { name: "text and byte streams arrive whole", seconds: 60, run: streams },
   { name: "remote calls between all, and their errors", seconds: 60, run: rpc },
   { name: "names, metadata and attributes reach everyone", seconds: 40, run: names },
   { name: "chat messages come once", seconds: 30, run: chat },
-  { name: "many topics, to all and to one", seconds: 60, run: topics },
+  { name: "many topics, to all and to one", seconds: 60, run: withoutDebugLog(topics) },
   { name: "data tracks", seconds: 70, run: dataTracks },
 ];
