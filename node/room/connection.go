@@ -151,6 +151,7 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)
 			if p.conn != nil && errors.Is(why, rtc.ErrLost) {
 				p.session.ClosedAt = p.room.env.Now()
+				p.data.TransportClosed()
 				return
 			}
 			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)

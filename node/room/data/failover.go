@@ -138,6 +138,10 @@ func (c *Client) SignallingLost() {
 	c.reorder.Interrupted()
 }
 
+// TransportClosed keeps the packets that wait for a predecessor unpublished. The client may have moved to a node that
+// this one cannot reach, and resends them all there.
+func (c *Client) TransportClosed() { c.reorder.Interrupted() }
+
 // Flush publishes the packets that are waiting for a predecessor.
 func (c *Client) Flush() {
 	c.reorder.Stop()
