@@ -24,8 +24,8 @@ const (
 	// node holds their packets.
 	idleTimeout = 2 * retention
 	// gapTimeout is how long packets wait for a missing predecessor. The node that sent them holds it, so this only has
-	// to cover a link that fails and is re-established.
-	gapTimeout = 10 * time.Second
+	// to cover a link that fails and is re-established. Nodes that have declared each other dead take up to 15 s for that.
+	gapTimeout = 20 * time.Second
 	// expiredGapTimeout applies instead if that node has discarded the predecessor. The origin's Outbox may still hold
 	// it, and takes a second to find another route.
 	expiredGapTimeout = 2 * time.Second
