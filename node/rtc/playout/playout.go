@@ -5,13 +5,9 @@
 package playout
 
 const (
-	// Limit is the usual maximum. With it, a second repair attempt at 100 ms RTT leaves a gap of under 200 ms. More would
+	// Limit is the highest delay. With it, a second repair attempt at 100 ms RTT leaves a gap of under 200 ms. More would
 	// spoil lip sync: unless a room sets sync_streams, browsers do not delay audio to match, and buffer it for 40 ms.
 	Limit = 150e6
-	// A repair that takes freezeLateness freezes the video despite Limit. If that happens twice within freezeInterval, the
-	// delay rises to FreezeLimit, which covers two more attempts: fluid video then matters more than lip sync.
-	FreezeLimit                    = 320e6
-	freezeLateness, freezeInterval = 270e6, 5e9
 	// Floor is the lowest delay that is requested. It equals libwebrtc's render delay, so it adds no latency. A minimum
 	// of 0 would select Chromium's low-latency renderer.
 	Floor = 10e6
@@ -34,8 +30,6 @@ type Delay struct {
 	frameAt   int64 // when the newest frame started
 	lossAt    int64 // when the last loss was repaired; 0 if there was none
 	targetAt  int64 // when loss last recurred
-	frozenAt  int64 // when the last repair of freezeLateness ended; 0 if there was none
-	raisedAt  int64 // when such a repair last recurred; 0 if none has
 	target    int64
 	current   int64
 	timestamp uint32 // of the newest frame
@@ -47,28 +41,14 @@ func (d *Delay) Frame(now int64, timestamp uint32) int64 {
 	if now-d.targetAt > holdTimeout {
 		d.target = 0
 	}
-	target := d.target
-	if d.raisedAt != 0 && now-d.raisedAt <= holdTimeout {
-		target = FreezeLimit
-	}
-	d.current = min(max(target, d.current-stepDown), d.current+stepUp)
+	d.current = min(max(d.target, d.current-stepDown), d.current+stepUp)
 	return max(d.current, Floor)
 }
 
 // Repaired records that a packet was retransmitted, or was forwarded late. A single loss does not raise the delay.
 func (d *Delay) Repaired(now int64, timestamp uint32) {
 	lateness := now - d.frameAt + int64(int32(d.timestamp-timestamp))*1e9/clockRate
-	if lateness < minLateness || lateness > maxLateness {
-		return
-	}
-	// A packet that was already missing during the last freeze belongs to that freeze.
-	if lateness >= freezeLateness && now-lateness > d.frozenAt {
-		if d.frozenAt != 0 && now-d.frozenAt < freezeInterval {
-			d.raisedAt = now
-		}
-		d.frozenAt = now
-	}
-	if now-d.lossAt < burstInterval {
+	if lateness < minLateness || lateness > maxLateness || now-d.lossAt < burstInterval {
 		return
 	}
 	recurring := d.lossAt != 0 && now-d.lossAt < holdTimeout

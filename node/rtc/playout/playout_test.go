@@ -40,9 +40,7 @@ func TestDelayFollowsRepairs(t *testing.T) {
 		"rare loss":     {15 * time.Second, 120 * ms, Floor},
 		"short path":    {time.Second, 40 * ms, Floor},
 		"medium path":   {time.Second, 70 * ms, 140 * ms},
-		"long path":     {time.Second, 200 * ms, Limit},
-		"rare freezes":  {6 * time.Second, 400 * ms, Limit},
-		"many freezes":  {time.Second, 400 * ms, FreezeLimit},
+		"long path":     {time.Second, 400 * ms, Limit},
 		"constant loss": {50 * ms, 120 * ms, Limit},
 		"outages":       {5 * time.Second, 2 * time.Second, Floor},
 	} {
@@ -51,7 +49,7 @@ func TestDelayFollowsRepairs(t *testing.T) {
 			if highest := v.play(t, time.Minute, tt.lossInterval, tt.lateness); highest != tt.want || v.delay != tt.want {
 				t.Errorf("the delay is %v and was up to %v, want %v", v.delay, highest, tt.want)
 			}
-			if v.play(t, 14*time.Second, 0, 0); v.delay != Floor {
+			if v.play(t, 13*time.Second, 0, 0); v.delay != Floor {
 				t.Errorf("the delay is %v after the loss has ended", v.delay)
 			}
 		})
