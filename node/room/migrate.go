@@ -44,7 +44,7 @@ type Mobility struct {
 	Rejoining, Fixed, Streams int
 }
 
-// Mobility returns the zero value if the room is closed.
+// Mobility reports which local participants can move to another node. It returns the zero value if the room is closed.
 func (r *Room) Mobility() (m Mobility) {
 	_ = r.call(func() {
 		m.Fixed = len(r.forwarded) + len(r.recorders)

@@ -189,7 +189,7 @@ func (d *Decoder) eliminate() {
 	}
 }
 
-// remove moves an equation to the unused ones.
+// remove deletes equation i, and keeps its memory beyond the end of the slice for reuse.
 func (d *Decoder) remove(i int) {
 	q, last := d.equations[i], len(d.equations)-1
 	copy(d.equations[i:], d.equations[i+1:])
