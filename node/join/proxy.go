@@ -254,7 +254,7 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 	if err := s.checkScope(j); err != nil {
 		return nil, err
 	}
-	j.Region, j.RemoteAddr, j.SinglePC = open.Region, open.RemoteAddr, open.SinglePc
+	j.Region, j.RemoteAddr, j.SinglePC, j.Entry = open.Region, open.RemoteAddr, open.SinglePc, open.Entry
 	return s.openSession(ctx, j, placement.Assignment{Node: s.self, Record: open.Record}, open.TakeOver)
 }
 

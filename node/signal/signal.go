@@ -95,6 +95,8 @@ type Join struct {
 	Region string
 	// RemoteAddr is the IP address that the client claims to have; see clientAddr.
 	RemoteAddr string
+	// Entry is the node that proxies the client's socket, or "" if the client is connected to this node.
+	Entry string
 	// Route yields the client's address for the audit log. It is set only on the entry node, which logs the join.
 	Route clientaddr.Route
 

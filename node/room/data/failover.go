@@ -153,6 +153,10 @@ func (c *Client) publishSequenced(d *roompb.Data) {
 	if d.Sequence > c.session.Sequence()+1 && !c.rejected && c.p.Quirks().Has(quirks.ShortResend) {
 		c.reorder.Suspect(now)
 	}
+	// The node that proxies the socket closes it when their link fails, and cannot report that.
+	if entry := c.p.Join().Entry; entry != "" && !c.hub.node.Hears(entry) {
+		c.reorder.AwaitResume(now)
+	}
 	c.rejected = false
 	c.reorder.Push(d, now)
 	c.publishInOrder()

@@ -204,6 +204,10 @@ func TestReorder(t *testing.T) {
 	r.Suspect(now)
 	push("an unexplained gap", 0, 12, 10)
 	push("no resume follows", reorderTimeout, 13, 13)
+	r.Resumed(now)
+	r.AwaitResume(now.Add(2 * time.Second))
+	push("when the resend is due, but the socket is in doubt", 2*time.Second, 15, 13)
+	push("the gap stays open", resendGrace, 16, 13)
 }
 
 func TestLatePacketIsNotAResend(t *testing.T) {

@@ -50,8 +50,13 @@ func (r *Reorder) Resumed(now time.Time) {
 // Suspect records a gap that may come from an attempt to resume which this node has not seen.
 func (r *Reorder) Suspect(now time.Time) {
 	if len(r.packets) == 0 && !now.Before(r.deadline) {
-		r.resent, r.resendAt, r.deadline = false, time.Time{}, now.Add(reorderTimeout)
+		r.AwaitResume(now)
 	}
+}
+
+// AwaitResume records that the client may have lost a socket that still seems open. Its packets are then no resend.
+func (r *Reorder) AwaitResume(now time.Time) {
+	r.resent, r.resendAt, r.deadline = false, time.Time{}, now.Add(reorderTimeout)
 }
 
 // Stop ends the wait for missing packets.
