@@ -159,3 +159,14 @@ func TestChangeMustSurviveWhileOneHolderDoes(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAJoinBehindAPartitionExcusesAMissingResend(t *testing.T) {
+	for cutAt, want := range map[Time]bool{50: false, 4000: true} {
+		h := without("deferred", Transmitted, Received)(meeting())
+		h = edit(Fault, func(e *Event) { e.Name, e.At = Unreachable, cutAt })(h)
+		h = edit(Resumed, func(e *Event) { e.Seq = 0 })(h)
+		if got := slices.ContainsFunc(Check(h).Violations, func(v Violation) bool { return v.Invariant == Delivery }); got != want {
+			t.Errorf("cut off at %d: violation is %v, want %v", cutAt, got, want)
+		}
+	}
+}

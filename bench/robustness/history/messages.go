@@ -7,6 +7,8 @@ const (
 	joinTolerance = Second
 	// failoverTime is how long a client can take to resume, if one attempt runs into the SDK's 15 s timeout.
 	failoverTime = 25 * Second
+	// deferTime is how long the SDK defers messages after a resume.
+	deferTime = 2*Second + transitTime
 )
 
 // messages returns the Sent events, and the SendData calls in the same form with an empty Sid.
@@ -172,6 +174,8 @@ func (c *checker) sendExemption(m, receiver Event) string {
 		return "the sender's session ended"
 	case !transmitted && m.Seq == 1:
 		return "the SDK cannot resend its first message"
+	case !transmitted && c.unknownSender(m):
+		return "takeover across a partition"
 	case transmitted && !safe:
 		return "written to a failed connection"
 	case m.RoomSid != receiver.RoomSid && c.disrupted(m.At, m.At):
@@ -194,10 +198,19 @@ func (c *checker) missedDeletion(m, receiver Event) bool {
 	})
 }
 
+// unknownSender reports whether the SDK deferred a message while it moved away from a node that had been cut off since
+// the session joined. The next node has no record of the session, and so requests no resend.
+func (c *checker) unknownSender(m Event) bool {
+	joined := c.first(Joined, ofSession(m.Sid))
+	r := c.first(Resumed, func(r Event) bool { return r.Sid == m.Sid && m.At <= r.At+deferTime })
+	return r.At != Forever && r.Seq == 0 && r.Node != joined.Node && c.has(Fault, func(f Event) bool {
+		return f.Name == Unreachable && (f.Node == joined.Node || f.Peer == joined.Node) && f.disrupts(r.At, joined.At)
+	})
+}
+
 // crossedPartition reports whether a session moved to a node that was cut off both then and when a message was sent. That
 // node knows neither what the session has sent nor what it has received.
 func (c *checker) crossedPartition(sid string, sent Time) bool {
-	const deferTime = 2*Second + transitTime // the SDK defers messages for 2 s after a resume
 	node := c.first(Joined, ofSession(sid)).Node
 	for _, r := range c.events[Resumed] {
 		if r.Sid != sid || r.Node == node {
