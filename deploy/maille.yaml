@@ -197,7 +197,8 @@ destinations:
 # Limits on the work that this node accepts.
 capacity:
   # What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,
-  # then new rooms, then new participants. serve: it accepts everything, as load tests need.
+  # then new rooms, then new participants, and moves meetings to other nodes. serve: it
+  # accepts and keeps everything, as load tests need.
   overload: refuse
   # Memory available to this node and its ffmpeg processes, in MiB. 0 means the limit of its
   # cgroup, or else the memory of the machine.

@@ -219,7 +219,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "capacity.overload", Example: "refuse", ptr: func(c *Config) any { return &c.Capacity.Overload },
-		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants. serve: it accepts everything, as load tests need.",
+		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants, and moves meetings to other nodes. serve: it\naccepts and keeps everything, as load tests need.",
 	},
 	{
 		Key: "capacity.memory_mb", Example: "0", ptr: func(c *Config) any { return &c.Capacity.MemoryMB },
