@@ -50,6 +50,14 @@ func (e *Exchange) handleConfirm(p *peer, c *roompb.Confirm) {
 	}
 }
 
+// correctStaleOwner sends a peer the records that supersede its sessions. The node that wrote them may have failed
+// before it could reach that peer.
+func (e *Exchange) correctStaleOwner(node string) {
+	if records := e.roster.Superseding(node, maxRecordsSize); len(records) > 0 && !e.older[node] {
+		e.Tell(node, &roompb.Confirmed{Version: e.roster.Version(node), Superseding: records})
+	}
+}
+
 func (e *Exchange) handleConfirmed(p *peer, c *roompb.Confirmed) {
 	if c.Version == 0 {
 		delete(e.recalled, p.node)

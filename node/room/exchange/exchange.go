@@ -9,6 +9,7 @@ package exchange
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -293,6 +294,8 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	case *roompb.RoomMessage_Digest:
 		if !e.roster.Matches(node, b.Digest) {
 			e.requestSnapshot(p)
+		} else {
+			e.correctStaleOwner(node)
 		}
 	case *roompb.RoomMessage_Want:
 		p.synced = false // the peer may have just opened the room and missed earlier messages
@@ -322,4 +325,7 @@ func (e *Exchange) report(node string, merge func(string, *roompb.Roster) ([]ros
 		return
 	}
 	e.room.Changed(node, changes)
+	if slices.ContainsFunc(r.Members, e.roster.Stale) {
+		e.correctStaleOwner(node)
+	}
 }

@@ -207,3 +207,22 @@ func TestPendingOrdersAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestStaleOwnerIsCorrectedByAnyPeer(t *testing.T) {
+	for _, trigger := range []string{"delta", "digest"} {
+		n := newTwoNodes(t)
+		ann := &roompb.Member{Info: &livekit.ParticipantInfo{Identity: "ann", Sid: "PA_ann"}, History: new(roompb.History)}
+		n.a.members = append(n.a.members, ann)
+		n.a.Report(&roompb.Roster{Members: n.a.members})
+		if trigger == "digest" {
+			n.deliver(n.a, n.b)
+			n.a.Digests()
+		}
+		n.b.roster.Bury([]*roompb.Tombstone{{Member: ann, Node: "c", MoveToken: "token", Ended: true}})
+		n.deliver(n.a, n.b)
+		n.deliver(n.b, n.a)
+		if !n.a.roster.Stale(ann) {
+			t.Errorf("after a %s, the owner does not know of the move", trigger)
+		}
+	}
+}

@@ -174,7 +174,7 @@ func (m *Member) AsTombstone() *roompb.Tombstone {
 // Stale reports whether a record's session has ended or has had a later owner. The records of older releases are never
 // stale, because their owners would not find out.
 func (r *Roster) Stale(m *roompb.Member) bool {
-	t := r.Tombstone(m.Info.Sid)
+	t := r.Tombstone(m.Info.GetSid())
 	if t == nil || m.History == nil {
 		return false
 	}
