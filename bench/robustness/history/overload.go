@@ -54,6 +54,7 @@ func (c *checker) checkMoves() {
 		case others > 0:
 		case !lasted:
 			c.violated(Overload, "%s was moved at %d, before %s had a lasting overload", e.Page, e.At, e.Node)
+		case c.otherFaults(back.At) > 0: // the destination may have failed in the meantime
 		case c.overloaded(back.Node, e.At-minOverloadTime/2, e.At):
 			c.violated(Overload, "%s was moved at %d to %s, which was overloaded too", e.Page, e.At, back.Node)
 		}
