@@ -13,8 +13,8 @@ import (
 // printFaults prints one row for each fault-injection run: the longest media gap per participant in each region, the
 // number of dropped connections, and whether the nodes preserved the rooms.
 func printFaults(w io.Writer, all []*result.Result) {
-	fmt.Fprintln(w, `| scenario | longest gap per participant, by region: p50 / p95 | disconnections | rooms lost | incorrect room records | new rooms refused |
-|---|---|---|---|---|---|`)
+	fmt.Fprintln(w, `| scenario | longest gap per participant, by region: p50 / p95 | disconnections | rooms lost | incorrect room records | new rooms refused | video frozen |
+|---|---|---|---|---|---|---|`)
 	for _, r := range all {
 		var gaps []string
 		for _, region := range slices.Sorted(maps.Keys(r.RegionGaps)) {
@@ -29,6 +29,7 @@ func printFaults(w io.Writer, all []*result.Result) {
 		if len(r.Tainted) > 0 {
 			name += " (tainted)"
 		}
-		fmt.Fprintf(w, "| %s | %s | %d | %s | %s | %s |\n", name, strings.Join(gaps, ", "), r.People.Dropped, lost, wrong, refused)
+		fmt.Fprintf(w, "| %s | %s | %d | %s | %s | %s | %.2f %% |\n",
+			name, strings.Join(gaps, ", "), r.People.Dropped, lost, wrong, refused, 100*r.Events.FrozenShare())
 	}
 }

@@ -46,17 +46,17 @@ func benchTableCommand() *cobra.Command {
 
 // printMarkdown prints one table row for each run. Durations are given as percentiles.
 func printMarkdown(w io.Writer, all []*result.Result) {
-	fmt.Fprintln(w, `| scenario | joined | join p50 / p95 | latency p50 / p99 | loss: audio, video | longest gap per participant: p50 / p95 / max | cores: nodes, participants, other |
-|---|---|---|---|---|---|---|`)
+	fmt.Fprintln(w, `| scenario | joined | join p50 / p95 | latency p50 / p99 | loss: audio, video | longest gap per participant: p50 / p95 / max | cores: nodes, participants, other | video frozen |
+|---|---|---|---|---|---|---|---|`)
 	for _, r := range all {
 		times, name := r.Times(), r.Name
 		if len(r.Tainted) > 0 {
 			name += " (tainted)"
 		}
 		join, delay, gap := times["join"], times["e2e"], times["gap"]
-		fmt.Fprintf(w, "| %s | %d of %d | %s / %s | %s / %s | %.2f %%, %.2f %% | %s / %s / %s | %s |\n", name, r.People.Joined, r.People.Planned,
+		fmt.Fprintf(w, "| %s | %d of %d | %s / %s | %s / %s | %.2f %%, %.2f %% | %s / %s / %s | %s | %.2f %% |\n", name, r.People.Joined, r.People.Planned,
 			rounded(join.At(50)), rounded(join.At(95)), rounded(delay.At(50)), rounded(delay.At(99)), 100*r.Sound.Loss(), 100*r.Video.Loss(),
-			rounded(gap.At(50)), rounded(gap.At(95)), rounded(gap.Max()), cores(r))
+			rounded(gap.At(50)), rounded(gap.At(95)), rounded(gap.Max()), cores(r), 100*r.Events.FrozenShare())
 	}
 }
 
