@@ -27,7 +27,7 @@ const certificateLifetime = 10 * 365 * 24 * time.Hour
 // agent cannot measure the RTT beforehand, and on a slower path the only cost is a duplicate datagram.
 const flightInterval = 200 * time.Millisecond
 
-// certificate is the node's self-signed DTLS certificate.
+// certificate is a self-signed DTLS certificate.
 type certificate struct {
 	tls.Certificate
 	fingerprint string // as in a=fingerprint
@@ -49,6 +49,15 @@ func newCertificate() (*certificate, error) {
 	}
 	leaf, err := x509.ParseCertificate(der)
 	return &certificate{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, fingerprintOf(der, "sha-256")}, err
+}
+
+// certificateFor returns the certificate of a new peer. A resumed client repeats the DTLS handshake only if the
+// fingerprint changes, and after an interrupted move its last handshake may have been with this node.
+func (e *Engine) certificateFor(o Options) (*certificate, error) {
+	if o.Resumed {
+		return newCertificate()
+	}
+	return e.cert, nil
 }
 
 // fingerprintHashes are the hash functions that sdp.Check accepts.
@@ -84,7 +93,7 @@ func (t *transport) newDTLS(a *agreement) (*dtls.Conn, error) {
 		profiles = profiles[:1] // the client selects the profile, and would prefer the other
 	}
 	shared := []dtls.Option{
-		dtls.WithCertificates(e.cert.Certificate),
+		dtls.WithCertificates(t.peer.cert.Certificate),
 		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384),
 		dtls.WithSRTPProtectionProfiles(profiles...),
 		dtls.WithInsecureSkipVerify(true), // certificates are self-signed, so the fingerprint replaces a CA

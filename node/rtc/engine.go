@@ -48,7 +48,7 @@ type Config struct {
 	AllLoops bool
 }
 
-// Engine owns the node's media sockets and certificate, which all Peers share.
+// Engine owns the node's media sockets, which all Peers share.
 type Engine struct {
 	hosts     atomic.Pointer[[]net.IP] // the addresses for the node's candidates, in order of preference
 	now       func() int64

@@ -31,6 +31,7 @@ type Peer struct {
 
 	media     *rtpio.Client
 	transport *transport
+	cert      *certificate
 	feedbacks feedbacks // used by Control, which is never called concurrently
 	path      pathToClient
 	jobs      jobs
@@ -64,6 +65,9 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p.unit = e.faults.Unit(fault.Session, p.startClose, "peer", o.Name, "role", o.Role.String())
 	p.events.Unit, p.endHandshake = p.unit, func() {}
 	var err error
+	if p.cert, err = e.certificateFor(o); err != nil {
+		return nil, err
+	}
 	if o.Role.sends() { // every client has one such peer; its Uplink connects only if it publishes
 		if p.endHandshake, err = e.admission.enter(p.unit, o.Resumed); err != nil {
 			return nil, err

@@ -108,7 +108,7 @@ func (t *transport) restart() {
 // describe returns the node's next offer or answer, with the given media sections. The caller holds Peer.exchange.
 func (t *transport) describe(sections []*sdp.Section, offer bool) *sdp.Description {
 	e := t.peer.engine
-	local := sdp.Transport{Fingerprint: e.cert.fingerprint, Setup: sdp.ActPass, MaxMessage: maxMessage, MixedExtensions: offer || t.remote.MixedExtensions}
+	local := sdp.Transport{Fingerprint: t.peer.cert.fingerprint, Setup: sdp.ActPass, MaxMessage: maxMessage, MixedExtensions: offer || t.remote.MixedExtensions}
 	local.Ufrag, local.Password = t.ice.Credentials()
 	if !offer {
 		if local.Setup = sdp.Passive; t.agreed.client {

@@ -61,6 +61,9 @@ func TestFirstHandshakeMessage(t *testing.T) {
 				if d.negotiate(); !strings.Contains(d.text, "a=setup:"+tt.setup) {
 					t.Errorf("the second answer is not %s", tt.setup)
 				}
+				if shared := strings.Contains(d.text, d.peer.engine.cert.fingerprint); shared == tt.options.Resumed {
+					t.Errorf("the peer uses the node's shared certificate: %t", shared)
+				}
 			})
 		})
 	}
