@@ -49,9 +49,9 @@ func (d *audioCopies) add(e entry, prev uint16, hasPrev bool, now int64) {
 	if d.perPacket == 0 {
 		return
 	}
-	// A RED packet also contains its predecessor, so a copy of every second one covers all audio. Inside QUIC, copying
-	// each would take as much of a small congestion window as the lowest video layer needs.
-	if e.p.Seq%2 == 1 && !e.out.s.isDirect() && strings.EqualFold(e.out.track.Mime(), "audio/red") {
+	// RED already repeats the previous packet. Inside QUIC, copying it would take as much of a small congestion window as
+	// the lowest video layer needs.
+	if !e.out.s.isDirect() && strings.EqualFold(e.out.track.Mime(), "audio/red") {
 		return
 	}
 	e.p.Retain()
