@@ -42,6 +42,9 @@ func TestAbandonedJoinIsNotAnnounced(t *testing.T) {
 	})
 	ann.await(t, "listener", of("listener"))
 	_ = s.room.call(func() {
+		if members := (peers{s.room}).Members(); len(members) != 2 {
+			t.Errorf("the snapshot for other nodes has %d members, want ann and the listener", len(members))
+		}
 		s.room.remove(s.room.local["ghost"], livekit.DisconnectReason_SIGNAL_CLOSE, livekit.LeaveRequest_RECONNECT)
 		s.room.sendUpdates(s.room.participantView.Due(s.room.env.Now().Add(2 * waitTimeout)))
 	})

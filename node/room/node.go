@@ -166,7 +166,9 @@ type peers struct{ *Room }
 
 func (r peers) Members() (out []*roompb.Member) {
 	for _, p := range r.local {
-		if p.takeover == nil { // during a takeover, the previous node still reports the participant
+		// An unannounced join may be one that the entry node has abandoned, and must not displace its retry. During a
+		// takeover, the previous node still reports the participant.
+		if p.present && p.takeover == nil {
 			out = append(out, p.member().Member)
 		}
 	}
