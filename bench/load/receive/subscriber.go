@@ -37,6 +37,7 @@ type Subscriber struct {
 	nextFreezeCheck int64 // when to check for frozen video next
 	hasNACKs        bool  // a stream may have pending NACKs
 	seqs            []uint16
+	outage          outage
 }
 
 // NewSubscriber returns a subscriber that sends RTCP with the given SSRC. region is an index into the run's list of
@@ -110,6 +111,7 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 	}
 	t, count := from.track, from.count
 	t.lastPacketAt = max(t.lastPacketAt, p.At)
+	s.outage.packet(p.At)
 	if t.away {
 		t.hidden, t.away, t.since = false, false, p.At
 	}
@@ -204,6 +206,7 @@ func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 func (s *Subscriber) Disconnected() {
 	clear(s.streams)
 	for _, t := range s.tracks {
+		s.outage.open = s.outage.open || t.displayed()
 		t.stream, t.started, t.svc, t.layers, t.waiting, t.packets = nil, false, nil, [4]*layer{}, 0, history{}
 	}
 }
@@ -211,6 +214,7 @@ func (s *Subscriber) Disconnected() {
 // Leave is called after Disconnected if the participant left deliberately. The time until each track arrives again does
 // not count as a gap.
 func (s *Subscriber) Leave() {
+	s.outage.open = false
 	for _, t := range s.tracks {
 		t.hidden, t.away = true, true
 	}
@@ -218,6 +222,7 @@ func (s *Subscriber) Leave() {
 
 // Begin discards the gaps measured so far. The caller must have reset the totals.
 func (s *Subscriber) Begin(at int64) {
+	s.outage.longest, s.outage.lastPacketAt = 0, at
 	for _, from := range s.streams {
 		from.begin()
 	}
@@ -243,7 +248,7 @@ func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPi
 		switch {
 		case t.number == 0:
 		case !t.video:
-			audio, hasSound = max(audio, t.longest), true
+			audio, hasSound = max(audio, t.longest, s.outage.longest), true
 		default:
 			video, hasPicture = max(video, t.longest), true
 			if !t.hidden {
