@@ -120,6 +120,9 @@ func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.A
 		if !j.Reconnect {
 			s.mesh.Placement().KeepOpen(ctx, j.Room)
 		}
+		if !isNew(j) {
+			s.mesh.AwaitFirstLinks(ctx) // the session's record is on another node
+		}
 		r, err := s.rooms.Open(a.Record)
 		if err != nil {
 			return nil, err
