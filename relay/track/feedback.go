@@ -104,7 +104,7 @@ func (t *Track) requestKeyframe(spatial uint8, now int64) (source relay.Source) 
 	defer t.mu.Unlock()
 	if t.source == nil {
 		t.budget.remember(spatial)
-	} else if t.budget.request(now, spatial, t.keyframeGap(spatial)) {
+	} else if t.budget.request(now, spatial, t.keyframeGap(spatial, now)) {
 		source = t.source
 	}
 	t.keyframeDue.Store(t.budget.next())
@@ -112,7 +112,10 @@ func (t *Track) requestKeyframe(spatial uint8, now int64) (source relay.Source) 
 }
 
 // keyframeGap returns the minimum time between two keyframes of a layer.
-func (t *Track) keyframeGap(spatial uint8) int64 {
+func (t *Track) keyframeGap(spatial uint8, now int64) int64 {
+	if now < t.fallbackEnd.Load() {
+		return keyframeWindow
+	}
 	e := &t.encodings[spatial]
 	if e.packets.Load() == 0 {
 		e = &t.encodings[0] // with SVC, all layers are in encoding 0

@@ -6,6 +6,10 @@ import "maille/relay"
 // nanoseconds after its last packet. One frame proves nothing, because lower encodings are sent first.
 const stallTimeout = 150 * 1e6
 
+// For fallbackTime nanoseconds after a stall, keyframeShare does not delay requests, because subscribers see frozen video
+// until the keyframe of a lower layer arrives. It allows for a round trip to the farthest subscriber's node.
+const fallbackTime = 1000 * 1e6
+
 // StallSink is a sink that falls back to another simulcast encoding when its current one stops. The track has to notify
 // the sink, because a sink receives only its own encodings and cannot tell a stopped one from a slow source.
 type StallSink interface {
@@ -39,6 +43,7 @@ func (t *Track) detectStall(now int64) {
 // Stalled notifies the sinks that receive a spatial layer outside running. A link calls it with what the upstream node
 // has detected, because a relayed track may not receive the lowest encoding.
 func (t *Track) Stalled(running relay.LayerSet, now int64) {
+	t.fallbackEnd.Store(now + fallbackTime)
 	t.each(*t.taps.Load(), func(tap *Tap) {
 		if sink, ok := tap.sink.(StallSink); ok && relay.LayerSet(tap.gets.Load())&^running != 0 {
 			sink.Stalled(running, now)

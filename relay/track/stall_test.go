@@ -48,3 +48,30 @@ func TestSlowSourceDoesNotStall(t *testing.T) {
 	}
 	equal(t, "notifications", top.calls, nil)
 }
+
+// The keyframes of a still screen are large relative to its bitrate, so they are normally 4 s apart.
+func TestFallbackDoesNotWaitForTheKeyframeShare(t *testing.T) {
+	var now int64
+	track := newTrack(t, WithClock(func() int64 { return now }))
+	src := &source{}
+	track.SetSource(src)
+	tap := track.Attach(&sink{}, relay.AllLayers)
+	for seq := range uint16(2) {
+		now += 3000 * ms
+		track.Push(packet(seq, func(p *relay.Packet) {
+			p.Arrived, p.Keyframe, p.Timestamp, p.Payload = now, true, uint32(seq), p.Buffer()[12:1012]
+		}))
+	}
+	request := func(what string, after int64, want int) {
+		t.Helper()
+		now += after
+		tap.Keyframe(0)
+		equal(t, what, len(src.keyframes), want)
+	}
+	request("the first request", 0, 1)
+	request("before the stall", 600*ms, 1)
+	track.Stalled(relay.Spatial(0), now)
+	request("during the fallback", 100*ms, 2)
+	request("too soon even for a fallback", 100*ms, 2)
+	request("after the fallback", 2000*ms, 2)
+}

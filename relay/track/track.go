@@ -50,6 +50,7 @@ type Track struct {
 	drops         relay.Drops
 
 	keyframeDue atomic.Int64 // when the next deferred keyframe request is due
+	fallbackEnd atomic.Int64 // see fallbackTime
 	lowerAt     atomic.Int64 // when to remove unwanted layers from the source's demand
 	sweepAt     atomic.Int64 // when to release the expired packets of paused encodings
 
