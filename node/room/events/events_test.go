@@ -172,6 +172,14 @@ func TestEvents(t *testing.T) {
 			m.paris.end(livekit.DisconnectReason_CLIENT_INITIATED, "")
 			m.expect(0, "published unpublished unpublished left:CLIENT_INITIATED")
 		},
+		"a move before a wrong report is corrected": func(m *mesh) {
+			m.paris.end(livekit.DisconnectReason_SERVER_SHUTDOWN, "")
+			m.paris.dead = true
+			m.lyon.serve("PA_1", active, "TR_1")
+			m.expect(0, "unpublished left:SERVER_SHUTDOWN")
+			m.lyon.end(livekit.DisconnectReason_MIGRATION, "token")
+			m.expect(0, "joined published unpublished left:MIGRATION")
+		},
 		"no fault, a move": func(m *mesh) {
 			m.paris.end(livekit.DisconnectReason_MIGRATION, "token")
 			m.expect(0, "unpublished left:MIGRATION")

@@ -134,6 +134,12 @@ func (l *Log) addNote(s *session) {
 	l.node.AddNote(s.Info.Sid, s.note)
 }
 
+// retractLeave starts the next generation of IDs for a session that was wrongly reported as having left.
+func (l *Log) retractLeave(s *session) {
+	s.emitLeave(End{}.reason(), l.node.Repeat) // or the original could arrive after the correction
+	l.addNote(s)
+}
+
 func (l *Log) save(s *session) {
 	if s.joined {
 		info := proto.CloneOf(s.Info)

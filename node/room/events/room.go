@@ -84,11 +84,15 @@ func (r *Room) remove(s *session, end End, now time.Time) {
 	l := r.log
 	// Other nodes end a session for these reasons without its owner.
 	imposed := end.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY || end.Reason == livekit.DisconnectReason_PARTICIPANT_REMOVED
+	// A leave request or a move shows that the session had outlived an earlier report of its end.
+	outlived := end.Reason == livekit.DisconnectReason_CLIENT_INITIATED || end.Reason == livekit.DisconnectReason_MIGRATION
+	if l.readNote(s); l.owns(s) && outlived && end.Certain && s.joined && s.note.left() {
+		l.retractLeave(s)
+	}
 	switch {
 	case l.owns(s) && (end.Certain || end.Reason == livekit.DisconnectReason_SERVER_SHUTDOWN):
 		l.report(s, end)
 	case end.Certain && !imposed && (l.node.Hears(s.Node) || s.History == nil):
-		l.readNote(s)
 		s.emitLeave(end.Reason, l.emitter(s.Node))
 		l.forget(s)
 	default:
@@ -213,8 +217,7 @@ func (r *Room) Check(connected func(identity string) bool, info *livekit.Room, n
 		l.readNote(s)
 		again := s.disputed
 		if s.disputed = s.joined && s.note.left() && connected(s.Info.Identity); s.disputed && again {
-			s.emitLeave(End{}.reason(), l.node.Repeat) // or the original could arrive after the correction
-			l.addNote(s)
+			l.retractLeave(s)
 			s.roomInfo, s.disputed = info, false
 			s.emitJoin(l.node.Repeat)
 		}
