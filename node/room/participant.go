@@ -90,6 +90,8 @@ type Participant struct {
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
 	forwards  map[string]*forwarding // by destination room; nil until that room is open
+	// moveDeferred is true while a migration waits for the client to resend its messages.
+	moveDeferred bool
 	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
 	// newcomer is true if the client's identity was not already in the room. announcedAt is when a newcomer was first

@@ -444,6 +444,9 @@ func (r *Room) migrate(p *Participant) {
 		r.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
 		return
 	}
+	if p.moveDeferred = p.data.ResendDue(); p.moveDeferred {
+		return
+	}
 	p.session.State = session.Moving
 	p.data.Pause()
 	p.askToResume(livekit.DisconnectReason_MIGRATION)

@@ -243,6 +243,9 @@ func (p *Participant) tick() {
 	}
 	p.checkForwards()
 	p.endQuiet()
+	if p.moveDeferred && p.session.State == session.Present {
+		p.room.migrate(p)
+	}
 	p.subscriber.AdmitWaiting()
 	p.subscriber.SelectAudio()
 	if p.conn != nil {

@@ -77,6 +77,12 @@ func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	c.catchUp()
 }
 
+// ResendDue reports whether the client must not be asked to move yet. It discards what it resends, and after closing its
+// socket, this node would take those packets for ones that the next node gets again.
+func (c *Client) ResendDue() bool {
+	return c.p.Quirks().Has(quirks.ShortResend) && c.reorder.ResendDue(c.hub.node.Now())
+}
+
 // Pause stops the reliable packets to a client that is about to move, until it resumes here after all.
 func (c *Client) Pause() {
 	if c.flow != flowing {

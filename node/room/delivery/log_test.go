@@ -214,6 +214,9 @@ func TestLatePacketIsNotAResend(t *testing.T) {
 	for delay, want := range map[time.Duration]bool{time.Second: false, 2100 * time.Millisecond: true, 3 * time.Second: false} {
 		var r Reorder
 		r.Resumed(start)
+		if r.ResendDue(start.Add(delay)) != want {
+			t.Errorf("%v after the resume: a resend is due: %t", delay, !want)
+		}
 		r.Push(&roompb.Data{Sequence: 9}, start.Add(delay))
 		if r.Resent() != want {
 			t.Errorf("a packet %v after the resume: resent is %t", delay, !want)

@@ -62,6 +62,11 @@ func (r *Reorder) AwaitResume(now time.Time) {
 // Stop ends the wait for missing packets.
 func (r *Reorder) Stop() { r.interrupted, r.resendAt, r.deadline = false, time.Time{}, time.Time{} }
 
+// ResendDue reports whether a resend may be in transit, or may start before the client could see its socket close.
+func (r *Reorder) ResendDue(now time.Time) bool {
+	return !r.interrupted && !r.resendAt.IsZero() && now.Sub(r.resendAt).Abs() < resendWindow
+}
+
 // Resent reports whether the client has just resent what it could, so that the remaining gaps will not close.
 func (r *Reorder) Resent() bool { return r.resent && !r.interrupted }
 
