@@ -15,7 +15,8 @@ const (
 	firstLinksPollInterval = 10 * time.Millisecond
 )
 
-// AwaitFirstLinks waits until a node that has just restarted is linked to the other nodes. Later it returns immediately.
+// AwaitFirstLinks waits until a node that has just restarted is linked to the other nodes.
+// It returns immediately once the node has run for firstLinksTimeout.
 func (m *Mesh) AwaitFirstLinks(ctx context.Context) {
 	unlinked := func(s consensus.Server) bool { return !m.cluster.Linked(s.Name) }
 	for ctx.Err() == nil && time.Since(m.cluster.started) < firstLinksTimeout && slices.ContainsFunc(m.Raft().Servers(), unlinked) {

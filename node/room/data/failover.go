@@ -77,8 +77,8 @@ func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	c.catchUp()
 }
 
-// ResendDue reports whether the client must not be asked to move yet. It discards what it resends, and after closing its
-// socket, this node would take those packets for ones that the next node gets again.
+// ResendDue reports whether a client that has just resumed is about to resend its reliable packets. A migration must wait
+// for them: the SDK resends them only once, and SignallingLost leaves packets that follow a gap to the next node.
 func (c *Client) ResendDue() bool {
 	return c.p.Quirks().Has(quirks.ShortResend) && c.reorder.ResendDue(c.hub.node.Now())
 }
@@ -159,7 +159,7 @@ func (c *Client) publishSequenced(d *roompb.Data) {
 	if d.Sequence > c.session.Sequence()+1 && !c.rejected && c.p.Quirks().Has(quirks.ShortResend) {
 		c.reorder.Suspect(now)
 	}
-	// The node that proxies the socket closes it when their link fails, and cannot report that.
+	// If the link to the entry node has failed, the entry node has closed the client's WebSocket and cannot notify this one.
 	if entry := c.p.Join().Entry; entry != "" && !c.hub.node.Hears(entry) {
 		c.reorder.AwaitResume(now)
 	}

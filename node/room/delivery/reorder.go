@@ -54,7 +54,8 @@ func (r *Reorder) Suspect(now time.Time) {
 	}
 }
 
-// AwaitResume records that the client may have lost a socket that still seems open. Its packets are then no resend.
+// AwaitResume holds back out-of-order packets for reorderTimeout, because the client may have lost its signalling
+// connection unnoticed. It resends the missing packets only after its next resume.
 func (r *Reorder) AwaitResume(now time.Time) {
 	r.resent, r.resendAt, r.deadline = false, time.Time{}, now.Add(reorderTimeout)
 }
@@ -62,7 +63,7 @@ func (r *Reorder) AwaitResume(now time.Time) {
 // Stop ends the wait for missing packets.
 func (r *Reorder) Stop() { r.interrupted, r.resendAt, r.deadline = false, time.Time{}, time.Time{} }
 
-// ResendDue reports whether a resend may be in transit, or may start before the client could see its socket close.
+// ResendDue reports whether the packets that a client resends after a resume are expected within resendWindow of now.
 func (r *Reorder) ResendDue(now time.Time) bool {
 	return !r.interrupted && !r.resendAt.IsZero() && now.Sub(r.resendAt).Abs() < resendWindow
 }

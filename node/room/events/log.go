@@ -134,7 +134,8 @@ func (l *Log) addNote(s *session) {
 	l.node.AddNote(s.Info.Sid, s.note)
 }
 
-// retractLeave starts the next generation of IDs for a session that was wrongly reported as having left.
+// retractLeave gives a session new webhook event IDs after a wrong participant_left, so that backends do not discard its
+// later events as duplicates.
 func (l *Log) retractLeave(s *session) {
 	s.emitLeave(End{}.reason(), l.node.Repeat) // or the original could arrive after the correction
 	l.addNote(s)
