@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"maille/node/admin"
 	"maille/node/agent"
 	"maille/node/api"
@@ -130,7 +132,7 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 // buildCore builds the core parts, which features access through feature.Deps.
 func (b *builder) buildCore() (err error) {
 	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), &feature.Events{Faults: b.faults}
-	b.sources.Guards = refused.Snapshot
+	b.sources.Guards, b.sources.Features = refused.Snapshot, prometheus.NewRegistry()
 
 	b.tracer, err = export.New(export.Config{Node: cfg.Name, Region: cfg.Region, Version: Version(), Exporter: o.Spans, Log: b.log})
 	if err != nil {
@@ -208,6 +210,7 @@ func (b *builder) buildCore() (err error) {
 		HTTP:     http.NewServeMux(), RPC: b.mesh, Conn: b.mesh.Conn,
 		API:      func(methods map[string]api.Method) { b.methods = append(b.methods, methods) },
 		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
+		Metrics:  b.sources.Features.MustRegister,
 	}
 
 	if cfg.HTTPS.Domain != "" {

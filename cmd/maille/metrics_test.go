@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -61,6 +63,7 @@ func TestMetricsAndLogs(t *testing.T) {
 		}
 		return missing == ""
 	})
+	checkDocumented(t, metrics(ctx, t, all[0]))
 	c.Close()
 	cancel()
 	for _, p := range all {
@@ -81,6 +84,20 @@ func TestMetricsAndLogs(t *testing.T) {
 		}
 		if records == 0 {
 			t.Errorf("%s logs nothing", p.name)
+		}
+	}
+}
+
+// checkDocumented fails for each metric of a scrape that the reference page lacks.
+func checkDocumented(t *testing.T, scrape string) {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile(`(?m)^# TYPE (maille_\w+)`).FindAllStringSubmatch(scrape, -1) {
+		if !strings.Contains(string(page), "`"+m[1]+"`") {
+			t.Errorf("docs/metrics.md lacks %s; list its collector in node/telemetry/metrics/features_test.go", m[1])
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
@@ -94,6 +95,9 @@ type Deps struct {
 	Conn func(node string) (*grpc.ClientConn, error)
 	// Problems registers a source of problems for `maille status`.
 	Problems func(func() []*adminpb.Problem)
+	// Metrics adds collectors to the node's /metrics. They must not block, and no label may identify a room, a
+	// participant or an address. To document them, list them in node/telemetry/metrics/features_test.go.
+	Metrics func(...prometheus.Collector)
 }
 
 // Rooms gives features access to the rooms. Errors are gRPC status errors unless a method says otherwise.

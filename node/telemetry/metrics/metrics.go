@@ -5,6 +5,7 @@
 package metrics
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
@@ -33,7 +34,7 @@ type Metrics struct {
 // counters.
 func New(cfg Config) *Metrics {
 	m := &Metrics{
-		registry: prometheus.NewRegistry(),
+		registry: cmp.Or(cfg.Sources.Features, prometheus.NewRegistry()),
 		joins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Name: "signal_joins_total", Help: "Join requests on signalling connections, by outcome.",
 		}, []string{"outcome"}),

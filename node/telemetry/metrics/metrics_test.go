@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
@@ -106,6 +107,8 @@ func (fakeStore) Usage() []store.Usage {
 }
 
 func start(src Sources) *Metrics {
+	src.Features = prometheus.NewRegistry()
+	src.Features.MustRegister(featureCollectors()...)
 	return New(Config{Node: "paris-1", Region: "paris", Version: "v1", Sources: src})
 }
 

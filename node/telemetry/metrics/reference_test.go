@@ -75,8 +75,8 @@ var sections = []struct {
 	prefixes    []string
 }{
 	{"Node", "", []string{"target_", "load_", "media_shard_", "media_loops", "overload_", "packet_wait_", "shed_", "encoders", "panics_"}},
-	{"Rooms and signalling", "", []string{"rooms_", "participants_", "tracks_", "subscriptions_", "signal_"}},
-	{"Clients and media", "[Limits](limits.md) lists what a node rejects.", []string{"client_", "packets_"}},
+	{"Rooms and signalling", "", []string{"rooms_", "participants_", "tracks_", "subscriptions_", "signal_", "placement_"}},
+	{"Clients and media", "[Limits](limits.md) lists what a node rejects.", []string{"client_", "packets_", "session_"}},
 	{"Links between nodes", "´peer´ is the name of the other node.", []string{"link_"}},
 	{"Raft and gossip", "", []string{"raft_", "gossip_"}},
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},

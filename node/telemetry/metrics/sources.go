@@ -3,6 +3,8 @@ package metrics
 import (
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"maille/mesh/view"
 	"maille/node/https"
 	"maille/node/sip"
@@ -15,6 +17,9 @@ import (
 // Sources holds the functions that supply a node's values on every scrape. They must not block on the network, a disk
 // or a room.
 type Sources struct {
+	// Features holds the collectors that features register themselves. New adds the remaining metrics to it.
+	Features *prometheus.Registry
+
 	Rooms func() Rooms
 	// Links returns link statistics for every other node in the cluster. The value is nil for a node without a link
 	// session.

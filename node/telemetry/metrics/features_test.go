@@ -1,0 +1,9 @@
+package metrics
+
+import "github.com/prometheus/client_golang/prometheus"
+
+// featureCollectors returns the collectors that features pass to feature.Deps.Metrics. Listing one here adds its metrics
+// to docs/metrics.md, and to the checks of names, cardinality, dashboards and alerts.
+func featureCollectors() []prometheus.Collector {
+	return []prometheus.Collector{}
+}
