@@ -170,6 +170,7 @@ func loadMessage(n view.Node, version uint64) *meshpb.NodeLoad {
 		Shedding:     uint32(n.Load.Shedding),
 		CpuPool:      n.Load.CPUPool,
 		Cores:        float32(clamp(n.Load.Cores, maxCount)),
+		Reach:        uint32(n.Load.Reach),
 	}
 }
 
@@ -202,6 +203,7 @@ func loadFromMessage(l *meshpb.NodeLoad) view.Load {
 		Shedding:     view.Shortage(min(l.Shedding, uint32(view.BandwidthShortage))),
 		CPUPool:      l.CpuPool,
 		Cores:        clamp(float64(l.Cores), maxCount),
+		Reach:        view.Reach(min(l.Reach, uint32(view.OnTrial))),
 	}
 }
 

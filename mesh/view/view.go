@@ -72,7 +72,19 @@ type Load struct {
 	// CPUPool is equal for nodes that compete for the same CPU time. It is 0 if the node's release does not report Shedding.
 	CPUPool uint64
 	Cores   float64 // CPU capacity
+	Reach   Reach
 }
+
+// Reach says whether clients can reach a node's media ports.
+type Reach uint8
+
+const (
+	Reachable Reach = iota
+	// Unreachable nodes get participants only if no other node can serve them.
+	Unreachable
+	// OnTrial nodes were unreachable. They get new participants, to detect a recovery, but none from running meetings.
+	OnTrial
+)
 
 // Shortage is the resource that a node lacks.
 type Shortage uint8

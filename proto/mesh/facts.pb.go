@@ -180,6 +180,7 @@ type NodeLoad struct {
 	Shedding      uint32                 `protobuf:"varint,15,opt,name=shedding,proto3" json:"shedding,omitempty"`               // the node has recently shed video; 1: for lack of CPU; 2: for lack of bandwidth
 	CpuPool       uint64                 `protobuf:"fixed64,16,opt,name=cpu_pool,json=cpuPool,proto3" json:"cpu_pool,omitempty"` // equal for nodes that compete for the same CPU time; 0 from releases that do not shed
 	Cores         float32                `protobuf:"fixed32,17,opt,name=cores,proto3" json:"cores,omitempty"`                    // CPU capacity
+	Reach         uint32                 `protobuf:"varint,18,opt,name=reach,proto3" json:"reach,omitempty"`                     // 1: clients cannot reach the media ports; 2: the same, but new participants may try again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,6 +334,13 @@ func (x *NodeLoad) GetCores() float32 {
 	return 0
 }
 
+func (x *NodeLoad) GetReach() uint32 {
+	if x != nil {
+		return x.Reach
+	}
+	return 0
+}
+
 // The application state exchanged in a push/pull sync.
 type GossipState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -468,7 +476,7 @@ const file_mesh_facts_proto_rawDesc = "" +
 	" \x01(\x06R\x04keys\x12\x1d\n" +
 	"\n" +
 	"gossip_key\x18\v \x01(\aR\tgossipKey\x12\x10\n" +
-	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xc2\x03\n" +
+	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xd8\x03\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
 	"\n" +
@@ -490,7 +498,8 @@ const file_mesh_facts_proto_rawDesc = "" +
 	"\boverload\x18\x0e \x01(\rR\boverload\x12\x1a\n" +
 	"\bshedding\x18\x0f \x01(\rR\bshedding\x12\x19\n" +
 	"\bcpu_pool\x18\x10 \x01(\x06R\acpuPool\x12\x14\n" +
-	"\x05cores\x18\x11 \x01(\x02R\x05cores\":\n" +
+	"\x05cores\x18\x11 \x01(\x02R\x05cores\x12\x14\n" +
+	"\x05reach\x18\x12 \x01(\rR\x05reach\":\n" +
 	"\vGossipState\x12+\n" +
 	"\x05loads\x18\x01 \x03(\v2\x15.maille.mesh.NodeLoadR\x05loads\"l\n" +
 	"\n" +
