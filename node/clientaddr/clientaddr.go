@@ -56,3 +56,17 @@ func (r Route) Client(trusted func(netip.Addr) bool) string {
 	}
 	return ""
 }
+
+// The longest prefixes that are routed on the internet, so their addresses usually share a path.
+const (
+	networkBitsIPv4 = 24
+	networkBitsIPv6 = 48
+)
+
+// Network returns the network prefix of a client's address, or the zero Prefix for the zero Addr.
+func Network(addr netip.Addr) netip.Prefix {
+	if addr = addr.Unmap(); addr.Is4() {
+		return netip.PrefixFrom(addr, networkBitsIPv4).Masked()
+	}
+	return netip.PrefixFrom(addr, networkBitsIPv6).Masked()
+}

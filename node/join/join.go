@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"maille/mesh/view"
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/rooms"
@@ -22,6 +21,7 @@ import (
 // Join implements signal.Host. It asks placement which node should serve the participant, and opens the session on that
 // node. If that node is unreachable or overloaded, Join asks for another one.
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
+	j.AddrVerified = s.addrVerified(j)
 	session, err := s.join(ctx, j)
 	// If joins may create the room, only its deletion can make it missing, and the leader may know that before this node.
 	if sid := formerRoom(j); errors.Is(err, signal.ErrRoomMissing) && sid != "" && (s.rooms.Deleted(sid) || s.rooms.AutoCreates(j.Room)) {
@@ -164,7 +164,7 @@ func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
 }
 
 // place asks placement for a node, other than those in avoid. If the room does not exist yet,
-// placement creates it, unless room.auto_create forbids that.
+// placement creates it, unless room.auto_create forbids that. It sets j.Placement.
 func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a placement.Assignment, err error) {
 	ctx = traces.Start(ctx, "choose node")
 	defer func() {
@@ -176,40 +176,26 @@ func (s *Service) place(ctx context.Context, j *signal.Join, avoid []string) (a 
 		if allowed := req.Settings.AllowedRegions; !state.Within(record.Settings, allowed) {
 			return placement.Assignment{}, placement.Elsewhere(j.Room, allowed)
 		}
+		j.Placement = signal.PlacedByEntry
 		return placement.Assignment{Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region, Record: record}, nil
 	}
-	return s.rooms.Place(ctx, req, creation(j))
+	req.Region, j.Placement = s.chooseRegion(j, req)
+	a, err = s.rooms.Place(ctx, req, creation(j))
+	j.Placement = outcome(a, req.Region, j.Placement)
+	return a, err
 }
 
 // creation lets a token with the roomCreate grant create its room regardless of room.auto_create, as LiveKit's server
 // does.
 func creation(j *signal.Join) rooms.Creation { return rooms.Creation(j.Claims.Video.RoomCreate) }
 
+// request leaves the region to place, because it does not affect whether a join is possible.
 func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
-		Room: j.Room, Region: s.regionOf(j, avoid), Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
+		Room: j.Room, Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
 		FormerSid:   formerRoom(j),
 		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.leaderAvailable(),
 	}
-}
-
-// regionOf returns a client's region. It uses the first of these that applies: the requested region, if a node serves
-// it; the region configured for the client's address; the region of the draining or overloaded node that the client is
-// leaving; this node's region.
-func (s *Service) regionOf(j *signal.Join, avoid []string) string {
-	all := s.mesh.Members()
-	if slices.Contains(all.Regions(), j.Region) {
-		return j.Region
-	}
-	if region := s.cfg.Config.RegionOf(j.RemoteAddr); region != "" {
-		return region
-	}
-	for _, name := range avoid {
-		if from, ok := all.Node(name); ok && (from.State == view.Draining || from.Load.Shedding != view.NoShortage) {
-			return from.Region
-		}
-	}
-	return s.cfg.Config.Region
 }
 
 // placementError converts a placement error into an error for the client. Temporary failures map to HTTP 503, because

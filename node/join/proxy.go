@@ -84,6 +84,7 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 		err = stream.Send(&meshpb.Frame{Body: &meshpb.Frame_Open{Open: &meshpb.Open{
 			Room: j.Room, Epoch: record.Epoch, RoomSid: record.Sid, Record: record, Entry: s.self, Token: j.Token,
 			RemoteAddr: j.RemoteAddr, Join: join, Region: j.Region, SinglePc: j.SinglePC, TakeOver: takeOver,
+			Placement: string(j.Placement), AddrVerified: j.AddrVerified,
 		}}})
 	}
 	var f *meshpb.Frame
@@ -255,6 +256,7 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 		return nil, err
 	}
 	j.Region, j.RemoteAddr, j.SinglePC, j.Entry = open.Region, open.RemoteAddr, open.SinglePc, open.Entry
+	j.Placement, j.AddrVerified = signal.Placement(open.Placement), open.AddrVerified
 	return s.openSession(ctx, j, placement.Assignment{Node: s.self, Record: open.Record}, open.TakeOver)
 }
 

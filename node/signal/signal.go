@@ -95,6 +95,10 @@ type Join struct {
 	Region string
 	// RemoteAddr is the IP address that the client claims to have; see clientAddr.
 	RemoteAddr string
+	// AddrVerified means that RemoteAddr is the TCP peer or was reported by a trusted proxy, and is not itself one.
+	AddrVerified bool
+	// Placement is empty if the entry node runs an older release, or already knew the node of a resuming client.
+	Placement Placement
 	// Entry is the node that proxies the client's socket, or "" if the client is connected to this node.
 	Entry string
 	// Route yields the client's address for the audit log. It is set only on the entry node, which logs the join.

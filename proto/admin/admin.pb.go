@@ -282,7 +282,8 @@ func (x *MoveRoomResponse) GetAsked() uint32 {
 type ExplainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
-	Region        string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"` // the participant's region; defaults to that of the node receiving the call
+	Region        string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`   // the participant's region; defaults to that of the node receiving the call
+	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"` // the participant's IP address, which determines the region if none is given
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,9 +332,17 @@ func (x *ExplainRequest) GetRegion() string {
 	return ""
 }
 
+func (x *ExplainRequest) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 type ExplainResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*NodeCost            `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Nodes         []*NodeCost            `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`   // cheapest first
+	Choice        *RegionChoice          `protobuf:"bytes,2,opt,name=choice,proto3" json:"choice,omitempty"` // set if the request has an address
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +384,174 @@ func (x *ExplainResponse) GetNodes() []*NodeCost {
 	return nil
 }
 
+func (x *ExplainResponse) GetChoice() *RegionChoice {
+	if x != nil {
+		return x.Choice
+	}
+	return nil
+}
+
+// The region that a client's address leads to, and the evidence for it.
+type RegionChoice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Network       string                 `protobuf:"bytes,1,opt,name=network,proto3" json:"network,omitempty"`
+	Region        string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // hint, cidr, measured, exploring, entry or residency
+	Note          string                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`     // why the measurements are not used, if they are not
+	Regions       []*RegionEstimate      `protobuf:"bytes,5,rep,name=regions,proto3" json:"regions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegionChoice) Reset() {
+	*x = RegionChoice{}
+	mi := &file_admin_admin_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RegionChoice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RegionChoice) ProtoMessage() {}
+
+func (x *RegionChoice) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_admin_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RegionChoice.ProtoReflect.Descriptor instead.
+func (*RegionChoice) Descriptor() ([]byte, []int) {
+	return file_admin_admin_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *RegionChoice) GetNetwork() string {
+	if x != nil {
+		return x.Network
+	}
+	return ""
+}
+
+func (x *RegionChoice) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *RegionChoice) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RegionChoice) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+func (x *RegionChoice) GetRegions() []*RegionEstimate {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
+}
+
+type RegionEstimate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Region        string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`                                       // confirmed, unconfirmed, unmeasured, ruled out, being explored or unreachable
+	RttMs         float64                `protobuf:"fixed64,3,opt,name=rtt_ms,json=rttMs,proto3" json:"rtt_ms,omitempty"`                        // 0 without samples
+	LowerBoundMs  float64                `protobuf:"fixed64,4,opt,name=lower_bound_ms,json=lowerBoundMs,proto3" json:"lower_bound_ms,omitempty"` // derived from the other regions, if there are no samples
+	SamplesMs     []float64              `protobuf:"fixed64,5,rep,packed,name=samples_ms,json=samplesMs,proto3" json:"samples_ms,omitempty"`     // one per client, oldest first
+	AgeS          int64                  `protobuf:"varint,6,opt,name=age_s,json=ageS,proto3" json:"age_s,omitempty"`                            // of the newest sample
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegionEstimate) Reset() {
+	*x = RegionEstimate{}
+	mi := &file_admin_admin_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RegionEstimate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RegionEstimate) ProtoMessage() {}
+
+func (x *RegionEstimate) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_admin_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RegionEstimate.ProtoReflect.Descriptor instead.
+func (*RegionEstimate) Descriptor() ([]byte, []int) {
+	return file_admin_admin_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RegionEstimate) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *RegionEstimate) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *RegionEstimate) GetRttMs() float64 {
+	if x != nil {
+		return x.RttMs
+	}
+	return 0
+}
+
+func (x *RegionEstimate) GetLowerBoundMs() float64 {
+	if x != nil {
+		return x.LowerBoundMs
+	}
+	return 0
+}
+
+func (x *RegionEstimate) GetSamplesMs() []float64 {
+	if x != nil {
+		return x.SamplesMs
+	}
+	return nil
+}
+
+func (x *RegionEstimate) GetAgeS() int64 {
+	if x != nil {
+		return x.AgeS
+	}
+	return 0
+}
+
 // Placement cost of one node. Costs are in milliseconds of latency or an equivalent penalty.
 type NodeCost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -396,7 +573,7 @@ type NodeCost struct {
 
 func (x *NodeCost) Reset() {
 	*x = NodeCost{}
-	mi := &file_admin_admin_proto_msgTypes[8]
+	mi := &file_admin_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +585,7 @@ func (x *NodeCost) String() string {
 func (*NodeCost) ProtoMessage() {}
 
 func (x *NodeCost) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[8]
+	mi := &file_admin_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +598,7 @@ func (x *NodeCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeCost.ProtoReflect.Descriptor instead.
 func (*NodeCost) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{8}
+	return file_admin_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NodeCost) GetNode() string {
@@ -518,7 +695,7 @@ type SetLogLevelRequest struct {
 
 func (x *SetLogLevelRequest) Reset() {
 	*x = SetLogLevelRequest{}
-	mi := &file_admin_admin_proto_msgTypes[9]
+	mi := &file_admin_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +707,7 @@ func (x *SetLogLevelRequest) String() string {
 func (*SetLogLevelRequest) ProtoMessage() {}
 
 func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[9]
+	mi := &file_admin_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +720,7 @@ func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelRequest.ProtoReflect.Descriptor instead.
 func (*SetLogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{9}
+	return file_admin_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetLogLevelRequest) GetNode() string {
@@ -568,7 +745,7 @@ type SetLogLevelResponse struct {
 
 func (x *SetLogLevelResponse) Reset() {
 	*x = SetLogLevelResponse{}
-	mi := &file_admin_admin_proto_msgTypes[10]
+	mi := &file_admin_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -580,7 +757,7 @@ func (x *SetLogLevelResponse) String() string {
 func (*SetLogLevelResponse) ProtoMessage() {}
 
 func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[10]
+	mi := &file_admin_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -593,7 +770,7 @@ func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelResponse.ProtoReflect.Descriptor instead.
 func (*SetLogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{10}
+	return file_admin_admin_proto_rawDescGZIP(), []int{12}
 }
 
 type CertificatesRequest struct {
@@ -606,7 +783,7 @@ type CertificatesRequest struct {
 
 func (x *CertificatesRequest) Reset() {
 	*x = CertificatesRequest{}
-	mi := &file_admin_admin_proto_msgTypes[11]
+	mi := &file_admin_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +795,7 @@ func (x *CertificatesRequest) String() string {
 func (*CertificatesRequest) ProtoMessage() {}
 
 func (x *CertificatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[11]
+	mi := &file_admin_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +808,7 @@ func (x *CertificatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificatesRequest.ProtoReflect.Descriptor instead.
 func (*CertificatesRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{11}
+	return file_admin_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CertificatesRequest) GetLocalOnly() bool {
@@ -658,7 +835,7 @@ type Issued struct {
 
 func (x *Issued) Reset() {
 	*x = Issued{}
-	mi := &file_admin_admin_proto_msgTypes[12]
+	mi := &file_admin_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -670,7 +847,7 @@ func (x *Issued) String() string {
 func (*Issued) ProtoMessage() {}
 
 func (x *Issued) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[12]
+	mi := &file_admin_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -683,7 +860,7 @@ func (x *Issued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issued.ProtoReflect.Descriptor instead.
 func (*Issued) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{12}
+	return file_admin_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Issued) GetNode() string {
@@ -709,7 +886,7 @@ type CertificatesResponse struct {
 
 func (x *CertificatesResponse) Reset() {
 	*x = CertificatesResponse{}
-	mi := &file_admin_admin_proto_msgTypes[13]
+	mi := &file_admin_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +898,7 @@ func (x *CertificatesResponse) String() string {
 func (*CertificatesResponse) ProtoMessage() {}
 
 func (x *CertificatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[13]
+	mi := &file_admin_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +911,7 @@ func (x *CertificatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificatesResponse.ProtoReflect.Descriptor instead.
 func (*CertificatesResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{13}
+	return file_admin_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CertificatesResponse) GetNodes() []*Renewal {
@@ -758,7 +935,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_admin_admin_proto_msgTypes[14]
+	mi := &file_admin_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +947,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[14]
+	mi := &file_admin_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +960,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{14}
+	return file_admin_admin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Renewal) GetNode() string {
@@ -837,7 +1014,7 @@ type KeysRequest struct {
 
 func (x *KeysRequest) Reset() {
 	*x = KeysRequest{}
-	mi := &file_admin_admin_proto_msgTypes[15]
+	mi := &file_admin_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +1026,7 @@ func (x *KeysRequest) String() string {
 func (*KeysRequest) ProtoMessage() {}
 
 func (x *KeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[15]
+	mi := &file_admin_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +1039,7 @@ func (x *KeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysRequest.ProtoReflect.Descriptor instead.
 func (*KeysRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{15}
+	return file_admin_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeysRequest) GetLocalOnly() bool {
@@ -882,7 +1059,7 @@ type KeysResponse struct {
 
 func (x *KeysResponse) Reset() {
 	*x = KeysResponse{}
-	mi := &file_admin_admin_proto_msgTypes[16]
+	mi := &file_admin_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +1071,7 @@ func (x *KeysResponse) String() string {
 func (*KeysResponse) ProtoMessage() {}
 
 func (x *KeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[16]
+	mi := &file_admin_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +1084,7 @@ func (x *KeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysResponse.ProtoReflect.Descriptor instead.
 func (*KeysResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{16}
+	return file_admin_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *KeysResponse) GetNodes() []*NodeKeys {
@@ -935,7 +1112,7 @@ type NodeKeys struct {
 
 func (x *NodeKeys) Reset() {
 	*x = NodeKeys{}
-	mi := &file_admin_admin_proto_msgTypes[17]
+	mi := &file_admin_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -947,7 +1124,7 @@ func (x *NodeKeys) String() string {
 func (*NodeKeys) ProtoMessage() {}
 
 func (x *NodeKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[17]
+	mi := &file_admin_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -960,7 +1137,7 @@ func (x *NodeKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeKeys.ProtoReflect.Descriptor instead.
 func (*NodeKeys) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{17}
+	return file_admin_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *NodeKeys) GetNode() string {
@@ -1000,7 +1177,7 @@ type Key struct {
 
 func (x *Key) Reset() {
 	*x = Key{}
-	mi := &file_admin_admin_proto_msgTypes[18]
+	mi := &file_admin_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1189,7 @@ func (x *Key) String() string {
 func (*Key) ProtoMessage() {}
 
 func (x *Key) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[18]
+	mi := &file_admin_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1202,7 @@ func (x *Key) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Key.ProtoReflect.Descriptor instead.
 func (*Key) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{18}
+	return file_admin_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Key) GetKind() string {
@@ -1097,7 +1274,7 @@ type ChangeKeyRequest struct {
 
 func (x *ChangeKeyRequest) Reset() {
 	*x = ChangeKeyRequest{}
-	mi := &file_admin_admin_proto_msgTypes[19]
+	mi := &file_admin_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1286,7 @@ func (x *ChangeKeyRequest) String() string {
 func (*ChangeKeyRequest) ProtoMessage() {}
 
 func (x *ChangeKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[19]
+	mi := &file_admin_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1299,7 @@ func (x *ChangeKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyRequest.ProtoReflect.Descriptor instead.
 func (*ChangeKeyRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{19}
+	return file_admin_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ChangeKeyRequest) GetAction() string {
@@ -1175,7 +1352,7 @@ type ChangeKeyResponse struct {
 
 func (x *ChangeKeyResponse) Reset() {
 	*x = ChangeKeyResponse{}
-	mi := &file_admin_admin_proto_msgTypes[20]
+	mi := &file_admin_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1364,7 @@ func (x *ChangeKeyResponse) String() string {
 func (*ChangeKeyResponse) ProtoMessage() {}
 
 func (x *ChangeKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[20]
+	mi := &file_admin_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1377,7 @@ func (x *ChangeKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyResponse.ProtoReflect.Descriptor instead.
 func (*ChangeKeyResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{20}
+	return file_admin_admin_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ChangeKeyResponse) GetId() string {
@@ -1262,7 +1439,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_admin_admin_proto_msgTypes[21]
+	mi := &file_admin_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1451,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[21]
+	mi := &file_admin_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1464,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{21}
+	return file_admin_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DrainRequest) GetNode() string {
@@ -1315,7 +1492,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_admin_admin_proto_msgTypes[22]
+	mi := &file_admin_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1504,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[22]
+	mi := &file_admin_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1517,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{22}
+	return file_admin_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainResponse) GetNode() string {
@@ -1379,7 +1556,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_admin_admin_proto_msgTypes[23]
+	mi := &file_admin_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1568,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[23]
+	mi := &file_admin_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1581,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{23}
+	return file_admin_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StatusRequest) GetLocalOnly() bool {
@@ -1475,7 +1652,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_admin_admin_proto_msgTypes[24]
+	mi := &file_admin_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1664,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[24]
+	mi := &file_admin_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1677,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{24}
+	return file_admin_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StatusResponse) GetSelf() string {
@@ -1651,7 +1828,7 @@ type Problem struct {
 
 func (x *Problem) Reset() {
 	*x = Problem{}
-	mi := &file_admin_admin_proto_msgTypes[25]
+	mi := &file_admin_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1840,7 @@ func (x *Problem) String() string {
 func (*Problem) ProtoMessage() {}
 
 func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[25]
+	mi := &file_admin_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1853,7 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Problem.ProtoReflect.Descriptor instead.
 func (*Problem) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{25}
+	return file_admin_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Problem) GetUrgent() bool {
@@ -1760,7 +1937,7 @@ type NodeStatus struct {
 
 func (x *NodeStatus) Reset() {
 	*x = NodeStatus{}
-	mi := &file_admin_admin_proto_msgTypes[26]
+	mi := &file_admin_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1949,7 @@ func (x *NodeStatus) String() string {
 func (*NodeStatus) ProtoMessage() {}
 
 func (x *NodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[26]
+	mi := &file_admin_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1962,7 @@ func (x *NodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatus.ProtoReflect.Descriptor instead.
 func (*NodeStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{26}
+	return file_admin_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NodeStatus) GetName() string {
@@ -1997,7 +2174,7 @@ type RoomStatus struct {
 
 func (x *RoomStatus) Reset() {
 	*x = RoomStatus{}
-	mi := &file_admin_admin_proto_msgTypes[27]
+	mi := &file_admin_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2186,7 @@ func (x *RoomStatus) String() string {
 func (*RoomStatus) ProtoMessage() {}
 
 func (x *RoomStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[27]
+	mi := &file_admin_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2199,7 @@ func (x *RoomStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomStatus.ProtoReflect.Descriptor instead.
 func (*RoomStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{27}
+	return file_admin_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RoomStatus) GetName() string {
@@ -2091,7 +2268,7 @@ type Serving struct {
 
 func (x *Serving) Reset() {
 	*x = Serving{}
-	mi := &file_admin_admin_proto_msgTypes[28]
+	mi := &file_admin_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2280,7 @@ func (x *Serving) String() string {
 func (*Serving) ProtoMessage() {}
 
 func (x *Serving) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[28]
+	mi := &file_admin_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2293,7 @@ func (x *Serving) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Serving.ProtoReflect.Descriptor instead.
 func (*Serving) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{28}
+	return file_admin_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Serving) GetRegion() string {
@@ -2168,7 +2345,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_admin_admin_proto_msgTypes[29]
+	mi := &file_admin_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2357,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[29]
+	mi := &file_admin_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2370,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{29}
+	return file_admin_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LinkStatus) GetNode() string {
@@ -2381,7 +2558,7 @@ type RoomShowRequest struct {
 
 func (x *RoomShowRequest) Reset() {
 	*x = RoomShowRequest{}
-	mi := &file_admin_admin_proto_msgTypes[30]
+	mi := &file_admin_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +2570,7 @@ func (x *RoomShowRequest) String() string {
 func (*RoomShowRequest) ProtoMessage() {}
 
 func (x *RoomShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[30]
+	mi := &file_admin_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,7 +2583,7 @@ func (x *RoomShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomShowRequest.ProtoReflect.Descriptor instead.
 func (*RoomShowRequest) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{30}
+	return file_admin_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RoomShowRequest) GetRoom() string {
@@ -2434,7 +2611,7 @@ type RoomShowResponse struct {
 
 func (x *RoomShowResponse) Reset() {
 	*x = RoomShowResponse{}
-	mi := &file_admin_admin_proto_msgTypes[31]
+	mi := &file_admin_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2623,7 @@ func (x *RoomShowResponse) String() string {
 func (*RoomShowResponse) ProtoMessage() {}
 
 func (x *RoomShowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[31]
+	mi := &file_admin_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2636,7 @@ func (x *RoomShowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomShowResponse.ProtoReflect.Descriptor instead.
 func (*RoomShowResponse) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{31}
+	return file_admin_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RoomShowResponse) GetRoom() *RoomStatus {
@@ -2496,7 +2673,7 @@ type NodeRoom struct {
 
 func (x *NodeRoom) Reset() {
 	*x = NodeRoom{}
-	mi := &file_admin_admin_proto_msgTypes[32]
+	mi := &file_admin_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2685,7 @@ func (x *NodeRoom) String() string {
 func (*NodeRoom) ProtoMessage() {}
 
 func (x *NodeRoom) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[32]
+	mi := &file_admin_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2698,7 @@ func (x *NodeRoom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRoom.ProtoReflect.Descriptor instead.
 func (*NodeRoom) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{32}
+	return file_admin_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeRoom) GetNode() string {
@@ -2568,7 +2745,7 @@ type ParticipantStatus struct {
 
 func (x *ParticipantStatus) Reset() {
 	*x = ParticipantStatus{}
-	mi := &file_admin_admin_proto_msgTypes[33]
+	mi := &file_admin_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2757,7 @@ func (x *ParticipantStatus) String() string {
 func (*ParticipantStatus) ProtoMessage() {}
 
 func (x *ParticipantStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[33]
+	mi := &file_admin_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2770,7 @@ func (x *ParticipantStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantStatus.ProtoReflect.Descriptor instead.
 func (*ParticipantStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{33}
+	return file_admin_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ParticipantStatus) GetIdentity() string {
@@ -2672,7 +2849,7 @@ type TrackStatus struct {
 
 func (x *TrackStatus) Reset() {
 	*x = TrackStatus{}
-	mi := &file_admin_admin_proto_msgTypes[34]
+	mi := &file_admin_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2861,7 @@ func (x *TrackStatus) String() string {
 func (*TrackStatus) ProtoMessage() {}
 
 func (x *TrackStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[34]
+	mi := &file_admin_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2874,7 @@ func (x *TrackStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrackStatus.ProtoReflect.Descriptor instead.
 func (*TrackStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{34}
+	return file_admin_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TrackStatus) GetSid() string {
@@ -2797,7 +2974,7 @@ type LayerStatus struct {
 
 func (x *LayerStatus) Reset() {
 	*x = LayerStatus{}
-	mi := &file_admin_admin_proto_msgTypes[35]
+	mi := &file_admin_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2986,7 @@ func (x *LayerStatus) String() string {
 func (*LayerStatus) ProtoMessage() {}
 
 func (x *LayerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[35]
+	mi := &file_admin_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2999,7 @@ func (x *LayerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerStatus.ProtoReflect.Descriptor instead.
 func (*LayerStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{35}
+	return file_admin_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LayerStatus) GetSpatial() uint32 {
@@ -2878,7 +3055,7 @@ type CrossingStatus struct {
 
 func (x *CrossingStatus) Reset() {
 	*x = CrossingStatus{}
-	mi := &file_admin_admin_proto_msgTypes[36]
+	mi := &file_admin_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +3067,7 @@ func (x *CrossingStatus) String() string {
 func (*CrossingStatus) ProtoMessage() {}
 
 func (x *CrossingStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_admin_proto_msgTypes[36]
+	mi := &file_admin_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +3080,7 @@ func (x *CrossingStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrossingStatus.ProtoReflect.Descriptor instead.
 func (*CrossingStatus) Descriptor() ([]byte, []int) {
-	return file_admin_admin_proto_rawDescGZIP(), []int{36}
+	return file_admin_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CrossingStatus) GetPeer() string {
@@ -2984,12 +3161,28 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\"(\n" +
 	"\x10MoveRoomResponse\x12\x14\n" +
-	"\x05asked\x18\x01 \x01(\rR\x05asked\"<\n" +
+	"\x05asked\x18\x01 \x01(\rR\x05asked\"V\n" +
 	"\x0eExplainRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x16\n" +
-	"\x06region\x18\x02 \x01(\tR\x06region\"?\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\x12\x18\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\"s\n" +
 	"\x0fExplainResponse\x12,\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x16.maille.admin.NodeCostR\x05nodes\"\x96\x02\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x16.maille.admin.NodeCostR\x05nodes\x122\n" +
+	"\x06choice\x18\x02 \x01(\v2\x1a.maille.admin.RegionChoiceR\x06choice\"\xa4\x01\n" +
+	"\fRegionChoice\x12\x18\n" +
+	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x16\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\x126\n" +
+	"\aregions\x18\x05 \x03(\v2\x1c.maille.admin.RegionEstimateR\aregions\"\xaf\x01\n" +
+	"\x0eRegionEstimate\x12\x16\n" +
+	"\x06region\x18\x01 \x01(\tR\x06region\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x15\n" +
+	"\x06rtt_ms\x18\x03 \x01(\x01R\x05rttMs\x12$\n" +
+	"\x0elower_bound_ms\x18\x04 \x01(\x01R\flowerBoundMs\x12\x1d\n" +
+	"\n" +
+	"samples_ms\x18\x05 \x03(\x01R\tsamplesMs\x12\x13\n" +
+	"\x05age_s\x18\x06 \x01(\x03R\x04ageS\"\x96\x02\n" +
 	"\bNodeCost\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
@@ -3276,7 +3469,7 @@ func file_admin_admin_proto_rawDescGZIP() []byte {
 	return file_admin_admin_proto_rawDescData
 }
 
-var file_admin_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_admin_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_admin_admin_proto_goTypes = []any{
 	(*RemoveRequest)(nil),        // 0: maille.admin.RemoveRequest
 	(*RemoveResponse)(nil),       // 1: maille.admin.RemoveResponse
@@ -3286,71 +3479,75 @@ var file_admin_admin_proto_goTypes = []any{
 	(*MoveRoomResponse)(nil),     // 5: maille.admin.MoveRoomResponse
 	(*ExplainRequest)(nil),       // 6: maille.admin.ExplainRequest
 	(*ExplainResponse)(nil),      // 7: maille.admin.ExplainResponse
-	(*NodeCost)(nil),             // 8: maille.admin.NodeCost
-	(*SetLogLevelRequest)(nil),   // 9: maille.admin.SetLogLevelRequest
-	(*SetLogLevelResponse)(nil),  // 10: maille.admin.SetLogLevelResponse
-	(*CertificatesRequest)(nil),  // 11: maille.admin.CertificatesRequest
-	(*Issued)(nil),               // 12: maille.admin.Issued
-	(*CertificatesResponse)(nil), // 13: maille.admin.CertificatesResponse
-	(*Renewal)(nil),              // 14: maille.admin.Renewal
-	(*KeysRequest)(nil),          // 15: maille.admin.KeysRequest
-	(*KeysResponse)(nil),         // 16: maille.admin.KeysResponse
-	(*NodeKeys)(nil),             // 17: maille.admin.NodeKeys
-	(*Key)(nil),                  // 18: maille.admin.Key
-	(*ChangeKeyRequest)(nil),     // 19: maille.admin.ChangeKeyRequest
-	(*ChangeKeyResponse)(nil),    // 20: maille.admin.ChangeKeyResponse
-	(*DrainRequest)(nil),         // 21: maille.admin.DrainRequest
-	(*DrainResponse)(nil),        // 22: maille.admin.DrainResponse
-	(*StatusRequest)(nil),        // 23: maille.admin.StatusRequest
-	(*StatusResponse)(nil),       // 24: maille.admin.StatusResponse
-	(*Problem)(nil),              // 25: maille.admin.Problem
-	(*NodeStatus)(nil),           // 26: maille.admin.NodeStatus
-	(*RoomStatus)(nil),           // 27: maille.admin.RoomStatus
-	(*Serving)(nil),              // 28: maille.admin.Serving
-	(*LinkStatus)(nil),           // 29: maille.admin.LinkStatus
-	(*RoomShowRequest)(nil),      // 30: maille.admin.RoomShowRequest
-	(*RoomShowResponse)(nil),     // 31: maille.admin.RoomShowResponse
-	(*NodeRoom)(nil),             // 32: maille.admin.NodeRoom
-	(*ParticipantStatus)(nil),    // 33: maille.admin.ParticipantStatus
-	(*TrackStatus)(nil),          // 34: maille.admin.TrackStatus
-	(*LayerStatus)(nil),          // 35: maille.admin.LayerStatus
-	(*CrossingStatus)(nil),       // 36: maille.admin.CrossingStatus
-	nil,                          // 37: maille.admin.StatusResponse.LinksRefusedEntry
-	nil,                          // 38: maille.admin.StatusResponse.LinksUnsentEntry
-	nil,                          // 39: maille.admin.NodeStatus.SettingsEntry
-	nil,                          // 40: maille.admin.LinkStatus.DropsEntry
-	nil,                          // 41: maille.admin.LinkStatus.RefusedEntry
-	nil,                          // 42: maille.admin.TrackStatus.DropsEntry
+	(*RegionChoice)(nil),         // 8: maille.admin.RegionChoice
+	(*RegionEstimate)(nil),       // 9: maille.admin.RegionEstimate
+	(*NodeCost)(nil),             // 10: maille.admin.NodeCost
+	(*SetLogLevelRequest)(nil),   // 11: maille.admin.SetLogLevelRequest
+	(*SetLogLevelResponse)(nil),  // 12: maille.admin.SetLogLevelResponse
+	(*CertificatesRequest)(nil),  // 13: maille.admin.CertificatesRequest
+	(*Issued)(nil),               // 14: maille.admin.Issued
+	(*CertificatesResponse)(nil), // 15: maille.admin.CertificatesResponse
+	(*Renewal)(nil),              // 16: maille.admin.Renewal
+	(*KeysRequest)(nil),          // 17: maille.admin.KeysRequest
+	(*KeysResponse)(nil),         // 18: maille.admin.KeysResponse
+	(*NodeKeys)(nil),             // 19: maille.admin.NodeKeys
+	(*Key)(nil),                  // 20: maille.admin.Key
+	(*ChangeKeyRequest)(nil),     // 21: maille.admin.ChangeKeyRequest
+	(*ChangeKeyResponse)(nil),    // 22: maille.admin.ChangeKeyResponse
+	(*DrainRequest)(nil),         // 23: maille.admin.DrainRequest
+	(*DrainResponse)(nil),        // 24: maille.admin.DrainResponse
+	(*StatusRequest)(nil),        // 25: maille.admin.StatusRequest
+	(*StatusResponse)(nil),       // 26: maille.admin.StatusResponse
+	(*Problem)(nil),              // 27: maille.admin.Problem
+	(*NodeStatus)(nil),           // 28: maille.admin.NodeStatus
+	(*RoomStatus)(nil),           // 29: maille.admin.RoomStatus
+	(*Serving)(nil),              // 30: maille.admin.Serving
+	(*LinkStatus)(nil),           // 31: maille.admin.LinkStatus
+	(*RoomShowRequest)(nil),      // 32: maille.admin.RoomShowRequest
+	(*RoomShowResponse)(nil),     // 33: maille.admin.RoomShowResponse
+	(*NodeRoom)(nil),             // 34: maille.admin.NodeRoom
+	(*ParticipantStatus)(nil),    // 35: maille.admin.ParticipantStatus
+	(*TrackStatus)(nil),          // 36: maille.admin.TrackStatus
+	(*LayerStatus)(nil),          // 37: maille.admin.LayerStatus
+	(*CrossingStatus)(nil),       // 38: maille.admin.CrossingStatus
+	nil,                          // 39: maille.admin.StatusResponse.LinksRefusedEntry
+	nil,                          // 40: maille.admin.StatusResponse.LinksUnsentEntry
+	nil,                          // 41: maille.admin.NodeStatus.SettingsEntry
+	nil,                          // 42: maille.admin.LinkStatus.DropsEntry
+	nil,                          // 43: maille.admin.LinkStatus.RefusedEntry
+	nil,                          // 44: maille.admin.TrackStatus.DropsEntry
 }
 var file_admin_admin_proto_depIdxs = []int32{
-	8,  // 0: maille.admin.ExplainResponse.nodes:type_name -> maille.admin.NodeCost
-	12, // 1: maille.admin.CertificatesRequest.issued:type_name -> maille.admin.Issued
-	14, // 2: maille.admin.CertificatesResponse.nodes:type_name -> maille.admin.Renewal
-	17, // 3: maille.admin.KeysResponse.nodes:type_name -> maille.admin.NodeKeys
-	18, // 4: maille.admin.NodeKeys.keys:type_name -> maille.admin.Key
-	26, // 5: maille.admin.StatusResponse.nodes:type_name -> maille.admin.NodeStatus
-	27, // 6: maille.admin.StatusResponse.rooms:type_name -> maille.admin.RoomStatus
-	29, // 7: maille.admin.StatusResponse.links:type_name -> maille.admin.LinkStatus
-	37, // 8: maille.admin.StatusResponse.links_refused:type_name -> maille.admin.StatusResponse.LinksRefusedEntry
-	38, // 9: maille.admin.StatusResponse.links_unsent:type_name -> maille.admin.StatusResponse.LinksUnsentEntry
-	29, // 10: maille.admin.StatusResponse.other_links:type_name -> maille.admin.LinkStatus
-	25, // 11: maille.admin.StatusResponse.problems:type_name -> maille.admin.Problem
-	39, // 12: maille.admin.NodeStatus.settings:type_name -> maille.admin.NodeStatus.SettingsEntry
-	28, // 13: maille.admin.RoomStatus.serving:type_name -> maille.admin.Serving
-	40, // 14: maille.admin.LinkStatus.drops:type_name -> maille.admin.LinkStatus.DropsEntry
-	41, // 15: maille.admin.LinkStatus.refused:type_name -> maille.admin.LinkStatus.RefusedEntry
-	27, // 16: maille.admin.RoomShowResponse.room:type_name -> maille.admin.RoomStatus
-	32, // 17: maille.admin.RoomShowResponse.nodes:type_name -> maille.admin.NodeRoom
-	33, // 18: maille.admin.NodeRoom.participants:type_name -> maille.admin.ParticipantStatus
-	34, // 19: maille.admin.NodeRoom.tracks:type_name -> maille.admin.TrackStatus
-	35, // 20: maille.admin.TrackStatus.layers:type_name -> maille.admin.LayerStatus
-	36, // 21: maille.admin.TrackStatus.crossings:type_name -> maille.admin.CrossingStatus
-	42, // 22: maille.admin.TrackStatus.drops:type_name -> maille.admin.TrackStatus.DropsEntry
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	10, // 0: maille.admin.ExplainResponse.nodes:type_name -> maille.admin.NodeCost
+	8,  // 1: maille.admin.ExplainResponse.choice:type_name -> maille.admin.RegionChoice
+	9,  // 2: maille.admin.RegionChoice.regions:type_name -> maille.admin.RegionEstimate
+	14, // 3: maille.admin.CertificatesRequest.issued:type_name -> maille.admin.Issued
+	16, // 4: maille.admin.CertificatesResponse.nodes:type_name -> maille.admin.Renewal
+	19, // 5: maille.admin.KeysResponse.nodes:type_name -> maille.admin.NodeKeys
+	20, // 6: maille.admin.NodeKeys.keys:type_name -> maille.admin.Key
+	28, // 7: maille.admin.StatusResponse.nodes:type_name -> maille.admin.NodeStatus
+	29, // 8: maille.admin.StatusResponse.rooms:type_name -> maille.admin.RoomStatus
+	31, // 9: maille.admin.StatusResponse.links:type_name -> maille.admin.LinkStatus
+	39, // 10: maille.admin.StatusResponse.links_refused:type_name -> maille.admin.StatusResponse.LinksRefusedEntry
+	40, // 11: maille.admin.StatusResponse.links_unsent:type_name -> maille.admin.StatusResponse.LinksUnsentEntry
+	31, // 12: maille.admin.StatusResponse.other_links:type_name -> maille.admin.LinkStatus
+	27, // 13: maille.admin.StatusResponse.problems:type_name -> maille.admin.Problem
+	41, // 14: maille.admin.NodeStatus.settings:type_name -> maille.admin.NodeStatus.SettingsEntry
+	30, // 15: maille.admin.RoomStatus.serving:type_name -> maille.admin.Serving
+	42, // 16: maille.admin.LinkStatus.drops:type_name -> maille.admin.LinkStatus.DropsEntry
+	43, // 17: maille.admin.LinkStatus.refused:type_name -> maille.admin.LinkStatus.RefusedEntry
+	29, // 18: maille.admin.RoomShowResponse.room:type_name -> maille.admin.RoomStatus
+	34, // 19: maille.admin.RoomShowResponse.nodes:type_name -> maille.admin.NodeRoom
+	35, // 20: maille.admin.NodeRoom.participants:type_name -> maille.admin.ParticipantStatus
+	36, // 21: maille.admin.NodeRoom.tracks:type_name -> maille.admin.TrackStatus
+	37, // 22: maille.admin.TrackStatus.layers:type_name -> maille.admin.LayerStatus
+	38, // 23: maille.admin.TrackStatus.crossings:type_name -> maille.admin.CrossingStatus
+	44, // 24: maille.admin.TrackStatus.drops:type_name -> maille.admin.TrackStatus.DropsEntry
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_admin_admin_proto_init() }
@@ -3358,14 +3555,14 @@ func file_admin_admin_proto_init() {
 	if File_admin_admin_proto != nil {
 		return
 	}
-	file_admin_admin_proto_msgTypes[27].OneofWrappers = []any{}
+	file_admin_admin_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_admin_proto_rawDesc), len(file_admin_admin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

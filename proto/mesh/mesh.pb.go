@@ -2393,7 +2393,9 @@ type Open struct {
 	Record     *Room                  `protobuf:"bytes,10,opt,name=record,proto3" json:"record,omitempty"` // the room as placement returned it; the media node's own state may be older
 	// The client resumes, but the node that served it failed or asked it to migrate. The media node takes
 	// over the session.
-	TakeOver      bool `protobuf:"varint,11,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	TakeOver      bool   `protobuf:"varint,11,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	Placement     string `protobuf:"bytes,12,opt,name=placement,proto3" json:"placement,omitempty"` // see signal.Join for this field and the next
+	AddrVerified  bool   `protobuf:"varint,13,opt,name=addr_verified,json=addrVerified,proto3" json:"addr_verified,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2501,6 +2503,20 @@ func (x *Open) GetRecord() *Room {
 func (x *Open) GetTakeOver() bool {
 	if x != nil {
 		return x.TakeOver
+	}
+	return false
+}
+
+func (x *Open) GetPlacement() string {
+	if x != nil {
+		return x.Placement
+	}
+	return ""
+}
+
+func (x *Open) GetAddrVerified() bool {
+	if x != nil {
+		return x.AddrVerified
 	}
 	return false
 }
@@ -2815,7 +2831,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.mesh.OpenedH\x00R\x06opened\x12\x1a\n" +
 	"\amessage\x18\x03 \x01(\fH\x00R\amessage\x12-\n" +
 	"\x06closed\x18\x04 \x01(\v2\x13.maille.mesh.ClosedH\x00R\x06closedB\x06\n" +
-	"\x04body\"\xa9\x02\n" +
+	"\x04body\"\xec\x02\n" +
 	"\x04Open\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x19\n" +
 	"\broom_sid\x18\x02 \x01(\tR\aroomSid\x12\x14\n" +
@@ -2829,7 +2845,9 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\tsingle_pc\x18\t \x01(\bR\bsinglePc\x12)\n" +
 	"\x06record\x18\n" +
 	" \x01(\v2\x11.maille.mesh.RoomR\x06record\x12\x1b\n" +
-	"\ttake_over\x18\v \x01(\bR\btakeOver\">\n" +
+	"\ttake_over\x18\v \x01(\bR\btakeOver\x12\x1c\n" +
+	"\tplacement\x18\f \x01(\tR\tplacement\x12#\n" +
+	"\raddr_verified\x18\r \x01(\bR\faddrVerified\">\n" +
 	"\x06Opened\x12\x1c\n" +
 	"\telsewhere\x18\x01 \x01(\tR\telsewhere\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\"4\n" +
