@@ -331,6 +331,17 @@ audit:
   # IPv4 and /48 for IPv6.
   addresses: masked
 
+# Session history, stored in data_dir. It is personal data.
+history:
+  # Record each session's connection quality. With false, the node also deletes its stored
+  # history, and neither logs nor exports session summaries.
+  enabled: true
+  # Days after which a session is deleted, at most 365.
+  retention_days: 7
+  # Disk space for this node's history in MiB, at least 64. The oldest sessions are deleted
+  # first.
+  max_size_mb: 1024
+
 # Recordings. Composite recordings of several participants require ffmpeg on this node.
 record:
   # Directory for recordings that are not uploaded to S3. Empty means the recordings

@@ -58,6 +58,7 @@ type Config struct {
 	Ingress         Ingress           `yaml:"ingress"`
 	Webhook         Webhook           `yaml:"webhook"`
 	Audit           Audit             `yaml:"audit"`
+	History         History           `yaml:"history"`
 	Record          Record            `yaml:"record"`
 	SIP             SIP               `yaml:"sip"`
 	LogLevel        string            `yaml:"log_level"`
@@ -133,6 +134,7 @@ func Default() Config {
 		// The timeouts are the defaults of LiveKit's server.
 		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
 		Audit:           Audit{Addresses: Masked},
+		History:         History{RetentionDays: 7, MaxSizeMB: 1024},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		WithoutQuorum:   Serve,
 		Capacity:        Capacity{Overload: Refuse},

@@ -41,7 +41,7 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, recordFields, sipAndLogFields)
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, sipAndLogFields)
 
 var nodeFields = []Field{
 	{
@@ -324,6 +324,7 @@ var sections = map[string]string{
 	"room":         "Defaults for new rooms. The first participant's token can override them.",
 	"webhook":      "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
 	"audit":        "Audit log of who did what, with a hash on each line; see maille audit verify.",
+	"history":      "Session history, stored in data_dir. It is personal data.",
 	"sip":          "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
 	"record.s3":    "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
 	"record":       "Recordings. Composite recordings of several participants require ffmpeg on this node.",

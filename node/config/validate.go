@@ -46,6 +46,7 @@ func (c Config) Validate() error {
 	v.scopes()
 	v.sip()
 	v.ingress()
+	v.history()
 	v.s3()
 	return errors.Join(v.errs...)
 }

@@ -12,6 +12,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	admin "maille/proto/admin"
+	sessions "maille/proto/sessions"
 	reflect "reflect"
 	unsafe "unsafe"
 )
@@ -27,7 +28,7 @@ var File_meshrpc_admin_proto protoreflect.FileDescriptor
 
 const file_meshrpc_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto2\xb7\x06\n" +
+	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14sessions/query.proto2\xf5\b\n" +
 	"\x05Admin\x12C\n" +
 	"\x06Status\x12\x1b.maille.admin.StatusRequest\x1a\x1c.maille.admin.StatusResponse\x12I\n" +
 	"\bRoomShow\x12\x1d.maille.admin.RoomShowRequest\x1a\x1e.maille.admin.RoomShowResponse\x12@\n" +
@@ -39,7 +40,11 @@ const file_meshrpc_admin_proto_rawDesc = "" +
 	"\vSetLogLevel\x12 .maille.admin.SetLogLevelRequest\x1a!.maille.admin.SetLogLevelResponse\x12=\n" +
 	"\x04Keys\x12\x19.maille.admin.KeysRequest\x1a\x1a.maille.admin.KeysResponse\x12L\n" +
 	"\tChangeKey\x12\x1e.maille.admin.ChangeKeyRequest\x1a\x1f.maille.admin.ChangeKeyResponse\x12U\n" +
-	"\fCertificates\x12!.maille.admin.CertificatesRequest\x1a\".maille.admin.CertificatesResponseB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
+	"\fCertificates\x12!.maille.admin.CertificatesRequest\x1a\".maille.admin.CertificatesResponse\x12K\n" +
+	"\fListSessions\x12\x1c.maille.sessions.ListRequest\x1a\x1d.maille.sessions.ListResponse\x12J\n" +
+	"\vShowSession\x12\x1c.maille.sessions.ShowRequest\x1a\x1d.maille.sessions.ShowResponse\x12S\n" +
+	"\fListNetworks\x12 .maille.sessions.NetworksRequest\x1a!.maille.sessions.NetworksResponse\x12N\n" +
+	"\rEraseSessions\x12\x1d.maille.sessions.EraseRequest\x1a\x1e.maille.sessions.EraseResponseB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
 
 var file_meshrpc_admin_proto_goTypes = []any{
 	(*admin.StatusRequest)(nil),        // 0: maille.admin.StatusRequest
@@ -53,17 +58,25 @@ var file_meshrpc_admin_proto_goTypes = []any{
 	(*admin.KeysRequest)(nil),          // 8: maille.admin.KeysRequest
 	(*admin.ChangeKeyRequest)(nil),     // 9: maille.admin.ChangeKeyRequest
 	(*admin.CertificatesRequest)(nil),  // 10: maille.admin.CertificatesRequest
-	(*admin.StatusResponse)(nil),       // 11: maille.admin.StatusResponse
-	(*admin.RoomShowResponse)(nil),     // 12: maille.admin.RoomShowResponse
-	(*admin.DrainResponse)(nil),        // 13: maille.admin.DrainResponse
-	(*admin.RemoveResponse)(nil),       // 14: maille.admin.RemoveResponse
-	(*admin.CloseRoomResponse)(nil),    // 15: maille.admin.CloseRoomResponse
-	(*admin.MoveRoomResponse)(nil),     // 16: maille.admin.MoveRoomResponse
-	(*admin.ExplainResponse)(nil),      // 17: maille.admin.ExplainResponse
-	(*admin.SetLogLevelResponse)(nil),  // 18: maille.admin.SetLogLevelResponse
-	(*admin.KeysResponse)(nil),         // 19: maille.admin.KeysResponse
-	(*admin.ChangeKeyResponse)(nil),    // 20: maille.admin.ChangeKeyResponse
-	(*admin.CertificatesResponse)(nil), // 21: maille.admin.CertificatesResponse
+	(*sessions.ListRequest)(nil),       // 11: maille.sessions.ListRequest
+	(*sessions.ShowRequest)(nil),       // 12: maille.sessions.ShowRequest
+	(*sessions.NetworksRequest)(nil),   // 13: maille.sessions.NetworksRequest
+	(*sessions.EraseRequest)(nil),      // 14: maille.sessions.EraseRequest
+	(*admin.StatusResponse)(nil),       // 15: maille.admin.StatusResponse
+	(*admin.RoomShowResponse)(nil),     // 16: maille.admin.RoomShowResponse
+	(*admin.DrainResponse)(nil),        // 17: maille.admin.DrainResponse
+	(*admin.RemoveResponse)(nil),       // 18: maille.admin.RemoveResponse
+	(*admin.CloseRoomResponse)(nil),    // 19: maille.admin.CloseRoomResponse
+	(*admin.MoveRoomResponse)(nil),     // 20: maille.admin.MoveRoomResponse
+	(*admin.ExplainResponse)(nil),      // 21: maille.admin.ExplainResponse
+	(*admin.SetLogLevelResponse)(nil),  // 22: maille.admin.SetLogLevelResponse
+	(*admin.KeysResponse)(nil),         // 23: maille.admin.KeysResponse
+	(*admin.ChangeKeyResponse)(nil),    // 24: maille.admin.ChangeKeyResponse
+	(*admin.CertificatesResponse)(nil), // 25: maille.admin.CertificatesResponse
+	(*sessions.ListResponse)(nil),      // 26: maille.sessions.ListResponse
+	(*sessions.ShowResponse)(nil),      // 27: maille.sessions.ShowResponse
+	(*sessions.NetworksResponse)(nil),  // 28: maille.sessions.NetworksResponse
+	(*sessions.EraseResponse)(nil),     // 29: maille.sessions.EraseResponse
 }
 var file_meshrpc_admin_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.Admin.Status:input_type -> maille.admin.StatusRequest
@@ -77,19 +90,27 @@ var file_meshrpc_admin_proto_depIdxs = []int32{
 	8,  // 8: maille.admin.Admin.Keys:input_type -> maille.admin.KeysRequest
 	9,  // 9: maille.admin.Admin.ChangeKey:input_type -> maille.admin.ChangeKeyRequest
 	10, // 10: maille.admin.Admin.Certificates:input_type -> maille.admin.CertificatesRequest
-	11, // 11: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
-	12, // 12: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
-	13, // 13: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
-	14, // 14: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
-	15, // 15: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
-	16, // 16: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
-	17, // 17: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
-	18, // 18: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
-	19, // 19: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
-	20, // 20: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
-	21, // 21: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
-	11, // [11:22] is the sub-list for method output_type
-	0,  // [0:11] is the sub-list for method input_type
+	11, // 11: maille.admin.Admin.ListSessions:input_type -> maille.sessions.ListRequest
+	12, // 12: maille.admin.Admin.ShowSession:input_type -> maille.sessions.ShowRequest
+	13, // 13: maille.admin.Admin.ListNetworks:input_type -> maille.sessions.NetworksRequest
+	14, // 14: maille.admin.Admin.EraseSessions:input_type -> maille.sessions.EraseRequest
+	15, // 15: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
+	16, // 16: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
+	17, // 17: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
+	18, // 18: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
+	19, // 19: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
+	20, // 20: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
+	21, // 21: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
+	22, // 22: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
+	23, // 23: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
+	24, // 24: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
+	25, // 25: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
+	26, // 26: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
+	27, // 27: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
+	28, // 28: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
+	29, // 29: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
+	15, // [15:30] is the sub-list for method output_type
+	0,  // [0:15] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

@@ -14,6 +14,7 @@ import (
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
 	admin "maille/proto/admin"
+	sessions "maille/proto/sessions"
 )
 
 // This is a compile-time assertion to ensure that this generated file
@@ -22,17 +23,21 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Admin_Status_FullMethodName       = "/maille.admin.Admin/Status"
-	Admin_RoomShow_FullMethodName     = "/maille.admin.Admin/RoomShow"
-	Admin_Drain_FullMethodName        = "/maille.admin.Admin/Drain"
-	Admin_Remove_FullMethodName       = "/maille.admin.Admin/Remove"
-	Admin_CloseRoom_FullMethodName    = "/maille.admin.Admin/CloseRoom"
-	Admin_MoveRoom_FullMethodName     = "/maille.admin.Admin/MoveRoom"
-	Admin_Explain_FullMethodName      = "/maille.admin.Admin/Explain"
-	Admin_SetLogLevel_FullMethodName  = "/maille.admin.Admin/SetLogLevel"
-	Admin_Keys_FullMethodName         = "/maille.admin.Admin/Keys"
-	Admin_ChangeKey_FullMethodName    = "/maille.admin.Admin/ChangeKey"
-	Admin_Certificates_FullMethodName = "/maille.admin.Admin/Certificates"
+	Admin_Status_FullMethodName        = "/maille.admin.Admin/Status"
+	Admin_RoomShow_FullMethodName      = "/maille.admin.Admin/RoomShow"
+	Admin_Drain_FullMethodName         = "/maille.admin.Admin/Drain"
+	Admin_Remove_FullMethodName        = "/maille.admin.Admin/Remove"
+	Admin_CloseRoom_FullMethodName     = "/maille.admin.Admin/CloseRoom"
+	Admin_MoveRoom_FullMethodName      = "/maille.admin.Admin/MoveRoom"
+	Admin_Explain_FullMethodName       = "/maille.admin.Admin/Explain"
+	Admin_SetLogLevel_FullMethodName   = "/maille.admin.Admin/SetLogLevel"
+	Admin_Keys_FullMethodName          = "/maille.admin.Admin/Keys"
+	Admin_ChangeKey_FullMethodName     = "/maille.admin.Admin/ChangeKey"
+	Admin_Certificates_FullMethodName  = "/maille.admin.Admin/Certificates"
+	Admin_ListSessions_FullMethodName  = "/maille.admin.Admin/ListSessions"
+	Admin_ShowSession_FullMethodName   = "/maille.admin.Admin/ShowSession"
+	Admin_ListNetworks_FullMethodName  = "/maille.admin.Admin/ListNetworks"
+	Admin_EraseSessions_FullMethodName = "/maille.admin.Admin/EraseSessions"
 )
 
 // AdminClient is the client API for Admin service.
@@ -63,6 +68,14 @@ type AdminClient interface {
 	// Certificates returns a certificate signing request from each node. A second call delivers the signed certificates.
 	// A node accepts only a certificate that its CA issued for its own request, so other nodes may relay these calls.
 	Certificates(ctx context.Context, in *admin.CertificatesRequest, opts ...grpc.CallOption) (*admin.CertificatesResponse, error)
+	// ListSessions searches the session history of all nodes.
+	ListSessions(ctx context.Context, in *sessions.ListRequest, opts ...grpc.CallOption) (*sessions.ListResponse, error)
+	// ShowSession returns one session with its samples.
+	ShowSession(ctx context.Context, in *sessions.ShowRequest, opts ...grpc.CallOption) (*sessions.ShowResponse, error)
+	// ListNetworks ranks client networks by poor time.
+	ListNetworks(ctx context.Context, in *sessions.NetworksRequest, opts ...grpc.CallOption) (*sessions.NetworksResponse, error)
+	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
+	EraseSessions(ctx context.Context, in *sessions.EraseRequest, opts ...grpc.CallOption) (*sessions.EraseResponse, error)
 }
 
 type adminClient struct {
@@ -183,6 +196,46 @@ func (c *adminClient) Certificates(ctx context.Context, in *admin.CertificatesRe
 	return out, nil
 }
 
+func (c *adminClient) ListSessions(ctx context.Context, in *sessions.ListRequest, opts ...grpc.CallOption) (*sessions.ListResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(sessions.ListResponse)
+	err := c.cc.Invoke(ctx, Admin_ListSessions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ShowSession(ctx context.Context, in *sessions.ShowRequest, opts ...grpc.CallOption) (*sessions.ShowResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(sessions.ShowResponse)
+	err := c.cc.Invoke(ctx, Admin_ShowSession_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ListNetworks(ctx context.Context, in *sessions.NetworksRequest, opts ...grpc.CallOption) (*sessions.NetworksResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(sessions.NetworksResponse)
+	err := c.cc.Invoke(ctx, Admin_ListNetworks_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) EraseSessions(ctx context.Context, in *sessions.EraseRequest, opts ...grpc.CallOption) (*sessions.EraseResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(sessions.EraseResponse)
+	err := c.cc.Invoke(ctx, Admin_EraseSessions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServer is the server API for Admin service.
 // All implementations must embed UnimplementedAdminServer
 // for forward compatibility.
@@ -211,6 +264,14 @@ type AdminServer interface {
 	// Certificates returns a certificate signing request from each node. A second call delivers the signed certificates.
 	// A node accepts only a certificate that its CA issued for its own request, so other nodes may relay these calls.
 	Certificates(context.Context, *admin.CertificatesRequest) (*admin.CertificatesResponse, error)
+	// ListSessions searches the session history of all nodes.
+	ListSessions(context.Context, *sessions.ListRequest) (*sessions.ListResponse, error)
+	// ShowSession returns one session with its samples.
+	ShowSession(context.Context, *sessions.ShowRequest) (*sessions.ShowResponse, error)
+	// ListNetworks ranks client networks by poor time.
+	ListNetworks(context.Context, *sessions.NetworksRequest) (*sessions.NetworksResponse, error)
+	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
+	EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error)
 	mustEmbedUnimplementedAdminServer()
 }
 
@@ -253,6 +314,18 @@ func (UnimplementedAdminServer) ChangeKey(context.Context, *admin.ChangeKeyReque
 }
 func (UnimplementedAdminServer) Certificates(context.Context, *admin.CertificatesRequest) (*admin.CertificatesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Certificates not implemented")
+}
+func (UnimplementedAdminServer) ListSessions(context.Context, *sessions.ListRequest) (*sessions.ListResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListSessions not implemented")
+}
+func (UnimplementedAdminServer) ShowSession(context.Context, *sessions.ShowRequest) (*sessions.ShowResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ShowSession not implemented")
+}
+func (UnimplementedAdminServer) ListNetworks(context.Context, *sessions.NetworksRequest) (*sessions.NetworksResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListNetworks not implemented")
+}
+func (UnimplementedAdminServer) EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method EraseSessions not implemented")
 }
 func (UnimplementedAdminServer) mustEmbedUnimplementedAdminServer() {}
 func (UnimplementedAdminServer) testEmbeddedByValue()               {}
@@ -473,6 +546,78 @@ func _Admin_Certificates_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_ListSessions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(sessions.ListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ListSessions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ListSessions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ListSessions(ctx, req.(*sessions.ListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ShowSession_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(sessions.ShowRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ShowSession(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ShowSession_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ShowSession(ctx, req.(*sessions.ShowRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ListNetworks_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(sessions.NetworksRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ListNetworks(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ListNetworks_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ListNetworks(ctx, req.(*sessions.NetworksRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_EraseSessions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(sessions.EraseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).EraseSessions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_EraseSessions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).EraseSessions(ctx, req.(*sessions.EraseRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Admin_ServiceDesc is the grpc.ServiceDesc for Admin service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -523,6 +668,22 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Certificates",
 			Handler:    _Admin_Certificates_Handler,
+		},
+		{
+			MethodName: "ListSessions",
+			Handler:    _Admin_ListSessions_Handler,
+		},
+		{
+			MethodName: "ShowSession",
+			Handler:    _Admin_ShowSession_Handler,
+		},
+		{
+			MethodName: "ListNetworks",
+			Handler:    _Admin_ListNetworks_Handler,
+		},
+		{
+			MethodName: "EraseSessions",
+			Handler:    _Admin_EraseSessions_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
