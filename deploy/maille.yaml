@@ -156,11 +156,16 @@ rollback_window_s: 3600
 # CPU load counts. A node that sends more than 95% of its bandwidth sheds video.
 bandwidth_mbit: 0
 
-# Client networks of each region. The longest prefix wins. A client outside all listed
-# networks is served by the region of the node that it connects to.
+# Client networks of each region. The longest prefix wins. For clients outside all
+# listed networks, see region_learning.
 # region_cidrs:
 #   paris: [10.1.0.0/16, 2001:db8:1::/48]
 #   lyon: [10.2.0.0/16]
+
+# With join, nodes measure the RTT from each client network to the regions, and new
+# participants get the nearest one. With move, a connected participant also migrates if that
+# saves at least 60 ms. With off, a client gets the region of the node that it connects to.
+region_learning: move
 
 # Restricts rooms to regions, by room name pattern (* matches any text). If several
 # patterns match, all of them apply. An access token can restrict its room further. Must

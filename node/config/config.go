@@ -46,6 +46,7 @@ type Config struct {
 	BandwidthMbit   uint32            `yaml:"bandwidth_mbit"`
 	Links           Links             `yaml:"links"`
 	RegionCIDRs     Networks          `yaml:"region_cidrs"`
+	RegionLearning  string            `yaml:"region_learning"` // LearnAndMove, LearnForJoins or LearnNothing
 	RoomRegions     RoomRegions       `yaml:"room_regions"`
 	TrustedProxies  Prefixes          `yaml:"trusted_proxies"`
 	ProxyProtocol   []string          `yaml:"proxy_protocol"`
@@ -115,6 +116,13 @@ const (
 	QUIC = "quic"
 )
 
+// Values of RegionLearning. The empty string means LearnAndMove.
+const (
+	LearnAndMove  = "move"
+	LearnForJoins = "join"
+	LearnNothing  = "off"
+)
+
 // Values of WithoutQuorum and Capacity.Overload.
 const (
 	Serve  = "serve"
@@ -137,6 +145,7 @@ func Default() Config {
 		History:         History{RetentionDays: 7, MaxSizeMB: 1024},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		WithoutQuorum:   Serve,
+		RegionLearning:  LearnAndMove,
 		Capacity:        Capacity{Overload: Refuse},
 		Links:           Links{Media: Auto},
 		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM

@@ -190,7 +190,11 @@ var meshFields = []Field{
 	},
 	{
 		Key: "region_cidrs", Example: "region_cidrs:\n  paris: [10.1.0.0/16, 2001:db8:1::/48]\n  lyon: [10.2.0.0/16]", ptr: func(c *Config) any { return &c.RegionCIDRs },
-		Doc: "Client networks of each region. The longest prefix wins. A client outside all listed\nnetworks is served by the region of the node that it connects to.",
+		Doc: "Client networks of each region. The longest prefix wins. For clients outside all\nlisted networks, see region_learning.",
+	},
+	{
+		Key: "region_learning", Example: "move", ptr: func(c *Config) any { return &c.RegionLearning },
+		Doc: "With join, nodes measure the RTT from each client network to the regions, and new\nparticipants get the nearest one. With move, a connected participant also migrates if that\nsaves at least 60 ms. With off, a client gets the region of the node that it connects to.",
 	},
 	{
 		Key: "room_regions", Example: "room_regions:\n  \"cabinet-*\": [paris]\n  \"*\": [paris, lyon, marseille]", ptr: func(c *Config) any { return &c.RoomRegions },

@@ -266,6 +266,9 @@ func (v *validation) cluster() {
 	if o := v.c.Capacity.Overload; o != Serve && o != Refuse && o != "" { // programs that embed a node may leave it empty
 		v.invalid("capacity.overload", "%q must be refuse or serve", o)
 	}
+	if l := v.c.RegionLearning; l != LearnAndMove && l != LearnForJoins && l != LearnNothing && l != "" {
+		v.invalid("region_learning", "%q must be move, join or off", l)
+	}
 	if m := v.c.Links.Media; m != Auto && m != QUIC {
 		v.invalid("links.media", "%q must be auto or quic", m)
 	}

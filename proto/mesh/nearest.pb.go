@@ -77,6 +77,7 @@ type RegionEvidence struct {
 	TriedMs       int64                  `protobuf:"varint,2,opt,name=tried_ms,json=triedMs,proto3" json:"tried_ms,omitempty"`       // when a session was last sent to explore the region
 	Unanswered    uint32                 `protobuf:"varint,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`                // number of such sessions since the last RTT sample
 	ChangedMs     int64                  `protobuf:"varint,4,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"` // when the RTT rose sharply; the network's older samples in all regions are ignored
+	FirstMs       int64                  `protobuf:"varint,5,opt,name=first_ms,json=firstMs,proto3" json:"first_ms,omitempty"`       // when the first sample was taken, even if it has been replaced
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -135,6 +136,13 @@ func (x *RegionEvidence) GetUnanswered() uint32 {
 func (x *RegionEvidence) GetChangedMs() int64 {
 	if x != nil {
 		return x.ChangedMs
+	}
+	return 0
+}
+
+func (x *RegionEvidence) GetFirstMs() int64 {
+	if x != nil {
+		return x.FirstMs
 	}
 	return 0
 }
@@ -212,7 +220,7 @@ var File_mesh_nearest_proto protoreflect.FileDescriptor
 
 const file_mesh_nearest_proto_rawDesc = "" +
 	"\n" +
-	"\x12mesh/nearest.proto\x12\vmaille.mesh\"\x9c\x01\n" +
+	"\x12mesh/nearest.proto\x12\vmaille.mesh\"\xb7\x01\n" +
 	"\x0eRegionEvidence\x120\n" +
 	"\asamples\x18\x01 \x03(\v2\x16.maille.mesh.RTTSampleR\asamples\x12\x19\n" +
 	"\btried_ms\x18\x02 \x01(\x03R\atriedMs\x12\x1e\n" +
@@ -220,7 +228,8 @@ const file_mesh_nearest_proto_rawDesc = "" +
 	"unanswered\x18\x03 \x01(\rR\n" +
 	"unanswered\x12\x1d\n" +
 	"\n" +
-	"changed_ms\x18\x04 \x01(\x03R\tchangedMs\"\xb0\x01\n" +
+	"changed_ms\x18\x04 \x01(\x03R\tchangedMs\x12\x19\n" +
+	"\bfirst_ms\x18\x05 \x01(\x03R\afirstMs\"\xb0\x01\n" +
 	"\tRTTSample\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.maille.mesh.RTTSample.KindR\x04kind\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\rR\x06client\x12\x15\n" +
