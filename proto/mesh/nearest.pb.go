@@ -154,6 +154,7 @@ type RTTSample struct {
 	Client        uint32                 `protobuf:"varint,2,opt,name=client,proto3" json:"client,omitempty"` // 16-bit hash of the network and the identity
 	RttUs         uint32                 `protobuf:"varint,3,opt,name=rtt_us,json=rttUs,proto3" json:"rtt_us,omitempty"`
 	AtMs          int64                  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Doubted       bool                   `protobuf:"varint,5,opt,name=doubted,proto3" json:"doubted,omitempty"` // the client's latest session had a much higher RTT than this
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -216,6 +217,13 @@ func (x *RTTSample) GetAtMs() int64 {
 	return 0
 }
 
+func (x *RTTSample) GetDoubted() bool {
+	if x != nil {
+		return x.Doubted
+	}
+	return false
+}
+
 var File_mesh_nearest_proto protoreflect.FileDescriptor
 
 const file_mesh_nearest_proto_rawDesc = "" +
@@ -229,12 +237,13 @@ const file_mesh_nearest_proto_rawDesc = "" +
 	"unanswered\x12\x1d\n" +
 	"\n" +
 	"changed_ms\x18\x04 \x01(\x03R\tchangedMs\x12\x19\n" +
-	"\bfirst_ms\x18\x05 \x01(\x03R\afirstMs\"\xb0\x01\n" +
+	"\bfirst_ms\x18\x05 \x01(\x03R\afirstMs\"\xca\x01\n" +
 	"\tRTTSample\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.maille.mesh.RTTSample.KindR\x04kind\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\rR\x06client\x12\x15\n" +
 	"\x06rtt_us\x18\x03 \x01(\rR\x05rttUs\x12\x13\n" +
-	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\".\n" +
+	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x18\n" +
+	"\adoubted\x18\x05 \x01(\bR\adoubted\".\n" +
 	"\x04Kind\x12\f\n" +
 	"\bMEASURED\x10\x00\x12\f\n" +
 	"\bINDIRECT\x10\x01\x12\n" +
