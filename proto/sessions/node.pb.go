@@ -108,6 +108,7 @@ type NodeAnswer struct {
 	Parts          []*Session             `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
 	Samples        []*Sample              `protobuf:"bytes,5,rep,name=samples,proto3" json:"samples,omitempty"`
 	Networks       []*Network             `protobuf:"bytes,6,rep,name=networks,proto3" json:"networks,omitempty"`
+	Incomplete     bool                   `protobuf:"varint,7,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // the node cannot write its latest sessions, or the answer was cut short
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -182,6 +183,13 @@ func (x *NodeAnswer) GetNetworks() []*Network {
 		return x.Networks
 	}
 	return nil
+}
+
+func (x *NodeAnswer) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
 }
 
 // Consecutive samples on disk. Each time_ms is relative to that of the sample before it.
@@ -292,7 +300,7 @@ const file_sessions_node_proto_rawDesc = "" +
 	"\x06search\x18\x02 \x01(\v2\x1c.maille.sessions.ListRequestR\x06search\x12\x12\n" +
 	"\x04sids\x18\x03 \x03(\tR\x04sids\x12\x18\n" +
 	"\asamples\x18\x04 \x01(\bR\asamples\x12<\n" +
-	"\bnetworks\x18\x05 \x01(\v2 .maille.sessions.NetworksRequestR\bnetworks\"\xfe\x01\n" +
+	"\bnetworks\x18\x05 \x01(\v2 .maille.sessions.NetworksRequestR\bnetworks\"\x9e\x02\n" +
 	"\n" +
 	"NodeAnswer\x12\x1a\n" +
 	"\bdisabled\x18\x01 \x01(\bR\bdisabled\x12'\n" +
@@ -300,7 +308,10 @@ const file_sessions_node_proto_rawDesc = "" +
 	"\x04keys\x18\x03 \x03(\fR\x04keys\x12.\n" +
 	"\x05parts\x18\x04 \x03(\v2\x18.maille.sessions.SessionR\x05parts\x121\n" +
 	"\asamples\x18\x05 \x03(\v2\x17.maille.sessions.SampleR\asamples\x124\n" +
-	"\bnetworks\x18\x06 \x03(\v2\x18.maille.sessions.NetworkR\bnetworks\":\n" +
+	"\bnetworks\x18\x06 \x03(\v2\x18.maille.sessions.NetworkR\bnetworks\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\a \x01(\bR\n" +
+	"incomplete\":\n" +
 	"\x05Chunk\x121\n" +
 	"\asamples\x18\x01 \x03(\v2\x17.maille.sessions.SampleR\asamples\"I\n" +
 	"\aErasure\x12#\n" +
