@@ -44,10 +44,10 @@ func (m *Mesh) Verified(node string) bool {
 		slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Name == node })
 }
 
-// OthersServing reports whether any other node accepts new clients.
+// OthersServing reports whether any other node accepts new clients and is reachable for them.
 func (m *Mesh) OthersServing() bool {
 	return slices.ContainsFunc(m.Members().Nodes, func(n view.Node) bool {
-		return n.Name != m.self.Name && n.State == view.Serving && m.Verified(n.Name)
+		return n.Name != m.self.Name && n.State == view.Serving && n.Load.Reach == view.Reachable && m.Verified(n.Name)
 	})
 }
 

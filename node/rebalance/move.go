@@ -81,7 +81,8 @@ func serving(v view.Snapshot, node string) bool {
 func (s *Service) canSend(to string) bool {
 	v := s.mesh.Placement().View()
 	n, _ := v.Node(to)
-	return s.ctx.Err() == nil && serving(v, v.Self) && serving(v, to) && n.Load.Shedding == view.NoShortage && s.mesh.Linked(to)
+	return s.ctx.Err() == nil && serving(v, v.Self) && serving(v, to) && s.mesh.Linked(to) &&
+		n.Load.Shedding == view.NoShortage && n.Load.Reach == view.Reachable
 }
 
 func (s *Service) offer(m policy.Move) (accepted bool) {

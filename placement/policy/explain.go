@@ -12,6 +12,8 @@ type Refusal string
 const (
 	RefusedRegion Refusal = "region not allowed"
 	RefusedAvoid  Refusal = "just failed"
+	// RefusedUnreachable applies only while another node is eligible.
+	RefusedUnreachable Refusal = "clients cannot reach it"
 	// Any other value is the state of a node that is not serving: "draining" or "left".
 )
 

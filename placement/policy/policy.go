@@ -5,7 +5,8 @@
 // Two rules are hard constraints rather than costs: a room is served only in its allowed regions, and nodes that are
 // draining or have left get no participants.
 //
-// Mover decides which meetings leave a node that keeps shedding video.
+// Mover decides which meetings leave a node that keeps shedding video. Reachability and Detour keep clients away
+// from nodes whose media ports they cannot reach.
 package policy
 
 import (
@@ -120,6 +121,7 @@ func Explain(v view.Snapshot, room *meshpb.Room, req Request) []Row {
 		}
 		rows = append(rows, row)
 	}
+	refuseUnreachable(v, rows)
 	penaliseShedding(v, rows)
 	slices.SortFunc(rows, func(a, b Row) int {
 		if a.Eligible() != b.Eligible() {

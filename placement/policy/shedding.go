@@ -33,10 +33,10 @@ func findStrained(v view.Snapshot) (s strained) {
 	return s
 }
 
-// hasCapacity reports whether a node is known to have spare capacity.
+// hasCapacity reports whether a node is known to have spare capacity that clients can reach.
 func (s strained) hasCapacity(n view.Node) bool {
 	l := n.Load
-	return n.State == view.Serving && l.CPUPool != 0 && !s[n.Name] && l.Overload < view.RefusesRooms && !Busy(l, false)
+	return n.State == view.Serving && l.Reach == view.Reachable && l.CPUPool != 0 && !s[n.Name] && l.Overload < view.RefusesRooms && !Busy(l, false)
 }
 
 // relieves reports whether work is better off on to than on the strained node from.
