@@ -23,8 +23,19 @@ func TestJoinWithoutResume(t *testing.T) {
 	}
 }
 
+func TestJoinAgainWithoutMedia(t *testing.T) {
+	for answers, want := range map[string][]string{
+		`[blocked, blocked, join]`:          {"join", "join", "join", "started"},
+		`[blocked, blocked, blocked, join]`: {"join", "join", "join", "failed: media"},
+	} {
+		if diff := cmp.Diff(want, reconnect(t, answers, `end("started")`)); diff != "" {
+			t.Error(diff)
+		}
+	}
+}
+
 // reconnect makes a page lose its connection and returns the actions that it takes. answers lists the nodes' responses
-// in order; null closes the socket.
+// in order; null closes the socket, and blocked is a join whose media times out.
 func reconnect(t *testing.T, answers, loss string) (got []string) {
 	t.Helper()
 	node(t, `
@@ -35,6 +46,7 @@ func reconnect(t *testing.T, answers, loss string) (got []string) {
 		const log = [], real = setTimeout, later = (f) => real(f, 0);
 		const pauses = [300, 1200, 2700]; // delays between reconnect attempts
 		globalThis.setTimeout = (f, ms) => {
+			if (ms === 15000) return later(f); // the media timeout
 			if (!pauses.includes(ms)) return real(f, ms);
 			log.push("wait");
 			return later(f);
@@ -43,7 +55,7 @@ func reconnect(t *testing.T, answers, loss string) (got []string) {
 		Object.defineProperty(globalThis, "navigator", { value: { onLine: true } });
 		globalThis.fetch = () => Promise.reject(new Error("away"));
 		globalThis.RTCPeerConnection = class {
-			connectionState = "connected";
+			connectionState = last.blocked ? "connecting" : "connected";
 			createDataChannel() { return {}; }
 			createOffer() { return { sdp: "" }; }
 			setLocalDescription() {}
@@ -51,6 +63,7 @@ func reconnect(t *testing.T, answers, loss string) (got []string) {
 			close() {}
 		};
 		const join = { join: { participant: { sid: "PA_1", identity: "ada" } } }, away = { leave: { reason: 3, action: Action.RECONNECT } };
+		const blocked = { ...join };
 		const answers = `+answers+`;
 		globalThis.WebSocket = class {
 			static OPEN = 1;
@@ -61,6 +74,7 @@ func reconnect(t *testing.T, answers, loss string) (got []string) {
 				later(() => {
 					this.onopen();
 					const first = answers.shift();
+					this.blocked = first === blocked;
 					if (first) this.say(first);
 					else this.onclose();
 				});
@@ -74,14 +88,14 @@ func reconnect(t *testing.T, answers, loss string) (got []string) {
 			process.exit();
 		};
 		let times = 0;
-		const session = new Session({ bases: ["http://paris"], regions: [], token: "", region: "", on: {
+		const session = new Session({ bases: ["http://paris"], regions: Array(4).fill({ url: "http://paris" }), token: "", region: "", on: {
 			state: (name, why) => {
 				if (name === "ended") end("ended: " + why.kind);
 				if (name === "connected" && ++times === 2) end("goes on");
 			},
 			change() {}, media() {}, came() {}, measured() {},
 		} });
-		await session.start();
+		await session.start().catch((err) => end("failed: " + err.kind));
 		`+loss+`;`, nil, &got)
 	return got
 }

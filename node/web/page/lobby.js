@@ -1,6 +1,6 @@
 // The form before the meeting: name, room, devices and region.
 import { millis, t } from "./i18n.js";
-import { list, measure } from "./regions.js";
+import { byRegion, list, probe } from "./regions.js";
 import { capital, memory } from "./names.js";
 import { Preview } from "./preview.js";
 
@@ -8,6 +8,7 @@ const $ = (id) => document.getElementById(id);
 
 export class Lobby {
   constructor({ wish, needsToken, onJoin }) {
+    this.nodes = [];
     this.regions = [];
     this.wanted = wish.region;
     this.onJoin = onJoin;
@@ -69,7 +70,7 @@ export class Lobby {
     this.busy(true);
     const chosen = this.chosen();
     return this.onJoin({
-      name, room, token, microphone, camera, regions: this.regions, tracks: this.preview.take(),
+      name, room, token, microphone, camera, regions: this.nodes, tracks: this.preview.take(),
       url: chosen && chosen.url, region: chosen ? chosen.region : this.wanted,
     });
   }
@@ -81,7 +82,8 @@ export class Lobby {
 
   // measure lists the regions, and adds the round-trip time of each when it is known.
   async measure() {
-    this.regions = await list();
+    this.nodes = await list();
+    this.regions = byRegion(this.nodes);
     const box = $("region-list");
     box.replaceChildren(...this.regions.map((r, i) => {
       const label = document.createElement("label");
@@ -92,7 +94,7 @@ export class Lobby {
       place.textContent = capital(r.region);
       const detail = document.createElement("span");
       detail.className = "detail";
-      Object.assign(r, { radio, detail, rtt: NaN });
+      Object.assign(r, { radio, detail });
       describe(r, t("measuring"));
       label.append(radio, place, detail);
       return label;
@@ -104,7 +106,7 @@ export class Lobby {
       this.touched = true;
     }
     await Promise.all(this.regions.map(async (r) => {
-      r.rtt = await measure(r.url);
+      await probe(r);
       this.draw(r);
       this.prefer();
     }));
@@ -127,7 +129,7 @@ export class Lobby {
   }
 }
 
-// describe returns the text for a node: its name, if that differs from the region, and its round trip.
+// describe sets the text next to a region's name.
 function describe(r, ...facts) {
-  r.detail.textContent = [r.node === r.region ? "" : r.node, ...facts].filter(Boolean).join(" · ");
+  r.detail.textContent = facts.filter(Boolean).join(" · ");
 }

@@ -12,6 +12,7 @@ import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
+const MEDIA_ATTEMPT_LIMIT = 3; // nodes to try before the user is told that the network blocks media
 const GRACE = 3000; // ms that a peer connection may be disconnected before we act
 const DELAYS = [0, 300, 1200, 2700, 4800, 7000, 7000, 7000, 7000, 7000]; // ms before each attempt to come back
 
@@ -38,10 +39,12 @@ export class Session {
 
   send(request) { if (this.socket) this.socket.send(request); }
 
-  // start joins through the first node that answers. It throws Refused.
+  // start joins through the first node that answers. It throws Refused. If the media does not connect, it joins
+  // again, and the server chooses another media node.
   async start() {
     this.on.state("connecting");
-    for (let left = this.bases.length; ; left--) {
+    let left = this.bases.length, mediaAttempts = Math.min(this.regions.length, MEDIA_ATTEMPT_LIMIT);
+    for (;;) {
       try {
         await this.join();
         this.begun = true;
@@ -49,8 +52,10 @@ export class Session {
         this.on.state("connected");
         return;
       } catch (err) {
+        if (err.kind === "media") this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
         this.dropLine();
-        if (left <= 1 || !this.elsewhere(err)) throw err;
+        const retry = err.kind === "media" ? --mediaAttempts > 0 : --left > 0 && this.elsewhere(err);
+        if (!retry) throw err;
       }
     }
   }
