@@ -34,10 +34,16 @@ type pathFromClient struct {
 func (r *reader) measure(now int64, n int, queue float64) {
 	peer := r.pub.peer
 	c := &peer.inbound
+	peer.readings.uplinkBytes.Add(uint64(n + transportOverhead))
 	if !c.estimate.Packet(now, n+transportOverhead, r.pub.track.Kind() == relay.Audio, queue) {
 		return
 	}
 	c.queue.Store(c.estimate.Queue())
+	var congested int64
+	if c.estimate.Queue() > 0 || c.estimate.Limit() > 0 {
+		congested = 1
+	}
+	peer.readings.uplinkCongested.add(congested, 1)
 	if c.estimate.TakeProbe() {
 		peer.post(peer.requestProbe)
 	}

@@ -19,6 +19,9 @@ type activeState struct {
 	reported int64         // when the last sender report was sent
 	reports  [4]sentReport // the most recent sender reports
 	reportAt int
+
+	gapUntil      int64 // until when the client's feedback may concern packets that were lost upstream
+	nacksAnswered int64 // since the last receiver report
 }
 
 // state returns the active state, and allocates it when an idle subscriber starts to send. The caller holds mu.

@@ -30,6 +30,7 @@ type gapList struct {
 	list    []request // oldest first
 	rtt     int64     // time from request to retransmission in nanoseconds; 0 if unknown
 	broken  bool      // a packet was abandoned since the last keyframe
+	usesRTX bool      // retransmissions arrive on a separate stream
 }
 
 // request is a retransmission request for one missing packet.
@@ -80,6 +81,24 @@ func (g *gapList) Seen(seq uint16, now int64) (opened bool) {
 		}
 	}
 	return opened
+}
+
+// maxDropout is the largest jump in sequence numbers that counts as loss (RFC 3550 appendix A.1).
+const maxDropout = 3000
+
+// Count returns what a packet adds to the numbers of lost and expected packets. A reordered packet takes back its loss,
+// but a retransmission does not. Call it before Seen.
+func (g *gapList) Count(seq uint16, rtx bool) (lost, expected int64) {
+	g.usesRTX = g.usesRTX || rtx
+	switch ahead := int64(int16(seq - g.newest)); {
+	case !g.started || ahead > maxDropout:
+		return 0, 1
+	case ahead > 0:
+		return ahead - 1, ahead
+	case !rtx && slices.ContainsFunc(g.list, func(r request) bool { return r.seq == seq && (r.tries == 0 || g.usesRTX) }):
+		return -1, 0
+	}
+	return 0, 0
 }
 
 // Retransmitted updates the RTT estimate. Call it before Seen. The retransmission may be the response to a later

@@ -39,6 +39,7 @@ type Peer struct {
 	bySSRC    ssrcIndex
 	awake     awakeList
 	traffic   [2]trafficCounters // by relay.Kind
+	readings  readings
 
 	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
 

@@ -71,6 +71,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 		if retransmitted && !congested {
 			r.gaps.Retransmitted(p.Seq, now)
 		}
+		r.pub.peer.readings.uplinkLoss.add(r.gaps.Count(p.Seq, retransmitted))
 		opened = r.gaps.Seen(p.Seq, now)
 		if opened && r.gaps.Distant() && r.repeatsNacks() {
 			wait = 0

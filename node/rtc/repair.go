@@ -51,6 +51,7 @@ func (s *Subscriber) answerNacks(now int64, seqs []uint16) {
 			encoding, origin, ok := s.out.numbers.Origin(seq)
 			if ok && !s.ended && !(congested && s.outdated(seq)) && !s.state().recentlySent.Crossing(seq, now, s.report.RTT) {
 				if p := s.track.Lookup(encoding, origin); p != nil {
+					s.state().nacksAnswered++
 					s.resend(b, seq, p, copies, now)
 					p.Release()
 				} else {

@@ -198,6 +198,9 @@ func (s *Subscriber) feedback(f *streamFeedback) {
 	if f.reported {
 		before, latest := s.storeReport(&f.report, now)
 		s.peer.reportedLoss(s, b, before, latest)
+		if latest.RTT > 0 {
+			s.peer.transport.meter.add(latest.RTT, now)
+		}
 	}
 	if f.remb > 0 {
 		s.peer.reportedEstimate(b, f.remb/8)
@@ -218,6 +221,7 @@ func (s *Subscriber) storeReport(r *rtcp.ReceptionReport, now int64) (before, la
 	before = s.report
 	s.report = ReceiverReport{Fraction: r.FractionLost, Highest: r.LastSequenceNumber, RTT: s.roundTrip(now, r.LastSenderReport, r.Delay), At: now}
 	s.endPlayoutDelay()
+	s.countReport(before, s.report)
 	return before, s.report
 }
 

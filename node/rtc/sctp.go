@@ -54,13 +54,17 @@ func (c *sctpConn) Read(b []byte) (int, error) {
 	}
 }
 
-// inspect reports whether an authenticated packet from the client is within the budget.
+// inspect reports whether an authenticated packet from the client is meant for pion and within the budget.
 func (c *sctpConn) inspect(b []byte) bool {
 	t, p := c.transport, c.transport.peer
 	t.records.endHandshake() // application data proves that the client has received the last flight
 	now := p.engine.now()
 	if on, known := t.source.get(now); known {
 		t.ice.Used(on, now)
+	}
+	if rtt, ok := t.heartbeats.acknowledged(b, now); ok {
+		t.meter.add(rtt, 0)
+		return false
 	}
 	var v budget.Verdict
 	locked(&t.budget.mu, func() { v = t.budget.sctp.In(b, now) })
@@ -77,6 +81,7 @@ func (c *sctpConn) inspect(b []byte) bool {
 func (c *sctpConn) Write(b []byte) (int, error) {
 	t := c.transport
 	t.peer.do(func() {
+		t.heartbeats.sent(b)
 		t.budget.mu.Lock()
 		defer t.budget.mu.Unlock()
 		if !t.budget.sctp.Idle() {
@@ -122,6 +127,7 @@ func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 		own = append(own, stream)
 		p.useChannel(c.channel, dc)
 	}
+	locked(&t.heartbeats.mu, func() { t.heartbeats.conn = conn })
 	for {
 		stream, err := association.AcceptStream()
 		if err != nil {

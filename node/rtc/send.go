@@ -123,9 +123,13 @@ func (s *Subscriber) Push(p *relay.Packet) {
 // noteSent records a sent packet. A late packet may be one that the client has NACKed. The caller holds mu.
 func (s *Subscriber) noteSent(p *relay.Packet, o rewrite.Out) {
 	if seq := relay.ExtendSeq(s.newest, o.Seq); seq > s.newest {
+		if skipped := seq - s.newest - 1; skipped > 0 && s.newest != 0 {
+			s.noteGap(skipped, p.Arrived)
+		}
 		s.newest = seq
 		return
 	}
+	s.noteGap(-1, p.Arrived)
 	s.state().playout.Repaired(p.Arrived, o.Timestamp)
 	s.state().recentlySent.Add(o.Seq, p.Arrived)
 	s.state().pending.Came(p.Encoding, p.Seq)

@@ -35,6 +35,9 @@ type transport struct {
 	hasData chan struct{}      // closed once a data section has been negotiated
 	running sync.WaitGroup     // the goroutine of run
 
+	meter      pathMeter
+	heartbeats heartbeats
+
 	// The following fields are guarded by Peer.exchange.
 	origin sdp.Origin
 	remote sdp.Transport // from the client's latest description
@@ -196,6 +199,7 @@ func (t *transport) route() {
 		media.SetRoute(rtpio.Route{Over: nowhere{}})
 	}
 	t.routed = path
+	t.notePath(path)
 }
 
 // nowhere is the route of a client whose consent has expired.
@@ -210,6 +214,9 @@ func (p *Peer) Silence() { p.transport.silent.Store(true) }
 func (t *transport) sendDTLS(b []byte) {
 	if t.silent.Load() {
 		return
+	}
+	if b[0] == typeHandshake {
+		t.meter.sentHandshake(b, t.peer.engine.now())
 	}
 	t.ice.Write(b)
 	t.peer.jobs.repeat.RunAt(t.repeats.sent(b, t.peer.engine.now()))

@@ -116,7 +116,7 @@ func (s *Server) hasFamily(ipv6 bool) bool {
 // open opens a path for the given address family. It returns nil if too many paths are open.
 func (a *allocation) open(ipv6 bool) *path {
 	p := new(path)
-	p.RelayedPath = a.client.port.server.cfg.Media.OpenPath(ipv6, func(b []byte) { a.toClient(p, b) })
+	p.RelayedPath = a.client.port.server.cfg.Media.OpenPath(a.client.remote, ipv6, func(b []byte) { a.toClient(p, b) })
 	if p.RelayedPath == nil {
 		a.client.port.server.count.refuse(capacity)
 		return nil

@@ -16,6 +16,7 @@ import (
 // client is a TURN client, identified by its UDP address or its connection.
 type client struct {
 	port   *port
+	remote netip.Addr
 	addr   netip.AddrPort // the remote address, unless assignAddress replaces it
 	net    net.Addr       // the same address as a net.Addr, for pion/turn
 	unit   *fault.Unit    // a panic disconnects the client
@@ -28,7 +29,7 @@ type client struct {
 }
 
 func (p *port) newClient(addr net.Addr) *client {
-	c := &client{port: p, addr: addrPort(addr), net: addr}
+	c := &client{port: p, remote: addrPort(addr).Addr(), addr: addrPort(addr), net: addr}
 	c.unit = p.server.cfg.Faults.Unit(fault.Session, c.disconnect, "transport", p.name, "remote", addr)
 	return c
 }

@@ -52,6 +52,8 @@ type Sender struct {
 	reportDue        int64 // when the wait for a report started; 0 if none is expected
 	sent             uint64
 	unansweredProbes int // consecutive probes in which no packet was received
+
+	lost, reported int64 // see TakeLoss
 }
 
 // NewSender returns an estimator for a new path.
@@ -77,6 +79,9 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 					s.run.add(p)
 				}
 				s.probe.onLost(p)
+				if !p.Probe {
+					s.lost, s.reported = s.lost+1, s.reported+1
+				}
 			}
 			continue
 		}
@@ -84,8 +89,13 @@ func (s *Sender) Feedback(now int64, b []byte) error {
 		if !ok {
 			continue
 		}
-		if p.Probe {
+		switch {
+		case p.Probe:
 			s.unansweredProbes = 0
+		case p.Lost:
+			s.lost--
+		default:
+			s.reported++
 		}
 		if s.countsForLoss(p) {
 			s.loss.onReceived(p.Lost, s.run.end(p))
@@ -235,4 +245,11 @@ func (s *Sender) Loss() float64 {
 		return s.blind.loss.share
 	}
 	return s.loss.share
+}
+
+// TakeLoss returns how many packets TWCC feedback has covered since the last call, excluding probes, and how many of
+// them were lost. lost is negative if packets that an earlier call counted have arrived late.
+func (s *Sender) TakeLoss() (lost, total int64) {
+	lost, total, s.lost, s.reported = s.lost, s.reported, 0, 0
+	return lost, total
 }

@@ -116,12 +116,13 @@ func (s *Session) Stats() Stats {
 		})
 	}
 	for _, u := range s.incoming.all() {
-		st.Streams = append(st.Streams, u.stats())
+		st.Streams = append(st.Streams, u.Stats())
 	}
 	return st
 }
 
-func (u *Upstream) stats() StreamStats {
+// Stats returns the counters of the incoming track.
+func (u *Upstream) Stats() StreamStats {
 	u.mu.Lock()
 	layers := u.layers
 	u.mu.Unlock()

@@ -23,6 +23,7 @@ func IsRelayed(a netip.Addr) bool { return a == dummy4 || a == dummy6 }
 type RelayedPath struct {
 	server *Server
 	from   netip.AddrPort
+	client netip.Addr
 	send   func(b []byte)
 }
 
@@ -36,7 +37,7 @@ type relayedPaths struct {
 // OpenPath opens a path from a relayed client to an IPv4 or IPv6 address of the node. It returns nil if too many paths
 // are open. Datagrams for the client are passed to send, which may be called from any goroutine and must not block or
 // retain b.
-func (s *Server) OpenPath(ipv6 bool, send func(b []byte)) *RelayedPath {
+func (s *Server) OpenPath(client netip.Addr, ipv6 bool, send func(b []byte)) *RelayedPath {
 	r, ip := &s.relayed, dummy4
 	if ipv6 {
 		ip = dummy6
@@ -50,7 +51,7 @@ func (s *Server) OpenPath(ipv6 bool, send func(b []byte)) *RelayedPath {
 		r.last += 2 // some TURN clients request an even port
 		at := netip.AddrPortFrom(ip, r.last)
 		if r.last != 0 && r.byAddr[at] == nil {
-			p := &RelayedPath{server: s, from: at, send: send}
+			p := &RelayedPath{server: s, from: at, client: client, send: send}
 			r.byAddr[at] = p
 			return p
 		}
@@ -91,4 +92,12 @@ func (s *Server) pathTo(a netip.AddrPort) (*RelayedPath, bool) {
 	s.relayed.mu.RLock()
 	defer s.relayed.mu.RUnlock()
 	return s.relayed.byAddr[a], true
+}
+
+// RelayedClient returns the real address of the client that a dummy address identifies, or the zero Addr.
+func (s *Server) RelayedClient(dummy netip.AddrPort) netip.Addr {
+	if p, _ := s.pathTo(dummy); p != nil {
+		return p.client
+	}
+	return netip.Addr{}
 }

@@ -17,8 +17,8 @@ func TestRelayedClient(t *testing.T) {
 		c := newCall(t)
 		c.addTakers(1)
 		var sent atomic.Int32
-		p := c.server.OpenPath(false, func([]byte) { sent.Add(1) })
-		if other := c.server.OpenPath(false, nil); other.from == p.from {
+		p := c.server.OpenPath(netip.Addr{}, false, func([]byte) { sent.Add(1) })
+		if other := c.server.OpenPath(netip.Addr{}, false, nil); other.from == p.from {
 			t.Error("two paths have the same address")
 		}
 		c.client.SetRoute(Route{To: p.from})
