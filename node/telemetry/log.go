@@ -2,9 +2,11 @@ package telemetry
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"reflect"
 )
 
 // NewLogger returns a logger that writes to f, as text if f is a terminal and as JSON otherwise.
@@ -19,7 +21,21 @@ func handler(w io.Writer, terminal bool, level slog.Leveler) slog.Handler {
 	if terminal {
 		return slog.NewTextHandler(w, o)
 	}
+	o.ReplaceAttr = nameEnum
 	return slog.NewJSONHandler(w, o)
+}
+
+// nameEnum replaces the number of an enumeration value with its name, which only the text handler does by itself.
+func nameEnum(_ []string, a slog.Attr) slog.Attr {
+	if a.Value.Kind() != slog.KindAny {
+		return a
+	}
+	if named, ok := a.Value.Any().(fmt.Stringer); ok {
+		if v := reflect.ValueOf(named); v.CanInt() || v.CanUint() {
+			return slog.String(a.Key, named.String())
+		}
+	}
+	return a
 }
 
 // Calm returns a handler that demotes warnings to info level whenever the leaving function returns true, because broken
