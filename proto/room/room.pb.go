@@ -1333,6 +1333,7 @@ func (x *Levels) GetLevels() []*livekit.SpeakerInfo {
 type Qualities struct {
 	state         protoimpl.MessageState           `protogen:"open.v1"`
 	Qualities     []*livekit.ConnectionQualityInfo `protobuf:"bytes,1,rep,name=qualities,proto3" json:"qualities,omitempty"`
+	Health        *Health                          `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1374,6 +1375,295 @@ func (x *Qualities) GetQualities() []*livekit.ConnectionQualityInfo {
 	return nil
 }
 
+func (x *Qualities) GetHealth() *Health {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+// What degraded the room's media on the sending node since its previous message. It omits what is healthy.
+type Health struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Node          *NodeHealth              `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Uplinks       map[string]*UplinkHealth `protobuf:"bytes,2,rep,name=uplinks,proto3" json:"uplinks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by identity
+	Links         []*LinkHealth            `protobuf:"bytes,3,rep,name=links,proto3" json:"links,omitempty"`                                                                               // incoming
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Health) Reset() {
+	*x = Health{}
+	mi := &file_room_room_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Health) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Health) ProtoMessage() {}
+
+func (x *Health) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Health.ProtoReflect.Descriptor instead.
+func (*Health) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Health) GetNode() *NodeHealth {
+	if x != nil {
+		return x.Node
+	}
+	return nil
+}
+
+func (x *Health) GetUplinks() map[string]*UplinkHealth {
+	if x != nil {
+		return x.Uplinks
+	}
+	return nil
+}
+
+func (x *Health) GetLinks() []*LinkHealth {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
+// The measurements in the next three messages are those of maille.sessions.Sample.
+type NodeHealth struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	ShedLevel     uint32                 `protobuf:"varint,2,opt,name=shed_level,json=shedLevel,proto3" json:"shed_level,omitempty"`
+	StallMs       uint32                 `protobuf:"varint,3,opt,name=stall_ms,json=stallMs,proto3" json:"stall_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeHealth) Reset() {
+	*x = NodeHealth{}
+	mi := &file_room_room_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeHealth) ProtoMessage() {}
+
+func (x *NodeHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeHealth.ProtoReflect.Descriptor instead.
+func (*NodeHealth) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *NodeHealth) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeHealth) GetShedLevel() uint32 {
+	if x != nil {
+		return x.ShedLevel
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetStallMs() uint32 {
+	if x != nil {
+		return x.StallMs
+	}
+	return 0
+}
+
+type UplinkHealth struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	LossPermille     uint32                 `protobuf:"varint,1,opt,name=loss_permille,json=lossPermille,proto3" json:"loss_permille,omitempty"`
+	CongestedPercent uint32                 `protobuf:"varint,2,opt,name=congested_percent,json=congestedPercent,proto3" json:"congested_percent,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *UplinkHealth) Reset() {
+	*x = UplinkHealth{}
+	mi := &file_room_room_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UplinkHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UplinkHealth) ProtoMessage() {}
+
+func (x *UplinkHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UplinkHealth.ProtoReflect.Descriptor instead.
+func (*UplinkHealth) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UplinkHealth) GetLossPermille() uint32 {
+	if x != nil {
+		return x.LossPermille
+	}
+	return 0
+}
+
+func (x *UplinkHealth) GetCongestedPercent() uint32 {
+	if x != nil {
+		return x.CongestedPercent
+	}
+	return 0
+}
+
+type LinkHealth struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	From             string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	FromRegion       string                 `protobuf:"bytes,2,opt,name=from_region,json=fromRegion,proto3" json:"from_region,omitempty"`
+	To               string                 `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	ToRegion         string                 `protobuf:"bytes,4,opt,name=to_region,json=toRegion,proto3" json:"to_region,omitempty"`
+	RttMs            uint32                 `protobuf:"varint,5,opt,name=rtt_ms,json=rttMs,proto3" json:"rtt_ms,omitempty"`
+	LossPermille     uint32                 `protobuf:"varint,6,opt,name=loss_permille,json=lossPermille,proto3" json:"loss_permille,omitempty"`
+	RepairedPermille uint32                 `protobuf:"varint,7,opt,name=repaired_permille,json=repairedPermille,proto3" json:"repaired_permille,omitempty"`
+	ShedPermille     uint32                 `protobuf:"varint,8,opt,name=shed_permille,json=shedPermille,proto3" json:"shed_permille,omitempty"`
+	Down             bool                   `protobuf:"varint,9,opt,name=down,proto3" json:"down,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *LinkHealth) Reset() {
+	*x = LinkHealth{}
+	mi := &file_room_room_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkHealth) ProtoMessage() {}
+
+func (x *LinkHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_room_room_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkHealth.ProtoReflect.Descriptor instead.
+func (*LinkHealth) Descriptor() ([]byte, []int) {
+	return file_room_room_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *LinkHealth) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *LinkHealth) GetFromRegion() string {
+	if x != nil {
+		return x.FromRegion
+	}
+	return ""
+}
+
+func (x *LinkHealth) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *LinkHealth) GetToRegion() string {
+	if x != nil {
+		return x.ToRegion
+	}
+	return ""
+}
+
+func (x *LinkHealth) GetRttMs() uint32 {
+	if x != nil {
+		return x.RttMs
+	}
+	return 0
+}
+
+func (x *LinkHealth) GetLossPermille() uint32 {
+	if x != nil {
+		return x.LossPermille
+	}
+	return 0
+}
+
+func (x *LinkHealth) GetRepairedPermille() uint32 {
+	if x != nil {
+		return x.RepairedPermille
+	}
+	return 0
+}
+
+func (x *LinkHealth) GetShedPermille() uint32 {
+	if x != nil {
+		return x.ShedPermille
+	}
+	return 0
+}
+
+func (x *LinkHealth) GetDown() bool {
+	if x != nil {
+		return x.Down
+	}
+	return false
+}
+
 // A command for the node that serves a participant.
 type Order struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1388,7 +1678,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_room_room_proto_msgTypes[14]
+	mi := &file_room_room_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1690,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[14]
+	mi := &file_room_room_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1703,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{14}
+	return file_room_room_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Order) GetIdentity() string {
@@ -1445,7 +1735,7 @@ type Bye struct {
 
 func (x *Bye) Reset() {
 	*x = Bye{}
-	mi := &file_room_room_proto_msgTypes[15]
+	mi := &file_room_room_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1747,7 @@ func (x *Bye) String() string {
 func (*Bye) ProtoMessage() {}
 
 func (x *Bye) ProtoReflect() protoreflect.Message {
-	mi := &file_room_room_proto_msgTypes[15]
+	mi := &file_room_room_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1760,7 @@ func (x *Bye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bye.ProtoReflect.Descriptor instead.
 func (*Bye) Descriptor() ([]byte, []int) {
-	return file_room_room_proto_rawDescGZIP(), []int{15}
+	return file_room_room_proto_rawDescGZIP(), []int{19}
 }
 
 var File_room_room_proto protoreflect.FileDescriptor
@@ -1585,9 +1875,38 @@ const file_room_room_proto_rawDesc = "" +
 	"\fcan_stand_by\x18\x01 \x01(\bR\n" +
 	"canStandBy\"6\n" +
 	"\x06Levels\x12,\n" +
-	"\x06levels\x18\x01 \x03(\v2\x14.livekit.SpeakerInfoR\x06levels\"I\n" +
+	"\x06levels\x18\x01 \x03(\v2\x14.livekit.SpeakerInfoR\x06levels\"v\n" +
 	"\tQualities\x12<\n" +
-	"\tqualities\x18\x01 \x03(\v2\x1e.livekit.ConnectionQualityInfoR\tqualities\"\x87\x01\n" +
+	"\tqualities\x18\x01 \x03(\v2\x1e.livekit.ConnectionQualityInfoR\tqualities\x12+\n" +
+	"\x06health\x18\x02 \x01(\v2\x13.maille.room.HealthR\x06health\"\xf7\x01\n" +
+	"\x06Health\x12+\n" +
+	"\x04node\x18\x01 \x01(\v2\x17.maille.room.NodeHealthR\x04node\x12:\n" +
+	"\auplinks\x18\x02 \x03(\v2 .maille.room.Health.UplinksEntryR\auplinks\x12-\n" +
+	"\x05links\x18\x03 \x03(\v2\x17.maille.room.LinkHealthR\x05links\x1aU\n" +
+	"\fUplinksEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.maille.room.UplinkHealthR\x05value:\x028\x01\"Z\n" +
+	"\n" +
+	"NodeHealth\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
+	"\n" +
+	"shed_level\x18\x02 \x01(\rR\tshedLevel\x12\x19\n" +
+	"\bstall_ms\x18\x03 \x01(\rR\astallMs\"`\n" +
+	"\fUplinkHealth\x12#\n" +
+	"\rloss_permille\x18\x01 \x01(\rR\flossPermille\x12+\n" +
+	"\x11congested_percent\x18\x02 \x01(\rR\x10congestedPercent\"\x90\x02\n" +
+	"\n" +
+	"LinkHealth\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x1f\n" +
+	"\vfrom_region\x18\x02 \x01(\tR\n" +
+	"fromRegion\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\x12\x1b\n" +
+	"\tto_region\x18\x04 \x01(\tR\btoRegion\x12\x15\n" +
+	"\x06rtt_ms\x18\x05 \x01(\rR\x05rttMs\x12#\n" +
+	"\rloss_permille\x18\x06 \x01(\rR\flossPermille\x12+\n" +
+	"\x11repaired_permille\x18\a \x01(\rR\x10repairedPermille\x12#\n" +
+	"\rshed_permille\x18\b \x01(\rR\fshedPermille\x12\x12\n" +
+	"\x04down\x18\t \x01(\bR\x04down\"\x87\x01\n" +
 	"\x05Order\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x16\n" +
 	"\x06remove\x18\x05 \x01(\bR\x06remove\x12\x1f\n" +
@@ -1608,7 +1927,7 @@ func file_room_room_proto_rawDescGZIP() []byte {
 }
 
 var file_room_room_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_room_room_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_room_room_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_room_room_proto_goTypes = []any{
 	(Change_Field)(0),                      // 0: maille.room.Change.Field
 	(*RoomMessage)(nil),                    // 1: maille.room.RoomMessage
@@ -1625,62 +1944,72 @@ var file_room_room_proto_goTypes = []any{
 	(*NotServed)(nil),                      // 12: maille.room.NotServed
 	(*Levels)(nil),                         // 13: maille.room.Levels
 	(*Qualities)(nil),                      // 14: maille.room.Qualities
-	(*Order)(nil),                          // 15: maille.room.Order
-	(*Bye)(nil),                            // 16: maille.room.Bye
-	(*Data)(nil),                           // 17: maille.room.Data
-	(*Parcel)(nil),                         // 18: maille.room.Parcel
-	(*ParcelAck)(nil),                      // 19: maille.room.ParcelAck
-	(*Forward)(nil),                        // 20: maille.room.Forward
-	(*DataDemand)(nil),                     // 21: maille.room.DataDemand
-	(*TrackData)(nil),                      // 22: maille.room.TrackData
-	(*BlobRequest)(nil),                    // 23: maille.room.BlobRequest
-	(*BlobAnswer)(nil),                     // 24: maille.room.BlobAnswer
-	(*DataSync)(nil),                       // 25: maille.room.DataSync
-	(*livekit.ParticipantInfo)(nil),        // 26: livekit.ParticipantInfo
-	(*livekit.SubscriptionPermission)(nil), // 27: livekit.SubscriptionPermission
-	(livekit.DisconnectReason)(0),          // 28: livekit.DisconnectReason
-	(*livekit.SpeakerInfo)(nil),            // 29: livekit.SpeakerInfo
-	(*livekit.ConnectionQualityInfo)(nil),  // 30: livekit.ConnectionQualityInfo
+	(*Health)(nil),                         // 15: maille.room.Health
+	(*NodeHealth)(nil),                     // 16: maille.room.NodeHealth
+	(*UplinkHealth)(nil),                   // 17: maille.room.UplinkHealth
+	(*LinkHealth)(nil),                     // 18: maille.room.LinkHealth
+	(*Order)(nil),                          // 19: maille.room.Order
+	(*Bye)(nil),                            // 20: maille.room.Bye
+	nil,                                    // 21: maille.room.Health.UplinksEntry
+	(*Data)(nil),                           // 22: maille.room.Data
+	(*Parcel)(nil),                         // 23: maille.room.Parcel
+	(*ParcelAck)(nil),                      // 24: maille.room.ParcelAck
+	(*Forward)(nil),                        // 25: maille.room.Forward
+	(*DataDemand)(nil),                     // 26: maille.room.DataDemand
+	(*TrackData)(nil),                      // 27: maille.room.TrackData
+	(*BlobRequest)(nil),                    // 28: maille.room.BlobRequest
+	(*BlobAnswer)(nil),                     // 29: maille.room.BlobAnswer
+	(*DataSync)(nil),                       // 30: maille.room.DataSync
+	(*livekit.ParticipantInfo)(nil),        // 31: livekit.ParticipantInfo
+	(*livekit.SubscriptionPermission)(nil), // 32: livekit.SubscriptionPermission
+	(livekit.DisconnectReason)(0),          // 33: livekit.DisconnectReason
+	(*livekit.SpeakerInfo)(nil),            // 34: livekit.SpeakerInfo
+	(*livekit.ConnectionQualityInfo)(nil),  // 35: livekit.ConnectionQualityInfo
 }
 var file_room_room_proto_depIdxs = []int32{
 	2,  // 0: maille.room.RoomMessage.snapshot:type_name -> maille.room.Roster
 	2,  // 1: maille.room.RoomMessage.delta:type_name -> maille.room.Roster
 	10, // 2: maille.room.RoomMessage.digest:type_name -> maille.room.Digest
 	11, // 3: maille.room.RoomMessage.want:type_name -> maille.room.SnapshotRequest
-	17, // 4: maille.room.RoomMessage.data:type_name -> maille.room.Data
+	22, // 4: maille.room.RoomMessage.data:type_name -> maille.room.Data
 	13, // 5: maille.room.RoomMessage.levels:type_name -> maille.room.Levels
 	14, // 6: maille.room.RoomMessage.qualities:type_name -> maille.room.Qualities
-	15, // 7: maille.room.RoomMessage.order:type_name -> maille.room.Order
-	16, // 8: maille.room.RoomMessage.bye:type_name -> maille.room.Bye
+	19, // 7: maille.room.RoomMessage.order:type_name -> maille.room.Order
+	20, // 8: maille.room.RoomMessage.bye:type_name -> maille.room.Bye
 	12, // 9: maille.room.RoomMessage.not_served:type_name -> maille.room.NotServed
 	7,  // 10: maille.room.RoomMessage.confirm:type_name -> maille.room.Confirm
 	8,  // 11: maille.room.RoomMessage.confirmed:type_name -> maille.room.Confirmed
-	18, // 12: maille.room.RoomMessage.parcel:type_name -> maille.room.Parcel
-	19, // 13: maille.room.RoomMessage.parcel_ack:type_name -> maille.room.ParcelAck
-	20, // 14: maille.room.RoomMessage.forward:type_name -> maille.room.Forward
-	21, // 15: maille.room.RoomMessage.data_demand:type_name -> maille.room.DataDemand
-	22, // 16: maille.room.RoomMessage.track_data:type_name -> maille.room.TrackData
-	23, // 17: maille.room.RoomMessage.blob_request:type_name -> maille.room.BlobRequest
-	24, // 18: maille.room.RoomMessage.blob_answer:type_name -> maille.room.BlobAnswer
-	25, // 19: maille.room.RoomMessage.data_sync:type_name -> maille.room.DataSync
+	23, // 12: maille.room.RoomMessage.parcel:type_name -> maille.room.Parcel
+	24, // 13: maille.room.RoomMessage.parcel_ack:type_name -> maille.room.ParcelAck
+	25, // 14: maille.room.RoomMessage.forward:type_name -> maille.room.Forward
+	26, // 15: maille.room.RoomMessage.data_demand:type_name -> maille.room.DataDemand
+	27, // 16: maille.room.RoomMessage.track_data:type_name -> maille.room.TrackData
+	28, // 17: maille.room.RoomMessage.blob_request:type_name -> maille.room.BlobRequest
+	29, // 18: maille.room.RoomMessage.blob_answer:type_name -> maille.room.BlobAnswer
+	30, // 19: maille.room.RoomMessage.data_sync:type_name -> maille.room.DataSync
 	3,  // 20: maille.room.Roster.members:type_name -> maille.room.Member
 	6,  // 21: maille.room.Roster.tombstones:type_name -> maille.room.Tombstone
-	26, // 22: maille.room.Member.info:type_name -> livekit.ParticipantInfo
+	31, // 22: maille.room.Member.info:type_name -> livekit.ParticipantInfo
 	9,  // 23: maille.room.Member.tracks:type_name -> maille.room.TrackFacts
-	27, // 24: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
+	32, // 24: maille.room.Member.permission:type_name -> livekit.SubscriptionPermission
 	4,  // 25: maille.room.Member.history:type_name -> maille.room.History
 	5,  // 26: maille.room.History.changes:type_name -> maille.room.Change
 	0,  // 27: maille.room.Change.field:type_name -> maille.room.Change.Field
 	3,  // 28: maille.room.Tombstone.member:type_name -> maille.room.Member
-	28, // 29: maille.room.Tombstone.reason:type_name -> livekit.DisconnectReason
+	33, // 29: maille.room.Tombstone.reason:type_name -> livekit.DisconnectReason
 	6,  // 30: maille.room.Confirmed.superseding:type_name -> maille.room.Tombstone
-	29, // 31: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
-	30, // 32: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	34, // 31: maille.room.Levels.levels:type_name -> livekit.SpeakerInfo
+	35, // 32: maille.room.Qualities.qualities:type_name -> livekit.ConnectionQualityInfo
+	15, // 33: maille.room.Qualities.health:type_name -> maille.room.Health
+	16, // 34: maille.room.Health.node:type_name -> maille.room.NodeHealth
+	21, // 35: maille.room.Health.uplinks:type_name -> maille.room.Health.UplinksEntry
+	18, // 36: maille.room.Health.links:type_name -> maille.room.LinkHealth
+	17, // 37: maille.room.Health.UplinksEntry.value:type_name -> maille.room.UplinkHealth
+	38, // [38:38] is the sub-list for method output_type
+	38, // [38:38] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_room_room_proto_init() }
@@ -1711,14 +2040,14 @@ func file_room_room_proto_init() {
 		(*RoomMessage_BlobAnswer)(nil),
 		(*RoomMessage_DataSync)(nil),
 	}
-	file_room_room_proto_msgTypes[14].OneofWrappers = []any{}
+	file_room_room_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_room_room_proto_rawDesc), len(file_room_room_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

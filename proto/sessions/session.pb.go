@@ -748,11 +748,22 @@ type Sample struct {
 	NodeCpuPercent uint32 `protobuf:"varint,14,opt,name=node_cpu_percent,json=nodeCpuPercent,proto3" json:"node_cpu_percent,omitempty"`
 	NodeShedLevel  uint32 `protobuf:"varint,15,opt,name=node_shed_level,json=nodeShedLevel,proto3" json:"node_shed_level,omitempty"`
 	// The worst of the links between nodes that carry this participant's subscriptions.
-	LinkPeer         string `protobuf:"bytes,16,opt,name=link_peer,json=linkPeer,proto3" json:"link_peer,omitempty"`
-	LinkRttMs        uint32 `protobuf:"varint,17,opt,name=link_rtt_ms,json=linkRttMs,proto3" json:"link_rtt_ms,omitempty"`
-	LinkLossPermille uint32 `protobuf:"varint,18,opt,name=link_loss_permille,json=linkLossPermille,proto3" json:"link_loss_permille,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	LinkPeer             string `protobuf:"bytes,16,opt,name=link_peer,json=linkPeer,proto3" json:"link_peer,omitempty"`
+	LinkRttMs            uint32 `protobuf:"varint,17,opt,name=link_rtt_ms,json=linkRttMs,proto3" json:"link_rtt_ms,omitempty"`
+	LinkLossPermille     uint32 `protobuf:"varint,18,opt,name=link_loss_permille,json=linkLossPermille,proto3" json:"link_loss_permille,omitempty"`             // after repair
+	LinkRepairedPermille uint32 `protobuf:"varint,19,opt,name=link_repaired_permille,json=linkRepairedPermille,proto3" json:"link_repaired_permille,omitempty"` // retransmitted
+	LinkShedPermille     uint32 `protobuf:"varint,20,opt,name=link_shed_permille,json=linkShedPermille,proto3" json:"link_shed_permille,omitempty"`             // dropped by the sending node for lack of bandwidth
+	LinkDown             bool   `protobuf:"varint,21,opt,name=link_down,json=linkDown,proto3" json:"link_down,omitempty"`
+	UpCongestedPercent   uint32 `protobuf:"varint,22,opt,name=up_congested_percent,json=upCongestedPercent,proto3" json:"up_congested_percent,omitempty"` // share of the time with a standing queue on the uplink
+	DownLimited          bool   `protobuf:"varint,23,opt,name=down_limited,json=downLimited,proto3" json:"down_limited,omitempty"`                        // congestion on the downlink reduces video
+	Disconnected         bool   `protobuf:"varint,24,opt,name=disconnected,proto3" json:"disconnected,omitempty"`                                         // nothing has arrived from the client for 10 s
+	NodeStallMs          uint32 `protobuf:"varint,25,opt,name=node_stall_ms,json=nodeStallMs,proto3" json:"node_stall_ms,omitempty"`                      // the longest delay of the room's timer
+	AudioGapPermille     uint32 `protobuf:"varint,26,opt,name=audio_gap_permille,json=audioGapPermille,proto3" json:"audio_gap_permille,omitempty"`       // subscribed audio that never reached the node
+	// The worst impaired uplink among the participants whose media this one receives.
+	SpeakerLossPermille     uint32 `protobuf:"varint,27,opt,name=speaker_loss_permille,json=speakerLossPermille,proto3" json:"speaker_loss_permille,omitempty"`
+	SpeakerCongestedPercent uint32 `protobuf:"varint,28,opt,name=speaker_congested_percent,json=speakerCongestedPercent,proto3" json:"speaker_congested_percent,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *Sample) Reset() {
@@ -907,6 +918,76 @@ func (x *Sample) GetLinkRttMs() uint32 {
 func (x *Sample) GetLinkLossPermille() uint32 {
 	if x != nil {
 		return x.LinkLossPermille
+	}
+	return 0
+}
+
+func (x *Sample) GetLinkRepairedPermille() uint32 {
+	if x != nil {
+		return x.LinkRepairedPermille
+	}
+	return 0
+}
+
+func (x *Sample) GetLinkShedPermille() uint32 {
+	if x != nil {
+		return x.LinkShedPermille
+	}
+	return 0
+}
+
+func (x *Sample) GetLinkDown() bool {
+	if x != nil {
+		return x.LinkDown
+	}
+	return false
+}
+
+func (x *Sample) GetUpCongestedPercent() uint32 {
+	if x != nil {
+		return x.UpCongestedPercent
+	}
+	return 0
+}
+
+func (x *Sample) GetDownLimited() bool {
+	if x != nil {
+		return x.DownLimited
+	}
+	return false
+}
+
+func (x *Sample) GetDisconnected() bool {
+	if x != nil {
+		return x.Disconnected
+	}
+	return false
+}
+
+func (x *Sample) GetNodeStallMs() uint32 {
+	if x != nil {
+		return x.NodeStallMs
+	}
+	return 0
+}
+
+func (x *Sample) GetAudioGapPermille() uint32 {
+	if x != nil {
+		return x.AudioGapPermille
+	}
+	return 0
+}
+
+func (x *Sample) GetSpeakerLossPermille() uint32 {
+	if x != nil {
+		return x.SpeakerLossPermille
+	}
+	return 0
+}
+
+func (x *Sample) GetSpeakerCongestedPercent() uint32 {
+	if x != nil {
+		return x.SpeakerCongestedPercent
 	}
 	return 0
 }
@@ -1283,7 +1364,7 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\tplacement\x18\x06 \x01(\tR\tplacement\x12\x16\n" +
 	"\x06prefix\x18\a \x01(\tR\x06prefix\x12\x1c\n" +
 	"\ttransport\x18\b \x01(\tR\ttransport\x12!\n" +
-	"\fleave_reason\x18\t \x01(\tR\vleaveReason\"\x87\x05\n" +
+	"\fleave_reason\x18\t \x01(\tR\vleaveReason\"\xc3\b\n" +
 	"\x06Sample\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
@@ -1305,7 +1386,17 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\x0fnode_shed_level\x18\x0f \x01(\rR\rnodeShedLevel\x12\x1b\n" +
 	"\tlink_peer\x18\x10 \x01(\tR\blinkPeer\x12\x1e\n" +
 	"\vlink_rtt_ms\x18\x11 \x01(\rR\tlinkRttMs\x12,\n" +
-	"\x12link_loss_permille\x18\x12 \x01(\rR\x10linkLossPermille\"\x98\x01\n" +
+	"\x12link_loss_permille\x18\x12 \x01(\rR\x10linkLossPermille\x124\n" +
+	"\x16link_repaired_permille\x18\x13 \x01(\rR\x14linkRepairedPermille\x12,\n" +
+	"\x12link_shed_permille\x18\x14 \x01(\rR\x10linkShedPermille\x12\x1b\n" +
+	"\tlink_down\x18\x15 \x01(\bR\blinkDown\x120\n" +
+	"\x14up_congested_percent\x18\x16 \x01(\rR\x12upCongestedPercent\x12!\n" +
+	"\fdown_limited\x18\x17 \x01(\bR\vdownLimited\x12\"\n" +
+	"\fdisconnected\x18\x18 \x01(\bR\fdisconnected\x12\"\n" +
+	"\rnode_stall_ms\x18\x19 \x01(\rR\vnodeStallMs\x12,\n" +
+	"\x12audio_gap_permille\x18\x1a \x01(\rR\x10audioGapPermille\x122\n" +
+	"\x15speaker_loss_permille\x18\x1b \x01(\rR\x13speakerLossPermille\x12:\n" +
+	"\x19speaker_congested_percent\x18\x1c \x01(\rR\x17speakerCongestedPercent\"\x98\x01\n" +
 	"\x06Totals\x12\x1d\n" +
 	"\n" +
 	"sampled_ms\x18\x01 \x01(\x03R\tsampledMs\x12\x17\n" +
