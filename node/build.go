@@ -24,6 +24,7 @@ import (
 	"maille/node/keys"
 	"maille/node/legacy"
 	"maille/node/lifecycle"
+	"maille/node/monitor"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
 	"maille/node/rebalance"
@@ -193,6 +194,7 @@ func (b *builder) buildCore() (err error) {
 	b.rooms = rooms.New(rooms.Config{
 		Config: cfg, Version: CompatVersion, Mesh: b.mesh, Store: entries, Engine: media.engine,
 		Keyring: b.keyring, Revocations: b.revocations, Events: reports.Sessions(), Refused: refused, Faults: b.faults, Overload: &b.gate, Log: b.log,
+		Observe: events.PublishConnection,
 	})
 	b.engine = media.engine
 	b.keep(media, b.rooms)
@@ -279,17 +281,23 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		auditLog.Joined(j, r)
 		fields.Token(j.Claims)
 	}
+	denied := func(denial signal.Denial) {
+		auditLog.Denied(denial)
+		if j := denial.Join; j != nil && !j.Reconnect {
+			d.Events.PublishConnection(monitor.Event{Kind: monitor.Refused, At: time.Now(), Join: j, Reason: denial.Reason})
+		}
+	}
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
 		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
-		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: auditLog.Denied,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Room.EnabledCodecs),
 		Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
-		Joined: joined, Denied: auditLog.Denied, Admit: admit,
+		Joined: joined, Denied: denied, Admit: admit,
 	}, b.tracer.Handler), n.joins)
 
 	n.parts = b.parts

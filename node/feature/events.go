@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/monitor"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -19,6 +20,7 @@ type Events struct {
 	repeat      func(*livekit.WebhookEvent)
 	witness     func(*livekit.WebhookEvent, string)
 	refusals    []func(RefusedCall)
+	connections []func(monitor.Event)
 	calls       sync.Map // netip.Addr by call ID
 }
 
@@ -92,5 +94,19 @@ func (es *Events) SubscribeRefusedCalls(fn func(RefusedCall)) {
 func (es *Events) PublishRefusedCall(c RefusedCall) {
 	for _, fn := range es.refusals {
 		fn(c)
+	}
+}
+
+// SubscribeConnections is like Subscribe, for the connections of this node's clients. Different rooms call fn
+// concurrently.
+func (es *Events) SubscribeConnections(fn func(monitor.Event)) {
+	u := es.Faults.Unit(fault.Service, nil)
+	es.connections = append(es.connections, func(e monitor.Event) { _ = u.Do(func() { fn(e) }) })
+}
+
+// PublishConnection passes an event about a client's connection to all subscribers.
+func (es *Events) PublishConnection(e monitor.Event) {
+	for _, fn := range es.connections {
+		fn(e)
 	}
 }

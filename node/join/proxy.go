@@ -85,6 +85,7 @@ func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, re
 			Room: j.Room, Epoch: record.Epoch, RoomSid: record.Sid, Record: record, Entry: s.self, Token: j.Token,
 			RemoteAddr: j.RemoteAddr, Join: join, Region: j.Region, SinglePc: j.SinglePC, TakeOver: takeOver,
 			Placement: string(j.Placement), AddrVerified: j.AddrVerified,
+			ElapsedMs: uint32(time.Since(j.Arrived).Milliseconds()),
 		}}})
 	}
 	var f *meshpb.Frame
@@ -257,6 +258,7 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 	}
 	j.Region, j.RemoteAddr, j.SinglePC, j.Entry = open.Region, open.RemoteAddr, open.SinglePc, open.Entry
 	j.Placement, j.AddrVerified = signal.Placement(open.Placement), open.AddrVerified
+	j.Arrived = j.Arrived.Add(-time.Duration(open.ElapsedMs) * time.Millisecond)
 	return s.openSession(ctx, j, placement.Assignment{Node: s.self, Record: open.Record}, open.TakeOver)
 }
 

@@ -227,7 +227,7 @@ func (p *Participant) sendSpeakers() {
 }
 
 func (r *Room) rateConnections() {
-	own := new(roompb.Qualities)
+	own := &roompb.Qualities{Health: r.sampleConnections()}
 	inOrder := slices.SortedFunc(maps.Values(r.local), func(a, b *Participant) int { return cmp.Compare(a.joinedNS, b.joinedNS) })
 	for _, p := range inOrder {
 		if p.info.Permission.Hidden || !p.session.Active {

@@ -2,7 +2,9 @@ package room
 
 import (
 	"errors"
+	"time"
 
+	"maille/node/monitor"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/rtc"
@@ -128,6 +130,8 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		p.session.Connected = true
 		if !p.session.Active {
 			p.session.Active, p.info.State = true, livekit.ParticipantInfo_ACTIVE
+			p.observation.sampledAt = time.Now()
+			p.observe(monitor.Connected, "", nil)
 			p.room.announce(p)
 			p.room.log.Info("participant active", "identity", p.identity, "trace_id", p.join.TraceID)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"maille/node/guard"
+	"maille/node/monitor"
 	"maille/node/room/session"
 	"maille/proto/livekit"
 )
@@ -111,7 +112,8 @@ func (p *Participant) abandon(reason livekit.DisconnectReason, action livekit.Le
 			p.conn = nil
 		}
 	}
-	for _, step := range []func(){disconnect, p.endForwards, p.subscriber.Close, p.publisher.Close, p.data.Close} {
+	report := func() { p.observe(monitor.Ended, reason.String(), nil) }
+	for _, step := range []func(){disconnect, report, p.endForwards, p.subscriber.Close, p.publisher.Close, p.data.Close} {
 		_ = p.room.unit.Do(step)
 	}
 	p.release(reason)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/guard"
+	"maille/node/monitor"
 	"maille/node/room/history"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
@@ -114,7 +115,7 @@ func (p *Participant) read(ctx context.Context, c signal.Conn) error {
 func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	p := newParticipant(r, j)
 	o := rtc.Options{
-		Name: p.identity, Resumed: resumed, Reached: j.Reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
+		Name: p.identity, Resumed: resumed, Reached: p.observation.reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
 		SmallBundle: p.quirks.Has(quirks.SmallBundle), FreshSections: p.quirks.Has(quirks.FreshSections),
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
 		Libwebrtc: quirks.UsesLibwebrtc(p.join.Client),
@@ -247,6 +248,8 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 		r.emptySince, r.visited = time.Time{}, true
 	}
 	p.data.Open(p.takeover != nil)
+	p.observation.complete(&p.observation.steps.Admitted)
+	p.observe(monitor.Joined, "", nil)
 }
 
 // negotiate sends the first offer or, in single peer connection mode, answers the offer in the join request.
@@ -321,8 +324,12 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	if p.ended() {
 		return
 	}
+	if !p.unit.Failed() && reason != livekit.DisconnectReason_MIGRATION {
+		_ = p.unit.Do(func() { p.publishSample(p.measure()) })
+	}
 	p.session.State = session.Over
 	defer p.release(reason)
+	p.observe(monitor.Ended, reason.String(), nil)
 	last := p.tombstone(reason)
 	if len(last) > 0 && history.Expelled(last[0]) {
 		r.share(last[0])

@@ -202,6 +202,7 @@ func (r peers) Renewed(node string)    { r.data.Renewed(node) }
 func (r peers) Forget(node string) {
 	r.speakers.Forget(node)
 	r.qualities.Forget(node)
+	r.health.update(node, nil)
 }
 
 // Merged sends clients the room's new sid and refreshes their tokens, because a token can only resume a session in the
@@ -218,6 +219,7 @@ func (r peers) Message(node string, m *roompb.RoomMessage) {
 	case *roompb.RoomMessage_Levels:
 		r.receiveLevels(node, b.Levels)
 	case *roompb.RoomMessage_Qualities:
+		r.health.update(node, b.Qualities.GetHealth())
 		r.receiveQualities(node, b.Qualities)
 	case *roompb.RoomMessage_Order:
 		r.execute(b.Order)

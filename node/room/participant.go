@@ -119,6 +119,8 @@ type Participant struct {
 	// updates are sent immediately.
 	quietUntil time.Time
 	interrupt  interruption
+
+	observation observation
 }
 
 func newParticipant(r *Room, j *signal.Join) *Participant {
@@ -130,6 +132,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	}
 	p.unit = r.env.Faults().Unit(fault.Session, r.noteFault, "room", r.name, "identity", j.Identity)
 	p.work.Unit = p.unit
+	p.observation.join, p.observation.steps.Placed = j, time.Now()
 	attributes := map[string]string{}
 	maps.Copy(attributes, j.Claims.Attributes)
 	r.setNodeAttribute(attributes)

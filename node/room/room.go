@@ -14,6 +14,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/limit"
+	"maille/node/monitor"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
@@ -54,6 +55,11 @@ type Env interface {
 	NodeAttribute() bool
 	// Events returns the node's event log.
 	Events() *events.Log
+	// Observe publishes an event about a client's connection. It must not block.
+	Observe(monitor.Event)
+	// CPU returns the node's CPU utilisation, from 0 to 1. LinkRTT returns 0 if there is no link to the node.
+	CPU() float64
+	LinkRTT(node string) time.Duration
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 	Version() string
@@ -118,6 +124,7 @@ type Room struct {
 	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
 	hadSpeakers     bool                            // the last report to other nodes listed active speakers
 	qualities       *quality.Reports
+	health          health
 
 	local      map[string]*Participant   // by identity
 	recorders  map[string]*Recorder      // by identity
@@ -150,6 +157,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded), departed: make(departures), waiters: make(waiters),
+		health: health{links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)},
 	}
 	r.opened.Store(new(env.Now()))
 	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
@@ -201,11 +209,13 @@ func (r *Room) loop() {
 			f()
 		case <-r.wake:
 			r.handleEvents()
-		case <-tick.C:
+		case due := <-tick.C:
+			r.noteLoad(due)
 			r.tick()
 		case <-levels:
 			r.measureLevels()
-		case <-slow.C:
+		case due := <-slow.C:
+			r.noteLoad(due)
 			r.slowTick()
 		case <-token.C:
 			r.forEach((*Participant).refreshToken)
@@ -243,6 +253,7 @@ func (p *Participant) tick() {
 	}
 	p.checkForwards()
 	p.endQuiet()
+	p.sendInitialPing()
 	if p.moveDeferred && p.session.State == session.Present {
 		p.room.migrate(p)
 	}

@@ -15,6 +15,7 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/limit"
+	"maille/node/monitor"
 	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -92,6 +93,9 @@ func (a *loneNode) Now() time.Time {
 }
 
 func (a *loneNode) Isolated() bool                                   { return false }
+func (a *loneNode) Observe(monitor.Event)                            {}
+func (a *loneNode) CPU() float64                                     { return 0 }
+func (a *loneNode) LinkRTT(string) time.Duration                     { return 0 }
 func (a *loneNode) Idle(*Room)                                       {}
 func (a *loneNode) ShareChanges(string, *roompb.Tombstone)           {}
 func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone { return nil }

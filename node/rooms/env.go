@@ -8,6 +8,7 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/limit"
+	"maille/node/monitor"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/node/rtc"
@@ -39,6 +40,19 @@ func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Scopes.Al
 func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
+func (e env) Observe(event monitor.Event)      { e.s.cfg.Observe(event) }
+
+func (e env) CPU() float64 {
+	self, _ := e.s.mesh.Members().Node(e.Self())
+	return self.Load.CPU
+}
+
+func (e env) LinkRTT(node string) time.Duration {
+	if s := e.s.mesh.Session(node); s != nil {
+		return s.RTT()
+	}
+	return 0
+}
 
 func (e env) Token(c *auth.Claims) string {
 	token, err := e.s.cfg.Keyring.Verifier().Refresh(c)

@@ -16,6 +16,7 @@ import (
 	"maille/node/guard"
 	"maille/node/keys"
 	"maille/node/limit"
+	"maille/node/monitor"
 	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/room/events"
@@ -41,6 +42,7 @@ type Config struct {
 	Keyring     *keys.Keyring
 	Revocations *keys.Revocations
 	Events      *events.Log
+	Observe     func(monitor.Event)
 	Refused     *guard.Counts
 	Log         *slog.Logger
 	Faults      *fault.Monitor

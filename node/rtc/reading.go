@@ -10,6 +10,9 @@ import (
 // Ratio counts how many of a total of packets or time windows were affected by something.
 type Ratio struct{ Part, Total int64 }
 
+// Add adds to both counts.
+func (r *Ratio) Add(part, total int64) { r.Part, r.Total = r.Part+part, r.Total+total }
+
 // Share returns the ratio from 0 to 1, or 0 if Total is below minTotal.
 func (r Ratio) Share(minTotal int64) float32 {
 	if r.Total < max(minTotal, 1) {
@@ -83,9 +86,8 @@ func (p *Peer) ReadDownlink() DownlinkReading {
 	}
 	if sender := p.path.sender.Load(); sender != nil {
 		locked(&p.path.mu, func() {
-			lost, total := sender.TakeLoss()
-			out.Loss = Ratio{out.Loss.Part + lost, out.Loss.Total + total}
-			out.Limited = bandwidth.Short && sender.Narrow()
+			out.Loss.Add(sender.TakeLoss())
+			out.Limited = bandwidth.Short && sender.Narrow() && !sender.Silent()
 		})
 	}
 	return out
@@ -140,4 +142,11 @@ func (s *Subscriber) Sending() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.out.idle(s.peer.engine.now())
+}
+
+// TrackID returns the ID of the relay track that is sent, which is not Down.Sid for a backup codec.
+func (s *Subscriber) TrackID() relay.TrackID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.track.ID()
 }

@@ -73,6 +73,12 @@ func newTransport(p *Peer) *transport {
 // negotiated reports whether a description from the client has been applied. The caller holds Peer.exchange.
 func (t *transport) negotiated() bool { return t.remote.Ufrag != "" }
 
+// Negotiated reports whether a description from the client has been applied. It does not wait for an exchange.
+func (p *Peer) Negotiated() (ok bool) {
+	locked(&p.transport.mu, func() { ok = p.transport.agreed != nil })
+	return ok
+}
+
 // apply applies the transport parameters of a client's offer or answer. The caller holds Peer.exchange.
 func (t *transport) apply(remote sdp.Transport, offer bool) {
 	before := t.remote

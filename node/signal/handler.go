@@ -1,6 +1,7 @@
 package signal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -150,7 +151,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := h.enter(); err != nil {
-		h.refuse(w, r, err)
+		h.refuse(w, r, nil, err)
 		return
 	}
 	defer h.exit()
@@ -159,7 +160,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	traces.End(checking, err)
 	switch {
 	case err != nil:
-		h.refuse(w, r, err)
+		h.refuse(w, r, nil, err)
 	case upgrade:
 		h.serve(w, r, j)
 	default:
@@ -201,8 +202,8 @@ func (h *Handler) prepare(r *http.Request, v1 bool) (*Join, error) {
 }
 
 // refuse responds with the status and message for err, and logs the cause. It does not log the URL, which may contain
-// the token.
-func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
+// the token. j is nil if the request has not been parsed.
+func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, j *Join, err error) {
 	code, text := Status(err)
 	level := slog.LevelDebug
 	if code == http.StatusInternalServerError {
@@ -214,7 +215,9 @@ func (h *Handler) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		h.cfg.Refused(code)
 	}
 	if h.cfg.Denied != nil && isUpgrade(r) {
-		h.cfg.Denied(NewDenial(r, h.cfg.Verifier.Verify, err))
+		d := NewDenial(r, h.cfg.Verifier.Verify, err)
+		d.Join = cmp.Or(j, d.Join)
+		h.cfg.Denied(d)
 	}
 	http.Error(w, text, code)
 }
@@ -224,7 +227,7 @@ func (h *Handler) validate(w http.ResponseWriter, r *http.Request, j *Join) {
 		ctx, cancel := context.WithTimeout(r.Context(), joinTimeout)
 		defer cancel()
 		if err := v.Validate(ctx, j); err != nil {
-			h.refuse(w, r, err)
+			h.refuse(w, r, j, err)
 			return
 		}
 	}
@@ -239,7 +242,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	unit := h.cfg.Faults.Unit(fault.Session, nil, "room", j.Room, "identity", j.Identity)
 	session, err := h.join(r.Context(), unit, j)
 	if err != nil {
-		h.refuse(w, r, err)
+		h.refuse(w, r, j, err)
 		return
 	}
 	answered := h.firstAnswer(r.Context(), j, start)
@@ -291,7 +294,7 @@ func (h *Handler) firstAnswer(ctx context.Context, j *Join, start time.Time) fun
 				h.cfg.Joined(j, join)
 			}
 			if leave := m.GetLeave(); leave != nil && h.cfg.Denied != nil {
-				h.cfg.Denied(Denial{Route: j.Route, Claims: j.Claims, Reason: leave.Reason.String()})
+				h.cfg.Denied(Denial{Route: j.Route, Claims: j.Claims, Join: j, Reason: leave.Reason.String()})
 			}
 			if h.cfg.Answered != nil {
 				h.cfg.Answered(m, h.cfg.Now().Sub(start))

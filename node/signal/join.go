@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"maille/node/auth"
@@ -47,7 +48,7 @@ func NewJoin(token string, claims *auth.Claims, req *livekit.JoinRequest) (*Join
 	}
 	return &Join{
 		Room: room, Identity: claims.Identity, Name: claims.Name,
-		Token: token, Claims: claims, Client: client,
+		Token: token, Claims: claims, Client: client, Arrived: time.Now(),
 		AutoSubscribe:     settings.GetAutoSubscribe(),
 		AutoSubscribeData: settings.GetAutoSubscribeDataTrack(),
 		AdaptiveStream:    settings.GetAdaptiveStream(),

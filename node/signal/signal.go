@@ -2,6 +2,7 @@ package signal
 
 import (
 	"context"
+	"time"
 
 	"maille/node/auth"
 	"maille/node/clientaddr"
@@ -104,6 +105,8 @@ type Join struct {
 	// Route yields the client's address for the audit log. It is set only on the entry node, which logs the join.
 	Route clientaddr.Route
 
+	// Arrived is when the request arrived on the entry node, not counting its transit to the media node.
+	Arrived time.Time
 	// TraceID is used for logging and may be empty.
 	TraceID string
 	// Reached, if not nil, is called as the client's peer connections complete each setup step; see rtc.Options.

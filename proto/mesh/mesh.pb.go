@@ -2396,6 +2396,7 @@ type Open struct {
 	TakeOver      bool   `protobuf:"varint,11,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
 	Placement     string `protobuf:"bytes,12,opt,name=placement,proto3" json:"placement,omitempty"` // see signal.Join for this field and the next
 	AddrVerified  bool   `protobuf:"varint,13,opt,name=addr_verified,json=addrVerified,proto3" json:"addr_verified,omitempty"`
+	ElapsedMs     uint32 `protobuf:"varint,14,opt,name=elapsed_ms,json=elapsedMs,proto3" json:"elapsed_ms,omitempty"` // since the request arrived on the entry node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2519,6 +2520,13 @@ func (x *Open) GetAddrVerified() bool {
 		return x.AddrVerified
 	}
 	return false
+}
+
+func (x *Open) GetElapsedMs() uint32 {
+	if x != nil {
+		return x.ElapsedMs
+	}
+	return 0
 }
 
 // If both fields are empty, the session runs on this node. Otherwise the stream ends, and the
@@ -2831,7 +2839,7 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.mesh.OpenedH\x00R\x06opened\x12\x1a\n" +
 	"\amessage\x18\x03 \x01(\fH\x00R\amessage\x12-\n" +
 	"\x06closed\x18\x04 \x01(\v2\x13.maille.mesh.ClosedH\x00R\x06closedB\x06\n" +
-	"\x04body\"\xec\x02\n" +
+	"\x04body\"\x8b\x03\n" +
 	"\x04Open\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x19\n" +
 	"\broom_sid\x18\x02 \x01(\tR\aroomSid\x12\x14\n" +
@@ -2847,7 +2855,9 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	" \x01(\v2\x11.maille.mesh.RoomR\x06record\x12\x1b\n" +
 	"\ttake_over\x18\v \x01(\bR\btakeOver\x12\x1c\n" +
 	"\tplacement\x18\f \x01(\tR\tplacement\x12#\n" +
-	"\raddr_verified\x18\r \x01(\bR\faddrVerified\">\n" +
+	"\raddr_verified\x18\r \x01(\bR\faddrVerified\x12\x1d\n" +
+	"\n" +
+	"elapsed_ms\x18\x0e \x01(\rR\telapsedMs\">\n" +
 	"\x06Opened\x12\x1c\n" +
 	"\telsewhere\x18\x01 \x01(\tR\telsewhere\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\"4\n" +

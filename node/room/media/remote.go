@@ -11,6 +11,7 @@ import (
 	"maille/relay"
 	"maille/relay/audio"
 	"maille/relay/backoff"
+	"maille/relay/link"
 	"maille/relay/track"
 )
 
@@ -41,6 +42,7 @@ type remote struct {
 type upstream struct {
 	node   string
 	source Upstream
+	read   link.StreamStats // at the last ReadLinks
 }
 
 // refusalBackoff is how long to wait before requesting a track again from a node that refused it. The delay grows only
@@ -148,7 +150,7 @@ func (t *Tracks) pull(r *remote, node string) upstream {
 	if node != "" {
 		if source := t.node.Pull(node, t.name, r.track); source != nil {
 			t.watch(r, source)
-			return upstream{node, source}
+			return upstream{node: node, source: source}
 		}
 	}
 	r.track.SetSource(nil)

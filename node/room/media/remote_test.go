@@ -18,6 +18,7 @@ import (
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
 	"maille/relay"
+	"maille/relay/link"
 	"maille/relay/track"
 )
 
@@ -35,10 +36,11 @@ type pull struct {
 	closed bool
 }
 
-func (p *pull) Demand(relay.LayerSet)  {}
-func (p *pull) Keyframe(uint8)         {}
-func (p *pull) Resend(uint8, []uint16) {}
-func (p *pull) Done() <-chan struct{}  { return p.done }
+func (p *pull) Demand(relay.LayerSet)   {}
+func (p *pull) Keyframe(uint8)          {}
+func (p *pull) Resend(uint8, []uint16)  {}
+func (p *pull) Done() <-chan struct{}   { return p.done }
+func (p *pull) Stats() link.StreamStats { return link.StreamStats{} }
 func (p *pull) Close() {
 	if !p.closed {
 		p.closed = true

@@ -29,6 +29,7 @@ import (
 	"maille/relay/allocate"
 	"maille/relay/audio"
 	"maille/relay/fault"
+	"maille/relay/link"
 	"maille/relay/track"
 )
 
@@ -44,6 +45,7 @@ type Node interface {
 type Upstream interface {
 	relay.Source
 	Done() <-chan struct{}
+	Stats() link.StreamStats
 	Close()
 }
 

@@ -1,0 +1,61 @@
+// Package monitor defines the events through which features follow the connections of a node's clients, including WHIP
+// and WHEP clients. Subscribe with feature.Events.SubscribeConnections.
+package monitor
+
+import (
+	"time"
+
+	"maille/node/rtc"
+	"maille/node/signal"
+	sessionspb "maille/proto/sessions"
+)
+
+// Kind says what has happened. On its media node, a session starts with Joined and finishes with Ended.
+type Kind uint8
+
+const (
+	// Joined means that a room has admitted the client or, if Join.Reconnect is set, taken it over from another node.
+	Joined Kind = iota
+	// Connected means that ICE and DTLS have completed for the first time on this node.
+	Connected
+	// Resumed means that the client has opened a new signalling connection to the same session.
+	Resumed
+	// Sampled occurs every five seconds after Connected, and for the remainder before Ended.
+	Sampled
+	// Ended means that the session is over on this node. Event.Connected tells whether it ever had media.
+	Ended
+	// Refused occurs on the entry node when a join with an authentic token fails. Only At, Join and Reason are set.
+	Refused
+)
+
+// Event carries the whole state of a connection, so that subscribers need not keep any. They must not modify what it
+// points to.
+type Event struct {
+	Kind Kind
+	// Started is when the session started on this node.
+	At, Started time.Time
+	// Join is the request that started the session on this node. The pointer identifies that stay.
+	Join         *signal.Join
+	Sid, RoomSid string
+	// Regions lists the regions that the room is restricted to, if any.
+	Regions []string
+	// Negotiated is true once SDP has been exchanged, and Connected once media has connected.
+	Negotiated, Connected bool
+	Path                  rtc.Path
+	Steps                 Steps
+	// Sample is set for Sampled, and includes its quality and cause.
+	Sample *sessionspb.Sample
+	// Reason is the name of a DisconnectReason for Ended, that of a ReconnectReason for Resumed, and what the client was
+	// sent for Refused.
+	Reason string
+}
+
+// Steps holds the time at which each step of a join completed, or the zero Time. The first starts at Join.Arrived.
+type Steps struct {
+	Placed   time.Time // the request reached the room on the media node
+	Admitted time.Time
+	ICE      time.Time
+	DTLS     time.Time
+	// FirstReceived and FirstSent refer to RTP packets, from the node's point of view.
+	FirstReceived, FirstSent time.Time
+}

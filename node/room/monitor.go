@@ -1,0 +1,79 @@
+package room
+
+import (
+	"sync"
+	"time"
+
+	"maille/node/monitor"
+	"maille/node/rtc"
+	"maille/node/signal"
+	sessionspb "maille/proto/sessions"
+)
+
+// initialPings is the number of ticks after connecting at which the RTT is measured. The minimum of a few measurements
+// excludes the delays of a client that is still starting up.
+const initialPings = 4
+
+// observation is what a participant keeps for its monitor.Events.
+type observation struct {
+	join      *signal.Join // Participant.join changes with each resume
+	open      bool         // Joined has been published, and Ended has not
+	pings     int
+	sampledAt time.Time // or when media connected
+
+	mu    sync.Mutex // guards steps
+	steps monitor.Steps
+}
+
+// reached implements rtc.Options.Reached.
+func (o *observation) reached(role, step string) {
+	if trace := o.join.Reached; trace != nil {
+		trace(role, step)
+	}
+	switch step {
+	case rtc.StepICE:
+		o.complete(&o.steps.ICE)
+	case rtc.StepDTLS:
+		o.complete(&o.steps.DTLS)
+	case rtc.StepReceived:
+		o.complete(&o.steps.FirstReceived)
+	case rtc.StepSent:
+		o.complete(&o.steps.FirstSent)
+	}
+}
+
+// complete sets a field of steps, unless it is already set.
+func (o *observation) complete(step *time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if step.IsZero() {
+		*step = time.Now()
+	}
+}
+
+func (o *observation) completed() monitor.Steps {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.steps
+}
+
+// observe publishes an event about the client's connection.
+func (p *Participant) observe(kind monitor.Kind, reason string, sample *sessionspb.Sample) {
+	o, r := &p.observation, p.room
+	if !o.open && kind != monitor.Joined {
+		return
+	}
+	o.open = kind != monitor.Ended
+	steps := o.completed()
+	r.env.Observe(monitor.Event{
+		Kind: kind, At: time.Now(), Started: steps.Placed, Join: o.join, Sid: p.info.Sid, RoomSid: r.Sid(), Regions: r.regions(),
+		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Path: p.sub.Path(), Steps: steps, Sample: sample, Reason: reason,
+	})
+}
+
+func (p *Participant) sendInitialPing() {
+	if o := &p.observation; p.session.Active && o.pings < initialPings {
+		o.pings++
+		p.Do(p.sub.Ping)
+	}
+}
