@@ -26,6 +26,10 @@ const (
 	Ended
 	// Refused occurs on the entry node when a join with an authentic token fails. Only At, Join and Reason are set.
 	Refused
+	// Unreachable means that the client has tried for a few seconds to connect its media, or to restart ICE.
+	Unreachable
+	// Recovered follows Unreachable if the media connects after all.
+	Recovered
 )
 
 // Event carries the whole state of a connection, so that subscribers need not keep any. They must not modify what it

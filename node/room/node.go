@@ -34,11 +34,11 @@ func (r *Room) Report() *meshpb.RoomReport {
 }
 
 // Seat returns the reachable node that currently hosts the session that a client wants to resume. An empty sid matches
-// any session. moving is true if this node has asked the participant to migrate.
+// any session. moving is true if this node has asked the participant to migrate, or if its media cannot reach this node.
 func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	_ = r.call(func() {
 		if p := r.local[identity]; p != nil {
-			node, moving = r.env.Self(), p.session.State >= session.Moving
+			node, moving = r.env.Self(), p.session.State >= session.Moving || p.attempt.Stalled
 			return
 		}
 		m := r.roster.Get(identity)

@@ -253,6 +253,7 @@ func (p *Participant) tick() {
 	}
 	p.checkForwards()
 	p.endQuiet()
+	p.checkAttempt()
 	p.sendInitialPing()
 	if p.moveDeferred && p.session.State == session.Present {
 		p.room.migrate(p)

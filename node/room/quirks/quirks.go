@@ -2,6 +2,7 @@
 package quirks
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -172,6 +173,14 @@ func AcceptsEagerHandshake(c *livekit.ClientInfo) bool {
 	major, _, _ := strings.Cut(c.GetBrowserVersion(), ".")
 	version, _ := strconv.Atoi(major)
 	return c.GetSdk() == livekit.ClientInfo_JS && strings.EqualFold(c.GetBrowser(), "chrome") && !strings.EqualFold(c.GetOs(), "ios") && version >= firstEagerChrome
+}
+
+// RejoinsWhileConnecting reports whether a client's first connect call is known to succeed after a request to rejoin.
+// Only livekit-client from 2.25 is tested.
+func RejoinsWhileConnecting(c *livekit.ClientInfo) bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(c.GetVersion(), "%d.%d", &major, &minor) // an unknown version is 0.0
+	return c.GetSdk() == livekit.ClientInfo_JS && (major > 2 || major == 2 && minor >= 25)
 }
 
 // lastSafariVP9 is the last Safari version whose VP9 output other clients can decode.

@@ -1,0 +1,28 @@
+package room
+
+import (
+	"maille/node/monitor"
+	"maille/proto/livekit"
+)
+
+// checkAttempt reports media that fails to connect while the client is still waiting for it, because its next attempt
+// can start before this session ends.
+func (p *Participant) checkAttempt() {
+	connecting, connected := p.sub.Progress()
+	switch changed := p.attempt.Update(p.room.env.Now(), connecting && p.session.Socket, connected); {
+	case changed && connected:
+		p.observe(monitor.Recovered, "", nil)
+	case changed:
+		p.room.log.Info("media is not connecting", "identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
+		p.observe(monitor.Unreachable, "", nil)
+	}
+}
+
+// RestartJoin asks a client to join again, unless a connectivity check has arrived from it.
+func (r *Room) RestartJoin(identity, sid string) {
+	_ = r.call(func() {
+		if p := r.local[identity]; p != nil && p.info.Sid == sid && p.observation.completed().ICE.IsZero() {
+			r.remove(p, livekit.DisconnectReason_CONNECTION_TIMEOUT, livekit.LeaveRequest_RECONNECT)
+		}
+	})
+}
