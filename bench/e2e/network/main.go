@@ -39,6 +39,7 @@ type site struct {
 type request struct {
 	From, To string
 	Path     *netpath.Path
+	OneWay   bool // Path applies only from From to To
 	Cut      *bool
 	Port     int // 0 means the same number as the free port
 }
@@ -97,6 +98,9 @@ func (r request) apply(network *wan.Network) (any, error) {
 		return forward(network.Region(r.From), network.Region(r.To), r.Port)
 	}
 	set := func(p *netpath.Path) { *p = *r.Path }
+	if r.OneWay {
+		return nil, network.Change(r.From, r.To, set)
+	}
 	return nil, errors.Join(network.Change(r.From, r.To, set), network.Change(r.To, r.From, set))
 }
 

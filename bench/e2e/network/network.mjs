@@ -16,11 +16,13 @@ const NAT_FIRST_PORT = 10_000;
 const NAT_RANGE_SIZE = 2000;
 
 /**
- * @typedef {object} Path The same in both directions.
+ * @typedef {object} Path The same in both directions, unless oneWay is set.
  * @property {number} rtt in milliseconds, without jitter
  * @property {number} [jitter] the maximum extra delay of a packet, in milliseconds; the emulator adds up to 6 of its own
  * @property {number} [loss] the fraction of packets lost
  * @property {number} [burst] the mean number of consecutive packets lost
+ * @property {number} [rate] the bandwidth in bit/s
+ * @property {boolean} [oneWay] leaves the opposite direction as it is
  */
 
 export class Site {
@@ -141,8 +143,8 @@ export class Network {
    * @param {Path} path
    * @returns {Promise<void>}
    */
-  async connect(from, to, { rtt, jitter = 0, loss, burst }) {
-    await this.#request({ from, to, path: { delay: (rtt / 2) * NS_PER_MS, jitter: jitter * NS_PER_MS, loss, burst } });
+  async connect(from, to, { rtt, jitter = 0, loss, burst, rate, oneWay }) {
+    await this.#request({ from, to, oneWay, path: { delay: (rtt / 2) * NS_PER_MS, jitter: jitter * NS_PER_MS, loss, burst, rate } });
   }
 
   /**
