@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"maille/proto/livekit"
 )
 
 func TestLoggerFormat(t *testing.T) {
@@ -32,6 +34,14 @@ func TestLoggerFormat(t *testing.T) {
 	slog.New(handler(&out, true, slog.LevelInfo)).Info("to a person")
 	if !strings.Contains(out.String(), `level=INFO msg="to a person"`) {
 		t.Errorf("to a terminal: %s", &out)
+	}
+}
+
+func TestJSONLogNamesEnums(t *testing.T) {
+	var out bytes.Buffer
+	slog.New(handler(&out, false, slog.LevelInfo)).Info("left", "reason", livekit.DisconnectReason_CONNECTION_TIMEOUT, "tracks", 2)
+	if want := `"level":"INFO","msg":"left","reason":"CONNECTION_TIMEOUT","tracks":2}`; !strings.Contains(out.String(), want) {
+		t.Errorf("got %s, want %s", &out, want)
 	}
 }
 

@@ -89,7 +89,7 @@ try {
     checkVerdicts(room, sessions);
     await saveOutput(stage, room, sessions);
     const shown = sessions.find((s) => s.verdict.cause !== "NONE") ?? sessions[0];
-    views[`${room}-meeting`] = { view: "meeting", room, room_sid: shown.room_sid };
+    views[`${room}-meeting`] = { view: "meeting", room, sid: shown.room_sid };
     views[`${room}-session`] = { view: "session", sid: shown.sid };
   }
   await stage.screenshots(views);

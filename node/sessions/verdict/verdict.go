@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/proto/livekit"
 	sessionspb "maille/proto/sessions"
 )
 
@@ -73,6 +74,8 @@ func failedJoin(s *sessionspb.Session) (sessionspb.Cause, string) {
 	switch s.JoinFailure {
 	case NoICE:
 		return sessionspb.Cause_UDP_BLOCKED, fmt.Sprintf("Media never connected: UDP to node %s was blocked, and neither TCP nor TURN got through.", s.Node)
+	case livekit.DisconnectReason_JOIN_FAILURE.String(): // the protocol has no more specific reason
+		return sessionspb.Cause_JOIN_REFUSED, "The join was refused: the room was full or closing, or too many clients were connecting."
 	case LeftEarly, NoSDP, NoDTLS:
 		return sessionspb.Cause_UNKNOWN, "The join failed: " + s.JoinFailure + "."
 	}
