@@ -18,7 +18,9 @@ const args = [
   "--auto-select-desktop-capture-source=Entire screen",
   "--autoplay-policy=no-user-gesture-required",
   // Media must pass by loopback addresses as they are, not by mDNS names.
-  "--disable-features=WebRtcHideLocalIpsWithMdns",
+  "--disable-features=WebRtcHideLocalIpsWithMdns," +
+    // Each window would preload the address bar's popups and a spare renderer, which doubles the CPU time of opening a page.
+    "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
 ];
 
 export async function launch({ executable = process.env.CHROMIUM || "/usr/bin/chromium", more = [] } = {}) {
