@@ -31,6 +31,7 @@ import (
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
+	"maille/node/sessions"
 	"maille/node/signal"
 	"maille/node/sip"
 	"maille/node/standalone"
@@ -56,6 +57,7 @@ func (b *builder) build() (*Node, error) {
 
 	b.keep(standalone.New(b.deps, b.mesh))
 	auditLog := add(b, audit.New)
+	b.history = add(b, sessions.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
@@ -98,6 +100,8 @@ type builder struct {
 	rooms       *rooms.Service
 	https       *https.Service // nil without https.domain
 	deps        feature.Deps
+
+	history *sessions.Service
 
 	// Each part adds to these fields as it is built.
 	sources  metrics.Sources
@@ -213,6 +217,7 @@ func (b *builder) buildCore() (err error) {
 		API:      func(methods map[string]api.Method) { b.methods = append(b.methods, methods) },
 		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
 		Metrics:  b.sources.Features.MustRegister,
+		Export:   b.tracer.Summary,
 	}
 
 	if cfg.HTTPS.Domain != "" {
@@ -256,7 +261,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.admin = admin.New(admin.Config{
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
-		Audit: auditLog.Operated, Faults: d.Faults, Overload: d.Overload,
+		Audit: auditLog.Operated, History: b.history, Faults: d.Faults, Overload: d.Overload,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 

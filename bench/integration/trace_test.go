@@ -67,7 +67,7 @@ func (c *collector) join(identity string) []string {
 		}
 	}
 	for _, s := range c.spans {
-		if attribute(s, "identity") == identity && !s.Parent.IsValid() {
+		if attribute(s, "identity") == identity && s.Name != "session" && !s.Parent.IsValid() {
 			add(s, "")
 		}
 	}
@@ -77,7 +77,7 @@ func (c *collector) join(identity string) []string {
 // id returns the trace ID of a participant's join.
 func (c *collector) id(identity string) string {
 	for _, s := range c.spans {
-		if attribute(s, "identity") == identity {
+		if attribute(s, "identity") == identity && s.Name != "session" {
 			return s.SpanContext.TraceID().String()
 		}
 	}

@@ -8,7 +8,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/audit"
+	"maille/node/sessions/part"
 	adminpb "maille/proto/admin"
+	sessionspb "maille/proto/sessions"
 )
 
 // action describes a finished call for the audit log. It copies named fields only, so no secret can reach the log.
@@ -24,6 +26,13 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 		a.Target = r.GetNode()
 	}
 	switch req := req.(type) {
+	case *sessionspb.ListRequest:
+		a.Participant, a.Target = req.Identity, part.Prefix(req.Prefix)
+	case *sessionspb.ShowRequest:
+		shown, _ := res.(*sessionspb.ShowResponse)
+		a.Target, a.Room, a.Participant = req.Sid, shown.GetSession().GetRoom(), shown.GetSession().GetIdentity()
+	case *sessionspb.EraseRequest:
+		a.Participant = req.Identity
 	case *adminpb.DrainRequest:
 		if req.Undrain {
 			a.Method = "Undrain"

@@ -36,6 +36,7 @@ type Config struct {
 	Rooms     *rooms.Service
 	Telemetry *telemetry.Service
 	Drain     *Drain
+	History   History
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
 	// Audit writes to the audit log.

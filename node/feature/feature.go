@@ -98,6 +98,8 @@ type Deps struct {
 	// Metrics adds collectors to the node's /metrics. They must not block, and no label may identify a room, a
 	// participant or an address. To document them, list them in node/telemetry/metrics/features_test.go.
 	Metrics func(...prometheus.Collector)
+	// Export sends a summary of finished work to the OTLP collector, if there is one. It never blocks.
+	Export func(name string, start, end time.Time, fields []slog.Attr)
 }
 
 // Rooms gives features access to the rooms. Errors are gRPC status errors unless a method says otherwise.

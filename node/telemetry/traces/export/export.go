@@ -31,7 +31,10 @@ type Config struct {
 type Tracer struct {
 	provider *sdk.TracerProvider
 	tracer   trace.Tracer
-	queue    *queue // nil without an exporter
+
+	// These fields are nil without an exporter.
+	queue     *queue
+	summaries trace.Tracer
 }
 
 // New returns a Tracer. OTEL_TRACES_SAMPLER selects which joins are exported.
@@ -50,6 +53,7 @@ func New(cfg Config) (*Tracer, error) {
 	} else {
 		t.queue = newQueue(cfg.Exporter, cfg.Log)
 		options = append(options, sdk.WithSpanProcessor(t.queue))
+		t.summaries = sdk.NewTracerProvider(append(options, sdk.WithSampler(sdk.AlwaysSample()))...).Tracer(traces.Scope)
 	}
 	t.provider = sdk.NewTracerProvider(options...)
 	t.tracer = t.provider.Tracer(traces.Scope)
