@@ -24,7 +24,8 @@ const (
 	Sampled
 	// Ended means that the session is over on this node. Event.Connected tells whether it ever had media.
 	Ended
-	// Refused occurs on the entry node when a join with an authentic token fails. Only At, Join and Reason are set.
+	// Refused occurs on the entry node when a join with an authentic token fails. It sets only At, Join, Regions and
+	// Reason.
 	Refused
 	// Unreachable means that the client has tried for a few seconds to connect its media, or to restart ICE.
 	Unreachable

@@ -69,6 +69,7 @@ func New(d feature.Deps) (*Service, error) {
 	refusalMethod.Serve(d.Cluster, s.acceptRefusal)
 	d.Problems(s.disk.health.problems)
 	d.Metrics(s.metrics)
+	d.Events.SubscribeConnections((&connections{service: s}).observe)
 	return s, nil
 }
 

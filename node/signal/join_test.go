@@ -142,7 +142,7 @@ func TestRequestRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.Region, again.RemoteAddr, again.SinglePC = j.Region, j.RemoteAddr, j.SinglePC
+	again.Region, again.RemoteAddr, again.SinglePC, again.Arrived = j.Region, j.RemoteAddr, j.SinglePC, j.Arrived
 	j.Route = nil // stays on the entry node
 	if diff := cmp.Diff(j, again, protocmp.Transform()); diff != "" {
 		t.Error(diff)
