@@ -17,12 +17,13 @@ const REGIONS = ["paris", "lyon", "reunion"];
 const RTT_MS = { "paris reunion": 180, "lyon reunion": 180, "lyon chromium": 100 };
 const pathOf = (a, b) => ({ rtt: RTT_MS[`${a} ${b}`] ?? 40, jitter: 4, loss: 0.01, burst: 2 });
 
-/** @type {import("../network/deployment.mjs").Participant[]} The first two take turns sharing their screens. */
-const PARTICIPANTS = [
+/** @type {import("../network/deployment.mjs").Participant[]} They take turns sharing their screens. */
+const PRESENTERS = [
   { name: "chromium", browser: "chromium", client: "1pc", region: "paris", room: { publishDefaults: { videoCodec: "vp9" } } },
   { name: "firefox", browser: "firefox", client: "1pc", region: "reunion" },
-  { name: "page", browser: "chromium", client: "page", region: "lyon" },
 ];
+// Optional, because a third browser participant can saturate two cores. Browsers then skip frames and audio at capture.
+const BUILT_IN_PAGE = { name: "page", browser: "chromium", client: "page", region: "lyon" };
 // Browsers only align audio and video, using the nodes' sender reports, if both are in one stream.
 const CLAIMS = { roomConfig: { syncStreams: true } };
 const SCREEN_HEIGHT = 540; // see devices.mjs
@@ -53,23 +54,23 @@ class Meeting {
   lipSync = [];
   memory = {};
 
-  constructor(ctx, rounds, { slowPresenter }) {
-    Object.assign(this, { ctx, rounds, slowPresenter });
+  constructor(ctx, rounds, participants, { slowPresenter }) {
+    Object.assign(this, { ctx, rounds, participants, slowPresenter });
   }
 
   async join() {
     this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, firefoxEnv: await startAudioServer(this.ctx) });
-    this.people = await all(PARTICIPANTS.map((p) => this.deployment.enter({ ...p, claims: CLAIMS, prepare: installDevices })));
+    this.people = await all(this.participants.map((p) => this.deployment.enter({ ...p, claims: CLAIMS, prepare: installDevices })));
     // The test drivers keep every console message's objects, which would add up over an hour.
     await all(this.people.map((person) => person.do(5, () => window.LivekitClient?.setLogLevel("info"))));
-    await this.ctx.people.page.view.page.setViewportSize({ width: 720, height: 480 }); // software compositing is costly
+    await this.ctx.people.page?.view.page.setViewportSize({ width: 720, height: 480 }); // software compositing is costly
     for (const device of ["microphone", "camera"]) await all(this.people.map((person) => person.ask(15, device, true)));
     this.startBots();
-    this.cameras = (await all([...PARTICIPANTS.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
-    // Three browsers that decode 720p would leave two cores no reserve.
+    this.cameras = (await all([...this.participants.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
+    // Browsers that decode 720p would leave two cores no reserve.
     await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
     // During a screen share this tile would scroll out of view, and the page pauses hidden videos.
-    await this.ctx.people.page.do(5, (c, bot) => (c.remote(bot, "camera").element.closest("li").style.cssText = "position: fixed; top: 0; left: 0"), BOT_WITH_CAMERA);
+    await this.ctx.people.page?.do(5, (c, bot) => (c.remote(bot, "camera").element.closest("li").style.cssText = "position: fixed; top: 0; left: 0"), BOT_WITH_CAMERA);
     this.began = this.checkedUntil = Date.now();
   }
 
@@ -93,7 +94,7 @@ class Meeting {
 
   async round(n) {
     const at = (seconds) => sleep(Math.max(0, this.began + 1000 * (n * ROUND_S + seconds) - Date.now()));
-    await this.share(this.people[n % 2]);
+    await this.share(this.people[n % PRESENTERS.length]);
     if (n === this.rounds >> 1) {
       await at(ROUND_S / 3);
       this.reboundAt = Date.now();
@@ -201,16 +202,18 @@ class Meeting {
 /**
  * @param {number} minutes rounded up to whole rounds
  * @param {Limits} limits
+ * @param {boolean} [withPage] whether the built-in page joins too
  * @returns {{name: string, cases: object[]}} an act
  */
-export function soak(minutes, limits) {
+export function soak(minutes, limits, withPage = false) {
+  const participants = withPage ? [...PRESENTERS, BUILT_IN_PAGE] : PRESENTERS;
   const rounds = Math.ceil((60 * minutes) / ROUND_S);
   let meeting;
   const check = (name, run) => ({ name, seconds: 20, run: async () => run() });
   return {
     name: "soak",
     cases: [
-      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, limits)).join() },
+      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, participants, limits)).join() },
       { name: `${minutes} minutes with screen shares and a NAT rebinding`, seconds: rounds * ROUND_S, vital: true, run: () => meeting.run() },
       check("the simulated participants stayed connected", () => meeting.checkBots()),
       check(`no freeze over ${limits.freezeMs} ms`, () => meeting.checkFreezes(limits)),

@@ -1,6 +1,6 @@
 // Runs the soak test at full length, against the limits for an idle machine. It is never replayed.
 //
-//   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60]
+//   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60] [--page]
 import { mkdir, rm } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -21,6 +21,7 @@ const { values: options } = parseArgs({
     maille: { type: "string", default: "bin/maille" },
     out: { type: "string", default: "bench/out/soak" },
     minutes: { type: "string", default: "60" },
+    page: { type: "boolean", default: false },
   },
 });
 const minutes = Number(options.minutes);
@@ -32,7 +33,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 
 const report = new Report();
 const ctx = { binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() };
-await playOnce(ctx, soak(minutes, { ...LIMITS, growth: minutes >= MIN_MINUTES_FOR_MEMORY ? GROWTH_LIMIT : undefined }));
+await playOnce(ctx, soak(minutes, { ...LIMITS, growth: minutes >= MIN_MINUTES_FOR_MEMORY ? GROWTH_LIMIT : undefined }, options.page));
 for (const [name, text] of Object.entries(report.figures)) console.log(`  ${name}: ${text}`);
 console.log(`artefacts: ${out}`);
 process.exit(report.failed.length + report.skipped.length > 0 ? 1 : 0);
