@@ -84,7 +84,7 @@ const acts = [
   { name: "drain", cases: drain },
   { name: "console", cases: operator },
   { name: "whip", cases: [...whip, ...ffmpeg] },
-  { name: "newcomers", cases: joins },
+  { name: "newcomers", cases: joins, benchmark: true },
   { name: "live", cases: live },
   { name: "sharp", cases: sharp },
   { name: "sharp-busy", cases: busy },

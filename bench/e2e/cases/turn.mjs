@@ -69,7 +69,7 @@ async function coturn(ctx) {
     throw new Skip("needs turnutils_uclient (package coturn)");
   });
   const servers = await Promise.all(["uma", "tess"].map((name) => ctx.people[name].do(5, (c) => c.room.engine.latestJoinResponse.iceServers[0])));
-  for (const [i, flags] of [["-p", UDP], ["-t", "-S", "-p", TLS]].entries()) {
+  await Promise.all([["-p", UDP], ["-t", "-S", "-p", TLS]].map(async (flags, i) => {
     const { username, credential } = servers[i];
     const ask = (peer) =>
       run("turnutils_uclient", ["-v", "-c", "-s", "-n", "1", "-u", username, "-w", credential, "-e", peer, "-r", 7882 + 10 * i, ...flags, "127.0.0.1"].map(String), { timeout: 30_000 })
@@ -77,7 +77,7 @@ async function coturn(ctx) {
     const [own, other] = await Promise.all([ask("127.0.0.1"), ask("127.0.0.2")]);
     assert(/Received relay addr/.test(own) && /tot_send_msgs=1/.test(own), `no allocation with ${flags}: ${own}`);
     assert(/Received relay addr/.test(other) && /create permission error 403/.test(other), `another peer is not refused with ${flags}: ${other}`);
-  }
+  }));
 }
 
 export default [

@@ -4,6 +4,7 @@ import { assert } from "./check.mjs";
 /** By act, the maximum of each measurement, in the unit in which the act passes it to Report.measure. */
 export const limits = {
   drain: { "drain: longest video freeze": 500 },
+  newcomers: {},
   live: { "new subscriber: median time from receiving a frame to showing it": 100 },
   sharp: { "camera: first frame to full width": 2, "screen_share: first frame to full width": 2 },
   "sharp-busy": { "camera, busy machine: first frame to full width": 2, "screen_share, busy machine: first frame to full width": 2 },
