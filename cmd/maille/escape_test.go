@@ -57,26 +57,35 @@ func (hostileNode) Remove(context.Context, *adminpb.RemoveRequest) (*adminpb.Rem
 	return nil, status.Error(codes.FailedPrecondition, hostile)
 }
 
-func TestTextStaysText(t *testing.T) {
+// commandsAgainst serves a fake node, and returns a function that runs a command against it. The command is split at
+// spaces, and args are appended unchanged.
+func commandsAgainst(t *testing.T, node meshrpc.AdminServer) func(command string, args ...string) (string, error) {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	server := grpc.NewServer()
-	meshrpc.RegisterAdminServer(server, hostileNode{})
+	meshrpc.RegisterAdminServer(server, node)
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = server.Serve(l) })
-	defer wg.Wait()
-	defer server.Stop()
-	run := func(command string) (string, error) {
+	t.Cleanup(wg.Wait)
+	t.Cleanup(server.Stop)
+	return func(command string, args ...string) (string, error) {
 		var out bytes.Buffer
 		cmd := root()
 		cmd.SetOut(&out)
-		cmd.SetArgs(append(strings.Fields(command), "--admin", l.Addr().String()))
+		cmd.SetArgs(append(append(strings.Fields(command), args...), "--admin", l.Addr().String()))
 		err := cmd.ExecuteContext(t.Context())
 		return out.String(), err
 	}
-	const controls = "\x1b\u009b\u202e\r\U000e0001"
+}
+
+// controls are the characters of hostile that a terminal acts on.
+const controls = "\x1b\u009b\u202e\r\U000e0001"
+
+func TestTextStaysText(t *testing.T) {
+	run := commandsAgainst(t, hostileNode{})
 	for _, command := range []string{"status", "room list", "room show a", "node remove a"} {
 		out, err := run(command)
 		if err != nil {

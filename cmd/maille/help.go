@@ -15,7 +15,7 @@ func addCommands(root *cobra.Command) {
 		commands []*cobra.Command
 	}{
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
-		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), placeCommand(), nodeCommand()}},
+		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
 		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), doctorCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
 		{"Performance:", []*cobra.Command{benchCommand()}},
 	} {
@@ -47,10 +47,13 @@ func topics() (out []*cobra.Command) {
 	return out
 }
 
-// topicName returns the help topic for a manual page. Topics and commands share one namespace, and config is a command.
+// topicName returns the help topic for a manual page. Topics and commands share one namespace.
 func topicName(page string) string {
-	if page == "config" {
+	switch page {
+	case "config":
 		return "configuration"
+	case "sessions":
+		return "history"
 	}
 	return page
 }
