@@ -13,6 +13,7 @@ import (
 	"maille/mesh/rpc"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
+	sessionspb "maille/proto/sessions"
 	"maille/relay/fault"
 )
 
@@ -97,6 +98,18 @@ func (c consoleCalls) Explain(ctx context.Context, req *adminpb.ExplainRequest) 
 
 func (c consoleCalls) Drain(ctx context.Context, req *adminpb.DrainRequest) (*adminpb.DrainResponse, error) {
 	return callMethod(ctx, c.s, "Drain", c.s.Drain, req)
+}
+
+func (c consoleCalls) ListSessions(ctx context.Context, req *sessionspb.ListRequest) (*sessionspb.ListResponse, error) {
+	return callMethod(ctx, c.s, "ListSessions", c.s.ListSessions, req)
+}
+
+func (c consoleCalls) ShowSession(ctx context.Context, req *sessionspb.ShowRequest) (*sessionspb.ShowResponse, error) {
+	return callMethod(ctx, c.s, "ShowSession", c.s.ShowSession, req)
+}
+
+func (c consoleCalls) ListNetworks(ctx context.Context, req *sessionspb.NetworksRequest) (*sessionspb.NetworksResponse, error) {
+	return callMethod(ctx, c.s, "ListNetworks", c.s.ListNetworks, req)
 }
 
 func callMethod[Q, R any](ctx context.Context, s *Service, name string, method func(context.Context, Q) (*R, error), req Q) (*R, error) {

@@ -112,7 +112,10 @@ func TestOnlyStatusIsOpen(t *testing.T) {
 }
 
 func TestRoutes(t *testing.T) {
-	for _, route := range []string{"GET /snapshot", "GET /settings", "GET /debug/pprof/profile", "GET /console/room", "GET /console/explain", "POST /console/drain"} {
+	for _, route := range []string{
+		"GET /snapshot", "GET /settings", "GET /debug/pprof/profile", "GET /console/room", "GET /console/explain", "POST /console/drain",
+		"GET /console/sessions?q={}", "GET /console/session?q={}", "GET /console/networks?q={}",
+	} {
 		method, path, _ := strings.Cut(route, " ")
 		for name, tt := range map[string]struct {
 			peer                uint32

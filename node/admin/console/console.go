@@ -1,5 +1,5 @@
-// Package console serves the web page on which operators inspect the cluster and drain nodes. Its data comes from the
-// admin service as JSON, with the same field names as in maille status --json.
+// Package console serves the web page on which operators inspect the cluster and its sessions, and drain nodes. Its data
+// comes from the admin service as JSON, with the same field names as in maille status --json.
 package console
 
 import (
@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	adminpb "maille/proto/admin"
+	sessionspb "maille/proto/sessions"
 )
 
 //go:embed page
@@ -42,6 +43,9 @@ type Admin interface {
 	RoomShow(context.Context, *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error)
 	Explain(context.Context, *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error)
 	Drain(context.Context, *adminpb.DrainRequest) (*adminpb.DrainResponse, error)
+	ListSessions(context.Context, *sessionspb.ListRequest) (*sessionspb.ListResponse, error)
+	ShowSession(context.Context, *sessionspb.ShowRequest) (*sessionspb.ShowResponse, error)
+	ListNetworks(context.Context, *sessionspb.NetworksRequest) (*sessionspb.NetworksResponse, error)
 }
 
 // Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
@@ -75,6 +79,9 @@ func Handler(admin Admin, meeting string) http.Handler {
 	mux.HandleFunc("GET /console/explain", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Explain, &adminpb.ExplainRequest{Room: r.FormValue("room"), Region: r.FormValue("region")})
 	})
+	mux.Handle("GET /console/sessions", historyQuery(admin.ListSessions))
+	mux.Handle("GET /console/session", historyQuery(admin.ShowSession))
+	mux.Handle("GET /console/networks", historyQuery(admin.ListNetworks))
 	mux.Handle("POST /console/drain", requireHeader(func(w http.ResponseWriter, r *http.Request) {
 		req := new(adminpb.DrainRequest)
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))

@@ -14,6 +14,7 @@ import (
 
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
+	sessionspb "maille/proto/sessions"
 )
 
 // fakeAdmin is the admin service of a cluster with a node named paris.
@@ -45,6 +46,10 @@ func (f *fakeAdmin) Drain(_ context.Context, req *adminpb.DrainRequest) (*adminp
 	return &adminpb.DrainResponse{Node: req.Node}, nil
 }
 
+func (*fakeAdmin) ListSessions(_ context.Context, req *sessionspb.ListRequest) (*sessionspb.ListResponse, error) {
+	return &sessionspb.ListResponse{Sessions: []*sessionspb.Session{{StartMs: req.SinceMs}}}, nil
+}
+
 func ask(h http.Handler, method, target, body string, headers ...string) (code int, text string) {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	for i := 0; i+1 < len(headers); i += 2 {
@@ -71,6 +76,9 @@ func TestData(t *testing.T) {
 		{"/console/room?room=a%26b%3Dc", 200, `"name": "a&b=c"`},
 		{"/console/room?room=other", 404, `{"error": "no room named \"other\""}`},
 		{"/console/explain?room=standup&region=lyon", 200, `"node": "standup lyon"`},
+		{`/console/sessions?q={"since_ms":7}`, 200, `"start_ms": "7"`},
+		{`/console/networks?q={"since_ms":"soon"}`, 400, "invalid query"},
+		{"/console/session?q=" + strings.Repeat("x", maxQuery), 414, "too long"},
 		{"/console/drain", 404, ""},
 	} {
 		if code, text := ask(h, http.MethodGet, "http://127.0.0.1:6789"+tt.path, ""); code != tt.code || !strings.Contains(text, tt.want) {

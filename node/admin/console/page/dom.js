@@ -45,11 +45,14 @@ function create(parent, want) {
 }
 
 function update(node, { attributes, click, children }) {
-  const wanted = Object.entries(attributes ?? {}).filter(([name, v]) => name !== "key" && name !== "click" && v !== null && v !== undefined && v !== false);
+  const wanted = Object.entries(attributes ?? {}).filter(([name, v]) => name !== "key" && name !== "click" && name !== "events" && v !== null && v !== undefined && v !== false);
   const names = new Set(wanted.map(([name]) => name));
   for (const { name } of [...node.attributes]) if (!names.has(name)) node.removeAttribute(name);
   for (const [name, v] of wanted) if (node.getAttribute(name) !== String(v)) node.setAttribute(name, v);
   node.onclick = click ?? null;
+  // The attribute "events" maps further event types to their handlers.
+  for (const type of Object.keys({ ...node.drawnEvents, ...attributes?.events })) node[`on${type}`] = attributes?.events?.[type] ?? null;
+  node.drawnEvents = attributes?.events;
   draw(node, ...children);
 }
 

@@ -1,11 +1,14 @@
 // Asks the node every 2 s, and shows what is wrong first.
+import { ask } from "./api.js";
 import { draw, el, table } from "./dom.js";
+import { followHistory } from "./history.js";
 import { condition, map, toneOf } from "./map.js";
 import { health, links, ordered } from "./mesh.js";
 import { BUSY, needAttention, regionOf, regionTable } from "./regions.js";
 import { scores, view } from "./room.js";
 import { count, duration, milliseconds, number, percent } from "./text.js";
 import { crossings } from "./travel.js";
+import { link, meetingLink } from "./widgets.js";
 
 const EVERY = 2000;
 /** The polling interval in a large cluster, in ms: each poll queries every node. */
@@ -24,24 +27,18 @@ const state = { status: null, before: null, answered: 0, failure: null, room: nu
 
 /** Moves an admin token from the address (#token=...) to this tab's storage, so that it is not shared with the address. */
 function takeToken() {
-  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  const params = new URLSearchParams(location.hash.slice(1)), token = params.get("token");
   if (token === null) return;
   sessionStorage.setItem("token", token);
-  history.replaceState(null, "", location.pathname);
-}
-
-async function ask(path, options = {}) {
-  const token = sessionStorage.getItem("token");
-  const res = await fetch(`/console/${path}`, { ...options, headers: { ...options.headers, ...token && { Authorization: `Bearer ${token}` } } });
-  const body = await res.json();
-  if (!res.ok) throw Object.assign(new Error(body.error), { answered: true });
-  return body;
+  params.delete("token");
+  history.replaceState(null, "", params.size > 0 ? `#${params}` : location.pathname);
 }
 
 let timer = 0, round = 0;
 async function refresh() {
   clearTimeout(timer);
   const mine = ++round, room = state.room;
+  if ($("overview").hidden) return;
   const query = new URLSearchParams({ find: $("find").value, summary: "1", links_of: state.chosen ?? "" });
   const [status, shown] = await Promise.allSettled([ask(`status?${query}`), room === null ? null : ask(`room?${new URLSearchParams({ room })}`)]);
   if (mine !== round) return; // a later one is on its way
@@ -58,6 +55,8 @@ async function refresh() {
   if (!document.hidden) timer = setTimeout(refresh, state.status?.summary ? SUMMARY_INTERVAL : EVERY);
 }
 
+const poorCalls = (problem) => problem.kind === "poor_calls";
+
 function verdict({ status: s, failure, answered }) {
   if (failure) {
     const what = answered ? `has not responded for ${duration(Date.now() - answered)}` : "is not responding";
@@ -66,6 +65,7 @@ function verdict({ status: s, failure, answered }) {
   if (s.closed) return ["down", "No one can join: all running nodes are drained"];
   const problems = s.problems ?? [], urgent = problems.filter((p) => p.urgent).length;
   if (urgent > 0) return ["down", `${count(urgent, "problem needs", "problems need")} immediate attention`];
+  if (problems.some(poorCalls)) return ["poor", "Some calls have poor quality"];
   return problems.length > 0 ? ["poor", `${count(problems.length, "warning")}, nothing urgent`] : ["", "The cluster is healthy"];
 }
 
@@ -82,7 +82,8 @@ function show() {
     `reported by ${s.self} at ${new Date(number(s.at_ms)).toLocaleTimeString([], { hourCycle: "h23" })}`,
   ].join(" · "));
   draw($("problems"), (s.problems ?? []).map((p) =>
-    el("p", { key: `${p.node} ${p.text}`, class: p.urgent ? "urgent" : null }, p.node && [el("strong", null, p.node), " "], p.text, p.next && el("span", null, p.next))));
+    el("p", { key: `${p.node} ${p.text}`, class: p.urgent ? "urgent" : null }, p.node && [el("strong", null, p.node), " "], p.text,
+      p.next && el("span", null, poorCalls(p) ? link("sessions", { period: "1h", poor: "1" }, "See who is affected, and why") : p.next))));
   draw($("said"), Date.now() - state.saidAt < SAID ? state.said : "");
   const all = links(s, state.before);
   if (s.summary) showSummary(s, all);
@@ -196,7 +197,8 @@ function showRoom() {
   $("room").hidden = state.room === null;
   if (state.room === null) return;
   draw($("room-title"), `Room ${state.room} `, el("button", { click: () => open(null) }, "Close"));
-  draw($("room-body"), state.roomFailure ? el("p", null, state.roomFailure.message) : state.shown ? view(state.shown, why) : el("p", null, "Loading…"));
+  const timeline = meetingLink({ room: state.room, room_sid: state.shown?.room?.sid }, "Quality timeline");
+  draw($("room-body"), timeline, state.roomFailure ? el("p", null, state.roomFailure.message) : state.shown ? view(state.shown, why) : el("p", null, "Loading…"));
 }
 
 /** Shows a room, or none. The address names it, so that it can be sent to a colleague. */
@@ -206,6 +208,10 @@ function open(name) {
 
 async function follow() {
   takeToken();
+  if (followHistory()) {
+    state.room = null;
+    return refresh(); // stops polling
+  }
   state.room = new URLSearchParams(location.hash.slice(1)).get("room");
   const { meeting } = document.documentElement.dataset; // only where the mesh runs for a demo
   $("meeting").hidden = !meeting;
@@ -279,9 +285,9 @@ addEventListener("hashchange", follow);
 document.addEventListener("visibilitychange", () => document.hidden || refresh());
 addEventListener("keydown", (e) => {
   if (e.ctrlKey || e.altKey || e.metaKey || $("dialog").open) return;
-  if (e.key === "/" && e.target !== $("find")) {
+  if (e.key === "/" && e.target.type !== "search") {
     e.preventDefault();
-    $("find").focus();
+    $($("overview").hidden ? "identity" : "find").focus();
   } else if (e.key === "Escape" && state.room !== null) {
     open(null);
   }
