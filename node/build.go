@@ -16,6 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/destination"
 	"maille/node/egress"
+	"maille/node/fallback"
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/https"
@@ -246,6 +247,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	moves := rebalance.New(d, b.mesh, b.rooms.All)
 	b.keep(moves)
 	b.sources.MovedRooms = moves.Moved
+	fallbacks := fallback.New(d, b.rooms.Find)
+	b.keep(fallbacks)
 
 	fields := api.NewFields(d.Log)
 	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
@@ -253,7 +256,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	b.sources.Sessions = func() int { return n.joins.Sessions() } // n.joins is built later, because it depends on telemetry
 	n.telemetry = telemetry.New(telemetry.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms.All, Sources: b.sources, CPU: o.CPU, SetMemoryLimit: o.SetMemoryLimit,
-		Pressure: b.engine.Media().Pressure, PacketWait: o.PacketWait, Rebalance: moves.Observe,
+		Pressure: b.engine.Media().Pressure, PacketWait: o.PacketWait, Rebalance: moves.Observe, Reach: fallbacks.Reach,
 		Media: b.engine.Media().Load, Faults: d.Faults, Overload: d.Overload, Encoders: d.Encoders, Log: d.Log,
 	})
 	d.Problems(n.telemetry.Problems)
@@ -295,7 +298,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
-		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom,
+		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
 		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
 	})

@@ -50,7 +50,7 @@ func (s *Service) join(ctx context.Context, j *signal.Join) (signal.Session, err
 	}
 	var avoid []string
 	for failures, refused := 0, false; ; {
-		a, err := s.place(ctx, j, avoid)
+		a, err := s.placeReachable(ctx, j, avoid)
 		if refused && (errors.Is(err, placement.ErrNoNode) || errors.Is(err, placement.ErrRegionNotAllowed)) {
 			return nil, errOverloaded
 		}

@@ -32,6 +32,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 		next     placement.Assignment // if Node is empty, placement picks one
 		avoid    []string
 		left     placement.Assignment // the node that asked the participant to move
+		returned bool                 // left has been tried again
 		takeOver bool
 	)
 	if r := s.rooms.Find(j.Room); r != nil {
@@ -41,11 +42,11 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 	for range maxResumeAttempts {
 		if next.Node == "" {
 			var err error
-			if next, err = s.placeResume(ctx, j, avoid); err != nil {
-				if left.Node == "" {
-					return nil, placementError(err)
-				}
-				next = left // no other node can take over
+			switch next, err = s.placeResume(ctx, j, avoid); {
+			case err != nil && left.Node == "":
+				return nil, placementError(err)
+			case err != nil, left.Node != "" && !returned && s.doubtful(j, next.Node) && !s.doubtful(j, left.Node):
+				next, returned = left, true // no other node can take over
 			}
 		}
 		session, err := s.openSession(ctx, j, next, takeOver)
@@ -68,17 +69,17 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 	return nil, signal.Unavailable("the session was not found; retry", nil)
 }
 
-// placeResume is like place, but stops waiting for a leader that becomes unresponsive.
+// placeResume is like placeReachable, but stops waiting for a leader that becomes unresponsive.
 func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []string) (placement.Assignment, error) {
 	if leader := s.mesh.WhileResponsive(s.mesh.Raft().Leader()); leader.Err() == nil {
 		attempt, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(leader, cancel)()
-		if a, err := s.place(attempt, j, avoid); err == nil || leader.Err() == nil {
+		if a, err := s.placeReachable(attempt, j, avoid); err == nil || leader.Err() == nil {
 			return a, err
 		}
 	}
-	return s.place(ctx, j, avoid)
+	return s.placeReachable(ctx, j, avoid)
 }
 
 // leaderAvailable reports whether this node receives data from the leader and from a majority of the nodes. A leader

@@ -32,6 +32,8 @@ type Config struct {
 	Verifier    *auth.Verifier
 	Revocations *keys.Revocations
 	JobRoom     JobRoom
+	// Failed is fallback.Service.Failed.
+	Failed func(*signal.Join) []string
 	// HTTP serves the signalling port.
 	HTTP    *http.ServeMux
 	Tracer  *export.Tracer

@@ -65,6 +65,7 @@ func (s *Service) reportLoad() {
 		load.Busy = policy.Busy(load, load.Busy)
 		load.Cores, load.CPUPool = usage.Cores, usage.CPUPool
 		load.Shedding = s.cfg.Rebalance(policy.Sample{Interval: loadInterval, Cores: usage.OwnCPU * usage.Cores, BitsOut: load.BitsOut})
+		load.Reach = s.cfg.Reach()
 		rtts := make(map[string]time.Duration)
 		for _, session := range s.mesh.Sessions() {
 			rtts[session.Peer()] = session.RTT()

@@ -39,6 +39,8 @@ type Config struct {
 	Pressure func() (rtpio.Pressure, bool)
 	// Rebalance is rebalance.Service.Observe.
 	Rebalance func(policy.Sample) view.Shortage
+	// Reach is fallback.Service.Reach.
+	Reach func() view.Reach
 	// Media reports the utilisation of the busiest media shard, and the number of loops that run the shards.
 	Media    func() (busiest float64, loops int)
 	Log      *slog.Logger
