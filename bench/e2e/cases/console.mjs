@@ -4,6 +4,7 @@ import { open } from "../lib/browser.mjs";
 import { until } from "../lib/check.mjs";
 import { nodes } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
+import sessionHistory from "./consolehistory.mjs";
 
 const CONSOLE = "http://127.0.0.1:6789/";
 /** The name of a person who tries to be a part of the page. */
@@ -79,4 +80,5 @@ export default [
   { name: "three meet, and an operator looks", seconds: 60, run: enter, vital: true },
   { name: "the console shows who is where, and why", seconds: 60, run: look },
   { name: "a node drains from the console", seconds: 60, run: drain, allow: { reconnects: ["ada"] } },
+  sessionHistory,
 ];

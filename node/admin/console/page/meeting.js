@@ -35,8 +35,8 @@ const participantsOf = (all) => groupBy(all.toSorted((a, b) => number(a.start_ms
  * @param {() => void} redraw
  * @returns {Promise<import("./history.js").View>}
  */
-export async function meetingView({ room, sid, order }, redraw) {
-  const { sessions = [], coverage, next } = room ? await listSessions({ room, room_sid: sid }, SESSION_LIMIT) : {};
+export async function meetingView({ room, room_sid, order }, redraw) {
+  const { sessions = [], coverage, next } = room ? await listSessions({ room, room_sid }, SESSION_LIMIT) : {};
   if (sessions.length === 0) return { body: () => [coverageNotices(coverage), emptyState("Meeting not found", "Its sessions may have expired or been erased.")] };
   const participants = participantsOf(sessions), scale = scaleOf(sessions);
   if (!ORDERS.has(order)) order = "quality";
@@ -44,7 +44,7 @@ export async function meetingView({ room, sid, order }, redraw) {
     "aria-pressed": String(name === order), class: name === order ? "act" : null,
     click() {
       order = name;
-      history.replaceState(null, "", address("meeting", { room, sid, order }));
+      history.replaceState(null, "", address("meeting", { room, room_sid, order }));
       redraw();
     },
   }, name);

@@ -17,7 +17,7 @@ export const link = (view, params, ...children) => el("a", { href: address(view,
  * Links to the timeline of a session's meeting. A refused join belongs to no meeting.
  * @type {(session: object, text: string) => object | undefined}
  */
-export const meetingLink = ({ room, room_sid }, text) => room_sid && link("meeting", { room, sid: room_sid }, text);
+export const meetingLink = ({ room, room_sid }, text) => room_sid && link("meeting", { room, room_sid }, text);
 
 /** @type {(ms: number | string) => string} */
 export const timeOfDay = (ms) => new Date(number(ms)).toLocaleTimeString("en-GB");
