@@ -120,6 +120,45 @@ groups:
           summary: "The 95th percentile join time exceeds 2 s at {{ $labels.instance }}"
           description: Check the Raft leader's disk and the round-trip time to the leader.
 
+      # The next three rules get the region from target_info, which can have two series for a node during its upgrade.
+      - alert: MailleMediaJoinFailures
+        expr: >-
+          (sum by (job, region) (increase(maille_session_joins_total{outcome="failed"}[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info)) > 5)
+          / sum by (job, region) (increase(maille_session_joins_total{outcome!="abandoned"}[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info)) > 0.1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of joins in {{ $labels.region }} never connect their media"
+          description: Signalling works. Check the firewall and the advertised addresses of the region's nodes, then the worst networks in the console.
+
+      - alert: MaillePoorCalls
+        # The rate is the average number of participants with poor quality. One or two are not a regional problem.
+        expr: >-
+          (sum by (job, region) (rate(maille_session_seconds_total{quality="poor"}[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info)) > 2)
+          / sum by (job, region) (rate(maille_session_seconds_total[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info)) > 0.05
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of participant minutes in {{ $labels.region }} are poor"
+          description: Meetings continue with audio gaps or degraded video. The session history names the participants and the causes.
+
+      - alert: MailleClientRTTHigh
+        # One sample per second is five participants.
+        expr: >-
+          histogram_quantile(0.5, sum by (job, region, le) (rate(maille_client_rtt_seconds_bucket[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info))) > 0.15
+          and sum by (job, region) (rate(maille_client_rtt_seconds_count[10m])
+          * on (job, instance) group_left (region) max by (job, instance, region) (target_info)) > 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The median client RTT in {{ $labels.region }} is {{ $value | humanizeDuration }}"
+          description: Meetings continue with added latency. Check whether a nearer region is down, drained or unreachable.
+
       - alert: MailleDrops
         expr: >-
           sum by (instance, where, reason) (rate(maille_packets_dropped_total{reason=~"queue_full|shed|late|send|too_large"}[5m])) > 5

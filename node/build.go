@@ -28,6 +28,7 @@ import (
 	"maille/node/monitor"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
+	"maille/node/quality"
 	"maille/node/rebalance"
 	"maille/node/room"
 	"maille/node/rooms"
@@ -59,6 +60,7 @@ func (b *builder) build() (*Node, error) {
 	b.keep(standalone.New(b.deps, b.mesh))
 	auditLog := add(b, audit.New)
 	b.history = add(b, sessions.New)
+	add(b, quality.New)
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted

@@ -24,7 +24,7 @@ func mergeProblems(s *adminpb.StatusResponse, byNode map[string][]*adminpb.Probl
 		for _, p := range byNode[node] {
 			k := key{p.Node, p.Text}
 			if reporters[k] == nil {
-				out = append(out, &adminpb.Problem{Urgent: p.Urgent, Node: p.Node, Text: p.Text, Next: p.Next})
+				out = append(out, &adminpb.Problem{Urgent: p.Urgent, Node: p.Node, Text: p.Text, Next: p.Next, Kind: p.Kind})
 			}
 			reporters[k] = append(reporters[k], node)
 		}

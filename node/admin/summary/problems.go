@@ -24,6 +24,7 @@ const (
 	LinkDown            = "link_down"
 	LinkCongested       = "link_congested"
 	LinkLossy           = "link_lossy"
+	PoorCalls           = "poor_calls"
 )
 
 // headlines describe a group of problems, by kind. Each follows the size of the group.
@@ -40,6 +41,7 @@ var headlines = map[string]string{
 	LinkDown:            "links are down",
 	LinkCongested:       "links are congested",
 	LinkLossy:           "links are lossy",
+	PoorCalls:           "nodes had poor call quality in the last minute",
 }
 
 // groupSize is the number of similar problems from which they are grouped. Fewer are worth their details.

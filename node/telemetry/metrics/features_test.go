@@ -1,9 +1,17 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maille/node/quality"
+	"maille/node/sessions"
+)
 
 // featureCollectors returns the collectors that features pass to feature.Deps.Metrics. Listing one here adds its metrics
 // to docs/metrics.md, and to the checks of names, cardinality, dashboards and alerts.
 func featureCollectors() []prometheus.Collector {
-	return []prometheus.Collector{}
+	return []prometheus.Collector{
+		quality.NewMetrics(),
+		sessions.NewMetrics(),
+	}
 }

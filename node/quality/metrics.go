@@ -1,0 +1,88 @@
+package quality
+
+import (
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maille/node/monitor"
+	sessionspb "maille/proto/sessions"
+)
+
+// The outcomes of a join. They are label values, and must not change.
+const (
+	connected = "connected"
+	failed    = "failed"
+	abandoned = "abandoned"
+)
+
+// connectTimeout is long enough for ICE and DTLS on any working path. A client that leaves earlier has probably been
+// closed by its user.
+const connectTimeout = 4 * time.Second
+
+// joinOutcome returns "" unless the event concludes a join. A takeover from another node is not a join.
+func joinOutcome(e monitor.Event) string {
+	switch {
+	case e.Join.Reconnect:
+		return ""
+	case e.Kind == monitor.Connected:
+		return connected
+	case e.Kind != monitor.Ended || e.Connected:
+		return ""
+	case e.Negotiated && e.At.Sub(e.Started) >= connectTimeout:
+		return failed
+	}
+	return abandoned
+}
+
+// Metrics is the prometheus.Collector of call quality. Queries get the region from target_info.
+type Metrics struct {
+	rtt                         prometheus.Histogram
+	joins, seconds, poorSeconds *prometheus.CounterVec
+}
+
+// NewMetrics returns metrics that are all zero, because rate() misses the first increase of a series that was absent.
+func NewMetrics() *Metrics {
+	counter := func(name, help, label string, values ...string) *prometheus.CounterVec {
+		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
+		for _, v := range values {
+			c.WithLabelValues(v)
+		}
+		return c
+	}
+	return &Metrics{
+		rtt: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "maille_client_rtt_seconds", Help: "RTT between this node and its clients on the media path, sampled every 5 s for each client.",
+			Buckets: []float64{0.005, 0.01, 0.02, 0.035, 0.05, 0.075, 0.1, 0.15, 0.2, 0.3, 0.6, 1.2},
+		}),
+		joins: counter("maille_session_joins_total",
+			"Admitted joins, by whether their media connected. A join is abandoned if the client leaves within 4 s, or before it has sent its SDP.",
+			"outcome", connected, failed, abandoned),
+		seconds: counter("maille_session_seconds_total", "Time that participants spent connected to this node, by call quality.",
+			"quality", "good", "fair", "poor"),
+		poorSeconds: counter("maille_session_poor_seconds_total", "Participant time with poor quality, by cause.",
+			"cause", "uplink", "downlink", "speaker_uplink", "region_link", "node_overload", "unknown"),
+	}
+}
+
+func (m *Metrics) addSample(s *sessionspb.Sample) {
+	seconds := float64(s.DurationMs) / 1000
+	m.seconds.WithLabelValues(strings.ToLower(s.Quality.String())).Add(seconds)
+	if s.Quality == sessionspb.Quality_POOR {
+		m.poorSeconds.WithLabelValues(strings.ToLower(s.Cause.String())).Add(seconds)
+	}
+	if s.RttMs > 0 {
+		m.rtt.Observe(float64(s.RttMs) / 1000)
+	}
+}
+
+// Describe implements prometheus.Collector.
+func (m *Metrics) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, ch) }
+
+// Collect implements prometheus.Collector.
+func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
+	for _, c := range []prometheus.Collector{m.rtt, m.joins, m.seconds, m.poorSeconds} {
+		c.Collect(ch)
+	}
+}
