@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -47,7 +47,7 @@ race-short: ## run the quick tests of the concurrent packages with the race dete
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	.ci/steady.py $(ARGS)
 
-SEEDS ?= 1-2000,10001-10150
+SEEDS ?= 1-2000,10001-10150,20001-20100
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
@@ -76,6 +76,9 @@ soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Ch
 
 bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
 	node bench/e2e/bursts/run.mjs --maille bin/maille --out bench/out/bursts $(ARGS)
+
+fallback: build $(NODE_MODULES) ## block one region's media ports, and check that Chromium and Firefox get their video from another (90 s, requires root)
+	node bench/e2e/fallback/run.mjs --maille bin/maille --out bench/out/fallback
 
 picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
 	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg

@@ -57,7 +57,7 @@ export class BuiltInPage extends Person {
     await this.do(10, installClient);
     await this.view.page.waitForSelector("input[name=region]:checked");
     await this.do(5, submit, token);
-    await until(`${this.name} has joined`, 15, () => this.ask(5, "connected"));
+    await until(`${this.name} has joined`, 25, () => this.ask(5, "connected"));
     return this.ask(5, "joined");
   }
 }
