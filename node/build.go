@@ -26,6 +26,7 @@ import (
 	"maille/node/legacy"
 	"maille/node/lifecycle"
 	"maille/node/monitor"
+	"maille/node/nearest"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
 	"maille/node/quality"
@@ -250,7 +251,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	b.keep(moves)
 	b.sources.MovedRooms = moves.Moved
 	fallbacks := fallback.New(d, b.rooms.Find)
-	b.keep(fallbacks)
+	regions := nearest.New(d, b.mesh, b.rooms.Find)
+	b.keep(fallbacks, regions)
 
 	fields := api.NewFields(d.Log)
 	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
@@ -266,7 +268,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.admin = admin.New(admin.Config{
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
-		Audit: auditLog.Operated, History: b.history, Faults: d.Faults, Overload: d.Overload,
+		Audit: auditLog.Operated, History: b.history, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -301,7 +303,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
-		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
+		Nearest: regions.Choose, HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
 	})
 	b.keep(whip.Register(d, whip.Config{

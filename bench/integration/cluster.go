@@ -132,6 +132,7 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	m.CertsDir = cfg.CertsDir
 	cfg.Keys = map[string]string{apiKey: apiSecret}
 	cfg.GossipKeys = [][]byte{[]byte(gossipKey)}
+	cfg.RegionLearning = config.LearnNothing // the clients of all regions share one network prefix
 	cfg.BootstrapExpect = min(expect, 5)
 	for _, s := range seeds {
 		if s != ip+":7946" {

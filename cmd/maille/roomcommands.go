@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -100,22 +102,58 @@ func roomCloseCommand() *cobra.Command {
 }
 
 func placeCommand() *cobra.Command {
-	var region string
+	var region, address string
 	explain := adminCommand(&cobra.Command{
 		Use:   "explain ROOM",
 		Short: "Show each node's placement cost for a new participant in a room",
 		Long: `Show each node's placement cost for a participant who joins a room now, in milliseconds of latency or
 an equivalent penalty. The first node listed is chosen. CPU and NETWORK are the node's CPU and bandwidth
 utilization, and LOAD is derived from the higher of the two.`,
-		Example: "  maille place explain standup --region lyon",
+		Example: "  maille place explain standup --region lyon\n  maille place explain standup --address 203.0.113.7",
 		Args:    oneArg("the name of a room"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.ExplainResponse, error) {
-		return c.Explain(ctx, &adminpb.ExplainRequest{Room: args[0], Region: region})
-	}, func(w io.Writer, _ []string, s *adminpb.ExplainResponse) error { return printCosts(w, s) })
+		return c.Explain(ctx, &adminpb.ExplainRequest{Room: args[0], Region: region, Address: address})
+	}, func(w io.Writer, _ []string, s *adminpb.ExplainResponse) error {
+		if address != "" {
+			if err := printRegionChoice(w, s.Choice); err != nil {
+				return err
+			}
+		}
+		return printCosts(w, s)
+	})
+	explain.Flags().StringVar(&address, "address", "", "the participant's IP address; also shows the RTTs measured from its network")
 	explain.Flags().StringVar(&region, "region", "", "the participant's region; defaults to the region of the node at --admin")
 	cmd := &cobra.Command{Use: "place", Short: "Inspect how participants are placed on nodes"}
 	cmd.AddCommand(explain)
 	return cmd
+}
+
+func printRegionChoice(w io.Writer, c *adminpb.RegionChoice) error {
+	if c == nil {
+		return errors.New("the node's release does not support --address; upgrade it, or use another node")
+	}
+	fmt.Fprintf(w, "%s: %s (%s)\n", c.Network, c.Region, c.Reason)
+	if c.Note != "" {
+		fmt.Fprintln(w, "measurements are not used:", c.Note)
+	}
+	fmt.Fprintln(w)
+	if len(c.Regions) == 0 {
+		return nil
+	}
+	defer fmt.Fprintln(w)
+	return table(w, "REGION STATE RTT AGE SAMPLES", func(row func(...any)) {
+		for _, r := range c.Regions {
+			switch {
+			case len(r.SamplesMs) > 0:
+				samples := strings.Trim(fmt.Sprintf("%.1f", r.SamplesMs), "[]")
+				row(r.Region, r.State, fmt.Sprintf("%.1f ms", r.RttMs), time.Duration(r.AgeS)*time.Second, samples)
+			case r.LowerBoundMs > 0:
+				row(r.Region, r.State, fmt.Sprintf("> %.1f ms", r.LowerBoundMs), "-", "-")
+			default:
+				row(r.Region, r.State, "-", "-", "-")
+			}
+		}
+	})
 }
 
 func printCosts(w io.Writer, s *adminpb.ExplainResponse) error {

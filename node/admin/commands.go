@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -93,19 +92,6 @@ func (s *Service) MoveRoom(ctx context.Context, req *adminpb.MoveRoomRequest) (*
 	}
 	out := &adminpb.MoveRoomResponse{Asked: r.Report().Participants}
 	s.cfg.Rooms.MoveRoom(r)
-	return out, nil
-}
-
-// Explain returns each node's placement cost for a participant.
-func (s *Service) Explain(_ context.Context, req *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error) {
-	out := new(adminpb.ExplainResponse)
-	for _, r := range s.mesh.Placement().Explain(placement.Request{Room: req.Room, Region: cmp.Or(req.Region, s.cfg.Config.Region), Entry: s.self}) {
-		out.Nodes = append(out.Nodes, &adminpb.NodeCost{
-			Node: r.Node, Region: r.Region, Serves: r.Serves, Refused: string(r.Refused),
-			Access: r.Access, Mesh: r.Mesh, Crossing: r.Crossing, New: r.New, Load: r.Load, Cost: r.Cost(),
-			Cpu: r.CPU, Network: r.Network,
-		})
-	}
 	return out, nil
 }
 

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -17,6 +18,7 @@ import (
 	"maille/node/rooms"
 	"maille/node/store"
 	"maille/node/telemetry"
+	"maille/placement"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
@@ -39,6 +41,8 @@ type Config struct {
 	History   History
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
+	// ExplainRegion is nearest.Service.Explain.
+	ExplainRegion func(netip.Addr, placement.Request) *adminpb.RegionChoice
 	// Audit writes to the audit log.
 	Audit func(audit.Action)
 	// MeetingPage is the URL to which the console links. It may be empty.

@@ -10,10 +10,10 @@ import (
 	"maille/placement/state"
 )
 
-// regionOf returns a client's region. It uses the first of these that applies: the requested region, if a node serves
+// chooseRegion returns a client's region. It uses the first of these that applies: the requested region, if a node serves
 // it; the region configured for the client's address; the region of the draining or overloaded node that the client is
-// leaving; this node's region.
-func (s *Service) regionOf(j *signal.Join, avoid []string) (string, signal.Placement) {
+// leaving; the region learned for the client's network, which defaults to this node's.
+func (s *Service) chooseRegion(j *signal.Join, req placement.Request) (string, signal.Placement) {
 	all := s.mesh.Members()
 	if slices.Contains(all.Regions(), j.Region) {
 		return j.Region, signal.PlacedByHint
@@ -21,17 +21,12 @@ func (s *Service) regionOf(j *signal.Join, avoid []string) (string, signal.Place
 	if region := s.cfg.Config.RegionOf(j.RemoteAddr); region != "" {
 		return region, signal.PlacedByCIDR
 	}
-	for _, name := range avoid {
+	for _, name := range req.Avoid {
 		if from, ok := all.Node(name); ok && (from.State == view.Draining || from.Load.Shedding != view.NoShortage) {
 			return from.Region, signal.PlacedAsBefore
 		}
 	}
-	return s.cfg.Config.Region, signal.PlacedByEntry
-}
-
-// chooseRegion returns the region in which placement should locate a client.
-func (s *Service) chooseRegion(j *signal.Join, req placement.Request) (string, signal.Placement) {
-	return s.regionOf(j, req.Avoid)
+	return s.cfg.Nearest(j, req, isNew(j) && len(s.cfg.Failed(j)) == 0)
 }
 
 // outcome returns why a client is served in the assigned region, given why another or the same one was preferred.

@@ -15,6 +15,7 @@ import (
 	"maille/node/rooms"
 	"maille/node/signal"
 	"maille/node/telemetry/traces/export"
+	"maille/placement"
 	"maille/proto/livekit"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
@@ -34,6 +35,8 @@ type Config struct {
 	JobRoom     JobRoom
 	// Failed is fallback.Service.Failed.
 	Failed func(*signal.Join) []string
+	// Nearest is nearest.Service.Choose.
+	Nearest func(j *signal.Join, req placement.Request, mayExplore bool) (string, signal.Placement)
 	// HTTP serves the signalling port.
 	HTTP    *http.ServeMux
 	Tracer  *export.Tracer

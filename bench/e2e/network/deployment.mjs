@@ -46,20 +46,21 @@ export class Deployment {
    * @param {object} ctx the act's context
    * @param {object} options
    * @param {string[]} options.regions
-   * @param {(a: string, b: string) => import("./network.mjs").Path} options.pathOf from a region to a later one, or to one of CLIENT_SITES
+   * @param {(a: string, b: string) => import("./network.mjs").Path} options.pathOf from a region to a later one, or to a client site
+   * @param {string[]} [options.clientSites]
    * @param {string[]} [options.chromiumFlags]
    * @param {Record<string, string>} [options.firefoxEnv]
    * @param {(network: Network, region: string) => Promise<object>} [options.settings] further configuration of a node
    * @returns {Promise<Deployment>}
    */
-  static async start(ctx, { regions, pathOf, chromiumFlags = [], firefoxEnv, settings }) {
+  static async start(ctx, { regions, pathOf, clientSites = CLIENT_SITES, chromiumFlags = [], firefoxEnv, settings }) {
     const out = path.join(ctx.out, ctx.room);
     await mkdir(out);
-    const network = await Network.open([...regions, ...CLIENT_SITES]);
+    const network = await Network.open([...regions, ...clientSites]);
     ctx.undo.push(() => network.close());
-    for (const name of CLIENT_SITES) await network.sites[name].hideBehindNAT();
+    for (const name of clientSites) await network.sites[name].hideBehindNAT();
     for (const [i, a] of regions.entries()) {
-      for (const b of [...regions.slice(i + 1), ...CLIENT_SITES]) await network.connect(a, b, pathOf(a, b));
+      for (const b of [...regions.slice(i + 1), ...clientSites]) await network.connect(a, b, pathOf(a, b));
     }
     const testPage = `http://${network.sites[regions[0]].ipv4}:${await network.serve(regions[0], Number(new URL(ctx.site.url).port))}`;
     const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv });
@@ -77,7 +78,7 @@ export class Deployment {
     const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
-    const instance = await (browser === "firefox" ? this.#launch(browser, name) : this.chromium());
+    const instance = await (browser === "firefox" ? this.launch(browser, name) : this.chromium());
     const view = await open(instance, name, url, this.out);
     const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: `${node.ws}?region=${region}`, v0: client !== "1pc" });
     this.ctx.people[name] = person;
@@ -90,7 +91,7 @@ export class Deployment {
 
   /** @returns {Promise<import("playwright-core").Browser>} the browser that all Chromium participants share */
   chromium() {
-    return (this.#chromium ??= this.#launch("chromium", "chromium"));
+    return (this.#chromium ??= this.launch("chromium", "chromium"));
   }
 
   async #startNodes(settings) {
@@ -121,15 +122,22 @@ export class Deployment {
     await served.start(20);
   }
 
-  async #launch(name, participant) {
+  /**
+   * Starts a browser, which ends with the act.
+   * @param {"chromium" | "firefox"} name
+   * @param {string} participant
+   * @param {string} [siteName]
+   * @returns {Promise<import("playwright-core").Browser | import("puppeteer-core").Browser>}
+   */
+  async launch(name, participant, siteName = name) {
     const script = path.join(this.out, `${participant}.sh`);
-    const site = this.network.sites[name];
+    const site = this.network.sites[siteName];
     // Browsers only give cameras to secure origins.
     const origins = [this.testPage, ...this.regions.map((region) => this.served.nodes[region].page)];
     const browser = name === "firefox"
       ? await launchFirefox({
         executable: await site.launcher(script, process.env.FIREFOX || "/usr/bin/firefox-esr"),
-        debuggingPort: await this.network.reach(name),
+        debuggingPort: await this.network.reach(siteName),
         env: { ...process.env, ...this.firefoxEnv },
         prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false },
       })

@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maille/node/nearest"
 	"maille/node/quality"
 	"maille/node/sessions"
 )
@@ -11,6 +12,7 @@ import (
 // to docs/metrics.md, and to the checks of names, cardinality, dashboards and alerts.
 func featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
+		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		sessions.NewMetrics(),
 	}
