@@ -296,7 +296,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	denied := func(denial signal.Denial) {
 		auditLog.Denied(denial)
 		if j := denial.Join; j != nil && !j.Reconnect {
-			d.Events.PublishConnection(monitor.Event{Kind: monitor.Refused, At: time.Now(), Join: j, Reason: denial.Reason})
+			regions := rooms.Settings(d.Config.Room, rooms.TokenConfiguration(j.Claims)).AllowedRegions
+			d.Events.PublishConnection(monitor.Event{Kind: monitor.Refused, At: time.Now(), Join: j, Regions: regions, Reason: denial.Reason})
 		}
 	}
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
