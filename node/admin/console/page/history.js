@@ -14,7 +14,7 @@ import { address, emptyState } from "./widgets.js";
 
 const routes = new Map([
   ["sessions", { title: "Sessions", load: searchView, fields: ["identity", "room", "network", "period", "poor"] }],
-  ["networks", { title: "Worst networks", load: networksView, fields: ["period"] }],
+  ["networks", { title: "Worst networks", load: networksView, fields: ["period"], defaults: { period: "24h" } }],
   ["meeting", { title: "Meeting", load: meetingView, fields: [] }],
   ["session", { title: "Session", load: sessionView, fields: [] }],
 ]);
@@ -49,7 +49,7 @@ async function show(route, params) {
     draw($("history-body"), view.body());
   };
   document.title = `${route.title} · maille`;
-  fillForm(route.fields, params);
+  fillForm(route.fields, { ...route.defaults, ...params });
   redraw();
   const searching = !$("search").hidden && $("search").contains(document.activeElement);
   if (!searching && document.activeElement !== $("reload")) $("history-title").focus();

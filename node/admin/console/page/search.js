@@ -17,8 +17,11 @@ export async function searchView(params) {
   const { identity, room, network, period, poor, page } = params;
   const request = { identity, room, prefix: network?.trim(), since_ms: periodStart(period), poor_only: Boolean(poor), page_token: page };
   const { sessions, coverage, next } = await listSessions(request, ROW_LIMIT);
+  const advice = coverage.disabled
+    ? "A node records sessions only while history.enabled is true."
+    : "Identities and room names must match exactly. Try fewer conditions or a longer period.";
   const results = sessions.length === 0
-    ? emptyState("No sessions found", "Identities and room names must match exactly. Try fewer conditions or a longer period.")
+    ? emptyState("No sessions found", advice)
     : el("section", null,
       el("p", { class: "small", role: "status" }, `${count(sessions.length, "session")}, newest first. Select a participant for charts, or a room for the meeting's timeline.`),
       el("div", { class: "wide results" }, table(["Participant", "Room", "Started", "#Duration", "Node", "Quality", "Verdict"], sessions.map(sessionRow))),

@@ -5,6 +5,19 @@ import { el, table } from "./dom.js";
 import { duration, number } from "./text.js";
 import { badge, causeText, coverageNotices, dateTime, descriptions, emptyState, gradeOf, link, meetingLink, sessionDuration, timeOfDay } from "./widgets.js";
 
+/** The values of signal.Placement. */
+const PLACEMENTS = {
+  hint: "The client asked for this region",
+  cidr: "region_cidrs lists the client's network",
+  measured: "Lowest measured RTT from the client's network",
+  exploring: "To measure whether this region is nearer",
+  entry: "The client connected to a node in this region",
+  previous: "The client left a draining or overloaded node in this region",
+  fallback: "The client could not reach another node's media ports",
+  residency: "The room is not allowed in the preferred region",
+  unavailable: "The preferred region was full, draining or down",
+};
+
 const joined = (separator, ...parts) => parts.filter(Boolean).join(separator);
 
 /**
@@ -47,7 +60,8 @@ const card = (title, columns, rows) =>
 
 const details = ({ legs = [], findings = [], join_steps = [], events = [] }) => [
   card("Nodes", ["From", "Node", "Region", "Entry node", "Network", "Transport", "Why this node"], legs.map((l) => [
-    timeOfDay(l.start_ms), l.node, l.region, l.entry_node, l.prefix && link("sessions", { network: l.prefix, period: "all" }, l.prefix), l.transport, l.placement,
+    timeOfDay(l.start_ms), l.node, l.region, l.entry_node, l.prefix && link("sessions", { network: l.prefix, period: "all" }, l.prefix), l.transport,
+    PLACEMENTS[l.placement] ?? l.placement,
   ].map((cell) => cell ?? "–"))),
   el("div", { class: "cards" },
     card("Causes", ["Cause", "#Poor", "#Fair"], findings.map((f) => [causeText(f), duration(f.poor_ms), duration(f.fair_ms)])),
