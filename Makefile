@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-nearest bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -115,6 +115,9 @@ verdicts: build $(NODE_MODULES) ## stage each cause of a bad call in Chromium an
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (12 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
+
+bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get their nearest region behind one URL, also after the delays change (3 min, requires root)
+	node bench/e2e/nearest/run.mjs --maille bin/maille --out bench/out/nearest
 
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
 	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'

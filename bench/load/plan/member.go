@@ -54,11 +54,16 @@ const dataDir = "data"
 
 // settings returns the configuration of a node. All other settings keep their defaults, as in a typical deployment.
 func (m *mesh) settings(n *member, home string, expect int, seeds []string) map[string]any {
-	return map[string]any{
+	settings := map[string]any{
 		"name": n.name, "region": n.region.Name(), "cluster": clusterName, "bind": n.ip, "advertise": n.ip, "admin": n.admin,
 		"data_dir": filepath.Join(home, dataDir), "certs_dir": filepath.Join(home, "certs"), "bootstrap_expect": expect,
 		"keys": map[string]string{m.key.ID: m.key.Secret}, "gossip_keys": []string{base64.StdEncoding.EncodeToString(m.gossip)}, "seeds": seeds,
 	}
+	// RTTs measured on a saturated machine could change the scenario's distribution. An older release rejects the key.
+	if n.binary == m.binary {
+		settings["region_learning"] = config.LearnNothing
+	}
+	return settings
 }
 
 // launch starts a node with its own certificate and configuration.
