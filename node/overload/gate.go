@@ -34,6 +34,7 @@ func (w Work) RefusedAt(l view.Overload) bool { return uint8(l) > uint8(w) }
 type Gate struct {
 	level    atomic.Uint32
 	shedding atomic.Uint32
+	stall    atomic.Int64
 	behind   atomic.Bool
 	refused  [numWork]atomic.Uint64
 }

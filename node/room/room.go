@@ -15,6 +15,7 @@ import (
 	"maille/node/config"
 	"maille/node/limit"
 	"maille/node/monitor"
+	"maille/node/overload"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
@@ -57,6 +58,7 @@ type Env interface {
 	Events() *events.Log
 	// Observe publishes an event about a client's connection. It must not block.
 	Observe(monitor.Event)
+	Overload() *overload.Gate
 	// CPU returns the node's CPU utilisation, from 0 to 1. LinkRTT returns 0 if there is no link to the node.
 	CPU() float64
 	LinkRTT(node string) time.Duration
@@ -209,13 +211,11 @@ func (r *Room) loop() {
 			f()
 		case <-r.wake:
 			r.handleEvents()
-		case due := <-tick.C:
-			r.noteLoad(due)
+		case <-tick.C:
 			r.tick()
 		case <-levels:
 			r.measureLevels()
-		case due := <-slow.C:
-			r.noteLoad(due)
+		case <-slow.C:
 			r.slowTick()
 		case <-token.C:
 			r.forEach((*Participant).refreshToken)
@@ -238,6 +238,7 @@ func (r *Room) tick() {
 	r.exchange.Recruit()
 	r.exchange.GreetLateNodes()
 	r.noteIsolation()
+	r.noteLoad()
 	r.data.Tick()
 	r.tracks.Route()
 	r.expire()

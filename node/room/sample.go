@@ -19,8 +19,8 @@ import (
 const (
 	// minSampleDuration is the shortest interval that gets a sample of its own.
 	minSampleDuration = time.Second
-	// minPackets and minWindows are the totals below which a ratio is noise: one second of audio.
-	minPackets, minWindows = 50, 10
+	// minPackets is the total below which a ratio is noise: one second of audio.
+	minPackets = 50
 	// healthTimeout is how long another node's report applies if the next one is late.
 	healthTimeout = 2 * slowInterval
 )
@@ -52,10 +52,11 @@ func (h *health) update(node string, report *roompb.Health) {
 	}
 }
 
-// noteLoad records the node's load at a tick that was due at the given time.
-func (r *Room) noteLoad(due time.Time) {
+// noteLoad records the node's load at each tick, because it can change several times between samples.
+func (r *Room) noteLoad() {
 	if h := &r.health; len(r.local) > 0 {
-		h.shedLevel, h.stallMs = max(h.shedLevel, uint32(r.env.Engine().ShedLevel())), max(h.stallMs, uint32(time.Since(due).Milliseconds()))
+		load := r.env.Overload()
+		h.shedLevel, h.stallMs = max(h.shedLevel, uint32(load.Shedding().Level)), max(h.stallMs, uint32(load.Stall().Milliseconds()))
 	}
 }
 
@@ -117,7 +118,7 @@ func (p *Participant) measure() *sessionspb.Sample {
 	const bits = 8
 	return &sessionspb.Sample{
 		TimeMs: now.UnixMilli(), DurationMs: uint32(ms), RttMs: milliseconds(down.RTT),
-		UpKbps: uint32(up.Bytes * bits / ms), UpLossPermille: permille(up.Loss), UpCongestedPercent: uint32(100 * up.Congested.Share(minWindows)),
+		UpKbps: uint32(up.Bytes * bits / ms), UpLossPermille: permille(up.Loss), UpCongestedPercent: uint32(min(100*up.Congested/elapsed, 100)),
 		DownKbps: uint32(down.Bytes * bits / ms), DownLossPermille: permille(down.Loss), AudioGapPermille: permille(down.AudioGaps),
 		EstimateKbps: uint32(down.Estimate * bits / 1000), DownLimited: down.Limited,
 		Disconnected:   state == rtc.Disconnected || state == rtc.Failed,

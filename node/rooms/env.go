@@ -9,6 +9,7 @@ import (
 	"maille/node/guard"
 	"maille/node/limit"
 	"maille/node/monitor"
+	"maille/node/overload"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/node/rtc"
@@ -40,6 +41,7 @@ func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Scopes.Al
 func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
+func (e env) Overload() *overload.Gate         { return e.s.cfg.Overload }
 func (e env) Observe(event monitor.Event)      { e.s.cfg.Observe(event) }
 
 func (e env) CPU() float64 {

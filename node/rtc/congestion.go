@@ -18,15 +18,19 @@ const (
 	rembRepeats   = 5
 	// probeSectionLimit is the number of m-lines up to which a negotiation is cheap enough to start one for a probe.
 	probeSectionLimit = 128
+	// congestedStepLimit caps the time that one update of the estimate counts as congested, in nanoseconds. Updates are
+	// further apart only if the client has paused, as a static screen share does.
+	congestedStepLimit = 200e6
 )
 
 // pathFromClient detects congestion on a publisher's uplink. Except for queue, it is only used by the goroutine that
 // receives the client's packets.
 type pathFromClient struct {
-	estimate bwe.Uplink
-	packets  [2]packetRate // by relay.Kind
-	queue    atomic.Int64  // see bwe.Uplink.Queue
-	releases int           // how many more times to send rembUnlimited
+	estimate  bwe.Uplink
+	packets   [2]packetRate // by relay.Kind
+	queue     atomic.Int64  // see bwe.Uplink.Queue
+	updatedAt int64         // when estimate was last updated
+	releases  int           // how many more times to send rembUnlimited
 }
 
 // measure adds a packet of n bytes to the uplink estimate; see bwe.Uplink.Packet for queue. If the publisher must be
@@ -39,11 +43,10 @@ func (r *reader) measure(now int64, n int, queue float64) {
 		return
 	}
 	c.queue.Store(c.estimate.Queue())
-	var congested int64
 	if c.estimate.Queue() > 0 || c.estimate.Limit() > 0 {
-		congested = 1
+		peer.readings.uplinkCongested.Add(min(now-c.updatedAt, congestedStepLimit))
 	}
-	peer.readings.uplinkCongested.add(congested, 1)
+	c.updatedAt = now
 	if c.estimate.TakeProbe() {
 		peer.post(peer.requestProbe)
 	}

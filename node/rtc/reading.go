@@ -7,7 +7,7 @@ import (
 	"maille/relay"
 )
 
-// Ratio counts how many of a total of packets or time windows were affected by something.
+// Ratio counts how many of a total of packets were affected by something.
 type Ratio struct{ Part, Total int64 }
 
 // Add adds to both counts.
@@ -34,11 +34,12 @@ func (c *ratioCounter) take() Ratio { return Ratio{c.part.Swap(0), c.total.Swap(
 
 // readings accumulates what ReadUplink and ReadDownlink return.
 type readings struct {
-	uplinkLoss, uplinkCongested ratioCounter
-	uplinkBytes                 atomic.Uint64
-	reportedLoss                ratioCounter // of the streams without transport-cc
-	audioGaps                   atomic.Int64
-	sentBytes, sentAudio        atomic.Uint64 // totals at the last ReadDownlink
+	uplinkLoss           ratioCounter
+	uplinkCongested      atomic.Int64 // nanoseconds
+	uplinkBytes          atomic.Uint64
+	reportedLoss         ratioCounter // of the streams without transport-cc
+	audioGaps            atomic.Int64
+	sentBytes, sentAudio atomic.Uint64 // totals at the last ReadDownlink
 }
 
 // UplinkReading describes the media that a client sent during an interval.
@@ -46,14 +47,14 @@ type UplinkReading struct {
 	Bytes uint64 // including all headers
 	// Loss counts packets before retransmission.
 	Loss Ratio
-	// Congested counts the windows of bwe.Uplink that had a standing queue or a rate limit.
-	Congested Ratio
+	// Congested is the time with a standing queue, or with the rate limit that drains one.
+	Congested time.Duration
 }
 
 // ReadUplink returns the reading since the previous call.
 func (p *Peer) ReadUplink() UplinkReading {
 	r := &p.readings
-	return UplinkReading{Bytes: r.uplinkBytes.Swap(0), Loss: r.uplinkLoss.take(), Congested: r.uplinkCongested.take()}
+	return UplinkReading{Bytes: r.uplinkBytes.Swap(0), Loss: r.uplinkLoss.take(), Congested: time.Duration(r.uplinkCongested.Swap(0))}
 }
 
 // DownlinkReading describes the media that a client was sent during an interval.

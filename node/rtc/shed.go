@@ -23,11 +23,8 @@ const (
 // shedding reports whether the node is overloaded, and must not send padding or redundant packets.
 func (e *Engine) shedding() bool { return e.overload.Shedding().Level >= overload.ShedRepairs }
 
-// ShedLevel returns what the node currently sheds.
-func (e *Engine) ShedLevel() overload.Shed { return e.overload.Shedding().Level }
-
 // ShedLevel returns what the peer's node currently sheds.
-func (p *Peer) ShedLevel() overload.Shed { return p.engine.ShedLevel() }
+func (p *Peer) ShedLevel() overload.Shed { return p.engine.overload.Shedding().Level }
 
 // followShedding applies the node's shed level to a video subscription. The ceiling is separate from the allocator's
 // grant, so that lifting it needs no probes and no upgrade delay. The caller holds mu, and then calls updateTrack.

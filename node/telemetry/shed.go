@@ -29,13 +29,15 @@ func (s *Service) controlShedding() {
 	timer := time.NewTimer(overload.SampleInterval)
 	defer timer.Stop()
 	var shedder overload.Shedder
+	var stalls overload.StallMeter
 	var links linkTraffic
 	var logged overload.Shed
 	for at, bandwidth := time.Now(), s.bandwidth(); ; {
 		select {
 		case <-s.ctx.Done():
 			return
-		case <-timer.C:
+		case due := <-timer.C:
+			s.cfg.Overload.SetStall(stalls.Add(due, time.Now()))
 		}
 		timer.Reset(overload.SampleInterval)
 		media, ok := s.cfg.Pressure()

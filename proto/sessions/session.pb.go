@@ -757,7 +757,7 @@ type Sample struct {
 	UpCongestedPercent   uint32 `protobuf:"varint,22,opt,name=up_congested_percent,json=upCongestedPercent,proto3" json:"up_congested_percent,omitempty"` // share of the time with a standing queue on the uplink
 	DownLimited          bool   `protobuf:"varint,23,opt,name=down_limited,json=downLimited,proto3" json:"down_limited,omitempty"`                        // congestion on the downlink reduces video
 	Disconnected         bool   `protobuf:"varint,24,opt,name=disconnected,proto3" json:"disconnected,omitempty"`                                         // nothing has arrived from the client for 10 s
-	NodeStallMs          uint32 `protobuf:"varint,25,opt,name=node_stall_ms,json=nodeStallMs,proto3" json:"node_stall_ms,omitempty"`                      // the longest delay of the room's timer
+	NodeStallMs          uint32 `protobuf:"varint,25,opt,name=node_stall_ms,json=nodeStallMs,proto3" json:"node_stall_ms,omitempty"`                      // the longest pause of the node's process
 	AudioGapPermille     uint32 `protobuf:"varint,26,opt,name=audio_gap_permille,json=audioGapPermille,proto3" json:"audio_gap_permille,omitempty"`       // subscribed audio that never reached the node
 	// The worst impaired uplink among the participants whose media this one receives.
 	SpeakerLossPermille     uint32 `protobuf:"varint,27,opt,name=speaker_loss_permille,json=speakerLossPermille,proto3" json:"speaker_loss_permille,omitempty"`

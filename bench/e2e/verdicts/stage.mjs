@@ -152,7 +152,8 @@ export class Stage {
     const page = await this.#open("paris", url, { viewport: { width: 1400, height: 900 } });
     for (const [name, parameters] of Object.entries(views)) {
       await page.goto("about:blank");
-      await page.goto(`${url}#${new URLSearchParams(parameters)}`, { waitUntil: "networkidle" });
+      await page.goto(`${url}#${new URLSearchParams(parameters)}`);
+      await page.locator("#history-body").filter({ hasText: /./, hasNotText: "Loading" }).waitFor();
       await page.screenshot({ path: path.join(this.out, `${name}.png`), fullPage: true });
     }
   }

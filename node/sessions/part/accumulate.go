@@ -61,7 +61,7 @@ func addFinding(p *pb.Session, f *pb.Finding) {
 }
 
 func loss(s *pb.Sample) uint32 {
-	return max(s.GetUpLossPermille(), s.GetDownLossPermille(), s.GetLinkLossPermille())
+	return max(s.GetUpLossPermille(), s.GetDownLossPermille(), s.GetLinkLossPermille(), s.GetSpeakerLossPermille())
 }
 
 func addSpan(p *pb.Session, s *pb.Span) {

@@ -57,16 +57,12 @@ var (
 	// linkShedding is in permille of the packets. Without its top layer, a video has lost more than half of them.
 	linkShedding = thresholds{50, 500}
 	shedding     = thresholds{uint32(overload.ShedFrameRate), uint32(overload.ShedThumbnailMotion)}
-	// stall is in milliseconds. A room can be busy for a shorter time without affecting media.
-	stall = thresholds{1000, 2000}
+	// stall is in milliseconds. Browsers count a frame that is 150 ms late as a freeze.
+	stall = thresholds{150, 600}
 )
 
-const (
-	// suspectStallMs is the stall from which a node's own delays can look like a congested network.
-	suspectStallMs = 250
-	// poorEstimateKbps is too little bandwidth for one video at 360p.
-	poorEstimateKbps = 500
-)
+// poorEstimateKbps is too little bandwidth for one video at 360p.
+const poorEstimateKbps = 500
 
 // Source is a participant whose media a client receives.
 type Source struct {
@@ -96,7 +92,7 @@ func LinkImpaired(l *roompb.LinkHealth) bool { return link(l, true) >= fair }
 // Overloaded reports whether a node is so busy that it may cause the packet loss and delay that it measures.
 func Overloaded(n *roompb.NodeHealth) bool { return overloaded(n.ShedLevel, n.StallMs) }
 
-func overloaded(shedLevel, stallMs uint32) bool { return shedLevel > 0 || stallMs >= suspectStallMs }
+func overloaded(shedLevel, stallMs uint32) bool { return shedLevel > 0 || stallMs >= stall.fair }
 
 func uplink(lossPermille, congestedPercent uint32) severity {
 	return max(rawLoss.of(lossPermille), congestion.of(congestedPercent))

@@ -153,7 +153,7 @@ func evidence(f *sessionspb.Finding) string {
 		out.add(s.LinkRttMs >= linkRoundTrip.fair, "a link RTT of %d ms", s.LinkRttMs)
 	case sessionspb.Cause_NODE_OVERLOAD:
 		out.add(s.NodeShedLevel >= shedding.fair, "video reduced to shed level %d", s.NodeShedLevel)
-		out.add(s.NodeStallMs >= suspectStallMs, "a stall of %d ms", s.NodeStallMs)
+		out.add(s.NodeStallMs >= stall.fair, "a stall of %d ms", s.NodeStallMs)
 	default:
 		out.add(s.Disconnected, "no packets arrived from the client")
 		out.addShare(rawLoss, s.AudioGapPermille, "of audio lost before it reached the node")

@@ -42,6 +42,7 @@ func TestRate(t *testing.T) {
 		"busy node that keeps up":  {&pb.Sample{NodeCpuPercent: 99, NodeShedLevel: 1, LayerWanted: 3}, Upstream{}, good},
 		"shedding":                 {&pb.Sample{NodeShedLevel: 5, LayerWanted: 3}, Upstream{}, "POOR NODE_OVERLOAD lyon"},
 		"shedding, no video":       {&pb.Sample{NodeShedLevel: 5}, Upstream{}, good},
+		"throttled node":           {&pb.Sample{NodeStallMs: 350, RttMs: 250}, Upstream{}, "FAIR NODE_OVERLOAD lyon"},
 		"loss on a stalled node":   {&pb.Sample{NodeStallMs: 300, UpLossPermille: 200}, ada, "POOR NODE_OVERLOAD lyon"},
 		"speaker on a busy node":   {&pb.Sample{}, Upstream{Sources: ada.Sources, Nodes: busy}, "POOR NODE_OVERLOAD p1"},
 		"harmless busy node":       {&pb.Sample{DownLossPermille: 50}, Upstream{Nodes: busy}, "FAIR DOWNLINK "},
