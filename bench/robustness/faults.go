@@ -51,6 +51,8 @@ func (r *run) inject(s schedule.Step) bool {
 		}
 	case schedule.Overload:
 		r.overload(s, p.machine)
+	case schedule.BlockMedia:
+		r.blockMedia(s, p.machine)
 	case schedule.Drain:
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
 		r.steps.Go(func() { r.drain(p, s.For) })

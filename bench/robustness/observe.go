@@ -16,6 +16,7 @@ import (
 	"maille/node/legacy"
 	"maille/placement/state"
 	"maille/proto/livekit"
+	sessionspb "maille/proto/sessions"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 	settleTimeout = 90 * time.Second
 	// observeInterval is the time between attempts to find the cluster converged.
 	observeInterval = 3 * time.Second
+	// sessionLimit is more than the sessions and refused joins of any run.
+	sessionLimit = 500
 )
 
 // settle observes the cluster until the history satisfies every invariant, or until settleTimeout. A newcomer joins and
@@ -85,7 +88,18 @@ func (r *run) observe() (all []history.Event) {
 			all = append(all, v)
 		}
 	}
-	return append(all, cluster)
+	return append(all, cluster, r.running()[0].sessionHistory())
+}
+
+func (p *process) sessionHistory() history.Event {
+	list, err := p.node.Admin().ListSessions(context.Background(), &sessionspb.ListRequest{Limit: sessionLimit})
+	e := history.Event{Kind: history.Recorded, Node: p.Name(), Entries: make(map[string]string), Error: errorText(err)}
+	for _, s := range list.GetSessions() {
+		for _, leg := range s.Legs {
+			e.Entries[s.Sid+"@"+leg.Node] = s.Identity
+		}
+	}
+	return e
 }
 
 func (p *process) list(room string) history.Event {

@@ -32,6 +32,7 @@ type run struct {
 	start   atomic.Pointer[time.Time] // nil until the cluster is ready
 	// messages counts the calls of SendData.
 	messages atomic.Int32
+	blocks   []block // only the goroutine of Run appends
 
 	steps    sync.WaitGroup // the goroutines of steps, which end when their fault has healed
 	cleanups sync.WaitGroup // the goroutines that close killed nodes

@@ -23,6 +23,8 @@ const (
 	Snapshot     Invariant = "snapshot"     // a snapshot is complete
 	Recovery     Invariant = "recovery"     // clients reconnect and media flows again
 	Overload     Invariant = "overload"     // overload ends no session, stops no audio, and causes few moves
+	Fallback     Invariant = "fallback"     // clients leave a node whose media they cannot reach
+	Sessions     Invariant = "history"      // ended sessions are in the session history
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
@@ -68,8 +70,10 @@ func Check(events []Event) Report {
 	c.checkRosters()
 	c.checkMedia()
 	c.checkOverload()
+	c.checkFallback()
 	c.checkMessages()
 	c.checkWebhooks()
+	c.checkSessionHistory()
 	c.checkStore()
 	c.checkVoters()
 	return c.Report

@@ -106,6 +106,14 @@ func TestEachInvariantCanFail(t *testing.T) {
 			Event{Kind: Call, Name: "DeleteRoom", At: 50}, Event{Kind: Opened, Page: "eve1", At: 50},
 			Event{Kind: Closed, Page: "eve1", At: 90, Reason: "ROOM_DELETED"},
 		)},
+		{"sent to a blocked node again", Fallback, with(
+			Event{Kind: Fault, Name: Blocked, Node: "n3", At: 20_000, Until: 70_000},
+			Event{Kind: Resumed, Page: "eve1", Node: "n3", At: 21_000}, Event{Kind: Resumed, Page: "eve1", Node: "n3", At: 38_000},
+		)},
+		{"stuck on a blocked node", Fallback, with(
+			Event{Kind: Fault, Name: Blocked, Node: "n2", At: 20_000, Until: 70_000}, Event{Kind: Sampled, Page: "bob1", At: 70_000, Error: "not connected"},
+		)},
+		{"unrecorded session", Sessions, with(Event{Kind: Ended, Sid: "PA_bob"}, Event{Kind: Listing, Node: "n2"}, Event{Kind: Recorded})},
 		{"ghost", Roster, edit(View, func(e *Event) { e.Participants = append(e.Participants, Participant{Identity: "eve"}) })},
 		{"unlisted participant", Roster, edit(Listing, func(e *Event) { e.Participants = e.Participants[:1] })},
 		{"no participant_left", Webhooks, webhook("participant_joined", "PA_eve")},

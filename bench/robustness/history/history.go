@@ -34,7 +34,7 @@ const (
 	Sent        Kind = "sent"        // the application sends message ID, which gets sequence number Seq
 	Transmitted Kind = "transmitted" // the SDK writes message ID to its data channel with Node
 	Received    Kind = "received"    // the application receives message ID
-	Sampled     Kind = "sampled"     // like a View, but during an overload, and without the other Participants
+	Sampled     Kind = "sampled"     // like a View, but during an overload or a block, and without the other Participants
 )
 
 // Events outside the pages.
@@ -63,6 +63,8 @@ const (
 	Cluster Kind = "cluster"
 	// Stored has the Entries on Node: "rule/ID" with its PIN, and "key/ID" with its state.
 	Stored Kind = "stored"
+	// Recorded is the session history as queried on Node. Its Entries hold an identity for each "SID@NODE".
+	Recorded Kind = "recorded"
 	// Restored has the Entries of a new cluster that was started from a snapshot.
 	Restored Kind = "restored"
 )
@@ -75,6 +77,7 @@ const (
 	Offline     = "offline"     // the client has no network
 	Harmless    = "harmless"    // drains, socket cuts and added nodes, which excuse nothing
 	Overloaded  = "overloaded"  // the node is short of CPU
+	Blocked     = "blocked"     // clients cannot reach the node's media
 	Skewed      = "skewed"      // the node's clock is wrong
 )
 

@@ -125,6 +125,8 @@ func (c *checker) endangered(t Event) bool {
 			return false
 		case f.Name == Offline: // SCTP's backoff can double the outage
 			return f.Identity == t.Identity && t.At <= 2*f.Until-f.At+Second
+		case f.Name == Blocked:
+			return f.Node == t.Node && t.At <= 2*f.Until-f.At+Second
 		case f.Node != t.Node && f.Peer != t.Node:
 			return f.Name == Unreachable && f.disrupts(t.At, Forever) && c.has(Resumed, func(r Event) bool {
 				return r.Sid == t.Sid && r.Node == f.Node && r.At >= t.At-transitTime && f.disrupts(r.At, r.At)

@@ -29,8 +29,8 @@ type generator struct {
 	rand    *rand.Rand
 	users   []string // those who join at the start
 	regions []string // where users join
-	// overloadOnly leaves the faults out of incidents, so that nothing excuses an interruption.
-	overloadOnly bool
+	// singleFault leaves the faults out of incidents, so that nothing excuses an interruption.
+	singleFault bool
 }
 
 func pick[T any](g *generator, from ...T) T { return from[g.rand.IntN(len(from))] }
@@ -69,8 +69,11 @@ func Generate(seed uint64) Schedule {
 		}
 	}
 	at := g.resize(3 * time.Second)
-	if seed >= FirstOverloadSeed {
-		at, g.overloadOnly = g.overload(at), g.oneIn(2)
+	switch {
+	case seed >= FirstBlockedSeed:
+		at, g.singleFault = g.block(at), g.oneIn(2)
+	case seed >= FirstOverloadSeed:
+		at, g.singleFault = g.overload(at), g.oneIn(2)
 	}
 	for range 1 + g.rand.IntN(3) {
 		g.incident(at)
@@ -113,10 +116,10 @@ func (g *generator) incident(at time.Duration) {
 			fault.Target, fault.Arg = fault.Arg, fault.Target
 		}
 	}
-	if !g.overloadOnly {
+	if !g.singleFault {
 		g.add(fault)
 	}
-	if !g.overloadOnly && g.oneIn(2) {
+	if !g.singleFault && g.oneIn(2) {
 		g.add(Step{At: at + g.between(-2000, 500), Op: pick(g, clientFaults...), Target: victim, For: g.between(0, 4000)})
 	}
 	near := func() time.Duration {

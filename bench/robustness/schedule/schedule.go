@@ -57,6 +57,7 @@ const (
 	Drain      Op = "drain"
 	Stop       Op = "stop"        // drains briefly and shuts down
 	Partition  Op = "partition"   // from all other nodes, but not from clients or the backend
+	BlockMedia Op = "block-media" // clients cannot reach its media port, but signalling and links work
 	OneWay     Op = "one-way"     // drops what Target sends to node Arg
 	LoseQuorum Op = "lose-quorum" // kills a majority of the voters, sparing Target
 	Skew       Op = "skew"        // the clock is off by the step's duration throughout the run
