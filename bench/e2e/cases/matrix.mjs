@@ -112,9 +112,11 @@ async function cell(ctx, options) {
   await Promise.all(["camera", "microphone"].map((device) => publisher.ask(15, device, true)));
 
   await phase(ctx, "noisy camera", playbacks, STALL_LIMIT_MS, async (playback) => {
-    const { codec } = await playback.advances("received", 3 * FPS);
+    // The first keyframe has about 100 packets, and browsers skip the frames that have queued behind it at the publisher.
+    const playing = await playback.advances("decoded", FPS);
+    const { codec } = playing;
     assert(codec === `video/${options.codec.toUpperCase()}`, `${playback.name} is ${codec}, not ${options.codec}`);
-    return `${codec}, ${await playback.decodesMost()}`;
+    return `${codec}, ${await playback.decodesMost(playing)}`;
   });
 
   const full = await publisher.ask(5, "cameraHeight");
