@@ -81,6 +81,9 @@ func (o *office) reconfigure(change func(*config.Config)) {
 }
 
 func TestLearnsNearestRegion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs three nodes for minutes of virtual time")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		o := startOffice(t)
 		o.setRTTs(24, 10, 190)
@@ -121,6 +124,9 @@ func TestLearnsNearestRegion(t *testing.T) {
 }
 
 func TestMovesToMuchNearerRegion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs three nodes for minutes of virtual time")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		o := startOffice(t)
 		o.setRTTs(190, 190, 10)
@@ -132,12 +138,23 @@ func TestMovesToMuchNearerRegion(t *testing.T) {
 
 		ann.Ends("MIGRATION RESUME")
 		ann = o.join("office", "paris", "", client.Options{Token: ann.Token(), SDK: livekit.ClientInfo_JS, After: ann.Client})
-		time.Sleep(45 * time.Second)
+		time.Sleep(30 * time.Second)
 		for _, p := range []*Client{ann, hinted, restricted} {
 			p.Stays()
 		}
 		if node := livekit.NodeOf(hinted.Participants()["user-2"]); node != "reunion" {
 			t.Errorf("the moved participant is on %q", node)
 		}
+
+		// While Réunion is down, the network uses its entry node. Afterwards Bob is moved, but Ann not a second time.
+		o.Part()
+		o.Stop(o.Nodes["reunion"])
+		time.Sleep(5 * time.Second)
+		ann = o.join("office", "paris", "", client.Options{Token: o.Token(defaultClaims("user-2", "standup")), SDK: livekit.ClientInfo_JS})
+		bob := o.enter("standup", "")
+		o.Restart(o.Nodes["reunion"])
+		bob.Ends("MIGRATION RESUME")
+		time.Sleep(10 * time.Second)
+		ann.Stays()
 	})
 }

@@ -22,7 +22,7 @@ async function enter(ctx) {
   const ns = await Namespace.open();
   ctx.undo.push(() => ns.close());
   ctx.ns = ns;
-  const served = new Served(ctx.binary, ctx.out, here, ["paris", "lyon"]);
+  const served = new Served(ctx.binary, ctx.out, here, ["paris", "lyon"], () => ({ region_learning: "off" }));
   ctx.undo.push(() => served.stop());
   await served.start(40);
   const page = await site({}, here);

@@ -59,7 +59,7 @@ async function measure() {
   await mkdir(ctx.out, { recursive: true });
   const ns = await Namespace.open();
   ctx.undo.push(() => ns.close());
-  const served = new Served(binary, ctx.out, here, REGIONS, () => ({ room: {} })); // the default settings of a room
+  const served = new Served(binary, ctx.out, here, REGIONS, () => ({ room: {}, region_learning: "off" })); // the default settings of a room
   ctx.undo.push(() => served.kill());
   await served.start(40);
   const web = await site({ "/": file("large/page/index.html"), "/participant.mjs": file("large/page/participant.mjs") }, here);

@@ -27,7 +27,8 @@ const FRAMES_AFTER_MOVE = 20;
 async function start(ctx) {
   const rtts = { ...BACKBONE, ...BEFORE };
   const pathOf = (region, site) => ({ rtt: rtts[site][REGIONS.indexOf(region)] });
-  const deployment = await Deployment.start(ctx, { regions: REGIONS, clientSites: Object.keys(BEFORE), pathOf });
+  const settings = () => ({ region_learning: undefined }); // the default
+  const deployment = await Deployment.start(ctx, { regions: REGIONS, clientSites: Object.keys(BEFORE), pathOf, settings });
   Object.assign(ctx, { deployment, placed: {} });
   for (const name of Object.keys(BEFORE)) {
     const browser = await deployment.launch(FIREFOX.includes(name) ? "firefox" : "chromium", name, name);

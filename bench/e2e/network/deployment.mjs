@@ -107,6 +107,7 @@ export class Deployment {
       admin: `127.0.0.1:${ADMIN_PORT}`,
       ports: {},
       room: {},
+      region_learning: "off", // the participants of all regions share a site
       ...more[region],
     }));
     served.wrap = (region, command) => network.sites[region].command(...command);
