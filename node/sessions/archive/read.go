@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"go.etcd.io/bbolt"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/sessions/part"
 	pb "maille/proto/sessions"
@@ -18,7 +19,8 @@ func (a *Archive) newestFirst(sinceMS int64) []*segment {
 }
 
 // Search returns the q.Limit greatest keys of the parts that match q and that accept approves, in descending order. If
-// before is not empty, the keys are less than it. A part can match by an outdated checkpoint.
+// before is not empty, the keys are less than it. A part can match by an outdated checkpoint. accept gets only the
+// briefFields of a part, and must not retain it.
 func (a *Archive) Search(ctx context.Context, q *pb.ListRequest, before string, accept func(*pb.Session) bool) (keys []string, err error) {
 	bucket, prefix, limit := partsBucket, []byte(nil), max(int(q.Limit), 1)
 	if q.Identity != "" {
@@ -30,13 +32,13 @@ func (a *Archive) Search(ctx context.Context, q *pb.ListRequest, before string, 
 		before = min(before, part.Key(&pb.Session{StartMs: q.UntilMs + 1}))
 	}
 	err = a.view(ctx, a.newestFirst(q.SinceMs), func(_ *segment, tx *bbolt.Tx) error {
-		parts := tx.Bucket(partsBucket)
+		parts, brief := tx.Bucket(partsBucket), new(briefDecoder)
 		for key := range descend(tx.Bucket(bucket), prefix, before) {
 			i, known := slices.BinarySearchFunc(keys, key, func(a, b string) int { return cmp.Compare(b, a) })
 			if i == limit {
 				break
 			}
-			p, err := readPart(parts, key)
+			p, err := brief.decode(parts.Get([]byte(key)))
 			if err = cmp.Or(err, ctx.Err()); err != nil {
 				return err
 			}
@@ -102,17 +104,18 @@ func (a *Archive) Samples(ctx context.Context, parts []*pb.Session, size int) (o
 	return out, err
 }
 
-// Scan calls visit once for each part that matches q.
+// Scan calls visit once for each part that matches q. visit gets only the briefFields, and must not retain the part.
 func (a *Archive) Scan(ctx context.Context, q *pb.ListRequest, visit func(*pb.Session)) error {
+	var brief briefDecoder
 	live := make(map[string]*pb.Session) // a later segment may have a newer checkpoint of these
 	err := a.view(ctx, a.since(q.SinceMs), func(_ *segment, tx *bbolt.Tx) error {
 		return tx.Bucket(partsBucket).ForEach(func(key, value []byte) error {
-			p := new(pb.Session)
-			if err := cmp.Or(decode(value, p), ctx.Err()); err != nil || !part.Matches(p, q) {
+			p, err := brief.decode(value)
+			if err = cmp.Or(err, ctx.Err()); err != nil || !part.Matches(p, q) {
 				return err
 			}
 			if p.Live {
-				live[part.Key(p)] = p
+				live[part.Key(p)] = proto.CloneOf(p)
 			} else {
 				delete(live, string(key))
 				visit(p)
