@@ -267,7 +267,7 @@ async function why(person, region = person.region) {
     talk(title, null, null,
       el("p", null, best?.node === person.node
         ? `${person.node} has the lowest cost for participants from ${region}.`
-        : `Right now, ${best?.node ?? "no node"} would have the lowest cost for participants from ${region}. Participants stay on the node they joined until it is drained or fails.`),
+        : `Right now, ${best?.node ?? "no node"} would have the lowest cost for participants from ${region}. Participants stay on the node they joined unless it drains, fails or is overloaded, or another region is much nearer.`),
       el("p", null, "From ", regions.map((r) => [el("button", { key: r, "aria-pressed": String(r === region), class: r === region ? "act" : null, click: () => why(person, r) }, r), " "])),
       scores(nodes, person.node),
       el("p", { class: "small" }, "Costs are in milliseconds of latency; penalties are expressed as equivalent latency."));
