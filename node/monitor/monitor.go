@@ -46,8 +46,10 @@ type Event struct {
 	Regions []string
 	// Negotiated is true once SDP has been exchanged, and Connected once media has connected.
 	Negotiated, Connected bool
-	Path                  rtc.Path
-	Steps                 Steps
+	// Stalled is true from Unreachable until Recovered: the client has tried for long enough to blame its network.
+	Stalled bool
+	Path    rtc.Path
+	Steps   Steps
 	// Sample is set for Sampled, and includes its quality and cause.
 	Sample *sessionspb.Sample
 	// Reason is the name of a DisconnectReason for Ended, that of a ReconnectReason for Resumed, and what the client was

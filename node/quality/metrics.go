@@ -2,7 +2,6 @@ package quality
 
 import (
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -17,10 +16,6 @@ const (
 	abandoned = "abandoned"
 )
 
-// connectTimeout is long enough for ICE and DTLS on any working path. A client that leaves earlier has probably been
-// closed by its user.
-const connectTimeout = 4 * time.Second
-
 // joinOutcome returns "" unless the event concludes a join. A takeover from another node is not a join.
 func joinOutcome(e monitor.Event) string {
 	switch {
@@ -30,7 +25,7 @@ func joinOutcome(e monitor.Event) string {
 		return connected
 	case e.Kind != monitor.Ended || e.Connected:
 		return ""
-	case e.Negotiated && e.At.Sub(e.Started) >= connectTimeout:
+	case e.Stalled:
 		return failed
 	}
 	return abandoned

@@ -24,7 +24,7 @@ var (
 
 func TestMetrics(t *testing.T) {
 	s := &Service{metrics: NewMetrics()}
-	join, takeover, late := new(signal.Join), &signal.Join{Reconnect: true}, start.Add(15*time.Second)
+	join, takeover := new(signal.Join), &signal.Join{Reconnect: true}
 	for _, e := range []monitor.Event{
 		{Kind: monitor.Joined, Join: join},
 		{Kind: monitor.Refused, Join: join},
@@ -33,12 +33,11 @@ func TestMetrics(t *testing.T) {
 		{Kind: monitor.Sampled, Join: join, Sample: good},
 		{Kind: monitor.Sampled, Join: takeover, Sample: poor},
 		{Kind: monitor.Sampled, Join: join, Sample: &sessionspb.Sample{DurationMs: 1500, Quality: sessionspb.Quality_FAIR, Cause: sessionspb.Cause_UPLINK}},
-		{Kind: monitor.Ended, Join: join, At: late, Negotiated: true, Connected: true},
-		{Kind: monitor.Ended, Join: join, At: late, Negotiated: true},
-		{Kind: monitor.Ended, Join: join, At: late},
-		{Kind: monitor.Ended, Join: join, At: start.Add(time.Second), Negotiated: true},
+		{Kind: monitor.Ended, Join: join, Stalled: true, Connected: true},
+		{Kind: monitor.Ended, Join: join, Negotiated: true, Stalled: true},
+		{Kind: monitor.Ended, Join: join},
+		{Kind: monitor.Ended, Join: join, Negotiated: true},
 	} {
-		e.Started = start
 		s.observe(e)
 	}
 	registry, scrape := prometheus.NewRegistry(), httptest.NewRecorder()

@@ -67,7 +67,8 @@ func (p *Participant) observe(kind monitor.Kind, reason string, sample *sessions
 	steps := o.completed()
 	r.env.Observe(monitor.Event{
 		Kind: kind, At: time.Now(), Started: steps.Placed, Join: o.join, Sid: p.info.Sid, RoomSid: r.Sid(), Regions: r.regions(),
-		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Path: p.sub.Path(), Steps: steps, Sample: sample, Reason: reason,
+		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Stalled: p.attempt.Stalled,
+		Path: p.sub.Path(), Steps: steps, Sample: sample, Reason: reason,
 	})
 }
 

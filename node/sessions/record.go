@@ -25,8 +25,6 @@ type connection struct {
 	recorder *Recorder
 	path     rtc.Path // as last recorded, without the RTT
 	steps    monitor.Steps
-	// unreachable is true once the client has tried for long enough to blame its network.
-	unreachable bool
 }
 
 func (cs *connections) observe(e monitor.Event) {
@@ -62,7 +60,7 @@ func (c *connection) record(e monitor.Event) {
 			if path != c.path && c.path.Transport != rtc.NoTransport {
 				addEvent(p, e, "path_changed", c.path.Transport.String()+" to "+path.Transport.String())
 			}
-			c.update(p, e)
+			applyEvent(p, e)
 		})
 		c.path, c.steps = path, e.Steps
 	}
@@ -98,7 +96,7 @@ func sdk(j *signal.Join) string {
 	return "whep"
 }
 
-func (c *connection) update(p *pb.Session, e monitor.Event) {
+func applyEvent(p *pb.Session, e monitor.Event) {
 	p.RoomSid, p.AllowedRegions, p.Transport, p.JoinSteps = e.RoomSid, e.Regions, e.Path.Transport.String(), joinSteps(e)
 	if e.Path.Remote.IsValid() { // the signalling address may be a proxy's, or forged
 		p.Prefix = e.Path.Remote.String()
@@ -108,12 +106,11 @@ func (c *connection) update(p *pb.Session, e monitor.Event) {
 		p.Resumes++
 		addEvent(p, e, "resume", e.Reason)
 	case e.Kind == monitor.Unreachable:
-		c.unreachable = true
 		addEvent(p, e, "media_unreachable", "")
 	case e.Kind == monitor.Recovered:
 		addEvent(p, e, "media_recovered", "")
 	case e.Kind == monitor.Ended && !e.Connected:
-		p.JoinFailure = c.joinFailure(e)
+		p.JoinFailure = joinFailure(e)
 	}
 }
 
@@ -138,11 +135,11 @@ func joinSteps(e monitor.Event) (out []*pb.JoinStep) {
 	return out
 }
 
-func (c *connection) joinFailure(e monitor.Event) string {
+func joinFailure(e monitor.Event) string {
 	switch {
 	case !e.Negotiated:
 		return verdict.NoSDP
-	case !c.unreachable:
+	case !e.Stalled:
 		return verdict.LeftEarly
 	case e.Steps.ICE.IsZero():
 		return verdict.NoICE
