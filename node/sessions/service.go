@@ -57,7 +57,7 @@ func New(d feature.Deps) (*Service, error) {
 		recorders: make(map[string]*Recorder), queued: make(map[archive.Series]int),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	files := archive.Config{Dir: filepath.Join(d.Config.DataDir, "history"), Probe: archive.Probe}
+	files := archive.Config{Dir: filepath.Join(d.Config.DataDir, "history"), Probe: archive.Probe, Faults: d.Faults}
 	if !s.off {
 		files.Retention = time.Duration(cmp.Or(c.RetentionDays, defaults.RetentionDays)) * 24 * time.Hour
 		files.MaxSize = int64(cmp.Or(c.MaxSizeMB, defaults.MaxSizeMB)) << 20

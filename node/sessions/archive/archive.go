@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"maille/relay/fault"
 )
 
 // Series is a sequence of segments with its own share of the disk space. A part must always be written to the same one.
@@ -49,6 +51,7 @@ type Config struct {
 	Probe func(dir string) (free uint64)
 	// Corrupt is called when a corrupt segment is discarded.
 	Corrupt func(error)
+	Faults  *fault.Monitor
 }
 
 // Archive is not safe for concurrent use. It keeps no file open between calls, and any call can block on the disk.

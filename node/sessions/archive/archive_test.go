@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"maille/node/sessions/part"
 	pb "maille/proto/sessions"
+	"maille/relay/fault"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -29,7 +31,7 @@ func check(t *testing.T, err error) {
 
 func open(t *testing.T, dir string, size int64) *Archive {
 	a, err := Open(Config{
-		Dir: dir, Retention: week, MaxSize: size,
+		Dir: dir, Retention: week, MaxSize: size, Faults: fault.NewMonitor(slog.New(slog.DiscardHandler)),
 		Probe: func(string) uint64 { return math.MaxUint64 }, Corrupt: func(err error) { t.Error(err) },
 	})
 	check(t, err)

@@ -43,7 +43,7 @@ func (a *Archive) Erase(ctx context.Context, until map[Hash]int64) error {
 			return nil
 		}
 		defer s.measure()
-		return e.replace(ctx, s.path)
+		return a.rewrite(ctx, s.path, e)
 	})
 }
 
@@ -71,10 +71,10 @@ func (e *eraser) find(identity Hash, before string) error {
 	return nil
 }
 
-func (e *eraser) replace(ctx context.Context, path string) error {
+func (a *Archive) rewrite(ctx context.Context, path string, e *eraser) error {
 	temporary := filepath.Join(filepath.Dir(path), rewriteName)
 	defer os.Remove(temporary)
-	err := withFile(temporary, bbolt.Options{NoSync: true, NoGrowSync: true}, func(db *bbolt.DB) error {
+	err := a.withFile(temporary, bbolt.Options{NoSync: true, NoGrowSync: true}, func(db *bbolt.DB) error {
 		for _, name := range buckets {
 			if err := e.copyBucket(ctx, db, name); err != nil {
 				return err

@@ -13,6 +13,8 @@ import (
 
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -45,7 +47,7 @@ func (s *segment) measure() {
 
 // withFile calls fn with an open file. bbolt reacts to most corruption with a panic or a memory fault, which withFile
 // returns as errCorrupt.
-func withFile(path string, options bbolt.Options, fn func(*bbolt.DB) error) (err error) {
+func (a *Archive) withFile(path string, options bbolt.Options, fn func(*bbolt.DB) error) (err error) {
 	var file *os.File
 	options.Timeout, options.NoStatistics = lockTimeout, true
 	options.OpenFile = func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
@@ -53,12 +55,14 @@ func withFile(path string, options bbolt.Options, fn func(*bbolt.DB) error) (err
 		return file, err
 	}
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if v := recover(); v != nil {
-			_ = file.Close() // DB.Close could wait for a lock that the panic left held
-			err = fmt.Errorf("%w: %v", errCorrupt, v)
-		}
-	}()
+	if a.cfg.Faults.Unit(fault.Service, nil, "file", path).Do(func() { err = withDB(path, options, fn) }) != nil {
+		_ = file.Close() // DB.Close could wait for a lock that the panic left held
+		return errCorrupt
+	}
+	return err
+}
+
+func withDB(path string, options bbolt.Options, fn func(*bbolt.DB) error) error {
 	db, err := bbolt.Open(path, 0o600, &options)
 	if isBadHeader(err) {
 		return fmt.Errorf("%w: %w", errCorrupt, err)
@@ -91,7 +95,7 @@ func (a *Archive) view(ctx context.Context, segments []*segment, fn func(*segmen
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		err := withFile(s.path, bbolt.Options{ReadOnly: true}, func(db *bbolt.DB) error {
+		err := a.withFile(s.path, bbolt.Options{ReadOnly: true}, func(db *bbolt.DB) error {
 			return db.View(func(tx *bbolt.Tx) error {
 				if tx.ID() <= 1 { // the first write has failed, so there are no buckets
 					return nil

@@ -56,7 +56,7 @@ func (a *Archive) Write(now time.Time, series Series, batch []Checkpoint) error 
 }
 
 func (a *Archive) write(s *segment, batch []Checkpoint) error {
-	err := withFile(s.path, bbolt.Options{MaxSize: int(a.segmentSize())}, func(db *bbolt.DB) error {
+	err := a.withFile(s.path, bbolt.Options{MaxSize: int(a.segmentSize())}, func(db *bbolt.DB) error {
 		return db.Update(func(tx *bbolt.Tx) error { return putAll(tx, batch) })
 	})
 	if s.measure(); errors.Is(err, errCorrupt) {
