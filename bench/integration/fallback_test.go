@@ -33,8 +33,9 @@ type retryingPage struct {
 	*sdk.Page
 	c *Cluster
 
-	mu    sync.Mutex // guards tried
-	tried []string   // the region of each join and resume
+	mu       sync.Mutex // guards the fields below
+	tried    []string   // the region of each join and resume
+	timeouts int        // requests to resume because the transport has failed
 }
 
 // openPage joins from the given /24 network, and asks for a region. Each attempt enters through the next of entries.
@@ -50,6 +51,9 @@ func (c *Cluster) openPage(room, identity string, network int, region string, en
 		Record: func(e history.Event) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
+			if e.Reason == "leave CONNECTION_TIMEOUT RESUME" {
+				p.timeouts++
+			}
 			if e.Kind == history.Joined || e.Kind == history.Resumed {
 				p.tried = append(p.tried, c.Nodes[e.Node].Region)
 			}
@@ -117,6 +121,13 @@ func TestNextAttemptAvoidsUnreachableMedia(t *testing.T) {
 		moved.expect(true, "lyon", "paris", "lyon")
 		running.expect(true, "paris", "paris", "lyon")
 		restricted.expect(false, "paris", "paris", "paris")
+
+		// In Chromium, livekit-client takes an unanswered ICE restart for a success, and waits for minutes.
+		running.mu.Lock()
+		defer running.mu.Unlock()
+		if running.timeouts != 2 {
+			t.Errorf("the node reported %d transport failures, want one more after the ICE restart", running.timeouts)
+		}
 	})
 }
 

@@ -127,7 +127,7 @@ func (p *Peer) updateState() bool {
 	case p.closing():
 	case ice == icelite.Connected && p.transport.secured.Load():
 		s = Connected
-	case ice == icelite.Disconnected:
+	case ice == icelite.Disconnected, ice == icelite.Checking && s == Failed: // so that a failed restart is reported too
 		s = Disconnected
 	case ice == icelite.Failed:
 		s, why = Failed, ErrLost
@@ -244,7 +244,7 @@ type jobs struct {
 
 func (p *Peer) initJobs() {
 	c, j := p.media, &p.jobs
-	j.consent = c.NewJob(rtpio.Regular, p.transport.ice.Expire)
+	j.consent = c.NewJob(rtpio.Regular, p.transport.checkConsent)
 	j.repeat = c.NewJob(rtpio.Regular, p.transport.repeatDTLS)
 	if p.role.receives() {
 		j.nack = c.NewJob(rtpio.Soon, p.requestMissing)

@@ -114,6 +114,14 @@ func (t *transport) restart() {
 	t.peer.jobs.consent.RunAt(t.peer.engine.now())
 }
 
+// checkConsent applies the ICE timeouts. It also updates the peer's state after restart, whose caller may hold Peer.mu.
+func (t *transport) checkConsent(now int64) (next int64) {
+	if t.ice.Status().State == icelite.Checking {
+		t.peer.observe()
+	}
+	return t.ice.Expire(now)
+}
+
 // describe returns the node's next offer or answer, with the given media sections. The caller holds Peer.exchange.
 func (t *transport) describe(sections []*sdp.Section, offer bool) *sdp.Description {
 	e := t.peer.engine
