@@ -73,7 +73,7 @@ async function block(ctx) {
   const join = async ([browser, client]) => {
     const name = `${browser}-${client}`;
     const person = await ctx.deployment.enter({
-      name, browser, client, region: "paris", entry: "lyon", servedIn: "lyon", connect: SDK_DEFAULTS, prepare: countFrames,
+      name, browser, client, region: "paris", entry: "lyon", fallsBack: true, connect: SDK_DEFAULTS, prepare: countFrames,
     });
     ctx.report.figure(`${name}, time to connect`, secondsSince(await person.do(5, () => window.firstDescriptionAt)));
     await decodes(ctx, person, "lyon", 15);

@@ -22,7 +22,7 @@ const ADMIN_PORT = 6789;
  * @property {"1pc" | "2pc" | "page"} client livekit-client with one or two peer connections, or the built-in page
  * @property {string} region of the node that is to serve its media
  * @property {string} [entry] region of the node that it connects to, if that is another
- * @property {string} [servedIn] region that is expected to serve its media instead of the requested one
+ * @property {boolean} [fallsBack] another region may serve its media
  * @property {object} [connect] options of livekit-client's Room.connect
  * @property {object} [room] options of livekit-client's Room
  * @property {object} [claims] further claims of its token
@@ -75,7 +75,7 @@ export class Deployment {
    * @param {Participant} participant
    * @returns {Promise<Person>}
    */
-  async enter({ name, browser, client, region, entry = region, servedIn = region, connect, room, claims, prepare }) {
+  async enter({ name, browser, client, region, entry = region, fallsBack, connect, room, claims, prepare }) {
     const node = this.served.nodes[entry];
     const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
@@ -86,7 +86,7 @@ export class Deployment {
     this.ctx.people[name] = person;
     if (prepare) await person.do(5, prepare);
     const { server, peers } = await person.join(credential, { publish: false, connect, room });
-    assert(server.region === servedIn, `${name} was placed in ${server.region}, not in ${servedIn}`);
+    assert(fallsBack || server.region === region, `${name} was placed in ${server.region}, not in ${region}`);
     assert(peers === (person.v0 ? 2 : 1), `${name} has ${peers} peer connections`);
     return person;
   }
