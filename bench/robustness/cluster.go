@@ -84,7 +84,9 @@ func (r *run) newMachine(i int) *machine {
 	cfg.Keys = map[string]string{apiKey: apiSecret, spareKey: apiSecret + "-spare"}
 	cfg.GossipKeys = [][]byte{[]byte(gossipKey)}
 	cfg.Webhook = config.Webhook{URLs: []string{"http://backend/"}, APIKey: apiKey}
-	cfg.RegionLearning = config.LearnNothing // random entry nodes must spread a client's sessions over the regions
+	if !r.Learns() { // random entry nodes must spread a client's sessions over the regions
+		cfg.RegionLearning = config.LearnNothing
+	}
 	cfg.BootstrapExpect = min(r.Nodes, 5)
 	for seed := range r.Nodes {
 		if seed != i {

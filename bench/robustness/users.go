@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 
@@ -112,9 +113,13 @@ func (r *run) join(identity, region string) {
 	r.mu.Lock()
 	u := r.users[identity]
 	if u == nil {
+		network, host := len(r.users), 1
+		if r.Learns() {
+			network, host = slices.Index(schedule.Regions, region), 2*len(r.users)+1
+		}
 		u = &user{
-			signalling: r.net.Host(identity, region, fmt.Sprintf("10.1.%d.1", len(r.users))),
-			media:      r.net.Host(identity+"-media", region, fmt.Sprintf("10.1.%d.2", len(r.users))),
+			signalling: r.net.Host(identity, region, fmt.Sprintf("10.1.%d.%d", network, host)),
+			media:      r.net.Host(identity+"-media", region, fmt.Sprintf("10.1.%d.%d", network, host+1)),
 		}
 		r.users[identity] = u
 	}
@@ -123,8 +128,12 @@ func (r *run) join(identity, region string) {
 	r.mu.Unlock()
 
 	entries := r.random(name, "entries")
+	hint := region
+	if r.Learns() {
+		hint = ""
+	}
 	cfg := browser.Config{
-		Name: name, Identity: identity, Room: mainRoom, Region: region,
+		Name: name, Identity: identity, Room: mainRoom, Region: hint,
 		Token: token(&auth.Claims{
 			Identity: identity, Attributes: map[string]string{"role": "admin"},
 			Video: &auth.Grants{RoomJoin: true, Room: mainRoom, CanUpdateOwnMetadata: new(true)},

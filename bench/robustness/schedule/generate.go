@@ -70,6 +70,8 @@ func Generate(seed uint64) Schedule {
 	}
 	at := g.resize(3 * time.Second)
 	switch {
+	case g.Learns():
+		at = g.learn(at)
 	case seed >= FirstBlockedSeed:
 		at, g.singleFault = g.block(at), g.oneIn(2)
 	case seed >= FirstOverloadSeed:
