@@ -189,6 +189,11 @@ func (l *Log) report(s *session, end End) {
 		l.remember(s, meshpb.SessionAnswer_ABORTED)
 	case end.Certain && l.owns(s):
 		l.remember(s, meshpb.SessionAnswer_LEFT)
+		// If this node fails before the client or a peer learns of a move, the session continues elsewhere, but the queued
+		// webhook is still delivered after the restart.
+		if end.Reason == livekit.DisconnectReason_MIGRATION && !s.note.left() {
+			l.addNote(s)
+		}
 	case !s.note.left():
 		l.addNote(s)
 	}
