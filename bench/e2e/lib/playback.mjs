@@ -1,12 +1,13 @@
 // What a subscriber makes of one video: frames received, frames decoded, and stalls.
-import { assert, until } from "./check.mjs";
+import { assert, Failure, until } from "./check.mjs";
 
 // A busy decoder skips some frames. A stream that cannot be decoded loses four in five.
 const MIN_DECODED_RATIO = 0.75;
 // Frames that may be received and still wait for their turn.
 const BUFFERED_FRAMES = 5;
-// Over fewer frames, a jitter buffer that grows by half a second looks like a stream that cannot be decoded.
-const MIN_SAMPLE_FRAMES = 60;
+// A large keyframe can grow the jitter buffer by a second, which looks like undecodable frames in the smaller sample. The
+// larger one includes the smaller, and decides in that case.
+const SAMPLE_FRAMES = [60, 150];
 
 /**
  * @typedef {object} Counters Those of the current RTP stream; they restart after a full reconnect.
@@ -101,11 +102,14 @@ export class Playback {
    * @returns {Promise<string>} the figures
    */
   async decodesMost(since = { received: 0, decoded: 0 }) {
-    const now = await this.advances("received", since.received + MIN_SAMPLE_FRAMES - (await this.counters()).received);
-    const [decoded, received] = [now.decoded - since.decoded, now.received - since.received];
-    const figures = `${decoded} of ${received} frames decoded`;
-    assert(decoded >= MIN_DECODED_RATIO * (received - BUFFERED_FRAMES), `${this.name}: only ${figures}`);
-    return figures;
+    let figures;
+    for (const frames of SAMPLE_FRAMES) {
+      const now = await this.advances("received", since.received + frames - (await this.counters()).received);
+      const [decoded, received] = [now.decoded - since.decoded, now.received - since.received];
+      figures = `${decoded} of ${received} frames decoded`;
+      if (decoded >= MIN_DECODED_RATIO * (received - BUFFERED_FRAMES)) return figures;
+    }
+    throw new Failure(`${this.name}: only ${figures}`);
   }
 
   /**
