@@ -32,7 +32,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 		next     placement.Assignment // if Node is empty, placement picks one
 		avoid    []string
 		left     placement.Assignment // the node that asked the participant to move
-		returned bool                 // left has been tried again
+		returned bool                 // the resume has already been retried on the node in left
 		takeOver bool
 	)
 	if r := s.rooms.Find(j.Room); r != nil {

@@ -73,7 +73,7 @@ func (s *Service) confirmErasure(ctx context.Context, _ cluster.Scope, e *pb.Era
 	})
 }
 
-// erase applies the new erasures to the files. After a restart, all are new.
+// erase applies the erasures that this process has not yet applied to the files, so a restart repeats all of them.
 func (d *disk) erase() error {
 	s := d.service
 	if s.erasuresApplied.Swap(true) {

@@ -17,7 +17,7 @@ type severity float64
 const (
 	fair severity = 1
 	poor severity = 2
-	// outage is above the severity of any measurement that is a share.
+	// outage rates a lost connection or link. It outranks any packet loss or congestion.
 	outage severity = 100
 )
 
