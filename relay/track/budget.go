@@ -12,6 +12,9 @@ const (
 	keyframeMaxInterval = 4000 * 1e6 // nanoseconds
 	keyframeShare       = 0.25
 	keyframeRateWindow  = 2 * 1e9 // nanoseconds over which a layer's bitrate is measured
+	// keyframeShare applies only after keyframeBurst requests in a row. A request usually means frozen video, and a
+	// publisher whose bandwidth drops needs several just when its keyframes are largest relative to its bitrate.
+	keyframeBurst = 3
 )
 
 // keyframeCost measures the size of an encoding's keyframes relative to its bitrate.
@@ -40,7 +43,7 @@ func (c *keyframeCost) record(p *relay.Packet) {
 	}
 }
 
-// gap returns the minimum time between keyframes of the encoding, in nanoseconds.
+// gap returns the minimum average time between keyframes of the encoding, in nanoseconds.
 func (c *keyframeCost) gap() int64 {
 	if c.rate == 0 {
 		return keyframeWindow
@@ -51,25 +54,29 @@ func (c *keyframeCost) gap() int64 {
 // keyframeBudget decides when to request a keyframe from the source. A request that comes too soon after the previous
 // one is deferred, and is discarded if a keyframe arrives in the meantime. Times are in nanoseconds.
 type keyframeBudget struct {
-	layers [relay.MaxSpatial]struct {
-		asked   bool
-		at      int64 // time of the last request to the source; valid if asked is true
-		window  int64 // minimum time between requests
-		pending bool  // a request has been deferred
-	}
+	layers [relay.MaxSpatial]layerBudget
 }
 
-// request reports whether a request for the layer should be sent immediately. gap is the minimum time between the
-// layer's keyframes.
+// layerBudget is a token bucket that holds keyframeBurst requests, and regains one per gap.
+type layerBudget struct {
+	earliest int64   // end of the last request's keyframeWindow
+	at       int64   // time of the last request to the source
+	spent    float64 // requests missing from the bucket at that time
+	gap      int64
+	pending  bool // a request has been deferred
+}
+
+// allowedAt returns when the next request may be sent.
+func (l *layerBudget) allowedAt() int64 {
+	return max(l.earliest, l.at+int64((l.spent+1-keyframeBurst)*float64(l.gap)))
+}
+
+// request reports whether a request for the layer should be sent immediately. gap is the minimum average time between
+// the layer's keyframes.
 func (b *keyframeBudget) request(now int64, spatial uint8, gap int64) bool {
 	l := &b.layers[spatial]
-	l.window = max(gap, keyframeWindow)
-	if l.asked && now-l.at < l.window {
-		l.pending = true
-		return false
-	}
-	l.asked, l.at, l.pending = true, now, false
-	return true
+	l.gap, l.pending = gap, true
+	return b.due(now, spatial)
 }
 
 // remember defers a request until the track has a source.
@@ -81,10 +88,11 @@ func (b *keyframeBudget) arrived(spatial uint8) { b.layers[spatial].pending = fa
 // due reports whether a deferred request should be sent now, and if so records it as sent.
 func (b *keyframeBudget) due(now int64, spatial uint8) bool {
 	l := &b.layers[spatial]
-	if !l.pending || l.asked && now-l.at < l.window {
+	if !l.pending || now < l.allowedAt() {
 		return false
 	}
-	l.asked, l.at, l.pending = true, now, false
+	l.spent = 1 + max(0, l.spent-float64(now-l.at)/float64(max(l.gap, keyframeWindow)))
+	l.at, l.earliest, l.pending = now, now+keyframeWindow, false
 	return true
 }
 
@@ -92,11 +100,8 @@ func (b *keyframeBudget) due(now int64, spatial uint8) bool {
 func (b *keyframeBudget) next() int64 {
 	at := int64(never)
 	for i := range b.layers {
-		switch l := &b.layers[i]; {
-		case l.pending && l.asked:
-			at = min(at, l.at+l.window)
-		case l.pending:
-			at = 0
+		if l := &b.layers[i]; l.pending {
+			at = min(at, l.allowedAt())
 		}
 	}
 	return at

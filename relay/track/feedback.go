@@ -111,7 +111,7 @@ func (t *Track) requestKeyframe(spatial uint8, now int64) (source relay.Source) 
 	return source
 }
 
-// keyframeGap returns the minimum time between two keyframes of a layer.
+// keyframeGap returns the minimum average time between keyframes of a layer.
 func (t *Track) keyframeGap(spatial uint8, now int64) int64 {
 	if now < t.fallbackEnd.Load() {
 		return keyframeWindow

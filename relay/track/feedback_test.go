@@ -113,6 +113,21 @@ func TestKeyframesTakeAShareOfTheBitrate(t *testing.T) {
 	}
 }
 
+// A subscriber whose video is frozen does not wait for the keyframe share after one or two recent keyframes, for example
+// when a K-SVC publisher adds a layer and removes it again.
+func TestOccasionalKeyframesAreNotSpaced(t *testing.T) {
+	var b keyframeBudget
+	for _, start := range []int64{0, 60_000 * ms} {
+		var sent []int64
+		for at := int64(0); at < 10_000; at += 100 {
+			if b.request(start+at*ms, 0, keyframeMaxInterval) {
+				sent = append(sent, at)
+			}
+		}
+		equal(t, "requests, in ms", sent, []int64{0, 500, 1000, 4000, 8000})
+	}
+}
+
 func TestKeyframeRequestsAreMerged(t *testing.T) {
 	now := int64(0)
 	track := newTrack(t, WithClock(func() int64 { return now }))
