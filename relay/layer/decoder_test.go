@@ -148,3 +148,20 @@ func TestUpperLayerResumesInDroppedPicture(t *testing.T) {
 	equal(t, "lower layer", picture(0, 2, false), false)
 	equal(t, "upper layer", picture(1, 2, true), false)
 }
+
+// If the first packet of a switch point is repaired after the rest of its frame was dropped, the frame stays incomplete.
+func TestLatePacketIsNoSwitchPoint(t *testing.T) {
+	f := &packets{s: New(true, Want{}, 0)}
+	packet := func(seq uint16, spatial uint8, key bool) bool {
+		p := relay.NewPacket()
+		p.Seq, p.Spatial, p.FrameStart, p.Keyframe = seq, spatial, spatial == 0, key
+		return f.forwards(p)
+	}
+	packet(1, 0, true)
+	f.s.Want(Want{Spatial: 1}, f.now)
+	packet(2, 0, false)
+	equal(t, "second packet of the upper layer", packet(4, 1, false), false)
+	equal(t, "its first packet", packet(3, 1, true), false)
+	packet(5, 0, false)
+	equal(t, "the next switch point", packet(6, 1, true), true)
+}

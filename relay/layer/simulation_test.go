@@ -25,8 +25,9 @@ type simulation struct {
 	exact  bool // the publisher's node sends only the layers in Needs, not Demand
 
 	// The following fields apply only if svc is true.
-	keyOnly   bool                     // K-SVC: inter-layer prediction only in key pictures
-	announces bool                     // the layer count is signalled on key pictures and when it changes
+	keyOnly   bool // K-SVC: inter-layer prediction only in key pictures
+	announces bool // the layer count is signalled on key pictures, and on the next base frame after a change
+	announced uint8
 	drops     func(spatial uint8) bool // reports whether the encoder drops a K-SVC frame; nil means never
 	dropped   [relay.MaxSpatial]int    // consecutive dropped frames
 	shed      relay.LayerSet           // layers that a congested link omits
@@ -70,6 +71,7 @@ type sent struct {
 	at int64
 	p  *relay.Packet
 	coded
+	end bool // the last packet of its frame
 }
 
 // linger is how long, in ms, a publisher keeps sending a layer after it is no longer wanted. It mirrors demandLinger in
@@ -121,7 +123,7 @@ func (sim *simulation) feedback() {
 // publish encodes one two-packet frame for each live layer and sends the requested layers.
 func (sim *simulation) publish() {
 	demand, key := sim.demand()&^sim.shed, false
-	top, added, changed := uint8(0), false, sim.live != sim.sending
+	top, added := uint8(0), false
 	for spatial := range uint8(relay.MaxSpatial) {
 		if sim.live[spatial] {
 			top, added = spatial, added || !sim.sending[spatial]
@@ -154,14 +156,14 @@ func (sim *simulation) publish() {
 			c.encoding = spatial
 		}
 		c.marker, c.ownOnly = !sim.svc || spatial == top, sim.svc && (spatial == relay.MaxSpatial-1 || sim.keyOnly && !key)
-		if sim.announces && spatial == 0 && (key || changed) {
-			c.layers = top + 1
-		}
 		if c.ownOnly && !key && sim.drops != nil && sim.dropped[spatial] < 2 && sim.drops(spatial) {
 			sim.dropped[spatial]++
 			continue
 		}
 		sim.dropped[spatial] = 0
+		if sim.announces && spatial == 0 && (key || c.temporal == 0 && sim.announced != top+1) {
+			c.layers, sim.announced = top+1, top+1
+		}
 		sim.predict(&c)
 		sim.send(c, demand)
 	}
@@ -198,11 +200,14 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 			p.FrameStart, p.Keyframe, p.SwitchPoint = i == 0 && c.start, i == 0 && c.key, c.up
 			p.Timestamp, p.Arrived = c.timestamp, arrival*ms
 			p.Payload = p.Buffer()[:100]
-			p.Marker, p.OwnLayerOnly, p.ActiveLayers = i == 1 && c.marker, c.ownOnly, c.layers
+			p.Marker, p.OwnLayerOnly = i == 1 && c.marker, c.ownOnly
+			if i == 0 {
+				p.ActiveLayers = c.layers
+			}
 			sim.seq++
 			p.Seq = sim.seq
 			p.Omitted, *omitted = *omitted, 0
-			sim.wire = append(sim.wire, sent{arrival, p, c})
+			sim.wire = append(sim.wire, sent{arrival, p, c, i == 1})
 		}
 	}
 }

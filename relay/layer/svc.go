@@ -123,8 +123,9 @@ func (s *Selector) decideLayered(p *relay.Packet) Verdict {
 		return s.decideLate(p)
 	case !l.picture.decided && s.target < s.current && s.Nested():
 		s.previous, s.current, l.since = s.current, s.target, l.extend(p)
-	case p.Keyframe && spatial == s.current+1 && s.target > s.current && s.Nested() && !l.picture.key && l.picture.filtered && p.Temporal <= s.temporal:
-		// The frame is predicted only from the layer below (P bit clear, RFC 9628 section 4.2).
+	case p.Keyframe && p.Seq == l.seq && spatial == s.current+1 && s.target > s.current && s.Nested() && !l.picture.key && l.picture.filtered && p.Temporal <= s.temporal:
+		// The frame is predicted only from the layer below (P bit clear, RFC 9628 section 4.2). A late first packet is no
+		// switch point, because the rest of its frame has already been dropped.
 		s.previous, s.current, l.since = s.current, spatial, l.extend(p)
 		s.asked[0] = 0
 	}
