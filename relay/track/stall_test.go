@@ -68,10 +68,12 @@ func TestFallbackDoesNotWaitForTheKeyframeShare(t *testing.T) {
 		tap.Keyframe(0)
 		equal(t, what, len(src.keyframes), want)
 	}
-	request("the first request", 0, 1)
-	request("before the stall", 600*ms, 1)
+	for i := range keyframeBurst {
+		request("the burst", 500*ms, i+1)
+	}
+	request("before the stall", 500*ms, keyframeBurst)
 	track.Stalled(relay.Spatial(0), now)
-	request("during the fallback", 100*ms, 2)
-	request("too soon even for a fallback", 100*ms, 2)
-	request("after the fallback", 2000*ms, 2)
+	request("during the fallback", 0, keyframeBurst+1)
+	request("too soon even for a fallback", 100*ms, keyframeBurst+1)
+	request("after the fallback", 1000*ms, keyframeBurst+1)
 }
