@@ -10,7 +10,7 @@ import { file } from "../lib/site.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 import { startAudioServer } from "./audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
-import { installDevices } from "./page/devices.mjs";
+import { installDevices, resetCameraClock } from "./page/devices.mjs";
 import { observeMarks } from "./page/lipsync.mjs";
 
 const REGIONS = ["paris", "lyon", "reunion"];
@@ -95,6 +95,7 @@ class Meeting {
   async round(n) {
     const at = (seconds) => sleep(Math.max(0, this.began + 1000 * (n * ROUND_S + seconds) - Date.now()));
     await this.share(this.people[n % PRESENTERS.length]);
+    if (n === this.rounds - 1) await this.ctx.people.chromium.do(5, resetCameraClock);
     if (n === this.rounds >> 1) {
       await at(ROUND_S / 3);
       this.reboundAt = Date.now();

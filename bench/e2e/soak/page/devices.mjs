@@ -61,3 +61,16 @@ export function installDevices() {
   navigator.mediaDevices.getUserMedia = async (wanted) => stream(wanted.audio && audioTrack(), wanted.video && videoTrack(480, 270, CAMERA_FPS, drawCamera));
   navigator.mediaDevices.getDisplayMedia = async () => stream(audioTrack(), videoTrack(960, 540, SCREEN_FPS, drawScreen));
 }
+
+/**
+ * Unlike a real camera's frames, a canvas's have no capture time, so Chromium estimates one. After a CPU stall, that
+ * estimate stays up to 300 ms too early (the clip bias of libwebrtc's TimestampAligner). Attaching the track again
+ * resets it. The RTP stream continues, so an offset that the nodes have accumulated remains visible.
+ * @param {object} client the page's test client
+ */
+export async function resetCameraClock(client) {
+  const { sender } = client.room.localParticipant.getTrackPublication("camera").track;
+  const { track } = sender;
+  await sender.replaceTrack(null);
+  await sender.replaceTrack(track);
+}
