@@ -93,6 +93,7 @@ var sectionTitles = map[string]string{
 	"webhook": "Webhooks", "audit": "Audit log", "history": "Session history", "record": "Recording", "sip": "SIP",
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
+	"transcribe": "Subtitles",
 }
 
 func referencePage(t *testing.T) string {

@@ -57,6 +57,10 @@ func TestTableIsComplete(t *testing.T) {
 			if !f.IsExported() {
 				continue
 			}
+			if f.Anonymous {
+				walk(prefix, v.Field(i))
+				continue
+			}
 			key := prefix + f.Tag.Get("yaml")
 			if _, section := sections[key]; section {
 				walk(key+".", v.Field(i))

@@ -24,6 +24,9 @@ var WebhookEvents = []string{
 	"ingress_started", "ingress_ended", "agent_job_started", "agent_job_ended",
 }
 
+// optInEvents are only sent to backends that list them, because some backends reject events that LiveKit lacks.
+var optInEvents = []string{"transcript_ready", "minutes_ready", "minutes_failed"}
+
 // WebhookKey returns the API key that signs events.
 func (c Config) WebhookKey() string {
 	return cmp.Or(c.Webhook.APIKey, slices.Min(slices.Collect(maps.Keys(c.APIKeys()))))
@@ -52,9 +55,10 @@ func (w Webhook) check(invalid func(key, format string, a ...any)) {
 			invalid("webhook.urls", "contains %q twice", s)
 		}
 	}
+	known := slices.Concat(WebhookEvents, optInEvents)
 	for _, name := range w.Events {
-		if !slices.Contains(WebhookEvents, name) {
-			invalid("webhook.events", "%q is not a known event%s", name, didYouMean(name, WebhookEvents))
+		if !slices.Contains(known, name) {
+			invalid("webhook.events", "%q is not a known event%s", name, didYouMean(name, known))
 		}
 	}
 }
