@@ -34,7 +34,8 @@ type Data struct {
 	Destinations []string               `protobuf:"bytes,4,rep,name=destinations,proto3" json:"destinations,omitempty"` // identities; empty = everyone
 	Sequence     uint32                 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`        // sequence number assigned by the sender; 0 for lossy packets
 	SenderSid    string                 `protobuf:"bytes,6,opt,name=sender_sid,json=senderSid,proto3" json:"sender_sid,omitempty"`
-	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"` // only for participants that may subscribe to metrics
+	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"`    // only for participants that may subscribe to metrics
+	Subtitle     bool                   `protobuf:"varint,15,opt,name=subtitle,proto3" json:"subtitle,omitempty"` // only for participants that may subscribe to tracks
 	// Identifies the log of the node that accepted the packet. It is chosen at random each time the
 	// node opens the room.
 	Origin uint64 `protobuf:"fixed64,8,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -125,6 +126,13 @@ func (x *Data) GetSenderSid() string {
 func (x *Data) GetMetrics() bool {
 	if x != nil {
 		return x.Metrics
+	}
+	return false
+}
+
+func (x *Data) GetSubtitle() bool {
+	if x != nil {
+		return x.Subtitle
 	}
 	return false
 }
@@ -795,7 +803,7 @@ var File_room_data_proto protoreflect.FileDescriptor
 
 const file_room_data_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/data.proto\x12\vmaille.room\"\x88\x03\n" +
+	"\x0froom/data.proto\x12\vmaille.room\"\xa4\x03\n" +
 	"\x04Data\x12\x16\n" +
 	"\x06packet\x18\x01 \x01(\fR\x06packet\x12\x1a\n" +
 	"\breliable\x18\x02 \x01(\bR\breliable\x12\x16\n" +
@@ -804,7 +812,8 @@ const file_room_data_proto_rawDesc = "" +
 	"\bsequence\x18\x05 \x01(\rR\bsequence\x12\x1d\n" +
 	"\n" +
 	"sender_sid\x18\x06 \x01(\tR\tsenderSid\x12\x18\n" +
-	"\ametrics\x18\a \x01(\bR\ametrics\x12\x16\n" +
+	"\ametrics\x18\a \x01(\bR\ametrics\x12\x1a\n" +
+	"\bsubtitle\x18\x0f \x01(\bR\bsubtitle\x12\x16\n" +
 	"\x06origin\x18\b \x01(\x06R\x06origin\x12\x16\n" +
 	"\x06number\x18\t \x01(\x04R\x06number\x12!\n" +
 	"\fafter_origin\x18\n" +

@@ -1,0 +1,2 @@
+// Package transcribepb contains the messages with which nodes replicate and finish transcripts.
+package transcribepb
