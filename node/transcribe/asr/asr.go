@@ -1,0 +1,91 @@
+// Package asr has the clients for automatic speech recognition servers. Each call transcribes one utterance. Queues,
+// deadlines and retries are up to the caller.
+package asr
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"maille/node/transcribe/endpoint"
+	"maille/relay/fault"
+)
+
+// The supported APIs.
+const (
+	OpenAI = "openai" // POST audio/transcriptions
+	Kyutai = "kyutai" // moshi-server's streaming WebSocket
+)
+
+// ErrRejected matches the errors of requests that would fail again if they were retried.
+var ErrRejected = endpoint.ErrRejected
+
+// Options describes a server.
+type Options struct {
+	// API is OpenAI, which is the default, or Kyutai.
+	API string
+	// URL is the API's base, such as http://localhost:8080/v1 or ws://localhost:8080.
+	URL, Key, Model string
+	// Diarize asks an OpenAI-compatible server to label the speakers.
+	Diarize bool
+	Dial    endpoint.Dialer
+}
+
+// Client is safe for concurrent use.
+type Client interface {
+	// SampleRate is the rate that the audio must have, in Hz.
+	SampleRate() int
+	// Streaming reports whether Transcribe makes progress before the audio is closed.
+	Streaming() bool
+	// Transcribe returns when the audio is closed and the server has processed it, or on the first error.
+	Transcribe(ctx context.Context, r Request) (Result, error)
+	// Close closes the idle connections.
+	Close()
+}
+
+// Request is an utterance to transcribe.
+type Request struct {
+	Audio *Audio
+	// Language is a BCP 47 tag, or empty to let the server detect it. Kyutai's models always detect it.
+	Language string
+	// Partial, unless nil, receives the whole text so far from a streaming client, on the caller's goroutine.
+	Partial func(text string)
+	// Unit owns the goroutine that a streaming client runs during the call. If it is nil, a panic ends the process.
+	Unit *fault.Unit
+}
+
+// Result is the text of an utterance.
+type Result struct {
+	// Language is an ISO 639 code, or empty if it is unknown.
+	Language string
+	// Segments has one element for each speaker turn, and none if the audio contained no speech.
+	Segments []Segment
+}
+
+// Segment is what one speaker said. Its strings have passed through plaintext.Line.
+type Segment struct {
+	// Start and End are offsets in the audio.
+	Start, End time.Duration
+	// Speaker is the server's label, if it gave one.
+	Speaker, Text string
+}
+
+// New returns a client. It does not connect.
+func New(o Options) (Client, error) {
+	switch o.API {
+	case OpenAI, "":
+		return newOpenAI(o)
+	case Kyutai:
+		return newKyutai(o)
+	}
+	return nil, fmt.Errorf("unknown speech API %q; use %s or %s", o.API, OpenAI, Kyutai)
+}
+
+// Check transcribes a second of silence, which tests the URL, the key and the model.
+func Check(ctx context.Context, c Client) error {
+	var silence Audio
+	silence.Append(make([]int16, c.SampleRate()))
+	silence.Close()
+	_, err := c.Transcribe(ctx, Request{Audio: &silence})
+	return err
+}
