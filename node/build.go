@@ -18,6 +18,7 @@ import (
 	"maille/node/egress"
 	"maille/node/fallback"
 	"maille/node/feature"
+	"maille/node/files"
 	"maille/node/guard"
 	"maille/node/https"
 	"maille/node/ingress"
@@ -65,7 +66,8 @@ func (b *builder) build() (*Node, error) {
 	webhooks := add(b, webhook.New)
 	add(b, func(feature.Deps) (*legacy.Webhooks, error) { return legacy.NewWebhooks(b.legacy, webhooks), nil })
 	b.keep(onClose(func() { b.leaving.Store(true) })) // runs after egress has closed, so that its shutdown warnings are not demoted
-	add(b, egress.New)
+	b.files = add(b, files.New)
+	recorder := add(b, egress.New)
 	agents := add(b, agent.New)
 	phone := add(b, sip.New)
 	streams := add(b, ingress.New)
@@ -73,6 +75,7 @@ func (b *builder) build() (*Node, error) {
 		return nil, b.err
 	}
 
+	recorder.OnStored(b.files.AddRecording)
 	b.sources.Audit, b.sources.Webhooks, b.sources.Ingress = auditLog.Stats, webhooks.Stats, streams.Stats
 	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
 		b.sources.Phone = phone.Stats
@@ -106,6 +109,7 @@ type builder struct {
 	deps        feature.Deps
 
 	history *sessions.Service
+	files   *files.Service
 
 	// Each part adds to these fields as it is built.
 	sources  metrics.Sources

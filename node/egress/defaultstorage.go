@@ -3,6 +3,7 @@ package egress
 import (
 	"cmp"
 
+	"maille/node/egress/recorder"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -40,4 +41,21 @@ func (s *Service) plan(info *livekit.EgressInfo) (*plan, error) {
 // a change of record.s3 is rolled out.
 func (p *plan) otherDefault(rec *meshpb.Recording) bool {
 	return rec.DefaultStorage != "" && rec.DefaultStorage != p.defaultStorage
+}
+
+// StoredFunc receives a finished file and the regions to which its room is limited. It must not block.
+type StoredFunc func(room, egressID string, file *livekit.FileInfo, regions []string)
+
+// OnStored sets the function to call after this node has written a file to record.s3 or record.dir. Unlike egress_ended,
+// that includes a file which the node finishes when it returns from a failure. Call OnStored before Start.
+func (s *Service) OnStored(fn StoredFunc) { s.onStored = fn }
+
+// reportStored must precede the deletion of the chunks, so that the file is built and reported again after a crash.
+func (j *job) reportStored(out recorder.Result) {
+	if j.service.onStored == nil || out.Filename == "" || j.plan.s3 != nil && j.plan.defaultStorage == "" {
+		return
+	}
+	regions, _ := j.service.regionsOf(j.record, j.info)
+	file := &livekit.FileInfo{Filename: out.Filename, Size: out.Size, StartedAt: j.record.OriginNs, Duration: int64(out.End)}
+	j.service.onStored(j.info.RoomName, j.info.EgressId, file, regions)
 }

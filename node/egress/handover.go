@@ -81,6 +81,7 @@ func (j *job) finishPart(ctx context.Context, ended time.Time) error {
 	if err != nil {
 		return err
 	}
+	j.reportStored(out)
 	f := &livekit.FileInfo{Filename: out.Filename, Location: out.Location, Size: out.Size, Duration: int64(out.End), StartedAt: j.record.OriginNs}
 	if f.EndedAt = f.StartedAt + f.Duration; !ended.IsZero() {
 		f.EndedAt = ended.UnixNano()

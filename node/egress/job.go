@@ -325,6 +325,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	defer func() { // also if the job is superseded or panics
 		cancel()
 		wg.Wait()
+		j.reportStored(out)
 	}()
 	j.unit.Go(&wg, func() {
 		defer close(done)

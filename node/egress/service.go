@@ -1,7 +1,6 @@
 package egress
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -28,6 +27,7 @@ type Service struct {
 	dir string
 	// defaultBucket is nil unless record.s3 is set.
 	defaultBucket *storage.Default
+	onStored      StoredFunc // may be nil
 	tables
 	// unit runs short-lived work that belongs to no job, and has nothing to clean up after a panic.
 	unit *fault.Unit
@@ -69,7 +69,7 @@ var (
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
 		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store, d.Config.Scopes), created: time.Now(), unit: d.Faults.Unit(fault.Recording, nil),
-		dir:        cmp.Or(d.Config.Record.Dir, filepath.Join(d.Config.DataDir, "recordings")),
+		dir:        storage.DefaultDir(d.Config),
 		converting: make(chan struct{}, maxConversions), recheck: make(chan struct{}, 1),
 		jobs: make(map[string]*job), salvaging: make(map[string]bool), suspects: make(map[string]bool), finals: make(map[string]*meshpb.Recording),
 	}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -14,6 +15,11 @@ import (
 	"maille/node/destination"
 	"maille/proto/livekit"
 )
+
+// DefaultDir returns the node's directory for recordings.
+func DefaultDir(cfg config.Config) string {
+	return cmp.Or(cfg.Record.Dir, filepath.Join(cfg.DataDir, "recordings"))
+}
 
 // Default is the bucket in the node's configuration. Its credentials never leave this package, and are used only for the
 // configured endpoint and bucket. A nil *Default stands for no bucket. It is safe for concurrent use.

@@ -1,0 +1,94 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// maxVersions limits how many versions of an object one call of Remove deletes.
+const maxVersions = 1000
+
+// ReadAt fills p from a file, starting at offset.
+func (f Directory) ReadAt(_ context.Context, name string, p []byte, offset int64) error {
+	file, err := f.root.Open(cleanName(name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = file.ReadAt(p, offset)
+	return err
+}
+
+// Remove deletes a file if it exists, and its directory if that is then empty.
+func (f Directory) Remove(_ context.Context, name string) error {
+	name = cleanName(name)
+	switch err := f.root.Remove(name); {
+	case err == nil:
+		_ = f.root.Remove(path.Dir(name))
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	return nil
+}
+
+// ReadAt is like Directory.ReadAt. p must not be empty. It does not wait for an unavailable bucket.
+func (s *S3) ReadAt(ctx context.Context, name string, p []byte, offset int64) error {
+	var o minio.GetObjectOptions
+	if err := o.SetRange(offset, offset+int64(len(p))-1); err != nil {
+		return err
+	}
+	err := s.call(ctx, "read from", func(ctx context.Context) error {
+		body, _, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.to.Bucket, s.key(name), o)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		_, err = io.ReadFull(body, p)
+		return err
+	})
+	if errorCode(err) == "NoSuchKey" {
+		return fs.ErrNotExist
+	}
+	return err
+}
+
+// Remove deletes an object if it exists. If the credentials may list versions, it deletes all of them, because a
+// versioned bucket would otherwise only hide the object.
+func (s *S3) Remove(ctx context.Context, name string) error {
+	key := s.key(name)
+	return s.call(ctx, "delete a file in", func(ctx context.Context) error {
+		versions, err := s.versions(ctx, key)
+		if err != nil && !isRefusal(err) {
+			return err
+		}
+		if len(versions) == 0 || len(versions) == 1 && versions[0] == "null" { // deleting a version needs another permission
+			versions = []string{""}
+		}
+		for _, version := range versions {
+			if err := s.client.RemoveObject(ctx, s.to.Bucket, key, minio.RemoveObjectOptions{VersionID: version}); err != nil {
+				return err
+			}
+		}
+		if len(versions) == maxVersions {
+			return errListTooLong
+		}
+		return nil
+	})
+}
+
+func (s *S3) versions(ctx context.Context, key string) (ids []string, err error) {
+	for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: key, WithVersions: true, Recursive: true}) {
+		if o.Err != nil || len(ids) == maxVersions {
+			return ids, o.Err
+		}
+		if o.Key == key {
+			ids = append(ids, o.VersionID)
+		}
+	}
+	return ids, ctx.Err() // the iterator ends without an error when ctx is done
+}

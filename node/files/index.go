@@ -1,0 +1,185 @@
+package files
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/store"
+	filespb "maille/proto/files"
+)
+
+const (
+	indexPrefix = "file/"
+	// removalTimeout is how long after a file's expiry the index waits for its node or bucket to remove it.
+	removalTimeout = 365 * 24 * time.Hour
+	// unmanagedTTL is how long the index lists a file that is never deleted, so that its minutes can be retried.
+	unmanagedTTL = 7 * 24 * time.Hour
+	// pendingTimeout is how long a file may be pending before its producer is presumed to have failed.
+	pendingTimeout = time.Hour
+
+	// roomLimit allows a daily meeting to keep its recording, transcript and minutes for a year.
+	roomLimit = 2000
+	// admitShare is the part of the quota beyond which no recording starts. The rest is for those that are running,
+	// because a file that is not in the index would never be deleted.
+	admitShare = 0.9
+	// unmanagedShare is the part of the quota beyond which the files of applications are not indexed.
+	unmanagedShare = 0.5
+
+	deletedLabel = "deleted"
+)
+
+var errNotFound = status.Error(codes.NotFound, "the file does not exist or has expired")
+
+func openIndex(s *store.Store) *store.Table[*filespb.File] {
+	return store.NewTable(s, store.Kind{ // an entry takes about 250 bytes
+		Name: "meeting files", Prefix: "file/", MaxEntries: 200_000, MaxBytes: 48 << 20, Life: unmanagedTTL,
+	}, func(f *filespb.File) []string {
+		if f.State == filespb.State_DELETED {
+			return []string{deletedLabel}
+		}
+		return nil
+	})
+}
+
+// roomKey has a fixed length, so that no room's key is a prefix of another's.
+func roomKey(room string) string {
+	sum := sha256.Sum256([]byte(room))
+	return hex.EncodeToString(sum[:16])
+}
+
+// Item returns the ID that all formats of a recording, a transcript or minutes share.
+func Item(f *filespb.File) string { return f.Group + "-" + strings.ToLower(f.Kind.String()) }
+
+// Name returns the name of a file within its room.
+func Name(f *filespb.File) string { return Item(f) + "." + f.Extension }
+
+// markKey is the key of a file that has no content.
+func markKey(f *filespb.File) string { return roomKey(f.Room) + Name(f) + "/" }
+
+// keyOf differs for each copy of a file, so that a copy which another node has superseded is still removed.
+func keyOf(f *filespb.File) string {
+	if f.Path == "" {
+		return markKey(f)
+	}
+	return markKey(f) + "@" + f.Node
+}
+
+func (s *Service) put(f *filespb.File) error {
+	if f.ExpiresMs == 0 {
+		if s.usage() >= unmanagedShare {
+			return nil
+		}
+		return s.index.Put(keyOf(f), f)
+	}
+	life := time.Until(time.UnixMilli(f.ExpiresMs))
+	if f.Path != "" {
+		life += removalTimeout
+	}
+	return s.index.PutFor(keyOf(f), f, life)
+}
+
+// usage returns the used part of the index's quota.
+func (s *Service) usage() float64 {
+	for _, u := range s.deps.Store.Usage() {
+		if u.Prefix == indexPrefix {
+			return max(float64(u.Entries)/float64(u.MaxEntries), float64(u.Bytes)/float64(u.MaxBytes))
+		}
+	}
+	return 0
+}
+
+// Admit returns ResourceExhausted if no work that produces files should start in a room.
+func (s *Service) Admit(room string) error {
+	if len(s.List(room)) >= roomLimit {
+		return status.Errorf(codes.ResourceExhausted, "the meeting has %d files; delete some first", roomLimit)
+	}
+	if s.usage() >= admitShare {
+		return status.Error(codes.ResourceExhausted, "the cluster's quota for meeting files is used up; delete some first")
+	}
+	return nil
+}
+
+// gone reports whether a file was deleted or has expired.
+func gone(f *filespb.File, now time.Time) bool {
+	return f.State == filespb.State_DELETED || f.ExpiresMs != 0 && f.ExpiresMs <= now.UnixMilli()
+}
+
+// List returns the latest copy of each of a room's files, sorted by Name.
+func (s *Service) List(room string) []*filespb.File {
+	return latest(s.index.List(roomKey(room)), time.Now())
+}
+
+// Get returns the latest copy of the file with the given Name.
+func (s *Service) Get(room, name string) (*filespb.File, error) {
+	found := latest(s.index.List(roomKey(room)+name+"/"), time.Now())
+	if len(found) == 0 {
+		return nil, errNotFound
+	}
+	return found[0], nil
+}
+
+// latest relies on the order of keys, in which the copies of a file are adjacent.
+func latest(rows []store.Row[*filespb.File], now time.Time) (out []*filespb.File) {
+	for _, row := range rows {
+		f := row.Value
+		if f.State == filespb.State_PENDING && now.Sub(time.Unix(0, f.WrittenNs)) > pendingTimeout {
+			f.State = filespb.State_FAILED
+		}
+		switch last := len(out) - 1; {
+		case gone(f, now):
+		case last < 0 || Name(out[last]) != Name(f):
+			out = append(out, f)
+		case f.WrittenNs > out[last].WrittenNs:
+			out[last] = f
+		}
+	}
+	return out
+}
+
+// Delete hides all formats of an Item immediately. Their content is removed as soon as its storage is reachable.
+func (s *Service) Delete(room, item string) error {
+	rows := s.index.List(roomKey(room) + item + ".")
+	if len(rows) == 0 {
+		return errNotFound
+	}
+	return s.delete(rows)
+}
+
+// DeleteAll is like Delete, for all files of a room.
+func (s *Service) DeleteAll(room string) error { return s.delete(s.index.List(roomKey(room))) }
+
+func (s *Service) delete(rows []store.Row[*filespb.File]) error {
+	for _, row := range rows {
+		if row.Value.Path == "" {
+			s.index.Delete(row.ID)
+			continue
+		}
+		row.Value.State = filespb.State_DELETED
+		if err := s.index.PutFor(row.ID, row.Value, removalTimeout); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Retry has failed minutes produced again.
+func (s *Service) Retry(ctx context.Context, room, item string) error {
+	found := latest(s.index.List(roomKey(room)+item+"."), time.Now())
+	i := slices.IndexFunc(found, func(f *filespb.File) bool { return f.Kind == filespb.Kind_MINUTES })
+	switch {
+	case i < 0:
+		return errNotFound
+	case found[i].State != filespb.State_FAILED: // another host was quicker
+		return nil
+	case s.retry == nil:
+		return status.Error(codes.FailedPrecondition, "minutes are not configured on this node")
+	}
+	return s.retry(ctx, room, found[i].Group)
+}

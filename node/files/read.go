@@ -1,0 +1,156 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/cluster"
+	filespb "maille/proto/files"
+)
+
+const (
+	// blockSize is how much of a file a reader holds in memory. A block from another node takes two round trips, which
+	// gives 20 Mbit/s at an RTT of 200 ms.
+	blockSize = 1 << 20
+	// blockTimeout allows for a link of 300 kbit/s.
+	blockTimeout = 30 * time.Second
+	// readLimit is the largest file that Read loads, in bytes. The transcript of a whole day takes a few MiB.
+	readLimit = 64 << 20
+)
+
+const readMethod cluster.Method[*filespb.ReadRequest, *filespb.ReadResponse] = "ReadFile"
+
+// InRegion reports whether the content of a file may pass through this node.
+func (s *Service) InRegion(f *filespb.File) bool {
+	return len(f.Regions) == 0 || slices.Contains(f.Regions, s.deps.Config.Region)
+}
+
+func regionError(f *filespb.File) error {
+	return status.Errorf(codes.PermissionDenied, "the file is only available through nodes in these regions: %s", strings.Join(f.Regions, ", "))
+}
+
+// stranded reports whether the node that stored a file on its disk is down. This node then looks in its own directory,
+// which the nodes may share.
+func (s *Service) stranded(f *filespb.File) bool {
+	return f.Node != "" && !s.deps.Cluster.Alive(f.Node)
+}
+
+// Available returns false if the only copy of a file is on the disk of a node that is down.
+func (s *Service) Available(ctx context.Context, f *filespb.File) bool {
+	return !s.stranded(f) || s.probe(ctx, f) == nil
+}
+
+// probe reads the last byte, which an older and shorter copy lacks.
+func (s *Service) probe(ctx context.Context, f *filespb.File) (err error) {
+	if f.Size > 0 {
+		_, err = s.readBlock(ctx, f, f.Size-1, 1)
+	}
+	return err
+}
+
+// Open checks that a file is readable, and returns its content. The reader works until ctx is done, and is not safe
+// for concurrent use.
+func (s *Service) Open(ctx context.Context, f *filespb.File) (io.ReadSeeker, error) {
+	if f.State != filespb.State_READY {
+		return nil, errNotFound
+	}
+	if !s.InRegion(f) {
+		return nil, regionError(f)
+	}
+	if err := s.probe(ctx, f); err != nil {
+		return nil, err
+	}
+	return io.NewSectionReader(&blockReader{fetch: func(offset int64) ([]byte, error) {
+		return s.readBlock(ctx, f, offset, min(blockSize, f.Size-offset))
+	}}, 0, f.Size), nil
+}
+
+// Read returns the whole content of a file.
+func (s *Service) Read(ctx context.Context, d Draft) ([]byte, error) {
+	f, err := s.Get(d.Room, Name(&filespb.File{Group: d.Group, Kind: d.Kind, Extension: d.Extension}))
+	if err != nil {
+		return nil, err
+	}
+	if f.Size > readLimit {
+		return nil, status.Errorf(codes.ResourceExhausted, "%s is larger than %d MiB", Name(f), readLimit>>20)
+	}
+	content, err := s.Open(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(content)
+}
+
+// blockReader serves small reads from the last block that it fetched.
+type blockReader struct {
+	fetch func(offset int64) ([]byte, error)
+	block []byte
+	start int64
+}
+
+// ReadAt must not be asked for bytes beyond the end of the file.
+func (r *blockReader) ReadAt(p []byte, offset int64) (n int, err error) {
+	for n < len(p) {
+		at := offset + int64(n)
+		if at < r.start || at >= r.start+int64(len(r.block)) {
+			if r.block, err = r.fetch(at); err != nil {
+				return n, err
+			}
+			r.start = at
+		}
+		n += copy(p[n:], r.block[at-r.start:])
+	}
+	return n, nil
+}
+
+func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length int64) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, blockTimeout)
+	defer cancel()
+	if f.Node == "" || f.Node == s.deps.Cluster.Self() {
+		return s.readVolume(ctx, f, offset, length)
+	}
+	if s.stranded(f) {
+		if data, err := s.readVolume(ctx, f, offset, length); err == nil {
+			return data, nil
+		}
+	} else {
+		answer, err := readMethod.Call(ctx, s.deps.Cluster, f.Node, cluster.Scope{}, &filespb.ReadRequest{Key: keyOf(f), Offset: offset, Length: length})
+		if status.Code(err) == codes.NotFound || err == nil && int64(len(answer.Data)) == length {
+			return answer.GetData(), err
+		}
+	}
+	return nil, status.Errorf(codes.Unavailable, "the file is on the disk of node %s, which is not available; retry later", f.Node)
+}
+
+func (s *Service) readVolume(ctx context.Context, f *filespb.File, offset, length int64) ([]byte, error) {
+	data := make([]byte, length)
+	switch err := s.withVolume(f, func(v volume) error { return v.ReadAt(ctx, f.Path, data, offset) }); {
+	case err == nil:
+		return data, nil
+	case errors.Is(err, fs.ErrNotExist) || f.Node != "" && errors.Is(err, io.EOF):
+		return nil, errNotFound
+	case !errors.Is(ctx.Err(), context.Canceled):
+		s.deps.Log.Warn("cannot read a meeting's file", "path", f.Path, "err", err)
+	}
+	return nil, status.Error(codes.Unavailable, "the file's storage is not available; retry later")
+}
+
+func (s *Service) answerRead(ctx context.Context, _ cluster.Scope, q *filespb.ReadRequest) (*filespb.ReadResponse, error) {
+	f, ok := s.index.Get(q.Key)
+	if !ok || f.Node != s.deps.Cluster.Self() || gone(f, time.Now()) {
+		return nil, errNotFound
+	}
+	if q.Offset < 0 || q.Length <= 0 || q.Length > blockSize {
+		return nil, status.Error(codes.InvalidArgument, "invalid range")
+	}
+	data, err := s.readVolume(ctx, f, q.Offset, q.Length)
+	return &filespb.ReadResponse{Data: data}, err
+}

@@ -1,0 +1,116 @@
+// Package files stores, lists, serves and expires the files of rooms: recordings, transcripts and minutes.
+//
+// The content is in the default storage of recordings, which is the bucket record.s3 or else the record.dir of the node
+// that produced it. A replicated index (index.go) says where, so any node in a file's regions can read it (read.go). An
+// entry stays in the index until its content has been removed (expire.go), so a deletion also reaches a node that was
+// down at the time. Nothing here needs a quorum.
+package files
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"maille/node/destination"
+	"maille/node/egress/storage"
+	"maille/node/feature"
+	"maille/node/store"
+	adminpb "maille/proto/admin"
+	filespb "maille/proto/files"
+	"maille/proto/livekit"
+	"maille/relay/fault"
+)
+
+// Service is one node's access to the files. It is safe for concurrent use. Errors are gRPC status errors.
+type Service struct {
+	deps      feature.Deps
+	index     *store.Table[*filespb.File]
+	retention func(room string) time.Duration
+	retry     func(ctx context.Context, room, group string) error
+	// bucket is nil without record.s3. It opens the bucket on first use, because that needs a DNS lookup.
+	bucket func() (*storage.S3, error)
+	opened atomic.Pointer[storage.S3]
+
+	ctx     context.Context // canceled by Close
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
+	deleted chan struct{} // capacity 1; signals a new entry in State_DELETED
+	problem atomic.Pointer[adminpb.Problem]
+}
+
+// New returns a Service. It touches neither the disk nor the bucket.
+func New(d feature.Deps) (*Service, error) {
+	unit := d.Faults.Unit(fault.Service, nil)
+	bucket, err := storage.NewDefault(d.Config.Record.S3, destination.InUnit(unit, d.Net.DialContext), d.Log)
+	if err != nil {
+		return nil, err
+	}
+	s := &Service{deps: d, index: openIndex(d.Store), retention: func(string) time.Duration { return 0 }, deleted: make(chan struct{}, 1)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	if bucket != nil {
+		s.bucket = sync.OnceValues(func() (*storage.S3, error) {
+			b, err := storage.OpenS3(storage.Bucket{
+				To: new(livekit.S3Upload), Default: bucket, Dial: d.Net.DialContext, Resolve: net.DefaultResolver.LookupHost,
+				Proxy: http.ProxyFromEnvironment, Unit: unit, OnWait: func(error) {}, Leave: s.ctx.Done(),
+			})
+			s.opened.Store(b)
+			return b, err
+		})
+	}
+	s.index.Watch(s.onChange)
+	readMethod.Serve(d.Cluster, s.answerRead)
+	d.Problems(s.problems)
+	return s, nil
+}
+
+// Manage sets the function that returns the retention period of a room's new files. It returns 0 for a room that
+// belongs to an application, whose files are never deleted. Call Manage before Start.
+func (s *Service) Manage(retention func(room string) time.Duration) { s.retention = retention }
+
+// OnRetry sets the function that produces failed minutes again. It must mark them as pending and return quickly. Call
+// OnRetry before Start.
+func (s *Service) OnRetry(fn func(ctx context.Context, room, group string) error) { s.retry = fn }
+
+// Start implements feature.Starter.
+func (s *Service) Start() { s.deps.Faults.Loop(s.ctx, &s.wg, "file expiry", s.expire) }
+
+// Close implements feature.Feature.
+func (s *Service) Close() error {
+	s.cancel()
+	s.wg.Wait()
+	if b := s.opened.Load(); b != nil {
+		return b.Close()
+	}
+	return nil
+}
+
+// volume is the bucket or this node's directory.
+type volume interface {
+	Write(ctx context.Context, name string, data []byte) (location string, err error)
+	ReadAt(ctx context.Context, name string, p []byte, offset int64) error
+	Remove(ctx context.Context, name string) error
+}
+
+// withVolume calls fn with the bucket if f is stored there, and otherwise with this node's directory.
+func (s *Service) withVolume(f *filespb.File, fn func(volume) error) error {
+	if f.Node != "" {
+		dir, err := storage.OpenDirectory(storage.DefaultDir(s.deps.Config))
+		if err != nil {
+			return err
+		}
+		defer dir.Close()
+		return fn(dir)
+	}
+	if s.bucket == nil {
+		return errors.New("the file is in a bucket, but this node has no record.s3")
+	}
+	bucket, err := s.bucket()
+	if err != nil {
+		return err
+	}
+	return fn(bucket)
+}
