@@ -37,7 +37,11 @@ func LoadDir(dir string) (*Identity, error) { return LoadRenewed(dir, "") }
 // LoadRenewed is like LoadDir, but for a node that renews its own certificate and stores the result in the file named
 // by renewed. It uses that certificate or the one in dir, whichever was issued later.
 func LoadRenewed(dir, renewed string) (*Identity, error) {
-	d := &certDir{dir: dir, renewed: renewed, checked: time.Now()}
+	return load(&certDir{dir: dir, renewed: renewed})
+}
+
+func load(d *certDir) (*Identity, error) {
+	d.checked = time.Now()
 	d.stamp = d.stamps() // taken before reading, so that a concurrent change is detected later
 	m, err := d.read()
 	if err != nil {
@@ -50,6 +54,9 @@ func LoadRenewed(dir, renewed string) (*Identity, error) {
 
 // read returns the newest certificate.
 func (d *certDir) read() (*credentials, error) {
+	if d.enrolled != nil {
+		return d.enrolled.certify(d.dir)
+	}
 	given, err := readDir(d.dir, filepath.Join(d.dir, nodeCert), filepath.Join(d.dir, nodeKey))
 	if d.renewed == "" {
 		return given, err
@@ -76,8 +83,9 @@ func LoadOperator(dir string) (*Identity, error) {
 	return id, nil
 }
 
-// SaveDir writes ca.crt and the identity's certificate and key: node.crt and node.key for a node, or operator.crt and
-// operator.key for an operator. It replaces each file atomically and makes the key readable only by its owner.
+// SaveDir writes ca.crt and the identity's certificate and key: node.crt and node.key for a node, operator.crt and
+// operator.key for an operator, or CredentialFile. It replaces each file atomically and makes the key readable only by its
+// owner.
 func (id *Identity) SaveDir(dir string) error {
 	m := id.loaded.Load()
 	certFile, keyFile := nodeCert, nodeKey
@@ -99,11 +107,13 @@ func (id *Identity) SaveDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
-	return errors.Join(
-		writeFile(filepath.Join(dir, keyFile), encodePEM("PRIVATE KEY", der), 0o600),
-		writeFile(filepath.Join(dir, certFile), encodePEM("CERTIFICATE", m.cert.Leaf.Raw), 0o644),
-		writeFile(filepath.Join(dir, caCert), cas, 0o644),
-	)
+	keyPEM, certPEM := encodePEM("PRIVATE KEY", der), encodePEM("CERTIFICATE", m.cert.Leaf.Raw)
+	if m.peer.Role == Enrolment {
+		err = writeFile(filepath.Join(dir, CredentialFile), append(keyPEM, certPEM...), 0o600)
+	} else {
+		err = errors.Join(writeFile(filepath.Join(dir, keyFile), keyPEM, 0o600), writeFile(filepath.Join(dir, certFile), certPEM, 0o644))
+	}
+	return errors.Join(err, writeFile(filepath.Join(dir, caCert), cas, 0o644))
 }
 
 // LoadCA reads a CA from ca.key and the first certificate in ca.crt.
@@ -173,8 +183,9 @@ func (ca *CA) SaveDir(dir string) error {
 // certDir detects changes to the files in a directory by checking them whenever a handshake needs the certificate. This
 // avoids a background goroutine and the risk of missed file events.
 type certDir struct {
-	dir     string
-	renewed string // path of the renewed certificate and key; may be empty
+	dir      string
+	renewed  string        // path of the renewed certificate and key; may be empty
+	enrolled *enrolledNode // nil unless the node uses CredentialFile
 
 	mu      sync.Mutex // guards the fields below
 	stamp   fileStamps
@@ -200,6 +211,9 @@ func (d *certDir) refresh(current *atomic.Pointer[credentials]) {
 	if self := current.Load().peer.Name; err == nil && m.peer.Name != self {
 		err = fmt.Errorf("identity: %s was issued to node %s, but this node is %s", filepath.Join(d.dir, nodeCert), m.peer.Name, self)
 	}
+	if region := current.Load().peer.Region; err == nil && d.enrolled != nil && m.peer.Region != region {
+		err = fmt.Errorf("identity: %s is for region %s, but this node is in %s", filepath.Join(d.dir, CredentialFile), m.peer.Region, region)
+	}
 	if d.err = err; err != nil {
 		return // the files may be partly replaced, so retry on the next check
 	}
@@ -208,14 +222,14 @@ func (d *certDir) refresh(current *atomic.Pointer[credentials]) {
 }
 
 // fileStamps holds each file's size and modification time, for change detection.
-type fileStamps [4]struct {
+type fileStamps [5]struct {
 	size int64
 	mod  time.Time
 }
 
 func (d *certDir) stamps() (s fileStamps) {
 	for i, path := range []string{
-		filepath.Join(d.dir, caCert), filepath.Join(d.dir, nodeCert), filepath.Join(d.dir, nodeKey), d.renewed,
+		filepath.Join(d.dir, caCert), filepath.Join(d.dir, nodeCert), filepath.Join(d.dir, nodeKey), filepath.Join(d.dir, CredentialFile), d.renewed,
 	} {
 		if fi, err := os.Stat(path); err == nil {
 			s[i].size, s[i].mod = fi.Size(), fi.ModTime()

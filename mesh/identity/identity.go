@@ -15,6 +15,7 @@ import (
 type Identity struct {
 	loaded atomic.Pointer[credentials]
 	disk   *certDir // nil if created in memory
+	admit  atomic.Pointer[func(Peer) error]
 }
 
 // credentials holds a certificate, its key and the trusted CAs. It is immutable; reloading the files creates a new
@@ -93,6 +94,12 @@ func (id *Identity) credentials() *credentials {
 // cluster, role or name.
 var ErrPeer = errors.New("identity: peer refused")
 
+// ErrNotAdmitted is wrapped by the errors of the function that was passed to SetAdmission.
+var ErrNotAdmitted = errors.New("identity: enrolled node refused")
+
+// SetAdmission makes later handshakes with an enrolled node fail if admit returns an error for it.
+func (id *Identity) SetAdmission(admit func(Peer) error) { id.admit.Store(&admit) }
+
 // ServerTLS returns a TLS configuration for a server that accepts only nodes of the same cluster. Each handshake uses
 // the latest certificate and CAs.
 func (id *Identity) ServerTLS(alpn ...string) *tls.Config { return id.ServerTLSFor("", alpn...) }
@@ -115,8 +122,7 @@ func (id *Identity) serverTLS(operators string, alpn []string) *tls.Config {
 		MinVersion:   tls.VersionTLS13,
 		NextProtos:   alpn,
 		Certificates: []tls.Certificate{m.cert},
-		ClientAuth:   tls.RequireAndVerifyClientCert,
-		ClientCAs:    m.roots,
+		ClientAuth:   tls.RequireAnyClientCert, // VerifyConnection verifies it
 		// A resumed session would skip the check of the client's certificate, which may have
 		// expired since.
 		SessionTicketsDisabled: true,
@@ -125,26 +131,24 @@ func (id *Identity) serverTLS(operators string, alpn []string) *tls.Config {
 			if operators != "" && cs.NegotiatedProtocol == operators {
 				roles = append(roles, Operator)
 			}
-			_, err := m.check(cs, roles...)
+			_, err := id.check(cs, x509.ExtKeyUsageClientAuth, roles...)
 			return err
 		},
 	}
 }
 
-// ClientTLS returns a TLS configuration for dialling the named node. Any other server is rejected. The configuration
-// captures the currently trusted CAs, so call ClientTLS for each dial.
+// ClientTLS returns a TLS configuration for dialling the named node. Any other server is rejected.
 func (id *Identity) ClientTLS(peer string, alpn ...string) *tls.Config {
-	m := id.credentials()
 	return &tls.Config{
-		MinVersion: tls.VersionTLS13,
-		NextProtos: alpn,
-		ServerName: peer,
-		RootCAs:    m.roots,
+		MinVersion:         tls.VersionTLS13,
+		NextProtos:         alpn,
+		ServerName:         peer,
+		InsecureSkipVerify: true, // VerifyConnection verifies the chain and the name
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &id.credentials().cert, nil
 		},
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			p, err := m.check(cs, Node)
+			p, err := id.check(cs, x509.ExtKeyUsageServerAuth, Node)
 			if err == nil && p.Name != peer {
 				err = fmt.Errorf("%w: dialled %q but reached %q", ErrPeer, peer, p.Name)
 			}
@@ -153,13 +157,25 @@ func (id *Identity) ClientTLS(peer string, alpn ...string) *tls.Config {
 	}
 }
 
-// check returns the remote peer, or an error if it has the wrong cluster or role. crypto/tls has already verified the
-// certificate chain.
-func (m *credentials) check(cs tls.ConnectionState, roles ...Role) (Peer, error) {
-	if len(cs.PeerCertificates) == 0 || len(cs.VerifiedChains) == 0 {
-		return Peer{}, fmt.Errorf("%w: no verified certificate", ErrPeer)
+// check verifies the remote peer's certificates, and returns the peer unless it has the wrong cluster or role. A peer
+// presents either a certificate from the CA, or its own certificate followed by an enrolment credential from the CA.
+func (id *Identity) check(cs tls.ConnectionState, usage x509.ExtKeyUsage, roles ...Role) (p Peer, err error) {
+	m, chain := id.credentials(), cs.PeerCertificates
+	if len(chain) == 0 {
+		return Peer{}, fmt.Errorf("%w: no certificate", ErrPeer)
 	}
-	p, err := peerFromCert(cs.PeerCertificates[0])
+	issued, enrolled := chain[0], len(chain) > 1 && !chain[1].IsCA
+	if enrolled {
+		issued = chain[1]
+	}
+	if _, err := issued.Verify(x509.VerifyOptions{Roots: m.roots, KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
+		return Peer{}, &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	if enrolled {
+		p, err = enrolledPeer(chain[0], issued)
+	} else {
+		p, err = peerFromCert(issued)
+	}
 	switch {
 	case err != nil:
 		return Peer{}, fmt.Errorf("%w: %w", ErrPeer, err)
@@ -168,18 +184,31 @@ func (m *credentials) check(cs tls.ConnectionState, roles ...Role) (Peer, error)
 	case !slices.Contains(roles, p.Role):
 		return Peer{}, fmt.Errorf("%w: %q has role %s, not %s", ErrPeer, p.Name, p.Role, roles[0])
 	}
+	if admit := id.admit.Load(); admit != nil && p.Credential != "" {
+		if err := (*admit)(p); err != nil {
+			return Peer{}, fmt.Errorf("%w: %w", ErrNotAdmitted, err)
+		}
+	}
 	return p, nil
 }
 
-// Peer returns the node at the other end of a connection. It fails unless the certificate was
-// verified and belongs to a node of this cluster.
+// established is like check, and also requires the peer to have proved that it holds its certificate's key.
+func (id *Identity) established(cs tls.ConnectionState, roles ...Role) (Peer, error) {
+	if !cs.HandshakeComplete {
+		return Peer{}, fmt.Errorf("%w: the handshake has not finished", ErrPeer)
+	}
+	return id.check(cs, x509.ExtKeyUsageAny, roles...)
+}
+
+// Peer returns the node at the other end of a connection. It fails unless the certificate is
+// valid and belongs to a node of this cluster.
 func (id *Identity) Peer(cs tls.ConnectionState) (Peer, error) {
-	return id.loaded.Load().check(cs, Node)
+	return id.established(cs, Node)
 }
 
 // Caller returns the node or operator at the other end of a connection.
 func (id *Identity) Caller(cs tls.ConnectionState) (Peer, error) {
-	return id.loaded.Load().check(cs, Node, Operator)
+	return id.established(cs, Node, Operator)
 }
 
 // PeerName returns the name of the node at the other end of a connection.

@@ -273,7 +273,10 @@ func TestPeerIsReadFromVerifiedCertificate(t *testing.T) {
 	if name, err := lyon.PeerName(cs); err != nil || name != "paris-1" {
 		t.Errorf("PeerName = %q, %v", name, err)
 	}
-	cs.VerifiedChains = nil
+	if name, err := mustIssue(t, mustCA(t, "prod"), CertSpec{Name: "lyon-1"}).PeerName(cs); err == nil {
+		t.Errorf("the certificate of another CA gave %q", name)
+	}
+	cs.HandshakeComplete = false
 	if name, err := lyon.PeerName(cs); !errors.Is(err, ErrPeer) {
 		t.Errorf("unverified certificate gave %q, %v", name, err)
 	}

@@ -12,9 +12,10 @@ import (
 type Role string
 
 const (
-	Node     Role = "node"     // connects to other nodes
-	Operator Role = "operator" // may only call the operator service, on any node
-	Issuer   Role = "issuer"   // issues certificates to new nodes; not accepted as a peer by nodes
+	Node      Role = "node"      // connects to other nodes
+	Operator  Role = "operator"  // may only call the operator service, on any node
+	Issuer    Role = "issuer"    // issues certificates to new nodes; not accepted as a peer by nodes
+	Enrolment Role = "enrolment" // signs the certificates of one region's nodes; not accepted as a peer by nodes
 )
 
 // usages returns the extended key usages for the role's certificates. Nodes act as both TLS client and server.
@@ -40,6 +41,8 @@ type Peer struct {
 	Cluster string
 	Role    Role
 	Region  string // empty for operators
+	// Credential is the ID of the enrolment credential that signed a node's certificate. It is empty if the CA did.
+	Credential string
 }
 
 // ValidName returns an error unless s is a valid name for a node, an operator or a cluster. A name consists of 1 to 63
@@ -88,7 +91,7 @@ func peerFromCert(c *x509.Certificate) (Peer, error) {
 	}
 	role, name, _ := strings.Cut(strings.TrimPrefix(found.Path, "/"), "/")
 	p := Peer{Name: name, Cluster: found.Host, Role: Role(role)}
-	if p.Role != Node && p.Role != Operator && p.Role != Issuer {
+	if p.Role != Node && p.Role != Operator && p.Role != Issuer && p.Role != Enrolment {
 		return Peer{}, fmt.Errorf("identity: unknown role in %s", found)
 	}
 	if err := ValidName(p.Name); err != nil {

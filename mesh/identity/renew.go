@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Renewal is a node's request for a new certificate. It is signed, so nodes that forward it cannot tamper with it.
@@ -41,6 +42,9 @@ func (id *Identity) Renewal() (*Renewal, *Request, error) {
 // certificate, which may have expired.
 func (ca *CA) Renew(r *Renewal) (cert []byte, peer Peer, err error) {
 	old, err := x509.ParseCertificate(r.Certificate)
+	if err == nil && strings.HasSuffix(old.Subject.CommonName, keySuffix(old.RawSubjectPublicKeyInfo)) {
+		return nil, Peer{}, ErrEnrolled
+	}
 	if err == nil {
 		err = old.CheckSignatureFrom(ca.cert)
 	}
