@@ -25,6 +25,7 @@ const certWarnInterval = 10 * time.Minute
 // Mux accepts connections on the cluster port, performs the TLS handshake, and hands each connection to gRPC or Raft
 // according to the negotiated ALPN protocol.
 type Mux struct {
+	openConns
 	ln   net.Listener
 	id   *identity.Identity
 	log  *slog.Logger
@@ -123,18 +124,26 @@ func (m *Mux) accept() {
 		}
 		fault.Critical(&m.done, func() {
 			defer m.release(host)
-			m.handshake(c)
+			m.handshake(m.add(c, ""))
 		})
 	}
 }
 
-func (m *Mux) handshake(c net.Conn) {
+func (m *Mux) handshake(c *listedConn) {
 	ctx, cancel := context.WithTimeout(m.ctx, handshakeTimeout)
 	defer cancel()
 	t := tls.Server(c, m.id.ServerTLSFor(ALPNGRPC, ALPNGRPC, ALPNRaft))
 	if err := t.HandshakeContext(ctx); err != nil {
 		m.refuse(c, err)
 		return
+	}
+	peer, err := m.id.Caller(t.ConnectionState())
+	if err != nil {
+		m.refuse(c, err)
+		return
+	}
+	if peer.Role == identity.Node {
+		c.setPeer(peer.Name)
 	}
 	var q *connQueue
 	switch p := t.ConnectionState().NegotiatedProtocol; p {

@@ -26,6 +26,7 @@ type Pool struct {
 	// Options holds additional dial options, such as interceptors.
 	Options []grpc.DialOption
 
+	openConns
 	mu     sync.Mutex // guards conns, closed
 	conns  map[string]pooledConn
 	closed bool
@@ -55,7 +56,7 @@ func (p *Pool) Conn(peer, addr string) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+addr, append([]grpc.DialOption{
 		grpc.WithTransportCredentials(clientCreds{p.Identity, peer}),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			return p.Net.DialContext(ctx, "tcp", addr)
+			return p.dial(ctx, peer, addr)
 		}),
 		grpc.WithAuthority(peer),
 		grpc.WithNoProxy(),
@@ -88,9 +89,30 @@ func (p *Pool) Forget(peer string) {
 	}
 }
 
+func (p *Pool) dial(ctx context.Context, peer, addr string) (net.Conn, error) {
+	raw, err := p.Net.DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	return p.add(raw, peer), nil
+}
+
+// Verify returns an error unless the named node presents an acceptable certificate in a new handshake.
+func (p *Pool) Verify(ctx context.Context, peer, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	raw, err := p.dial(ctx, peer, addr)
+	if err != nil {
+		return fmt.Errorf("rpc: dial %s: %w", peer, err)
+	}
+	defer raw.Close()
+	_, err = handshake(ctx, p.Identity, peer, ALPNGRPC, raw)
+	return err
+}
+
 // DialRaft opens a connection to the Raft listener of the named node. The caller closes it.
 func (p *Pool) DialRaft(ctx context.Context, peer, addr string) (net.Conn, error) {
-	raw, err := p.Net.DialContext(ctx, "tcp", addr)
+	raw, err := p.dial(ctx, peer, addr)
 	if err != nil {
 		return nil, fmt.Errorf("rpc: dial raft on %s: %w", peer, err)
 	}

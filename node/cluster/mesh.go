@@ -100,6 +100,7 @@ type Mesh struct {
 	placement *placement.Service
 	onMembers []func()
 	stalled   stalledPeers
+	admission admission
 	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
@@ -131,6 +132,8 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 		mux:  rpc.Listen(ln, cfg.Identity, cfg.Log),
 		pool: &rpc.Pool{Net: cfg.Net, Identity: cfg.Identity, Options: cfg.DialOptions},
 	}
+	m.admission.changed = make(chan struct{}, 1)
+	cfg.Identity.SetAdmission(m.admit)
 	m.raft, err = consensus.Open(consensus.Config{
 		Name: c.Name, Dir: c.DataDir, Listener: m.mux.Raft(), Log: m.log, OnApply: m.applied, Dial: m.dialRaft,
 	})
@@ -194,6 +197,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	}
 	m.linkSocket, m.links, m.gossip = socket, links, g
 	close(m.started)
+	m.cfg.Faults.Loop(m.ctx, &m.wg, "admission", m.enforceAdmission)
 	if c.DataDir != "" {
 		m.cfg.Faults.Loop(m.ctx, &m.wg, "peers", func() { m.rememberPeers(remembered) })
 	}

@@ -12,7 +12,7 @@ func (m *Mesh) Members() view.Snapshot {
 	if !m.isStarted() {
 		return view.Snapshot{}
 	}
-	return m.gossip.Snapshot()
+	return m.admission.filter(m.gossip.Snapshot())
 }
 
 // Size implements Transport.
@@ -66,8 +66,9 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 	case m.peersChanged <- struct{}{}:
 	default:
 	}
+	m.admission.notify()
 	present := make(map[string]bool)
-	for _, n := range v.Nodes {
+	for _, n := range m.admission.filter(v).Nodes {
 		if n.Name != m.self.Name && n.State != view.Left {
 			present[n.Name] = true
 			m.links.Peer(n.Name, n.Link)
