@@ -31,14 +31,14 @@ func network(l view.Load) float64 {
 	return max(l.BitsIn, l.BitsOut) / l.Bandwidth
 }
 
-// utilisation returns the utilisation of a node's scarcest resource.
-func utilisation(l view.Load) float64 { return max(l.CPU, l.Memory, network(l)) }
+// Utilisation returns the utilisation of a node's scarcest resource.
+func Utilisation(l view.Load) float64 { return max(l.CPU, l.Memory, network(l)) }
 
 // loadCost returns the cost of a node's load, in milliseconds. recent is the number of participants that were assigned
 // to the node but are not reflected in its load yet. Each is assumed to add as much load as an existing participant.
 func loadCost(l view.Load, recent int) float64 {
 	participants := max(0, l.Participants)
-	use := utilisation(l)
+	use := Utilisation(l)
 	use += use * float64(recent) / float64(max(participants, minSampleParticipants))
 	cost := perParticipantCost * float64(participants+recent)
 	if l.Overload >= view.RefusesRooms { // ranks below every node that is merely full
@@ -57,7 +57,7 @@ func loadCost(l view.Load, recent int) float64 {
 // Busy reports whether a node has little spare capacity. before is the previous result for that node, which provides
 // hysteresis: a node becomes busy at busyUtilisation and stays busy until it falls below freeUtilisation.
 func Busy(l view.Load, before bool) bool {
-	use := utilisation(l)
+	use := Utilisation(l)
 	return use >= busyUtilisation || before && use > freeUtilisation
 }
 

@@ -88,8 +88,8 @@ func (m *mesh) refreshView(now time.Duration) {
 	}
 }
 
-// utilisation returns the fraction of a node's bandwidth that is in use.
-func (m *mesh) utilisation(node int) float64 {
+// Utilisation returns the fraction of a node's bandwidth that is in use.
+func (m *mesh) Utilisation(node int) float64 {
 	return max(m.load[node].BitsIn, m.load[node].BitsOut) / m.load[node].Bandwidth
 }
 
@@ -215,8 +215,8 @@ func simulate(day []meeting, m *mesh, choose chooser) *results {
 		}
 		node := choose(m, r, plan.from[e.participant])
 		r.join(m, plan.from[e.participant], node)
-		f.busiest = max(f.busiest, m.utilisation(node))
-		if m.utilisation(node) > reserve {
+		f.busiest = max(f.busiest, m.Utilisation(node))
+		if m.Utilisation(node) > reserve {
 			f.crowded++
 		}
 	}
@@ -312,7 +312,7 @@ func TestTwiceTheNodesDoubleCapacity(t *testing.T) {
 			for _, from := range plan.from {
 				from = slices.MinFunc([]int{lyon, paris, marseille}, func(a, b int) int { return int(oneWay[from][a] - oneWay[from][b]) })
 				node := ours(m, r, from)
-				if r.join(m, from, node); m.utilisation(node) > full {
+				if r.join(m, from, node); m.Utilisation(node) > full {
 					return participants
 				}
 				participants++
