@@ -4,7 +4,8 @@
 # rejected. Relative paths are resolved against the directory of this file.
 
 # Node name. It must be unique in the cluster and match the name in the node's
-# certificate. A single server defaults to its host name, which it then keeps.
+# certificate. A single server defaults to its host name, which it then keeps. With an
+# enrolment credential, it is the first part of the name, and defaults to the region.
 # name: paris-1
 
 # Cluster name, identical on all nodes of a mesh. Nodes of other clusters are rejected.
@@ -17,7 +18,8 @@ cluster: maille
 # Directory for the Raft log. It must be on a local disk and survive restarts.
 data_dir: /var/lib/maille
 
-# Directory that contains ca.crt, node.crt and node.key; see maille cert.
+# Directory that contains ca.crt, and either node.crt and node.key or the region's
+# credential.pem; see maille cert.
 certs_dir: /etc/maille/certs
 
 # IP address to listen on. Empty means all addresses.
@@ -71,8 +73,9 @@ ports:
 
 # Built-in HTTPS, for nodes without a proxy in front of them.
 https:
-  # Host name of this node. Setting it enables HTTPS. Without cert and key, the node obtains
-  # and renews its certificate by ACME, and thereby accepts the CA's terms of service.
+  # Host name of this node, which other nodes can share. Setting it enables HTTPS. Without cert
+  # and key, the node obtains and renews its certificate by ACME, and thereby accepts the CA's
+  # terms of service.
   # domain: meet.example.org
   # TCP port for signalling, the server API and TURN, all over TLS.
   port: 443
@@ -111,6 +114,10 @@ turn:
 # Listen address for health checks, metrics, the console and commands. It must be a
 # loopback address.
 admin: 127.0.0.1:6789
+
+# Additional listen address that serves only /metrics, without authentication, for a
+# Prometheus server on another machine.
+# metrics: 10.0.0.5:6790
 
 # API keys and the secrets that sign their access tokens, identical on all nodes. Each
 # secret must be at least 32 bytes long.

@@ -35,6 +35,7 @@ type Config struct {
 	HTTPS           HTTPS             `yaml:"https"`
 	TURN            TURN              `yaml:"turn"`
 	Admin           string            `yaml:"admin"`
+	Metrics         string            `yaml:"metrics"`
 	Keys            map[string]string `yaml:"keys"` // secrets by API key
 	Dev             bool              `yaml:"dev"`
 	Seeds           []string          `yaml:"seeds"`

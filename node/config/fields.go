@@ -46,7 +46,7 @@ var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audi
 var nodeFields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
-		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate. A single server defaults to its host name, which it then keeps.",
+		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate. A single server defaults to its host name, which it then keeps. With an\nenrolment credential, it is the first part of the name, and defaults to the region.",
 	},
 	{
 		Key: "cluster", Example: "maille", ptr: func(c *Config) any { return &c.Cluster },
@@ -62,7 +62,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "certs_dir", Example: "/etc/maille/certs", ptr: func(c *Config) any { return &c.CertsDir },
-		Doc: "Directory that contains ca.crt, node.crt and node.key; see maille cert.",
+		Doc: "Directory that contains ca.crt, and either node.crt and node.key or the region's\ncredential.pem; see maille cert.",
 	},
 	{
 		Key: "bind", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Bind },
@@ -151,6 +151,10 @@ var meshFields = []Field{
 	{
 		Key: "admin", Example: "127.0.0.1:6789", ptr: func(c *Config) any { return &c.Admin },
 		Doc: "Listen address for health checks, metrics, the console and commands. It must be a\nloopback address.",
+	},
+	{
+		Key: "metrics", Example: "10.0.0.5:6790", ptr: func(c *Config) any { return &c.Metrics },
+		Doc: "Additional listen address that serves only /metrics, without authentication, for a\nPrometheus server on another machine.",
 	},
 	{
 		Key: "keys", Secret: true, Example: "keys:\n  APIq8mD2: " + sampleSecret, ptr: func(c *Config) any { return &c.Keys },

@@ -25,7 +25,7 @@ type HTTPS struct {
 var httpsFields = []Field{
 	{
 		Key: "https.domain", Example: "meet.example.org", ptr: func(c *Config) any { return &c.HTTPS.Domain },
-		Doc: "Host name of this node. Setting it enables HTTPS. Without cert and key, the node obtains\nand renews its certificate by ACME, and thereby accepts the CA's terms of service.",
+		Doc: "Host name of this node, which other nodes can share. Setting it enables HTTPS. Without cert\nand key, the node obtains and renews its certificate by ACME, and thereby accepts the CA's\nterms of service.",
 	},
 	{
 		Key: "https.port", Example: "443", ptr: func(c *Config) any { return &c.HTTPS.Port },

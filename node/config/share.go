@@ -15,7 +15,7 @@ import (
 // perNodeKeys lists the settings that are specific to each node. A new node starts with their defaults.
 var perNodeKeys = []string{
 	"name", "region", "certs_dir", "bind", "signal_bind", "advertise", "advertise_extra", "advertise_stun", "public_url", "https.domain", "https.cert", "https.key",
-	"turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "dev", "seeds", "bootstrap_expect",
+	"turn.", "sip.tls_port", "sip.cert", "sip.key", "admin", "metrics", "dev", "seeds", "bootstrap_expect",
 	"bandwidth_mbit", "capacity.memory_mb", "capacity.encoders", "capacity.calls",
 }
 

@@ -161,6 +161,9 @@ func (v *validation) addresses() {
 	} else if !loopback(host) {
 		v.invalid("admin", "%q must be a loopback address, because this port is not encrypted", v.c.Admin)
 	}
+	if _, err := hostPort(v.c.Metrics); v.c.Metrics != "" && err != nil {
+		v.invalid("metrics", "%q %v", v.c.Metrics, err)
+	}
 	for _, s := range v.c.Seeds {
 		if host, err := hostPort(s); err != nil {
 			v.invalid("seeds", "%q %v", s, err)
