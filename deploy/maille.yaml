@@ -385,6 +385,49 @@ record:
     # token, a container credentials endpoint or the instance metadata service.
     role: false
 
+# Built-in meeting service. Use the same settings on all nodes.
+meetings:
+  # Offer the meeting service at /m/. Setting oidc.issuer also enables it.
+  enabled: false
+  # Address at which users reach the service, for the links that maille meeting prints.
+  # Empty means the signalling URL of this node.
+  # url: https://meet.example.org
+  # Phone number of an inbound SIP trunk, in international format. Callers to this number
+  # join a meeting with its PIN. Empty disables dial-in.
+  # dial_in_number: "+33 1 99 00 12 34"
+  # Number of meetings that one user can own, at most 200.
+  per_user: 50
+  # Days without use after which a meeting and its links are deleted.
+  expiry_days: 400
+  # Days after which a meeting's recordings, transcripts and minutes are deleted.
+  recording_retention_days: 30
+
+  # Sign-in by OpenID Connect.
+  oidc:
+    # URL of the provider. Empty disables sign-in.
+    # issuer: https://id.example.org
+    # Client ID that is registered with the provider.
+    # client_id: maille
+    # Secret of that client.
+    # client_secret: the-secret-of-this-client
+    # Name of the provider on the sign-in button.
+    # name: ProConnect
+    # standard, or proconnect for the scopes and parameters that ProConnect requires.
+    profile: standard
+    # Scopes to request. Empty means those of the profile.
+    # scopes: [openid, profile, email, groups]
+    # Authentication levels to request. The ID token must have one of them.
+    # acr: [eidas2, eidas3]
+    # Omit PKCE, for a provider that rejects its parameters.
+    disable_pkce: false
+    # Seconds for which a user stays signed in.
+    session_s: 43200
+    # Users with a verified email address in one of these domains can create meetings. "*"
+    # allows every signed-in user.
+    # creator_domains: [example.org]
+    # Users with one of these claims, written as claim=value, can also create meetings.
+    # creator_claims: [groups=staff]
+
 # SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.
 sip:
   # UDP and TCP port for SIP from carriers and PBXs. 0 disables it.

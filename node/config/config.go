@@ -63,6 +63,7 @@ type Config struct {
 	History         History           `yaml:"history"`
 	Record          Record            `yaml:"record"`
 	SIP             SIP               `yaml:"sip"`
+	Meetings        Meetings          `yaml:"meetings"`
 	LogLevel        string            `yaml:"log_level"`
 
 	// origin maps each setting's key to its source, for error messages: a file and line, or the name of an environment
@@ -145,6 +146,7 @@ func Default() Config {
 		Audit:           Audit{Addresses: Masked},
 		History:         History{RetentionDays: 7, MaxSizeMB: 1024},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
+		Meetings:        defaultMeetings,
 		WithoutQuorum:   Serve,
 		RegionLearning:  LearnAndMove,
 		Capacity:        Capacity{Overload: Refuse},

@@ -41,7 +41,7 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, sipAndLogFields)
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, meetingsFields, sipAndLogFields)
 
 var nodeFields = []Field{
 	{
@@ -320,22 +320,24 @@ var sipAndLogFields = []Field{
 
 // sections holds the description of each section of the configuration file.
 var sections = map[string]string{
-	"ports":        "Ports to listen on, all on the bind address.",
-	"https":        "Built-in HTTPS, for nodes without a proxy in front of them.",
-	"audio":        "Active speaker detection. 0 means the default.",
-	"limit":        "Limits for applications. 0 means the built-in limit.",
-	"ingress":      "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
-	"turn":         "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
-	"destinations": "Where API requests may make this node connect. Host names are checked after resolution.",
-	"capacity":     "Limits on the work that this node accepts.",
-	"links":        "Links to the other nodes.",
-	"room":         "Defaults for new rooms. The first participant's token can override them.",
-	"webhook":      "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
-	"audit":        "Audit log of who did what, with a hash on each line; see maille audit verify.",
-	"history":      "Session history, stored in data_dir. It is personal data.",
-	"sip":          "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
-	"record.s3":    "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
-	"record":       "Recordings. Composite recordings of several participants require ffmpeg on this node.",
+	"ports":         "Ports to listen on, all on the bind address.",
+	"https":         "Built-in HTTPS, for nodes without a proxy in front of them.",
+	"audio":         "Active speaker detection. 0 means the default.",
+	"limit":         "Limits for applications. 0 means the built-in limit.",
+	"ingress":       "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
+	"turn":          "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
+	"destinations":  "Where API requests may make this node connect. Host names are checked after resolution.",
+	"capacity":      "Limits on the work that this node accepts.",
+	"links":         "Links to the other nodes.",
+	"room":          "Defaults for new rooms. The first participant's token can override them.",
+	"webhook":       "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
+	"audit":         "Audit log of who did what, with a hash on each line; see maille audit verify.",
+	"history":       "Session history, stored in data_dir. It is personal data.",
+	"sip":           "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"meetings":      "Built-in meeting service. Use the same settings on all nodes.",
+	"meetings.oidc": "Sign-in by OpenID Connect.",
+	"record.s3":     "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
+	"record":        "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 }
 
 func field(key string) (Field, bool) {

@@ -94,6 +94,7 @@ var sectionTitles = map[string]string{
 	"destinations": "Destinations", "capacity": "Capacity",
 	"https": "HTTPS", "audio": "Active speakers", "limit": "Limits", "ingress": "Ingress",
 	"transcribe": "Subtitles",
+	"meetings":   "Meeting service", "meetings.oidc": "Sign-in",
 }
 
 func referencePage(t *testing.T) string {

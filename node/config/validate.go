@@ -47,6 +47,7 @@ func (c Config) Validate() error {
 	v.sip()
 	v.ingress()
 	v.history()
+	v.meetings()
 	v.s3()
 	return errors.Join(v.errs...)
 }
