@@ -28,7 +28,7 @@ var File_meshrpc_admin_proto protoreflect.FileDescriptor
 
 const file_meshrpc_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14sessions/query.proto2\xf5\b\n" +
+	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14admin/meetings.proto\x1a\x14sessions/query.proto2\xe8\v\n" +
 	"\x05Admin\x12C\n" +
 	"\x06Status\x12\x1b.maille.admin.StatusRequest\x1a\x1c.maille.admin.StatusResponse\x12I\n" +
 	"\bRoomShow\x12\x1d.maille.admin.RoomShowRequest\x1a\x1e.maille.admin.RoomShowResponse\x12@\n" +
@@ -44,7 +44,12 @@ const file_meshrpc_admin_proto_rawDesc = "" +
 	"\fListSessions\x12\x1c.maille.sessions.ListRequest\x1a\x1d.maille.sessions.ListResponse\x12J\n" +
 	"\vShowSession\x12\x1c.maille.sessions.ShowRequest\x1a\x1d.maille.sessions.ShowResponse\x12S\n" +
 	"\fListNetworks\x12 .maille.sessions.NetworksRequest\x1a!.maille.sessions.NetworksResponse\x12N\n" +
-	"\rEraseSessions\x12\x1d.maille.sessions.EraseRequest\x1a\x1e.maille.sessions.EraseResponseB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
+	"\rEraseSessions\x12\x1d.maille.sessions.EraseRequest\x1a\x1e.maille.sessions.EraseResponse\x12J\n" +
+	"\rCreateMeeting\x12\".maille.admin.CreateMeetingRequest\x1a\x15.maille.admin.Meeting\x12U\n" +
+	"\fListMeetings\x12!.maille.admin.ListMeetingsRequest\x1a\".maille.admin.ListMeetingsResponse\x12B\n" +
+	"\vShowMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12D\n" +
+	"\rRevokeMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12D\n" +
+	"\rDeleteMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.MeetingB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
 
 var file_meshrpc_admin_proto_goTypes = []any{
 	(*admin.StatusRequest)(nil),        // 0: maille.admin.StatusRequest
@@ -62,21 +67,26 @@ var file_meshrpc_admin_proto_goTypes = []any{
 	(*sessions.ShowRequest)(nil),       // 12: maille.sessions.ShowRequest
 	(*sessions.NetworksRequest)(nil),   // 13: maille.sessions.NetworksRequest
 	(*sessions.EraseRequest)(nil),      // 14: maille.sessions.EraseRequest
-	(*admin.StatusResponse)(nil),       // 15: maille.admin.StatusResponse
-	(*admin.RoomShowResponse)(nil),     // 16: maille.admin.RoomShowResponse
-	(*admin.DrainResponse)(nil),        // 17: maille.admin.DrainResponse
-	(*admin.RemoveResponse)(nil),       // 18: maille.admin.RemoveResponse
-	(*admin.CloseRoomResponse)(nil),    // 19: maille.admin.CloseRoomResponse
-	(*admin.MoveRoomResponse)(nil),     // 20: maille.admin.MoveRoomResponse
-	(*admin.ExplainResponse)(nil),      // 21: maille.admin.ExplainResponse
-	(*admin.SetLogLevelResponse)(nil),  // 22: maille.admin.SetLogLevelResponse
-	(*admin.KeysResponse)(nil),         // 23: maille.admin.KeysResponse
-	(*admin.ChangeKeyResponse)(nil),    // 24: maille.admin.ChangeKeyResponse
-	(*admin.CertificatesResponse)(nil), // 25: maille.admin.CertificatesResponse
-	(*sessions.ListResponse)(nil),      // 26: maille.sessions.ListResponse
-	(*sessions.ShowResponse)(nil),      // 27: maille.sessions.ShowResponse
-	(*sessions.NetworksResponse)(nil),  // 28: maille.sessions.NetworksResponse
-	(*sessions.EraseResponse)(nil),     // 29: maille.sessions.EraseResponse
+	(*admin.CreateMeetingRequest)(nil), // 15: maille.admin.CreateMeetingRequest
+	(*admin.ListMeetingsRequest)(nil),  // 16: maille.admin.ListMeetingsRequest
+	(*admin.MeetingRequest)(nil),       // 17: maille.admin.MeetingRequest
+	(*admin.StatusResponse)(nil),       // 18: maille.admin.StatusResponse
+	(*admin.RoomShowResponse)(nil),     // 19: maille.admin.RoomShowResponse
+	(*admin.DrainResponse)(nil),        // 20: maille.admin.DrainResponse
+	(*admin.RemoveResponse)(nil),       // 21: maille.admin.RemoveResponse
+	(*admin.CloseRoomResponse)(nil),    // 22: maille.admin.CloseRoomResponse
+	(*admin.MoveRoomResponse)(nil),     // 23: maille.admin.MoveRoomResponse
+	(*admin.ExplainResponse)(nil),      // 24: maille.admin.ExplainResponse
+	(*admin.SetLogLevelResponse)(nil),  // 25: maille.admin.SetLogLevelResponse
+	(*admin.KeysResponse)(nil),         // 26: maille.admin.KeysResponse
+	(*admin.ChangeKeyResponse)(nil),    // 27: maille.admin.ChangeKeyResponse
+	(*admin.CertificatesResponse)(nil), // 28: maille.admin.CertificatesResponse
+	(*sessions.ListResponse)(nil),      // 29: maille.sessions.ListResponse
+	(*sessions.ShowResponse)(nil),      // 30: maille.sessions.ShowResponse
+	(*sessions.NetworksResponse)(nil),  // 31: maille.sessions.NetworksResponse
+	(*sessions.EraseResponse)(nil),     // 32: maille.sessions.EraseResponse
+	(*admin.Meeting)(nil),              // 33: maille.admin.Meeting
+	(*admin.ListMeetingsResponse)(nil), // 34: maille.admin.ListMeetingsResponse
 }
 var file_meshrpc_admin_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.Admin.Status:input_type -> maille.admin.StatusRequest
@@ -94,23 +104,33 @@ var file_meshrpc_admin_proto_depIdxs = []int32{
 	12, // 12: maille.admin.Admin.ShowSession:input_type -> maille.sessions.ShowRequest
 	13, // 13: maille.admin.Admin.ListNetworks:input_type -> maille.sessions.NetworksRequest
 	14, // 14: maille.admin.Admin.EraseSessions:input_type -> maille.sessions.EraseRequest
-	15, // 15: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
-	16, // 16: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
-	17, // 17: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
-	18, // 18: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
-	19, // 19: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
-	20, // 20: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
-	21, // 21: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
-	22, // 22: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
-	23, // 23: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
-	24, // 24: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
-	25, // 25: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
-	26, // 26: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
-	27, // 27: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
-	28, // 28: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
-	29, // 29: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
-	15, // [15:30] is the sub-list for method output_type
-	0,  // [0:15] is the sub-list for method input_type
+	15, // 15: maille.admin.Admin.CreateMeeting:input_type -> maille.admin.CreateMeetingRequest
+	16, // 16: maille.admin.Admin.ListMeetings:input_type -> maille.admin.ListMeetingsRequest
+	17, // 17: maille.admin.Admin.ShowMeeting:input_type -> maille.admin.MeetingRequest
+	17, // 18: maille.admin.Admin.RevokeMeeting:input_type -> maille.admin.MeetingRequest
+	17, // 19: maille.admin.Admin.DeleteMeeting:input_type -> maille.admin.MeetingRequest
+	18, // 20: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
+	19, // 21: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
+	20, // 22: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
+	21, // 23: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
+	22, // 24: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
+	23, // 25: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
+	24, // 26: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
+	25, // 27: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
+	26, // 28: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
+	27, // 29: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
+	28, // 30: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
+	29, // 31: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
+	30, // 32: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
+	31, // 33: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
+	32, // 34: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
+	33, // 35: maille.admin.Admin.CreateMeeting:output_type -> maille.admin.Meeting
+	34, // 36: maille.admin.Admin.ListMeetings:output_type -> maille.admin.ListMeetingsResponse
+	33, // 37: maille.admin.Admin.ShowMeeting:output_type -> maille.admin.Meeting
+	33, // 38: maille.admin.Admin.RevokeMeeting:output_type -> maille.admin.Meeting
+	33, // 39: maille.admin.Admin.DeleteMeeting:output_type -> maille.admin.Meeting
+	20, // [20:40] is the sub-list for method output_type
+	0,  // [0:20] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

@@ -38,6 +38,11 @@ const (
 	Admin_ShowSession_FullMethodName   = "/maille.admin.Admin/ShowSession"
 	Admin_ListNetworks_FullMethodName  = "/maille.admin.Admin/ListNetworks"
 	Admin_EraseSessions_FullMethodName = "/maille.admin.Admin/EraseSessions"
+	Admin_CreateMeeting_FullMethodName = "/maille.admin.Admin/CreateMeeting"
+	Admin_ListMeetings_FullMethodName  = "/maille.admin.Admin/ListMeetings"
+	Admin_ShowMeeting_FullMethodName   = "/maille.admin.Admin/ShowMeeting"
+	Admin_RevokeMeeting_FullMethodName = "/maille.admin.Admin/RevokeMeeting"
+	Admin_DeleteMeeting_FullMethodName = "/maille.admin.Admin/DeleteMeeting"
 )
 
 // AdminClient is the client API for Admin service.
@@ -76,6 +81,16 @@ type AdminClient interface {
 	ListNetworks(ctx context.Context, in *sessions.NetworksRequest, opts ...grpc.CallOption) (*sessions.NetworksResponse, error)
 	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
 	EraseSessions(ctx context.Context, in *sessions.EraseRequest, opts ...grpc.CallOption) (*sessions.EraseResponse, error)
+	// CreateMeeting adds a meeting to the meeting service, and returns its links.
+	CreateMeeting(ctx context.Context, in *admin.CreateMeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
+	// ListMeetings searches the meetings of all owners.
+	ListMeetings(ctx context.Context, in *admin.ListMeetingsRequest, opts ...grpc.CallOption) (*admin.ListMeetingsResponse, error)
+	// ShowMeeting returns a meeting with its links.
+	ShowMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
+	// RevokeMeeting replaces a meeting's links and PIN, and disconnects its participants.
+	RevokeMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
+	// DeleteMeeting deletes a meeting, and disconnects its participants.
+	DeleteMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
 }
 
 type adminClient struct {
@@ -236,6 +251,56 @@ func (c *adminClient) EraseSessions(ctx context.Context, in *sessions.EraseReque
 	return out, nil
 }
 
+func (c *adminClient) CreateMeeting(ctx context.Context, in *admin.CreateMeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.Meeting)
+	err := c.cc.Invoke(ctx, Admin_CreateMeeting_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ListMeetings(ctx context.Context, in *admin.ListMeetingsRequest, opts ...grpc.CallOption) (*admin.ListMeetingsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.ListMeetingsResponse)
+	err := c.cc.Invoke(ctx, Admin_ListMeetings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ShowMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.Meeting)
+	err := c.cc.Invoke(ctx, Admin_ShowMeeting_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) RevokeMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.Meeting)
+	err := c.cc.Invoke(ctx, Admin_RevokeMeeting_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) DeleteMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.Meeting)
+	err := c.cc.Invoke(ctx, Admin_DeleteMeeting_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServer is the server API for Admin service.
 // All implementations must embed UnimplementedAdminServer
 // for forward compatibility.
@@ -272,6 +337,16 @@ type AdminServer interface {
 	ListNetworks(context.Context, *sessions.NetworksRequest) (*sessions.NetworksResponse, error)
 	// EraseSessions deletes the history of an identity on all nodes, including those that are down.
 	EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error)
+	// CreateMeeting adds a meeting to the meeting service, and returns its links.
+	CreateMeeting(context.Context, *admin.CreateMeetingRequest) (*admin.Meeting, error)
+	// ListMeetings searches the meetings of all owners.
+	ListMeetings(context.Context, *admin.ListMeetingsRequest) (*admin.ListMeetingsResponse, error)
+	// ShowMeeting returns a meeting with its links.
+	ShowMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error)
+	// RevokeMeeting replaces a meeting's links and PIN, and disconnects its participants.
+	RevokeMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error)
+	// DeleteMeeting deletes a meeting, and disconnects its participants.
+	DeleteMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error)
 	mustEmbedUnimplementedAdminServer()
 }
 
@@ -326,6 +401,21 @@ func (UnimplementedAdminServer) ListNetworks(context.Context, *sessions.Networks
 }
 func (UnimplementedAdminServer) EraseSessions(context.Context, *sessions.EraseRequest) (*sessions.EraseResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method EraseSessions not implemented")
+}
+func (UnimplementedAdminServer) CreateMeeting(context.Context, *admin.CreateMeetingRequest) (*admin.Meeting, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateMeeting not implemented")
+}
+func (UnimplementedAdminServer) ListMeetings(context.Context, *admin.ListMeetingsRequest) (*admin.ListMeetingsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListMeetings not implemented")
+}
+func (UnimplementedAdminServer) ShowMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error) {
+	return nil, status.Error(codes.Unimplemented, "method ShowMeeting not implemented")
+}
+func (UnimplementedAdminServer) RevokeMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error) {
+	return nil, status.Error(codes.Unimplemented, "method RevokeMeeting not implemented")
+}
+func (UnimplementedAdminServer) DeleteMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteMeeting not implemented")
 }
 func (UnimplementedAdminServer) mustEmbedUnimplementedAdminServer() {}
 func (UnimplementedAdminServer) testEmbeddedByValue()               {}
@@ -618,6 +708,96 @@ func _Admin_EraseSessions_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_CreateMeeting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.CreateMeetingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).CreateMeeting(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_CreateMeeting_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).CreateMeeting(ctx, req.(*admin.CreateMeetingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ListMeetings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.ListMeetingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ListMeetings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ListMeetings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ListMeetings(ctx, req.(*admin.ListMeetingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ShowMeeting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.MeetingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ShowMeeting(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ShowMeeting_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ShowMeeting(ctx, req.(*admin.MeetingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_RevokeMeeting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.MeetingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).RevokeMeeting(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_RevokeMeeting_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).RevokeMeeting(ctx, req.(*admin.MeetingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_DeleteMeeting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.MeetingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).DeleteMeeting(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_DeleteMeeting_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).DeleteMeeting(ctx, req.(*admin.MeetingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Admin_ServiceDesc is the grpc.ServiceDesc for Admin service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -684,6 +864,26 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "EraseSessions",
 			Handler:    _Admin_EraseSessions_Handler,
+		},
+		{
+			MethodName: "CreateMeeting",
+			Handler:    _Admin_CreateMeeting_Handler,
+		},
+		{
+			MethodName: "ListMeetings",
+			Handler:    _Admin_ListMeetings_Handler,
+		},
+		{
+			MethodName: "ShowMeeting",
+			Handler:    _Admin_ShowMeeting_Handler,
+		},
+		{
+			MethodName: "RevokeMeeting",
+			Handler:    _Admin_RevokeMeeting_Handler,
+		},
+		{
+			MethodName: "DeleteMeeting",
+			Handler:    _Admin_DeleteMeeting_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
