@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/admin"
 	"maille/node/agent"
@@ -110,6 +112,8 @@ type builder struct {
 
 	history *sessions.Service
 	files   *files.Service
+
+	api *api.Handler // set by buildFrontend
 
 	// Each part adds to these fields as it is built.
 	sources  metrics.Sources
@@ -226,6 +230,9 @@ func (b *builder) buildCore() (err error) {
 		Problems: func(source func() []*adminpb.Problem) { b.problems = append(b.problems, source) },
 		Metrics:  b.sources.Features.MustRegister,
 		Export:   b.tracer.Summary,
+		Call: func(ctx context.Context, method string, request proto.Message) (proto.Message, error) {
+			return b.api.Call(ctx, method, request)
+		},
 	}
 
 	if cfg.HTTPS.Domain != "" {
@@ -288,6 +295,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Called: auditLog.Called, Refused: auditLog.CallRefused, TrustedProxies: d.Config.TrustedProxies,
 		Fields: fields, CheckAutoEgress: egress.CheckAuto,
 	})
+	b.api = n.api
 	if n.clients, err = listenClients(d, n.api, b.https); err != nil {
 		return nil, err
 	}

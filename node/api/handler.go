@@ -168,11 +168,7 @@ func (x *exchange) serve() error {
 	}
 	defer releaseBody()
 
-	slots := x.calls
-	if x.method.waits() {
-		slots = x.longCalls
-	}
-	releaseSlot, err := x.waitFor(ctx, slots, 1)
+	releaseSlot, err := x.takeSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -203,6 +199,14 @@ func (x *exchange) authorize() (*auth.Claims, error) {
 		return nil, refuse(unauthenticated, "%v", err)
 	}
 	return claims, x.method.checkGrants(claims.Video, x.method.requestFor(claims.Video))
+}
+
+// takeSlot waits until the call may execute.
+func (x *exchange) takeSlot(ctx context.Context) (release func(), err error) {
+	if x.method.waits() {
+		return x.waitFor(ctx, x.longCalls, 1)
+	}
+	return x.waitFor(ctx, x.calls, 1)
 }
 
 func (x *exchange) waitFor(ctx context.Context, p *pool, n int64) (release func(), err error) {

@@ -87,6 +87,8 @@ type Deps struct {
 
 	// API registers methods of the server API, by "Service/Method".
 	API func(map[string]api.Method)
+	// Call calls a method of the server API. It must not be used before Start.
+	Call api.Invoker
 	// HTTP is the request multiplexer of the signalling port.
 	HTTP *http.ServeMux
 	// RPC registers gRPC services on this node's cluster port, and Conn connects to another node's cluster port. They
