@@ -1,0 +1,210 @@
+package signin
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+	"golang.org/x/sync/singleflight"
+
+	"maille/node/config"
+	"maille/node/destination"
+	"maille/node/feature"
+	adminpb "maille/proto/admin"
+	"maille/relay/fault"
+)
+
+const (
+	// requestTimeout limits each request to the provider, for which a user is waiting.
+	requestTimeout = 8 * time.Second
+	// responseLimit is in bytes. A large key set takes 20 kB.
+	responseLimit = 256 << 10
+	// discoveryTTL is short, so that users are not sent to a provider that is down, and a revoked key is soon forgotten.
+	discoveryTTL = 30 * time.Second
+	// retryInterval is how long a failed discovery is remembered.
+	retryInterval = time.Second
+	// problemTTL is how long `maille status` shows a failure if no user tries again.
+	problemTTL = 15 * time.Minute
+)
+
+// provider is the client of the OpenID provider.
+type provider struct {
+	cfg    config.OIDC
+	node   string
+	client *http.Client
+
+	discovering singleflight.Group
+	discovered  atomic.Pointer[discovery]
+	// rejected is when the provider last rejected the client secret, or nil if it has accepted it since.
+	rejected atomic.Pointer[time.Time]
+}
+
+// discovery is the provider's metadata, or the reason why it is not available.
+type discovery struct {
+	oidc.ProviderConfig
+	LogoutURL   string   `json:"end_session_endpoint"`
+	AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
+
+	keys keySet
+	at   time.Time
+	err  error
+}
+
+func newProvider(d feature.Deps, cfg config.OIDC) *provider {
+	scopes := []string{"profile", "email"}
+	if cfg.Profile == config.ProConnect { // it has one scope per claim, and rejects the parameters of PKCE
+		scopes, cfg.DisablePKCE = []string{"given_name", "usual_name", "email", "uid", "siret"}, true
+	}
+	if len(cfg.Scopes) == 0 {
+		cfg.Scopes = scopes
+	}
+	if !slices.Contains(cfg.Scopes, oidc.ScopeOpenID) {
+		cfg.Scopes = append([]string{oidc.ScopeOpenID}, cfg.Scopes...)
+	}
+	return &provider{cfg: cfg, node: d.Config.Name, client: &http.Client{
+		Timeout: requestTimeout,
+		CheckRedirect: func(r *http.Request, via []*http.Request) error { // the client secret and tokens stay with the provider
+			if len(via) > 1 || r.URL.Host != via[0].URL.Host || r.URL.Scheme != via[0].URL.Scheme {
+				return http.ErrUseLastResponse
+			}
+			return nil
+		},
+		Transport: transport{&http.Transport{ // without keep-alive, no goroutine outlives a request
+			DialContext: destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext), Proxy: http.ProxyFromEnvironment,
+			DisableKeepAlives: true, TLSHandshakeTimeout: requestTimeout, MaxResponseHeaderBytes: responseLimit,
+		}},
+	}}
+}
+
+// transport limits the size of responses, and turns the statuses of an outage into errors.
+type transport struct{ next http.RoundTripper }
+
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.next.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode >= http.StatusInternalServerError || resp.StatusCode == http.StatusTooManyRequests {
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("status %d", resp.StatusCode)
+	}
+	resp.Body = http.MaxBytesReader(nil, resp.Body, responseLimit)
+	return resp, nil
+}
+
+// discover returns the provider's metadata. Concurrent callers share one request.
+func (p *provider) discover() (*discovery, error) {
+	shared, _, _ := p.discovering.Do("", func() (any, error) {
+		d := p.discovered.Load()
+		if d == nil || time.Since(d.at) >= discoveryTTL || d.err != nil && time.Since(d.at) >= retryInterval {
+			d = new(discovery)
+			d.err = p.fetch(d)
+			d.at = time.Now()
+			p.discovered.Store(d)
+		}
+		return d, nil
+	})
+	d := shared.(*discovery)
+	if d.err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnavailable, d.err)
+	}
+	return d, nil
+}
+
+func (p *provider) fetch(d *discovery) error {
+	ctx := oidc.ClientContext(context.Background(), p.client)
+	found, err := oidc.NewProvider(ctx, p.cfg.Issuer)
+	if err != nil {
+		return err
+	}
+	if err := found.Claims(d); err != nil {
+		return err
+	}
+	if d.AuthURL == "" || d.TokenURL == "" {
+		return errors.New("the provider does not offer the authorization code flow")
+	}
+	for _, endpoint := range []string{d.AuthURL, d.TokenURL, d.JWKSURL, d.UserInfoURL, d.LogoutURL} {
+		local := strings.HasPrefix(p.cfg.Issuer, "http://") && strings.HasPrefix(endpoint, "http://")
+		if endpoint != "" && !local && !strings.HasPrefix(endpoint, "https://") {
+			return fmt.Errorf("the provider's endpoint %q does not use HTTPS", endpoint)
+		}
+	}
+	d.keys = keySet{oidc.NewRemoteKeySet(ctx, d.JWKSURL), p.cfg.ClientSecret}
+	return nil
+}
+
+func (p *provider) oauth(d *discovery, callback string) *oauth2.Config {
+	style := oauth2.AuthStyleInHeader
+	if p.cfg.Profile == config.ProConnect || len(d.AuthMethods) > 0 && !slices.Contains(d.AuthMethods, "client_secret_basic") {
+		style = oauth2.AuthStyleInParams
+	}
+	return &oauth2.Config{
+		ClientID: p.cfg.ClientID, ClientSecret: p.cfg.ClientSecret, Scopes: p.cfg.Scopes, RedirectURL: callback,
+		Endpoint: oauth2.Endpoint{AuthURL: d.AuthURL, TokenURL: d.TokenURL, AuthStyle: style},
+	}
+}
+
+func (p *provider) signInURL(a attempt, callback string) (string, error) {
+	d, err := p.discover()
+	if err != nil {
+		return "", err
+	}
+	options := []oauth2.AuthCodeOption{oidc.Nonce(a.nonce())}
+	if !p.cfg.DisablePKCE {
+		options = append(options, oauth2.S256ChallengeOption(a.verifier()))
+	}
+	levels := p.cfg.ACR
+	if len(levels) == 0 && p.cfg.Profile == config.ProConnect {
+		levels = []string{"eidas1"} // the lowest level, so any answer is acceptable
+	}
+	if len(levels) > 0 {
+		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(levels, " ")))
+	}
+	return p.oauth(d, callback).AuthCodeURL(a.state(), options...), nil
+}
+
+// signOutURL returns the URL for RP-Initiated Logout, or "" if the provider is down or has none. idToken may be "".
+func (p *provider) signOutURL(idToken, back string) string {
+	d, err := p.discover()
+	if err != nil || d.LogoutURL == "" {
+		return ""
+	}
+	u, err := url.Parse(d.LogoutURL)
+	if err != nil {
+		return ""
+	}
+	q := u.Query()
+	q.Set("post_logout_redirect_uri", back)
+	q.Set("state", hash(rand.Text())) // for ProConnect; not checked, because the return changes nothing
+	if idToken != "" {
+		q.Set("id_token_hint", idToken)
+	} else {
+		q.Set("client_id", p.cfg.ClientID)
+	}
+	u.RawQuery = q.Encode()
+	return u.String()
+}
+
+func (p *provider) problems() []*adminpb.Problem {
+	if d := p.discovered.Load(); d != nil && d.err != nil && time.Since(d.at) < problemTTL {
+		return []*adminpb.Problem{{
+			Node: p.node, Text: "users cannot sign in: " + excerpt(d.err), Next: "check the identity provider and meetings.oidc.issuer",
+		}}
+	}
+	if at := p.rejected.Load(); at != nil && time.Since(*at) < problemTTL {
+		return []*adminpb.Problem{{
+			Node: p.node, Text: "users cannot sign in: the identity provider rejects this client",
+			Next: "check meetings.oidc.client_id and meetings.oidc.client_secret",
+		}}
+	}
+	return nil
+}

@@ -1,0 +1,106 @@
+package signin
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"maille/node/config"
+	"maille/node/store"
+)
+
+const (
+	// sessionLimit caps the sessions of one user. A further sign-in ends the oldest.
+	sessionLimit = 50
+	// replicationTimeout is how long after its start a session may still be on its way from another node. It includes
+	// the clock skew between nodes.
+	replicationTimeout = 2 * time.Second
+	// nonceKeySize is enough of a nonce to tell apart one user's sign-ins within a second.
+	nonceKeySize = 8
+)
+
+// session is the content of the session cookie. Names and addresses stay in the browser: the store has only a hash of
+// the cookie, which proves that a node issued it.
+type session struct {
+	User
+	Key       string `json:"key"`
+	Secret    string `json:"secret"`
+	StartedMs int64  `json:"started"`
+}
+
+type sessions struct {
+	// hashes is keyed by the user, and the issue time and nonce of the ID token. A replayed token therefore finds its
+	// entry, which outlives the token's acceptance. The hash is empty after sign-out.
+	hashes *store.Table[*wrapperspb.StringValue]
+	cfg    config.OIDC
+	life   time.Duration
+}
+
+func openSessions(s *store.Store, cfg config.OIDC) sessions {
+	life := time.Duration(cfg.SessionS) * time.Second
+	return sessions{cfg: cfg, life: life, hashes: store.NewTable[*wrapperspb.StringValue](s, store.Kind{ // an entry takes 72 bytes
+		Name: "sign-in sessions", Prefix: "signin/", MaxEntries: 300_000, MaxBytes: 24 << 20, Life: max(life, 2*tokenAgeLimit),
+	}, nil)}
+}
+
+// hash covers the provider and the client, so that replacing either ends all sessions.
+func (s sessions) hash(cookie string) string {
+	return hash(s.cfg.Issuer, s.cfg.ClientID, cookie)[:shortHashSize]
+}
+
+// keyAt sorts a user's sessions by age.
+func keyAt(user User, issued time.Time) string {
+	return fmt.Sprintf("%s/%010d", user.ID, issued.Unix())
+}
+
+// start returns the cookie of a new session. It needs no quorum.
+func (s sessions) start(user User, issued time.Time, nonce string) (cookie string, err error) {
+	now, key := time.Now(), keyAt(user, issued)+nonce[:nonceKeySize]
+	if _, used := s.hashes.Get(key); used {
+		return "", errors.New("the ID token has been used before")
+	}
+	if others := s.hashes.List(user.ID + "/"); len(others) >= sessionLimit {
+		if others[0].ID >= keyAt(user, now.Add(-tokenAgeLimit)) { // this also limits the rate of one user's writes
+			return "", fmt.Errorf("%w: the user has signed in %d times within %v", errUnavailable, sessionLimit, tokenAgeLimit)
+		}
+		s.hashes.Delete(others[0].ID)
+	}
+	cookie = encode(session{User: user, Key: key, Secret: rand.Text(), StartedMs: now.UnixMilli()})
+	if err := s.hashes.Put(key, wrapperspb.String(s.hash(cookie))); err != nil {
+		return "", fmt.Errorf("%w: %w", errUnavailable, err)
+	}
+	return cookie, nil
+}
+
+// find returns nil unless cookie belongs to a current session.
+func (s sessions) find(ctx context.Context, cookie string) *session {
+	found, ok := decode[session](cookie)
+	age := time.Since(time.UnixMilli(found.StartedMs))
+	if !ok || age >= s.life {
+		return nil
+	}
+	stored, ok := s.hashes.Get(found.Key)
+	if !ok && age.Abs() < replicationTimeout {
+		ctx, cancel := context.WithTimeout(ctx, replicationTimeout)
+		defer cancel()
+		stored, _ = s.hashes.Await(ctx, found.Key)
+	}
+	if subtle.ConstantTimeCompare([]byte(stored.GetValue()), []byte(s.hash(cookie))) != 1 {
+		return nil
+	}
+	return &found
+}
+
+// end revokes a session on all nodes, and reports whether there was one.
+func (s sessions) end(ctx context.Context, cookie string) bool {
+	found := s.find(ctx, cookie)
+	if found != nil {
+		_ = s.hashes.Put(found.Key, new(wrapperspb.StringValue)) // an entry can always shrink
+	}
+	return found != nil
+}
