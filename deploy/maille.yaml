@@ -198,6 +198,10 @@ region_learning: move
 #     webhook: {urls: ["https://meet.example.org/webhooks/"]}
 #     max_rooms: 5000
 
+# Name patterns of the API keys that are meant to have no scope. Any other key without a
+# scope is an error, or a warning while this list is empty.
+# unscoped_keys: operator-*
+
 # Where API requests may make this node connect. Host names are checked after resolution.
 destinations:
   # Addresses or networks to which API requests may send recordings, streams, webhooks and

@@ -54,6 +54,7 @@ type Config struct {
 	Destinations    Destinations      `yaml:"destinations"`
 	Capacity        Capacity          `yaml:"capacity"`
 	Scopes          Scopes            `yaml:"scopes"`
+	UnscopedKeys    []string          `yaml:"unscoped_keys"`
 	Room            Room              `yaml:"room"`
 	Audio           Audio             `yaml:"audio"`
 	Limit           Limit             `yaml:"limit"`
@@ -69,6 +70,7 @@ type Config struct {
 	// origin maps each setting's key to its source, for error messages: a file and line, or the name of an environment
 	// variable or flag. Defaults have no entry.
 	origin map[string]string
+	live   *live // nil unless the configuration is Reloadable
 }
 
 // Ports holds the ports that the node listens on, all on the Bind address.

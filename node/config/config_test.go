@@ -134,7 +134,7 @@ func TestParseErrors(t *testing.T) {
 		},
 		"no-break space": {
 			"region\u00a0: paris\n",
-			"maille.yaml:1: unknown key \"region\\u00a0\"; did you mean \"region\"? (\\u00a0 is a no-break space; retype that part of the line)\n    region\u00a0:",
+			"maille.yaml:1: column 7 is a no-break space; retype that part of the line",
 		},
 		"unknown key like no other": {
 			"room:\n  xxxxxxxxxxxxxxxx: 1\n",
@@ -186,7 +186,7 @@ func TestParseErrors(t *testing.T) {
 		},
 		"key twice": {
 			"name: a\nname: b\n",
-			"maille.yaml:2: invalid YAML: mapping key \"name\" already defined at [1:1]\n    name:",
+			"maille.yaml:2: name is already set in line 1; remove one of the two\n    name:",
 		},
 		"anchor": {
 			"name: &a b\n",

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -17,20 +18,20 @@ type Error struct {
 	Line string
 }
 
-// invisible lists blank and zero-width characters in the escaped form in which errors quote them. They typically come
-// from text pasted from web pages and word processors.
-var invisible = []struct{ quoted, name string }{
-	{`\u00a0`, "a no-break space"},
-	{`\u202f`, "a narrow no-break space"},
-	{`\u200b`, "a zero-width space"},
-	{`\ufeff`, "a byte order mark"},
+// invisible lists blank and zero-width characters. They typically come from text pasted from web pages and word
+// processors.
+var invisible = []struct{ char, looksLike, name string }{
+	{"\u00a0", " ", "a no-break space"},
+	{"\u202f", " ", "a narrow no-break space"},
+	{"\u200b", "", "a zero-width space"},
+	{"\ufeff", "", "a byte order mark"},
 }
 
 func (e *Error) Error() string {
 	s := e.Text
 	for _, c := range invisible {
-		if strings.Contains(s, c.quoted) {
-			s += fmt.Sprintf(" (%s is %s; retype that part of the line)", c.quoted, c.name)
+		if quoted := strings.Trim(strconv.Quote(c.char), `"`); strings.Contains(s, quoted) {
+			s += fmt.Sprintf(" (%s is %s; retype that part of the line)", quoted, c.name)
 		}
 	}
 	if e.Origin != "" {

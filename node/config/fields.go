@@ -218,6 +218,10 @@ var meshFields = []Field{
 		Doc:     "Confines API keys to the rooms of one application, with its own webhooks and quotas. A\nkey without a scope can use all rooms. Must be identical on all nodes.",
 	},
 	{
+		Key: "unscoped_keys", Example: "operator-*", ptr: func(c *Config) any { return &c.UnscopedKeys },
+		Doc: "Name patterns of the API keys that are meant to have no scope. Any other key without a\nscope is an error, or a warning while this list is empty.",
+	},
+	{
 		Key: "destinations.allow", Example: "0.0.0.0/0, ::/0, 10.4.0.9", ptr: func(c *Config) any { return &c.Destinations.Allow },
 		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except those of cloud metadata services.",
 	},

@@ -2,10 +2,12 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -17,7 +19,7 @@ import (
 
 // Parse returns the defaults, overridden by the YAML file b. path is used in error messages. All problems are reported
 // together, each as an *Error. The file may start with a byte order mark, in which case it may also be UTF-16, as saved
-// by Windows editors.
+// by Windows editors. A section may be repeated, so that settings can be appended to the sample file.
 func Parse(path string, b []byte) (Config, error) {
 	b, _, err := transform.Bytes(unicode.BOMOverride(encoding.Nop.NewDecoder()), b)
 	if err == nil && bytes.IndexByte(b, 0) >= 0 {
@@ -26,9 +28,41 @@ func Parse(path string, b []byte) (Config, error) {
 	if err != nil {
 		return Default(), &Error{Origin: filepath.Base(path), Text: err.Error()}
 	}
-	p := &fileParser{file: filepath.Base(path), lines: strings.Split(string(b), "\n"), c: Default()}
+	c, err := parseText(filepath.Base(path), string(b))
+	if err != nil {
+		err = cmp.Or(blameInvisible(filepath.Base(path), string(b), err), err)
+	}
+	return c, err
+}
+
+// blameInvisible returns an error for each line with an invisible character, if those characters cause err. The parser's
+// own error often names another line, or nothing that the reader can see.
+func blameInvisible(file, text string, err error) error {
+	var errs []error
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		line, _, _ = strings.Cut(line, "#")
+		for _, c := range invisible {
+			if before, _, found := strings.Cut(line, c.char); found {
+				lines[i] = strings.ReplaceAll(lines[i], c.char, c.looksLike)
+				errs = append(errs, &Error{
+					Origin: fmt.Sprintf("%s:%d", file, i+1),
+					Text:   fmt.Sprintf("column %d is %s; retype that part of the line", utf8.RuneCountInString(before)+1, c.name),
+				})
+			}
+		}
+	}
+	_, other := parseText(file, strings.Join(lines, "\n"))
+	if other != nil && other.Error() == err.Error() {
+		return nil
+	}
+	return errors.Join(append(errs, other)...)
+}
+
+func parseText(file, text string) (Config, error) {
+	p := &fileParser{file: file, lines: strings.Split(text, "\n"), c: Default(), seen: make(map[string]int)}
 	p.c.origin = make(map[string]string)
-	f, err := parser.ParseBytes(b, 0)
+	f, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
@@ -67,6 +101,21 @@ func reference(n ast.Node) (found ast.Node) {
 	return found
 }
 
+// repeatedKey returns a key that occurs twice in one mapping at or below n, or nil.
+func repeatedKey(n ast.Node) ast.Node {
+	for _, m := range ast.Filter(ast.MappingType, n) {
+		seen := make(map[string]bool)
+		for _, kv := range entries(m) {
+			name := kv.Key.GetToken().Value
+			if seen[name] {
+				return kv.Key
+			}
+			seen[name] = true
+		}
+	}
+	return nil
+}
+
 func line(n ast.Node) int { return n.GetToken().Position.Line }
 
 type fileParser struct {
@@ -74,6 +123,7 @@ type fileParser struct {
 	lines []string
 	c     Config
 	errs  []error
+	seen  map[string]int // the line of each setting
 }
 
 func (p *fileParser) at(line int) string { return fmt.Sprintf("%s:%d", p.file, line) }
@@ -121,7 +171,14 @@ func (p *fileParser) mapping(prefix string, n ast.Node) {
 			// A key without a value keeps its default.
 		case section:
 			p.mapping(key+".", kv.Value)
+		case p.seen[key] != 0:
+			p.fail(kv.Key, true, fmt.Sprintf("%s is already set in line %d; remove one of the two", key, p.seen[key]))
 		default:
+			p.seen[key] = line(kv.Key)
+			if again := repeatedKey(kv.Value); again != nil {
+				p.fail(again, true, fmt.Sprintf("%s contains this key twice; remove one of the two", key))
+				continue
+			}
 			if err := setNode(f.ptr(&p.c), kv.Value); err != nil {
 				p.fail(kv.Key, f.Secret, invalidValueText(f, kv.Value, err))
 				continue

@@ -51,8 +51,14 @@ A node reads its settings from four sources. Each overrides the ones before it:
 
 ## Changes without a restart
 
-A node reads its configuration once, at startup, and has no reload signal. To apply an edit, restart the nodes one at a time, as for an
-[upgrade](operate.md#upgrade). Only the following can change while a node is running:
+After an edit, run ´systemctl reload maille´ or ´maille node reload´ on each node, or send it SIGHUP. An invalid file changes nothing.
+´maille status´ reports a rejected file, changed settings that need a [restart](operate.md#upgrade), and shared settings that differ
+between nodes. A reload applies these settings:
+
+RELOADABLE
+
+Open rooms keep their room settings and their limits on subscriptions and data blobs. Removing a webhook URL discards its pending events.
+These settings also change in other ways:
 
 | Key | How it changes |
 |---|---|
@@ -85,7 +91,7 @@ var liveSettings = []struct {
 	{[]string{"keys"}, "`maille keys add` and `maille keys withdraw KEY` change the API keys on all nodes, and take precedence over the file."},
 	{[]string{"gossip_keys"}, "`maille keys rotate gossip` replaces the key on all nodes, and takes precedence over the file."},
 	{[]string{"sip.trunks"}, "The server API can add trunks in addition to those in the file."},
-	{[]string{"log_level"}, "`maille node log-level LEVEL` overrides it until the node restarts."},
+	{[]string{"log_level"}, "`maille node log-level LEVEL` overrides it until the next restart or reload."},
 }
 
 var sectionTitles = map[string]string{
@@ -100,7 +106,7 @@ var sectionTitles = map[string]string{
 func referencePage(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString(referenceIntro)
+	b.WriteString(strings.Replace(referenceIntro, "RELOADABLE", strings.ReplaceAll("`"+strings.Join(reloadableKeys, "`, `")+"`", ".`", ".*`"), 1))
 	for _, s := range liveSettings {
 		for _, key := range s.keys {
 			if _, ok := field(key); !ok {

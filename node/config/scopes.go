@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/goccy/go-yaml/ast"
@@ -24,6 +25,8 @@ type Scope struct {
 	Webhook Webhook `json:"webhook"`
 	// SIPTrunks holds patterns for the names or IDs of the trunks that the scope's keys can use.
 	SIPTrunks []string `json:"sip_trunks"`
+	// Presets holds patterns for the room presets that other scopes cannot use, unless they list them too.
+	Presets []string `json:"presets,omitempty"`
 	// AutoCreate overrides room.auto_create for the scope's rooms, unless it is nil.
 	AutoCreate *bool `json:"auto_create,omitempty"`
 	// The quotas apply to the whole cluster. MaxParticipants is per room. 0 means no limit.
@@ -53,6 +56,38 @@ func (s *Scope) AllowsTrunk(id, name string) bool {
 	return s == nil || matchesAny(s.SIPTrunks, id) || name != "" && matchesAny(s.SIPTrunks, name)
 }
 
+// AllowsPreset reports whether a scope can use a room preset. A nil scope can use all presets.
+func (s Scopes) AllowsPreset(scope *Scope, preset string) bool {
+	return scope == nil || preset == "" || matchesAny(scope.Presets, preset) || !s.reserves(preset)
+}
+
+func (s Scopes) reserves(preset string) bool {
+	return s.first(func(sc Scope) bool { return matchesAny(sc.Presets, preset) }) != nil
+}
+
+// CheckKeyName returns an error if there are scopes, but neither they nor unscoped_keys name an API key.
+func (c Config) CheckKeyName(key string) error {
+	if len(c.Scopes) == 0 || c.Scopes.OfKey(key) != nil || matchesAny(c.UnscopedKeys, key) {
+		return nil
+	}
+	return fmt.Errorf("API key %q matches no scope, which gives it every room; correct its name or the scope's keys, or list it in unscoped_keys", key)
+}
+
+// ScopeWarnings describes the given API keys and the presets that the scopes probably should restrict, but do not.
+func (c Config) ScopeWarnings(keys []string) (out []string) {
+	for _, key := range keys {
+		if err := c.CheckKeyName(key); err != nil {
+			out = append(out, err.Error())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Room.Presets)) {
+		if len(c.Scopes) > 0 && c.Room.Presets[name].GetEgress() != nil && !c.Scopes.reserves(name) {
+			out = append(out, fmt.Sprintf("every application can record to the storage of room preset %q; list it in the presets of the scopes that may use it", name))
+		}
+	}
+	return out
+}
+
 func (s Scopes) first(match func(Scope) bool) *Scope {
 	if i := slices.IndexFunc(s, match); i >= 0 {
 		return &s[i]
@@ -73,7 +108,7 @@ func (s *Scopes) set(n ast.Node) error {
 	for i, v := range seq.Values {
 		sc := &(*s)[i]
 		err := setFields(v, "", map[string]any{
-			"name": &sc.Name, "keys": &sc.Keys, "rooms": &sc.Rooms, "sip_trunks": &sc.SIPTrunks, "auto_create": &sc.AutoCreate,
+			"name": &sc.Name, "keys": &sc.Keys, "rooms": &sc.Rooms, "sip_trunks": &sc.SIPTrunks, "presets": &sc.Presets, "auto_create": &sc.AutoCreate,
 			"max_rooms": &sc.MaxRooms, "max_participants": &sc.MaxParticipants, "max_recordings": &sc.MaxRecordings,
 			"webhook": map[string]any{"urls": &sc.Webhook.URLs, "api_key": &sc.Webhook.APIKey, "events": &sc.Webhook.Events},
 		})
@@ -85,6 +120,11 @@ func (s *Scopes) set(n ast.Node) error {
 }
 
 func (v *validation) scopes() {
+	for _, key := range slices.Sorted(maps.Keys(v.c.Keys)) {
+		if err := v.c.CheckKeyName(key); err != nil && len(v.c.UnscopedKeys) > 0 {
+			v.errs = append(v.errs, &Error{Origin: v.c.origin["keys"], Text: err.Error()})
+		}
+	}
 	for i, s := range v.c.Scopes {
 		invalid := func(format string, a ...any) {
 			v.invalid("scopes", "entry %q: %s", cmp.Or(s.Name, fmt.Sprint(i+1)), fmt.Sprintf(format, a...))

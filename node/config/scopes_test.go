@@ -56,3 +56,24 @@ func TestInvalidScopes(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysAndPresetsOutsideScopes(t *testing.T) {
+	const preset = "room: {room_configurations: {taped: {egress: {room: {file_outputs: [{filepath: a.mp4}]}}}}}\n"
+	for _, tc := range []struct {
+		file, warning string
+		invalid       bool
+	}{
+		{preset, "", false},
+		{"scopes: [{name: a, keys: [meat-*], rooms: [a]}]", `"meet-1" matches no scope`, false},
+		{"scopes: [{name: a, keys: [meat-*], rooms: [a]}]\nunscoped_keys: [ops]", `"meet-1" matches no scope`, true},
+		{"scopes: [{name: a, keys: [meat-*], rooms: [a]}]\nunscoped_keys: [meet-1]", "", false},
+		{preset + "scopes: [{name: a, keys: [meet-*], rooms: [a]}]", `preset "taped"`, false},
+		{preset + "scopes: [{name: a, keys: [meet-*], rooms: [a], presets: [tape*]}]", "", false},
+	} {
+		c := parseRunning(t, strongKey+tc.file)
+		got, err := strings.Join(c.Warnings(), "\n"), c.Validate()
+		if !strings.Contains(got, tc.warning) || tc.warning == "" && strings.Contains(got, "scope") || (err != nil) != tc.invalid {
+			t.Errorf("%q: warnings %q, error %v", tc.file, got, err)
+		}
+	}
+}

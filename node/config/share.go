@@ -22,12 +22,12 @@ var perNodeKeys = []string{
 // meshKeys lists the settings that a new node takes from its join token and from the mesh, regardless of its
 // configuration file.
 var meshKeys = []string{
-	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.", "scopes",
+	"name", "region", "cluster", "seeds", "bootstrap_expect", "gossip_keys", "keys", "room_regions", "webhook.", "scopes", "unscoped_keys",
 }
 
 // identicalKeys lists the settings that must be identical on all nodes.
 var identicalKeys = []string{
-	"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "room.auto_create", "room.enabled_codecs",
+	"keys", "gossip_keys", "room_regions", "webhook.", "scopes", "unscoped_keys", "room.auto_create", "room.enabled_codecs", "room.room_configurations",
 	"record.s3.bucket", "record.s3.prefix", "record.s3.endpoint",
 }
 

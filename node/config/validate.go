@@ -222,6 +222,7 @@ func (c Config) Warnings() (out []string) {
 	if err := auth.CheckKeys(c.APIKeys(), c.Dev); err != nil {
 		out = append(out, fmt.Sprintf("keys: %v. This is allowed because %s is a loopback or private address", err, strings.Join(c.signalHosts(), " or ")))
 	}
+	out = append(out, c.ScopeWarnings(slices.Sorted(maps.Keys(c.Keys)))...)
 	if w := c.advertiseWarning(); w != "" {
 		out = append(out, w)
 	}

@@ -67,7 +67,7 @@ func setText(p any, s string) error {
 		}
 		*p = uint32(n)
 	case *bool:
-		if s != "true" && s != "false" {
+		if s = strings.ToLower(s); s != "true" && s != "false" { // YAML 1.2 also allows True and FALSE
 			return fmt.Errorf("must be true or false")
 		}
 		*p = s == "true"
@@ -75,8 +75,10 @@ func setText(p any, s string) error {
 		*p = new(bool)
 		return setText(*p, s)
 	case *OnByDefault:
-		p.Off = s == "false"
-		return setText(new(bool), s)
+		on := true
+		err := setText(&on, s)
+		p.Off = !on
+		return err
 	case *[]string:
 		*p = split(s)
 	case listSetter:

@@ -14,6 +14,16 @@ type Policy struct {
 	// Admin is the value of the setting admin. Its port is always denied on loopback, because the admin service trusts
 	// connections from the node's own user.
 	Admin string
+	// Reloaded returns the lists that replace Allow and Deny. It is nil for a policy that never changes.
+	Reloaded func() (allow, deny []netip.Prefix)
+}
+
+// Lists returns the allowed and the denied networks that apply now.
+func (p Policy) Lists() (allow, deny []netip.Prefix) {
+	if p.Reloaded != nil {
+		return p.Reloaded()
+	}
+	return p.Allow, p.Deny
 }
 
 // metadata lists the addresses at which cloud providers hand out a machine's credentials. Each is denied unless Allow
@@ -58,8 +68,9 @@ func (p Policy) Check(addr netip.Addr) error {
 	case netip.IPv6Unspecified():
 		addr = netip.IPv6Loopback()
 	}
-	allow, deny := longest(p.Allow, addr), longest(p.Deny, addr)
-	if allow < longest(metadata, addr) || deny >= 0 && deny >= allow || len(p.Allow) > 0 && allow < 0 {
+	allowed, denied := p.Lists()
+	allow, deny := longest(allowed, addr), longest(denied, addr)
+	if allow < longest(metadata, addr) || deny >= 0 && deny >= allow || len(allowed) > 0 && allow < 0 {
 		return &DeniedError{addr}
 	}
 	return nil

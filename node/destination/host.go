@@ -62,7 +62,10 @@ func (p Policy) CheckProxied(ctx context.Context, resolve Resolver, host string)
 	return nil
 }
 
-func (p Policy) restricted() bool { return len(p.Allow)+len(p.Deny) > 0 }
+func (p Policy) restricted() bool {
+	allow, deny := p.Lists()
+	return len(allow)+len(deny) > 0
+}
 
 // lookup returns at least one address of host, or an error. As for net.Dial, an empty host is this machine.
 func lookup(ctx context.Context, resolve Resolver, host string) (addrs []netip.Addr, err error) {

@@ -224,3 +224,13 @@ func (t *Table[M]) entry(id string, m M, life time.Duration) (*meshpb.Entry, err
 	}
 	return t.store.newEntry(t.index, id, value, life)
 }
+
+// Relabel computes the labels of all entries again. Call it when they depend on a setting that has changed.
+func (t *Table[M]) Relabel() {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	for _, e := range collect(t.index.byKey, nil) {
+		t.index.set(e.Key, nil)
+		t.index.set(e.Key, e)
+	}
+}
