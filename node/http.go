@@ -100,15 +100,7 @@ func (p *httpPort) Close() error {
 func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) http.Handler {
 	page := web.Options{
 		Stuck: stuck, Unresponsive: m.Unresponsive, Log: d.Log,
-		Regions: func() (out []web.Region) {
-			// The page sends its token to the node that the user picks, so only verified nodes are listed.
-			for _, n := range m.Members().Nodes {
-				if n.State == view.Serving && n.Signal != "" && m.Verified(n.Name) {
-					out = append(out, web.Region{Region: n.Region, Node: n.Name, URL: httpURL(n.Signal)})
-				}
-			}
-			return out
-		},
+		Regions: pageRegions(m),
 		Links: func() (out []web.Link) {
 			for _, s := range m.Sessions() {
 				out = append(out, web.Link{Node: s.Peer(), RTT: float64(s.RTT()) / float64(time.Millisecond)})
@@ -128,6 +120,19 @@ func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) 
 		page.Demo, page.Console = o.Demo, "http://"+d.Config.Admin+"/"
 	}
 	return web.Handler(page)
+}
+
+// pageRegions lists the nodes that the page can connect to. The page sends its token to them, so only verified nodes are
+// listed.
+func pageRegions(m *cluster.Mesh) func() []web.Region {
+	return func() (out []web.Region) {
+		for _, n := range m.Members().Nodes {
+			if n.State == view.Serving && n.Signal != "" && m.Verified(n.Name) {
+				out = append(out, web.Region{Region: n.Region, Node: n.Name, URL: httpURL(n.Signal)})
+			}
+		}
+		return out
+	}
 }
 
 // demoPageURL returns the URL of the meeting page that the console links to. The link exists only in a demo.

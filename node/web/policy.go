@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// policy returns the Content-Security-Policy. It allows only this node's files, and connections to this node and to the
-// nodes in the region list. Icons are inlined in the page, so no external images are allowed.
+// policy returns the Content-Security-Policy. It allows only this node's files, and connections to and media from this
+// node and the nodes in the region list. Icons are inlined in the page, so no external images are allowed.
 func (p *page) policy(r *http.Request) string {
 	connect := append([]string{"'self'"}, sockets(r.Host)...)
+	media := []string{"'self'", "blob:"}
 	for _, region := range p.regions() {
 		u, err := url.Parse(region.URL)
 		if err != nil || u.Host == "" || !plainHost(u.Host) {
@@ -17,6 +18,7 @@ func (p *page) policy(r *http.Request) string {
 		}
 		if u.Scheme == "http" || u.Scheme == "https" {
 			connect = append(connect, u.Scheme+"://"+u.Host)
+			media = append(media, u.Scheme+"://"+u.Host)
 			connect = append(connect, sockets(u.Host)...)
 		}
 	}
@@ -25,6 +27,7 @@ func (p *page) policy(r *http.Request) string {
 		"script-src 'self'",
 		"style-src 'self'",
 		"img-src 'self'",
+		"media-src " + strings.Join(media, " "),
 		"connect-src " + strings.Join(connect, " "),
 		"base-uri 'none'",
 		"form-action 'none'",

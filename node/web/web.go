@@ -68,6 +68,9 @@ type Options struct {
 	Demo http.Handler
 	// Console is the URL of the operator console, which the page links to in a demo.
 	Console string
+	// Home is the path of a start page, to which / leads unless the URL names a room or a token. In development mode, /
+	// only links to it. It may be empty.
+	Home string
 	// Log may be nil.
 	Log *slog.Logger
 }
@@ -115,6 +118,29 @@ func Handler(opts Options) http.Handler {
 	return mux
 }
 
+// Page serves the page with another entry module instead of app.js, and with one more style sheet. A feature uses it to
+// build on the pre-join and call screens; see page/call.js. Handler must be served on the same origin.
+func Page(regions func() []Region, script, stylesheet string) http.Handler {
+	entry := fmt.Appendf(nil, `<link rel="stylesheet" href="%s"><script type="module" src="%s">`,
+		html.EscapeString(stylesheet), html.EscapeString(script))
+	index := bytes.Replace(read("index.html"), []byte(`<script type="module" src="/assets/app.js">`), entry, 1)
+	p := &page{opts: Options{Regions: regions}, assets: map[string]asset{"index.html": newAsset(index)}}
+	return http.HandlerFunc(p.serveIndex)
+}
+
+func read(name string) []byte {
+	body, err := files.ReadFile("page/" + name)
+	if err != nil {
+		panic(err) // cannot happen: the files are embedded
+	}
+	return body
+}
+
+func newAsset(body []byte) asset {
+	sum := sha256.Sum256(body)
+	return asset{body, fmt.Sprintf(`"%x"`, sum[:12])}
+}
+
 func load(opts Options) map[string]asset {
 	out := make(map[string]asset)
 	entries, err := fs.ReadDir(files, "page")
@@ -122,19 +148,19 @@ func load(opts Options) map[string]asset {
 		panic(err) // cannot happen: the files are embedded
 	}
 	for _, e := range entries {
-		body, err := files.ReadFile("page/" + e.Name())
-		if err != nil {
-			panic(err)
-		}
-		if e.Name() == "index.html" && opts.DevToken != nil {
-			body = bytes.Replace(body, []byte("<html "), []byte("<html data-dev "), 1)
-		}
-		if e.Name() == "index.html" && opts.Demo != nil {
-			body = bytes.Replace(body, []byte("<html "), []byte(`<html data-console="`+html.EscapeString(opts.Console)+`" `), 1)
-		}
-		sum := sha256.Sum256(body)
-		out[e.Name()] = asset{body, fmt.Sprintf(`"%x"`, sum[:12])}
+		out[e.Name()] = newAsset(read(e.Name()))
 	}
+	root := "<html "
+	if opts.DevToken != nil {
+		root += "data-dev "
+	}
+	if opts.Demo != nil {
+		root += `data-console="` + html.EscapeString(opts.Console) + `" `
+	}
+	if opts.Home != "" {
+		root += `data-home="` + html.EscapeString(opts.Home) + `" `
+	}
+	out["index.html"] = newAsset(bytes.Replace(read("index.html"), []byte("<html "), []byte(root), 1))
 	return out
 }
 

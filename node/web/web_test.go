@@ -70,6 +70,7 @@ func TestStuckNode(t *testing.T) {
 func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	w := get(t, Options{Regions: func() []Region { return regions }}, "GET", "/", "Accept", "text/html")
 	want := "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
+		"media-src 'self' blob: https://paris.example http://127.0.0.1:7890; " +
 		"connect-src 'self' ws://example.com wss://example.com " +
 		"https://paris.example ws://paris.example wss://paris.example " +
 		"http://127.0.0.1:7890 ws://127.0.0.1:7890 wss://127.0.0.1:7890; " +
@@ -102,6 +103,23 @@ func TestPageCompliesWithPolicy(t *testing.T) {
 			if w := get(t, Options{}, "GET", "/assets/"+name); w.Code != 200 {
 				t.Errorf("%s needs %s, which is not served", e.Name(), name)
 			}
+		}
+	}
+}
+
+func TestPageWithAnotherScript(t *testing.T) {
+	list := func() []Region { return regions }
+	w := httptest.NewRecorder()
+	Page(list, "/m/main.js", "/m/more.css").ServeHTTP(w, httptest.NewRequest("GET", "/m/", nil))
+	for text, want := range map[string]bool{`src="/m/main.js"`: true, `href="/m/more.css"`: true, "app.js": false} {
+		if strings.Contains(w.Body.String(), text) != want {
+			t.Errorf("page contains %s: %t, want %t", text, !want, want)
+		}
+	}
+	plain := get(t, Options{Regions: list}, "GET", "/r/standup").Header()
+	for name, same := range map[string]bool{"Content-Security-Policy": true, "Referrer-Policy": true, "ETag": false} {
+		if got := w.Header().Get(name); (got == plain.Get(name)) != same {
+			t.Errorf("%s is %q, and %q for the plain page", name, got, plain.Get(name))
 		}
 	}
 }

@@ -1,17 +1,8 @@
 // Starts the page: reads the room from the URL, shows the form, then the meeting.
-import { choose, use, t, translate, failure } from "./i18n.js";
-import { Lobby } from "./lobby.js";
-import { Meeting } from "./meeting.js";
-import { Session } from "./session.js";
-import { order } from "./regions.js";
-
-const language = choose(navigator.languages || [navigator.language]);
-use(language);
-document.documentElement.lang = language;
-translate(document);
-for (const template of document.querySelectorAll("template")) translate(template.content);
+import { prepare } from "./call.js";
 
 const dev = "dev" in document.documentElement.dataset;
+const { home } = document.documentElement.dataset;
 
 // fromURL reads the URL: /r/name or #room=name, and the parameters name, token and region.
 function fromURL() {
@@ -41,27 +32,25 @@ async function token({ room, name, region, token: given }) {
   return (await response.json()).token;
 }
 
-const lobby = new Lobby({ wish: fromURL(), needsToken: !dev, onJoin: join });
-lobby.show();
+// saved keeps the token of each room for this tab, because a join removes it from the URL and a reload needs it.
+const saved = {
+  get(room) { try { return sessionStorage.getItem(`maille.token.${room}`) || ""; } catch { return ""; } },
+  set(room, value) { try { sessionStorage.setItem(`maille.token.${room}`, value); } catch { /* storage is disabled */ } },
+};
 
-async function join(choice) {
-  history.replaceState(null, "", `/#${new URLSearchParams({ room: choice.room })}`);
-  const meeting = new Meeting({
-    room: choice.room,
-    onEnd(why) {
-      meeting.hide();
-      document.title = "maille";
-      lobby.show(why ? failure(why) : t("left1"));
-    },
-  });
-  try {
-    const session = new Session({
-      regions: choice.regions, bases: order(choice.url, location.origin, choice.regions),
-      token: await token(choice), region: choice.region, on: meeting.handlers(),
-    });
-    await meeting.run(session, choice);
-  } catch (err) {
-    meeting.hide();
-    lobby.show(failure(err), true);
-  }
+async function admit(choice) {
+  const path = `/#${new URLSearchParams({ room: choice.room })}`;
+  history.replaceState(null, "", path);
+  saved.set(choice.room, choice.token);
+  // Outside development mode, a link without a token admits nobody.
+  return { token: await token(choice), invitation: dev ? location.origin + path : "" };
+}
+
+const wish = fromURL();
+const extension = { wish: { ...wish, token: wish.token || saved.get(wish.room) }, needsToken: !dev && !wish.token, admit };
+if (home && !dev && !wish.room && !wish.token) {
+  location.replace(home);
+} else {
+  if (home) Object.assign(document.getElementById("home-link"), { href: home, hidden: false });
+  prepare(extension).show();
 }

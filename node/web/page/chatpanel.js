@@ -1,5 +1,6 @@
 // The chat beside the tiles.
 import { t } from "./i18n.js";
+import { element } from "./dom.js";
 import { parts } from "./weblinks.js";
 import { put } from "./tile.js";
 
@@ -7,14 +8,11 @@ const $ = (id) => document.getElementById(id);
 const KEPT = 500; // messages on the page
 
 export class ChatPanel {
-  // onSay sends a text and returns whether that worked; onOpen opens or closes the panel.
-  constructor(onSay, onOpen, gone) {
+  // onSay sends a text and returns whether that worked.
+  constructor(onSay, gone) {
     this.unread = 0;
     this.rows = new Map(); // by sender and id, for edits
     const on = (id, kind, act) => $(id).addEventListener(kind, act, { signal: gone });
-    on("chat-toggle", "click", () => onOpen($("chat").hidden));
-    on("chat-close", "click", () => onOpen(false));
-    on("chat", "keydown", (event) => { if (event.key === "Escape") onOpen(false); });
     on("text", "keydown", (event) => {
       if (event.key === "Enter" && !event.shiftKey && !event.isComposing) {
         event.preventDefault();
@@ -33,33 +31,25 @@ export class ChatPanel {
     $("text").focus();
   }
 
-  open(on) {
-    $("chat").hidden = !on;
-    if (on) {
-      this.unread = 0;
-      $("messages").scrollTop = $("messages").scrollHeight;
-    }
-    this.drawToggle();
-  }
-
   drawToggle() {
     const open = !$("chat").hidden, toggle = $("chat-toggle");
-    toggle.setAttribute("aria-expanded", String(open));
+    if (open) this.unread = 0;
     toggle.classList.toggle("unread", this.unread > 0);
-    put(toggle.querySelector("span"), open ? t("hideChat") : this.unread ? t("unreadChat", { n: this.unread }) : t("showChat"));
+    put(toggle.querySelector("span"), this.unread ? t("unreadChat", { n: this.unread }) : t("showChat"));
   }
 
-  add({ id, from, text, timestamp, edited }, name, mine) {
+  add({ id, from, text, timestamp, edited }, name, marks, mine) {
     const key = `${from}/${id}`, log = $("messages");
     const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
-    const row = this.rows.get(key) || document.createElement("li");
+    const row = this.rows.get(key) || document.createElement("div");
     const head = document.createElement("p"), body = document.createElement("p"), when = document.createElement("time");
     head.className = "from";
     body.className = "body";
     const date = new Date(timestamp || Date.now());
     when.dateTime = date.toISOString();
     when.textContent = date.toLocaleTimeString(navigator.language, { hour: "2-digit", minute: "2-digit" });
-    head.append(mine ? t("you", { name }) : name, " ", when, edited ? ` (${t("edited")})` : "");
+    head.append(element("bdi", {}, mine ? t("you", { name }) : name), " ", element("span", { className: "mark" }, marks), " ");
+    head.append(when, edited ? ` (${t("edited")})` : "");
     body.append(...parts(text).map(({ text: words, href }) => (href ? link(words, href) : words)));
     row.replaceChildren(head, body);
     row.classList.toggle("mine", mine);
@@ -79,7 +69,6 @@ export class ChatPanel {
   clear() {
     $("messages").replaceChildren();
     $("chat-empty").hidden = false;
-    $("chat").hidden = true;
     $("text").value = "";
     this.rows.clear();
   }

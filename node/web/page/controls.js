@@ -11,6 +11,7 @@ const $ = (id) => document.getElementById(id);
 // Keys without a modifier. The user can switch them off, because speech input can type them.
 export const keys = {
   m: "microphone", v: "camera", s: "screen", h: "hand", r: "react", c: "chat-toggle", g: "view", n: "network-toggle",
+  p: "people-toggle", t: "subtitles-toggle",
 };
 
 export class Controls {
@@ -18,12 +19,11 @@ export class Controls {
   // called when the user selects another camera, microphone or speaker.
   constructor(acts, react, choose, gone) {
     const on = (target, kind, act) => target.addEventListener(kind, act, { signal: gone });
-    for (const [id, act] of Object.entries(acts)) {
-      on($(id), "click", () => {
-        if ($("more-menu").contains($(id))) fold($("more-menu"));
-        act();
-      });
-    }
+    for (const [id, act] of Object.entries(acts)) on($(id), "click", () => act());
+    // The menu closes before the button acts, because closing it moves the focus.
+    $("more-menu").addEventListener("click", (event) => {
+      if (event.target.closest("button")) fold($("more-menu"));
+    }, { signal: gone, capture: true });
     $("react-menu").replaceChildren(...Object.keys(reactions).map((name) => {
       const button = document.createElement("button");
       button.type = "button";
@@ -68,7 +68,7 @@ export class Controls {
     $("devices").showModal();
   }
 
-  draw({ local, self, may }, view, networkOpen) {
+  draw({ local, self, may }, view, mayRaise) {
     const set = (id, icon, label) => {
       $(id).querySelector("use").setAttribute("href", icon);
       put($(id).querySelector("span"), label);
@@ -80,12 +80,11 @@ export class Controls {
     set("screen", screen ? "#i-screen-off" : "#i-screen", t(screen ? "stopScreen" : "startScreen"));
     set("hand", "#i-hand", t(hand ? "lowerHand" : "raiseHand"));
     set("view", view === "speaker" ? "#i-grid" : "#i-speaker", t(view === "speaker" ? "showGrid" : "showSpeaker"));
-    set("network-toggle", "#i-network", t(networkOpen ? "hideNetwork" : "showNetwork"));
     $("microphone").classList.toggle("off", !mic);
     $("camera").classList.toggle("off", !cam);
     $("screen").classList.toggle("live", screen);
     $("hand").classList.toggle("live", hand);
-    $("hand").hidden = !may.raise;
+    $("hand").hidden = !mayRaise;
     $("react").hidden = !may.talk;
     $("screen").hidden = !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);
   }

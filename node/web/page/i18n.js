@@ -10,9 +10,14 @@ export function choose(wanted) {
   return "en";
 }
 
-let language = "en";
+export let language = "en";
 
 export function use(tag) { language = tag; }
+
+// extend adds or replaces texts, given by language.
+export function extend(more) {
+  for (const [tag, table] of Object.entries(more)) Object.assign(strings[tag], table);
+}
 
 // t returns a text with values for its {places}.
 export function t(key, values = {}) {

@@ -7,15 +7,19 @@ import { Preview } from "./preview.js";
 const $ = (id) => document.getElementById(id);
 
 export class Lobby {
-  constructor({ wish, needsToken, onJoin }) {
+  constructor(extension, onJoin) {
+    const { wish, needsToken, fixed = [] } = extension;
+    this.fixed = fixed;
     this.nodes = [];
     this.regions = [];
-    this.wanted = wish.region;
+    this.wanted = wish.region || "";
     this.onJoin = onJoin;
     $("name").value = wish.name || memory.get("name") || "";
     $("room").value = wish.room || memory.get("room") || "";
-    $("token").value = wish.token;
-    $("token-part").hidden = !needsToken || Boolean(wish.token);
+    $("token").value = wish.token || "";
+    $("token-part").hidden = !needsToken;
+    $("room").hidden = $("room").labels[0].hidden = fixed.includes("room");
+    $("name").readOnly = fixed.includes("name");
     this.preview = new Preview();
     $("join").addEventListener("submit", (event) => {
       event.preventDefault();
@@ -32,7 +36,12 @@ export class Lobby {
     this.say(sentence, problem);
     this.preview.show();
     if (sentence) $("join").querySelector("h1").focus();
-    else (["name", "room"].map($).find((input) => !input.value) || $("go")).focus();
+    else (["name", "room"].map($).find((input) => !input.value && !input.hidden) || $("go")).focus();
+  }
+
+  hide() {
+    $("lobby").hidden = true;
+    this.preview.hide();
   }
 
   say(sentence, problem) {
@@ -61,18 +70,21 @@ export class Lobby {
   async submit() {
     const name = $("name").value.trim(), room = $("room").value.trim(), token = $("token").value.trim();
     if (!name) return this.complain($("name"), "nameMissing");
-    if (!room) return this.complain($("room"), "roomMissing");
+    if (!room && !$("room").hidden) return this.complain($("room"), "roomMissing");
     if (!$("token-part").hidden && !token) return this.complain($("token"), "tokenMissing");
-    const microphone = $("with-microphone").checked, camera = $("with-camera").checked;
-    memory.set("name", name);
-    memory.set("room", room);
+    for (const [field, value] of Object.entries({ name, room })) if (!this.fixed.includes(field)) memory.set(field, value);
     this.say("");
     this.busy(true);
-    const chosen = this.chosen();
-    return this.onJoin({
-      name, room, token, microphone, camera, regions: this.nodes, tracks: this.preview.take(),
-      url: chosen && chosen.url, region: chosen ? chosen.region : this.wanted,
-    });
+    return this.onJoin({ name, room, token, region: this.chosen()?.region ?? this.wanted });
+  }
+
+  // take ends the preview and returns the devices and the region, which the user can change while waiting to be admitted.
+  take() {
+    const { url, region = this.wanted } = this.chosen() ?? {};
+    return {
+      microphone: $("with-microphone").checked, camera: $("with-camera").checked, tracks: this.preview.take(),
+      url, region, regions: this.nodes,
+    };
   }
 
   chosen() {

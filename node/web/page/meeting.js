@@ -8,26 +8,38 @@ import { Sounds } from "./sounds.js";
 import { ChatPanel } from "./chatpanel.js";
 import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
-import { place } from "./names.js";
+import { Panels } from "./panels.js";
+import { ParticipantList } from "./participants.js";
+import { PrivacyNotices, notices } from "./privacy.js";
+import { Subtitles } from "./subtitles.js";
+import { marks, place } from "./names.js";
 import { hands, reactions, reactionKeys } from "./floor.js";
 import { put } from "./tile.js";
 import { Demo } from "./demo.js";
 
 const $ = (id) => document.getElementById(id);
 const NOTICE = 7000; // ms that a passing message stays
+const DRAW_INTERVAL = 20; // ms
 
 export class Meeting {
-  constructor({ room, onEnd }) {
-    this.room = room;
+  // admission and extension are described in call.js.
+  constructor({ room, admission, extension, onEnd }) {
+    this.title = admission.title || room;
+    this.invitation = admission.invitation || "";
+    this.extension = extension;
     this.onEnd = onEnd;
     this.early = []; // messages from before the meeting is seen
     this.gone = new AbortController(); // ends every listener with the meeting
     const { signal } = this.gone;
+    this.signal = signal;
     this.grid = new Grid((sid, width, height) => this.session && this.session.watch(sid, width, height), (tile) => this.pinned(tile), signal);
     this.sounds = new Sounds();
-    this.panel = new ChatPanel((text) => this.say(text), (on) => this.aside(on ? "chat" : ""), signal);
-    this.network = new NetworkPanel(signal);
-    this.network.onClose = () => this.aside("");
+    this.panels = new Panels(() => this.draw(), signal);
+    this.panel = new ChatPanel((text) => this.say(text), signal);
+    this.network = new NetworkPanel();
+    this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
+    this.subtitles = new Subtitles(signal);
+    this.privacy = new PrivacyNotices(signal);
     this.demo = "console" in document.documentElement.dataset ? new Demo(room, signal) : null;
   }
 
@@ -35,7 +47,14 @@ export class Meeting {
     return {
       state: (name, detail) => this.state(name, detail),
       change: () => this.draw(),
-      media: () => this.draw(),
+      media: () => {
+        this.sounds.draw(this.session.roster, this.session.media); // a background tab delays redraws
+        this.draw();
+      },
+      transcribed: (identity, segments) => {
+        this.subtitles.add(this.session.roster.people.get(identity) ?? { identity, name: identity }, segments);
+        this.draw();
+      },
       came: (joined, left) => this.came(joined, left),
       chat: (message) => this.heard(message),
       reaction: (identity, name) => this.reaction(identity, name),
@@ -68,31 +87,48 @@ export class Meeting {
       microphone: () => this.toggle(Source.MICROPHONE),
       camera: () => this.toggle(Source.CAMERA),
       screen: () => this.toggleScreen(),
-      hand: () => this.session.raise(!this.session.self.hand),
+      hand: () => this.raise(!this.session.self.hand),
       leave: () => this.session.leave(),
       sound: () => this.sounds.playAll().then(() => this.draw()),
       copy: () => this.copy(),
       view: () => this.turnView(),
-      "network-toggle": () => this.aside(this.network.open ? "" : "network"),
+      "subtitles-toggle": () => this.toggleSubtitles(),
       "devices-open": () => this.controls.openDevices(this.session.local),
     }, (name) => this.session.react(name) || this.notice(t("notSent")), (what) => this.choose(what), this.gone.signal);
     addEventListener("pagehide", () => this.session.leave(), { signal: this.gone.signal });
   }
 
-  // aside shows the chat, the network panel or neither. The focus
-  // follows, and returns to the button.
-  aside(which) {
-    const was = this.network.open ? "network" : $("chat").hidden ? "" : "chat";
-    $("network").hidden = which !== "network";
-    this.panel.open(which === "chat");
-    if (which === "chat") {
-      $("notice").textContent = ""; // it may be the message that is now read
-      $("text").focus();
-    } else if (which === "network") {
-      $("network-title").focus();
-    } else if (was) {
-      (was === "chat" ? $("chat-toggle") : $("more")).focus();
+  // aside opens a side panel, or none for "".
+  aside(which) { this.panels.open(which); }
+
+  // attempt runs an action, shows its error, and returns whether it succeeded.
+  async attempt(action) {
+    try {
+      await action();
+      return true;
+    } catch (err) {
+      this.notice(failure(err));
+      return false;
     }
+  }
+
+  actions(person) {
+    const pinned = this.grid.pinned === person.identity;
+    const pin = { label: t(pinned ? "unpinShort" : "pinShort"), run: () => this.grid.pin(person.identity) };
+    return [pin, ...this.extension.actions?.(person, this) ?? []].map((action) => ({ ...action, run: () => this.attempt(action.run) }));
+  }
+
+  raise(up) {
+    if (this.extension.raiseHand) this.attempt(() => this.extension.raiseHand(up));
+    else this.session.raise(up);
+  }
+
+  async toggleSubtitles() {
+    const { subtitles, extension } = this;
+    subtitles.shown = !subtitles.shown;
+    this.draw();
+    if (!subtitles.shown || this.session.transcription.state !== "stopped") return;
+    if (!await this.attempt(() => extension.startSubtitles?.(this))) subtitles.shown = false;
     this.draw();
   }
 
@@ -139,18 +175,21 @@ export class Meeting {
       const first = $("meeting").hidden;
       $("lobby").hidden = true;
       $("meeting").hidden = false;
-      $("meeting-name").textContent = this.room;
-      document.title = `${this.room} – maille`;
+      this.drawTitle();
       this.banner("");
       const alone = first && this.session.roster.people.size === 1;
-      this.notice([t(first ? "connected" : "back"), ...(alone ? [t("alone")] : []), ...this.early.splice(0)].join(" "));
+      this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
       this.draw();
       this.grid.report();
-      if (first) $("meeting-name").focus();
+      if (first) {
+        $("meeting-name").focus();
+        this.extension.started?.(this);
+      }
     } else if (name === "reconnecting") {
       this.banner(t("reconnecting"));
       this.draw();
     } else if (name === "ended" && !$("meeting").hidden) {
+      this.hide();
       this.onEnd(detail);
     }
   }
@@ -245,39 +284,49 @@ export class Meeting {
     const p = roster.people.get(message.from);
     const mine = message.from === roster.me;
     const name = p ? p.name : message.from;
-    this.panel.add(message, name, mine);
+    this.panel.add(message, p ? p.shortName : name, p ? marks(p) : "", mine);
     if (!mine && $("chat").hidden) this.notice(t("said", { name, text: message.text.slice(0, 80) }));
   }
 
   async copy() {
-    const link = `${location.origin}/#${new URLSearchParams({ room: this.room })}`;
     try {
-      await navigator.clipboard.writeText(link);
+      await navigator.clipboard.writeText(this.invitation);
       this.notice(t("copied"));
     } catch {
-      this.notice(link);
+      this.notice(this.invitation);
     }
   }
 
-  // draw updates the page, at most once per frame.
+  // draw updates the page, once for a burst of changes. It uses a timer, because a background tab gets no animation frames.
   draw() {
     if (this.drawing || !this.session) return;
-    this.drawing = requestAnimationFrame(() => {
+    this.drawing = setTimeout(() => {
       this.drawing = 0;
       if (this.session.ended || $("meeting").hidden) return;
-      const { roster, media } = this.session;
+      const { roster, media, recording, transcription, may } = this.session;
+      this.drawTitle();
+      this.privacy.draw(notices(recording, transcription));
+      this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
+      this.participants.draw(roster.list(), roster.me);
       this.grid.draw(this.session);
       this.sounds.draw(roster, media);
       $("sound").hidden = !this.sounds.silent;
       if (this.sounds.silent) this.banner(t("soundBlocked"));
       else if ($("banner").textContent === t("soundBlocked")) this.banner("");
-      this.controls.draw(this.session, this.grid.view, this.network.open);
+      this.controls.draw(this.session, this.grid.view, may.raise || Boolean(this.extension.raiseHand));
       this.panel.drawToggle();
       this.network.draw(this.session);
       if (this.demo) this.demo.draw(this.session);
       this.drawPlace();
       this.drawFloor(roster);
-    });
+      this.extension.changed?.(this);
+    }, DRAW_INTERVAL);
+  }
+
+  drawTitle() {
+    put($("meeting-name"), this.title);
+    put(document.querySelector("title"), `${this.session.recording ? `${t("recordingTab")} – ` : ""}${this.title} – maille`);
+    $("copy").hidden = !this.invitation;
   }
 
   drawPlace() {
@@ -304,7 +353,8 @@ export class Meeting {
     this.gone.abort();
     if (this.controls) this.controls.close();
     clearTimeout(this.passing);
-    cancelAnimationFrame(this.drawing);
+    clearTimeout(this.drawing);
+    document.title = "maille";
     $("meeting").hidden = true;
     $("notice").textContent = "";
     this.banner("");

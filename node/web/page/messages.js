@@ -63,9 +63,11 @@ message("SubscribedQuality", "1 quality int; 2 enabled bool");
 message("RequestResponse", "1 requestId int; 2 reason int; 3 message string; 5 addTrack ?AddTrackRequest");
 
 message("DataPacket", `1 kind int; 2 user ?UserPacket; 4 participantIdentity string; 5 destinationIdentities []string;
-  9 chatMessage ?ChatMessage; 13 streamHeader ?DataStream.Header; 14 streamChunk ?DataStream.Chunk;
+  7 transcription ?Transcription; 9 chatMessage ?ChatMessage; 13 streamHeader ?DataStream.Header; 14 streamChunk ?DataStream.Chunk;
   15 streamTrailer ?DataStream.Trailer; 16 sequence int; 17 participantSid string`);
 message("UserPacket", "2 payload bytes; 4 topic ?string; 8 id ?string");
+message("Transcription", "2 transcribedParticipantIdentity string; 4 segments []TranscriptionSegment");
+message("TranscriptionSegment", "1 id string; 2 text string; 6 language string");
 message("ChatMessage", "1 id string; 2 timestamp int; 3 editTimestamp ?int; 4 message string; 5 deleted bool");
 message("DataStream.Header", `1 streamId string; 2 timestamp int; 3 topic string; 4 mimeType string; 5 totalLength ?int;
   8 attributes map; 9 textHeader ?DataStream.TextHeader; 10 byteHeader ?DataStream.ByteHeader; 11 inlineContent ?bytes;
@@ -80,6 +82,7 @@ export const TrackType = { AUDIO: 0, VIDEO: 1 };
 export const Source = { CAMERA: 1, MICROPHONE: 2, SCREEN_SHARE: 3, SCREEN_SHARE_AUDIO: 4 };
 export const Quality = { LOW: 0, MEDIUM: 1, HIGH: 2 };
 export const ParticipantState = { DISCONNECTED: 3 };
+export const Kind = { SIP: 3, AGENT: 4 };
 export const Action = { DISCONNECT: 0, RESUME: 1, RECONNECT: 2 };
 export const Reason = {
   CLIENT_INITIATED: 1, DUPLICATE_IDENTITY: 2, SERVER_SHUTDOWN: 3, PARTICIPANT_REMOVED: 4, ROOM_DELETED: 5,

@@ -20,6 +20,12 @@ export function caption(name, screen, mine) {
   return mine ? t("you", { name }) : name;
 }
 
+// marks returns a participant's roles as one text, which is empty for an ordinary participant.
+export function marks({ role, guest, phone }) {
+  const rank = { host: t("markHost"), cohost: t("markCohost") }[role];
+  return [rank, phone ? t("markPhone") : guest && t("markGuest")].filter(Boolean).join(" · ");
+}
+
 // memory stores the user's choices in this browser, but not in a private window.
 export const memory = {
   get(key) { try { return localStorage.getItem(`maille.${key}`); } catch { return null; } },

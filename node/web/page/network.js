@@ -32,13 +32,10 @@ export function rate(bits) {
 const percent = (n) => (known(n) ? t("percent", { n: number(n * 100, 1) }) : "");
 
 export class NetworkPanel {
-  constructor(gone) {
+  constructor() {
     this.cards = new Map(); // by track sid
     this.links = new Map(); // round trips of our node to others, in ms
     this.asked = -Infinity;
-    const on = (id, kind, act) => $(id).addEventListener(kind, act, { signal: gone });
-    on("network-close", "click", () => this.onClose());
-    on("network", "keydown", (event) => { if (event.key === "Escape") this.onClose(); });
   }
 
   get open() { return !$("network").hidden; }
@@ -102,7 +99,6 @@ export class NetworkPanel {
   clear() {
     this.cards.clear();
     $("network-list").replaceChildren();
-    $("network").hidden = true;
   }
 }
 

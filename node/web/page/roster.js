@@ -1,5 +1,5 @@
 // The participants. The node sends a complete list after the join, and then updates.
-import { ParticipantState, TrackType, Source, LinkQuality } from "./messages.js";
+import { Kind, ParticipantState, TrackType, Source, LinkQuality } from "./messages.js";
 import { raisedAt } from "./floor.js";
 
 const qualityNames = { [LinkQuality.POOR]: "poor", [LinkQuality.LOST]: "poor", [LinkQuality.GOOD]: "fair", [LinkQuality.EXCELLENT]: "good" };
@@ -77,12 +77,30 @@ function person(info, known) {
   for (const t of info.tracks) tracks.set(t.sid, t);
   return {
     sid: info.sid, identity: info.identity, version: info.version, joinedAtMs: info.joinedAtMs,
-    name: info.name || info.identity,
+    name: info.name || info.identity, attributes: info.attributes, ...standing(info),
     region: info.region, node: info.node,
     permission: info.permission, tracks, hand: raisedAt(info.attributes),
     speaking: Boolean(known && known.speaking), level: known ? known.level : 0,
     quality: known ? known.quality : "", // as the node says; "" when it does not
   };
+}
+
+// standing reads the role that the token's issuer gave a participant. One that can edit its own attributes could claim
+// any role, and so has none.
+function standing({ name, identity, kind, attributes, permission }) {
+  const trusted = permission && !permission.canUpdateMetadata ? attributes : {};
+  const role = trusted["maille.role"], guest = trusted["maille.guest"] === "true";
+  return {
+    role: role === "host" || role === "cohost" ? role : "", guest, phone: kind === Kind.SIP,
+    shortName: (guest && trusted["maille.name"]) || name || identity,
+  };
+}
+
+// mayPublish returns whether a participant may publish a source. An empty list allows all sources.
+export function mayPublish(p, source) {
+  if (!p?.permission) return true;
+  const { canPublish, canPublishSources } = p.permission;
+  return canPublish && (!canPublishSources.length || canPublishSources.includes(source));
 }
 
 // track returns a person's track from a source, or undefined.

@@ -9,6 +9,7 @@ import { Local } from "./local.js";
 import { Stats } from "./stats.js";
 import { Watchdog } from "./watchdog.js";
 import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
+import { STOPPED, readStatus } from "./transcript.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
@@ -19,9 +20,12 @@ const DELAYS = [0, 300, 1200, 2700, 4800, 7000, 7000, 7000, 7000, 7000]; // ms b
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has state(name, detail),
   // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // muted(source), captureEnded(source), measured().
+  // muted(source), captureEnded(source), measured(), transcribed(identity, segments).
   constructor({ bases, regions, token, region, on }) {
-    Object.assign(this, { bases, regions, token, region, on });
+    Object.assign(this, { regions, token, region, on });
+    this.bases = bases;
+    this.recording = false;
+    this.transcription = STOPPED;
     this.roster = new Roster();
     this.media = new Map(); // MediaStreamTracks by track sid
     this.paused = new Set(); // track sids that the node holds back for want of bandwidth
@@ -82,6 +86,8 @@ export class Session {
     this.terms = join;
     this.sid = join.participant.sid;
     this.roster.reset(join.participant, join.otherParticipants);
+    this.recording = Boolean(join.room?.activeRecording);
+    this.transcription = STOPPED;
     this.media.clear();
     this.paused.clear();
     this.views.clear();
@@ -166,6 +172,7 @@ export class Session {
     else if (m.mediaSectionsRequirement) this.publisher.negotiate();
     else if (m.trickle) this.trickled(m.trickle);
     else if (m.update) this.updated(m.update.participants);
+    else if (m.roomUpdate) this.recording = Boolean(m.roomUpdate.room?.activeRecording);
     else if (m.trackPublished) this.local.published(m.trackPublished);
     else if (m.leave) this.told(m.leave);
     else if (m.mute) this.moderated(m.mute);
@@ -206,6 +213,12 @@ export class Session {
   moderated(mute) { if (this.local.mutedByNode(mute)) this.on.muted(mute); }
 
   packet(packet) {
+    const status = readStatus(packet), { transcription } = packet;
+    if (status) {
+      this.transcription = status;
+      this.on.change();
+    }
+    if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
     const message = this.chat.read(packet);
     if (message) this.on.chat(message);
     if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));

@@ -2,7 +2,7 @@
 import { t } from "./i18n.js";
 import { Source } from "./messages.js";
 import { microphoneOff } from "./roster.js";
-import { caption, initials, place } from "./names.js";
+import { caption, initials, marks, place } from "./names.js";
 import { reactions } from "./floor.js";
 
 const $ = (id) => document.getElementById(id);
@@ -16,7 +16,7 @@ export class Tile {
     Object.assign(this, {
       key, element, screen, visible: true, sid: "", mine: false, video: get("video"), face: get(".face"), paused: get(".paused"),
       who: get(".who"), where: get(".where"), state: get(".state"), hand: get(".hand"), pin: get(".pin"), float: get(".float"),
-      bars: get(".bars"),
+      bars: get(".bars"), mark: get(".mark"),
     });
     element.tile = this;
     element.classList.toggle("screen", screen);
@@ -39,12 +39,13 @@ export class Tile {
     classList.toggle("muted", silent);
     classList.toggle("pinned", pinned);
     this.bars.dataset.quality = quality;
-    const name = caption(person.name, screen, mine);
+    const name = caption(person.shortName, screen, mine);
     const state = [
       silent && t("micOff"), !screen && person.speaking && t("speaking"), quality === "poor" && t("weak"),
       quality === "fair" && t("fair"), turn && t("handUp", { n: turn }), pinned && t("pinned"),
     ].filter(Boolean);
-    put(this.face, initials(person.name));
+    put(this.face, initials(person.shortName));
+    put(this.mark, marks(person));
     put(this.paused, sid && paused.has(sid) ? t("paused") : "");
     put(this.who, name);
     put(this.where, person.region ? place(person) : "");

@@ -1,0 +1,76 @@
+// @ts-check
+// Connects the pre-join form to the call. Every entry module, app.js or that of a feature, starts here.
+import { choose, use, t, translate, failure } from "./i18n.js";
+import { Lobby } from "./lobby.js";
+import { Meeting } from "./meeting.js";
+import { memory } from "./names.js";
+import { order } from "./regions.js";
+import { Session } from "./session.js";
+
+/**
+ * @typedef {object} Admission
+ * @property {string} token
+ * @property {string} [title] defaults to the room name
+ * @property {string} [invitation] a link with which others can join; without one, the page offers none
+ *
+ * @typedef {object} Choice what the user has entered in the form
+ * @property {string} name
+ * @property {string} room
+ * @property {string} token
+ * @property {string} region
+ *
+ * @typedef {object} Extension what an entry module supplies. It can also fill the elements whose IDs end in "-extra".
+ * @property {Partial<Choice>} wish the form's initial values
+ * @property {("room" | "name")[]} [fixed] fields that the user cannot change
+ * @property {boolean} [needsToken] shows the token field
+ * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
+ *   null cancels the join
+ * @property {(meeting: Meeting) => void} [started]
+ * @property {(meeting: Meeting) => void} [changed] called after each redraw
+ * @property {(why: {kind: string, text: string} | null) => void} [ended] replaces the return to the form; why is null if
+ *   the user left
+ * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
+ * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
+ * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
+ */
+
+const language = choose([memory.get("language") ?? "", ...navigator.languages]);
+use(language);
+document.documentElement.lang = language;
+translate(document);
+for (const template of document.querySelectorAll("template")) translate(template.content);
+
+/**
+ * Sets up the pre-join form, which stays hidden until its show method is called. Call it once per page.
+ * @param {Extension} extension
+ * @returns {Lobby}
+ */
+export function prepare(extension) {
+  const lobby = new Lobby(extension, join);
+  return lobby;
+
+  /** @param {Choice} choice */
+  async function join(choice) {
+    let meeting;
+    try {
+      const admission = await extension.admit(choice);
+      if (!admission) {
+        lobby.busy(false);
+        return;
+      }
+      const { url, region, regions, ...devices } = lobby.take();
+      meeting = new Meeting({ room: choice.room, admission, extension, onEnd });
+      const bases = order(url, location.origin, regions);
+      await meeting.run(new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() }), devices);
+    } catch (err) {
+      meeting?.hide();
+      lobby.show(failure(err), true);
+    }
+  }
+
+  /** @param {{kind: string, text: string} | null} why */
+  function onEnd(why) {
+    if (extension.ended) extension.ended(why);
+    else lobby.show(why ? failure(why) : t("left1"));
+  }
+}

@@ -1,0 +1,59 @@
+// @ts-check
+// Helpers that build and update elements. Strings always become text nodes, never markup.
+
+const SVG = "http://www.w3.org/2000/svg";
+
+/**
+ * @param {string} id
+ * @returns {HTMLElement}
+ */
+export function byId(id) {
+  const found = document.getElementById(id);
+  if (!found) throw new Error(`the page has no element #${id}`);
+  return found;
+}
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Partial<HTMLElementTagNameMap[Tag]>} properties
+ * @param {...(Node | string)} children
+ * @returns {HTMLElementTagNameMap[Tag]}
+ */
+export function element(tag, properties = {}, ...children) {
+  const created = Object.assign(document.createElement(tag), properties);
+  created.append(...children);
+  return created;
+}
+
+/**
+ * Returns a decorative icon from the sprite in index.html.
+ * @param {string} name the symbol's ID without "i-"
+ * @returns {SVGSVGElement}
+ */
+export function icon(name) {
+  const svg = document.createElementNS(SVG, "svg"), use = document.createElementNS(SVG, "use");
+  svg.setAttribute("aria-hidden", "true");
+  use.setAttribute("href", `#i-${name}`);
+  svg.append(use);
+  return svg;
+}
+
+/**
+ * Like replaceChildren, but does not move the child that contains the focus, because it would lose it.
+ * @param {Element} parent
+ * @param {Element[]} children
+ * @param {HTMLElement} fallback receives the focus if that child is removed
+ */
+export function setChildren(parent, children, fallback) {
+  const kept = new Set(children);
+  for (const child of [...parent.children].filter((c) => !kept.has(c))) {
+    if (child.contains(document.activeElement)) fallback.focus();
+    child.remove();
+  }
+  let next = parent.firstElementChild;
+  for (const child of children) {
+    if (child === next || child.contains(document.activeElement)) next = child.nextElementSibling;
+    else parent.insertBefore(child, next);
+  }
+}

@@ -1,0 +1,141 @@
+// @ts-check
+// The participant list: search, roles, and the actions on each participant.
+import { byId, element, icon, setChildren } from "./dom.js";
+import { language, t } from "./i18n.js";
+import { caption, initials, marks } from "./names.js";
+import { microphoneOff } from "./roster.js";
+import { put } from "./tile.js";
+
+/**
+ * @typedef {object} Person an entry of the roster
+ * @property {string} identity
+ * @property {string} name
+ * @property {string} shortName the name without a guest's suffix, for places that show the role separately
+ * @property {"host" | "cohost" | ""} role
+ * @property {boolean} guest
+ * @property {boolean} phone
+ * @property {Record<string, string>} attributes
+ * @property {{canPublish: boolean, canPublishData: boolean, canPublishSources: number[]}} [permission]
+ * @property {Map<string, {sid: string, type: number, source: number, muted: boolean}>} tracks
+ * @property {number} hand when the hand was raised, in Unix ms, or 0
+ * @property {boolean} speaking
+ * @property {number} level
+ *
+ * @typedef {{label: string, run: () => unknown, danger?: boolean}} Action
+ */
+
+/** @param {string} text */
+const fold = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+
+/**
+ * Returns the participants whose name or role contains every word of the query, ignoring case and accents. The user
+ * comes first, then raised hands in order, then hosts, then the others by name.
+ * @param {Person[]} people
+ * @param {string} me the user's identity
+ * @param {string} query
+ * @returns {Person[]}
+ */
+export function search(people, me, query) {
+  const words = fold(query).split(/\s+/).filter(Boolean), { compare } = new Intl.Collator(language, { numeric: true });
+  /** @param {Person} p */
+  const rank = (p) => [p.identity === me, p.hand, p.role, true].findIndex(Boolean);
+  return people.filter((p) => words.every((word) => fold(`${p.shortName} ${marks(p)}`).includes(word)))
+    .sort((a, b) => rank(a) - rank(b) || a.hand - b.hand || compare(a.shortName, b.shortName));
+}
+
+export class ParticipantList {
+  /** @type {Map<string, Row>} by identity */
+  #rows = new Map();
+  #expanded = ""; // identity whose actions are shown
+  #query = /** @type {HTMLInputElement} */ (byId("people-search"));
+  #actions;
+  #redraw;
+
+  /**
+   * @param {(person: Person) => Action[]} actions
+   * @param {() => void} redraw
+   * @param {AbortSignal} signal aborts when the call ends
+   */
+  constructor(actions, redraw, signal) {
+    this.#actions = actions;
+    this.#redraw = redraw;
+    this.#query.addEventListener("input", redraw, { signal });
+    signal.addEventListener("abort", () => {
+      this.#query.value = "";
+      byId("people-list").replaceChildren();
+    });
+  }
+
+  /**
+   * @param {Person[]} people
+   * @param {string} me
+   */
+  draw(people, me) {
+    put(byId("people-count"), String(people.length));
+    if (byId("people").hidden) return;
+    const found = search(people, me, this.#query.value);
+    this.#rows = new Map(found.map((person) => {
+      const { identity } = person, row = this.#rows.get(identity) ?? new Row(() => this.#toggle(identity));
+      row.draw(person, identity === me, identity === this.#expanded ? this.#actions(person) : []);
+      return [identity, row];
+    }));
+    setChildren(byId("people-list"), [...this.#rows.values()].map((row) => row.element), this.#query);
+    put(byId("people-found"), this.#query.value ? t(found.length ? "found" : "noneFound", { n: found.length }) : "");
+  }
+
+  /** @param {string} identity */
+  #toggle(identity) {
+    this.#expanded = this.#expanded === identity ? "" : identity;
+    this.#redraw();
+  }
+}
+
+class Row {
+  #face = element("span", { className: "avatar", ariaHidden: "true" });
+  #name = element("span", { className: "who" });
+  #marks = element("span", { className: "mark" });
+  #state = element("span", { className: "quiet" });
+  #hand = element("span", { className: "raised" }, icon("hand"));
+  #muted = element("span", { className: "silent" }, icon("mic-off"));
+  #toggle = element("button", { type: "button", className: "icon" }, icon("more"));
+  #menu = element("div", { className: "actions" });
+  /** @type {Map<string, HTMLButtonElement>} by label */
+  #buttons = new Map();
+  element = element("li", {}, this.#face, element("p", {}, this.#name, " ", this.#marks, this.#state), this.#hand, this.#muted, this.#toggle, this.#menu);
+
+  /** @param {() => void} onToggle */
+  constructor(onToggle) {
+    this.#toggle.addEventListener("click", onToggle);
+  }
+
+  /**
+   * @param {Person} person
+   * @param {boolean} mine
+   * @param {Action[]} actions empty while the row is collapsed
+   */
+  draw(person, mine, actions) {
+    const muted = microphoneOff(person);
+    put(this.#face, initials(person.shortName));
+    put(this.#name, caption(person.shortName, false, mine));
+    put(this.#marks, marks(person));
+    put(this.#state, [person.hand && t("handRaised"), muted && t("micOff")].filter(Boolean).map((text) => `, ${text}`).join(""));
+    this.#hand.hidden = !person.hand;
+    this.#muted.hidden = !muted;
+    this.element.classList.toggle("speaking", person.speaking);
+    this.#toggle.ariaLabel = t("actionsFor", { name: person.name });
+    this.#toggle.ariaExpanded = String(actions.length > 0);
+    this.#buttons = new Map(actions.map((action) => [action.label, this.#button(action)]));
+    setChildren(this.#menu, [...this.#buttons.values()], this.#toggle);
+  }
+
+  /** @param {Action} action */
+  #button({ label, run, danger }) {
+    const button = this.#buttons.get(label) ?? element("button", { type: "button", className: danger ? "danger" : "" }, label);
+    button.onclick = () => {
+      this.#toggle.focus(); // a dialog that the action opens returns the focus here
+      this.#toggle.click();
+      run();
+    };
+    return button;
+  }
+}
