@@ -389,6 +389,42 @@ record:
     # token, a container credentials endpoint or the instance metadata service.
     role: false
 
+# Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.
+transcribe:
+  # Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of
+  # Kyutai's server. This or transcribe.regions enables subtitles.
+  # url: http://127.0.0.1:8080/v1
+  # Speech servers by the region that they are in. A node prefers its own region's. A room
+  # with a region limit only uses the servers of its regions, and never transcribe.url.
+  # regions: {paris: "http://10.1.0.9:8080/v1"}
+  # API key of the speech servers.
+  # key: the-speech-api-key
+  # Model name, for speech servers that require one.
+  # model: openai/whisper-large-v3
+  # Language of meetings that do not set one. Empty means that the speech server detects it.
+  # language: fr
+  # Ask the speech server to label the speakers who share a microphone (diarized_json).
+  diarize: false
+  # Maximum number of concurrent requests from this node to a speech server. 0 means 16.
+  concurrency: 0
+  # Agent name whose dispatches start a transcription, instead of going to a worker. Empty
+  # means multi-user-transcriber, which La Suite Meet dispatches.
+  # agent_name: subtitles
+
+  # The language model that summarises transcripts.
+  minutes:
+    # Base URL of the OpenAI-compatible chat API that writes minutes.
+    # url: http://127.0.0.1:8081/v1
+    # Chat servers by region, with the same rules as transcribe.regions.
+    # regions: {paris: "http://10.1.0.9:8081/v1"}
+    # API key of the chat servers.
+    # key: the-chat-api-key
+    # Model name, for chat servers that require one.
+    # model: mistral-small
+    # Context size of the model, at least 2048. Longer transcripts are summarised in parts.
+    # 0 means 4096.
+    context_tokens: 0
+
 # Built-in meeting service. Use the same settings on all nodes.
 meetings:
   # Offer the meeting service at /m/. Setting oidc.issuer also enables it.

@@ -63,6 +63,7 @@ type Config struct {
 	Audit           Audit             `yaml:"audit"`
 	History         History           `yaml:"history"`
 	Record          Record            `yaml:"record"`
+	Transcribe      Transcribe        `yaml:"transcribe"`
 	SIP             SIP               `yaml:"sip"`
 	Meetings        Meetings          `yaml:"meetings"`
 	LogLevel        string            `yaml:"log_level"`

@@ -41,7 +41,7 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, meetingsFields, sipAndLogFields)
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, transcribeFields, meetingsFields, sipAndLogFields)
 
 var nodeFields = []Field{
 	{
@@ -342,6 +342,9 @@ var sections = map[string]string{
 	"meetings.oidc": "Sign-in by OpenID Connect.",
 	"record.s3":     "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
 	"record":        "Recordings. Composite recordings of several participants require ffmpeg on this node.",
+
+	"transcribe":         "Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.",
+	"transcribe.minutes": "The language model that summarises transcripts.",
 }
 
 func field(key string) (Field, bool) {

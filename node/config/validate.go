@@ -49,6 +49,7 @@ func (c Config) Validate() error {
 	v.history()
 	v.meetings()
 	v.s3()
+	v.transcribe()
 	return errors.Join(v.errs...)
 }
 
