@@ -138,14 +138,11 @@ func (v *source) pop() queuedPacket {
 	return v.packets.Pop()
 }
 
-// redType is the payload type of packets that carry redundancy in a codec.RED track. It is the same on every node.
-const redType = 63
-
 // play fills f with the next 20 ms of audio. It returns false if the source is silent.
 func (v *source) play(now int64, f *audio.Frame) bool {
 	for p := v.pop(); p.Packet != nil; p = v.pop() {
 		payload, ok := p.Payload, true
-		if v.red && p.PayloadType == redType {
+		if v.red && p.PayloadType == codec.REDPayloadType {
 			_, payload, ok = codec.Primary(p.Payload)
 		}
 		if v.player == nil {

@@ -1,5 +1,9 @@
 package codec
 
+// REDPayloadType marks the packets of a RED track that carry redundancy. Its other packets are plain Opus. The value is the
+// same on every node.
+const REDPayloadType = 63
+
 // Primary returns the primary (newest) block of a RED payload and its payload type, for subscribers that do not support
 // RED (RFC 2198 section 3). The block aliases b. Primary returns false if the payload is truncated.
 func Primary(b []byte) (payloadType uint8, block []byte, ok bool) {

@@ -7,18 +7,13 @@ import (
 	"maille/relay/codec"
 )
 
-const (
-	silent = 127 // -dBov, RFC 6464
-	// redType is the payload type of RED packets in a codec.RED track; the track's other packets are plain Opus. The
-	// value is the same on every node.
-	redType = 63
-)
+const silent = 127 // -dBov, RFC 6464
 
 // addAudio emits the frame in an audio packet. After a loss, it first emits the redundant copies of earlier frames that
 // the packet carries.
 func (b *builder) addAudio(p *relay.Packet, lost bool, emit func(Frame)) {
 	data := p.Payload
-	if b.codec == codec.RED && p.PayloadType == redType {
+	if b.codec == codec.RED && p.PayloadType == codec.REDPayloadType {
 		var ok bool
 		if _, data, ok = codec.Primary(p.Payload); !ok {
 			return

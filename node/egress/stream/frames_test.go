@@ -88,7 +88,7 @@ func TestRedundantAudio(t *testing.T) {
 		lost      bool
 	}{{960, false}, {1920, false}, {3840, true}} {
 		p := relay.NewPacket()
-		p.Timestamp, p.PayloadType = tc.timestamp, redType
+		p.Timestamp, p.PayloadType = tc.timestamp, codec.REDPayloadType
 		// Two older blocks of one byte each, 1920 and 960 samples back (RFC 2198 section 3).
 		p.Payload = []byte{0x80 | 111, 1920 >> 6, 1920 << 2 & 0xff, 1, 0x80 | 111, 960 >> 6, 960 << 2 & 0xff, 1, 111, 'a', 'b', 'c'}
 		b.add(p, tc.lost, false, func(f Frame) {
