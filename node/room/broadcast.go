@@ -29,6 +29,7 @@ func (r *Room) apply(changes []roster.Change) {
 	r.activity.Changes(changes, r.info(), r.env.Now())
 	for _, c := range changes {
 		r.evict(c)
+		r.notifyTranscriber(c.Identity())
 		if c.New == nil && c.Old.Node != r.env.Self() {
 			r.departed.add(c.Identity(), departure{node: c.Old.Node, at: r.env.Now()})
 		}
@@ -120,6 +121,7 @@ func Describe(record *meshpb.Room) *livekit.Room {
 
 func (r *Room) info() *livekit.Room {
 	out := Describe(r.exchange.Record())
+	out.ActiveRecording = r.transcriber.Recording
 	for _, m := range r.roster.Members() {
 		out.ActiveRecording = out.ActiveRecording || m.Info.GetPermission().GetRecorder() || m.Info.Kind == livekit.ParticipantInfo_EGRESS
 		if m.Hidden {

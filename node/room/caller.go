@@ -27,6 +27,8 @@ type Caller struct {
 	// Hear receives the audio tracks that the caller can hear. It is called when the caller joins and whenever the list
 	// may have changed.
 	Hear func(tracks []media.Recordable)
+	// Transcribed reports whether the room is being transcribed. It is called whenever Hear would be.
+	Transcribed func(on bool)
 	// Muted is called when one of the caller's tracks is muted or unmuted remotely.
 	Muted func(muted bool)
 	// Move asks the caller to join another room.
@@ -232,6 +234,9 @@ func (r *Room) notifyCallers() {
 		if c := f.from.caller; c != nil && c.Hear != nil {
 			tracks := r.tracks.Hear(f.info, &f.loudest, f.canHear)
 			_ = c.unit.Do(func() { c.Hear(tracks) })
+		}
+		if c := f.from.caller; c != nil && c.Transcribed != nil {
+			_ = c.unit.Do(func() { c.Transcribed(r.transcribed()) })
 		}
 	}
 }

@@ -248,6 +248,9 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 		r.emptySince, r.visited = time.Time{}, true
 	}
 	p.data.Open(p.takeover != nil)
+	if r.transcribed() {
+		p.data.Notify(r.transcriber.Notice)
+	}
 	p.observation.complete(&p.observation.steps.Admitted)
 	p.observe(monitor.Joined, "", nil)
 }

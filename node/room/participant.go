@@ -208,6 +208,7 @@ func (p *Participant) Changed() {
 		p.updateLimiter.Add(size, now, changeRate) // the first update after a pause is allowed regardless of size
 	} else if !p.updateLimiter.Take(size, now, changeRate, changeBurst) {
 		p.updatePending = true
+		p.room.notifyTranscriber(p.identity) // a mute must not wait
 		p.room.env.Refuse(guard.Update)
 		return
 	}

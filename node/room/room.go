@@ -142,6 +142,8 @@ type Room struct {
 	applying   int  // calls of apply that have not returned; see guard
 	broken     bool // a participant's panic has left the shared state inconsistent
 
+	transcriber Transcriber
+
 	written       *write // set by an apiCall whose answer must wait for other nodes
 	isolatedTicks int    // consecutive ticks at which Env.Isolated was true
 }
@@ -181,6 +183,9 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 func (r *Room) Name() string  { return r.name }
 func (r *Room) Sid() string   { return r.exchange.Instance().Sid }
 func (r *Room) Epoch() uint64 { return r.exchange.Instance().Epoch }
+
+// Done is closed when the room has closed on this node.
+func (r *Room) Done() <-chan struct{} { return r.done }
 
 func (r *Room) run() {
 	defer close(r.done)

@@ -297,7 +297,8 @@ func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
 // receive sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
 // counts the packets dropped for a slow client.
 func (c *Client) receive(d *roompb.Data) {
-	if info := c.p.Info(); info.Identity == d.Sender || d.Metrics && !info.Permission.CanSubscribeMetrics {
+	info := c.p.Info()
+	if info.Identity == d.Sender || d.Metrics && !info.Permission.CanSubscribeMetrics || d.Subtitle && !info.Permission.CanSubscribe {
 		return
 	}
 	if err := c.down.SendData(channelOf(d), d.Packet); err != nil {
