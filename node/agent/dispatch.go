@@ -53,11 +53,16 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 			return nil, err
 		}
 	}
-	d := &livekit.AgentDispatch{
+	if s.builtin.answers(c.AgentName) {
+		if err := s.builtin.check(record, c.Metadata); err != nil {
+			return nil, err
+		}
+	}
+	d, err := s.addDispatch(record, &livekit.AgentDispatch{
 		Id: sid.New("AD_"), AgentName: c.AgentName, Room: c.Room, Metadata: c.Metadata, RestartPolicy: c.RestartPolicy,
 		Deployment: c.Deployment, Attributes: c.Attributes, State: &livekit.AgentDispatchState{CreatedAt: time.Now().UnixNano()},
-	}
-	if err := s.addDispatch(record, d); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 	s.awaitCommit(ctx, record, d)
@@ -66,18 +71,21 @@ func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequ
 
 func dispatchID(record *meshpb.Room, d *livekit.AgentDispatch) string { return record.Sid + "/" + d.Id }
 
-// addDispatch stores a new dispatch if it fits in the quota.
-func (s *Service) addDispatch(record *meshpb.Room, d *livekit.AgentDispatch) error {
+// addDispatch stores a new dispatch if it fits in the quota, and returns the dispatch that is in effect.
+func (s *Service) addDispatch(record *meshpb.Room, d *livekit.AgentDispatch) (*livekit.AgentDispatch, error) {
 	s.adding.Lock()
 	defer s.adding.Unlock()
+	if same := s.builtin.repeated(record, d); same != nil {
+		return same, nil
+	}
 	room := usageOf(d)
 	for _, other := range s.dispatchesOf(record.Sid) {
 		room = room.Plus(usageOf(other))
 	}
 	if err := dispatchQuota().Check(s.tableUsage(dispatchKind).Plus(usageOf(d)), room); err != nil {
-		return status.Error(codes.ResourceExhausted, err.Error())
+		return nil, status.Error(codes.ResourceExhausted, err.Error())
 	}
-	return s.dispatches.Put(dispatchID(record, d), d)
+	return d, s.dispatches.Put(dispatchID(record, d), d)
 }
 
 // awaitCommit waits until a change to a dispatch would survive the loss of this node. Without a quorum, peers still
@@ -95,14 +103,26 @@ func (s *Service) delete(ctx context.Context, r *livekit.DeleteAgentDispatchRequ
 	if i < 0 {
 		return nil, status.Errorf(codes.NotFound, "agent dispatch does not exist: %q in room %q", r.DispatchId, r.Room)
 	}
-	all[i].State.DeletedAt = time.Now().UnixNano()
-	deleted := proto.CloneOf(all[i])
-	deleted.State.Jobs, deleted.Metadata, deleted.Attributes = nil, "", nil
-	if err := s.dispatches.Put(dispatchID(record, deleted), deleted); err != nil {
+	if err := s.removeDispatch(ctx, record, all[i]); err != nil {
 		return nil, err
 	}
-	s.awaitCommit(ctx, record, deleted)
 	return all[i], nil
+}
+
+// removeDispatch marks d as deleted. The built-in agent is switched on and off often, so its dispatches only leave a mark,
+// which counts towards the quota, where that must override the room's settings.
+func (s *Service) removeDispatch(ctx context.Context, record *meshpb.Room, d *livekit.AgentDispatch) error {
+	d.State.DeletedAt = time.Now().UnixNano()
+	deleted := proto.CloneOf(d)
+	deleted.State.Jobs, deleted.Metadata, deleted.Attributes = nil, "", nil
+	same := func(other *livekit.AgentDispatch) bool { return other.Id == d.Id }
+	if s.builtin.answers(d.AgentName) && !slices.ContainsFunc(plan.Configured(record), same) {
+		s.dispatches.Delete(dispatchID(record, d))
+	} else if err := s.dispatches.Put(dispatchID(record, d), deleted); err != nil {
+		return err
+	}
+	s.awaitCommit(ctx, record, d)
+	return nil
 }
 
 func (s *Service) list(_ context.Context, r *livekit.ListAgentDispatchRequest) (*livekit.ListAgentDispatchResponse, error) {

@@ -57,6 +57,7 @@ func (s *Service) reconcile() {
 		Service: s, now: time.Now(), asked: asked, runs: s.loadRuns(), dispatches: s.loadDispatches(), workers: s.allWorkers(), before: s.observed,
 		runUsage: s.tableUsage(runKind), roomUsage: make(map[string]plan.Usage),
 	}
+	p.workers = slices.DeleteFunc(p.workers, func(w plan.Worker) bool { return s.builtin.answers(w.AgentName) })
 	maps.DeleteFunc(s.suspended, func(_ string, since time.Time) bool { return p.now.Sub(since) >= panicBackoff })
 	configured := s.configured
 	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)

@@ -22,9 +22,10 @@ type Service struct {
 	meshrpc.UnimplementedAgentsServer
 	deps       feature.Deps
 	serverInfo *livekit.ServerInfo                  // sent to workers
-	dispatches *store.Table[*livekit.AgentDispatch] // by room SID and dispatch ID
+	dispatches *store.Table[*livekit.AgentDispatch] // by room SID and dispatch ID, with a dispatchLabel
 	runs       *store.Table[*meshpb.AgentRun]       // by job key, labelled by job ID
 	channel    *cluster.Channel                     // carries the worker lists
+	builtin    *Builtin                             // nil unless Reserve was called
 	unwatch    func()
 	ctx        context.Context // canceled by Close, which also disconnects the workers
 	cancel     context.CancelFunc
@@ -64,7 +65,7 @@ const protocol = 1
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
 		deps: d, serverInfo: &livekit.ServerInfo{AgentProtocol: protocol}, unwatch: func() {}, announced: []byte{},
-		dispatches: store.NewTable[*livekit.AgentDispatch](d.Store, dispatchKind, nil),
+		dispatches: store.NewTable(d.Store, dispatchKind, func(a *livekit.AgentDispatch) []string { return []string{dispatchLabel(a.Room, a.AgentName)} }),
 		runs:       store.NewTable(d.Store, runKind, func(run *meshpb.AgentRun) []string { return []string{run.Job.GetId()} }),
 		wake:       make(chan struct{}, 1), workers: make(map[string]*worker), lists: make(map[string][]*meshpb.AgentWorker),
 		asked: make(map[string]string), refused: make(map[string]map[string]time.Time), observed: make(map[string]observation),
