@@ -545,6 +545,7 @@ type FetchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // number of utterances to skip
+	Region        string                 `protobuf:"bytes,3,opt,name=region,proto3" json:"region,omitempty"`  // of the calling node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,10 +594,16 @@ func (x *FetchRequest) GetOffset() uint32 {
 	return 0
 }
 
+func (x *FetchRequest) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
 type FetchResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Batch         *Batch                 `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"`      // no utterances at the end
-	Writing       bool                   `protobuf:"varint,2,opt,name=writing,proto3" json:"writing,omitempty"` // the node is still transcribing
+	Batch         *Batch                 `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"` // absent while the node is still transcribing; without utterances at the end
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -636,13 +643,6 @@ func (x *FetchResponse) GetBatch() *Batch {
 		return x.Batch
 	}
 	return nil
-}
-
-func (x *FetchResponse) GetWriting() bool {
-	if x != nil {
-		return x.Writing
-	}
-	return false
 }
 
 // The state of an ended transcript, in the store.
@@ -767,6 +767,95 @@ func (x *Health) GetState() Health_State {
 	return Health_RUNNING
 }
 
+// The server API's Transcript/RetryMinutes.
+type RetryMinutesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Room          string                 `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
+	TranscriptId  string                 `protobuf:"bytes,2,opt,name=transcript_id,json=transcriptId,proto3" json:"transcript_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryMinutesRequest) Reset() {
+	*x = RetryMinutesRequest{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryMinutesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryMinutesRequest) ProtoMessage() {}
+
+func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryMinutesRequest.ProtoReflect.Descriptor instead.
+func (*RetryMinutesRequest) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RetryMinutesRequest) GetRoom() string {
+	if x != nil {
+		return x.Room
+	}
+	return ""
+}
+
+func (x *RetryMinutesRequest) GetTranscriptId() string {
+	if x != nil {
+		return x.TranscriptId
+	}
+	return ""
+}
+
+type RetryMinutesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryMinutesResponse) Reset() {
+	*x = RetryMinutesResponse{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryMinutesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryMinutesResponse) ProtoMessage() {}
+
+func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryMinutesResponse.ProtoReflect.Descriptor instead.
+func (*RetryMinutesResponse) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
+}
+
 var File_transcribe_transcribe_proto protoreflect.FileDescriptor
 
 const file_transcribe_transcribe_proto_rawDesc = "" +
@@ -807,13 +896,13 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"utterances\x18\x02 \x03(\v2\x1c.maille.transcribe.UtteranceR\n" +
 	"utterances\"/\n" +
 	"\x11ReplicateResponse\x12\x1a\n" +
-	"\binstance\x18\x01 \x01(\tR\binstance\"6\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\"N\n" +
 	"\fFetchRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\rR\x06offset\"Y\n" +
+	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x16\n" +
+	"\x06region\x18\x03 \x01(\tR\x06region\"?\n" +
 	"\rFetchResponse\x12.\n" +
-	"\x05batch\x18\x01 \x01(\v2\x18.maille.transcribe.BatchR\x05batch\x12\x18\n" +
-	"\awriting\x18\x02 \x01(\bR\awriting\"\x80\x02\n" +
+	"\x05batch\x18\x01 \x01(\v2\x18.maille.transcribe.BatchR\x05batch\"\x80\x02\n" +
 	"\x03Job\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.maille.transcribe.Job.StateR\x05state\x12\x12\n" +
@@ -831,7 +920,11 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\x05State\x12\v\n" +
 	"\aRUNNING\x10\x00\x12\b\n" +
 	"\x04SLOW\x10\x01\x12\b\n" +
-	"\x04DOWN\x10\x02B&Z$maille/proto/transcribe;transcribepbb\x06proto3"
+	"\x04DOWN\x10\x02\"N\n" +
+	"\x13RetryMinutesRequest\x12\x12\n" +
+	"\x04room\x18\x01 \x01(\tR\x04room\x12#\n" +
+	"\rtranscript_id\x18\x02 \x01(\tR\ftranscriptId\"\x16\n" +
+	"\x14RetryMinutesResponseB&Z$maille/proto/transcribe;transcribepbb\x06proto3"
 
 var (
 	file_transcribe_transcribe_proto_rawDescOnce sync.Once
@@ -846,20 +939,22 @@ func file_transcribe_transcribe_proto_rawDescGZIP() []byte {
 }
 
 var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_transcribe_transcribe_proto_goTypes = []any{
-	(Utterance_State)(0),      // 0: maille.transcribe.Utterance.State
-	(Job_State)(0),            // 1: maille.transcribe.Job.State
-	(Health_State)(0),         // 2: maille.transcribe.Health.State
-	(*Header)(nil),            // 3: maille.transcribe.Header
-	(*Utterance)(nil),         // 4: maille.transcribe.Utterance
-	(*Turn)(nil),              // 5: maille.transcribe.Turn
-	(*Batch)(nil),             // 6: maille.transcribe.Batch
-	(*ReplicateResponse)(nil), // 7: maille.transcribe.ReplicateResponse
-	(*FetchRequest)(nil),      // 8: maille.transcribe.FetchRequest
-	(*FetchResponse)(nil),     // 9: maille.transcribe.FetchResponse
-	(*Job)(nil),               // 10: maille.transcribe.Job
-	(*Health)(nil),            // 11: maille.transcribe.Health
+	(Utterance_State)(0),         // 0: maille.transcribe.Utterance.State
+	(Job_State)(0),               // 1: maille.transcribe.Job.State
+	(Health_State)(0),            // 2: maille.transcribe.Health.State
+	(*Header)(nil),               // 3: maille.transcribe.Header
+	(*Utterance)(nil),            // 4: maille.transcribe.Utterance
+	(*Turn)(nil),                 // 5: maille.transcribe.Turn
+	(*Batch)(nil),                // 6: maille.transcribe.Batch
+	(*ReplicateResponse)(nil),    // 7: maille.transcribe.ReplicateResponse
+	(*FetchRequest)(nil),         // 8: maille.transcribe.FetchRequest
+	(*FetchResponse)(nil),        // 9: maille.transcribe.FetchResponse
+	(*Job)(nil),                  // 10: maille.transcribe.Job
+	(*Health)(nil),               // 11: maille.transcribe.Health
+	(*RetryMinutesRequest)(nil),  // 12: maille.transcribe.RetryMinutesRequest
+	(*RetryMinutesResponse)(nil), // 13: maille.transcribe.RetryMinutesResponse
 }
 var file_transcribe_transcribe_proto_depIdxs = []int32{
 	0, // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
@@ -888,7 +983,7 @@ func file_transcribe_transcribe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_transcribe_transcribe_proto_rawDesc), len(file_transcribe_transcribe_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,121 @@
+package transcribe
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/transcribe/transcript"
+	filespb "maille/proto/files"
+	transcribepb "maille/proto/transcribe"
+)
+
+const (
+	// gatherTimeout is how long the files wait for a node that is alive but does not answer. It adds its part later.
+	gatherTimeout = 30 * time.Second
+	// maxFinishDelay limits the interval between attempts, which grows with the time since the end.
+	maxFinishDelay = 30 * time.Second
+)
+
+// expired reports whether the transcript's job may have expired. The journal could then replace complete files.
+func (r *replica) expired() bool {
+	limit := time.Now().Add(-jobKind.Life).UnixMilli()
+	recent := func(u *transcribepb.Utterance) bool { return u.EndMs > limit }
+	return r.journal.Header().UpdatedMs < limit && !slices.ContainsFunc(r.journal.Utterances(), recent)
+}
+
+// tryFinish calls finish if an attempt is due.
+func (r *replica) tryFinish() (obsolete bool) {
+	if r.endedAt.IsZero() {
+		r.endedAt = time.Now()
+	}
+	if time.Now().Before(r.finishAt) {
+		return false
+	}
+	obsolete, r.finishErr = r.finish()
+	if errors.Is(r.finishErr, errClaimed) || errors.Is(r.finishErr, errStillWriting) {
+		r.finishErr = nil
+	}
+	r.finishAt = time.Now().Add(min(time.Since(r.endedAt)/4, maxFinishDelay))
+	return obsolete
+}
+
+// finish works towards files that contain this node's journal, and reports whether they do or have been deleted.
+func (r *replica) finish() (obsolete bool, err error) {
+	s := r.service
+	job, _ := s.jobs.Get(r.id)
+	if r.journal.Add(&transcribepb.Batch{Header: job.GetHeader()}); job.GetState() != transcribepb.Job_WRITING {
+		stored, err := s.readTranscript(job.Header)
+		switch {
+		case status.Code(err) == codes.NotFound:
+			return time.Since(time.UnixMilli(job.ClaimedMs)) > indexTimeout, nil
+		case err != nil:
+			return false, err
+		case stored.Contains(r.journal.Utterances()):
+			return true, nil
+		}
+	}
+	if job != nil && !s.claimable(job) {
+		return false, errClaimed
+	}
+	if err := r.gather(); errors.Is(err, errStillWriting) || err != nil && time.Since(r.endedAt) < gatherTimeout {
+		return false, err
+	}
+	claim, err := r.claim(job.GetRevision())
+	if err != nil {
+		return false, err
+	}
+	// A node that has just started only knows the current rooms now that it has committed something.
+	if r.active() || !within(r.journal.Header().Regions, s.region) {
+		return false, s.advance(claim, func(job *transcribepb.Job) { job.Node = "" })
+	}
+	return false, r.write(claim)
+}
+
+// claim fails if the files have changed since the given revision.
+func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
+	s := r.service
+	return s.updateJob(s.ctx, r.id, func(job *transcribepb.Job) error {
+		if job.Revision != revision || job.State == transcribepb.Job_SUMMARISING || !s.claimable(job) {
+			return errClaimed
+		}
+		job.Header, job.State, job.Node, job.ClaimedMs = r.journal.Header(), transcribepb.Job_WRITING, s.self, time.Now().UnixMilli()
+		return nil
+	})
+}
+
+// write merges the journal with any earlier revision of the files, and stores the result.
+func (r *replica) write(claim *transcribepb.Job) error {
+	s, h := r.service, claim.Header
+	recordings := s.recordingsOf(h)
+	if claim.Revision > 0 {
+		stored, err := s.readTranscript(h)
+		if status.Code(err) == codes.NotFound { // what the host has deleted stays deleted
+			return s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+		} else if err != nil {
+			return err
+		}
+		r.journal.Add(&transcribepb.Batch{Utterances: stored.Utterances()})
+		if stored.Recording != "" { // it may no longer be listed
+			recordings = []transcript.Recording{{ID: stored.Recording, Start: stored.Started}}
+		}
+	}
+	doc := transcript.New(h, r.journal.Utterances(), recordings)
+	doc.Truncated = r.journal.Full()
+	// The JSON file comes last, because journals are removed once it contains them.
+	results, err := s.writeFiles(h, filespb.Kind_TRANSCRIPT, doc, file{"vtt", doc.WebVTT()}, file{"md", doc.Markdown()}, file{"json", doc.JSON()})
+	if err != nil {
+		return err
+	}
+	next := transcribepb.Job_DONE
+	if h.Minutes && len(linesOf(doc)) > 0 {
+		next = transcribepb.Job_SUMMARISING
+		s.markMinutes(h, filespb.State_PENDING)
+	}
+	s.publish(transcriptReady, h, int64(claim.Revision), results...)
+	s.deps.Log.Info("transcript written", "transcript", h.Id, "room", h.Room, "segments", len(doc.Segments))
+	return s.advance(claim, func(job *transcribepb.Job) { job.State, job.Revision = next, claim.Revision+1 })
+}

@@ -1,0 +1,75 @@
+package transcribe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"maille/node/room/events"
+	"maille/node/store"
+	"maille/proto/livekit"
+	transcribepb "maille/proto/transcribe"
+)
+
+// jobKind holds the state of ended transcripts, by ID and labelled by state. Its Life is how long minutes can be retried.
+var jobKind = store.Kind{Name: "transcripts", Prefix: "transcribe/job/", MaxEntries: 200_000, MaxBytes: 48 << 20, Life: 7 * 24 * time.Hour}
+
+// claimTimeout frees the job of a node that is alive but has lost its disk or its configuration. It exceeds minutesTimeout.
+const claimTimeout = 2 * time.Hour
+
+var errClaimed = errors.New("another node is working on the transcript")
+
+// updateJob commits the change of a job, which is empty if it is new. It needs a quorum, so that the two sides of a
+// partition cannot overwrite each other's files.
+func (s *Service) updateJob(ctx context.Context, id string, change func(*transcribepb.Job) error) (*transcribepb.Job, error) {
+	return store.Transact(ctx, s.deps.Store, func(tx *store.Tx) (*transcribepb.Job, error) {
+		if err := tx.Lock(ctx, "transcript", id); err != nil {
+			return nil, err
+		}
+		job, ok := s.jobs.Get(id)
+		if !ok {
+			job = new(transcribepb.Job)
+		}
+		if err := change(job); err != nil {
+			return nil, err
+		}
+		return job, s.jobs.CommitIn(ctx, tx, id, job)
+	})
+}
+
+// claimable reports whether no other node is working on a job.
+func (s *Service) claimable(job *transcribepb.Job) bool {
+	idle := job.State == transcribepb.Job_DONE || job.State == transcribepb.Job_MINUTES_FAILED
+	return idle || job.Node == "" || job.Node == s.self || !s.deps.Cluster.Alive(job.Node) || time.Since(time.UnixMilli(job.ClaimedMs)) > claimTimeout
+}
+
+// advance changes a job unless it has been claimed again since claim.
+func (s *Service) advance(claim *transcribepb.Job, change func(*transcribepb.Job)) error {
+	_, err := s.updateJob(s.ctx, claim.Header.Id, func(job *transcribepb.Job) error {
+		if job.Node != claim.Node || job.ClaimedMs != claim.ClaimedMs {
+			return errClaimed
+		}
+		change(job)
+		return nil
+	})
+	return err
+}
+
+// Names of the webhook events.
+const (
+	transcriptReady = "transcript_ready"
+	minutesReady    = "minutes_ready"
+	minutesFailed   = "minutes_failed"
+)
+
+// publish describes the files as an EgressInfo, which the webhook receivers of LiveKit's SDKs can parse. A node that repeats
+// the work of a failed node repeats the event's ID.
+func (s *Service) publish(event string, h *transcribepb.Header, version int64, results ...*livekit.FileInfo) {
+	info := &livekit.EgressInfo{EgressId: h.Id, RoomName: h.Room, RoomId: h.RoomSid, Status: livekit.EgressStatus_EGRESS_COMPLETE, FileResults: results}
+	if event == minutesFailed {
+		info.Status = livekit.EgressStatus_EGRESS_FAILED
+	}
+	s.metrics.files.WithLabelValues(event).Inc()
+	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, fmt.Sprint(h.Id, " ", version)), EgressInfo: info})
+}

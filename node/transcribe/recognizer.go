@@ -1,0 +1,147 @@
+package transcribe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/redact"
+	"maille/node/transcribe/asr"
+	transcribepb "maille/proto/transcribe"
+	"maille/relay/fault"
+)
+
+const (
+	defaultConcurrency = 16
+	// requestTimeout allows for a server without a GPU that has a few long utterances ahead of this one.
+	requestTimeout = 90 * time.Second
+)
+
+// recognizer sends this node's utterances to one speech server.
+type recognizer struct {
+	service *Service
+	name    string // the redacted URL
+	client  asr.Client
+	wake    chan struct{} // capacity 1
+
+	mu    sync.Mutex // guards queue, with its tickets and lanes
+	queue queue
+}
+
+func (s *Service) newRecognizer(url string) (*recognizer, error) {
+	o := speechOptions(s.cfg, url)
+	o.Dial = s.dial
+	client, err := asr.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return &recognizer{
+		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
+		queue: queue{concurrency: int(cmp.Or(s.cfg.Concurrency, defaultConcurrency)), streaming: client.Streaming()},
+	}, nil
+}
+
+// update changes the queue and wakes run.
+func (r *recognizer) update(change func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change()
+	signal(r.wake)
+}
+
+func (r *recognizer) add(u *utterance) {
+	r.update(func() { r.queue.utterances = append(r.queue.utterances, u) })
+}
+
+func (r *recognizer) end(u *utterance) {
+	r.update(func() { u.ended, u.length = time.Now(), u.duration() })
+}
+
+func (r *recognizer) revoke(l *lane) { r.update(func() { l.revoked = true }) }
+
+func (r *recognizer) late(u *utterance, now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return u.late(now)
+}
+
+// state also returns the room's last failure.
+func (r *recognizer) state(l *lane) (transcribepb.Health_State, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return l.state(time.Now()), l.err
+}
+
+// storing reports whether a transcript is waiting for this server.
+func (r *recognizer) storing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.queue.utterances, func(u *utterance) bool { return u.stored })
+}
+
+func (r *recognizer) run() {
+	for {
+		var timeouts <-chan time.Time
+		if r.dispatch(time.Now()) {
+			timeouts = time.After(reconcileInterval)
+		}
+		select {
+		case <-r.service.ctx.Done():
+			return
+		case <-r.wake:
+		case <-timeouts:
+		}
+	}
+}
+
+// dispatch starts the requests that are due, and reports whether utterances remain.
+func (r *recognizer) dispatch(now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, u := range r.queue.expire(now) {
+		r.retire(u, outcomeExpired)
+	}
+	for u := r.queue.evict(); u != nil; u = r.queue.evict() {
+		r.retire(u, outcomeQueueFull)
+	}
+	for u := r.queue.next(now); u != nil; u = r.queue.next(now) {
+		r.service.unit.Go(&r.service.workers, func() { r.attempt(u) })
+	}
+	return len(r.queue.utterances) > 0
+}
+
+func (r *recognizer) retire(u *utterance, outcome string) {
+	r.service.metrics.utterances.WithLabelValues(outcome).Inc()
+	u.replica.release()
+}
+
+func (r *recognizer) attempt(u *utterance) {
+	metrics := r.service.metrics
+	outcome, err := outcomeRejected, fault.ErrPanic // until Transcribe returns
+	defer r.update(func() {
+		now := time.Now()
+		if err == nil {
+			metrics.latency.Observe(u.age(now).Seconds())
+		}
+		if !r.queue.done(u, err, now) {
+			r.retire(u, outcome)
+		}
+	})
+
+	ctx, cancel := context.WithTimeout(r.service.ctx, requestTimeout)
+	defer cancel()
+	result, err := r.client.Transcribe(ctx, asr.Request{
+		Audio: &u.audio, Language: u.language, Unit: r.service.unit, Partial: func(text string) { u.show(text, "", false) },
+	})
+	if err != nil {
+		metrics.failures.Inc()
+		return
+	}
+	metrics.audio.Add(u.duration().Seconds())
+	u.record(transcribepb.Utterance_TRANSCRIBED, result)
+	if outcome = outcomeLate; u.show(textOf(result), result.Language, true) {
+		outcome = outcomeTranscribed
+	}
+}

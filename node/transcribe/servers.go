@@ -1,0 +1,32 @@
+package transcribe
+
+import (
+	"strings"
+
+	"maille/node/config"
+	"maille/node/transcribe/asr"
+	"maille/node/transcribe/minutes"
+)
+
+// SpeechOptions describes the speech server that a node uses for rooms without a region limit. Its URL is empty if there
+// is none.
+func SpeechOptions(c config.Config) asr.Options {
+	return speechOptions(c.Transcribe, c.Transcribe.URLFor(c.Region, nil))
+}
+
+// MinutesOptions is like SpeechOptions, for the chat server.
+func MinutesOptions(c config.Config) minutes.Options {
+	return minutesOptions(c.Transcribe.Minutes, c.Transcribe.Minutes.URLFor(c.Region, nil))
+}
+
+func speechOptions(c config.Transcribe, url string) asr.Options {
+	o := asr.Options{API: asr.OpenAI, URL: url, Key: c.Key, Model: c.Model, Diarize: c.Diarize}
+	if strings.HasPrefix(strings.ToLower(url), "ws") {
+		o.API = asr.Kyutai
+	}
+	return o
+}
+
+func minutesOptions(c config.Minutes, url string) minutes.Options {
+	return minutes.Options{URL: url, Key: c.Key, Model: c.Model, ContextTokens: int(c.ContextTokens)}
+}

@@ -1,0 +1,188 @@
+package transcribe
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/agent"
+	"maille/node/api"
+	"maille/node/config"
+	"maille/node/destination"
+	"maille/node/feature"
+	"maille/node/files"
+	"maille/node/room"
+	"maille/node/store"
+	"maille/proto/livekit"
+	transcribepb "maille/proto/transcribe"
+	"maille/relay/fault"
+)
+
+// Parts holds the other parts of the node that the feature uses.
+type Parts struct {
+	Agents *agent.Service
+	Files  *files.Service
+	// Rooms returns the rooms that are open on this node.
+	Rooms      func() []*room.Room
+	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
+}
+
+// Service transcribes the participants of one node. It is safe for concurrent use, and returns gRPC status errors.
+type Service struct {
+	deps         feature.Deps
+	parts        Parts
+	cfg          config.Transcribe
+	self, region string
+	dir          string // of the journals
+	metrics      *Metrics
+	unit         *fault.Unit // runs work that has nothing to clean up after a panic
+	dial         destination.Dial
+
+	// These fields are nil if no speech server is configured.
+	agent       *agent.Builtin
+	recognizers map[string]*recognizer // by URL
+	jobs        *store.Table[*transcribepb.Job]
+	health      *store.Table[*transcribepb.Health]
+
+	// Leave ends the sessions by canceling listening. Their last utterances and the replicas continue until ctx is done.
+	ctx, listening        context.Context
+	cancel, stopListening context.CancelFunc
+	workers, listeners    sync.WaitGroup
+
+	mu          sync.Mutex // guards the fields below
+	sessions    map[*room.Room]*session
+	replicas    map[string]*replica // by transcript ID
+	summarising map[string]bool     // by transcript ID
+}
+
+var _ interface {
+	feature.Feature
+	feature.Starter
+	feature.Drainer
+	feature.Leaver
+} = (*Service)(nil)
+
+// New returns a Service, which only refuses requests if no speech server is configured.
+func New(d feature.Deps, p Parts) (*Service, error) {
+	s := &Service{
+		deps: d, parts: p, cfg: d.Config.Transcribe, self: d.Cluster.Self(), region: d.Config.Region,
+		dir: filepath.Join(d.Config.DataDir, "transcripts"), metrics: NewMetrics(), unit: d.Faults.Unit(fault.AgentJob, nil),
+		sessions: make(map[*room.Room]*session), replicas: make(map[string]*replica), summarising: make(map[string]bool),
+	}
+	s.dial = destination.InUnit(s.unit, d.Net.DialContext)
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.listening, s.stopListening = context.WithCancel(s.ctx)
+	d.HTTP.HandleFunc("GET /subtitles", s.serveAvailable)
+	d.HTTP.HandleFunc("POST /subtitles", s.serveStart)
+	d.API(map[string]api.Method{"Transcript/RetryMinutes": api.NewMethod(api.RoomAdmin, s.serveRetryMinutes)})
+	if !s.cfg.Enabled() {
+		return s, nil
+	}
+
+	s.recognizers = make(map[string]*recognizer)
+	for _, url := range append(slices.Collect(maps.Values(s.cfg.Regions)), s.cfg.URL) {
+		if url == "" || s.recognizers[url] != nil {
+			continue
+		}
+		var err error
+		if s.recognizers[url], err = s.newRecognizer(url); err != nil {
+			return nil, err
+		}
+	}
+	s.agent = p.Agents.Reserve(s.cfg.Agent(), s.check)
+	s.jobs = store.NewTable(d.Store, jobKind, func(j *transcribepb.Job) []string { return []string{j.State.String()} })
+	s.health = store.NewTable[*transcribepb.Health](d.Store, healthKind, nil)
+	replicateMethod.Serve(d.Cluster, s.serveReplicate)
+	fetchMethod.Serve(d.Cluster, s.serveFetch)
+	p.Files.OnRetry(s.retryMinutes)
+	d.Metrics(s.metrics)
+	d.Problems(s.problems)
+	return s, nil
+}
+
+// Start resumes the transcripts on this node's disk and starts following the dispatches.
+func (s *Service) Start() {
+	if !s.cfg.Enabled() {
+		return
+	}
+	s.loadReplicas()
+	for _, r := range s.recognizers {
+		s.deps.Faults.Loop(s.ctx, &s.workers, "speech requests", r.run)
+	}
+	s.deps.Faults.Loop(s.listening, &s.listeners, "subtitles", func() {
+		for sleep(s.listening, reconcileInterval) {
+			s.reconcile()
+		}
+	})
+	s.deps.Faults.Loop(s.listening, &s.listeners, "minutes", func() {
+		for sleep(s.listening, jobInterval) {
+			s.startMinutes()
+		}
+	})
+}
+
+// Drain waits until the node's backlog is transcribed and copied to other nodes. Sessions move with their participants.
+func (s *Service) Drain(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for !s.settled() {
+		if !sleep(ctx, reconcileInterval) {
+			return
+		}
+	}
+}
+
+// Undrain implements feature.Drainer.
+func (s *Service) Undrain() {}
+
+// settled reports whether the node could stop without leaving a gap in a transcript.
+func (s *Service) settled() bool {
+	for _, r := range s.recognizers {
+		if r.storing() {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(s.allReplicas(), (*replica).unreplicated)
+}
+
+// Leave ends the utterances in progress.
+func (s *Service) Leave() { s.stopListening() }
+
+// closeTimeout is how long a shutdown waits for the text of the last utterances.
+const closeTimeout = 3 * time.Second
+
+// Close implements feature.Feature. Unfinished transcripts stay on disk.
+func (s *Service) Close() error {
+	s.Leave()
+	s.listeners.Wait()
+	s.Drain(s.ctx, closeTimeout)
+	s.mu.Lock() // no replica starts after this
+	s.cancel()
+	s.mu.Unlock()
+	s.workers.Wait()
+	for _, r := range s.recognizers {
+		r.client.Close()
+	}
+	return nil
+}
+
+// sleep returns false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// signal wakes the receiver of a channel with capacity 1.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,158 @@
+package transcribe
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/transcribe/minutes"
+	"maille/node/transcribe/transcript"
+	filespb "maille/proto/files"
+	"maille/proto/livekit"
+	transcribepb "maille/proto/transcribe"
+)
+
+const (
+	// maxSummaries limits the minutes that a node writes concurrently. The others wait in the store.
+	maxSummaries = 2
+	// minutesTimeout allows for a day-long meeting on a slow model, including the retries.
+	minutesTimeout = time.Hour
+)
+
+// minutesRetryDelays outlast a restart of the chat server.
+var minutesRetryDelays = []time.Duration{10 * time.Second, time.Minute}
+
+// startMinutes starts the minutes that are assigned to this node, or whose node has failed.
+func (s *Service) startMinutes() {
+	for _, row := range s.jobs.Find(transcribepb.Job_SUMMARISING.String()) {
+		if within(row.Value.Header.GetRegions(), s.region) && s.claimable(row.Value) && s.reserveSummary(row.ID) {
+			s.unit.Go(&s.workers, func() {
+				defer s.releaseSummary(row.ID)
+				s.summarise(row.ID)
+			})
+		}
+	}
+}
+
+func (s *Service) reserveSummary(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.summarising[id] || len(s.summarising) >= maxSummaries {
+		return false
+	}
+	s.summarising[id] = true
+	return true
+}
+
+func (s *Service) releaseSummary(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.summarising, id)
+}
+
+// summarise leaves the job for a later pass, or another node, if it is interrupted or has no quorum.
+func (s *Service) summarise(id string) {
+	claim, err := s.updateJob(s.ctx, id, func(job *transcribepb.Job) error {
+		if job.State != transcribepb.Job_SUMMARISING || !s.claimable(job) {
+			return errClaimed
+		}
+		job.Node, job.ClaimedMs = s.self, time.Now().UnixMilli()
+		return nil
+	})
+	if err != nil {
+		return
+	}
+	h := claim.Header
+	var results []*livekit.FileInfo
+	if panicked := s.unit.Do(func() { results, err = s.writeMinutesWithRetries(h) }); panicked != nil {
+		err = panicked
+	}
+	if err == nil {
+		s.publish(minutesReady, h, int64(claim.Revision), results...)
+		_ = s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+		return
+	}
+	// The state changes first, so that whoever learns of the failure can retry.
+	if s.ctx.Err() == nil && s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_MINUTES_FAILED }) == nil {
+		s.deps.Log.Warn("failed to write minutes; the transcript is stored", "transcript", id, "room", h.Room, "err", err)
+		s.markMinutes(h, filespb.State_FAILED)
+		s.publish(minutesFailed, h, claim.ClaimedMs)
+	}
+}
+
+func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
+	o := minutesOptions(s.cfg.Minutes, s.cfg.Minutes.URLFor(s.region, h.Regions))
+	if o.URL == "" {
+		return nil, errNoServer("transcribe.minutes", h.Regions)
+	}
+	o.Dial = s.dial
+	client, err := minutes.New(o)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(s.ctx, minutesTimeout)
+	defer cancel()
+	for attempt := 0; ; attempt++ {
+		results, err := s.writeMinutes(ctx, client, h)
+		if err == nil || attempt == len(minutesRetryDelays) || !sleep(ctx, minutesRetryDelays[attempt]) {
+			return results, err
+		}
+	}
+}
+
+func (s *Service) writeMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) ([]*livekit.FileInfo, error) {
+	doc, err := s.readTranscript(h)
+	if err != nil {
+		return nil, err
+	}
+	m, err := client.Write(ctx, doc.Language, linesOf(doc))
+	if err != nil {
+		return nil, err
+	}
+	encoded, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	return s.writeFiles(h, filespb.Kind_MINUTES, doc, file{"json", encoded}, file{"md", m.Markdown()})
+}
+
+func linesOf(doc *transcript.Document) (lines []minutes.Line) {
+	for _, s := range doc.Segments {
+		if !s.Missing {
+			lines = append(lines, minutes.Line{Speaker: s.Label(), Text: s.Text})
+		}
+	}
+	return lines
+}
+
+// retryMinutes queues failed minutes again, for any node in the room's regions.
+func (s *Service) retryMinutes(ctx context.Context, room, id string) error {
+	if !s.cfg.Enabled() {
+		return errDisabled
+	}
+	var marked *transcribepb.Header
+	_, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+		switch {
+		case job.Header == nil || job.Header.Room != room:
+			return status.Errorf(codes.NotFound, "room %.300q has no recent transcript %.100q", room, id)
+		case job.State == transcribepb.Job_MINUTES_FAILED:
+			job.State, job.Node, marked = transcribepb.Job_SUMMARISING, "", job.Header
+			s.markMinutes(marked, filespb.State_PENDING) // after the commit, it could hide the finished file
+		case job.State != transcribepb.Job_SUMMARISING:
+			return status.Errorf(codes.FailedPrecondition, "the minutes of transcript %s have not failed", id)
+		}
+		return nil
+	})
+	if err != nil && marked != nil {
+		s.markMinutes(marked, filespb.State_FAILED)
+	}
+	return err
+}
+
+func (s *Service) serveRetryMinutes(ctx context.Context, q *transcribepb.RetryMinutesRequest) (*transcribepb.RetryMinutesResponse, error) {
+	return new(transcribepb.RetryMinutesResponse), s.retryMinutes(ctx, q.Room, q.TranscriptId)
+}
