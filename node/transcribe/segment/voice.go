@@ -28,10 +28,17 @@ const (
 const (
 	// minCorrelation is the normalised autocorrelation of a periodic frame. Broadband noise stays below 0.4.
 	minCorrelation = 0.55
+	// Below clearCorrelation, noise or a click may have shifted the measured period.
+	clearCorrelation = 0.65
 	// humRatio is the share of that correlation which hum still has after mainsPeriod.
 	humRatio = 0.85
 	// maxPitchStep is how much a voice's period changes from one frame to the next.
 	maxPitchStep = 0.15
+	// maxPowerDrop is how much a vowel fades from one frame to the next (6 dB). The ringing of a key fades faster.
+	maxPowerDrop = 4
+	// A sound that starts with a jump of suddenRise (15 dB) may be a click, unless it lasts for minPeriodicFrames.
+	suddenRise        = 30
+	minPeriodicFrames = 3
 	// A vowel lasts for minVowelFrames, during which its period varies by 3% and its power by 2 dB.
 	minVowelFrames = 4
 	minPitchRange  = 1.03
@@ -56,6 +63,7 @@ func (e extent) spans(ratio float64) bool { return e.high > e.low*ratio }
 // pitchTrack describes consecutive frames with a continuous pitch.
 type pitchTrack struct {
 	frames          int
+	sudden          bool
 	period          float64 // of the latest frame
 	periods, powers extent
 }
@@ -65,12 +73,14 @@ type detector struct {
 	history [mainsPeriod + windowSize]float32 // high-pass filtered, newest last
 	input   float32                           // the filter's previous input
 	floor   noiseFloor
+	power   float64 // of the latest frame
 	peak    float64
 	track   pitchTrack
 }
 
 func (d *detector) classify(frame []int16) class {
-	power := d.write(frame)
+	power, previous := d.write(frame), d.power
+	d.power = power
 	d.peak *= peakDecay
 	// The digital silence that fills a gap says nothing about the noise floor.
 	if power == 0 || !d.floor.exceeded(power, frameDuration) || power < d.peak/dynamicRange {
@@ -78,15 +88,24 @@ func (d *detector) classify(frame []int16) class {
 		return quiet
 	}
 	t := &d.track
+	if power < previous/maxPowerDrop {
+		*t = pitchTrack{}
+		return loud
+	}
 	t.period = d.findPeriod(int(t.period*(1-maxPitchStep)), int(t.period*(1+maxPitchStep))+1)
 	if t.period == 0 {
 		// The first frame is left out of the ranges, because even a steady tone fills only a part of it.
-		*t = pitchTrack{frames: 1, period: d.findPeriod(minPeriod, maxPeriod)}
+		*t = pitchTrack{frames: 1, period: d.findPeriod(minPeriod, maxPeriod), sudden: power > suddenRise*previous}
 		return loud
 	}
 	t.frames++
-	t.periods.add(t.period)
-	t.powers.add(power)
+	if d.correlation(int(t.period+0.5)) >= clearCorrelation {
+		t.periods.add(t.period)
+		t.powers.add(power)
+	}
+	if t.frames < minPeriodicFrames && t.sudden {
+		return loud
+	}
 	if t.frames < minVowelFrames || !t.periods.spans(minPitchRange) || !t.powers.spans(minPowerRange) {
 		return periodic
 	}
