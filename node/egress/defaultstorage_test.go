@@ -76,6 +76,26 @@ func TestDefaultStorageChanges(t *testing.T) {
 	}, "lyon", "paris")
 }
 
+// Each node reports the file on its own disk, even if it finishes it after the recording has ended. A file in the
+// request's own bucket is not reported.
+func TestOnStored(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id, uploaded := m.record("lyon", "ann", "1", nil), m.record("lyon", "ann", "2", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		restart := m.fail("lyon")
+		m.speak("ann", speech(6*time.Second))
+		m.await(id)
+		m.await(uploaded)
+		restart()
+		time.Sleep(time.Minute)
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if want := []string{"paris " + id, "lyon " + id}; !slices.Equal(m.stored, want) {
+			m.t.Errorf("reported %v, want %v", m.stored, want)
+		}
+	}, "lyon", "paris")
+}
+
 func TestTagsThatCannotBeSent(t *testing.T) {
 	for tagging, valid := range map[string]bool{"": true, "a=b+c&d=": true, "a=b&r%C3%A9union=1": false, "a=é": false, "a=%": false, "=b": false} {
 		request := trackRequest("standup", "ann")

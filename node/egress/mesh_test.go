@@ -50,6 +50,7 @@ type mesh struct {
 	behind string             // the node to which Raft has not replicated the room yet
 	nodes  map[string]*member // nodes that have not failed
 	all    []*member
+	stored []string // the node and egress ID of each file that OnStored has reported
 }
 
 type dialFunc func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -134,6 +135,13 @@ func (m *mesh) start(name, dir string) *member {
 	if n.service, err = New(d); err != nil {
 		m.t.Fatal(err)
 	}
+	n.service.OnStored(func(_, id string, _ *livekit.FileInfo, _ []string) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.nodes[name] == n {
+			m.stored = append(m.stored, name+" "+id)
+		}
+	})
 	m.mu.Lock()
 	m.nodes[name], m.all = n, append(m.all, n)
 	m.mu.Unlock()

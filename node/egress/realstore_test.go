@@ -151,6 +151,7 @@ func TestRealStoreAccess(t *testing.T) {
 			return len(files) == 2 && files["talk.ogg"] > 0 && files[id+".json"] > 0 && (len(left) == 0 || bucket == "kept")
 		})
 	}
+	readAndRemove(t, s, m.upload, "locked")
 	m.upload.ForcePathStyle = false
 	_, port, _ := net.SplitHostPort(s.proxy.Listener.Addr().String())
 	m.upload.Endpoint = "http://s3.test:" + port
@@ -174,5 +175,28 @@ func TestRealStoreAccess(t *testing.T) {
 	}
 	if files, left := s.objects("meetings"); files["host.ogg"] != 5 || len(left) > 0 {
 		t.Errorf("by name: %v %v", files, left)
+	}
+}
+
+// readAndRemove checks that no version of a removed file stays in a versioned bucket.
+func readAndRemove(t *testing.T, s *weed, to *livekit.S3Upload, bucket string) {
+	to = proto.CloneOf(to)
+	to.Bucket = bucket
+	b, err := storage.OpenS3(storage.Bucket{To: to, OnWait: func(error) {}, Dial: new(net.Dialer).DialContext})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	for _, text := range []string{"first", "second"} {
+		if _, err := b.Write(t.Context(), "a/notes.md", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	part := make([]byte, 3)
+	if err := errors.Join(b.ReadAt(t.Context(), "a/notes.md", part, 2), b.Remove(t.Context(), "a/notes.md")); err != nil || string(part) != "con" {
+		t.Errorf("read %q: %v", part, err)
+	}
+	for o := range s.admin.ListObjectsIter(t.Context(), bucket, minio.ListObjectsOptions{Prefix: "a/notes", WithVersions: true, Recursive: true}) {
+		t.Errorf("version %q of %q is left: %v", o.VersionID, o.Key, o.Err)
 	}
 }
