@@ -1,0 +1,192 @@
+// @ts-check
+// The client of the meeting service's HTTP API, with failover between nodes.
+
+/**
+ * @typedef {object} Session
+ * @property {{name: string} | null} provider
+ * @property {{name: string, email: string} | null} user
+ * @property {boolean} may_create
+ * @property {boolean} subtitles whether a speech server is configured
+ * @property {boolean} minutes whether a language model is configured
+ */
+
+/**
+ * @typedef {object} Meeting
+ * @property {string} id
+ * @property {string} title may be empty
+ * @property {"link" | "signed_in" | "waiting_room"} access
+ * @property {string} path of the invitation link
+ * @property {string} [host_path] of the host link, only in the response that issues it
+ * @property {string} created
+ * @property {string} expires
+ * @property {{number: string, pin: string} | null} dial_in
+ * @property {"host" | "cohost" | "user" | "guest"} role
+ */
+
+/** @typedef {{body?: object, timeout?: number, keepalive?: boolean}} RequestOptions */
+
+/** In ms until the response headers. Starting a recording can take several seconds. */
+const REQUEST_TIMEOUT = 15_000;
+/** In ms. Polls give up sooner, so they find a working node before the user needs one. */
+export const POLL_TIMEOUT = 4000;
+/** In ms. */
+export const POLL_INTERVAL = 2000;
+/** Five attempts, 600 ms apart, outlast a Raft election. */
+const ATTEMPT_LIMIT = 5, RETRY_INTERVAL = 600;
+
+export class ApiError extends Error {
+  /**
+   * @param {string} code the server's error code, or "unreachable"
+   * @param {string} [message] in English, shown only for a code without a translation
+   */
+  constructor(code, message = code) {
+    super(message);
+    this.code = code;
+    /** The key of the translation. */
+    this.kind = `error_${code}`;
+  }
+}
+
+/**
+ * @param {unknown} err
+ * @returns {string} the API's error code, or "" for other errors
+ */
+export const codeOf = (err) => (err instanceof ApiError ? err.code : "");
+
+/** @param {unknown} err */
+export const isTransient = (err) => ["unreachable", "unavailable", "rate_limited"].includes(codeOf(err));
+
+/**
+ * Resolves after a delay, or as soon as the signal aborts.
+ * @param {number} ms
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<void>}
+ */
+export function sleep(ms, signal) {
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", wake);
+  });
+}
+
+/**
+ * Makes one request.
+ * @param {string} method
+ * @param {string} url
+ * @param {RequestOptions} options
+ * @param {string} [pass]
+ * @returns {Promise<Response>} a successful response; anything else throws an ApiError
+ */
+async function send(method, url, { body, timeout = REQUEST_TIMEOUT, keepalive }, pass) {
+  const headers = new Headers();
+  if (body) headers.set("Content-Type", "application/json");
+  if (pass) headers.set("Authorization", `Bearer ${pass}`);
+  const attempt = new AbortController();
+  const timer = setTimeout(() => attempt.abort(), timeout);
+  try {
+    const response = await fetch(url, { method, headers, body: body && JSON.stringify(body), keepalive, signal: attempt.signal }).catch(unreachable);
+    if (response.ok) return response;
+    // A reverse proxy in front of a failed node does not respond with JSON.
+    const { code = "unavailable", message } = await response.json().catch(() => ({}));
+    throw new ApiError(code, message);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** @returns {never} */
+function unreachable() { throw new ApiError("unreachable"); }
+
+/** @param {Response} response */
+const decode = (response) => (response.status === 204 ? null : response.json().catch(unreachable));
+
+/**
+ * Sends a request to the page's own origin, which is the only one that receives the cookies.
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
+ * @returns {Promise<any>} the decoded response
+ */
+export const request = async (method, path, body) => decode(await send(method, path, { body }));
+
+/**
+ * Orders the nodes for failover. Regions take turns, because all nodes of one can fail together.
+ * @param {{region: string, url: string}[]} nodes
+ * @returns {string[]} origins, starting with the page's own
+ */
+export function failoverOrder(nodes) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  const ranked = nodes.map(({ region, url }) => {
+    const rank = counts.get(region) ?? 0;
+    counts.set(region, rank + 1);
+    return { rank, origin: new URL(url).origin };
+  });
+  return [...new Set([location.origin, ...ranked.sort((a, b) => a.rank - b.rank).map((node) => node.origin)])];
+}
+
+/** The routes of one meeting. Once the server has issued a pass, any node can serve them. */
+export class MeetingClient {
+  #pass = "";
+  #origins;
+
+  /**
+   * @param {string} id
+   * @param {string[]} origins from failoverOrder
+   */
+  constructor(id, origins) {
+    this.id = id;
+    this.#origins = origins;
+  }
+
+  /** Whether requests currently go to another origin than the page's. */
+  get failedOver() { return this.#origins[0] !== location.origin; }
+
+  /**
+   * @param {string} method
+   * @param {string} route relative to the meeting's URL, such as "/state"
+   * @param {RequestOptions} [options]
+   * @returns {Promise<any>} the decoded response
+   */
+  async request(method, route, options) {
+    const result = await decode(await this.fetch(method, `/m/api/meetings/${this.id}${route}`, options));
+    this.#pass = result?.pass ?? this.#pass;
+    return result;
+  }
+
+  /**
+   * @param {string} route
+   * @param {object} [body]
+   */
+  post(route, body = {}) { return this.request("POST", route, { body }); }
+
+  /**
+   * Sends a request, and retries it on other nodes while they are unreachable or unavailable.
+   * @param {string} method
+   * @param {string} path
+   * @param {RequestOptions} [options]
+   * @returns {Promise<Response>}
+   */
+  async fetch(method, path, options = {}) {
+    for (let attempt = 1; ; attempt++) {
+      const origin = this.#pass ? this.#origins[0] : location.origin;
+      try {
+        return await send(method, origin + path, options, this.#pass);
+      } catch (err) {
+        if (this.#pass && ["bad_pass", "ended"].includes(codeOf(err))) {
+          this.#pass = ""; // the cookies outlive it
+          continue;
+        }
+        if (!["unreachable", "unavailable"].includes(codeOf(err))) throw err;
+        if (this.#pass) this.#origins = [...this.#origins.filter((other) => other !== origin), origin];
+        if (attempt >= ATTEMPT_LIMIT) throw err;
+        if (attempt > 1) await sleep(RETRY_INTERVAL);
+      }
+    }
+  }
+}

@@ -1,0 +1,31 @@
+// @ts-check
+// Formats values in the page's language.
+import { language, t } from "/assets/i18n.js";
+
+/** Returns the browser's regional variant of the language, which decides the order of day and month. */
+const locale = () => navigator.languages.find((tag) => /^\w\w-\w\w$/.test(tag) && tag.startsWith(language)) ?? language;
+
+/** @param {string} time RFC 3339 */
+export const formatDate = (time) => new Date(time).toLocaleDateString(locale(), { dateStyle: "long" });
+
+/** @param {string} time RFC 3339 */
+export const formatDateTime = (time) => new Date(time).toLocaleString(locale(), { dateStyle: "long", timeStyle: "short" });
+
+/**
+ * @param {number} seconds
+ * @returns {string} m:ss or h:mm:ss
+ */
+export function formatDuration(seconds) {
+  const total = Math.max(0, Math.floor(seconds));
+  const parts = [Math.floor(total / 3600), Math.floor(total / 60) % 60, total % 60].slice(total < 3600 ? 1 : 0);
+  return parts.map((part, i) => String(part).padStart(i === 0 ? 1 : 2, "0")).join(":");
+}
+
+/** @param {number} bytes */
+export function formatSize(bytes) {
+  const [unit, scale] = bytes >= 1e9 ? ["gigabyte", 1e9] : bytes >= 1e6 ? ["megabyte", 1e6] : ["kilobyte", 1e3];
+  return (bytes / scale).toLocaleString(locale(), { style: "unit", unit, maximumSignificantDigits: 2 });
+}
+
+/** @param {import("./api.js").Meeting} meeting */
+export const titleOf = (meeting) => meeting.title || t("untitled", { date: formatDate(meeting.created) });

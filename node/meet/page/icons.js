@@ -1,0 +1,31 @@
+// @ts-check
+// The icons that the service adds to the sprite of the call page.
+
+/** Path data on a 24 by 24 grid. */
+const paths = {
+  add: "M12 5v14M5 12h14",
+  back: "M19 12H5m6-6-6 6 6 6",
+  clock: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 7v5l3 2",
+  copy: "M9 9h11v11H9ZM5 15H4V4h11v1",
+  dial: "M8 3h8a1 1 0 0 1 1 1v16a1 1 0 0 1-1 1H8a1 1 0 0 1-1-1V4a1 1 0 0 1 1-1M11 18h2",
+  document: "M6 3h8l4 4v14H6ZM9 12h6M9 16h6",
+  done: "m5 13 4 4L19 7",
+  download: "M12 4v11m-4-4 4 4 4-4M5 20h14",
+  info: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 11v5M12 8v.01",
+  padlock: "M5 11h14v9H5ZM8 11V8a4 4 0 0 1 8 0v3",
+  play: "M8 5v14l11-7Z",
+  recorder: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M9 12a3 3 0 1 0 6 0 3 3 0 1 0-6 0",
+  shield: "M12 3 5 6v6c0 4 3 7 7 9 4-2 7-5 7-9V6ZM9 12l2 2 4-4",
+  trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
+};
+
+export function installIcons() {
+  const namespace = "http://www.w3.org/2000/svg";
+  for (const [name, data] of Object.entries(paths)) {
+    const symbol = document.createElementNS(namespace, "symbol");
+    symbol.id = `i-${name}`;
+    symbol.setAttribute("viewBox", "0 0 24 24");
+    symbol.appendChild(document.createElementNS(namespace, "path")).setAttribute("d", data);
+    document.querySelector(".sprite")?.append(symbol);
+  }
+}

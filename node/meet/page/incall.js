@@ -1,0 +1,146 @@
+// @ts-check
+// What the service adds to a running call: the invitation, and the controls of hosts and co-hosts.
+import { byId } from "/assets/dom.js";
+import { t } from "/assets/i18n.js";
+import { Source } from "/assets/messages.js";
+import { mayPublish, microphoneOff } from "/assets/roster.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
+import { titleOf } from "./format.js";
+import { HostPanel } from "./hostpanel.js";
+import { openInvitation } from "./invitation.js";
+import { WaitingRoom } from "./waitingroom.js";
+import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
+
+/** @typedef {import("/assets/meeting.js").Meeting} Call */
+
+/**
+ * @typedef {object} State the response of the route /state
+ * @property {import("./api.js").Meeting} meeting
+ * @property {boolean} locked
+ * @property {boolean} screen_share
+ * @property {import("./waitingroom.js").Visitor[]} waiting
+ */
+
+/** @typedef {(route: string, body?: object) => Promise<void>} Command sends a host's command, then refreshes the state */
+
+export class InCall {
+  #client;
+  #call;
+  #panel;
+  #waitingRoom;
+  #moderation;
+  /** @type {State} */
+  #state;
+  /** Counts state requests, so that a late response cannot undo a newer one. */
+  #refreshes = 0;
+  /** @type {string} "host", "cohost" or "" */
+  #role;
+
+  /**
+   * @param {import("./main.js").MeetingContext} context
+   * @param {Call} call
+   */
+  constructor({ client, meeting, session, signal }, call) {
+    this.#client = client;
+    this.#call = call;
+    this.#role = call.session.self.role;
+    this.#state = { meeting, locked: false, screen_share: true, waiting: [] };
+
+    /** @type {Command} */
+    const command = async (route, body) => {
+      await client.post(route, body);
+      await this.#refresh();
+    };
+    const feedback = new Feedback();
+    this.#panel = new HostPanel(session, command);
+    this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"));
+    this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, box("row fill",
+      feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
+      feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
+
+    this.#mount("people-extra", this.#moderation);
+    this.#mount("bar-extra", this.#waitingRoom.alert);
+    this.#mount("tools-extra", this.#panel.toggle);
+    this.#mount("meeting", this.#panel.root);
+    this.#mount("more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
+      byId("more-menu").hidePopover();
+      openInvitation(this.#state.meeting);
+    }));
+    signal.addEventListener("abort", () => call.session.leave(), { signal: call.signal });
+    this.draw();
+    this.#poll();
+  }
+
+  /**
+   * @param {string} slot
+   * @param {HTMLElement} child stays until the call ends
+   */
+  #mount(slot, child) {
+    byId(slot).append(child);
+    this.#call.signal.addEventListener("abort", () => child.remove());
+  }
+
+  async #poll() {
+    const { signal } = this.#call;
+    while (!signal.aborted) {
+      if (this.#role) await this.#refresh();
+      await sleep(POLL_INTERVAL, signal);
+    }
+  }
+
+  async #refresh() {
+    const turn = ++this.#refreshes;
+    // The call itself reports a lost connection, and the next poll tries again.
+    const state = await this.#client.request("GET", "/state", { timeout: POLL_TIMEOUT }).catch(() => null);
+    if (!state || turn !== this.#refreshes || this.#call.signal.aborted) return;
+    this.#state = state;
+    this.#call.title = titleOf(state.meeting);
+    this.draw();
+  }
+
+  /**
+   * @param {string} route
+   * @param {object} body
+   * @param {string} confirmation
+   */
+  async #send(route, body, confirmation) {
+    await this.#client.post(route, body);
+    this.#call.notice(confirmation);
+  }
+
+  draw() {
+    const { self, recording, transcription } = this.#call.session;
+    if (self.role !== this.#role) this.#call.notice(t(self.role ? "youAreCohost" : "youAreNotCohost"));
+    this.#role = self.role;
+    keepingFocus(() => {
+      for (const part of [this.#moderation, this.#panel.toggle, this.#panel.root]) part.hidden = !this.#role;
+      this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);
+      this.#panel.draw(this.#state, recording, transcription);
+    }, () => byId(byId("people").hidden ? "people-toggle" : "people-search"));
+  }
+
+  /**
+   * Lists what the user may do to a participant. The server checks each action again.
+   * @param {import("/assets/participants.js").Person} person
+   */
+  actions(person) {
+    const { identity, name, role } = person;
+    if (!this.#role || identity === this.#call.session.self.identity) return [];
+    /** @type {{label: string, run: () => Promise<void>, danger?: boolean}[]} */
+    const actions = [];
+    /** @type {(label: string, route: string, on?: boolean) => unknown} */
+    const offer = (label, route, on) => actions.push({ label: t(label), run: () => this.#send(route, { identity, on }, t(`${label}Done`, { name })) });
+    if (!microphoneOff(person)) offer("muteOne", "/mute");
+    if (person.hand) offer("lowerOne", "/lower");
+    if (!role && !person.phone) {
+      const allowed = mayPublish(person, Source.SCREEN_SHARE);
+      offer(allowed ? "forbidScreen" : "allowScreen", "/screen", !allowed);
+    }
+    if (role === "host" || role === this.#role) return actions;
+    if (this.#role === "host" && !person.phone) offer(role ? "demote" : "promote", "/cohost", !role);
+    const remove = async () => {
+      if (await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"))) await this.#send("/remove", { identity }, t("removeDone", { name }));
+    };
+    return [...actions, { label: t("remove"), run: remove, danger: true }];
+  }
+}

@@ -1,0 +1,148 @@
+// @ts-check
+// The way into a call: the pre-join form of node/web, and the wait for admission.
+import { prepare } from "/assets/call.js";
+import { byId, element, icon } from "/assets/dom.js";
+import { language, t } from "/assets/i18n.js";
+import { put } from "/assets/tile.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
+import { titleOf } from "./format.js";
+import { InCall } from "./incall.js";
+import { dialIn, invitationURL } from "./invitation.js";
+import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
+import { box, button, heading, hint, link } from "./widgets.js";
+
+/** @import { MeetingContext } from "./main.js" */
+
+/** In characters, as on the server. */
+const NAME_LIMIT = 60;
+
+// A document has one pre-join form, which serves every meeting that the user opens.
+/** @type {ReturnType<typeof prepare>} */
+let lobby;
+/** @type {MeetingContext} the meeting that the form shows */
+let shown;
+/** @type {MeetingContext} the meeting that the user last asked to join */
+let joined;
+/** @type {InCall | undefined} */
+let inCall;
+
+/** @param {MeetingContext} context */
+export function showJoin(context) {
+  const { shell, session, meeting, signal } = context;
+  shown = context;
+  lobby ??= createLobby(context);
+  shell.clear();
+  const host = meeting.role === "host";
+  put(byId("join").querySelector("h1"), titleOf(meeting));
+  byId("name").setAttribute("maxlength", String(NAME_LIMIT));
+  const role = host ? t("joinAsHost") : session.user ? t("joinAsUser") : t("joinAsGuest");
+  const extra = box("stack tight",
+    hint(!host && meeting.access === "waiting_room" ? `${role} ${t("joinWillWait")}` : role),
+    dialIn(meeting),
+    host && box("row",
+      link(t("settings"), { id: "open-settings", icon: "devices" }, `${meeting.path}#settings`),
+      link(t("recordings"), { icon: "recorder" }, `${meeting.path}#recordings`)));
+  byId("join-extra").append(extra);
+  lobby.show();
+  document.title = `${t("join")} – ${titleOf(meeting)} – maille`;
+  signal.addEventListener("abort", () => {
+    extra.remove();
+    lobby.hide();
+  });
+}
+
+/** @param {MeetingContext} context */
+function createLobby({ session }) {
+  return prepare({
+    wish: { name: session.user?.name },
+    fixed: session.user ? ["room", "name"] : ["room"],
+    admit: ({ name }) => admit(joined = shown, name),
+    started(call) {
+      if (joined.signal.aborted) call.session.leave();
+      else inCall = new InCall(joined, call);
+    },
+    changed: () => inCall?.draw(),
+    actions: (person) => inCall?.actions(person) ?? [],
+    raiseHand: (raised) => joined.client.post("/hand", { raised }),
+    startSubtitles: session.subtitles ? () => joined.client.post("/subtitles") : undefined,
+    ended(why) {
+      inCall = undefined;
+      if (!joined.signal.aborted) showCallEnd(joined, why);
+    },
+  });
+}
+
+/** Identifies this tab across reloads, so that a reload replaces its participant and a second tab adds one. */
+function tabID() {
+  const fresh = crypto.getRandomValues(new Uint32Array(2)).join("");
+  try {
+    return (sessionStorage["maille.tab"] ??= fresh);
+  } catch {
+    return fresh; // the browser blocks storage
+  }
+}
+
+/**
+ * @param {MeetingContext} context
+ * @param {string} name
+ * @returns {Promise<import("/assets/call.js").Admission | null>} null if the user gave up or was refused
+ */
+async function admit(context, name) {
+  const { client, meeting, signal } = context;
+  const body = { link: meeting.path.split("/").pop(), name, tab: tabID(), language };
+  try {
+    const answer = await client.post("/join", body);
+    const token = answer.token ?? await wait(context, body, answer.reason);
+    return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting) } : null;
+  } catch (err) {
+    if (signal.aborted) return null;
+    if (!isRefusal(err)) throw err;
+    lobby.hide();
+    showFailure(context, err);
+    return null;
+  }
+}
+
+/**
+ * Shows the waiting screen beside the camera preview, and repeats the join request until it is granted.
+ * @param {MeetingContext} context
+ * @param {object} body of the join request
+ * @param {string} reason why the server makes the user wait
+ * @returns {Promise<string | null>} the access token, or null if the user gave up
+ */
+async function wait({ client, signal }, body, reason) {
+  const waiting = new AbortController();
+  const giveUp = () => waiting.abort();
+  // If this request is lost, the entry in the waiting room expires.
+  const leave = () => client.request("POST", "/leave", { body: {}, keepalive: true }).catch(() => {});
+  signal.addEventListener("abort", giveUp, { signal: waiting.signal });
+  addEventListener("pagehide", leave, { signal: waiting.signal });
+
+  const title = heading("h2", t("waitingTitle"));
+  const status = element("p", { id: "waiting-status", role: "status" });
+  const view = element("div", { id: "waiting", className: "centred" },
+    box("emblem", icon("clock")), title, status, hint(t("waitingPrivate")), button(t("stopWaiting"), { id: "stop-waiting" }, giveUp));
+  title.setAttribute("aria-describedby", status.id);
+  byId("setup").before(view);
+  title.focus();
+  try {
+    while (!signal.aborted) {
+      view.dataset.reason = reason;
+      put(status, t(`waiting_${reason}`));
+      await sleep(POLL_INTERVAL, waiting.signal);
+      if (waiting.signal.aborted) break;
+      const answer = await client.request("POST", "/join", { body, timeout: POLL_TIMEOUT }).catch((err) => {
+        if (!isTransient(err)) throw err;
+        return { reason: "offline" };
+      });
+      if (answer.token) return waiting.signal.aborted ? null : answer.token;
+      reason = answer.reason;
+    }
+    leave();
+    return null;
+  } finally {
+    waiting.abort();
+    view.remove();
+    byId("name").focus();
+  }
+}

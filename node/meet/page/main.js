@@ -1,0 +1,93 @@
+// @ts-check
+// Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
+// script, because the node that served them may have failed since.
+import { extend, t } from "/assets/i18n.js";
+import { list } from "/assets/regions.js";
+import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
+import { showHome } from "./home.js";
+import { installIcons } from "./icons.js";
+import { showJoin } from "./join.js";
+import { showFailure } from "./outcome.js";
+import { showRecordings } from "./recordings.js";
+import { showSettings } from "./settings.js";
+import { HOME, Shell } from "./shell.js";
+import { strings } from "./strings.js";
+
+/**
+ * @typedef {object} Context what a screen works with
+ * @property {Shell} shell
+ * @property {import("./api.js").Session} session
+ * @property {AbortSignal} signal aborts when the user goes to another screen
+ * @property {(url: string) => Promise<void>} navigate
+ */
+
+/** @typedef {Context & {client: MeetingClient, meeting: import("./api.js").Meeting}} MeetingContext */
+
+extend(strings);
+installIcons();
+
+/** The screens that only a meeting's host can open, by URL fragment. */
+const hostScreens = new Map([["#settings", showSettings], ["#recordings", showRecordings]]);
+const shell = new Shell();
+const origins = list().then(failoverOrder);
+/** @type {import("./api.js").Session | undefined} */
+let session;
+/** @type {MeetingClient | undefined} */
+let client;
+let visit = new AbortController();
+let shownRoute = "";
+
+/** Other fragments, such as the target of the call's skip link, do not change the screen. */
+const currentRoute = () => location.pathname + (hostScreens.has(location.hash) ? location.hash : "");
+const hostKey = () => new URLSearchParams(location.hash.slice(1)).get("host") ?? undefined;
+
+/** @param {string} url */
+function navigate(url) {
+  if (new URL(url, location.href).href !== location.href) history.pushState(null, "", url);
+  return render();
+}
+
+async function render() {
+  visit.abort();
+  visit = new AbortController();
+  shownRoute = currentRoute();
+  const context = { shell, signal: visit.signal, navigate };
+  try {
+    session ??= /** @type {import("./api.js").Session} */ (await request("GET", "/m/api/session"));
+    shell.drawAccount(session);
+    await (location.pathname === HOME ? showHome : showMeeting)({ ...context, session });
+  } catch (err) {
+    if (!context.signal.aborted) showFailure({ ...context, session }, err);
+  }
+}
+
+/** @param {Context} context */
+async function showMeeting(context) {
+  const [id, link] = location.pathname.slice(HOME.length).split("/");
+  const host = hostKey();
+  if (client?.id !== id || host) client = new MeetingClient(id, await origins);
+  const meeting = await client.post("/open", { link, host });
+  if (context.signal.aborted) return;
+  // A host who shares the address bar must not share the host key. It is now in a cookie.
+  if (host) history.replaceState(null, "", meeting.path);
+  const hostScreen = hostScreens.get(location.hash);
+  if (hostScreen && meeting.role !== "host") throw new ApiError("host_only");
+  await (hostScreen ?? showJoin)({ ...context, client, meeting });
+}
+
+addEventListener("popstate", () => {
+  if (currentRoute() !== shownRoute || hostKey()) render();
+});
+
+addEventListener("click", (event) => {
+  const anchor = event.target instanceof Element ? event.target.closest("a") : null;
+  const href = anchor?.getAttribute("href");
+  if (!href?.startsWith(HOME) || anchor?.download || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  navigate(href);
+});
+
+const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
+history.replaceState(null, "", location.pathname + location.hash);
+await render();
+if (signInError in strings.en) shell.feedback.error(t(signInError));

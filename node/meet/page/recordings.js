@@ -1,0 +1,66 @@
+// @ts-check
+// The recordings screen: each call's recording, with its transcript and minutes beside it.
+import { element, icon } from "/assets/dom.js";
+import { t } from "/assets/i18n.js";
+import { put } from "/assets/tile.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
+import { FileCard } from "./filecard.js";
+import { formatDateTime, titleOf } from "./format.js";
+import { meetingHeader } from "./settings.js";
+import { groupByCall } from "./timeline.js";
+import { KeyedList, box, heading, hint } from "./widgets.js";
+
+/** @import { Item } from "./timeline.js" */
+
+/** @param {Item[]} items of one call */
+function callSection(items) {
+  const title = heading("h2", formatDateTime(items[0].started));
+  /** @type {KeyedList<FileCard>[]} */
+  const [videos, texts] = [new KeyedList(box("stack"), title), new KeyedList(box("stack"), title)];
+  return { videos, texts, root: box("stack", title, box("columns", videos.root, texts.root)) };
+}
+
+/**
+ * Shows the screen, and keeps it up to date until the user leaves it.
+ * @param {import("./main.js").MeetingContext} context
+ */
+export async function showRecordings(context) {
+  const { shell, client, meeting, signal } = context;
+  const status = element("p", { className: "hint", role: "status", tabIndex: -1 });
+  /** @type {KeyedList<ReturnType<typeof callSection>>} */
+  const calls = new KeyedList(box("stack loose"), status);
+  const empty = box("card centred", box("emblem", icon("recorder")), heading("h2", t("noRecordings")), hint(t("noRecordingsHint")));
+
+  /** @param {Item[]} items */
+  function draw(items) {
+    empty.hidden = items.length > 0;
+    const groups = groupByCall(items);
+    calls.update(groups, (group) => group[0].started, callSection).forEach((section, i) => {
+      /** @type {(list: KeyedList<FileCard>, kinds: string[]) => FileCard[]} */
+      const fill = (list, kinds) => list.update(groups[i].filter((item) => kinds.includes(item.kind)),
+        (item) => `${item.id} ${item.state} ${item.formats?.length}`, (item) => new FileCard(context, item, { expanded: i === 0, refresh }));
+      const transcripts = fill(section.texts, ["transcript", "minutes"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
+      for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
+    });
+  }
+
+  async function refresh() {
+    /** @type {{items: Item[], retention_days: number}} */
+    const { items, retention_days: n } = await client.request("GET", "/files", { timeout: POLL_TIMEOUT });
+    draw(items);
+    put(status, items.some((item) => item.state === "processing") ? t("filesProcessing") : t(n === 1 ? "retentionOneDay" : "retention", { n }));
+  }
+
+  await refresh();
+  if (signal.aborted) return;
+  shell.show("recordings", `${t("recordings")} – ${titleOf(meeting)}`, meetingHeader(context), status, empty, calls.root);
+  for (;;) {
+    await sleep(POLL_INTERVAL, signal);
+    if (signal.aborted) return;
+    if (document.hidden) continue;
+    await refresh().catch((err) => {
+      if (!isTransient(err)) throw err;
+      put(status, t("error_unreachable"));
+    });
+  }
+}

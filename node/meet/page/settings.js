@@ -1,0 +1,86 @@
+// @ts-check
+// The settings screen of a meeting.
+import { element } from "/assets/dom.js";
+import { t } from "/assets/i18n.js";
+import { formatDate, titleOf } from "./format.js";
+import { invitation, linkField } from "./invitation.js";
+import { HOME } from "./shell.js";
+import { box, button, choice, confirmed, field, heading, hint, link } from "./widgets.js";
+
+/** @import { Meeting, Session } from "./api.js" */
+/** @import { MeetingContext } from "./main.js" */
+
+/** In characters, as on the server. */
+const TITLE_LIMIT = 100;
+
+/**
+ * Returns the form fields "title" and "access".
+ * @param {Session} session
+ * @param {Pick<Meeting, "title" | "access">} meeting
+ */
+export function meetingFields(session, { title, access }) {
+  const modes = session.provider ? ["waiting_room", "signed_in", "link"] : ["waiting_room", "link"];
+  const choices = modes.map((value) =>
+    choice(element("input", { type: "radio", name: "access", value, checked: value === access }), t(`access_${value}`), t(`access_${value}_hint`)));
+  return [
+    field(t("meetingTitle"), element("input", { id: "meeting-title", name: "title", value: title, maxLength: TITLE_LIMIT, autocomplete: "off" })),
+    element("fieldset", {}, element("legend", {}, t("whoCanJoin")), box("choices", ...choices)),
+  ];
+}
+
+/**
+ * Returns the title and tabs above the settings and the recordings.
+ * @param {MeetingContext} context
+ */
+export function meetingHeader({ meeting, session }) {
+  const tabs = ["settings", "recordings"].map((name) =>
+    element("a", { id: `open-${name}`, href: `${meeting.path}#${name}`, ariaCurrent: location.hash === `#${name}` ? "page" : null }, t(name)));
+  return box("stack tight",
+    session.may_create && box("row", link(t("myMeetings"), { className: "plain back", icon: "back" }, HOME)),
+    box("row spread", heading("h1", titleOf(meeting)), link(t("joinMeeting"), { id: "enter", className: "primary", icon: "cam" }, meeting.path)),
+    element("nav", { className: "tabs", ariaLabel: t("title") }, ...tabs));
+}
+
+/** @param {MeetingContext} context */
+export function showSettings(context) {
+  const { shell, session, client, meeting, signal, navigate } = context;
+  const { feedback } = shell;
+
+  /**
+   * @param {Meeting} changed
+   * @param {string} confirmation
+   */
+  function redraw(changed, confirmation) {
+    if (signal.aborted) return;
+    history.replaceState(null, "", `${changed.path}#settings`);
+    showSettings({ ...context, meeting: { ...meeting, ...changed } });
+    feedback.confirm(confirmation);
+  }
+
+  /** @param {object} body */
+  async function save(body) {
+    redraw(await client.request("PATCH", "", { body }), t("saved"));
+    document.getElementById("save")?.focus();
+  }
+
+  async function revoke() {
+    if (await confirmed(t("revokeQuestion"), t("revokeConsequence"), t("revoke"))) redraw(await client.post("/revoke"), t("revoked"));
+  }
+
+  async function remove() {
+    if (!(await confirmed(t("deleteMeetingQuestion"), t("deleteMeetingConsequence"), t("deleteMeeting")))) return;
+    await client.request("DELETE", "");
+    await navigate(HOME);
+    feedback.confirm(t("meetingDeleted"));
+  }
+
+  shell.show("settings", `${t("settings")} – ${titleOf(meeting)}`, meetingHeader(context), box("columns",
+    meeting.host_path && box("card stack wide", element("p", { className: "alert calm" }, t("hostLinkHint")),
+      linkField("host-link", t("hostLink"), location.origin + meeting.host_path, feedback)),
+    box("card stack", heading("h2", t("invite")), invitation(meeting, feedback), hint(t("meetingExpires", { date: formatDate(meeting.expires) }))),
+    box("card stack", heading("h2", t("titleAndAccess")),
+      feedback.form(save, ...meetingFields(session, meeting), box("row", button(t("save"), { id: "save", className: "tonal" })))),
+    box("card stack wide", heading("h2", t("revokeOrDelete")),
+      box("row spread", hint(t("revokeHint")), feedback.button(t("revoke"), { id: "revoke", className: "caution" }, revoke)),
+      box("row spread", hint(t("deleteMeetingHint")), feedback.button(t("deleteMeeting"), { id: "delete", className: "caution" }, remove)))));
+}

@@ -1,0 +1,78 @@
+// @ts-check
+// The frame around the screens: the header with the account, and the place of the current screen.
+import { element, icon } from "/assets/dom.js";
+import { language, t } from "/assets/i18n.js";
+import { memory } from "/assets/names.js";
+import { request } from "./api.js";
+import { Feedback, box, button, link } from "./widgets.js";
+
+export const HOME = "/m/";
+
+/**
+ * Returns a link that signs in and returns to the current page.
+ * @param {string} label
+ * @param {import("./widgets.js").Appearance} appearance
+ */
+export const signInLink = (label, appearance) => link(label, appearance, `/auth/signin?${new URLSearchParams({ next: location.pathname })}`);
+
+/** @param {{name: string}} provider */
+export function providerLink({ name }) {
+  return signInLink(name ? t("signInWith", { name }) : t("signIn"), { id: "sign-in-provider", className: "primary large" });
+}
+
+function languageButton() {
+  const [tag, name] = language === "fr" ? ["en", "English"] : ["fr", "Français"];
+  const control = button(name, { id: "language", className: "plain" }, () => {
+    memory.set("language", tag);
+    location.reload();
+  });
+  control.lang = tag;
+  return control;
+}
+
+export class Shell {
+  feedback = new Feedback();
+  #account = box("row end");
+  /** @type {HTMLElement | undefined} */
+  #screen;
+
+  constructor() {
+    this.feedback.root.id = "error";
+    const logo = element("a", { href: HOME, className: "logo", ariaLabel: `maille – ${t("home")}` }, icon("knot"), "maille");
+    document.body.prepend(element("header", { id: "site" }, box("masthead", logo, this.#account), this.feedback.root));
+  }
+
+  /** @param {import("./api.js").Session} session */
+  drawAccount({ provider, user }) {
+    this.#account.replaceChildren(languageButton());
+    if (user) {
+      const signOut = async () => location.assign((await request("POST", "/auth/signout")).redirect);
+      this.#account.prepend(element("span", { id: "account", title: user.email }, user.name));
+      this.#account.append(this.feedback.button(t("signOut"), { id: "sign-out" }, signOut));
+    } else if (provider) {
+      this.#account.append(signInLink(t("signIn"), { id: "sign-in" }));
+    }
+  }
+
+  /**
+   * Replaces the screen, and focuses its heading so that screen readers announce it.
+   * @param {string} id
+   * @param {string} title of the document
+   * @param {Node[]} content
+   */
+  show(id, title, ...content) {
+    this.clear();
+    this.#screen = element("main", { id, className: "page" }, ...content);
+    document.body.append(this.#screen);
+    document.title = `${title} – maille`;
+    this.#screen.querySelector("h1")?.focus({ preventScroll: true });
+    return this.#screen;
+  }
+
+  clear() {
+    for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+    this.#screen?.remove();
+    this.feedback.error("");
+    scrollTo(0, 0);
+  }
+}

@@ -1,0 +1,56 @@
+// @ts-check
+// Relates a meeting's recordings, transcripts and minutes by time.
+
+/**
+ * @typedef {object} Item a recording, a transcript or minutes
+ * @property {string} id
+ * @property {"recording" | "transcript" | "minutes"} kind
+ * @property {"recording" | "processing" | "ready" | "unavailable" | "other_region" | "failed"} state
+ * @property {string} started RFC 3339
+ * @property {number} [duration_s]
+ * @property {string} [expires]
+ * @property {boolean} [deletable]
+ * @property {{format: string, size: number, url: string}[]} [formats]
+ */
+
+/** @typedef {{start: number, end: number, name: string, speaker?: string, text: string, missing?: boolean}} Segment times in seconds */
+/** @typedef {{started: string, language?: string, segments: Segment[] | null}} Transcript */
+
+/** In ms. A host starts a recording and a transcript one after the other, and a failover splits a recording in two. */
+const GAP_LIMIT = 60_000;
+
+/**
+ * Groups the items that come from the same call.
+ * @param {Item[]} items
+ * @returns {Item[][]} the newest group first, each in chronological order
+ */
+export function groupByCall(items) {
+  /** @type {Item[][]} */
+  const groups = [];
+  let end = -Infinity;
+  for (const item of [...items].sort((a, b) => Date.parse(a.started) - Date.parse(b.started) || a.kind.localeCompare(b.kind))) {
+    const start = Date.parse(item.started);
+    if (start > end + GAP_LIMIT) groups.push([]);
+    groups[groups.length - 1].push(item);
+    end = Math.max(end, start + (item.duration_s ?? 0) * 1000);
+  }
+  return groups.reverse();
+}
+
+/** @param {Segment} segment */
+export const speakerOf = ({ name, speaker }) => (speaker ? `${name} (${speaker})` : name);
+
+/**
+ * Converts a transcript to the subtitles of a recording.
+ * @param {Transcript} transcript
+ * @param {Item} recording
+ * @returns {{start: number, end: number, text: string}[]} seconds into the recording, and escaped WebVTT cue text
+ */
+export function cues(transcript, recording) {
+  const offset = (Date.parse(transcript.started) - Date.parse(recording.started)) / 1000;
+  return (transcript.segments ?? []).filter((segment) => !segment.missing && segment.end + offset > 0).map((segment) => ({
+    start: Math.max(0, segment.start + offset),
+    end: segment.end + offset,
+    text: `${speakerOf(segment)}: ${segment.text}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;"),
+  }));
+}

@@ -1,0 +1,63 @@
+// @ts-check
+// The hosts' view of the waiting room.
+import { element } from "/assets/dom.js";
+import { t } from "/assets/i18n.js";
+import { put } from "/assets/tile.js";
+import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.js";
+
+/** @typedef {{id: string, name: string, role: "guest" | "user" | "phone"}} Visitor */
+
+export class WaitingRoom {
+  #command;
+  #feedback;
+  #open;
+  #bulk;
+  /** @type {Visitor[]} */
+  #visitors = [];
+  #title = heading("h3", "");
+  #announcement = element("span", { className: "quiet", role: "status" });
+  #list = new KeyedList(element("ul", { id: "waiting-list", role: "list" }), this.#title);
+
+  /**
+   * @param {import("./incall.js").Command} command
+   * @param {import("./widgets.js").Feedback} feedback
+   * @param {() => void} reveal opens the panel that contains root
+   */
+  constructor(command, feedback, reveal) {
+    this.#command = command;
+    this.#feedback = feedback;
+    this.#open = button("", { id: "waiting-open", className: "small", icon: "clock" }, () => {
+      reveal();
+      this.#title.focus();
+    });
+    // "All" means those on screen, not somebody who has arrived since the last poll.
+    const all = () => ({ ids: this.#visitors.map(({ id }) => id) });
+    this.#bulk = box("row fill",
+      feedback.button(t("admitAll"), { id: "admit-all", className: "small" }, () => command("/admit", all())),
+      feedback.button(t("refuseAll"), { id: "refuse-all", className: "small" }, () => command("/refuse", all())));
+    this.root = box("waiting-room stack tight", this.#title, this.#bulk, this.#list.root);
+    /** Draws attention to the waiting room while the panel is closed. */
+    this.alert = box("waiting-alert", this.#open, this.#announcement);
+  }
+
+  /** @param {Visitor[]} visitors */
+  draw(visitors) {
+    const n = visitors.length;
+    this.#visitors = visitors;
+    this.root.hidden = this.#open.hidden = n === 0;
+    put(this.#title, t("waitingRoomCount", { n }));
+    put(this.#open.lastElementChild, t("waitingCount", { n }));
+    put(this.#announcement, n > 1 ? t("severalWaiting", { n }) : n ? t("oneWaiting", { name: visitors[0].name }) : "");
+    keepingFocus(() => { this.#bulk.hidden = n < 2; }, () => this.#title);
+    this.#list.update(visitors, ({ id, name }) => `${id} ${name}`, (visitor) => ({ root: this.#row(visitor) }));
+  }
+
+  /** @param {Visitor} visitor */
+  #row({ id, name, role }) {
+    /** @type {(verb: string, style: string) => HTMLElement} */
+    const decision = (verb, style) => this.#feedback.button(t(verb),
+      { className: `${verb} ${style} small`, ariaLabel: t("actionOn", { action: t(verb), name }) }, () => this.#command(`/${verb}`, { ids: [id] }));
+    return element("li", { className: "row spread" },
+      box("lines", element("strong", {}, name), hint(t(`visitor_${role}`))), box("row", decision("admit", "primary"), decision("refuse", "plain")));
+  }
+}
