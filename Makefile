@@ -176,8 +176,9 @@ lint: ## check formatting, and run go vet and staticcheck
 	go vet ./...
 	$(TOOL) staticcheck ./...
 
-lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt
+lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt, and tsc on the page scripts
 	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
+	bench/e2e/node_modules/.bin/tsc --project bench/e2e
 
 lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
 	@.ci/python/lint

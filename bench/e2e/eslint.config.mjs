@@ -29,6 +29,15 @@ const exempt = {
   ],
 };
 
+/** tsc checks only the scripts that ask for it, because they import older ones without types. */
+const typeChecked = {
+  create: (context) => ({
+    Program(node) {
+      if (!context.sourceCode.text.startsWith("// @ts-check\n")) context.report({ node, message: "Start the file with // @ts-check." });
+    },
+  }),
+};
+
 export default [
   {
     ignores: [
@@ -48,5 +57,11 @@ export default [
     files: ["**/*.{js,mjs}"],
     ignores: ["**/page/**"],
     languageOptions: { globals: globals.nodeBuiltin },
+  },
+  {
+    files: ["node/{meet,web}/page/*.js"],
+    ignores: ["node/web/page/watchdog.js"],
+    plugins: { maille: { rules: { "type-checked": typeChecked } } },
+    rules: { "maille/type-checked": "error" },
   },
 ];
