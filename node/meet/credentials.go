@@ -1,0 +1,199 @@
+package meet
+
+import (
+	"cmp"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"regexp"
+	"strings"
+	"time"
+
+	"maille/node/meet/directory"
+	"maille/node/meet/policy"
+	meetpb "maille/proto/meet"
+)
+
+const (
+	// browserCookie is a random value by which the service recognizes a guest after a reload.
+	browserCookie = "maille-browser"
+	// hostCookie holds the key of a host link. Its path is that of the meeting's routes.
+	hostCookie = "maille-host"
+	// cookieLife lets a host fetch last month's recording without finding the link again.
+	cookieLife = 30 * 24 * time.Hour
+	// passLife is a working day. The page then gets a new pass with its cookies.
+	passLife = 12 * time.Hour
+	// passLimit is several times the length of a pass with the longest name, in bytes.
+	passLimit = 4 << 10
+	// pseudonymSize holds 80 bits, so nobody can search for a cookie that collides with a co-host's.
+	pseudonymSize = 16
+	// sourceBitsIPv6 is the prefix that providers commonly delegate to one customer (RFC 6177).
+	sourceBitsIPv6 = 56
+)
+
+// pass stands in for the link and the cookies, which a browser does not send to another node's origin. It is signed with
+// the meeting's secret, so revoking the link revokes it. It holds no right that a host can take away.
+type pass struct {
+	Attendee policy.Attendee `json:"attendee"`
+	Name     string          `json:"name,omitempty"`
+	Verified bool            `json:"verified,omitempty"` // Name is from the identity provider
+	Language string          `json:"language,omitempty"`
+	Tab      string          `json:"tab,omitempty"`
+	ExpiresS int64           `json:"expires"`
+	// WaitingMs and AdmittedMs are when the holder started to wait and was admitted in Round, or 0.
+	Round      uint32 `json:"round,omitempty"`
+	WaitingMs  int64  `json:"waiting,omitempty"`
+	AdmittedMs int64  `json:"admitted,omitempty"`
+}
+
+func (p pass) sign(m *meetpb.Meeting) string {
+	b, _ := json.Marshal(p) // cannot fail for this type
+	payload := base64.RawURLEncoding.EncodeToString(b)
+	return payload + "." + directory.Derive(m, "pass", payload)
+}
+
+func verifyPass(m *meetpb.Meeting, text string, now time.Time) (p pass, err error) {
+	payload, signature, _ := strings.Cut(text, ".")
+	if len(text) > passLimit || !directory.Matches(signature, directory.Derive(m, "pass", payload)) {
+		return pass{}, errNotFound
+	}
+	b, err := base64.RawURLEncoding.DecodeString(payload)
+	if err != nil || json.Unmarshal(b, &p) != nil || now.Unix() >= p.ExpiresS {
+		return pass{}, errPassExpired
+	}
+	return p, nil
+}
+
+// identity returns the holder's identity in the room. Each tab has its own, so that a user can join from two devices.
+func (p pass) identity(m *meetpb.Meeting) string {
+	return string(p.Attendee) + "-" + directory.Derive(m, "tab", fmt.Sprint(p.Attendee, " ", m.Round, " ", p.Tab))[:pseudonymSize/2]
+}
+
+// newAttendee derives a pseudonym that differs between meetings.
+func newAttendee(m *meetpb.Meeting, kind policy.Role, subject string) policy.Attendee {
+	return policy.Attendee(string(kind) + "-" + directory.Derive(m, "attendee", subject)[:pseudonymSize])
+}
+
+var attendeePattern = regexp.MustCompile(fmt.Sprintf(`^(host|user|guest|phone)-[a-z2-7]{%d}`, pseudonymSize))
+
+// parseAttendee returns the attendee with which a browser's identity starts, or "".
+func parseAttendee(identity string) policy.Attendee {
+	return policy.Attendee(attendeePattern.FindString(identity))
+}
+
+func bearer(r *http.Request) (string, bool) {
+	return strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+}
+
+// identify returns the caller's pass, or a new one for a host or a caller who knows the link.
+func (s *Service) identify(c *call) (pass, error) {
+	m := c.meeting
+	if text, ok := bearer(c.r); ok {
+		return verifyPass(m, text, s.now())
+	}
+	var keys struct{ Link, Host string }
+	_ = c.decode(&keys) // reporting a malformed body here would reveal that the meeting exists
+	hasHostKey := directory.Matches(cmp.Or(keys.Host, cookie(c.r, hostCookie)), directory.HostKey(m))
+	isHost := hasHostKey || m.Owner != "" && m.Owner == s.owner(c)
+	switch {
+	case !isHost && !directory.Matches(keys.Link, directory.LinkKey(m)):
+		return pass{}, errNotFound
+	case keys.Host != "" && !hasHostKey:
+		return pass{}, errHostKey
+	case keys.Host != "":
+		s.rememberHost(c, m)
+	}
+
+	p, kind, subject, life := pass{Round: m.Round}, policy.Guest, "", passLife
+	if u := s.user(c.r); u != nil {
+		kind, subject, life = policy.User, "user "+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
+		p.Name = truncate(oneLine(cmp.Or(u.Name, u.Email)), nameLimit)
+		p.Verified = p.Name != ""
+	} else {
+		subject = "browser " + s.browser(c)
+	}
+	if isHost {
+		kind = policy.Host
+	}
+	p.Attendee, p.ExpiresS = newAttendee(m, kind, subject), s.now().Add(life).Unix()
+	return p, nil
+}
+
+// anyoneCreates reports whether browsers own meetings without signing in.
+func (s *Service) anyoneCreates() bool { return s.deps.Config.Dev && s.cfg.OIDC.Issuer == "" }
+
+// owner returns the name under which the caller owns meetings, or "".
+func (s *Service) owner(c *call) string {
+	if u := s.user(c.r); u != nil {
+		return u.ID
+	}
+	if s.anyoneCreates() {
+		return fmt.Sprintf("browser-%.12x", sha256.Sum256([]byte(s.browser(c))))
+	}
+	return ""
+}
+
+// browser returns the value of browserCookie, which it sets if necessary.
+func (s *Service) browser(c *call) string {
+	name := browserCookie
+	if s.secure(c.r) { // the prefix keeps other hosts of the same domain from planting a known value
+		name = "__Host-" + name
+	}
+	if c.browser = cmp.Or(c.browser, cookie(c.r, name)); c.browser == "" {
+		c.browser = rand.Text()
+		s.setCookie(c, name, c.browser, "/")
+	}
+	return c.browser
+}
+
+func (s *Service) rememberHost(c *call, m *meetpb.Meeting) {
+	s.setCookie(c, hostCookie, directory.HostKey(m), meetingsPath+"/"+m.Id)
+}
+
+func cookie(r *http.Request, name string) string {
+	if c, err := r.Cookie(name); err == nil {
+		return c.Value
+	}
+	return ""
+}
+
+func (s *Service) setCookie(c *call, name, value, path string) {
+	http.SetCookie(c.w, &http.Cookie{
+		Name: name, Value: value, Path: path, MaxAge: int(cookieLife.Seconds()),
+		HttpOnly: true, Secure: s.secure(c.r), SameSite: http.SameSiteStrictMode,
+	})
+}
+
+// secure reports whether the browser uses HTTPS. A client that forges the header affects only its own cookies.
+func (s *Service) secure(r *http.Request) bool {
+	return r.TLS != nil || strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https") ||
+		s.publicURL() == "https://"+r.Host || s.deps.Config.SignalURL() == "wss://"+r.Host || s.deps.Config.HTTPS.Domain == r.Host
+}
+
+// origin returns the service's origin as the browser sees it.
+func (s *Service) origin(r *http.Request) string {
+	if s.secure(r) {
+		return "https://" + r.Host
+	}
+	return "http://" + r.Host
+}
+
+// publicURL returns the origin for links that are not requested by a browser.
+func (s *Service) publicURL() string {
+	return strings.TrimSuffix(cmp.Or(s.cfg.URL, "http"+strings.TrimPrefix(s.deps.Config.SignalURL(), "ws")), "/")
+}
+
+// source names what the caller cannot multiply at will: an account, or else an address.
+func (c *call) source() string {
+	if c.pass.Attendee.Kind() == policy.User {
+		return string(c.pass.Attendee)
+	}
+	if addr, _ := netip.ParseAddr(c.address); addr.Is6() {
+		return netip.PrefixFrom(addr, sourceBitsIPv6).Masked().String()
+	}
+	return c.address
+}

@@ -1,0 +1,138 @@
+package meet
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"maille/node/meet/directory"
+	"maille/node/meet/policy"
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+)
+
+// Admissions have their own table, so that a busy day cannot prevent a lock or a removal.
+var (
+	decisionKind  = store.Kind{Name: "meeting controls", Prefix: "meet/control/", MaxEntries: 100_000, MaxBytes: 24 << 20, Life: 24 * time.Hour}
+	admissionKind = store.Kind{Name: "waiting room admissions", Prefix: "meet/admitted/", MaxEntries: 100_000, MaxBytes: 8 << 20, Life: passLife}
+)
+
+// The entries that the meetings of one directory shard, and therefore of one owner, can have in each table.
+const (
+	shardDecisionLimit  = 2000
+	shardAdmissionLimit = 5000
+)
+
+// The subjects of decisions, which are part of their keys. Each decision has its own key, so that hosts on different
+// nodes do not overwrite each other.
+const (
+	aboutLock      = "lock"
+	aboutScreening = "screening"
+	aboutScreens   = "screens"
+	aboutReopening = "reopened"
+	// These are followed by an attendee.
+	aboutRemoval = "removed/"
+	aboutCohost  = "cohost/"
+	aboutScreen  = "screen/"
+	// aboutFinish is followed by the SID of a room that has closed.
+	aboutFinish = "finished/"
+)
+
+// decisions stores what the hosts have decided about running meetings. It needs no quorum.
+type decisions struct {
+	table, admissions *store.Table[*meetpb.Decision]
+	now               func() time.Time
+}
+
+func openDecisions(s *store.Store, now func() time.Time) *decisions {
+	return &decisions{store.NewTable[*meetpb.Decision](s, decisionKind, nil), store.NewTable[*meetpb.Decision](s, admissionKind, nil), now}
+}
+
+// roundKey returns the key of an entry that belongs to a meeting's current round.
+func roundKey[Subject ~string](m *meetpb.Meeting, subject Subject) string {
+	return fmt.Sprintf("%s/%d/%s", m.Id, m.Round, subject)
+}
+
+func (ds *decisions) watch(changed func(id string)) {
+	ds.table.Watch(func(key string) {
+		id, _, _ := strings.Cut(key, "/")
+		changed(id)
+	})
+}
+
+func (ds *decisions) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
+	d, _ := ds.table.Get(roundKey(m, subject))
+	return d
+}
+
+func (ds *decisions) controls(m *meetpb.Meeting) policy.Controls {
+	c := policy.Controls{
+		Meeting: m, Lock: ds.get(m, aboutLock), Screening: ds.get(m, aboutScreening), Screen: ds.get(m, aboutScreens),
+		Reopened: ds.get(m, aboutReopening) != nil,
+	}
+	for _, finish := range ds.table.List(roundKey(m, aboutFinish)) {
+		c.FinishedMs = max(c.FinishedMs, finish.Value.MadeMs)
+	}
+	return c
+}
+
+func (ds *decisions) admission(m *meetpb.Meeting, a policy.Attendee) *meetpb.Decision {
+	d, _ := ds.admissions.Get(roundKey(m, a))
+	return d
+}
+
+func (ds *decisions) standing(m *meetpb.Meeting, a policy.Attendee) policy.Standing {
+	return policy.Standing{
+		Attendee: a, Admission: ds.admission(m, a),
+		Removal: ds.get(m, aboutRemoval+string(a)), Cohost: ds.get(m, aboutCohost+string(a)), Screen: ds.get(m, aboutScreen+string(a)),
+	}
+}
+
+// stamp returns the current time, or else a time after the decisions in c, which another node's clock may have dated.
+func (ds *decisions) stamp(c policy.Controls) int64 {
+	return max(ds.now().UnixMilli(), c.FinishedMs+1, c.Screening.GetMadeMs()+1, c.Screen.GetMadeMs()+1)
+}
+
+func (ds *decisions) put(c policy.Controls, subject string, on bool, present ...string) error {
+	m := c.Meeting
+	if ds.get(m, subject) == nil && len(ds.table.List(directory.ShardOf(m.Id))) >= shardDecisionLimit {
+		return errStorageFull
+	}
+	return ds.table.Put(roundKey(m, subject), &meetpb.Decision{On: on, Present: present, MadeMs: ds.stamp(c)})
+}
+
+func (ds *decisions) admit(c policy.Controls, attendees []policy.Attendee) error {
+	if len(ds.admissions.List(directory.ShardOf(c.Meeting.Id)))+len(attendees) > shardAdmissionLimit {
+		return errStorageFull
+	}
+	for _, a := range attendees {
+		if c.InForce(ds.admission(c.Meeting, a)) {
+			continue
+		}
+		if err := ds.admissions.Put(roundKey(c.Meeting, a), &meetpb.Decision{On: true, MadeMs: ds.stamp(c)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finish makes a meeting's decisions lapse when its room closes, so that the next meeting on the same link starts afresh.
+func (ds *decisions) finish(m *meetpb.Meeting, sid string) error {
+	c := ds.controls(m)
+	for _, row := range append(ds.table.List(roundKey(m, "")), ds.admissions.List(roundKey(m, ""))...) {
+		if row.Value.MadeMs > c.FinishedMs {
+			return ds.put(c, aboutFinish+sid, true)
+		}
+	}
+	return nil
+}
+
+// resume undoes finish for a room that has been occupied since the given time. The leader also closes a room whose
+// participants are all behind a partition.
+func (ds *decisions) resume(m *meetpb.Meeting, occupiedSinceMs int64) {
+	for _, finish := range ds.table.List(roundKey(m, aboutFinish)) {
+		if finish.Value.MadeMs > occupiedSinceMs {
+			ds.table.Delete(finish.ID)
+		}
+	}
+}

@@ -1,0 +1,204 @@
+// Package directory stores the meetings of the meeting service, and derives their links and PINs.
+//
+// A store entry costs each node far more memory than a meeting has bytes, so meetings are packed into a fixed number of
+// shards, by owner. Reads are local and decode one shard. Writes replace one shard, and need a quorum.
+package directory
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+)
+
+// kind holds five meetings for each of 200,000 users. MaxEntries is out of reach, so that it raises no alert.
+var kind = store.Kind{Name: "meetings", Prefix: "meet/shard/", MaxEntries: 2 * shards, MaxBytes: 128 << 20, Life: store.Forever}
+
+// shardLimit is the size in bytes at which a shard takes no more meetings. Room commands queue behind its writes.
+const shardLimit = store.BatchSize
+
+// Other errors are the gRPC status errors of package store.
+var (
+	ErrNotFound = errors.New("no such meeting")
+	ErrQuota    = errors.New("the owner has too many meetings")
+
+	errFull = status.Error(codes.ResourceExhausted, "the cluster's quota for meetings is used up; delete meetings that are no longer needed")
+)
+
+// Directory is safe for concurrent use. It returns copies, and never an expired meeting.
+type Directory struct {
+	store *store.Store
+	table *store.Table[*meetpb.Shard]
+}
+
+// Open declares the table of meetings.
+func Open(s *store.Store) *Directory {
+	return &Directory{s, store.NewTable[*meetpb.Shard](s, kind, nil)}
+}
+
+// Watch calls fn after any node has changed a shard.
+func (d *Directory) Watch(fn func(shard string)) { d.table.Watch(fn) }
+
+// read returns a shard without its expired meetings, and whether there were any.
+func (d *Directory) read(name string) (shard *meetpb.Shard, expired bool) {
+	shard, ok := d.table.Get(name)
+	if !ok {
+		return new(meetpb.Shard), false
+	}
+	now, stored := time.Now().Unix(), len(shard.Meetings)
+	shard.Meetings = slices.DeleteFunc(shard.Meetings, func(m *meetpb.Meeting) bool { return m.ExpiresS <= now })
+	return shard, len(shard.Meetings) < stored
+}
+
+func find(shard *meetpb.Shard, match func(*meetpb.Meeting) bool) *meetpb.Meeting {
+	if i := slices.IndexFunc(shard.Meetings, match); i >= 0 {
+		return shard.Meetings[i]
+	}
+	return nil
+}
+
+// Get returns a meeting, or nil.
+func (d *Directory) Get(id string) *meetpb.Meeting {
+	if !ValidID(id) {
+		return nil
+	}
+	shard, _ := d.read(ShardOf(id))
+	return find(shard, func(m *meetpb.Meeting) bool { return m.Id == id })
+}
+
+// WithPIN returns the meeting that has a PIN, or nil.
+func (d *Directory) WithPIN(pin string) *meetpb.Meeting {
+	if len(pin) != PINLength {
+		return nil
+	}
+	shard, _ := d.read(pin[:shardDigits])
+	return find(shard, func(m *meetpb.Meeting) bool { return PIN(m) == pin })
+}
+
+// OwnedBy returns a user's meetings, newest first.
+func (d *Directory) OwnedBy(owner string) []*meetpb.Meeting {
+	shard, _ := d.read(ownerShard(owner))
+	return ownedBy(shard, owner)
+}
+
+// ownedBy returns nothing for the empty owner.
+func ownedBy(shard *meetpb.Shard, owner string) (out []*meetpb.Meeting) {
+	for _, m := range slices.Backward(shard.Meetings) {
+		if owner != "" && m.Owner == owner {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// All yields every meeting. It decodes one shard at a time.
+func (d *Directory) All() iter.Seq[*meetpb.Meeting] {
+	return func(yield func(*meetpb.Meeting) bool) {
+		for n := range uint64(shards) {
+			shard, _ := d.read(shardName(n))
+			for _, m := range shard.Meetings {
+				if !yield(m) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Create gives m an ID, a secret and a PIN, and stores it, unless its owner has perOwner meetings already.
+func (d *Directory) Create(ctx context.Context, m *meetpb.Meeting, perOwner int) error {
+	m.Id = newID(m.Owner)
+	return d.write(ctx, ShardOf(m.Id), func(shard *meetpb.Shard) error {
+		if len(ownedBy(shard, m.Owner)) >= perOwner {
+			return ErrQuota
+		}
+		if proto.Size(shard) >= shardLimit || d.full() {
+			return errFull
+		}
+		rekey(m, shard)
+		shard.Meetings = append(shard.Meetings, m)
+		return nil
+	})
+}
+
+// full applies the table's quota, which the store itself relaxes for an entry that already exists.
+func (d *Directory) full() bool {
+	return slices.ContainsFunc(d.store.Usage(), func(u store.Usage) bool { return u.Prefix == kind.Prefix && u.Bytes >= u.MaxBytes })
+}
+
+// Update changes a meeting and returns the result. change may be called more than once.
+func (d *Directory) Update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting)) (*meetpb.Meeting, error) {
+	return d.update(ctx, seen, func(m *meetpb.Meeting, _ *meetpb.Shard) { change(m) })
+}
+
+// Revoke replaces a meeting's links and PIN, and starts a new round.
+func (d *Directory) Revoke(ctx context.Context, seen *meetpb.Meeting) (*meetpb.Meeting, error) {
+	return d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
+		m.Round, m.EndedS = m.Round+1, 0
+		rekey(m, shard)
+	})
+}
+
+// Delete deletes a meeting.
+func (d *Directory) Delete(ctx context.Context, seen *meetpb.Meeting) error {
+	_, err := d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
+		shard.Meetings = slices.DeleteFunc(shard.Meetings, func(other *meetpb.Meeting) bool { return other == m })
+	})
+	return err
+}
+
+// update fails with ErrNotFound if the meeting was revoked after it was seen, because the caller's authority may have
+// come from the old link.
+func (d *Directory) update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting, *meetpb.Shard)) (m *meetpb.Meeting, err error) {
+	err = d.write(ctx, ShardOf(seen.Id), func(shard *meetpb.Shard) error {
+		if m = find(shard, func(m *meetpb.Meeting) bool { return m.Id == seen.Id && slices.Equal(m.Secret, seen.Secret) }); m == nil {
+			return ErrNotFound
+		}
+		change(m, shard)
+		return nil
+	})
+	return m, err
+}
+
+func (d *Directory) write(ctx context.Context, name string, change func(*meetpb.Shard) error) error {
+	d.store.AwaitSwitch(ctx)
+	_, err := store.Transact(ctx, d.store, func(tx *store.Tx) (none struct{}, _ error) {
+		if err := tx.Lock(ctx, "meetings", name); err != nil {
+			return none, err
+		}
+		shard, _ := d.read(name)
+		if err := change(shard); err != nil {
+			return none, err
+		}
+		return none, d.table.CommitIn(ctx, tx, name, shard)
+	})
+	return err
+}
+
+const (
+	// PurgeInterval is how often one node must call Purge. With purgeBatch, every shard has its turn within a day.
+	PurgeInterval = time.Minute
+	purgeBatch    = 10
+)
+
+// Purge erases the expired meetings of the shards whose turn it is. The turn follows from the time, so that another node
+// can continue.
+func (d *Directory) Purge(ctx context.Context, now time.Time) error {
+	first := uint64(now.UnixNano()/int64(PurgeInterval)) * purgeBatch
+	for n := first; n < first+purgeBatch; n++ {
+		if _, expired := d.read(shardName(n)); expired {
+			if err := d.write(ctx, shardName(n), func(*meetpb.Shard) error { return nil }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

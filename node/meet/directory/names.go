@@ -1,0 +1,97 @@
+package directory
+
+import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/binary"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	meetpb "maille/proto/meet"
+)
+
+// These sizes are part of links and PINs that users have sent out, and must not change.
+const (
+	// A meeting's ID and its PIN both start with the number of its shard, so neither needs an index.
+	shardDigits = 4
+	shards      = 10_000
+	// PINLength leaves 8 secret digits to a caller who knows the meeting's ID.
+	PINLength = shardDigits + 8
+	pinValues = 100_000_000
+	// idLetters keeps a new meeting from getting the room name, and thereby the files, of a deleted one.
+	idLetters = 10
+	// secretSize is the size in bytes of a meeting's secret, and of the keys that are derived from it.
+	secretSize = 16
+)
+
+var (
+	idPattern = regexp.MustCompile(fmt.Sprintf(`^[0-9]{%d}[a-z2-7]{%d}$`, shardDigits, idLetters))
+	// letters has no punctuation, which mail clients drop from the end of a link.
+	letters = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+)
+
+// ValidID reports whether id has the form of a meeting's ID.
+func ValidID(id string) bool { return idPattern.MatchString(id) }
+
+// ShardOf returns the prefix that a valid ID shares with the other meetings of its owner.
+func ShardOf(id string) string { return id[:shardDigits] }
+
+func shardName(n uint64) string { return fmt.Sprintf("%0*d", shardDigits, n%shards) }
+
+func ownerShard(owner string) string { return shardName(hashNumber(owner)) }
+
+func hashNumber(text string) uint64 {
+	sum := sha256.Sum256([]byte(text))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// newID spreads the meetings without an owner over all shards.
+func newID(owner string) string {
+	if owner == "" {
+		owner = rand.Text()
+	}
+	return ownerShard(owner) + strings.ToLower(rand.Text()[:idLetters])
+}
+
+// rekey gives a meeting a new secret, and a PIN that is unique in its shard.
+func rekey(m *meetpb.Meeting, shard *meetpb.Shard) {
+	m.Secret = make([]byte, secretSize)
+	_, _ = rand.Read(m.Secret) // never fails
+	for {
+		pin := uint32(hashNumber(rand.Text()) % pinValues)
+		if !slices.ContainsFunc(shard.Meetings, func(other *meetpb.Meeting) bool { return other.Pin == pin }) {
+			m.Pin = pin
+			return
+		}
+	}
+}
+
+// Derive returns 26 letters and digits that cannot be computed without the meeting's secret. purpose is a constant.
+func Derive(m *meetpb.Meeting, purpose, text string) string {
+	mac := hmac.New(sha256.New, m.Secret)
+	mac.Write([]byte(purpose + "\x00" + text))
+	return letters.EncodeToString(mac.Sum(nil)[:secretSize])
+}
+
+// LinkKey returns the secret part of the guest link.
+func LinkKey(m *meetpb.Meeting) string { return Derive(m, "link", "") }
+
+// HostKey returns the secret part of the host link, or "" if the meeting has an owner, who signs in instead.
+func HostKey(m *meetpb.Meeting) string {
+	if m.Owner != "" {
+		return ""
+	}
+	return Derive(m, "host", "")
+}
+
+// Matches compares a client's text with a key in constant time. Nothing matches the empty key.
+func Matches(text, key string) bool { return key != "" && hmac.Equal([]byte(text), []byte(key)) }
+
+// PIN returns the digits with which a phone caller selects the meeting.
+func PIN(m *meetpb.Meeting) string {
+	return fmt.Sprintf("%s%0*d", ShardOf(m.Id), PINLength-shardDigits, m.Pin)
+}

@@ -1,0 +1,16 @@
+// Package meet is the meeting service: permanent links, a waiting room and the hosts' controls, on top of ordinary rooms.
+// It changes rooms only through the server API, and browsers get no administrative grant.
+//
+// A guest's path:
+//
+//  1. routes.go and credentials.go turn a link and cookies into a signed pass, which every node accepts.
+//  2. join.go asks package policy, and returns a token or a place in the waiting room (waiting.go).
+//  3. gate.go asks package policy again whenever a token is used, because tokens outlive decisions. phone.go does the
+//     same for callers.
+//
+// A host's action (moderate.go) stores a decision (decisions.go) and applies it to the room (enforce.go). Each node also
+// applies the decisions to its own participants, which covers concurrent joins, failed calls and healed partitions.
+//
+// Meetings (package directory) are committed through Raft. Decisions are provisional writes, which need no quorum. The
+// waiting room is only in the nodes' memory, so a guest cannot make the service write to Raft.
+package meet

@@ -1,0 +1,47 @@
+package meet
+
+import (
+	"net/http"
+	"time"
+
+	"maille/node/meet/policy"
+	"maille/node/signal"
+)
+
+// CheckJoin refuses a token of the meeting service whose holder may no longer enter. Otherwise it replaces the role and
+// permissions in j.Claims with the current ones. It ignores all other tokens.
+func (s *Service) CheckJoin(j *signal.Join) error {
+	id, ok := meetingID(j.Room)
+	if !ok {
+		return nil
+	}
+	seat, ok := seatOf(j.Claims.Attributes)
+	if !ok {
+		return nil
+	}
+	refuse := func(why *failure) error {
+		s.metrics.count(eventTokenRefused)
+		return &signal.Error{Status: http.StatusForbidden, Text: why.message}
+	}
+	m := s.directory.Get(id)
+	switch {
+	case m == nil:
+		return refuse(errNotFound)
+	case seat.round < m.Round:
+		return refuse(refusals[policy.Ended])
+	case seat.round > m.Round:
+		return signal.Unavailable("this node has not received the meeting's latest state; retry", nil)
+	}
+	proof := policy.Proof{AdmittedMs: seat.admittedMs}
+	if session := j.Claims.Session; session != nil {
+		proof.JoinedMs, proof.SeenMs, proof.Resuming = session.Joined, j.Claims.NotBefore.UnixMilli(), j.Reconnect
+	}
+	controls, standing := s.decisions.controls(m), s.decisions.standing(m, seat.attendee)
+	if verdict := controls.Decide(standing, proof, s.now()); verdict != policy.Admitted {
+		return refuse(refusals[verdict])
+	}
+	j.Claims = j.Claims.Clone()
+	grant(j.Claims, controls, standing)
+	s.watched.add(id, time.Now())
+	return nil
+}

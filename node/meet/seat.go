@@ -1,0 +1,58 @@
+package meet
+
+import (
+	"fmt"
+
+	"maille/node/auth"
+	"maille/node/meet/policy"
+	"maille/proto/livekit"
+)
+
+// The attributes of the service's participants. Their tokens lack canUpdateOwnMetadata, so only the server sets them.
+const (
+	seatAttribute  = "maille.seat"
+	roleAttribute  = "maille.role"
+	guestAttribute = "maille.guest"
+	nameAttribute  = "maille.name" // the name without the guest mark
+	handAttribute  = "handRaisedAt"
+)
+
+// seat records a participant's admission. It is an attribute, so it follows the participant through refreshed tokens,
+// failovers and call transfers. Participants without one, such as agents, were sent by a holder of an API key.
+type seat struct {
+	attendee   policy.Attendee
+	round      uint32
+	admittedMs int64
+}
+
+const seatFormat = "%s %d %d"
+
+func (s seat) attributes() map[string]string {
+	kind := s.attendee.Kind()
+	out := map[string]string{seatAttribute: fmt.Sprintf(seatFormat, s.attendee, s.round, s.admittedMs), roleAttribute: string(kind)}
+	if kind == policy.Guest || kind == policy.Phone {
+		out[guestAttribute] = "true"
+	}
+	return out
+}
+
+func seatOf(attributes map[string]string) (s seat, ok bool) {
+	_, err := fmt.Sscanf(attributes[seatAttribute], seatFormat, &s.attendee, &s.round, &s.admittedMs)
+	return s, err == nil
+}
+
+// sources returns what an attendee may publish. The empty list allows everything.
+func sources(c policy.Controls, s policy.Standing) []livekit.TrackSource {
+	if c.MayShare(s) {
+		return nil
+	}
+	return []livekit.TrackSource{livekit.TrackSource_CAMERA, livekit.TrackSource_MICROPHONE}
+}
+
+// grant gives claims an attendee's current role and permissions.
+func grant(claims *auth.Claims, c policy.Controls, s policy.Standing) {
+	permission := claims.Video.Permission()
+	permission.CanPublishSources = sources(c, s)
+	claims.Video.SetPermission(permission)
+	claims.Attributes[roleAttribute] = string(c.Role(s))
+}

@@ -1,0 +1,123 @@
+package meet
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"maille/node/api"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/meet/directory"
+	"maille/node/meet/signin"
+	"maille/node/transcribe"
+	"maille/node/web"
+	"maille/relay/leaky"
+)
+
+// Options holds what the service needs from other parts of the node.
+type Options struct {
+	// Regions lists the nodes to which the page may connect.
+	Regions func() []web.Region
+	// AutoCreates reports whether a join can open a room.
+	AutoCreates func(room string) bool
+	Transcriber *transcribe.Service
+	// Audit writes a host's action to the audit log.
+	Audit func(api.Call)
+}
+
+// Service is the meeting service of one node.
+type Service struct {
+	deps      feature.Deps
+	cfg       config.Meetings
+	opts      Options
+	user      func(*http.Request) *signin.User
+	directory *directory.Directory
+	decisions *decisions
+	waiting   *waitingRooms
+	watched   watchList
+	metrics   *Metrics
+
+	actions, writes leaky.Keyed
+
+	ctx    context.Context // canceled by Close
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+}
+
+// Rate limits of one node, in requests per second.
+const (
+	// Actions are limited per host, and per meeting and address for other participants. The burst is a show of hands
+	// behind one NAT.
+	actionRate  = 20
+	actionBurst = 200
+	// Writes go through Raft, and are limited per owner.
+	writeRate  = 1
+	writeBurst = 20
+	// limiterSize is the number of clients that a limiter tracks.
+	limiterSize = 50_000
+)
+
+// New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
+// participants that other nodes send to it.
+func New(d feature.Deps, o Options) *Service {
+	s := &Service{
+		deps: d, cfg: d.Config.Meetings, opts: o, metrics: NewMetrics(),
+		directory: directory.Open(d.Store), decisions: openDecisions(d.Store, d.Cluster.Now), waiting: openWaitingRooms(d.Store),
+		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: limiterSize},
+		writes:  leaky.Keyed{Rate: writeRate, Burst: writeBurst, MaxKeys: limiterSize},
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.user = signin.New(d, s.cfg.OIDC, s.origin).User
+	s.directory.Watch(s.watched.shardChanged)
+	s.decisions.watch(s.watched.changed)
+	d.Events.Subscribe(s.observe)
+	d.Metrics(s.metrics)
+	if s.cfg.On() {
+		s.servePages()
+		s.serveAPI()
+	}
+	return s
+}
+
+// Start starts the background work.
+func (s *Service) Start() {
+	s.repeat("meeting controls", enforceInterval, s.enforceDue)
+	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
+}
+
+func (s *Service) repeat(name string, interval time.Duration, fn func(now time.Time)) {
+	s.deps.Faults.Loop(s.ctx, &s.wg, name, func() {
+		tick := time.NewTicker(interval)
+		defer tick.Stop()
+		for {
+			select {
+			case <-s.ctx.Done():
+				return
+			case now := <-tick.C:
+				fn(now)
+			}
+		}
+	})
+}
+
+// Close stops the background work.
+func (s *Service) Close() error {
+	s.cancel()
+	s.wg.Wait()
+	return nil
+}
+
+func (s *Service) now() time.Time { return s.deps.Cluster.Now() }
+
+const roomPrefix = "meeting-"
+
+func roomName(id string) string { return roomPrefix + id }
+
+// meetingID reports whether a room is named like a meeting's. The meeting may not exist.
+func meetingID(room string) (id string, ok bool) {
+	id, ok = strings.CutPrefix(room, roomPrefix)
+	return id, ok && directory.ValidID(id)
+}
