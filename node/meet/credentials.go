@@ -171,7 +171,7 @@ func (s *Service) setCookie(c *call, name, value, path string) {
 // secure reports whether the browser uses HTTPS. A client that forges the header affects only its own cookies.
 func (s *Service) secure(r *http.Request) bool {
 	return r.TLS != nil || strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https") ||
-		s.publicURL() == "https://"+r.Host || s.deps.Config.SignalURL() == "wss://"+r.Host || s.deps.Config.HTTPS.Domain == r.Host
+		s.publicURL() == "https://"+r.Host || s.deps.Config.SignalURL() == "wss://"+r.Host
 }
 
 // origin returns the service's origin as the browser sees it.
