@@ -68,7 +68,7 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 		return err
 	}
 	s.closeRoom(ctx, m.Id)
-	return nil
+	return s.opts.Files.DeleteAll(roomName(m.Id))
 }
 
 // closeRoom disconnects the participants of a round that is over, and reports whether it could. If not, their own nodes

@@ -57,6 +57,13 @@ func (s *Service) serveAPI() {
 	s.route("POST /revoke", hosts, s.revokeOwn)
 	s.route("PATCH ", hosts, s.updateOwn)
 	s.route("DELETE ", hosts, s.removeOwn)
+
+	s.route("POST /recording/start", moderators, s.startRecording)
+	s.route("POST /recording/stop", moderators, s.stopRecording)
+	s.route("GET /files", hosts, s.listFiles)
+	s.route("GET /files/{name}", hosts, s.serveFile)
+	s.route("DELETE /files/{item}", hosts, s.deleteFile)
+	s.route("POST /files/{item}/retry", hosts, s.retryMinutes)
 }
 
 // call is one request to the JSON API.

@@ -10,7 +10,9 @@ import (
 	"maille/node/api"
 	"maille/node/config"
 	"maille/node/feature"
+	"maille/node/files"
 	"maille/node/meet/directory"
+	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/transcribe"
 	"maille/node/web"
@@ -24,6 +26,7 @@ type Options struct {
 	// AutoCreates reports whether a join can open a room.
 	AutoCreates func(room string) bool
 	Transcriber *transcribe.Service
+	Files       *files.Service
 	// Audit writes a host's action to the audit log.
 	Audit func(api.Call)
 }
@@ -39,6 +42,8 @@ type Service struct {
 	waiting   *waitingRooms
 	watched   watchList
 	metrics   *Metrics
+
+	recordings *recordings.Service
 
 	actions, writes leaky.Keyed
 
@@ -71,6 +76,8 @@ func New(d feature.Deps, o Options) *Service {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.user = signin.New(d, s.cfg.OIDC, s.origin).User
+	s.recordings = recordings.New(d.Call, o.Files)
+	o.Files.Manage(s.retention)
 	s.directory.Watch(s.watched.shardChanged)
 	s.decisions.watch(s.watched.changed)
 	d.Events.Subscribe(s.observe)

@@ -1,0 +1,88 @@
+package meet
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/meet/recordings"
+)
+
+// This file has the routes for recording, and for a meeting's recordings, transcripts and minutes.
+
+// clockTolerance is how far the clock of a recording node may be behind that of the node that created the meeting.
+const clockTolerance = time.Minute
+
+var (
+	errCannotRecord = &failure{http.StatusConflict, "recording_unavailable", "the meeting cannot be recorded now; retry, or notify your administrator"}
+	errNoFile       = &failure{http.StatusNotFound, "not_found", "this file was deleted or has expired"}
+)
+
+// retention does not require the meeting to exist, because deleting a meeting finishes its recording afterwards.
+func (s *Service) retention(room string) time.Duration {
+	if id, ok := meetingID(room); !ok || !s.cfg.On() && s.directory.Get(id) == nil {
+		return 0
+	}
+	return time.Duration(s.cfg.RecordingRetentionDays) * day
+}
+
+func (s *Service) startRecording(c *call) (any, error) {
+	switch err := s.recordings.Start(c.ctx, c.room()); {
+	case err == nil:
+		return nil, nil
+	case errors.Is(err, recordings.ErrTooManyFiles):
+		return nil, &failure{http.StatusConflict, "too_many_files", err.Error()}
+	case status.Code(err) == codes.NotFound:
+		return nil, errNotStarted
+	default:
+		s.deps.Log.Warn("a host cannot start a recording", "room", c.room(), "err", status.Convert(err).Message())
+		return nil, errCannotRecord
+	}
+}
+
+func (s *Service) stopRecording(c *call) (any, error) {
+	err := s.recordings.Stop(c.ctx, c.room())
+	if errors.Is(err, recordings.ErrExternal) {
+		return nil, &failure{http.StatusConflict, "recording_external", err.Error()}
+	}
+	return nil, err
+}
+
+func (s *Service) listFiles(c *call) (any, error) {
+	items, err := s.recordings.List(c.ctx, c.room(), meetingsPath+"/"+c.meeting.Id+"/files/")
+	// An earlier meeting with the same ID may have left files. Their names cannot be guessed.
+	created := time.Unix(c.meeting.CreatedS, 0).Add(-clockTolerance)
+	items = slices.DeleteFunc(items, func(item recordings.Item) bool { return item.Started.Before(created) })
+	return map[string]any{"retention_days": s.cfg.RecordingRetentionDays, "items": items}, err
+}
+
+func (s *Service) serveFile(c *call) (any, error) {
+	return written, fileFailure(s.recordings.Serve(c.w, c.r, c.room(), c.r.PathValue("name")))
+}
+
+func (s *Service) deleteFile(c *call) (any, error) {
+	item := c.r.PathValue("item")
+	if err := s.opts.Files.Delete(c.room(), item); err != nil {
+		return nil, fileFailure(err)
+	}
+	c.setting = item
+	return nil, nil
+}
+
+func (s *Service) retryMinutes(c *call) (any, error) {
+	return nil, fileFailure(s.opts.Files.Retry(c.ctx, c.room(), c.r.PathValue("item")))
+}
+
+func fileFailure(err error) error {
+	switch status.Code(err) {
+	case codes.NotFound:
+		return errNoFile
+	case codes.PermissionDenied:
+		return &failure{http.StatusForbidden, "other_region", status.Convert(err).Message()}
+	}
+	return err
+}

@@ -1,0 +1,123 @@
+package recordings
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"maille/node/files"
+	filespb "maille/proto/files"
+	"maille/proto/livekit"
+)
+
+// Values of Item.State.
+const (
+	recording   = "recording"
+	processing  = "processing"
+	ready       = "ready"
+	unavailable = "unavailable" // until a node or the bucket is back
+	otherRegion = "other_region"
+	failed      = "failed"
+)
+
+// Item is a recording, a transcript or minutes, as the page receives it.
+type Item struct {
+	ID        string    `json:"id"`
+	Kind      string    `json:"kind"`
+	State     string    `json:"state"`
+	Started   time.Time `json:"started"`
+	DurationS float64   `json:"duration_s"`
+	Expires   time.Time `json:"expires,omitzero"`
+	Deletable bool      `json:"deletable"`
+	Formats   []Format  `json:"formats"`
+}
+
+// Format is one file of an Item that is ready.
+type Format struct {
+	Format string `json:"format"`
+	Size   int64  `json:"size"`
+	URL    string `json:"url"`
+}
+
+func newItem(f *filespb.File, state string) Item {
+	item := Item{
+		ID: files.Item(f), Kind: strings.ToLower(f.Kind.String()), State: state, Formats: []Format{},
+		Started: time.Unix(0, f.StartedNs).UTC().Truncate(time.Millisecond), DurationS: time.Duration(f.DurationNs).Seconds(),
+	}
+	if f.ExpiresMs != 0 {
+		item.Expires = time.UnixMilli(f.ExpiresMs).UTC()
+	}
+	return item
+}
+
+// List returns a room's items, newest first. A file's URL is base followed by the name that Serve takes.
+func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
+	// Egress is asked first, because a file enters the index before its recording ends.
+	recordings, err := s.listEgress(ctx, room)
+	if err != nil {
+		return nil, err
+	}
+	items, stored := []Item{}, make(map[string]bool)
+	for _, f := range s.files.List(room) { // the formats of an item are adjacent
+		state := s.stateOf(ctx, f)
+		if !stored[files.Item(f)] {
+			stored[files.Item(f)] = true
+			items = append(items, newItem(f, state))
+		}
+		item := &items[len(items)-1]
+		if state == ready {
+			item.State, item.Formats = ready, append(item.Formats, Format{f.Extension, f.Size, base + files.Name(f)})
+		}
+		item.Deletable = item.State != processing
+	}
+	for _, info := range recordings {
+		if isOwn(info) {
+			items = append(items, slices.DeleteFunc(unfinished(info), func(item Item) bool { return stored[item.ID] })...)
+		}
+	}
+	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
+	return items, nil
+}
+
+func (s *Service) stateOf(ctx context.Context, f *filespb.File) string {
+	switch {
+	case f.State == filespb.State_PENDING:
+		return processing
+	case f.State == filespb.State_FAILED:
+		return failed
+	case !s.files.InRegion(f):
+		return otherRegion
+	case !s.files.Available(ctx, f):
+		return unavailable
+	}
+	return ready
+}
+
+// unfinished returns the parts of a recording that have not been stored. Each failover without S3 starts a new part.
+func unfinished(info *livekit.EgressInfo) (items []Item) {
+	parts := info.FileResults
+	if len(parts) == 0 {
+		parts = []*livekit.FileInfo{{}}
+	}
+	for i, part := range parts {
+		state := unavailable
+		switch last := i == len(parts)-1; {
+		case part.Size > 0:
+			continue
+		case info.Status == livekit.EgressStatus_EGRESS_FAILED:
+			state = failed
+		case info.Status == livekit.EgressStatus_EGRESS_ABORTED, last && i > 0 && info.Status > livekit.EgressStatus_EGRESS_ENDING:
+			continue // stopped before it had any media
+		case !last || info.Error != "":
+		case info.Status < livekit.EgressStatus_EGRESS_ENDING:
+			state = recording
+		case info.Status == livekit.EgressStatus_EGRESS_ENDING:
+			state = processing
+		}
+		f := &filespb.File{Group: files.RecordingGroup(info.EgressId, part.StartedAt), StartedNs: cmp.Or(part.StartedAt, info.UpdatedAt)}
+		items = append(items, newItem(f, state))
+	}
+	return items
+}

@@ -1,0 +1,117 @@
+// Package recordings records meetings through the Egress API, and presents their files to hosts. It has no state of
+// its own: egress knows the recordings in progress, and package files the finished ones. Callers must check that the
+// user is a host of the room. Errors are gRPC status errors unless they are declared here.
+package recordings
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/singleflight"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/api"
+	"maille/node/files"
+	"maille/proto/livekit"
+)
+
+var (
+	ErrTooManyFiles = errors.New("no more recordings can be stored")
+	ErrExternal     = errors.New("an application started this recording, and only that application can stop it")
+)
+
+// Service is safe for concurrent use.
+type Service struct {
+	call      func(ctx context.Context, method string, request proto.Message) (proto.Message, error)
+	files     *files.Service
+	starting  singleflight.Group // by room
+	transfers transfers
+}
+
+// New returns a Service that reaches the server API through call.
+func New(call func(context.Context, string, proto.Message) (proto.Message, error), files *files.Service) *Service {
+	return &Service{call: call, files: files}
+}
+
+// Start records a room unless it is being recorded already.
+func (s *Service) Start(ctx context.Context, room string) error {
+	_, err, _ := s.starting.Do(room, func() (any, error) { return nil, s.start(ctx, room) })
+	return err
+}
+
+func (s *Service) start(ctx context.Context, room string) error {
+	if own, _, err := s.running(ctx, room); err != nil || len(own) > 0 {
+		return err
+	}
+	if err := s.files.Admit(room); err != nil {
+		return fmt.Errorf("%w: %s", ErrTooManyFiles, status.Convert(err).Message())
+	}
+	name := "{time}-" + strings.ToLower(rand.Text()[:8]) + ".mp4" // a bucket would overwrite a file from the same second
+	if _, err := s.call(ctx, "Egress/StartRoomCompositeEgress", &livekit.RoomCompositeEgressRequest{
+		RoomName: room, Layout: "speaker",
+		FileOutputs: []*livekit.EncodedFileOutput{{FileType: livekit.EncodedFileType_MP4, Filepath: path.Join(files.Dir(room), name), DisableManifest: true}},
+	}); err != nil {
+		return err
+	}
+	own, _, err := s.running(ctx, room)
+	if len(own) > 1 { // another host started one through another node; both nodes keep the same one
+		return s.stop(ctx, own[1:])
+	}
+	return err
+}
+
+// Stop ends the recording that Start began, if it is still running.
+func (s *Service) Stop(ctx context.Context, room string) error {
+	own, external, err := s.running(ctx, room)
+	switch {
+	case err != nil:
+		return err
+	case len(own) == 0 && external:
+		return ErrExternal
+	}
+	return s.stop(ctx, own)
+}
+
+func (s *Service) stop(ctx context.Context, ids []string) error {
+	for _, id := range ids {
+		_, err := s.call(ctx, "Egress/StopEgress", &livekit.StopEgressRequest{EgressId: id})
+		if err != nil && status.Code(err) != codes.FailedPrecondition { // which means that it has just ended
+			return err
+		}
+	}
+	return nil
+}
+
+// running returns the sorted IDs of the hosts' recordings that have not been stopped, and whether there are others.
+func (s *Service) running(ctx context.Context, room string) (own []string, external bool, err error) {
+	list, err := s.listEgress(ctx, room)
+	for _, info := range list {
+		switch {
+		case info.Status >= livekit.EgressStatus_EGRESS_ENDING:
+		case isOwn(info):
+			own = append(own, info.EgressId)
+		default:
+			external = true
+		}
+	}
+	slices.Sort(own)
+	return own, external, err
+}
+
+func (s *Service) listEgress(ctx context.Context, room string) ([]*livekit.EgressInfo, error) {
+	list, err := api.Invoke[*livekit.ListEgressResponse](ctx, s.call, "Egress/ListEgress", &livekit.ListEgressRequest{RoomName: room})
+	return list.GetItems(), err
+}
+
+// isOwn reports whether a recording belongs to the hosts, because it is written to their meeting's directory.
+func isOwn(info *livekit.EgressInfo) bool {
+	outputs := info.GetRoomComposite().GetFileOutputs()
+	return len(outputs) == 1 && outputs[0].Output == nil && path.Dir(outputs[0].Filepath) == files.Dir(info.RoomName)
+}
