@@ -11,6 +11,7 @@
 //     rejecting, and target.go throttles the requests to a target that is down.
 //   - service.go runs the outbox, and links.go connects it to the cluster. post.go sends the HTTP request, and
 //     relay.go asks another holder to send it.
+//   - handover.go leaves a copy of each event on a node that keeps running, when this one stops.
 //   - witness.go repeats the recent events of a node that has failed, and drops repeats that were not needed. clock.go
 //     orders events although the nodes' clocks differ.
 //   - routing.go picks an event's targets, and signing.go the keys that may sign it. egress.go checks the webhooks listed

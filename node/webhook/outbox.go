@@ -107,7 +107,7 @@ type outbox struct {
 	vanished map[*peer]time.Time  // disconnected peers, and when the hold on their rooms ends
 	syncing  map[string]time.Time // when the pause for each syncing peer times out
 	stale    bool                 // peers have changed since the last rebalance
-	rounds   int                  // number of rebalance calls so far
+	rounds   int                  // number of endRound calls so far
 
 	// markers maps the key of each finished event to the holders that have not yet confirmed deleting it.
 	markers map[string][]string
@@ -245,6 +245,11 @@ func (o *outbox) rebalance(now time.Time) {
 			}
 		}
 	}
+	o.endRound()
+}
+
+// endRound lets the peers that were offered events resume their deliveries.
+func (o *outbox) endRound() {
 	o.rounds++
 	for _, p := range o.peers {
 		if p.unsynced {

@@ -24,7 +24,7 @@ const (
 	saySynced    = "y"
 )
 
-// queueSynced queues a synced message. The item includes the rebalance count to make it unique. Otherwise the channel
+// queueSynced queues a synced message. The item includes the round number to make it unique. Otherwise the channel
 // would merge it with an earlier synced item, which is queued ahead of the latest offers.
 func (o *outbox) queueSynced(peer string) { o.do.queue(peer, saySynced+strconv.Itoa(o.rounds)) }
 
@@ -91,6 +91,9 @@ func (o *outbox) receiveHello(from string, m *meshpb.OutboxHello, now time.Time)
 	}
 	o.links++
 	o.peers[from] = &peer{name: from, hash: hashName(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
+	if m.Stopping {
+		o.peers[from].stoppedAt = now
+	}
 	delete(o.witness.lostAt, from)
 	o.syncing[from], o.stale = now.Add(syncTimeout), true
 	maps.DeleteFunc(o.vanished, func(p *peer, _ time.Time) bool { return p.name == from })

@@ -32,6 +32,8 @@ const (
 	drainTimeout    = 2 * time.Second
 	responseTimeout = time.Second
 	flushTimeout    = 500 * time.Millisecond
+	// handOverTimeout is how long Close then waits for nodes that keep running to store the remaining events.
+	handOverTimeout = 3 * time.Second
 	// pollInterval is how often the Service polls while it waits for one of the timeouts above.
 	pollInterval = 20 * time.Millisecond
 )
@@ -146,6 +148,7 @@ func (s *Service) Close() error {
 	s.takeQueued() // a Raft leader still produces room events while it shuts down
 	s.update(func(time.Time) { o.askPeers() })
 	s.await(flushTimeout, o.allAnswered)
+	s.await(handOverTimeout, o.handOver)
 	s.update(func(time.Time) { s.state = closed })
 	s.cancel()
 	s.wg.Wait()
