@@ -17,6 +17,7 @@ import (
 	"maille/cmd/maille/doctor"
 	"maille/mesh"
 	"maille/node/certificate"
+	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/egress/compose"
 	"maille/node/ffmpeg"
@@ -41,7 +42,7 @@ if a check fails.`,
 			if err != nil {
 				return err
 			}
-			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg.Admin))
+			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg))
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"findings": findings})
 			} else {
@@ -60,10 +61,10 @@ if a check fails.`,
 	return cmd
 }
 
-func thisMachine(ctx context.Context, admin string) doctor.Machine {
+func thisMachine(ctx context.Context, cfg config.Config) doctor.Machine {
 	return doctor.Machine{
 		Now: time.Now(), Net: mesh.OS, ReadFile: os.ReadFile, ReadCertificate: certificate.Read,
-		Synchronised: doctor.ClockSynchronised, Running: nodeAnswers(ctx, admin),
+		Synchronised: doctor.ClockSynchronised, Running: nodeAnswers(ctx, cfg.Admin), Peers: len(cluster.RememberedPeers(cfg.DataDir)),
 		Lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		},

@@ -36,13 +36,13 @@ type acmeClient struct {
 	deps       feature.Deps
 	directory  string
 	storage    storage
-	challenges challenges
+	challenges *challenges
 	keyMu      sync.Mutex // guards the account key's file, so that concurrent orders create only one account
 }
 
 func newACMEClient(d feature.Deps) *acmeClient {
 	directory := cmp.Or(d.Config.HTTPS.ACMEURL, letsEncrypt)
-	return &acmeClient{deps: d, directory: directory, storage: storageFor(d.Config.DataDir, directory)}
+	return &acmeClient{deps: d, directory: directory, storage: storageFor(d.Config.DataDir, directory), challenges: newChallenges(d)}
 }
 
 // connect returns a client for one exchange with the CA. Close the transport afterwards.
@@ -117,7 +117,7 @@ func (c *acmeClient) obtain(ctx context.Context, client *acme.Client, account ac
 		return nil, err
 	}
 	order.Replaces = replaces
-	solving := acmez.Client{Client: client, ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeTLSALPN01: &c.challenges}}
+	solving := acmez.Client{Client: client, ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeTLSALPN01: c.challenges}}
 	chains, err := solving.ObtainCertificate(ctx, order)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (c *acmeClient) explain(name string, err error) *failure {
 	f := &failure{reason: "the CA answered: " + problem.Error(), counted: problem.Status < http.StatusInternalServerError}
 	switch problem.Type {
 	case acme.ProblemTypeDNS, acme.ProblemTypeConnection, acme.ProblemTypeTLS, acme.ProblemTypeUnauthorized:
-		f.next = fmt.Sprintf("make sure that every A and AAAA record of %s points to this node, and that the CA can reach TCP port 443 there with no TLS proxy in between", name)
+		f.next = fmt.Sprintf("make sure that every A and AAAA record of %s points to a running node that has this name, and that the CA can reach TCP port 443 there with no TLS proxy in between", name)
 		if port := c.deps.Config.HTTPS.Port; port != 443 {
 			f.next += fmt.Sprintf(", forwarded to https.port (%d)", port)
 		}

@@ -84,7 +84,7 @@ func TestPebble(t *testing.T) {
 	}
 	var s *Service
 	start := func() {
-		d := deps(cfg)
+		d := deps(t, cfg)
 		d.Net = mesh.OS
 		var err error
 		s, err = New(d)
@@ -172,7 +172,7 @@ func TestBadResponses(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 	order := func(path string) *failure {
-		d := deps(config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{ACMEURL: strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + path}})
+		d := deps(t, config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{ACMEURL: strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + path}})
 		d.Net = mesh.OS
 		_, f := newACMEClient(d).order(t.Context(), domain, nil)
 		return f

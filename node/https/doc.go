@@ -9,4 +9,7 @@
 // A certificate comes from files (files.go) or from a CA. For the latter, renewal.go decides when to order it, acme.go
 // places the order, and storage.go keeps the result. The ACME client is acmez, on which certmagic is built. Unlike
 // certmagic and autocert, it starts no goroutines, and contacts only the configured CA, only when it is called.
+//
+// Nodes with the same name share its certificate through the store, and one of them orders it (shared.go). All of them
+// answer the challenge (challenge.go). entry.go reports a mesh whose nodes share no name.
 package https

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,10 +19,12 @@ import (
 
 	"maille/bench/sim"
 	"maille/node/certificate/certtest"
+	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/signal"
+	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
 	"maille/relay/fault"
 )
@@ -44,10 +47,22 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func deps(cfg config.Config) feature.Deps {
+// deps returns the dependencies of the only node of a cluster.
+func deps(t *testing.T, cfg config.Config) feature.Deps {
+	d, _ := nodeDeps(t, storetest.Network(t), "node", cfg)
+	return d
+}
+
+func nodeDeps(t *testing.T, network *clustertest.Network, name string, cfg config.Config) (d feature.Deps, closeStore func()) {
+	n := network.Add(name)
+	entries := storetest.Open(t, n, t.TempDir())
+	closeStore = sync.OnceFunc(func() { _ = entries.Close() })
+	t.Cleanup(closeStore)
+	n.Start()
 	return feature.Deps{
 		Config: cfg, Log: discard, Refused: new(guard.Counts), Faults: fault.NewMonitor(discard), Problems: func(func() []*adminpb.Problem) {},
-	}
+		Cluster: n.Cluster, Raft: n, Store: entries,
+	}, closeStore
 }
 
 // fixture is a Service with a certificate file on a simulated network.
@@ -62,7 +77,7 @@ func withFixture(t *testing.T, change func(*config.Config), f func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		network, file := sim.New(1), certtest.File(t, 6*time.Hour, domain)
 		defer network.Close()
-		d := deps(config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{Domain: domain, Port: 443, Cert: file, Key: file}})
+		d := deps(t, config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{Domain: domain, Port: 443, Cert: file, Key: file}})
 		d.Net = network.Host("node", "paris", "10.0.0.1")
 		if change != nil {
 			change(&d.Config)
@@ -219,8 +234,8 @@ func TestOrderedNames(t *testing.T) {
 		"[meet.example.org turn.example.org]": {{TLS: 443, Domain: turnDomain}, {TLS: 5349, Domain: turnDomain}},
 	} {
 		for _, turn := range all {
-			d := deps(config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{Domain: domain, Port: 443}, TURN: turn})
-			s := &Service{deps: d, ca: newACMEClient(d)}
+			d := deps(t, config.Config{DataDir: t.TempDir(), HTTPS: config.HTTPS{Domain: domain, Port: 443}, TURN: turn})
+			s := &Service{deps: d, tables: openTables(d), ca: newACMEClient(d)}
 			check(t, s.addProviders())
 			var names []string
 			for _, p := range s.all {

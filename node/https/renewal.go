@@ -1,12 +1,15 @@
 package https
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +34,11 @@ const (
 	maxOrderSpacing = 24 * time.Hour
 	// wakeInterval limits one sleep, because timers do not follow the wall clock when a machine is suspended.
 	wakeInterval = 10 * time.Minute
+	// leaseInterval is how often a node tries to take the lease while its certificate is due. It only reads local state
+	// while another node has it.
+	leaseInterval = time.Second
+	// publishDelay is how long a lease outlasts a successful order, so that the certificate reaches all nodes first.
+	publishDelay = 10 * time.Second
 )
 
 // issuer is a CA.
@@ -52,6 +60,7 @@ type renewal struct {
 	name    string
 	ca      issuer
 	storage storage
+	shared  *shared
 	log     *slog.Logger
 	current atomic.Pointer[tls.Certificate]
 	failed  atomic.Pointer[failure] // nil after a success
@@ -59,15 +68,18 @@ type renewal struct {
 	// Only maintain uses the fields below.
 	due                  time.Time // when to renew
 	earliest             time.Time // no order is placed before this time
+	ordered              time.Time // when this node last obtained a certificate
 	askAt                time.Time // when to ask for renewal information
 	info                 acme.RenewalInfo
 	unreachable, refused time.Duration // the latest retry delays
 	unsaved              []byte        // the current certificate, until it has been stored
+	adopted              bool          // another node ordered the current certificate, with its own account
+	seen                 []byte        // the cluster's certificate, when it was last found to be the current one
 }
 
 // newRenewal uses the stored certificate if there is one, so that a restart does not depend on the CA.
-func newRenewal(name string, ca issuer, s storage, log *slog.Logger) *renewal {
-	r := &renewal{name: name, ca: ca, storage: s, log: log.With("domain", name)}
+func newRenewal(name string, ca issuer, s storage, t tables, log *slog.Logger) *renewal {
+	r := &renewal{name: name, ca: ca, storage: s, shared: t.share(s, name), log: log.With("domain", name)}
 	c, err := s.loadCertificate(name)
 	if err == nil {
 		err = c.Leaf.VerifyHostname(name)
@@ -95,24 +107,69 @@ func (r *renewal) status() status {
 	}
 	if f := r.failed.Load(); f != nil {
 		s.failure, s.next = f.reason, f.next
+	} else if node := r.shared.otherHolder(); node != "" {
+		s.next = "node " + node + " is ordering it; see its problems and its log"
 	}
 	return s
 }
 
 func (r *renewal) maintain(ctx context.Context) {
 	for ctx.Err() == nil {
+		r.reconcile()
 		if c := r.get(); c != nil && !time.Now().Before(r.askAt) {
 			r.ask(ctx, c.Leaf)
 		}
-		if r.untilOrder() <= 0 {
-			r.order(ctx)
+		if r.untilOrder() <= 0 && r.shared.acquire(ctx) {
+			if r.reconcile(); r.untilOrder() <= 0 {
+				r.order(ctx)
+			} else {
+				r.shared.release()
+			}
 		}
 		r.save()
 		select {
-		case <-time.After(min(r.untilOrder(), wakeInterval)):
+		case <-time.After(min(max(r.untilOrder(), leaseInterval), wakeInterval)):
+		case <-r.shared.changed:
 		case <-ctx.Done():
 		}
 	}
+}
+
+// reconcile adopts the cluster's certificate or replaces it with this node's, whichever was issued later.
+func (r *renewal) reconcile() {
+	own, chainAndKey := r.get(), r.shared.certificate()
+	if r.seen != nil && bytes.Equal(chainAndKey, r.seen) {
+		return
+	}
+	theirs, err := decode(r.name, chainAndKey)
+	switch {
+	case err == nil && own != nil && theirs.Leaf.Equal(own.Leaf):
+		r.seen = chainAndKey
+	case err == nil && (own == nil || issuedLater(theirs.Leaf, own.Leaf)):
+		r.replace(theirs, chainAndKey, slices.MaxFunc([]time.Time{theirs.Leaf.NotBefore, r.ordered}, time.Time.Compare))
+		r.adopted = true
+		r.log.Info("received a TLS certificate from another node", "expires", theirs.Leaf.NotAfter)
+	case own != nil && time.Now().Before(own.Leaf.NotAfter):
+		if chainAndKey, err = encode(own); err == nil {
+			err = r.shared.publish(chainAndKey, time.Until(own.Leaf.NotAfter))
+		}
+		if err != nil {
+			r.log.Warn("failed to share the TLS certificate with the other nodes", "err", err)
+		}
+	}
+}
+
+// issuedLater is a total order, so that all nodes settle on one certificate.
+func issuedLater(a, b *x509.Certificate) bool {
+	return cmp.Or(a.NotBefore.Compare(b.NotBefore), a.NotAfter.Compare(b.NotAfter), bytes.Compare(a.Raw, b.Raw)) > 0
+}
+
+// replace serves a new certificate, and forgets the failures that preceded it.
+func (r *renewal) replace(c *tls.Certificate, chainAndKey []byte, issued time.Time) {
+	r.use(c)
+	r.failed.Store(nil)
+	r.unreachable, r.refused, r.unsaved, r.seen = 0, 0, chainAndKey, nil
+	r.earliest = issued.Add(max(min(lifetime(c.Leaf)/3, maxOrderSpacing), time.Second))
 }
 
 func (r *renewal) untilOrder() time.Duration { return max(time.Until(r.due), time.Until(r.earliest)) }
@@ -140,7 +197,7 @@ func (r *renewal) ask(ctx context.Context, leaf *x509.Certificate) {
 func (r *renewal) order(ctx context.Context) {
 	r.earliest = time.Now().Add(minRefusedDelay) // stands if the order panics
 	var replaces *x509.Certificate
-	if r.info.HasWindow() && r.refused == 0 { // the CA may have refused the reference to the old certificate
+	if r.info.HasWindow() && !r.adopted && r.refused == 0 { // the CA may have refused the reference to the old certificate
 		replaces = r.get().Leaf
 	}
 	if r.failed.Load() == nil {
@@ -153,18 +210,15 @@ func (r *renewal) order(ctx context.Context) {
 		}
 		return
 	}
-	c, err := tls.X509KeyPair(chainAndKey, chainAndKey)
-	if err == nil {
-		err = c.Leaf.VerifyHostname(r.name)
-	}
+	c, err := decode(r.name, chainAndKey)
 	if err != nil {
 		r.fail(&failure{reason: "the CA's certificate cannot be used: " + err.Error(), next: "check https.acme_url", counted: true})
 		return
 	}
-	r.use(&c)
-	r.failed.Store(nil)
-	r.unreachable, r.refused, r.unsaved = 0, 0, chainAndKey
-	r.earliest = time.Now().Add(max(min(lifetime(c.Leaf)/3, maxOrderSpacing), time.Second))
+	r.adopted, r.ordered = false, time.Now()
+	r.replace(c, chainAndKey, r.ordered)
+	r.reconcile()
+	r.shared.hold(publishDelay)
 	r.log.Info("obtained a TLS certificate", "issuer", c.Leaf.Issuer.CommonName, "expires", c.Leaf.NotAfter)
 }
 
@@ -180,6 +234,11 @@ func (r *renewal) fail(f *failure) {
 	}
 	delay = max(delay, min(time.Until(f.retryAfter), maxCADelay))
 	r.earliest = time.Now().Add(delay)
+	if f.counted || !f.retryAfter.IsZero() {
+		r.shared.hold(delay + leaseSlack)
+	} else {
+		r.shared.release() // another node may be able to reach the CA
+	}
 	r.log.Warn("failed to obtain a TLS certificate", "err", f.reason, "next", f.next, "retry_in", delay.Round(time.Second))
 	r.failed.Store(&failure{reason: "the last order failed (next attempt at " + r.earliest.UTC().Format("15:04 MST") + "): " + f.reason, next: f.next})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"maille/node/certificate/certtest"
+	"maille/node/config"
 )
 
 // fakeCA issues certificates for 90 days.
@@ -26,7 +27,7 @@ type fakeCA struct {
 }
 
 func (c *fakeCA) order(_ context.Context, name string, replaces *x509.Certificate) ([]byte, *failure) {
-	elapsed := time.Since(c.start)
+	elapsed := time.Since(c.start).Truncate(time.Second) // taking the lease adds a Raft commit
 	if c.orders = append(c.orders, elapsed.String()); replaces != nil {
 		c.orders[len(c.orders)-1] += "*"
 	}
@@ -54,7 +55,7 @@ func (c *fakeCA) run(dir string, d time.Duration) *renewal {
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), d)
 	defer cancel()
-	r := newRenewal(domain, c, storage(dir), discard)
+	r := newRenewal(domain, c, storage(dir), openTables(deps(c.t, config.Config{})), discard)
 	r.maintain(ctx)
 	return r
 }

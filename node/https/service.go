@@ -18,9 +18,10 @@ import (
 
 // Service is the HTTPS port and its certificates.
 type Service struct {
-	deps feature.Deps
-	port *port
-	ca   *acmeClient
+	deps   feature.Deps
+	port   *port
+	ca     *acmeClient
+	tables tables
 	// web is the certificate of https.domain. turn is that of turn.tls_port, which may be the same.
 	web, turn provider
 	all       []provider
@@ -40,7 +41,7 @@ type provider interface {
 
 // New opens https.port. It fails if a configured certificate file cannot be loaded, but never because of the CA.
 func New(d feature.Deps) (*Service, error) {
-	s := &Service{deps: d, ca: newACMEClient(d), stop: func() {}}
+	s := &Service{deps: d, ca: newACMEClient(d), tables: openTables(d), stop: func() {}}
 	err := s.addProviders()
 	if err != nil {
 		return nil, err
@@ -49,6 +50,7 @@ func New(d feature.Deps) (*Service, error) {
 		return nil, err
 	}
 	d.Problems(s.problems)
+	d.Problems(s.entryProblems)
 	return s, nil
 }
 
@@ -77,7 +79,8 @@ func (s *Service) addProviders() (err error) {
 // add creates the provider for a name from the cert and key settings of a section. Without them it uses ACME.
 func (s *Service) add(name, section, cert, key string) (p provider, err error) {
 	if cert == "" {
-		p = newRenewal(canonical(name), s.ca, s.ca.storage, s.deps.Log)
+		s.ca.challenges.accept(canonical(name))
+		p = newRenewal(canonical(name), s.ca, s.ca.storage, s.tables, s.deps.Log)
 	} else if p, err = loadFiles(canonical(name), section, cert, key, s.deps.Log); err != nil {
 		return nil, err
 	}

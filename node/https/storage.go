@@ -29,6 +29,9 @@ func storageFor(dataDir, directoryURL string) storage {
 	return storage(filepath.Join(dataDir, "acme", hex.EncodeToString(sum[:8])))
 }
 
+// caID identifies the CA, equally on all nodes.
+func (s storage) caID() string { return filepath.Base(string(s)) }
+
 func (s storage) path(file string) string { return filepath.Join(string(s), file) }
 
 func (s storage) loadCertificate(name string) (*tls.Certificate, error) {
@@ -37,6 +40,24 @@ func (s storage) loadCertificate(name string) (*tls.Certificate, error) {
 
 func (s storage) saveCertificate(name string, chainAndKey []byte) error {
 	return s.write(name+".pem", chainAndKey)
+}
+
+// encode returns a certificate's chain and key in PEM format.
+func encode(c *tls.Certificate) (chainAndKey []byte, err error) {
+	for _, der := range c.Certificate {
+		chainAndKey = append(chainAndKey, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	key, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
+	return append(chainAndKey, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...), err
+}
+
+// decode is the inverse of encode. It fails unless the certificate is for the given name.
+func decode(name string, chainAndKey []byte) (*tls.Certificate, error) {
+	c, err := tls.X509KeyPair(chainAndKey, chainAndKey)
+	if err != nil {
+		return nil, err
+	}
+	return &c, c.Leaf.VerifyHostname(name)
 }
 
 // accountKey returns the key of the ACME account, and creates it on first use.

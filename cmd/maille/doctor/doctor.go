@@ -47,6 +47,8 @@ type Machine struct {
 	FFmpeg func(context.Context) error
 	// Running is true if a node answers on the configured admin port.
 	Running bool
+	// Peers is the number of other nodes that this node knew when it last ran.
+	Peers int
 }
 
 // probeTimeout limits each DNS query and connection, so that a firewall that drops packets does not stall the command.

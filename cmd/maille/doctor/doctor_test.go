@@ -122,8 +122,15 @@ func newFixture(t *testing.T) *fixture {
 			if ip, ok := f.names[host]; ok {
 				host = ip
 			}
-			addr, err := netip.ParseAddr(host)
-			return []netip.Addr{addr}, err
+			var found []netip.Addr
+			for ip := range strings.FieldsSeq(host) {
+				addr, err := netip.ParseAddr(ip)
+				if err != nil {
+					return nil, err
+				}
+				found = append(found, addr)
+			}
+			return found, nil
 		},
 	}
 	f.issue(domain, 60*day)
@@ -143,6 +150,9 @@ func TestExamine(t *testing.T) {
 		"no DNS record":       {func(f *fixture) { clear(f.names) }, "dns", Failed, "meet.example.org does not resolve"},
 		"another machine":     {func(f *fixture) { f.names[domain] = "192.0.2.99" }, "dns", Warning, "resolves to 192.0.2.99"},
 		"private address":     {func(f *fixture) { f.cfg.Advertise, f.names[domain] = "10.0.0.1", "10.0.0.1" }, "dns", Warning, "not a public address"},
+		"shared name":         {spoil: func(f *fixture) { f.Peers, f.names[domain] = 2, "192.0.2.20 "+public }},
+		"one entry":           {func(f *fixture) { f.Peers, f.names[domain] = 2, "2001:db8::10 "+public }, "dns", Warning, "single point of entry"},
+		"shared advertise":    {func(f *fixture) { f.Peers, f.cfg.Advertise, f.names[domain] = 2, domain, "192.0.2.20 "+public }, "dns", Warning, "several addresses"},
 		"port in use":         {func(f *fixture) { f.Net = occupied{f.Net} }, "ports", Failed, "ports.media_udp: another program uses 7882/udp"},
 		"port changed":        {func(f *fixture) { f.run(true); f.cfg.Ports.MediaTCP++ }, "ports", Failed, "does not listen on 7882/tcp"},
 		"seed down":           {func(f *fixture) { f.cfg.Seeds = []string{"192.0.2.20:7946"} }, "ports", Warning, "cannot connect to 192.0.2.20:7946"},

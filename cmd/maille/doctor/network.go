@@ -71,6 +71,28 @@ func (e *examination) dns(ctx context.Context) {
 			e.report(OK, "", "%s resolves to %s", n.name, list(found))
 		}
 	}
+	if name := cmp.Or(public, c.HTTPS.Domain); name != "" && e.Peers > 0 {
+		e.entry(ctx, name, own)
+	}
+}
+
+// entry checks that the host name of a mesh leads to more than this node, whose addresses are own.
+func (e *examination) entry(ctx context.Context, name string, own []netip.Addr) {
+	found, _ := e.lookup(ctx, name) // dns reports a failure
+	for _, a := range found {
+		// An address of the other family may be this machine's too, so it does not count as a second node.
+		another := slices.ContainsFunc(found, func(b netip.Addr) bool { return b != a && b.Is4() == a.Is4() })
+		switch {
+		case !slices.Contains(own, a):
+			continue
+		case !another:
+			e.report(Warning, "if apps use this name, give other nodes the same https.domain and add their addresses to its DNS records",
+				"single point of entry: %s leads only to this node, so its failure disconnects participants on all nodes", name)
+		case name == e.cfg.Advertise:
+			e.report(Warning, "set advertise to this machine's own public address", "advertise: %s has several addresses, which may be those of other nodes", name)
+		}
+		return
+	}
 }
 
 // publicHost returns the host and port of public_url. The host is empty if it is not set.
