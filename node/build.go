@@ -242,11 +242,12 @@ func (b *builder) buildCore() (err error) {
 		b.sources.Certificates = b.https.Certificates
 	}
 	if len(cfg.TURNURLs()) > 0 {
-		relay, err := turn.Open(b.deps, media.engine, b.https)
+		siblings := turn.NewSiblings(b.deps, media.engine.Addresses)
+		relay, err := turn.Open(b.deps, media.engine, b.https, siblings)
 		if err != nil {
 			return err
 		}
-		b.keep(relay)
+		b.keep(siblings, relay)
 		b.sources.TURN = relay.Stats
 	}
 	return nil
@@ -287,6 +288,10 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		return nil, err
 	}
 	b.keep(n.operators)
+	if n.scrapers, err = listenMetrics(d, n.telemetry.Handler()); err != nil {
+		return nil, err
+	}
+	b.keep(n.scrapers)
 
 	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
 	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))

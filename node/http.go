@@ -60,6 +60,28 @@ func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service
 	return p, nil
 }
 
+// maxScrapers limits the connections to the metrics address. Each Prometheus server needs one.
+const maxScrapers = 32
+
+// listenMetrics opens the address in the metrics setting. Without one, the port has no listener.
+func listenMetrics(d feature.Deps, metrics http.Handler) (*httpPort, error) {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", metrics)
+	server := &http.Server{
+		Handler: contain(d.Faults, mux), MaxHeaderBytes: signal.MaxHeaderBytes,
+		ReadTimeout: signal.HeaderTimeout, WriteTimeout: signal.ResponseTimeout, IdleTimeout: signal.IdleTimeout,
+	}
+	if d.Config.Metrics == "" {
+		return &httpPort{server: server}, nil
+	}
+	p, err := listenHTTP(d.Net, []string{d.Config.Metrics}, server)
+	if err != nil {
+		return nil, err
+	}
+	p.listeners[0] = guard.Listen(p.listeners[0], maxScrapers, 0, d.Refused)
+	return p, nil
+}
+
 // contain answers 500 if a handler panics outside a unit of its own. net/http would recover too, but the panic would
 // not be counted.
 func contain(faults *fault.Monitor, next http.Handler) http.Handler {

@@ -80,6 +80,7 @@ type Node struct {
 	api       *api.Handler
 	clients   *httpPort
 	operators *httpPort
+	scrapers  *httpPort
 }
 
 // New opens all ports of a node and joins the cluster. On error it closes what it has opened.
@@ -112,10 +113,11 @@ func (n *Node) Run(ctx context.Context) error {
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make(chan error, 4) // one slot per sender, so that none blocks
+	errs := make(chan error, 5) // one slot per sender, so that none blocks
 	fault.Critical(&wg, func() { errs <- n.mesh.Placement().Run(ctx) })
 	n.clients.serve(errs)
 	n.operators.serve(errs)
+	n.scrapers.serve(errs)
 	select {
 	case <-ctx.Done():
 		return nil

@@ -79,8 +79,9 @@ func New(cfg Config) *Service {
 	sources.Panics, sources.Load = cfg.Faults.Counts, func() metrics.Load {
 		p := s.pressure.Load()
 		shard, loops := cfg.Media()
+		advertised, _ := s.mesh.Members().Node(s.mesh.Self().Name)
 		return metrics.Load{
-			Shard: shard, Loops: loops, Shed: s.shedMetrics(),
+			Shard: shard, Loops: loops, Shed: s.shedMetrics(), Utilisation: policy.Utilisation(advertised.Load),
 			CPU: p.CPU, Memory: p.Memory, Level: max(p.level, cfg.Overload.Level()), Refused: cfg.Overload.Refused(),
 			Encoders: cfg.Encoders.InUse(), EncoderLimit: cfg.Encoders.Limit(),
 		}

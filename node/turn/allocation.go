@@ -40,9 +40,16 @@ type datagram struct {
 	from net.Addr
 }
 
-// path connects a client to one of the node's media addresses.
+// destination receives a client's datagrams. It is a *media.RelayedPath or a remotePort.
+type destination interface {
+	Take(b []byte, at int64)
+	Close()
+}
+
+// path connects a client to one media address.
 type path struct {
-	*media.RelayedPath
+	destination
+	source  netip.AddrPort // the client's address for this node's media server
 	peer    netip.AddrPort
 	channel atomic.Uint32 // channel number, 0 if none is bound
 }
@@ -93,7 +100,7 @@ func (r relays) allocate(o turn.AllocateListenerConfig) (net.PacketConn, net.Add
 		c.stream.authenticated(o.UserID)
 	}
 	// The media server sees the relayed address as the client's source address. No other host can send to that address.
-	return a, net.UDPAddrFromAddrPort(a.first.Addr()), nil
+	return a, net.UDPAddrFromAddrPort(a.first.source), nil
 }
 
 // evenPort is a dummy socket for pion's even-port probe. pion closes it immediately.
@@ -116,11 +123,12 @@ func (s *Server) hasFamily(ipv6 bool) bool {
 // open opens a path for the given address family. It returns nil if too many paths are open.
 func (a *allocation) open(ipv6 bool) *path {
 	p := new(path)
-	p.RelayedPath = a.client.port.server.cfg.Media.OpenPath(a.client.remote, ipv6, func(b []byte) { a.toClient(p, b) })
-	if p.RelayedPath == nil {
+	local := a.client.port.server.cfg.Media.OpenPath(a.client.remote, ipv6, func(b []byte) { a.toClient(p, b) })
+	if local == nil {
 		a.client.port.server.count.refuse(capacity)
 		return nil
 	}
+	p.destination, p.source = local, local.Addr()
 	return p
 }
 
@@ -135,13 +143,16 @@ func (a *allocation) pathTo(at netip.AddrPort) *path {
 	if a.closed {
 		return nil
 	}
-	if !s.isPeer(at) {
-		s.count.refuse(peer)
-		return nil
-	}
-	p := a.first
-	if a.first = nil; p == nil {
+	var p *path
+	switch own := s.isPeer(at); {
+	case own && a.first != nil:
+		p, a.first = a.first, nil
+	case own:
 		p = a.open(at.Addr().Is6())
+	case slices.Contains(s.cfg.Siblings(), at):
+		p = a.openRemote(at)
+	default:
+		s.count.refuse(peer)
 	}
 	if p != nil {
 		p.peer = at

@@ -11,12 +11,13 @@ import (
 	"maille/node/rtc"
 )
 
-// Open starts a Server on the TURN ports in the node's configuration. It relays to the engine's media ports.
-// secure is nil if the node has no HTTPS port.
-func Open(d feature.Deps, engine *rtc.Engine, secure *https.Service) (*Server, error) {
+// Open starts a Server on the TURN ports in the node's configuration. It relays to the engine's media ports and
+// to the siblings'. secure is nil if the node has no HTTPS port.
+func Open(d feature.Deps, engine *rtc.Engine, secure *https.Service, siblings *Siblings) (*Server, error) {
 	t := d.Config.TURN
 	cfg := Config{Password: d.Keys.RelayPassword, Media: engine.Media(), Peers: engine.Addresses, Log: d.Log, Refused: d.Refused, Faults: d.Faults}
 	if secure != nil {
+		cfg.Siblings, cfg.Net = siblings.Addresses, d.Net
 		cfg.Shared, cfg.Handshakes = secure.TURN(), secure.Handshakes()
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -123,7 +124,7 @@ func (p *port) permits(ip net.IP) bool {
 	var at stun.XORMappedAddress
 	addr, _ := netip.AddrFromSlice(ip)
 	if m.Decode() == nil && at.GetFromAs(&m, stun.AttrXORPeerAddress) == nil {
-		for _, peer := range p.server.cfg.Peers() {
+		for _, peer := range slices.Concat(p.server.cfg.Peers(), p.server.cfg.Siblings()) {
 			if peer.Addr() == addr.Unmap() && (m.Type.Method != stun.MethodChannelBind || int(peer.Port()) == at.Port) {
 				return true
 			}

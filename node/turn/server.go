@@ -8,7 +8,9 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
+	"maille/mesh"
 	"maille/node/guard"
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
@@ -40,9 +42,12 @@ type Config struct {
 	Password func(username string) (password string, expired bool)
 	// Media receives the clients' datagrams.
 	Media *media.Server
-	// Peers returns the node's media addresses, which are the only ones that a client may send to.
-	Peers func() []netip.AddrPort
-	Log   *slog.Logger
+	// Peers returns the node's media addresses, and Siblings those of other nodes. A client may send to no others. Siblings
+	// may be nil.
+	Peers, Siblings func() []netip.AddrPort
+	// Net opens the sockets for Siblings.
+	Net mesh.Net
+	Log *slog.Logger
 	// Refused counts connections rejected for exceeding the limits. It may be nil.
 	Refused *guard.Counts
 	// Faults recovers the panics of clients. It may be nil.
@@ -51,16 +56,20 @@ type Config struct {
 
 // Server is a TURN server. It runs until Close is called.
 type Server struct {
-	cfg        Config
-	quota      quota
-	count      counters
-	ports      []*port
-	handshakes guard.Handshakes
-	wg         sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
+	cfg         Config
+	quota       quota
+	count       counters
+	remotePaths atomic.Int32
+	ports       []*port
+	handshakes  guard.Handshakes
+	wg          sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
 }
 
 // New starts serving. On error it closes the sockets.
 func New(cfg Config) (*Server, error) {
+	if cfg.Siblings == nil {
+		cfg.Siblings = func() []netip.AddrPort { return nil }
+	}
 	s := &Server{cfg: cfg, handshakes: cfg.Handshakes}
 	if s.handshakes == nil {
 		s.handshakes = guard.NewHandshakes()

@@ -82,6 +82,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	const usage = "Fraction of the node's CPU or memory in use, including ffmpeg."
 	r.gauge("load_ratio", load.CPU, usage, "resource", "cpu")
 	r.gauge("load_ratio", load.Memory, usage, "resource", "memory")
+	r.gauge("utilisation_ratio", load.Utilisation, "Highest of the node's CPU, memory and bandwidth utilisation, as placement sees it. Scale a region on its average.")
 	r.gauge("media_shard_busy_ratio", load.Shard, "Fraction of the time in which the busiest media shard is working. Placement uses it if it exceeds the CPU usage.")
 	r.gauge("media_loops", float64(load.Loops), "Goroutines that run the media shards; at most one per core.")
 	r.gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")

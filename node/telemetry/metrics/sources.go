@@ -111,6 +111,8 @@ func (p *Paths) Add(estimate float64, short bool) {
 type Load struct {
 	CPU, Memory float64 // 0 to 1
 	Level       view.Overload
+	// Utilisation is that of the scarcest resource, as placement sees it.
+	Utilisation float64
 	// Shard is the utilisation of the busiest media shard, from 0 to 1. Loops is the number of loops that run the shards.
 	Shard float64
 	Loops int
