@@ -19,7 +19,7 @@ authority (CA). A single server creates its own. In a mesh, do not store the CA 
 		Example: `  maille cert ca --cluster maille --dir ca
   maille cert node --ca ca --name paris-1 --region paris --dir paris-1/certs`,
 	}
-	cmd.AddCommand(certCACommand(), certNodeCommand(), certOperatorCommand(), certExportCommand())
+	cmd.AddCommand(certCACommand(), certNodeCommand(), certCredentialCommand(), certRevokeCommand(), certOperatorCommand(), certExportCommand())
 	return cmd
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"maille/mesh/identity"
 	"maille/node/admin"
 	"maille/node/config"
 	"maille/node/legacy"
@@ -243,6 +244,11 @@ the "damaged" subdirectory of its data_dir.`,
 			}
 			if cfg.Standalone() && len(cfg.APIKeys()) > 0 { // a store without an identity would be taken for that of a mesh member
 				if _, err := standalone.Prepare(cfg); err != nil {
+					return explainStore(err, cfg, o.file)
+				}
+			}
+			if identity.UsesCredential(cfg.CertsDir) { // the store needs the node's final name
+				if _, cfg, err = standalone.LoadIdentity(cfg); err != nil {
 					return explainStore(err, cfg, o.file)
 				}
 			}

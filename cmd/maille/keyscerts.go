@@ -43,7 +43,10 @@ both, and also renews its certificate by itself. In a mesh, forward that port to
 			if err != nil {
 				return err
 			}
-			issued, skipped := issue(ca, res.Nodes)
+			issued, enrolled, skipped := issue(ca, res.Nodes)
+			if len(enrolled) > 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), "These nodes renew when you replace their enrolment credential (maille cert credential): %s\n", strings.Join(enrolled, ", "))
+			}
 			if len(issued) > 0 {
 				if res, err = a.certificates(cmd.Context(), issued); err != nil {
 					return err
@@ -76,14 +79,19 @@ func (a *adminFlags) certificates(ctx context.Context, issued []*adminpb.Issued)
 	return out, err
 }
 
-// issue issues the certificates that the nodes requested. skipped lists the nodes that get none, with the reason.
-func issue(ca *identity.CA, requests []*adminpb.Renewal) (issued []*adminpb.Issued, skipped []string) {
+// issue issues the certificates that the nodes requested. enrolled lists the nodes that need none, and skipped the others
+// that get none, with the reason.
+func issue(ca *identity.CA, requests []*adminpb.Renewal) (issued []*adminpb.Issued, enrolled, skipped []string) {
 	for _, r := range requests {
 		if r.Error != "" {
 			skipped = append(skipped, r.Node+" "+r.Error)
 			continue
 		}
 		cert, of, err := ca.Renew(&identity.Renewal{CSR: r.Csr, Certificate: r.Certificate, Proof: r.Proof})
+		if errors.Is(err, identity.ErrEnrolled) {
+			enrolled = append(enrolled, r.Node)
+			continue
+		}
 		if err == nil && of.Name != r.Node {
 			err = fmt.Errorf("the request is from %s", of.Name)
 		}
@@ -93,7 +101,7 @@ func issue(ca *identity.CA, requests []*adminpb.Renewal) (issued []*adminpb.Issu
 		}
 		issued = append(issued, &adminpb.Issued{Node: r.Node, Certificate: cert})
 	}
-	return issued, skipped
+	return issued, enrolled, skipped
 }
 
 func notRenewedError(skipped []string) error {

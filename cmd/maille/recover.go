@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"maille/mesh"
-	"maille/mesh/identity"
 	"maille/mesh/rpc"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/standalone"
 	"maille/placement/consensus"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
@@ -54,7 +54,7 @@ func checkRecoveryNeeded(cfg config.Config, file string, servers []consensus.Ser
 // queryPeers fetches the status of the other servers in a stopped node's cluster. Raft stores no addresses, so every
 // server name is tried at every seed and remembered address.
 func queryPeers(ctx context.Context, cfg config.Config, servers []consensus.Server) (out []*meshpb.StatusResponse) {
-	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
+	id, _, err := standalone.LoadIdentity(cfg)
 	if err != nil {
 		return nil // no node would respond without a certificate
 	}

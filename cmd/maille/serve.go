@@ -65,7 +65,10 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 			return err
 		}
 	}
-	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
+	id, cfg, err := standalone.LoadIdentity(cfg)
+	if err != nil && identity.UsesCredential(cfg.CertsDir) {
+		return explain(fmt.Errorf("cannot enrol this node: %w", err), cfg)
+	}
 	if err != nil {
 		return fmt.Errorf("%w\nto get a certificate, run `maille node token %[2]s` on the machine that holds the mesh's CA; for a new mesh, create a CA first:  maille cert ca --dir ca",
 			err, cfg.Name)

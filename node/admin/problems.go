@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"maille/mesh/identity"
 	"maille/mesh/view"
 	"maille/node/admin/summary"
 	"maille/node/auth"
@@ -154,11 +155,16 @@ func drainText(left uint32) string {
 
 // nodeProblems adds problems with a node's certificate and disk.
 func nodeProblems(n *adminpb.NodeStatus, now int64, add addProblem) {
-	const renew = "renew all certificates, on the machine with the CA:  maille keys rotate certificates --ca ca"
+	renew := "renew all certificates, on the machine with the CA:  maille keys rotate certificates --ca ca"
+	reissue := "renew it, on the machine with the CA:  maille node token " + n.Name
+	if identity.MayBeEnrolled(n.Name) {
+		renew = "replace the enrolment credential in its certs_dir with a new one; see:  maille cert credential --help"
+		reissue = renew
+	}
 	switch left := time.Duration(n.CertExpiresMs-now) * time.Millisecond; {
 	case n.CertExpiresMs == 0 || left > certificateWarning:
 	case left <= 0:
-		add(true, n.Name, "renew it, on the machine with the CA:  maille node token "+n.Name, "its certificate has expired").Kind = summary.CertificateExpired
+		add(true, n.Name, reissue, "its certificate has expired").Kind = summary.CertificateExpired
 	default:
 		add(false, n.Name, renew, "its certificate expires in %d days", left/(24*time.Hour)).Kind = summary.CertificateExpiring
 	}

@@ -20,9 +20,10 @@ import (
 
 // Kinds of keys in the admin service.
 const (
-	apiKind    = "api"
-	gossipKind = "gossip"
-	tokenKind  = "token"
+	apiKind        = "api"
+	gossipKind     = "gossip"
+	tokenKind      = "token"
+	credentialKind = "credential"
 )
 
 // maxKeyID is the maximum length of a new API key's ID, in bytes. Every token contains the ID.
@@ -57,6 +58,7 @@ func (k *Keyring) Describe() *adminpb.NodeKeys {
 	if t := set.Token; t != nil {
 		out.Keys = append(out.Keys, &adminpb.Key{Kind: tokenKind, Id: ID(t.Secret), Hash: ID(t.Secret), State: "valid", SinceMs: t.SinceMs})
 	}
+	out.Keys = append(out.Keys, k.describeCredentials(set)...)
 	return out
 }
 
@@ -84,7 +86,7 @@ func (k *Keyring) Agreed() bool {
 }
 
 // Change adds, revokes or rotates a key. Without a quorum it fails with Unavailable. allNodes returns the keys of every
-// node, and is called only when revoking a key that this node does not know.
+// node, and is called only when revoking an enrolment credential, or a key that this node does not know.
 func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
 	for _, n := range k.cfg.Mesh.Members().Nodes {
 		if n.Keys == 0 && n.State != view.Left {
@@ -102,6 +104,8 @@ func (k *Keyring) Change(ctx context.Context, req *adminpb.ChangeKeyRequest, all
 			return k.addAPIKey(ctx, tx, set, req.Id, req.Replaces)
 		case "withdraw api":
 			return k.revokeAPIKey(ctx, tx, set, req, allNodes)
+		case "withdraw credential":
+			return k.revokeCredential(ctx, tx, req, allNodes)
 		case "rotate gossip":
 			return k.rotate(ctx, tx)
 		}

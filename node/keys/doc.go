@@ -5,6 +5,7 @@
 //   - keyring.go: Keyring.apply passes the result to the token verifier and to gossip.
 //   - commands.go: Keyring.Change commits a change through Raft, so it needs a quorum.
 //   - successor.go: Set.presumedSuccessor finds the key that signs webhooks in place of a revoked one.
+//   - credentials.go: Keyring.revokeCredential revokes an enrolment credential, which cluster.Mesh enforces.
 //   - exchange.go: Keyring.exchange updates a node that missed a rotation and cannot decrypt gossip.
 //   - revocations.go: Revocations.Revoke revokes a removed participant's tokens, with or without a quorum.
 //

@@ -90,6 +90,7 @@ func (k *Keyring) load() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.set = k.read()
+	k.cfg.Mesh.RevokeCredentials(k.set.revokedCredentials())
 	k.gossip = k.set.GossipKeys(c.GossipKeys, nil, c.Name, nil)
 	k.ring = k.set.Ring(c.APIKeys(), "", time.Now())
 	k.verifier.Use(k.ring)
@@ -194,6 +195,7 @@ func (k *Keyring) apply() (set Set, agreed bool) {
 	defer k.mu.Unlock()
 	c, nodes := k.cfg.Config, k.cfg.Mesh.Members().Nodes
 	set = k.read()
+	k.cfg.Mesh.RevokeCredentials(set.revokedCredentials())
 	agreed, old := set.Agreed(c.Name, nodes)
 	if agreed && set.Token != nil {
 		k.agreedOn = ID(set.Token.Secret)

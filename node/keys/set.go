@@ -26,6 +26,8 @@ const (
 	Gossip = Prefix + "gossip"
 	Token  = Prefix + "token"
 	API    = Prefix + "api/"
+	// Revoked is followed by the ID of an enrolment credential. Its entry has no secret, so older releases skip it.
+	Revoked = Prefix + "credential/"
 )
 
 const (
@@ -41,13 +43,14 @@ const (
 type Set struct {
 	Gossip, Token *linkpb.MeshKey // nil if never changed
 	API           map[string]*linkpb.APIKey
+	Revoked       map[string]*linkpb.MeshKey // by credential ID; only SinceMs is set
 	// Digest is a hash of the set, which nodes compare to check that they hold the same keys. It is never 0.
 	Digest uint64
 }
 
 // Read decodes a Set from store entries, which must be sorted by name. It skips malformed entries.
 func Read(entries []*meshpb.Entry) Set {
-	s := Set{API: make(map[string]*linkpb.APIKey)}
+	s := Set{API: make(map[string]*linkpb.APIKey), Revoked: make(map[string]*linkpb.MeshKey)}
 	h := fnv.New64a()
 	for _, r := range entries {
 		fmt.Fprintln(h, r.Key, r.Version, r.Node)
@@ -58,7 +61,11 @@ func Read(entries []*meshpb.Entry) Set {
 			continue
 		}
 		k := new(linkpb.MeshKey)
-		if proto.Unmarshal(r.Value, k) != nil || len(k.Secret) != SecretLen {
+		err := proto.Unmarshal(r.Value, k)
+		if id, ok := strings.CutPrefix(r.Key, Revoked); ok {
+			s.Revoked[id] = k
+		}
+		if err != nil || len(k.Secret) != SecretLen {
 			continue
 		}
 		switch r.Key {

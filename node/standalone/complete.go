@@ -26,7 +26,8 @@ const (
 // Complete returns the configuration with which a node runs. Call it after flags are applied and before Validate.
 //
 // If the node has created its own identity, or will do so, the missing settings are filled in and the result's
-// Standalone method returns true. The configuration of any other node is returned unchanged.
+// Standalone method returns true. A node with an enrolment credential gets its name, region and address. The configuration
+// of any other node is returned unchanged.
 func Complete(ctx context.Context, cfg config.Config) (config.Config, error) {
 	return thisMachine().complete(ctx, cfg)
 }
@@ -34,6 +35,14 @@ func Complete(ctx context.Context, cfg config.Config) (config.Config, error) {
 func (m machine) complete(ctx context.Context, given config.Config) (config.Config, error) {
 	if given.DataDir == "" || given.Standalone() {
 		return given, nil
+	}
+	if identity.UsesCredential(given.CertsDir) {
+		if !Exists(given) {
+			return m.completeEnrolled(ctx, given)
+		}
+		if !identity.SameCA(given.IdentityDir(), given.CertsDir) {
+			return given, OtherMeshError(given)
+		}
 	}
 	cfg := given
 	cfg.DataDir = m.dataDir(cfg.DataDir)

@@ -10,4 +10,6 @@
 //	node.crt, node.key           the node's certificate
 //	operator.crt, operator.key   lets commands on this machine target the nodes that join later
 //	grown                        exists once another node has joined
+//
+// A node with an enrolment credential also chooses its own name and address (enrolled.go), but joins a mesh.
 package standalone
