@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -20,10 +21,8 @@ import (
 // functions implements the Helm template functions that the chart uses. toYaml emits JSON, which is valid YAML and
 // formats numbers the way Helm does.
 var functions = template.FuncMap{
-	"toYaml": func(v any) (string, error) {
-		b, err := json.Marshal(v)
-		return string(b), err
-	},
+	"toYaml":    toJSON,
+	"toJson":    toJSON,
 	"indent":    func(n int, s string) string { return strings.Repeat(" ", n) + s },
 	"nindent":   func(n int, s string) string { return "\n" + strings.Repeat(" ", n) + s },
 	"quote":     func(v any) string { return fmt.Sprintf("%q", fmt.Sprint(v)) },
@@ -32,12 +31,7 @@ var functions = template.FuncMap{
 	"sha256sum": func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) },
 	"splitList": func(sep, s string) []string { return strings.Split(s, sep) },
 	"last":      func(s []string) string { return s[len(s)-1] },
-	"until": func(n int) (out []int) {
-		for i := range n {
-			out = append(out, i)
-		}
-		return out
-	},
+	"lookup":    func(_, _, _, _ string) map[string]any { return nil },
 	"get": func(m map[string]any, key string) any {
 		if v, ok := m[key]; ok {
 			return v
@@ -51,10 +45,10 @@ var functions = template.FuncMap{
 		return v
 	},
 	"list": func(v ...any) []any { return v },
-	"dict": func(pairs ...string) map[string]any {
+	"dict": func(pairs ...any) map[string]any {
 		out := make(map[string]any)
 		for pair := range slices.Chunk(pairs, 2) {
-			out[pair[0]] = pair[1]
+			out[pair[0].(string)] = pair[1]
 		}
 		return out
 	},
@@ -67,6 +61,11 @@ var functions = template.FuncMap{
 	},
 }
 
+func toJSON(v any) (string, error) {
+	b, err := json.Marshal(v)
+	return string(b), err
+}
+
 // apis lists the API versions that the Kubernetes cluster supports.
 type apis []string
 
@@ -76,15 +75,16 @@ func number(v any) int {
 	if f, ok := v.(float64); ok { // JSON numbers decode as float64
 		return int(f)
 	}
-	return v.(int)
+	n, _ := v.(int) // an absent value is 0
+	return n
 }
 
 // object holds the fields of a Kubernetes object that the tests read.
 type object struct {
-	Kind     string
-	Metadata struct{ Name string }
-	Data     map[string]string
-	Spec     struct {
+	Kind       string
+	Metadata   struct{ Name string }
+	StringData map[string]string
+	Spec       struct {
 		Replicas, MaxUnavailable int
 		ServiceName              string
 		PodManagementPolicy      string
@@ -104,6 +104,8 @@ type object struct {
 
 type pod struct {
 	HostNetwork                   bool
+	ServiceAccountName            string
+	ImagePullSecrets              []struct{ Name string }
 	DNSPolicy                     string
 	TerminationGracePeriodSeconds int
 	Containers                    []struct {
@@ -125,7 +127,7 @@ type pod struct {
 				Port       any // a number, or the name of a port
 			}
 		}
-		VolumeMounts    []struct{ Name, MountPath string }
+		VolumeMounts    []struct{ Name, MountPath, SubPath, SubPathExpr string }
 		SecurityContext struct {
 			AllowPrivilegeEscalation bool
 			Capabilities             struct{ Add []string }
@@ -135,7 +137,6 @@ type pod struct {
 		Name   string
 		Secret struct {
 			SecretName string
-			Items      []struct{ Key, Path string }
 		}
 	}
 }
@@ -157,6 +158,11 @@ func decode(b []byte, v any) error {
 // objects, or the error that Helm would report.
 func render(t *testing.T, change func(values map[string]any), in apis) (map[string]object, error) {
 	t.Helper()
+	return renderRelease(t, "paris", change, in)
+}
+
+func renderRelease(t *testing.T, name string, change func(values map[string]any), in apis) (map[string]object, error) {
+	t.Helper()
 	text, err := os.ReadFile("helm/maille/values.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -166,14 +172,14 @@ func render(t *testing.T, change func(values map[string]any), in apis) (map[stri
 		t.Fatal(err)
 	}
 	change(values)
-	release := map[string]any{"Name": "paris", "IsInstall": true}
+	release := map[string]any{"Name": name, "Namespace": "default", "IsInstall": true}
 	files, err := filepath.Glob("helm/maille/templates/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no templates: %v", err)
 	}
 	out := make(map[string]object)
 	for _, file := range files {
-		tmpl, err := template.New(filepath.Base(file)).Option("missingkey=error").Funcs(functions).ParseFiles(file)
+		tmpl, err := template.New(filepath.Base(file)).Funcs(functions).ParseFiles(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -195,7 +201,7 @@ func render(t *testing.T, change func(values map[string]any), in apis) (map[stri
 // configOf returns the configuration with which the node paris-1 starts.
 func configOf(t *testing.T, objects map[string]object) config.Config {
 	t.Helper()
-	cfg, err := config.Parse("node.yaml", []byte(objects["ConfigMap paris"].Data["node.yaml"]))
+	cfg, err := config.Parse("node.yaml", []byte(objects["Secret paris-config"].StringData["node.yaml"]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,10 +229,7 @@ func mounted(p pod) (paths []string) {
 			if m.Name != v.Name {
 				continue
 			}
-			for _, item := range v.Secret.Items {
-				paths = append(paths, m.MountPath+"/"+item.Path)
-			}
-			if v.Secret.SecretName != "" && v.Secret.Items == nil {
+			if v.Secret.SecretName != "" {
 				paths = append(paths, m.MountPath)
 			}
 		}
@@ -347,5 +350,104 @@ func TestChartWithMetalLB(t *testing.T) {
 	}
 	if s := objects["Service paris-nodes"].Spec.Ports[0]; s.Port != 7947 {
 		t.Errorf("%+v", s)
+	}
+}
+
+// override merges values in YAML into the defaults, as helm --values does.
+func override(t *testing.T, text string) func(map[string]any) {
+	var merge func(to, from map[string]any)
+	merge = func(to, from map[string]any) {
+		for key, value := range from {
+			if section, ok := to[key].(map[string]any); ok {
+				merge(section, value.(map[string]any))
+			} else {
+				to[key] = value
+			}
+		}
+	}
+	var given map[string]any
+	if err := decode([]byte(text), &given); err != nil {
+		t.Fatal(err)
+	}
+	return func(values map[string]any) { merge(values, given) }
+}
+
+func mustRender(t *testing.T, release, values string) map[string]object {
+	t.Helper()
+	objects, err := renderRelease(t, release, override(t, values), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return objects
+}
+
+// Scaling restarts no pod, and no pod sees another's key.
+func TestChartScales(t *testing.T) {
+	three, nine := mustRender(t, "paris", "replicas: 3")["StatefulSet paris"].Spec, mustRender(t, "paris", "replicas: 9")["StatefulSet paris"].Spec
+	if !reflect.DeepEqual(three.Template, nine.Template) {
+		t.Error("replicas changes the pod template")
+	}
+	for _, m := range three.Template.Spec.Containers[0].VolumeMounts {
+		if m.Name == "certs" && m.SubPath != "ca.crt" && !strings.HasPrefix(m.SubPathExpr, "$(MAILLE_NAME).") {
+			t.Errorf("%+v contains the keys of other pods", m)
+		}
+	}
+	if _, err := render(t, override(t, "autoscaling: {enabled: true}"), nil); err == nil || !strings.Contains(err.Error(), "credentialSecret") {
+		t.Error("autoscaling without a credential:", err)
+	}
+}
+
+func TestChartDefaultRegion(t *testing.T) {
+	for values, want := range map[string]string{
+		"config: {bootstrap_expect: 0}": "lyon",
+		"seeds: ['192.0.2.10:7946']":    "lyon",
+		"replicas: 3":                   "paris", // installed releases rely on it
+		"config: {region: brest}":       "",
+		"credentialSecret: credential":  "",
+	} {
+		got := ""
+		for _, e := range mustRender(t, "lyon", values)["StatefulSet lyon"].Spec.Template.Spec.Containers[0].Env {
+			if e.Name == "MAILLE_REGION" {
+				got = e.Value
+			}
+		}
+		if got != want {
+			t.Errorf("%s: MAILLE_REGION is %q, want %q", values, got, want)
+		}
+	}
+}
+
+func TestChartWithEveryOption(t *testing.T) {
+	values, err := os.ReadFile("testdata/all-values.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects := mustRender(t, "paris", string(values)+"  region: paris\n") // a node takes it from the credential
+	for _, kind := range []string{"HorizontalPodAutoscaler", "PodMonitor", "ServiceAccount", "Ingress"} {
+		if _, ok := objects[kind+" paris"]; !ok {
+			t.Errorf("no %s", kind)
+		}
+	}
+	set, cfg := objects["StatefulSet paris"].Spec, configOf(t, objects)
+	p := set.Template.Spec
+	if set.Replicas != 0 || p.ServiceAccountName != "paris" || len(p.ImagePullSecrets) != 1 || !slices.Contains(mounted(p), cfg.CertsDir) {
+		t.Errorf("%+v", set)
+	}
+	if _, public := objects["ConfigMap paris"]; public || cfg.Record.S3.Secret == "" || cfg.LogLevel != "warn" || cfg.Metrics != "[192.0.2.10]:6790" {
+		t.Errorf("in a ConfigMap: %v; configuration:\n%s", public, cfg.Text())
+	}
+	declared, opened := []string{}, []string{"6790 false"}
+	for _, port := range p.Containers[0].Ports {
+		declared = append(declared, fmt.Sprint(port.ContainerPort, port.Protocol == "UDP"))
+	}
+	for _, l := range cfg.Listeners() {
+		opened = append(opened, fmt.Sprint(l.Port, l.Network == "udp"))
+	}
+	slices.Sort(declared)
+	if slices.Sort(opened); !slices.Equal(declared, opened) {
+		t.Errorf("the pod declares %q, and the node opens %q", declared, opened)
+	}
+	if s := p.Containers[0].SecurityContext; !slices.Contains(s.Capabilities.Add, "NET_BIND_SERVICE") {
+		t.Errorf("HTTPS may not open port 443: %+v", s)
 	}
 }

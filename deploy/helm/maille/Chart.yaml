@@ -2,4 +2,4 @@ apiVersion: v2
 name: maille
 description: One region of maille, a distributed WebRTC SFU for video meetings
 type: application
-version: 0.1.0
+version: 0.2.0

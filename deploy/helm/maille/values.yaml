@@ -3,9 +3,23 @@
 
 # The image built from deploy/Dockerfile.
 image: registry.example.org/maille:latest
+imagePullSecrets: []  # for example [{name: registry}]
 
 # Each node needs its own machine, because all nodes use the same host ports. A cluster needs three nodes in total.
 replicas: 3
+
+# Replaces replicas, and requires credentialSecret.
+autoscaling:
+  enabled: false
+  minReplicas: 3
+  maxReplicas: 10
+  # Target for the average of maille_utilisation_ratio. It requires podMonitor and an adapter for the custom metrics API.
+  utilisation: 500m
+  # Metrics to use instead, in the format of a HorizontalPodAutoscaler.
+  metrics: []
+  # Each node that is scaled in moves its participants, so wait out the gaps between meetings.
+  behavior:
+    scaleDown: {stabilizationWindowSeconds: 900}
 
 # Gossip addresses of nodes in other regions. The nodes of this release discover each other automatically.
 seeds: []
@@ -14,7 +28,10 @@ seeds: []
 # If clients need a different address, use a DNS name, such as $(HOST_NAME).nodes.example.org.
 advertise: $(HOST_IP)
 
-# Secret with ca.crt, and NODE.crt and NODE.key for each node.
+# Secret with the files from `maille cert credential`. Any number of pods enrol with it, in the credential's region.
+credentialSecret: ""
+
+# Used only without credentialSecret: a secret with ca.crt, and POD.crt and POD.key for each pod.
 certsSecret: maille-certs
 
 # Required with config.turn.tls_port: the host name at which clients reach each node's TURN server, such as
@@ -25,10 +42,13 @@ turnSecret: maille-turn
 # Secret with keys and gossip_keys, as in the configuration file but on one line.
 settingsSecret: maille-settings
 
-# The configuration file; `maille config sample` prints all settings.
+# The configuration file; `maille config sample` prints all settings. It is stored in a secret.
 config:
   cluster: maille
-  region: paris
+  # The default is the region of the credential. With certsSecret, it is the name of the release if that joins a mesh
+  # (it has seeds, or bootstrap_expect is 0), and otherwise paris.
+  region: ""
+  # 0 in every region but the first.
   bootstrap_expect: 3
   # Seconds that a stopping node may take to migrate its clients to other nodes.
   drain_s: 120
@@ -47,9 +67,46 @@ config:
 storage:
   className: ""
   size: 20Gi
+  # Delete removes the volume of a node that is scaled in, with its local recordings. The default keeps it.
+  whenScaled: ""
 
 resources:
   requests: {cpu: "2", memory: 1Gi}
 
 nodeSelector: {}
 tolerations: []
+affinity: {}
+priorityClassName: ""
+podAnnotations: {}
+
+# Added to the container and the pod, in the format of Kubernetes. MAILLE_* variables override config, for example:
+#   extraEnv: [{name: MAILLE_RECORD_S3_SECRET, valueFrom: {secretKeyRef: {name: s3, key: secret}}}]
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Nodes do not call the Kubernetes API. The name of a created account defaults to that of the release.
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+
+# Signalling, and the HTTPS, RTMP and SRT ports that config enables. Media and SIP go directly to the machines.
+service:
+  type: ""  # ClusterIP by default
+  annotations: {}
+
+# Signalling and the server API. Also set config.public_url and config.trusted_proxies.
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  tlsSecret: ""
+  annotations: {}
+
+# For the Prometheus operator. Nodes serve /metrics on this port of their machine's address, without authentication.
+podMonitor:
+  enabled: false
+  port: 6790
+  labels: {}

@@ -1,7 +1,8 @@
+# A secret, because many settings contain credentials: S3, SIP trunks, TURN servers and room presets.
 apiVersion: v1
-kind: ConfigMap
+kind: Secret
 metadata:
-  name: {{ .Release.Name }}
-data:
+  name: {{ .Release.Name }}-config
+stringData:
   node.yaml: |
 {{ toYaml .Values.config | indent 4 }}

@@ -4,17 +4,36 @@
 {{- if and .Release.IsInstall (not (get $ports "gossip")) (.Capabilities.APIVersions.Has "metallb.io/v1beta1") }}
 {{- fail "MetalLB is installed in this cluster, and its speakers use port 7946 on their hosts. Choose another gossip port:  --set config.ports.gossip=7947  or set it to 7946 if the speakers run on other hosts" }}
 {{- end }}
+{{- /* Sections are read as (.Values.x).y, because they are absent after an upgrade with --reuse-values. */}}
+{{- $config := .Values.config }}
+{{- $https := and ($config.https).domain (($config.https).port | default 443) }}
+{{- $metrics := and (.Values.podMonitor).enabled (.Values.podMonitor.port | default 6790) }}
+{{- $turnOnHTTPS := eq (int $https) (int $turn.tls_port) }}
+{{- /* With built-in HTTPS, TURN needs its own name and certificate only if turnDomain asks for them. */}}
+{{- $turnFiles := and $turn.tls_port (or .Values.turnDomain (not $https)) }}
+{{- $tcp := dict "signal" $ports.signal "ice-tcp" $ports.ice_tcp "cluster" $ports.cluster "gossip" $gossip "https" $https
+  "turn-tcp" $turn.tcp_port "turn-tls" (and (not $turnOnHTTPS) $turn.tls_port) "rtmp" ($config.ingress).rtmp_port
+  "sip" ($config.sip).port "sip-tls" ($config.sip).tls_port "metrics" $metrics }}
+{{- $udp := dict "media-udp" $ports.media_udp "link" $ports.link "gossip-udp" $gossip "turn-udp" $turn.udp_port
+  "srt" ($config.ingress).srt_port "sip-udp" ($config.sip).port }}
 {{- $low := false }}
-{{- range list $ports.signal $ports.ice_tcp $ports.media_udp (get $turn "udp_port") (get $turn "tcp_port") (get $turn "tls_port") }}
+{{- range list $tcp $udp }}{{ range . }}
 {{- if and . (lt (int .) 1024) }}{{ $low = true }}{{ end }}
-{{- end }}
+{{- end }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}
 spec:
   serviceName: {{ .Release.Name }}-nodes
+{{- if not (.Values.autoscaling).enabled }}
   replicas: {{ .Values.replicas }}
+{{- else }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  # Removing the field from a running release would scale it to one node.
+  replicas: {{ .spec.replicas }}
+{{- end }}
+{{- end }}
   # The first nodes of a new cluster only become ready once they have found each other, so start them in parallel.
   podManagementPolicy: Parallel
   # An upgrade replaces one node at a time, and continues once that node has been ready for this long.
@@ -26,7 +45,16 @@ spec:
       labels: {app: maille, release: {{ .Release.Name }}}
       annotations:
         checksum/config: {{ toYaml .Values.config | sha256sum | quote }}
+{{- range $name, $value := .Values.podAnnotations }}
+        {{ $name }}: {{ $value | quote }}
+{{- end }}
     spec:
+{{- with (.Values.serviceAccount).name | default (and (.Values.serviceAccount).create .Release.Name) }}
+      serviceAccountName: {{ . }}
+{{- end }}
+{{- range $field := list "imagePullSecrets" "affinity" "priorityClassName" }}{{ with get $.Values $field }}
+      {{ $field }}: {{ toJson . }}
+{{- end }}{{ end }}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       enableServiceLinks: false
@@ -48,29 +76,35 @@ spec:
             - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
             - {name: HOST_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: MAILLE_ADVERTISE, value: {{ .Values.advertise | quote }}}
-            - {name: MAILLE_CERTS_DIR, value: /etc/maille/certs/$(MAILLE_NAME)}
+            - {name: MAILLE_CERTS_DIR, value: /etc/maille/certs}
+{{- if not (or $config.region .Values.credentialSecret) }}
+            - {name: MAILLE_REGION, value: {{ if or .Values.seeds (not $config.bootstrap_expect) }}{{ .Release.Name | quote }}{{ else }}paris{{ end }}}
+{{- end }}
+{{- with $metrics }}
+            - {name: MAILLE_METRICS, value: "[$(HOST_IP)]:{{ . }}"}
+{{- end }}
             - name: MAILLE_SEEDS
               value: {{ .Release.Name }}-nodes:{{ $gossip }}{{ range .Values.seeds }},{{ . }}{{ end }}
             - {name: MAILLE_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: keys}}}
             - {name: MAILLE_GOSSIP_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: gossip_keys}}}
-{{- if get $turn "tls_port" }}
+{{- if $turnFiles }}
             - {name: MAILLE_TURN_DOMAIN, value: {{ required "turnDomain is required for TURN over TLS. Set it to the host name of each node, for example:  --set 'turnDomain=$(HOST_NAME).nodes.example.org'" .Values.turnDomain | quote }}}
             - {name: MAILLE_TURN_CERT, value: /etc/maille/turn/tls.crt}
             - {name: MAILLE_TURN_KEY, value: /etc/maille/turn/tls.key}
 {{- end }}
+{{- range .Values.extraEnv }}
+            - {{ toJson . }}
+{{- end }}
+{{- with .Values.extraEnvFrom }}
+          envFrom: {{ toJson . }}
+{{- end }}
           ports:
-            - {name: signal, containerPort: {{ .Values.config.ports.signal }}}
-            - {name: ice-tcp, containerPort: {{ .Values.config.ports.ice_tcp }}}
-            - {name: media-udp, containerPort: {{ .Values.config.ports.media_udp }}, protocol: UDP}
-            - {name: link, containerPort: {{ .Values.config.ports.link }}, protocol: UDP}
-            - {name: cluster, containerPort: {{ .Values.config.ports.cluster }}}
-            - {name: gossip, containerPort: {{ $gossip }}}
-            - {name: gossip-udp, containerPort: {{ $gossip }}, protocol: UDP}
-{{- range $name, $protocol := dict "udp" "UDP" "tcp" "TCP" "tls" "TCP" }}
-{{- with get $turn (printf "%s_port" $name) }}
-            - {name: turn-{{ $name }}, containerPort: {{ . }}, protocol: {{ $protocol }}}
-{{- end }}
-{{- end }}
+{{- range $name, $port := $tcp }}{{ if $port }}
+            - {name: {{ $name }}, containerPort: {{ $port }}}
+{{- end }}{{ end }}
+{{- range $name, $port := $udp }}{{ if $port }}
+            - {name: {{ $name }}, containerPort: {{ $port }}, protocol: UDP}
+{{- end }}{{ end }}
           # Checks only the process itself: restarting a node because others are down would make an outage worse.
           livenessProbe:
             httpGet: {host: 127.0.0.1, port: {{ splitList ":" .Values.config.admin | last }}, path: /livez}
@@ -94,32 +128,39 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/maille}
             - {name: config, mountPath: /etc/maille/node.yaml, subPath: node.yaml}
+{{- if .Values.credentialSecret }}
             - {name: certs, mountPath: /etc/maille/certs}
-{{- if get $turn "tls_port" }}
+{{- else }}
+            # The container sees only its own key.
+            - {name: certs, mountPath: /etc/maille/certs/ca.crt, subPath: ca.crt}
+            - {name: certs, mountPath: /etc/maille/certs/node.crt, subPathExpr: $(MAILLE_NAME).crt}
+            - {name: certs, mountPath: /etc/maille/certs/node.key, subPathExpr: $(MAILLE_NAME).key}
+{{- end }}
+{{- if $turnFiles }}
             - {name: turn, mountPath: /etc/maille/turn}
 {{- end }}
             - {name: tmp, mountPath: /tmp}
+{{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+{{- end }}
       nodeSelector: {{ toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{ toYaml .Values.tolerations | nindent 8 }}
       volumes:
         - name: config
-          configMap: {name: {{ .Release.Name }}}
+          secret: {secretName: {{ .Release.Name }}-config, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
-{{- if get $turn "tls_port" }}
+{{- if $turnFiles }}
         - name: turn
           secret: {secretName: {{ .Values.turnSecret }}, defaultMode: 0440}
 {{- end }}
         - name: certs
-          secret:
-            secretName: {{ .Values.certsSecret }}
-            defaultMode: 0440
-            items:
-{{- range $i := until (int .Values.replicas) }}
-{{- $node := printf "%s-%d" $.Release.Name $i }}
-              - {key: ca.crt, path: {{ $node }}/ca.crt}
-              - {key: {{ $node }}.crt, path: {{ $node }}/node.crt}
-              - {key: {{ $node }}.key, path: {{ $node }}/node.key}
+          secret: {secretName: {{ .Values.credentialSecret | default .Values.certsSecret }}, defaultMode: 0440}
+{{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+{{- end }}
+{{- with .Values.storage.whenScaled }}
+  persistentVolumeClaimRetentionPolicy: {whenScaled: {{ . }}}
 {{- end }}
   volumeClaimTemplates:
     - metadata:

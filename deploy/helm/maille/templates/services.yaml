@@ -3,10 +3,25 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
+{{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+{{- end }}
 spec:
+{{- with (.Values.service).type }}
+  type: {{ . }}
+{{- end }}
   selector: {app: maille, release: {{ .Release.Name }}}
   ports:
     - {name: signal, port: {{ .Values.config.ports.signal }}, targetPort: signal}
+{{- if (.Values.config.https).domain }}
+    - {name: https, port: {{ .Values.config.https.port | default 443 }}, targetPort: https}
+{{- end }}
+{{- with (.Values.config.ingress).rtmp_port }}
+    - {name: rtmp, port: {{ . }}, targetPort: rtmp}
+{{- end }}
+{{- with (.Values.config.ingress).srt_port }}
+    - {name: srt, port: {{ . }}, targetPort: srt, protocol: UDP}
+{{- end }}
 ---
 # Headless service through which the nodes discover each other before any of them is ready.
 apiVersion: v1
