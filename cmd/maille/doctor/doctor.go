@@ -68,7 +68,14 @@ func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
 		name string
 		run  func(context.Context)
 	}{
-		{"dns", e.dns}, {"ports", e.ports}, {"certificate", e.certificates}, {"clock", e.clock}, {"buffers", e.buffers}, {"ffmpeg", e.ffmpeg},
+		{"dns", e.dns},
+		{"ports", e.ports},
+		{"certificate", e.certificates},
+		{"clock", e.clock},
+		{"buffers", e.buffers},
+		{"ffmpeg", e.ffmpeg},
+		{"speech", e.speech},
+		{"minutes", e.minutes},
 	} {
 		e.check = c.name
 		c.run(ctx)

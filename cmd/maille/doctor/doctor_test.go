@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"math/big"
 	"net"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -83,6 +84,23 @@ func (f *fixture) run(withCertificate bool) {
 			}
 		}()
 	}
+}
+
+// serveModels configures a speech and chat server that answers after delay, and accepts only the key "right".
+func (f *fixture) serveModels(delay time.Duration, speechKey, chatKey string) {
+	const addr = public + ":8080"
+	f.cfg.Transcribe.ModelServer = config.ModelServer{URL: "http://" + addr, Key: speechKey}
+	f.cfg.Transcribe.Minutes.ModelServer = config.ModelServer{URL: "http://" + addr, Key: chatKey}
+	ln, err := f.Net.Listen("tcp", addr)
+	f.must(err)
+	server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if time.Sleep(delay); r.Header.Get("Authorization") != "Bearer right" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = w.Write([]byte(`{"text":"","choices":[{}]}`))
+	})}
+	f.t.Cleanup(func() { _ = server.Close() })
+	go server.Serve(ln)
 }
 
 // occupied is a network on which another program has the UDP media port.
@@ -165,6 +183,10 @@ func TestExamine(t *testing.T) {
 		"not yet obtained":    {func(f *fixture) { f.run(false) }, "certificate", Failed, "does not complete a TLS handshake"},
 		"no NTP":              {func(f *fixture) { f.Synchronised = func() (bool, error) { return false, nil } }, "clock", Warning, "not synchronised"},
 		"small buffers":       {func(f *fixture) { f.files["/proc/sys/net/core/rmem_max"] = "212992\n" }, "buffers", Warning, "rmem_max is 212992"},
+		"model servers":       {spoil: func(f *fixture) { f.serveModels(0, "right", "right") }},
+		"wrong speech key":    {func(f *fixture) { f.serveModels(0, "wrong", "right") }, "speech", Warning, "check the key"},
+		"slow speech server":  {func(f *fixture) { f.serveModels(8*time.Second, "right", "right") }, "speech", Warning, "will be late"},
+		"wrong chat key":      {func(f *fixture) { f.serveModels(0, "right", "wrong") }, "minutes", Warning, "check the key"},
 		"no ffmpeg":           {func(f *fixture) { f.FFmpeg = func(context.Context) error { return errors.New("no libx264") } }, "ffmpeg", Warning, "no libx264"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -82,10 +82,10 @@ func New(o Options) (Client, error) {
 }
 
 // Check transcribes a second of silence, which tests the URL, the key and the model.
-func Check(ctx context.Context, c Client) error {
+func Check(ctx context.Context, c Client, language string) error {
 	var silence Audio
 	silence.Append(make([]int16, c.SampleRate()))
 	silence.Close()
-	_, err := c.Transcribe(ctx, Request{Audio: &silence})
+	_, err := c.Transcribe(ctx, Request{Audio: &silence, Language: language})
 	return err
 }

@@ -97,7 +97,7 @@ func TestServerWithoutVerboseJSON(t *testing.T) {
 		}
 		io.WriteString(w, `{"text":""}`)
 	})
-	if err := errors.Join(Check(t.Context(), c), Check(t.Context(), c)); err != nil || !slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
+	if err := errors.Join(Check(t.Context(), c, ""), Check(t.Context(), c, "")); err != nil || !slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
 		t.Errorf("requested %v: %v", formats, err)
 	}
 }
@@ -132,7 +132,7 @@ func TestServerFailures(t *testing.T) {
 				w.Header().Set("Location", "/elsewhere")
 				w.WriteHeader(c.status)
 				io.WriteString(w, c.body)
-			}))
+			}), "")
 			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), testKey) || errors.Is(err, ErrRejected) != c.rejected {
 				t.Errorf("%s, status %d: got %v, want %q with rejected = %v", c.api, c.status, err, c.want, c.rejected)
 			}
