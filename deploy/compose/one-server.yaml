@@ -1,6 +1,7 @@
 # One server with HTTPS, on a Linux machine whose host name resolves to it:
 #   DOMAIN=meet.example.org KEYS="APIq8mD2: $(openssl rand -hex 32)" docker compose -f deploy/compose/one-server.yaml up -d
 # Keep KEYS, for example in a .env file next to this one: your apps need the same key and secret.
+# For subtitles, also set COMPOSE_PROFILES=subtitles and SPEECH_URL=http://127.0.0.1:8080/v1.
 name: maille-server
 
 services:
@@ -18,6 +19,7 @@ services:
       MAILLE_ADVERTISE: "${ADDRESS:-}" # the public IP address, if the log warns about a private one
       MAILLE_NAME: "${NODE_NAME:-}"
       MAILLE_REGION: "${REGION:-}"
+      MAILLE_TRANSCRIBE_URL: "${SPEECH_URL:-}"
       MAILLE_RECORD_DIR: /var/lib/maille/recordings
     # The volume holds the server's identity, certificates, state and recordings.
     volumes: ["data:/var/lib/maille"]
@@ -25,5 +27,20 @@ services:
     # drain_s (25 s) plus 30 s to shut down
     stop_grace_period: 60s
 
+  speech:
+    profiles: ["subtitles"]
+    image: ghcr.io/ggml-org/whisper.cpp:main
+    # The image runs its command with bash -c. The model is downloaded at the first start.
+    command:
+      - >-
+        models/download-ggml-model.sh ${SPEECH_MODEL:-small} /models &&
+        exec whisper-server -m /models/ggml-${SPEECH_MODEL:-small}.bin --host 0.0.0.0
+        -l auto -nt -nlp --inference-path /v1/audio/transcriptions
+    ports: ["127.0.0.1:8080:8080"] # the server has no authentication
+    volumes: ["models:/models"]
+    cpu_shares: 128 # an eighth of the default, so that media comes first
+    restart: unless-stopped
+
 volumes:
   data:
+  models:
