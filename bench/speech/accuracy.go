@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"golang.org/x/sync/errgroup"
+
+	"maille/node/transcribe/asr"
+)
+
+const (
+	// maxExtraErrors is the target for the word error rate, in percentage points above that of the original files.
+	maxExtraErrors  = 3
+	maxAddedLatency = 700 * time.Millisecond
+)
+
+// accuracy compares the subtitles that another region receives with direct transcriptions of the same sentences.
+func (r *rig) accuracy(ctx context.Context, language string, n int) error {
+	sentences, err := loadSentences(language, n)
+	if err != nil || n == 0 {
+		return err
+	}
+	var pair [2]*participant
+	for i := range pair {
+		if pair[i], err = join(ctx, language, i); err != nil {
+			return err
+		}
+		defer pair[i].Close()
+	}
+	if _, err := pair[0].transcribe(ctx, `{"language":"`+language+`"}`); err != nil {
+		return err
+	}
+	var total, directErrors, subtitleErrors int
+	var latencies []time.Duration
+	for _, s := range sentences {
+		var direct string
+		var g errgroup.Group
+		g.Go(func() (err error) {
+			direct, err = transcribeDirectly(ctx, language, s)
+			return err
+		})
+		subtitle, added, err := r.say(ctx, pair[0], pair[1], language, s)
+		if err := errors.Join(err, g.Wait()); err != nil {
+			return err
+		}
+		fmt.Printf("%s\n  direct:%s\n  maille:%s (%d ms)\n", s.text, direct, subtitle, added.Milliseconds())
+		if subtitle == "" {
+			return errors.New("a sentence has no subtitle; is the speech server too slow?")
+		}
+		total += len(words(s.text))
+		directErrors += editDistance(words(s.text), words(direct))
+		subtitleErrors += editDistance(words(s.text), words(subtitle))
+		latencies = append(latencies, added.Round(time.Millisecond))
+	}
+	slices.Sort(latencies)
+	rate := func(wrong int) float64 { return 100 * float64(wrong) / float64(total) }
+	fmt.Printf("== %s, %d words: word error rate %.1f%% directly, %.1f%% through maille; added latency median %v, maximum %v\n",
+		language, total, rate(directErrors), rate(subtitleErrors), latencies[n/2], latencies[n-1])
+	if rate(subtitleErrors-directErrors) > maxExtraErrors || latencies[n-1] > maxAddedLatency {
+		return fmt.Errorf("%s: the targets are at most %d points more errors and %v", language, maxExtraErrors, maxAddedLatency)
+	}
+	return nil
+}
+
+func transcribeDirectly(ctx context.Context, language string, s sentence) (text string, err error) {
+	server, err := asr.New(asr.Options{URL: loopback + speechPort + "/v1"})
+	if err != nil {
+		return "", err
+	}
+	defer server.Close()
+	var clip asr.Audio
+	clip.Append(s.pcm)
+	clip.Close()
+	result, err := server.Transcribe(ctx, asr.Request{Audio: &clip, Language: language})
+	for _, segment := range result.Segments {
+		text += " " + segment.Text
+	}
+	return text, err
+}
+
+func words(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Number) })
+}
+
+// editDistance returns the number of substitutions, insertions and deletions that turn a into b.
+func editDistance(a, b []string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for _, word := range a {
+		diagonal := row[0]
+		row[0]++
+		for j := range b {
+			if word != b[j] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}
