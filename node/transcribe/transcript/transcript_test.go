@@ -1,0 +1,92 @@
+package transcript
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	transcribepb "maille/proto/transcribe"
+)
+
+const transcribed = transcribepb.Utterance_TRANSCRIBED
+
+var (
+	header     = &transcribepb.Header{Id: "TX_1", Room: "standup"}
+	recordings = []Recording{
+		{ID: "EG_track", Start: time.UnixMilli(0), Partial: true},
+		{ID: "EG_short", Start: time.UnixMilli(0), Duration: 3 * time.Second},
+		{ID: "EG_room", Start: time.UnixMilli(10_000)},
+	}
+	meeting = []*transcribepb.Utterance{
+		{Id: "gap", Identity: "bob", StartMs: 3_700_000, EndMs: 3_700_000},
+		{Id: "cough", State: transcribed},
+		{Id: "early", State: transcribed, Identity: "ann", Name: "Ann", Language: "en", StartMs: 1000, EndMs: 2000, Turns: []*transcribepb.Turn{
+			{StartMs: 1000, EndMs: 2000, Text: "OK"},
+		}},
+		{Id: "shared", State: transcribed, Identity: "hall", Name: "Salle", Language: "fr", StartMs: 9500, EndMs: 14_000, Turns: []*transcribepb.Turn{
+			{StartMs: 9500, EndMs: 11_250, Speaker: "A", Text: "Bonjour"}, {StartMs: 12_001, EndMs: 14_000, Speaker: "B", Text: "Salut"},
+		}},
+	}
+)
+
+func TestFormats(t *testing.T) {
+	d := New(header, meeting, recordings)
+	want := `WEBVTT
+
+00:00:00.000 --> 00:00:01.250
+<v Salle (A)>Salle (A): Bonjour
+
+00:00:02.001 --> 00:00:04.000
+<v Salle (B)>Salle (B): Salut
+
+01:01:30.000 --> 01:01:31.000
+<v bob>bob: (passage non transcrit)
+# Transcription
+
+standup, 1970-01-01 00:00 UTC
+
+*Transcription automatique, qui peut contenir des erreurs.*
+
+**Ann** (-00:00:09): OK
+
+**Salle (A)** (00:00:00): Bonjour
+
+**Salle (B)** (00:00:02): Salut
+
+**bob** (01:01:30): *(passage non transcrit)*
+`
+	if diff := cmp.Diff(want, string(d.WebVTT())+string(d.Markdown())); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestTextStaysText(t *testing.T) {
+	const markup = "<b>[x](y)\n\n00:00.000 --> 00:09.000\n# Title"
+	d := &Document{Room: markup, Segments: []Segment{{Name: markup, Speaker: markup, Text: markup}}}
+	if vtt := string(d.WebVTT()); strings.Count(vtt, "<") != 1 || strings.Count(vtt, "-->") != 1 || strings.Count(vtt, "\n") != 4 {
+		t.Error(vtt)
+	}
+	if md := string(d.Markdown()); strings.Contains(md, "<b>") || strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
+		t.Error(md)
+	}
+}
+
+func TestStoredDocumentCanBeExtended(t *testing.T) {
+	written := New(header, meeting, recordings)
+	stored, err := Parse(written.JSON())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(written, New(header, stored.Utterances(), recordings)); diff != "" {
+		t.Error(diff)
+	}
+	for u, want := range map[*transcribepb.Utterance]bool{
+		{Id: "cough"}: true, {Id: "gap"}: true, {Id: "shared", State: transcribed}: true, {Id: "gap", State: transcribed}: false, {Id: "new"}: false,
+	} {
+		if stored.Contains([]*transcribepb.Utterance{u}) != want {
+			t.Errorf("%v: want %v", u, want)
+		}
+	}
+}
