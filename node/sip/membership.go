@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -41,6 +42,9 @@ type membership struct {
 	// attributes holds the caller's attributes from the previous room. It is nil for the first room.
 	attributes  map[string]string
 	leaveReason livekit.DisconnectReason // reason reported when leaving
+
+	transcribed atomic.Bool // set by the room
+	announced   bool        // the caller has been told of the transcription
 
 	mu      sync.Mutex // guards pending, which the room's event loop writes
 	pending roomEvents
@@ -111,6 +115,7 @@ func (v *membership) join() (err error) {
 		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
 		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
 	}
+	who.Transcribed = v.transcribed.Store
 	who.Returning = v.attributes != nil || c.redeemed.Load()
 	if c.out != nil {
 		c.out.describe(who.Info)
@@ -197,6 +202,11 @@ func (c *call) handleRoomEvents() {
 	v.mu.Unlock()
 	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
 		c.prompter.say(mutePrompt(*n.muted))
+	}
+	if on := v.transcribed.Load(); on != v.announced && c.prompter.idle() && !c.hangUpAfterPrompt {
+		if v.announced = on; on {
+			c.prompter.say(prompts.Transcribed)
+		}
 	}
 	if n.move != "" {
 		c.enterRoom(&membership{rule: v.rule, room: n.move, microphone: v.microphone})

@@ -20,6 +20,9 @@ func (s *prompter) say(what prompts.Name) {
 	}
 }
 
+// idle reports whether a new prompt would interrupt none.
+func (s *prompter) idle() bool { return s.current == "" || s.current == prompts.Melody }
+
 // duckingGain is the gain applied to the meeting's audio while a prompt plays.
 const duckingGain = 0.3
 

@@ -29,10 +29,12 @@ const (
 	Ended   Name = "ended"   // the meeting has ended; the call ends
 	Bye     Name = "bye"     // the call ends
 	Melody  Name = "melody"  // hold music, played in a loop
+
+	Transcribed Name = "transcribed" // the meeting is being transcribed
 )
 
 // Names lists all prompts, including the hold music.
-var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Ended, Bye, Melody}
+var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Transcribed, Ended, Bye, Melody}
 
 //go:embed en/*.opus fr/*.opus
 var files embed.FS
