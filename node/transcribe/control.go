@@ -2,7 +2,6 @@ package transcribe
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -98,12 +97,6 @@ func (s *Service) deleteDispatches(ctx context.Context, record *meshpb.Room, dis
 		}
 	}
 	return nil
-}
-
-// serveAvailable tells the built-in page whether to show its subtitle button.
-func (s *Service) serveAvailable(w http.ResponseWriter, _ *http.Request) {
-	w.Header().Set("Content-Type", "application/json")
-	fmt.Fprintf(w, `{"available":%t}`, s.cfg.Enabled())
 }
 
 // serveStart starts subtitles for the built-in page, which has no backend to dispatch an agent.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/room/data"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
@@ -23,8 +24,6 @@ type notice struct {
 }
 
 const (
-	noticeTopic = "maille.transcription"
-
 	stateRunning = "running"
 	stateSlow    = "slow"
 	stateDown    = "down"
@@ -37,7 +36,7 @@ var stateNames = map[transcribepb.Health_State]string{
 
 func (n notice) packet() *livekit.UserPacket {
 	payload, _ := json.Marshal(n) // strings and booleans always encode
-	return &livekit.UserPacket{Topic: new(noticeTopic), Payload: payload}
+	return &livekit.UserPacket{Topic: new(data.NoticeTopic), Payload: payload}
 }
 
 // healthKind holds the reports of nodes whose speech server is slow or down, by room SID and node. Listeners on the other

@@ -48,7 +48,7 @@ func (r *recognizer) update(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change()
-	signal(r.wake)
+	wakeUp(r.wake)
 }
 
 func (r *recognizer) add(u *utterance) {

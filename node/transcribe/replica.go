@@ -119,7 +119,7 @@ func (r *replica) transcriptID() string {
 
 func (r *replica) add(b *transcribepb.Batch) {
 	if r.journal.Add(b) {
-		signal(r.wake)
+		wakeUp(r.wake)
 	}
 }
 

@@ -3,6 +3,7 @@ package transcribe
 import (
 	"context"
 	"maps"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"maille/node/feature"
 	"maille/node/files"
 	"maille/node/room"
+	"maille/node/signal"
 	"maille/node/store"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -75,8 +77,9 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	s.dial = destination.InUnit(s.unit, d.Net.DialContext)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.listening, s.stopListening = context.WithCancel(s.ctx)
-	d.HTTP.HandleFunc("GET /subtitles", s.serveAvailable)
-	d.HTTP.HandleFunc("POST /subtitles", s.serveStart)
+	start := signal.AllowOrigin(http.HandlerFunc(s.serveStart))
+	d.HTTP.Handle("POST /subtitles", start)
+	d.HTTP.Handle("OPTIONS /subtitles", start)
 	d.API(map[string]api.Method{"Transcript/RetryMinutes": api.NewMethod(api.RoomAdmin, s.serveRetryMinutes)})
 	if !s.cfg.Enabled() {
 		return s, nil
@@ -179,8 +182,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// signal wakes the receiver of a channel with capacity 1.
-func signal(c chan<- struct{}) {
+// wakeUp wakes the receiver of a channel with capacity 1.
+func wakeUp(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

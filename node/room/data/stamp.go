@@ -62,6 +62,9 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 		s.Metrics = true
 	case *livekit.DataPacket_User: // older clients keep the sender and recipients in the user packet
 		u := v.User
+		if from.Hidden && u.GetTopic() == NoticeTopic { // without a sender, it would pass for the node's
+			return nil, errForbidden
+		}
 		s.Identities, s.Sids = append(s.Identities, u.DestinationIdentities...), u.DestinationSids
 		u.DestinationIdentities, u.DestinationSids = nil, nil
 		u.ParticipantIdentity, u.ParticipantSid = from.Identity, from.Sid

@@ -7,6 +7,9 @@ import (
 	roompb "maille/proto/room"
 )
 
+// NoticeTopic is the topic on which a node tells clients that their room is transcribed.
+const NoticeTopic = "maille.transcription"
+
 // SendSubtitle broadcasts packets in a speaker's name. They travel as the server's own, so that they reach the speaker too
 // and do not depend on the speaker's session.
 func (h *Hub) SendSubtitle(speaker string, packets []*livekit.DataPacket) {
