@@ -134,6 +134,8 @@ export function failoverOrder(nodes) {
 export class MeetingClient {
   #pass = "";
   #origins;
+  /** @type {(() => Promise<unknown>) | undefined} repeats the request that obtained the pass */
+  #renew;
 
   /**
    * @param {string} id
@@ -156,6 +158,7 @@ export class MeetingClient {
   async request(method, route, options) {
     const result = await decode(await this.fetch(method, `/m/api/meetings/${this.id}${route}`, options));
     this.#pass = result?.pass ?? this.#pass;
+    if (route === "/open" || route === "/join") this.#renew = () => this.request(method, route, options);
     return result;
   }
 
@@ -178,8 +181,9 @@ export class MeetingClient {
       try {
         return await send(method, origin + path, options, this.#pass);
       } catch (err) {
-        if (this.#pass && ["bad_pass", "ended"].includes(codeOf(err))) {
+        if (codeOf(err) === "bad_pass" && attempt < ATTEMPT_LIMIT) {
           this.#pass = ""; // the cookies outlive it
+          await this.#renew?.();
           continue;
         }
         if (!["unreachable", "unavailable"].includes(codeOf(err))) throw err;

@@ -55,6 +55,7 @@ async function render() {
   try {
     session ??= /** @type {import("./api.js").Session} */ (await request("GET", "/m/api/session"));
     shell.drawAccount(session);
+    if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
     await (location.pathname === HOME ? showHome : showMeeting)({ ...context, session });
   } catch (err) {
     if (!context.signal.aborted) showFailure({ ...context, session }, err);
@@ -72,6 +73,7 @@ async function showMeeting(context) {
   if (host) history.replaceState(null, "", meeting.path);
   const hostScreen = hostScreens.get(location.hash);
   if (hostScreen && meeting.role !== "host") throw new ApiError("host_only");
+  if (meeting.access === "signed_in" && meeting.role === "guest") throw new ApiError("sign_in_required");
   await (hostScreen ?? showJoin)({ ...context, client, meeting });
 }
 
