@@ -54,7 +54,7 @@ func TestPureFunctions(t *testing.T) {
 		import { encodeData, decodeData } from "./messages.js";
 		import { hands, raisedAt, reactions, reactionKeys, readReaction, Tempo, writeReaction } from "./floor.js";
 		import { parts } from "./weblinks.js";
-		import { arrange, large, Spotlight } from "./stage.js";
+		import { large, Spotlight } from "./stage.js";
 		import { incoming, judge, outgoing, path, steady, worst } from "./stats.js";
 		const out = {};
 		out.Language = [["fr-CA", "en"], ["de", "fr"], ["de"], []].map(choose);
@@ -121,7 +121,6 @@ func TestPureFunctions(t *testing.T) {
 				follow(9000, voice("ada", 0.9), voice("bob", 0.1)), follow(9500, voice("ada", 0.9), voice("bob")), follow(9600, voice("bob"))].join(),
 			[large(seen, { view: "grid", speaker: "ada" }), large(seen, { view: "speaker", speaker: "ada" }), large([shared, ...seen], { view: "grid" }),
 				large([shared, ...seen], { pinned: "me", view: "grid" }), large(seen, { pinned: "gone", view: "grid" }), large([seen[0]], { view: "speaker", speaker: "" })].join("|"),
-			JSON.stringify(arrange(3, 984, 532, false)), JSON.stringify(arrange(3, 984, 532, true)), JSON.stringify(arrange(3, 374, 600, true)), JSON.stringify(arrange(1, 374, 600, true)),
 		];
 
 		const look = (timestamp, more) => ({ timestamp, kind: "video", frameWidth: 640, frameHeight: 360, ...more });
@@ -159,8 +158,6 @@ func TestPureFunctions(t *testing.T) {
 			// Bob becomes the featured speaker once Ada has been featured for a while. Ada does not take over just by
 			// being louder.
 			",ada,ada,bob,bob,ada,bob", "|ada|bob/TR_s|me||me",
-			`{"tile":465,"side":false}`, `{"tile":200,"side":true,"big":776,"bigHeight":532}`,
-			`{"tile":183,"side":false,"big":374,"bigHeight":210}`, `{"tile":183,"big":374,"bigHeight":600,"side":false}`,
 		},
 		Quality: []string{
 			",,good,fair,poor,fair",

@@ -71,6 +71,8 @@ type Options struct {
 	// Home is the path of a start page, to which / leads unless the URL names a room or a token. In development mode, /
 	// only links to it. It may be empty.
 	Home string
+	// Subtitles shows the button that starts subtitles with POST /subtitles, which another handler must serve.
+	Subtitles bool
 	// Log may be nil.
 	Log *slog.Logger
 }
@@ -156,6 +158,9 @@ func load(opts Options) map[string]asset {
 	}
 	if opts.Demo != nil {
 		root += `data-console="` + html.EscapeString(opts.Console) + `" `
+	}
+	if opts.Subtitles {
+		root += "data-subtitles "
 	}
 	if opts.Home != "" {
 		root += `data-home="` + html.EscapeString(opts.Home) + `" `

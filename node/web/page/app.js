@@ -1,6 +1,8 @@
 // Starts the page: reads the room from the URL, shows the form, then the meeting.
 import { prepare } from "./call.js";
+import { Refused } from "./socket.js";
 
+const REQUEST_TIMEOUT = 10000; // ms
 const dev = "dev" in document.documentElement.dataset;
 const { home } = document.documentElement.dataset;
 
@@ -46,8 +48,15 @@ async function admit(choice) {
   return { token: await token(choice), invitation: dev ? location.origin + path : "" };
 }
 
+async function startSubtitles({ session }) {
+  const request = { method: "POST", headers: { Authorization: `Bearer ${session.token}` }, signal: AbortSignal.timeout(REQUEST_TIMEOUT) };
+  const response = await fetch(new URL("/subtitles", session.bases[0]), request).catch(() => null);
+  if (!response?.ok) throw new Refused(response?.status === 403 ? "subtitlesForbidden" : "subtitlesFailed");
+}
+
 const wish = fromURL();
 const extension = { wish: { ...wish, token: wish.token || saved.get(wish.room) }, needsToken: !dev && !wish.token, admit };
+if ("subtitles" in document.documentElement.dataset) extension.startSubtitles = startSubtitles;
 if (home && !dev && !wish.room && !wish.token) {
   location.replace(home);
 } else {

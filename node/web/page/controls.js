@@ -4,6 +4,7 @@ import { Source } from "./messages.js";
 import { memory } from "./names.js";
 import { reactions, reactionKeys } from "./floor.js";
 import { Choosers, chime } from "./devices.js";
+import { mayPublish } from "./roster.js";
 import { put } from "./tile.js";
 
 const $ = (id) => document.getElementById(id);
@@ -41,6 +42,10 @@ export class Controls {
       on(menu, "toggle", (event) => { if (event.newState === "open") menu.querySelector("button:not([hidden])").focus(); });
       on(menu, "keydown", (event) => arrows(menu, event));
     }
+    on(document.querySelector("#meeting .skip"), "click", (event) => {
+      event.preventDefault(); // the URL's fragment names the room
+      $("microphone").focus();
+    });
     on($("devices-close"), "click", () => $("devices").close());
     on($("devices-chime"), "click", chime);
     $("shortcuts").checked = memory.get("shortcuts") !== "off";
@@ -84,6 +89,11 @@ export class Controls {
     $("camera").classList.toggle("off", !cam);
     $("screen").classList.toggle("live", screen);
     $("hand").classList.toggle("live", hand);
+    // These buttons stay focusable, and explain why they do nothing.
+    $("microphone").ariaDisabled = String(!mayPublish(self, Source.MICROPHONE));
+    $("camera").ariaDisabled = String(!mayPublish(self, Source.CAMERA));
+    $("screen").ariaDisabled = String(!mayPublish(self, Source.SCREEN_SHARE));
+    for (const label of document.querySelectorAll(".tools button > span")) label.parentElement.title = label.textContent;
     $("hand").hidden = !mayRaise;
     $("react").hidden = !may.talk;
     $("screen").hidden = !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);

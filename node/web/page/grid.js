@@ -1,37 +1,37 @@
-// The tiles: one for each person and for each shared screen, and which of them is large.
+// The tiles of the current page, for participants and shared screens, and the buttons that turn the pages.
+import { t } from "./i18n.js";
+import { setChildren } from "./dom.js";
 import { pictures } from "./roster.js";
+import { Seating } from "./seating.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
-import { Tile, localTrack } from "./tile.js";
-import { memory } from "./names.js";
+import { Tile, localTrack, put } from "./tile.js";
+import { caption, memory } from "./names.js";
 
 const $ = (id) => document.getElementById(id);
-const SETTLE = 100; // ms of quiet before the node is told of new sizes
+const PIXEL_RATIO_LIMIT = 2; // with their ratio of 3, phones would request the highest layer for small tiles
 
 export class Grid {
-  // watch(sid, width, height) gets the size of a track in device pixels, 0 if it is not
-  // visible. onPin is called when the pinned tile changes.
-  constructor(watch, onPin, gone) {
-    this.watch = watch;
+  // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
+  constructor(redraw, onPin, gone) {
     this.onPin = onPin;
+    this.pictures = new Map(); // of all pages, by key
+    this.seating = new Seating();
     this.tiles = new Map(); // by picture key
     this.spotlight = new Spotlight();
     this.view = memory.get("view") === "speaker" ? "speaker" : "grid";
     this.pinned = "";
-    this.stage = ""; // key of the large picture
-    this.sizes = new ResizeObserver(() => this.layout());
-    this.sizes.observe($("grid"));
-    this.seen = new IntersectionObserver((entries) => {
-      for (const e of entries) if (e.target.tile) e.target.tile.visible = e.isIntersecting;
-      this.settle();
-    });
-    gone.addEventListener("abort", () => {
-      this.sizes.disconnect();
-      this.seen.disconnect();
-      clearTimeout(this.settling);
-    });
-    document.addEventListener("visibilitychange", () => this.settle(), { signal: gone });
+    const sizes = new ResizeObserver(redraw);
+    sizes.observe($("grid"));
+    gone.addEventListener("abort", () => sizes.disconnect());
+    document.addEventListener("visibilitychange", redraw, { signal: gone });
+    for (const [id, step] of [["page-previous", -1], ["page-next", 1]]) {
+      $(id).addEventListener("click", () => {
+        this.seating.turn(step);
+        redraw();
+      }, { signal: gone });
+    }
   }
 
   setView(view) {
@@ -42,68 +42,57 @@ export class Grid {
   // pin keeps a tile large until it is unpinned or its track ends.
   pin(key) {
     this.pinned = this.pinned === key ? "" : key;
-    this.onPin(this.tiles.get(key));
+    const { person, screen, mine } = this.pictures.get(key);
+    this.onPin(caption(person.name, screen, mine));
   }
 
   draw(session) {
     const { roster, media, local, paused, stats } = session;
-    const wanted = new Map(), waiting = hands(roster.list());
-    for (const p of roster.list()) {
-      for (const picture of pictures(p)) wanted.set(picture.key, { ...picture, person: p, mine: p.identity === roster.me });
-    }
-    for (const [key, tile] of this.tiles) if (!wanted.has(key)) this.remove(key, tile);
-    if (!wanted.has(this.pinned)) this.pinned = "";
-    for (const [key, picture] of wanted) {
-      const { person, sid, screen, mine } = picture, tile = this.tiles.get(key) || this.add(key, screen);
+    const people = roster.list(), waiting = hands(people), now = performance.now();
+    this.pictures = new Map(people.flatMap((person) =>
+      pictures(person).map((picture) => [picture.key, { ...picture, person, mine: person.identity === roster.me }])));
+    if (!this.pictures.has(this.pinned)) this.pinned = "";
+    const speaker = this.spotlight.follow(people.filter((p) => p.identity !== roster.me), now);
+    const stage = large([...this.pictures.values()], { pinned: this.pinned, view: this.view, speaker });
+    const { width, height } = $("grid").getBoundingClientRect();
+    const layout = arrange(this.pictures.size, width, height, Boolean(stage));
+    this.show(this.seating.update(this.pictures, stage, layout.seats, now));
+    // Video pauses in a background tab, and behind a panel that covers the grid.
+    const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
+    const scale = visible ? Math.min(devicePixelRatio, PIXEL_RATIO_LIMIT) : 0, videos = new Map();
+    for (const [key, tile] of this.tiles) {
+      const picture = this.pictures.get(key), { person, sid, screen, mine } = picture, size = key === stage ? layout.big : layout.tile;
+      tile.element.classList.toggle("big", key === stage);
       tile.draw(picture, mine ? localTrack(local, screen) : sid && media.get(sid), paused, {
         pinned: key === this.pinned, quality: quality(picture, stats), turn: screen ? 0 : waiting.indexOf(person) + 1,
       });
+      if (sid && !mine) videos.set(sid, { width: Math.round(size.width * scale), height: Math.round(size.height * scale) });
     }
-    this.order(wanted);
-    const speaker = this.spotlight.follow(roster.list().filter((p) => p.identity !== roster.me), performance.now());
-    this.stage = large([...wanted.values()], { pinned: this.pinned, view: this.view, speaker });
-    this.layout();
+    session.watch(videos);
+    this.resize(layout);
+    this.drawPager();
   }
 
-  add(key, screen) {
-    const tile = new Tile(key, screen, (k) => this.pin(k));
-    tile.video.addEventListener("resize", () => this.settle());
-    this.tiles.set(key, tile);
-    $("grid").append(tile.element);
-    this.seen.observe(tile.element);
-    return tile;
+  // show creates, removes and orders the tiles.
+  show(keys) {
+    for (const [key, tile] of this.tiles) if (!keys.includes(key)) tile.video.srcObject = null;
+    this.tiles = new Map(keys.map((key) => [key, this.tiles.get(key) || new Tile(key, this.pictures.get(key).screen, () => this.pin(key))]));
+    setChildren($("grid"), [...this.tiles.values()].map((tile) => tile.element), $("grid"));
   }
 
-  remove(key, tile) {
-    this.seen.unobserve(tile.element);
-    tile.video.srcObject = null;
-    tile.element.remove();
-    this.tiles.delete(key);
+  resize({ side, tile, big = tile }) {
+    const sizes = { tile: tile.width, "tile-height": tile.height, big: big.width, "big-height": big.height };
+    for (const [name, value] of Object.entries(sizes)) $("grid").style.setProperty(`--${name}`, `${value}px`);
+    $("grid").classList.toggle("side", side);
   }
 
-  // order puts screens first. It moves as few tiles as possible, so that the focus remains. The
-  // large tile keeps its place in the list, for screen readers.
-  order(wanted) {
-    const keys = [...wanted.keys()].sort((a, b) => Number(wanted.get(b).screen) - Number(wanted.get(a).screen));
-    keys.forEach((key, i) => {
-      const element = this.tiles.get(key).element;
-      if ($("grid").children[i] !== element) $("grid").insertBefore(element, $("grid").children[i] || null);
-    });
-  }
-
-  layout() {
-    const grid = $("grid"), { clientWidth: width, clientHeight: height } = grid;
-    if (!this.tiles.size || !width) return;
-    const staged = this.tiles.has(this.stage);
-    const sizes = arrange(this.tiles.size, width, height, staged);
-    for (const [name, value] of Object.entries({ tile: sizes.tile, big: sizes.big, "big-height": sizes.bigHeight })) {
-      grid.style.setProperty(`--${name}`, `${value || 0}px`);
-    }
-    grid.style.setProperty("--rows", String(Math.max(1, this.tiles.size - 1)));
-    grid.classList.toggle("staged", staged);
-    grid.classList.toggle("side", sizes.side);
-    for (const [key, { element }] of this.tiles) element.classList.toggle("big", key === this.stage);
-    this.settle();
+  drawPager() {
+    const { page, pages } = this.seating;
+    if (pages === 1 && $("pager").contains(document.activeElement)) $("grid").focus();
+    $("pager").hidden = pages === 1;
+    // The number of pages changes as participants join, which is announced only to a user who is turning them.
+    $("page-number").ariaLive = $("pager").contains(document.activeElement) ? "polite" : "off";
+    put($("page-number"), t("pageOf", { n: page + 1, total: pages }));
   }
 
   // react shows a reaction on the tile of its sender.
@@ -112,22 +101,7 @@ export class Grid {
     if (tile) tile.react(name);
   }
 
-  settle() {
-    clearTimeout(this.settling);
-    this.settling = setTimeout(() => this.report(), SETTLE);
-  }
-
-  // report tells the node which tracks are visible, and their size.
-  report() {
-    for (const { sid, video, visible } of this.tiles.values()) {
-      if (!sid) continue;
-      const on = visible && document.visibilityState === "visible";
-      const scale = window.devicePixelRatio || 1;
-      this.watch(sid, on ? Math.round(video.clientWidth * scale) : 0, on ? Math.round(video.clientHeight * scale) : 0);
-    }
-  }
-
-  clear() { for (const [key, tile] of [...this.tiles]) this.remove(key, tile); }
+  clear() { this.show([]); }
 }
 
 // quality is the connection quality that the node reports for a person. Without a report it is

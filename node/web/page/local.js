@@ -91,15 +91,16 @@ export class Local {
     if (slot.info) this.send({ mute: { sid: slot.info.sid, muted } });
   }
 
-  // mutedByNode mutes a source because of a moderator, and confirms it.
+  // mutedByNode confirms a moderator's mute, and declines an unmute, which is the user's decision. It returns the
+  // source, or 0 if that was already in the requested state.
   mutedByNode({ sid, muted }) {
     for (const [source, slot] of this.slots) {
-      if (slot.info && slot.info.sid === sid && muted) {
-        this.setMuted(source, true);
-        return true;
-      }
+      if (slot.info?.sid !== sid) continue;
+      const differs = slot.muted !== muted;
+      this.setMuted(source, muted || slot.muted);
+      return differs ? source : 0;
     }
-    return false;
+    return 0;
   }
 
   // unpublish ends a source. The node learns it from the next offer.
@@ -109,7 +110,7 @@ export class Local {
     this.slots.delete(source);
     slot.track.onended = null;
     slot.track.stop();
-    if (slot.transceiver && this.publisher) {
+    if (slot.transceiver && this.publisher.pc.signalingState !== "closed") {
       slot.transceiver.stop();
       this.publisher.negotiate();
     }

@@ -10,6 +10,8 @@ import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
 import { Panels } from "./panels.js";
 import { ParticipantList } from "./participants.js";
+import { permissionChanges, permissionText } from "./permissions.js";
+import { mayPublish } from "./roster.js";
 import { PrivacyNotices, notices } from "./privacy.js";
 import { Subtitles } from "./subtitles.js";
 import { marks, place } from "./names.js";
@@ -20,6 +22,7 @@ import { Demo } from "./demo.js";
 const $ = (id) => document.getElementById(id);
 const NOTICE = 7000; // ms that a passing message stays
 const DRAW_INTERVAL = 20; // ms
+const ARRIVAL_NOTICE_LIMIT = 20; // participants; in a larger meeting, arrivals would drown every other notice
 
 export class Meeting {
   // admission and extension are described in call.js.
@@ -29,10 +32,11 @@ export class Meeting {
     this.extension = extension;
     this.onEnd = onEnd;
     this.early = []; // messages from before the meeting is seen
+    this.problems = new Map(); // texts that stay until they are dismissed, by source
     this.gone = new AbortController(); // ends every listener with the meeting
     const { signal } = this.gone;
     this.signal = signal;
-    this.grid = new Grid((sid, width, height) => this.session && this.session.watch(sid, width, height), (tile) => this.pinned(tile), signal);
+    this.grid = new Grid(() => this.draw(), (name) => this.pinned(name), signal);
     this.sounds = new Sounds();
     this.panels = new Panels(() => this.draw(), signal);
     this.panel = new ChatPanel((text) => this.say(text), signal);
@@ -46,9 +50,12 @@ export class Meeting {
   handlers() {
     return {
       state: (name, detail) => this.state(name, detail),
-      change: () => this.draw(),
+      change: () => {
+        this.followSelf();
+        this.draw();
+      },
       media: () => {
-        this.sounds.draw(this.session.roster, this.session.media); // a background tab delays redraws
+        this.sounds.draw(this.session); // a background tab delays redraws
         this.draw();
       },
       transcribed: (identity, segments) => {
@@ -59,7 +66,7 @@ export class Meeting {
       chat: (message) => this.heard(message),
       reaction: (identity, name) => this.reaction(identity, name),
       measured: () => this.draw(),
-      muted: () => this.notice(t("mutedByHost")),
+      muted: (source, muted) => this.moderated(source, muted),
       captureEnded: (source) => this.captureEnded(source),
     };
   }
@@ -93,6 +100,11 @@ export class Meeting {
       copy: () => this.copy(),
       view: () => this.turnView(),
       "subtitles-toggle": () => this.toggleSubtitles(),
+      "problems-close": () => {
+        this.problems.clear();
+        $("microphone").focus();
+        this.draw();
+      },
       "devices-open": () => this.controls.openDevices(this.session.local),
     }, (name) => this.session.react(name) || this.notice(t("notSent")), (what) => this.choose(what), this.gone.signal);
     addEventListener("pagehide", () => this.session.leave(), { signal: this.gone.signal });
@@ -118,7 +130,40 @@ export class Meeting {
     return [pin, ...this.extension.actions?.(person, this) ?? []].map((action) => ({ ...action, run: () => this.attempt(action.run) }));
   }
 
+  // followSelf reacts to the changes that a moderator has made to the user.
+  followSelf() {
+    const { self, local } = this.session, before = this.self;
+    if (self === before) return;
+    this.self = self;
+    for (const source of [...local.slots.keys()]) if (!this.permitted(source)) local.unpublish(source);
+    if (!before) return;
+    for (const source of this.problems.keys()) if (!mayPublish(before, source) && mayPublish(self, source)) this.problems.delete(source);
+    const lowered = before.hand && !self.hand && !this.lowering;
+    const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
+    if (text) this.notice(text);
+  }
+
+  // permitted returns whether the user may publish a source, and explains it if not.
+  permitted(source) {
+    const allowed = mayPublish(this.session.self, source);
+    if (!allowed && source !== Source.SCREEN_SHARE_AUDIO) this.problem(source, permissionText(source, false));
+    return allowed;
+  }
+
+  moderated(source, muted) {
+    if (source === Source.MICROPHONE) this.problem(source, t(muted ? "mutedByHost" : "askedToUnmute"));
+    else if (source === Source.CAMERA) this.problem(source, t(muted ? "cameraOffByHost" : "askedForCamera"));
+    else if (source === Source.SCREEN_SHARE && muted) this.stopScreen();
+  }
+
+  // problem explains why a source is off, until the user dismisses the text or tries the source again.
+  problem(source, text) {
+    this.problems.set(source, text);
+    this.draw();
+  }
+
   raise(up) {
+    this.lowering = !up;
     if (this.extension.raiseHand) this.attempt(() => this.extension.raiseHand(up));
     else this.session.raise(up);
   }
@@ -138,8 +183,8 @@ export class Meeting {
     this.draw();
   }
 
-  pinned(tile) {
-    this.notice(t(this.grid.pinned ? "nowPinned" : "nowUnpinned", { name: tile.who.textContent }));
+  pinned(name) {
+    this.notice(t(this.grid.pinned ? "nowPinned" : "nowUnpinned", { name }));
     this.draw();
   }
 
@@ -165,7 +210,7 @@ export class Meeting {
       else if (what === "camera") await local.publish(source, track);
       else await local.replace(source, track);
     } catch (err) {
-      this.notice(failure(err));
+      this.problem(source, failure(err));
     }
     this.draw();
   }
@@ -180,7 +225,6 @@ export class Meeting {
       const alone = first && this.session.roster.people.size === 1;
       this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
       this.draw();
-      this.grid.report();
       if (first) {
         $("meeting-name").focus();
         this.extension.started?.(this);
@@ -216,16 +260,18 @@ export class Meeting {
     try {
       const running = ready && ready.readyState === "live";
       const track = running ? ready : await (camera ? openCamera() : openMicrophone());
-      if (this.session.ended) track.stop();
+      if (this.session.ended || !this.permitted(source)) track.stop();
       else await this.session.local.publish(source, track);
     } catch (err) {
-      this.notice(failure(err));
+      this.problem(source, failure(err));
     }
     this.draw();
   }
 
   async toggle(source) {
     const { local } = this.session;
+    this.problems.delete(source);
+    if (!this.permitted(source)) return;
     if (local.on(source)) local.setMuted(source, true);
     else if (source === Source.MICROPHONE && local.slots.has(source)) local.setMuted(source, false);
     else await this.open(source);
@@ -238,12 +284,16 @@ export class Meeting {
       this.stopScreen();
       return;
     }
+    this.problems.delete(Source.SCREEN_SHARE);
+    if (!this.permitted(Source.SCREEN_SHARE)) return;
     try {
       for (const track of await openScreen()) {
-        await local.publish(track.kind === "video" ? Source.SCREEN_SHARE : Source.SCREEN_SHARE_AUDIO, track);
+        const source = track.kind === "video" ? Source.SCREEN_SHARE : Source.SCREEN_SHARE_AUDIO;
+        if (this.session.ended || !this.permitted(source)) track.stop();
+        else await local.publish(source, track);
       }
     } catch (err) {
-      this.notice(failure(err));
+      this.problem(Source.SCREEN_SHARE, failure(err));
     }
     this.draw();
   }
@@ -260,12 +310,13 @@ export class Meeting {
       this.stopScreen();
     } else if (source !== Source.SCREEN_SHARE_AUDIO) {
       this.session.local.unpublish(source);
-      this.notice(t("deviceLost"));
+      this.problem(source, t("deviceLost"));
     }
     this.draw();
   }
 
   came(joined, left) {
+    if (this.session.roster.people.size > ARRIVAL_NOTICE_LIMIT) return;
     const lines = [
       ...joined.map((p) => t("cameIn", { name: p.name })), ...left.map((p) => t("wentOut", { name: p.name })),
     ];
@@ -273,6 +324,10 @@ export class Meeting {
   }
 
   say(text) {
+    if (!this.session.may.talk) {
+      this.notice(t("chatForbidden"));
+      return false;
+    }
     const message = this.session.say(text);
     if (message) this.heard(message);
     else this.notice(t("chatNotSent"));
@@ -303,13 +358,15 @@ export class Meeting {
     this.drawing = setTimeout(() => {
       this.drawing = 0;
       if (this.session.ended || $("meeting").hidden) return;
-      const { roster, media, recording, transcription, may } = this.session;
+      const { roster, recording, transcription, may } = this.session;
       this.drawTitle();
+      put($("problems"), [...this.problems.values()].join(" "));
+      $("problems-close").hidden = !this.problems.size;
       this.privacy.draw(notices(recording, transcription));
       this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
       this.participants.draw(roster.list(), roster.me);
       this.grid.draw(this.session);
-      this.sounds.draw(roster, media);
+      this.sounds.draw(this.session);
       $("sound").hidden = !this.sounds.silent;
       if (this.sounds.silent) this.banner(t("soundBlocked"));
       else if ($("banner").textContent === t("soundBlocked")) this.banner("");
@@ -356,7 +413,7 @@ export class Meeting {
     clearTimeout(this.drawing);
     document.title = "maille";
     $("meeting").hidden = true;
-    $("notice").textContent = "";
+    $("notice").textContent = $("problems").textContent = "";
     this.banner("");
     this.grid.clear();
     this.sounds.clear();

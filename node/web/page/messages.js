@@ -3,8 +3,8 @@
 import { message, encode, decode } from "./proto.js";
 
 message("SignalRequest", `1 offer ?SessionDescription; 2 answer ?SessionDescription; 3 trickle ?TrickleRequest;
-  4 addTrack ?AddTrackRequest; 5 mute ?MuteTrackRequest; 7 trackSetting ?UpdateTrackSettings; 8 leave ?LeaveRequest;
-  12 syncState ?SyncState; 14 ping ?int; 15 updateMetadata ?UpdateParticipantMetadata; 16 pingReq ?Ping`);
+  4 addTrack ?AddTrackRequest; 5 mute ?MuteTrackRequest; 6 subscription ?UpdateSubscription; 7 trackSetting ?UpdateTrackSettings;
+  8 leave ?LeaveRequest; 12 syncState ?SyncState; 14 ping ?int; 15 updateMetadata ?UpdateParticipantMetadata; 16 pingReq ?Ping`);
 message("SignalResponse", `1 join ?JoinResponse; 2 answer ?SessionDescription; 3 offer ?SessionDescription;
   4 trickle ?TrickleRequest; 5 update ?ParticipantUpdate; 6 trackPublished ?TrackPublishedResponse; 8 leave ?LeaveRequest;
   9 mute ?MuteTrackRequest; 10 speakersChanged ?SpeakersChanged; 11 roomUpdate ?RoomUpdate;
@@ -20,7 +20,7 @@ message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int
 message("VideoLayer", "1 quality int; 2 width int; 3 height int; 4 bitrate int; 6 spatialLayer int; 7 rid string");
 message("SimulcastCodec", "1 codec string; 2 cid string");
 message("MuteTrackRequest", "1 sid string; 2 muted bool");
-message("UpdateTrackSettings", "1 trackSids []string; 3 disabled bool; 4 quality int; 5 width int; 6 height int");
+message("UpdateTrackSettings", "1 trackSids []string; 3 disabled bool; 4 quality int; 5 width int; 6 height int; 8 priority int");
 message("UpdateParticipantMetadata", "1 metadata string; 2 name string; 3 attributes map; 4 requestId int");
 message("LeaveRequest", "2 reason int; 3 action int");
 message("Ping", "1 timestamp int; 2 rtt int");
@@ -82,7 +82,7 @@ export const TrackType = { AUDIO: 0, VIDEO: 1 };
 export const Source = { CAMERA: 1, MICROPHONE: 2, SCREEN_SHARE: 3, SCREEN_SHARE_AUDIO: 4 };
 export const Quality = { LOW: 0, MEDIUM: 1, HIGH: 2 };
 export const ParticipantState = { DISCONNECTED: 3 };
-export const Kind = { SIP: 3, AGENT: 4 };
+export const Kind = { SIP: 3 };
 export const Action = { DISCONNECT: 0, RESUME: 1, RECONNECT: 2 };
 export const Reason = {
   CLIENT_INITIATED: 1, DUPLICATE_IDENTITY: 2, SERVER_SHUTDOWN: 3, PARTICIPANT_REMOVED: 4, ROOM_DELETED: 5,

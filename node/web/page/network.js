@@ -50,7 +50,7 @@ export class NetworkPanel {
 
   draw(session) {
     if (!this.open) return;
-    const { roster, stats, socket, paused, views } = session, { mine } = stats, me = roster.people.get(roster.me);
+    const { roster, stats, socket, paused, subscriptions } = session, { mine } = stats, me = roster.people.get(roster.me);
     if (!me) return;
     this.ask(me, session);
     $("network-mine").replaceChildren(...facts([
@@ -66,7 +66,7 @@ export class NetworkPanel {
     for (const p of roster.list()) {
       if (p.identity === roster.me) continue;
       for (const info of p.tracks.values()) {
-        if ((info.source === Source.CAMERA || info.source === Source.SCREEN_SHARE) && !info.muted) wanted.set(info.sid, { p, info });
+        if ((info.source === Source.CAMERA || info.source === Source.SCREEN_SHARE) && subscriptions.has(info.sid)) wanted.set(info.sid, { p, info });
       }
     }
     for (const [sid, card] of this.cards) {
@@ -78,10 +78,9 @@ export class NetworkPanel {
       const card = this.cards.get(sid) || this.add(sid);
       put(card.name, caption(p.name, info.source === Source.SCREEN_SHARE, false));
       put(card.path, route(p, me));
-      const hidden = (views.get(sid) || "").startsWith("0x");
       card.list.replaceChildren(...facts([
         [t("linkRtt"), p.node === me.node ? "" : millis(this.links.get(p.node))],
-        ...picture(stats.pictures.get(sid), paused.has(sid), hidden),
+        ...picture(stats.pictures.get(sid), paused.has(sid)),
       ]));
     }
     $("network-none").hidden = wanted.size > 0;
@@ -106,8 +105,7 @@ const qualityKeys = { good: "qualityGood", fair: "qualityFair", poor: "qualityPo
 const transports = { udp: "UDP", tcp: "TCP", turn: "TURN" };
 
 // picture returns the measurements of a video.
-function picture(got, paused, hidden) {
-  if (hidden) return [[t("pictureState"), t("notWatched")]];
+function picture(got, paused) {
   if (paused) return [[t("pictureState"), t("heldBack")]];
   if (!got || !got.width) return [[t("pictureState"), t("notYet")]];
   return [

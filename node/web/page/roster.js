@@ -66,6 +66,8 @@ export class Roster {
     return undefined;
   }
 
+  remoteTracks() { return [...this.people.values()].flatMap((p) => (p.identity === this.me ? [] : [...p.tracks.values()])); }
+
   list() {
     const all = [...this.people.values()];
     return [...all.filter((p) => p.identity === this.me), ...all.filter((p) => p.identity !== this.me)];

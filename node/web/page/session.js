@@ -7,6 +7,7 @@ import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
 import { Local } from "./local.js";
 import { Stats } from "./stats.js";
+import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
 import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
 import { STOPPED, readStatus } from "./transcript.js";
@@ -20,7 +21,7 @@ const DELAYS = [0, 300, 1200, 2700, 4800, 7000, 7000, 7000, 7000, 7000]; // ms b
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has state(name, detail),
   // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // muted(source), captureEnded(source), measured(), transcribed(identity, segments).
+  // muted(source, muted), captureEnded(source), measured(), transcribed(identity, segments).
   constructor({ bases, regions, token, region, on }) {
     Object.assign(this, { regions, token, region, on });
     this.bases = bases;
@@ -29,7 +30,7 @@ export class Session {
     this.roster = new Roster();
     this.media = new Map(); // MediaStreamTracks by track sid
     this.paused = new Set(); // track sids that the node holds back for want of bandwidth
-    this.views = new Map(); // track settings sent, by track sid
+    this.subscriptions = new Subscriptions();
     this.chat = new chat.Reader();
     this.data = new DataLine((packet) => this.packet(packet));
     this.local = new Local((r) => this.send(r), (source) => on.captureEnded(source));
@@ -41,7 +42,7 @@ export class Session {
     this.ended = false;
   }
 
-  send(request) { if (this.socket) this.socket.send(request); }
+  send(...requests) { for (const request of requests) this.socket?.send(request); }
 
   // start joins through the first node that answers. It throws Refused. If the media does not connect, it joins
   // again, and the server chooses another media node.
@@ -90,7 +91,8 @@ export class Session {
     this.transcription = STOPPED;
     this.media.clear();
     this.paused.clear();
-    this.views.clear();
+    this.subscriptions = new Subscriptions();
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
     this.connectPeers(join.iceServers);
     socket.keepAlive(join.pingInterval, join.pingTimeout);
@@ -158,6 +160,8 @@ export class Session {
   }
 
   arrived(sid, track) {
+    // A reused m-line delivers another publication on the same MediaStreamTrack.
+    for (const [former, known] of this.media) if (known === track) this.media.delete(former);
     this.media.set(sid, track);
     track.onended = () => {
       if (this.media.get(sid) === track) this.media.delete(sid);
@@ -199,6 +203,7 @@ export class Session {
   updated(infos) {
     const { joined, left } = this.roster.update(infos);
     for (const sid of this.media.keys()) if (!this.roster.owner(sid)) this.media.delete(sid);
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     if (joined.length || left.length) this.on.came(joined, left);
     this.on.media();
   }
@@ -210,7 +215,10 @@ export class Session {
     }
   }
 
-  moderated(mute) { if (this.local.mutedByNode(mute)) this.on.muted(mute); }
+  moderated(mute) {
+    const source = this.local.mutedByNode(mute);
+    if (source) this.on.muted(source, mute.muted);
+  }
 
   packet(packet) {
     const status = readStatus(packet), { transcription } = packet;
@@ -258,14 +266,8 @@ export class Session {
     return { id, from: this.roster.me, text, timestamp: now };
   }
 
-  // watch tells the node the size of a track, if it has changed.
-  watch(sid, width, height) {
-    const setting = { trackSids: [sid], disabled: !width, width, height };
-    const key = `${width}x${height}`;
-    if (this.views.get(sid) === key || !this.roster.owner(sid)) return;
-    this.views.set(sid, key);
-    this.send({ trackSetting: setting });
-  }
+  // watch subscribes to exactly these videos, given as sizes by track sid.
+  watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
 
   // told handles a LeaveRequest: it ends the session, resumes or joins again.
   told({ action, reason }) {
@@ -334,7 +336,7 @@ export class Session {
     const { offer, answer } = this.subscriber.last || {};
     this.send({
       syncState: {
-        offer, answer, subscription: {}, publishTracks: this.local.publications(),
+        offer, answer, subscription: this.subscriptions.state, publishTracks: this.local.publications(),
         datachannelReceiveStates: this.data.states(),
         dataChannels: [
           ...[this.publisher.reliable, this.publisher.lossy].map((c) => ({ label: c.label, id: c.id || 0, target: Target.PUBLISHER })),
@@ -345,7 +347,7 @@ export class Session {
     if (reconnect) for (const p of [this.publisher, this.subscriber]) p.configure(reconnect.iceServers);
     this.publisher.negotiate(true);
     this.local.remute();
-    this.views.clear();
+    this.send(...this.subscriptions.resumed(this.roster.remoteTracks()));
     await pause(300); // an ICE restart shows in the state only once checks begin
     if (socket.ended) throw new Refused("unreachable");
     await this.up();

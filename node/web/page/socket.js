@@ -16,7 +16,7 @@ export class Refused extends Error {
 // query returns the parameters of /rtc (LiveKit signalling, version 0).
 export function query(token, region, resume) {
   const q = new URLSearchParams({
-    access_token: token, auto_subscribe: "1", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0",
+    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0",
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
   if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");

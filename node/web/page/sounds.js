@@ -11,13 +11,10 @@ export class Sounds {
     this.silent = false; // the browser refuses to play
   }
 
-  draw(roster, media) {
+  draw({ roster, media, subscriptions }) {
     const wanted = new Map();
-    for (const p of roster.people.values()) {
-      if (p.identity === roster.me) continue;
-      for (const info of p.tracks.values()) {
-        if (info.type === TrackType.AUDIO && media.has(info.sid)) wanted.set(info.sid, media.get(info.sid));
-      }
+    for (const { sid, type } of roster.remoteTracks()) {
+      if (type === TrackType.AUDIO && subscriptions.has(sid) && media.has(sid)) wanted.set(sid, media.get(sid));
     }
     for (const sid of this.elements.keys()) if (!wanted.has(sid)) this.remove(sid);
     for (const [sid, track] of wanted) {

@@ -2,33 +2,43 @@
 
 export const GAP = 8; // px, as in the style sheet
 export const RATIO = 16 / 9;
-const SMALL = 200; // px, the least width of a tile; below it the list scrolls
+const SMALL = 200; // px, the width of a tile next to the large one
+const GRID_WIDTH = 260; // px, the least width of a tile in the grid, unless that leaves a single column
+const PHONE_AREA = 300000; // px²; a smaller grid is assumed to be on a phone
+const TILE_LIMIT = 16, PHONE_TILE_LIMIT = 6; // videos to decode at a time
 const HOLD = 2000; // ms that a speaker stays large, so that a cough does not take the stage
 
 // largest returns the largest width at which all tiles fit into a box without scrolling.
-export function largest(count, width, height) {
+function largest(count, width, height, ratio) {
   let best = 0;
   for (let columns = 1; columns <= count; columns++) {
     const rows = Math.ceil(count / columns);
-    const w = Math.min((width - GAP * (columns - 1)) / columns, ((height - GAP * (rows - 1)) / rows) * RATIO);
+    const w = Math.min((width - GAP * (columns - 1)) / columns, ((height - GAP * (rows - 1)) / rows) * ratio);
     best = Math.max(best, w);
   }
   return best;
 }
 
-// arrange returns the widths of tiles in a box: all equal, or one large with the others in
-// a column beside it or in rows below, whichever makes it larger.
+const fit = (space, size) => Math.max(1, Math.floor((space + GAP) / (size + GAP)));
+
+// arrange returns the sizes of count tiles in a box, and how many small ones (seats) a page has. They are all equal, or
+// one is large with the others in a column beside it or in a row below, whichever makes it larger. There are at least
+// two seats, for the user and a speaker.
 export function arrange(count, width, height, staged) {
-  const small = Math.min(SMALL, (width - GAP) / 2);
-  if (!staged) return { tile: Math.floor(Math.max(small, largest(count, width, height))), side: false };
-  if (count === 1) return { tile: Math.floor(small), big: Math.floor(width), bigHeight: Math.floor(height), side: false };
-  // A partly visible tile shows that the list can be scrolled.
-  const beside = width - small - GAP, above = height - (small / RATIO) * 1.66 - GAP;
+  const half = Math.floor((width - GAP) / 2), limit = width * height < PHONE_AREA ? PHONE_TILE_LIMIT : TILE_LIMIT;
+  const size = (w, h) => ({ width: Math.max(1, Math.floor(w)), height: Math.max(1, Math.floor(h)) });
+  if (!staged) {
+    const least = Math.min(GRID_WIDTH, half), ratio = height > width && count > 3 ? 1 : RATIO;
+    const seats = Math.max(2, Math.min(limit, fit(width, least) * fit(height, least / RATIO)));
+    const tile = largest(Math.min(count, seats), width, height, ratio);
+    return { seats, side: false, tile: size(tile, tile / ratio) };
+  }
+  const small = Math.min(SMALL, half, ((height - GAP) / 2) * RATIO), tile = size(small, small / RATIO);
+  if (count === 1) return { seats: 2, side: false, tile, big: size(width, height) };
+  const beside = width - tile.width - GAP, above = height - tile.height - GAP;
   const side = Math.min(beside, height * RATIO) >= Math.min(width, above * RATIO);
-  return {
-    tile: Math.floor(small), side, big: Math.floor(side ? beside : width),
-    bigHeight: Math.floor(side ? height : Math.min(above, width / RATIO)),
-  };
+  const seats = Math.max(2, Math.min(limit - 1, side ? fit(height, tile.height) : fit(width, tile.width)));
+  return { seats, side, tile, big: side ? size(beside, height) : size(width, above) };
 }
 
 // Spotlight selects the person to show large.

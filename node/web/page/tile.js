@@ -14,11 +14,10 @@ export class Tile {
     const element = $("tile").content.cloneNode(true).querySelector("li");
     const get = (name) => element.querySelector(name);
     Object.assign(this, {
-      key, element, screen, visible: true, sid: "", mine: false, video: get("video"), face: get(".face"), paused: get(".paused"),
+      key, element, screen, video: get("video"), face: get(".face"), paused: get(".paused"),
       who: get(".who"), where: get(".where"), state: get(".state"), hand: get(".hand"), pin: get(".pin"), float: get(".float"),
       bars: get(".bars"), mark: get(".mark"),
     });
-    element.tile = this;
     element.classList.toggle("screen", screen);
     for (const event of ["loadedmetadata", "resize"]) this.video.addEventListener(event, () => this.reveal());
     this.pin.addEventListener("click", () => onPin(key));
@@ -29,8 +28,6 @@ export class Tile {
   // place among the raised hands, or 0.
   draw({ sid, screen, person, mine }, track, paused, { pinned, quality, turn }) {
     show(this.video, track || null);
-    this.sid = mine ? "" : sid;
-    this.mine = mine;
     const { classList } = this.element, silent = microphoneOff(person) && !screen;
     classList.toggle("mirror", Boolean(mine && !screen));
     this.reveal();

@@ -1,0 +1,101 @@
+// @ts-check
+// Decides which tracks to receive: the video on screen and every open microphone. Each subscription takes an m-line and a
+// decoder, and slows every later negotiation, so a large meeting cannot subscribe to everything.
+import { TrackType } from "./messages.js";
+
+/** Muted microphones that stay subscribed. Any other is heard one negotiation after it is unmuted. */
+const MUTED_LIMIT = 16;
+/** The track priority for which the node negotiates immediately, instead of waiting for more changes. */
+const URGENT = 1;
+
+/**
+ * @typedef {{sid: string, type: number, muted: boolean}} Track
+ * @typedef {{width: number, height: number}} Size in device pixels; 0 pauses the video
+ */
+
+/** The state of one session's subscriptions. Its methods return the signalling requests to send. */
+export class Subscriptions {
+  /** @type {Set<string>} the most recently open microphone last */
+  #audio = new Set();
+  /** @type {Set<string> | null} the audio tracks at the previous call of hear */
+  #known = null;
+  /** @type {Map<string, Size>} */
+  #video = new Map();
+
+  /** @param {string} sid */
+  has(sid) {
+    return this.#audio.has(sid) || this.#video.has(sid);
+  }
+
+  /**
+   * @param {Track[]} tracks all tracks of the other participants
+   * @returns {object[]}
+   */
+  hear(tracks) {
+    const audio = tracks.filter((track) => track.type === TrackType.AUDIO), before = this.#audio;
+    const open = audio.filter((track) => !track.muted).map((track) => track.sid);
+    const muted = new Set(audio.filter((track) => track.muted).map((track) => track.sid));
+    const spare = audio.length <= MUTED_LIMIT ? muted : [...before].filter((sid) => muted.has(sid)).slice(-MUTED_LIMIT);
+    this.#audio = new Set([...spare, ...open]);
+    // A participant who unmutes is about to speak. Newcomers can share a negotiation.
+    const urgent = open.filter((sid) => !before.has(sid) && (this.#known?.has(sid) ?? true));
+    this.#known = new Set(audio.map((track) => track.sid));
+    return [
+      ...subscription([...before].filter((sid) => muted.has(sid) && !this.#audio.has(sid)), false),
+      ...(urgent.length ? [{ trackSetting: { trackSids: urgent, priority: URGENT } }] : []),
+      ...subscription([...this.#audio].filter((sid) => !before.has(sid)), true),
+    ];
+  }
+
+  /**
+   * @param {Map<string, Size>} sizes the videos on screen, by track sid
+   * @returns {object[]}
+   */
+  watch(sizes) {
+    const before = this.#video;
+    this.#video = sizes;
+    const resized = [...sizes].filter(([sid, size]) => before.get(sid)?.width !== size.width || before.get(sid)?.height !== size.height);
+    // Sizes precede the subscription, so that the first keyframe is of the right layer.
+    return [
+      ...subscription([...before.keys()].filter((sid) => !sizes.has(sid)), false),
+      ...settings(resized),
+      ...subscription([...sizes.keys()].filter((sid) => !before.has(sid)), true),
+    ];
+  }
+
+  /** The subscription field of a SyncState. */
+  get state() {
+    return { trackSids: [...this.#audio, ...this.#video.keys()], subscribe: true };
+  }
+
+  /**
+   * Repeats what a SyncState cannot express, because requests may have been lost with the connection.
+   * @param {Track[]} tracks all tracks of the other participants
+   * @returns {object[]}
+   */
+  resumed(tracks) {
+    return [...subscription(tracks.map((track) => track.sid).filter((sid) => !this.has(sid)), false), ...settings([...this.#video])];
+  }
+}
+
+/**
+ * @param {string[]} trackSids
+ * @param {boolean} subscribe
+ */
+function subscription(trackSids, subscribe) {
+  return trackSids.length ? [{ subscription: { trackSids, subscribe } }] : [];
+}
+
+/**
+ * Returns one request for each distinct size, which keeps a window that is being resized below the node's message rate.
+ * @param {[string, Size][]} videos
+ */
+function settings(videos) {
+  /** @type {Map<string, Size & {trackSids: string[]}>} */
+  const groups = new Map();
+  for (const [sid, size] of videos) {
+    const key = `${size.width}x${size.height}`;
+    groups.set(key, { ...size, trackSids: [...groups.get(key)?.trackSids ?? [], sid] });
+  }
+  return [...groups.values()].map((group) => ({ trackSetting: { ...group, disabled: !group.width, priority: URGENT } }));
+}
