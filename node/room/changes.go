@@ -78,8 +78,12 @@ func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*r
 
 // subscribe handles a client's own subscription request, which replaces the server API's choice for those tracks.
 func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
+	urgent := p.subscriber.Urgent(u)
 	p.subscriber.Choose(u)
 	p.subscriber.Update()
+	if urgent && !p.single() {
+		p.negotiate()
+	}
 	if released := history.Overriding(p.history, subscriptionChanges(u, true)); len(released) > 0 {
 		p.Record(released...)
 	}

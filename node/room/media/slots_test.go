@@ -172,3 +172,23 @@ func TestAudioGetsThroughAtTheLimit(t *testing.T) {
 	m.want("muted009", 1)
 	m.want("", rtc.MaxSubscriptions)
 }
+
+func TestUrgentSubscription(t *testing.T) {
+	m := newMeeting(t)
+	m.client.join.AutoSubscribe = false
+	m.publish(livekit.TrackSource_CAMERA, false, "speaker", "subscribed", "ordinary")
+	m.Set(&livekit.UpdateTrackSettings{TrackSids: []string{"speaker", "subscribed", "unpublished"}, Priority: urgentPriority})
+	request := func(sid string) *livekit.UpdateSubscription {
+		return &livekit.UpdateSubscription{TrackSids: []string{sid}, Subscribe: true}
+	}
+	m.Choose(request("subscribed"))
+	if m.Urgent(request("speaker")) {
+		t.Error("urgent before Open, when a resuming client has not reported its m-lines")
+	}
+	m.Open()
+	for sid, want := range map[string]bool{"speaker": true, "subscribed": false, "ordinary": false, "unpublished": false} {
+		if got := m.Urgent(request(sid)); got != want {
+			t.Errorf("%s: urgent is %t, want %t", sid, got, want)
+		}
+	}
+}

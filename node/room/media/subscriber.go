@@ -103,6 +103,17 @@ func (s *Subscriber) Choose(u *livekit.UpdateSubscription) {
 	}
 }
 
+// urgentPriority is the highest priority in UpdateTrackSettings, where 0 means unset.
+const urgentPriority = 1
+
+// Urgent reports whether a request that is not yet applied adds a track to which the client has given the highest
+// priority. Such a track, for example a new speaker's camera, must not wait for a batched negotiation.
+func (s *Subscriber) Urgent(u *livekit.UpdateSubscription) bool {
+	return s.open && !s.held && u.GetSubscribe() && slices.ContainsFunc(u.GetTrackSids(), func(sid string) bool {
+		return s.settings[sid].GetPriority() == urgentPriority && s.subs[relay.TrackID(sid)] == nil && s.tracks.published(sid)
+	})
+}
+
 func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 	// All listed tracks share one copy of the settings. It omits the sid list, which can have thousands of entries.
 	kept := &livekit.UpdateTrackSettings{
