@@ -1,7 +1,8 @@
 // The tiles of the current page, for participants and shared screens, and the buttons that turn the pages.
 import { t } from "./i18n.js";
 import { setChildren } from "./dom.js";
-import { pictures } from "./roster.js";
+import { Source } from "./messages.js";
+import { pictures, track } from "./roster.js";
 import { Seating } from "./seating.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
@@ -57,20 +58,30 @@ export class Grid {
     const { width, height } = $("grid").getBoundingClientRect();
     const layout = arrange(this.pictures.size, width, height, Boolean(stage));
     this.show(this.seating.update(this.pictures, stage, layout.seats, now));
-    // Video pauses in a background tab, and behind a panel that covers the grid.
-    const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
-    const scale = visible ? Math.min(devicePixelRatio, PIXEL_RATIO_LIMIT) : 0, videos = new Map();
     for (const [key, tile] of this.tiles) {
-      const picture = this.pictures.get(key), { person, sid, screen, mine } = picture, size = key === stage ? layout.big : layout.tile;
+      const picture = this.pictures.get(key), { person, sid, screen, mine } = picture;
       tile.element.classList.toggle("big", key === stage);
       tile.draw(picture, mine ? localTrack(local, screen) : sid && media.get(sid), paused, {
         pinned: key === this.pinned, quality: quality(picture, stats), turn: screen ? 0 : waiting.indexOf(person) + 1,
       });
-      if (sid && !mine) videos.set(sid, { width: Math.round(size.width * scale), height: Math.round(size.height * scale) });
     }
-    session.watch(videos);
     this.resize(layout);
     this.drawPager();
+    session.watch(this.videos(session.subscriptions));
+  }
+
+  // videos returns the size of each remote video on the page in device pixels, by track sid. It is 0 in a background
+  // tab, and behind a panel that covers the grid.
+  videos(subscriptions) {
+    const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
+    const scale = visible ? Math.min(devicePixelRatio, PIXEL_RATIO_LIMIT) : 0, sizes = new Map();
+    for (const [key, { video }] of this.tiles) {
+      const { person, sid, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;
+      // A camera that is turned off keeps its subscription, and so returns without a negotiation.
+      if (mine || !(sid || subscriptions.has(camera))) continue;
+      sizes.set(sid || camera, { width: Math.round(video.clientWidth * scale), height: Math.round(video.clientHeight * scale) });
+    }
+    return sizes;
   }
 
   // show creates, removes and orders the tiles.

@@ -66,7 +66,7 @@ export class NetworkPanel {
     for (const p of roster.list()) {
       if (p.identity === roster.me) continue;
       for (const info of p.tracks.values()) {
-        if ((info.source === Source.CAMERA || info.source === Source.SCREEN_SHARE) && subscriptions.has(info.sid)) wanted.set(info.sid, { p, info });
+        if ((info.source === Source.CAMERA || info.source === Source.SCREEN_SHARE) && !info.muted && subscriptions.has(info.sid)) wanted.set(info.sid, { p, info });
       }
     }
     for (const [sid, card] of this.cards) {

@@ -3,7 +3,7 @@
 export const GAP = 8; // px, as in the style sheet
 export const RATIO = 16 / 9;
 const SMALL = 200; // px, the width of a tile next to the large one
-const GRID_WIDTH = 260; // px, the least width of a tile in the grid, unless that leaves a single column
+const GRID_WIDTH = 280; // px, the least width of a tile in the grid, unless that leaves a single column
 const PHONE_AREA = 300000; // px²; a smaller grid is assumed to be on a phone
 const TILE_LIMIT = 16, PHONE_TILE_LIMIT = 6; // videos to decode at a time
 const HOLD = 2000; // ms that a speaker stays large, so that a cough does not take the stage
