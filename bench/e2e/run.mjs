@@ -23,6 +23,7 @@ import agent from "./cases/agent.mjs";
 import again from "./cases/again.mjs";
 import alerts from "./cases/alerts.mjs";
 import backend from "./cases/backend.mjs";
+import background from "./cases/background.mjs";
 import broadcast from "./cases/broadcast.mjs";
 import codecs from "./cases/codecs.mjs";
 import components from "./cases/components.mjs";
@@ -70,7 +71,7 @@ const TOTAL_S = 3300;
 
 const acts = [
   { name: "meeting", cases: [...joining, ...mesh, ...talk, ...words, ...watch, ...rights, ...early, ...doors] },
-  { name: "pages", cases: [...pages, ...gestures, ...parting] },
+  { name: "pages", cases: [...pages, ...gestures, ...parting, ...background] },
   { name: "again", cases: again },
   { name: "mid-offer", cases: midOffer },
   { name: "haste", cases: haste },

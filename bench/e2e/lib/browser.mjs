@@ -27,6 +27,12 @@ export async function launch({ executable = process.env.CHROMIUM || "/usr/bin/ch
   return chromium.launch({ executablePath: executable, headless: true, args: [...args, ...more], timeout: 30_000 });
 }
 
+/** Starts Chromium with Puppeteer, so that background tabs are hidden and throttled. Playwright keeps every tab visible. */
+export function launchWithTabs() {
+  const ignoreDefaultArgs = ["--disable-background-timer-throttling", "--disable-backgrounding-occluded-windows"];
+  return puppeteer.launch({ executablePath: process.env.CHROMIUM || "/usr/bin/chromium", args: [...args, "--accept-lang=en"], ignoreDefaultArgs });
+}
+
 const firefoxPrefs = {
   "media.navigator.streams.fake": true,
   "media.navigator.permission.disabled": true,

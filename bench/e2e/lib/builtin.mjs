@@ -4,7 +4,7 @@ import { until } from "./check.mjs";
 import { Person } from "./people.mjs";
 
 /** Runs in the lobby. */
-async function installClient() {
+export async function installClient() {
   const [{ Session }, { Source }, { track }] = await Promise.all(["session", "messages", "roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
   let session;
   const { start } = Session.prototype;
@@ -35,7 +35,7 @@ async function installClient() {
       const { element } = this.remote(identity, source);
       const width = { LOW: 160, MEDIUM: 640, HIGH: 960 }[level];
       Object.assign(element.style, { width: `${width}px`, height: `${(width * 9) / 16}px` });
-      element.dispatchEvent(new Event("resize"));
+      session.on.change();
     },
   };
 }

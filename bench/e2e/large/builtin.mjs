@@ -1,0 +1,135 @@
+// The built-in page joins a meeting of 150 through a slow uplink, with its camera and microphone on. Then participants who
+// are not on screen start to speak. Needs root and iproute2.
+//
+//   node bench/e2e/large/builtin.mjs --maille bin/maille --out bench/out/page [--uplink KBIT] [--open-microphones]
+//
+// The exit code is 0 if the targets are met and 2 if not.
+import { writeFile } from "node:fs/promises";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { launch, open } from "../lib/browser.mjs";
+import { installClient } from "../lib/builtin.mjs";
+import { assert } from "../lib/check.mjs";
+import { file, site } from "../lib/site.mjs";
+import { token } from "../lib/token.mjs";
+import { addBots, deploy, launchInside, limitUplink, PARTICIPANTS, REGIONS, ROOM } from "./meeting.mjs";
+
+const VIEWER = "viewer";
+const CHAIR = "speaker-0"; // speaks while the page joins
+const SPEAKERS = ["speaker-1", "speaker-2", "speaker-3", "speaker-4"];
+const CAMERAS_PER_REGION = 5; // together more than a page of tiles
+const JOIN_TARGET_MS = 2000;
+const SPEAKER_TARGET_MS = 1000;
+const TIMEOUT_MS = 10_000;
+const PAUSE_MS = 1500; // between speakers
+const SCREENS = {
+  laptop: { viewport: { width: 1366, height: 768 } },
+  phone: { viewport: { width: 390, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true },
+};
+
+const { values: options } = parseArgs({
+  options: {
+    maille: { type: "string", default: "bin/maille" },
+    out: { type: "string", default: "bench/out/page" },
+    uplink: { type: "string", default: "1000" },
+    "open-microphones": { type: "boolean", default: false },
+  },
+});
+const mutes = !options["open-microphones"];
+const ctx = { out: path.resolve(options.out), room: ROOM, undo: [] };
+
+/** Fills the meeting with bots that take turns to speak. They only publish, which leaves the CPU to Chromium. */
+async function addAudience(served) {
+  const count = PARTICIPANTS - [VIEWER, CHAIR, ...SPEAKERS].length, people = count / REGIONS.length;
+  const regions = REGIONS.map((name) => ({
+    name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0,
+  }));
+  const scenario = path.join(ctx.out, "audience.yaml");
+  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
+  await addBots(ctx, served, "bots", count, [scenario]);
+}
+
+/** Joins the speakers from a second browser, outside the slow uplink. Returns a function that starts or stops one. */
+async function addSpeakers(served) {
+  const web = await site({ "/": file("large/page/speakers.html"), "/speakers.mjs": file("large/page/speakers.mjs") });
+  const browser = await launch();
+  ctx.undo.push(() => web.close(), () => browser.close());
+  const { page } = await open(browser, "speakers", web.url, ctx.out, { watch: false });
+  for (const [i, identity] of [CHAIR, ...SPEAKERS].entries()) {
+    await page.evaluate((o) => globalThis.speakers.join(o), {
+      url: served.nodes[REGIONS[(i + 1) % REGIONS.length]].ws,
+      token: token(ROOM, identity, {}, served.key),
+      mutes,
+      watches: identity === CHAIR ? VIEWER : "", // without a subscriber, the page would send no video
+    });
+  }
+  return (identity, on) => page.evaluate((o) => globalThis.speakers.speak(o), { identity, on });
+}
+
+/** Runs in the page. Returns when a participant is first heard, and first has a decoded frame on screen, in Unix ms. */
+async function perceive({ identity, timeoutMs, join }) {
+  const POLL_MS = 20, AUDIBLE = 0.01, start = Date.now();
+  if (join) document.getElementById("go").click();
+  const first = async (source, done) => {
+    while (Date.now() - start < timeoutMs) {
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      const { element, receiver } = globalThis.client.remote(identity, source);
+      if (element && !element.paused && done(element, receiver)) return Date.now();
+    }
+    return Infinity;
+  };
+  const audio = first("microphone", (_, receiver) => receiver.getSynchronizationSources().some((s) => s.audioLevel > AUDIBLE));
+  const video = first("camera", (element) => element.videoWidth > 0 && element.getVideoPlaybackQuality().totalVideoFrames > 0 &&
+    element.checkVisibility({ visibilityProperty: true }) && element.getBoundingClientRect().bottom <= innerHeight);
+  return { start, audio: await audio, video: await video };
+}
+
+/** Joins with one screen size. Returns the checks as [met, text]. */
+async function visit(browser, served, speak, screen) {
+  const url = `${served.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, served.key)}`;
+  const { page, close } = await open(browser, screen, url, ctx.out, { watch: false, ...SCREENS[screen] });
+  await page.evaluate(installClient);
+  await page.waitForSelector("#mirror");
+  await speak(CHAIR, true);
+  await sleep(PAUSE_MS);
+  const joined = await page.evaluate(perceive, { identity: CHAIR, timeoutMs: TIMEOUT_MS, join: true });
+  await speak(CHAIR, false);
+  const heard = [], seen = [];
+  for (const identity of SPEAKERS) {
+    await sleep(PAUSE_MS);
+    assert(!(await page.textContent("#grid")).includes(identity), `${identity} is on screen before speaking`);
+    const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS }), speak(identity, true)]);
+    heard.push(times.audio - start);
+    seen.push(times.video - start);
+    await speak(identity, false);
+  }
+  const count = Number(await page.textContent("#people-count"));
+  const elements = `${await page.locator("#grid video").count()} video and ${await page.locator("audio").count()} audio elements`;
+  await page.screenshot({ path: path.join(ctx.out, `${screen}.png`) });
+  await page.click("#leave");
+  await close();
+  const timed = (what, times, target) => [Math.max(...times) <= target, `${what} after ${times.join(", ")} ms (target ${target} ms)`];
+  return [
+    [count === PARTICIPANTS, `${count} participants, ${elements}`],
+    timed("join: speaker heard", [joined.audio - joined.start], JOIN_TARGET_MS),
+    timed("join: speaker on screen", [joined.video - joined.start], JOIN_TARGET_MS),
+    timed("new speakers heard", heard, SPEAKER_TARGET_MS),
+    timed("new speakers on screen", seen, SPEAKER_TARGET_MS),
+  ];
+}
+
+try {
+  const { ns, served } = await deploy(ctx, path.resolve(options.maille));
+  await limitUplink(ns, options.uplink);
+  const [browser] = await Promise.all([launchInside(ctx, ns, served.nodes.paris.http), addAudience(served)]);
+  const speak = await addSpeakers(served);
+  for (const screen of Object.keys(SCREENS)) {
+    for (const [met, text] of await visit(browser, served, speak, screen)) {
+      console.log(`${met ? "met   " : "MISSED"}  ${screen}: ${text}`);
+      if (!met) process.exitCode = 2;
+    }
+  }
+} finally {
+  for (const undo of ctx.undo.reverse()) await undo();
+}
