@@ -21,7 +21,7 @@ const SPEAKERS = ["speaker-1", "speaker-2", "speaker-3", "speaker-4"];
 const CAMERAS_PER_REGION = 5; // together more than a page of tiles
 const JOIN_TARGET_MS = 2000;
 const SPEAKER_TARGET_MS = 1000;
-const TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = 5000;
 const PAUSE_MS = 1500; // between speakers
 const SCREENS = {
   laptop: { viewport: { width: 1366, height: 768 } },
@@ -46,7 +46,7 @@ async function addAudience(served) {
     name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0,
   }));
   const scenario = path.join(ctx.out, "audience.yaml");
-  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
+  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 15, regions }));
   await addBots(ctx, served, "bots", count, [scenario]);
 }
 
@@ -69,17 +69,23 @@ async function addSpeakers(served) {
 
 /** Runs in the page. Returns when a participant is first heard, and first has a decoded frame on screen, in Unix ms. */
 async function perceive({ identity, timeoutMs, join }) {
-  const POLL_MS = 20, AUDIBLE = 0.01, start = Date.now();
+  const POLL_MS = 25, AUDIBLE = 0.01, start = Date.now();
   if (join) document.getElementById("go").click();
   const first = async (source, done) => {
     while (Date.now() - start < timeoutMs) {
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-      const { element, receiver } = globalThis.client.remote(identity, source);
-      if (element && !element.paused && done(element, receiver)) return Date.now();
+      const { element } = globalThis.client.remote(identity, source);
+      if (element && !element.paused && done(element)) return Date.now();
     }
     return Infinity;
   };
-  const audio = first("microphone", (_, receiver) => receiver.getSynchronizationSources().some((s) => s.audioLevel > AUDIBLE));
+  const { audioContext } = globalThis, analyser = audioContext.createAnalyser(), samples = new Float32Array(analyser.fftSize);
+  let input;
+  const audio = first("microphone", (element) => {
+    input ??= audioContext.createMediaStreamSource(element.srcObject);
+    input.connect(analyser).getFloatTimeDomainData(samples);
+    return samples.some((sample) => sample > AUDIBLE);
+  }).finally(() => input?.disconnect());
   const video = first("camera", (element) => element.videoWidth > 0 && element.getVideoPlaybackQuality().totalVideoFrames > 0 &&
     element.checkVisibility({ visibilityProperty: true }) && element.getBoundingClientRect().bottom <= innerHeight);
   return { start, audio: await audio, video: await video };
@@ -90,6 +96,7 @@ async function visit(browser, served, speak, screen) {
   const url = `${served.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, served.key)}`;
   const { page, close } = await open(browser, screen, url, ctx.out, { watch: false, ...SCREENS[screen] });
   await page.evaluate(installClient);
+  await page.evaluate(() => { globalThis.audioContext = new AudioContext(); });
   await page.waitForSelector("#mirror");
   await speak(CHAIR, true);
   await sleep(PAUSE_MS);

@@ -171,6 +171,7 @@ export class Session {
   }
 
   receive(m) {
+    if (m.pongResp) return; // several arrive each second, and none needs a redraw
     if (m.answer) this.publisher.answered(m.answer);
     else if (m.offer) this.subscriber.offered(m.offer);
     else if (m.mediaSectionsRequirement) this.publisher.negotiate();
