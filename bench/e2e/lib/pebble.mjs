@@ -28,7 +28,7 @@ export function get(url, options) {
  * the file that nodes need in SSL_CERT_FILE, and the root of the issued certificates in PEM format. listen is the CA's
  * own address.
  */
-export async function pebble(ctx, address, listen = "127.0.0.1") {
+export async function pebble(ctx, address, listen = "127.0.0.1", settings = {}) {
   const acme = `${listen}:${ACME_PORT}`;
   need("pebble");
   need("openssl");
@@ -39,7 +39,7 @@ export async function pebble(ctx, address, listen = "127.0.0.1") {
     "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=pebble",
     "-addext", `subjectAltName=IP:127.0.0.1,IP:${listen}`, "-out", certificate, "-keyout", privateKey,
   ]);
-  await writeFile(config, JSON.stringify({ pebble: { listenAddress: acme, managementListenAddress: MANAGEMENT, certificate, privateKey, tlsPort: 443 } }));
+  await writeFile(config, JSON.stringify({ pebble: { listenAddress: acme, managementListenAddress: MANAGEMENT, certificate, privateKey, tlsPort: 443, ...settings } }));
   start(ctx, "dns", "pebble-challtestsrv", [
     "-dns01", DNS, "-management", DNS_MANAGEMENT, "-defaultIPv4", address, "-defaultIPv6", "", "-http01", "", "-https01", "", "-tlsalpn01", "",
   ]);

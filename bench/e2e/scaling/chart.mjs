@@ -1,0 +1,98 @@
+// Nodes in two regions start from what Helm renders. Paris uses an enrolment credential and built-in HTTPS. Lyon joins
+// with one certificate per pod, and needs no capability.
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { loadAll } from "js-yaml";
+import { assert, until } from "../lib/check.mjs";
+import { get, pebble } from "../lib/pebble.mjs";
+import { need } from "../lib/program.mjs";
+import { file } from "../lib/site.mjs";
+import { Datacentre, GATEWAY, readFiles, run } from "./datacentre.mjs";
+import { startPod } from "./pod.mjs";
+
+const DOMAIN = "meet.maille.test";
+const NET_BIND_SERVICE = 1 << 10;
+
+/** Renders a release, creates its secrets and starts its pods. */
+async function install(ctx, name, values) {
+  const valuesFile = path.join(ctx.dc.dir, `${name}.json`);
+  await writeFile(valuesFile, JSON.stringify(values));
+  const objects = loadAll(await run("helm", "template", name, file("../../deploy/helm/maille"), "-f", valuesFile));
+  for (const secret of objects.filter((o) => o.kind === "Secret")) ctx.secrets[secret.metadata.name] = secret.stringData;
+  const release = { name, spec: objects.find((o) => o.kind === "StatefulSet").spec, machines: [] };
+  await scale(ctx, release, release.spec.replicas);
+  return release;
+}
+
+/** Adds pods from the unchanged template, as kubectl scale does. */
+async function scale(ctx, { name, spec, machines }, replicas) {
+  while (machines.length < replicas) {
+    const machine = await ctx.dc.addMachine();
+    machine.root = await startPod(ctx, machine, `${name}-${machines.length}`, spec.template.spec, ctx.secrets);
+    machines.push(machine);
+  }
+  await ctx.dc.resolve(spec.serviceName, machines);
+}
+
+async function checkPods(release, capabilities, certs) {
+  for (const machine of release.machines) {
+    const status = await readFile(`/proc/${machine.child.pid}/status`, "utf8");
+    const field = (name) => status.match(new RegExp(`^${name}:\\s+(\\w+)`, "m"))[1];
+    assert(field("Uid") === "7880" && parseInt(field("CapPrm"), 16) === capabilities, `${machine.name} runs as ${field("Uid")} with ${field("CapPrm")}`);
+    assert(machine.region === release.name, `${machine.name} is in ${machine.region}`);
+    const visible = (await readdir(path.join(machine.root, "etc/maille/certs"))).sort().join(" ");
+    assert(visible === certs, `${machine.name} sees ${visible}`);
+  }
+}
+
+async function firstRegion(ctx) {
+  need("helm");
+  const dc = (ctx.dc = await Datacentre.open(ctx));
+  await dc.forward(443, () => dc.running);
+  ctx.ca = await pebble(ctx, GATEWAY, GATEWAY);
+  await run(ctx.binary, "cert", "credential", "--ca", dc.ca, "--region", "paris", "--dir", dc.dir);
+  ctx.secrets = {
+    "maille-settings": { keys: `{${ctx.key.name}: ${ctx.key.secret}}`, gossip_keys: ctx.gossipKey },
+    "maille-credential": await readFiles({ "ca.crt": `${dc.dir}/ca.crt`, "credential.pem": `${dc.dir}/credential.pem` }),
+    acme: await readFiles({ "ca.crt": ctx.ca.trust }),
+  };
+  ctx.paris = await install(ctx, "paris", {
+    credentialSecret: "maille-credential",
+    podMonitor: { enabled: true },
+    extraEnv: [{ name: "SSL_CERT_FILE", value: "/acme/ca.crt" }],
+    extraVolumes: [{ name: "acme", secret: { secretName: "acme" } }],
+    extraVolumeMounts: [{ name: "acme", mountPath: "/acme" }],
+    config: { https: { domain: DOMAIN, acme_url: ctx.ca.url }, ingress: { rtmp_port: 1935 }, sip: { port: 5060 } },
+  });
+  await checkParis(ctx);
+}
+
+async function checkParis(ctx) {
+  await ctx.dc.settled(3);
+  await checkPods(ctx.paris, NET_BIND_SERVICE, "ca.crt credential.pem");
+  for (const { name, address } of ctx.paris.machines) {
+    await until(`${name} serves HTTPS`, 5, async () => (await get(`https://${address}/readyz`, { servername: DOMAIN, ca: ctx.ca.root })).status === 200);
+    assert(/^maille_utilisation_ratio /m.test(await (await fetch(`http://${address}:6790/metrics`)).text()), `${name} exports no utilisation`);
+  }
+}
+
+async function secondRegion(ctx) {
+  const { dc } = ctx;
+  const files = { "ca.crt": `${dc.ca}/ca.crt` };
+  for (const name of ["lyon-0", "lyon-1"]) {
+    await run(ctx.binary, "cert", "node", "--ca", dc.ca, "--name", name, "--region", "lyon", "--dir", `${dc.dir}/${name}`);
+    for (const kind of ["crt", "key"]) files[`${name}.${kind}`] = `${dc.dir}/${name}/node.${kind}`;
+  }
+  ctx.secrets["maille-certs"] = await readFiles(files);
+  const lyon = await install(ctx, "lyon", { replicas: 2, seeds: [`${dc.machines[0].address}:7946`], config: { bootstrap_expect: 0 } });
+  await dc.settled(5);
+  await checkPods(lyon, 0, "ca.crt node.crt node.key");
+}
+
+export default {
+  cases: [
+    { name: "the first region starts, and serves HTTPS on port 443", seconds: 30, vital: true, run: firstRegion },
+    { name: "an added pod enrols", seconds: 20, run: (ctx) => scale(ctx, ctx.paris, 4).then(() => checkParis(ctx)) },
+    { name: "a second region joins under its own name", seconds: 20, run: secondRegion },
+  ],
+};
