@@ -165,6 +165,11 @@ upgrade-test: ## do a rolling upgrade from the released version to this one and 
 install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
 	@deploy/install-test.sh
 
+SCALING := scaling-autoscale scaling-hostname scaling-chart
+.PHONY: $(SCALING)
+$(SCALING): scaling-%: build $(NODE_MODULES) ## test autoscaling, a shared host name or the chart's pods with real processes (requires root)
+	node bench/e2e/scaling/run.mjs --maille bin/maille $*
+
 chart-test: ## validate the rendered Helm chart against the Kubernetes schemas
 	@deploy/chart-test.sh
 
