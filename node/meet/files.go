@@ -3,7 +3,6 @@ package meet
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -13,9 +12,6 @@ import (
 )
 
 // This file has the routes for recording, and for a meeting's recordings, transcripts and minutes.
-
-// clockTolerance is how far the clock of a recording node may be behind that of the node that created the meeting.
-const clockTolerance = time.Minute
 
 var (
 	errCannotRecord = &failure{http.StatusConflict, "recording_unavailable", "the meeting cannot be recorded now; retry, or notify your administrator"}
@@ -54,9 +50,6 @@ func (s *Service) stopRecording(c *call) (any, error) {
 
 func (s *Service) listFiles(c *call) (any, error) {
 	items, err := s.recordings.List(c.ctx, c.room(), meetingsPath+"/"+c.meeting.Id+"/files/")
-	// An earlier meeting with the same ID may have left files. Their names cannot be guessed.
-	created := time.Unix(c.meeting.CreatedS, 0).Add(-clockTolerance)
-	items = slices.DeleteFunc(items, func(item recordings.Item) bool { return item.Started.Before(created) })
 	return map[string]any{"retention_days": s.cfg.RecordingRetentionDays, "items": items}, err
 }
 

@@ -15,7 +15,6 @@ import (
 	"golang.org/x/sync/singleflight"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/api"
 	"maille/node/files"
@@ -29,14 +28,14 @@ var (
 
 // Service is safe for concurrent use.
 type Service struct {
-	call      func(ctx context.Context, method string, request proto.Message) (proto.Message, error)
+	call      api.Invoker
 	files     *files.Service
 	starting  singleflight.Group // by room
 	transfers transfers
 }
 
 // New returns a Service that reaches the server API through call.
-func New(call func(context.Context, string, proto.Message) (proto.Message, error), files *files.Service) *Service {
+func New(call api.Invoker, files *files.Service) *Service {
 	return &Service{call: call, files: files}
 }
 
