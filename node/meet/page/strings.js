@@ -216,6 +216,7 @@ const en = {
   error_recording_unavailable: "The server cannot record right now. Try again; if it persists, tell your administrator.",
   error_too_many_files: "This meeting has too many recordings. Delete some and try again.",
   error_recording_external: "Another application started this recording. Stop it there, or ask your administrator.",
+  error_other_region: "This file may not leave its region. Ask your administrator for the address of a server there.",
 };
 
 /** @type {typeof en} */
@@ -434,6 +435,7 @@ const fr = {
   error_recording_unavailable: "Le serveur ne peut pas enregistrer pour le moment. Réessayez ; si cela persiste, prévenez votre administrateur.",
   error_too_many_files: "Cette réunion a trop d’enregistrements. Supprimez-en puis réessayez.",
   error_recording_external: "Une autre application a lancé cet enregistrement. Arrêtez-le depuis celle-ci, ou demandez à votre administrateur.",
+  error_other_region: "Ce fichier ne peut pas quitter sa région. Demandez à votre administrateur l’adresse d’un serveur de cette région.",
 };
 
 export const strings = { en, fr };

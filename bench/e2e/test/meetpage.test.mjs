@@ -1,0 +1,79 @@
+// The modules of the meeting service's page that need no browser.
+import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { test } from "node:test";
+import { MeetingClient, failoverOrder } from "../../../node/meet/page/api.js";
+import { strings } from "../../../node/meet/page/strings.js";
+import { cues, groupByCall } from "../../../node/meet/page/timeline.js";
+import { strings as callStrings } from "../../../node/web/page/strings.js";
+
+globalThis.location = { origin: "https://a" };
+
+/** Returns the first group of each match in the files of node/meet whose names match. */
+function scan(names, pattern) {
+  const directory = new URL("../../../node/meet/", import.meta.url);
+  const found = readdirSync(directory, { recursive: true }).filter((name) => names.test(name))
+    .flatMap((name) => [...readFileSync(new URL(name, directory), "utf8").matchAll(pattern)].map((match) => match[1]));
+  assert.ok(found.length > 0, `nothing matches ${pattern}`);
+  return found;
+}
+
+test("every text and every error code is translated", () => {
+  const places = (text) => text.match(/\{\w+\}/g)?.sort();
+  for (const [key, text] of Object.entries(strings.en)) {
+    assert.deepEqual(places(strings.fr[key]), places(text), key);
+    assert.ok(!(key in callStrings.en), `${key} replaces a text of the call`);
+  }
+  const codes = scan(/(?<!_test)\.go$/, /\{http\.Status\w+, "([a-z_]+)"/g).map((code) => `error_${code}`);
+  assert.deepEqual([...codes, ...scan(/\.js$/, /\bt\("(\w+)"/g)].filter((key) => !(key in strings.en || key in callStrings.en)), []);
+});
+
+/** Returns a client whose requests get the given responses in turn, and the log of those requests. Timers fire immediately. */
+function scripted(t, ...responses) {
+  const log = [];
+  t.mock.method(globalThis, "setTimeout", (fire) => queueMicrotask(fire));
+  t.mock.method(globalThis, "fetch", async (url, { headers, signal }) => {
+    log.push(`${new URL(url).host} ${url.split("/").pop()} ${headers.get("Authorization") ?? "cookies"}`);
+    const response = responses.shift();
+    if (!response) await new Promise((_, reject) => { signal.onabort = reject; });
+    return new Response(JSON.stringify(response.body), response);
+  });
+  const nodes = [["north", "a"], ["north", "b"], ["south", "c"]].map(([region, host]) => ({ region, url: `https://${host}` }));
+  return { client: new MeetingClient("id", failoverOrder(nodes)), log };
+}
+
+const SILENCE = null, DONE = { status: 204 };
+
+test("requests fail over, to another region first, and stay there", async (t) => {
+  const { client, log } = scripted(t, { body: { pass: "p" } }, SILENCE, { status: 502 }, DONE, { status: 403, body: { code: "forbidden" } });
+  await client.post("/open");
+  await client.post("/mute");
+  await assert.rejects(client.post("/end"), { code: "forbidden" });
+  assert.deepEqual(log, ["a open cookies", "a mute Bearer p", "c mute Bearer p", "b mute Bearer p", "b end Bearer p"]);
+});
+
+test("without a pass, requests stay on the page's origin and give up", async (t) => {
+  const { client, log } = scripted(t);
+  await assert.rejects(client.post("/open"), { code: "unreachable" });
+  assert.deepEqual(log, Array(5).fill("a open cookies"));
+});
+
+test("an expired pass is renewed", async (t) => {
+  const { client, log } = scripted(t, { body: { pass: "old" } }, { status: 401, body: { code: "bad_pass" } }, { body: { pass: "new" } }, DONE);
+  await client.post("/join");
+  await client.post("/hand");
+  assert.deepEqual(log, ["a join cookies", "a hand Bearer old", "a join cookies", "a hand Bearer new"]);
+});
+
+const at = (seconds) => new Date(seconds * 1000).toISOString();
+
+test("the files of one call are grouped, also across a failover", () => {
+  const items = [["next day", 86_400, 60], ["second part", 610, 300], ["transcript", 100, 20], ["first part", 0, 600]]
+    .map(([id, start, length]) => ({ id, started: at(start), duration_s: length }));
+  assert.deepEqual(groupByCall(items).map((group) => group.map(({ id }) => id)), [["next day"], ["first part", "transcript", "second part"]]);
+});
+
+test("subtitles are shifted to the recording and escaped", () => {
+  const segments = [{ start: 0, end: 5 }, { start: 9, end: 12, name: "<b>", speaker: "2", text: "R&D" }, { start: 20, end: 25, missing: true }];
+  assert.deepEqual(cues({ started: at(0), segments }, { started: at(10) }), [{ start: 0, end: 2, text: "&lt;b> (2): R&amp;D" }]);
+});
