@@ -1,6 +1,7 @@
 package meet
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -22,6 +23,9 @@ const (
 	shardDecisionLimit  = 2000
 	shardAdmissionLimit = 5000
 )
+
+// commitTimeout is how long a host waits for Raft. Without a quorum, the decision reaches the linked nodes in that time.
+const commitTimeout = time.Second
 
 // The subjects of decisions, which are part of their keys. Each decision has its own key, so that hosts on different
 // nodes do not overwrite each other.
@@ -101,7 +105,18 @@ func (ds *decisions) put(c policy.Controls, subject string, on bool, present ...
 	return ds.table.Put(roundKey(m, subject), &meetpb.Decision{On: on, Present: present, MadeMs: ds.stamp(c)})
 }
 
-func (ds *decisions) admit(c policy.Controls, attendees []policy.Attendee) error {
+// keep is like put, but returns only when the decision would survive this node.
+func (ds *decisions) keep(ctx context.Context, c policy.Controls, subject string, on bool, present ...string) error {
+	if err := ds.put(c, subject, on, present...); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	ds.table.AwaitCommit(ctx, roundKey(c.Meeting, subject))
+	return nil
+}
+
+func (ds *decisions) admit(ctx context.Context, c policy.Controls, attendees []policy.Attendee) error {
 	if len(ds.admissions.List(directory.ShardOf(c.Meeting.Id)))+len(attendees) > shardAdmissionLimit {
 		return errStorageFull
 	}
@@ -112,6 +127,11 @@ func (ds *decisions) admit(c policy.Controls, attendees []policy.Attendee) error
 		if err := ds.admissions.Put(roundKey(c.Meeting, a), &meetpb.Decision{On: true, MadeMs: ds.stamp(c)}); err != nil {
 			return err
 		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	for _, a := range attendees {
+		ds.admissions.AwaitCommit(ctx, roundKey(c.Meeting, a))
 	}
 	return nil
 }

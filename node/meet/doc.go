@@ -12,5 +12,5 @@
 // applies the decisions to its own participants, which covers concurrent joins, failed calls and healed partitions.
 //
 // Meetings (package directory) are committed through Raft. Decisions are provisional writes, which need no quorum. The
-// waiting room is only in the nodes' memory, so a guest cannot make the service write to Raft.
+// waiting room is only in the nodes' memory, so flooding it writes nothing to Raft.
 package meet

@@ -119,7 +119,7 @@ func (s *Service) enter(c *call) (any, error) {
 // prepareRoom reopens an ended meeting for its host, and creates the room where a join cannot.
 func (s *Service) prepareRoom(c *call) error {
 	if c.role() == policy.Host && c.controls.Closed(s.now()) {
-		if err := s.decisions.put(c.controls, aboutReopening, true); err != nil {
+		if err := s.decisions.keep(c.ctx, c.controls, aboutReopening, true); err != nil {
 			return err
 		}
 	}

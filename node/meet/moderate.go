@@ -11,7 +11,7 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// identityLimit is the longest identity that a room accepts by default, in bytes.
+// identityLimit is the longest identity that a room accepts, in bytes.
 const identityLimit = 256
 
 // order is the body of a host's action. Each action reads the fields that apply to it.
@@ -66,7 +66,7 @@ func (s *Service) admit(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.decisions.admit(c.controls, attendees)
+	return nil, s.decisions.admit(c.ctx, c.controls, attendees)
 }
 
 func (s *Service) refuse(c *call) (any, error) {
@@ -155,7 +155,7 @@ func (s *Service) lowerHands(c *call) (any, error) {
 
 // decide stores a decision and applies it to the room.
 func (s *Service) decide(c *call, subject string, on bool) error {
-	if err := s.decisions.put(c.controls, subject, on); err != nil {
+	if err := s.decisions.keep(c.ctx, c.controls, subject, on); err != nil {
 		return err
 	}
 	seated, err := s.seated(c.ctx, c.meeting.Id)
@@ -174,7 +174,7 @@ func (s *Service) restrict(c *call, subject string, on bool) error {
 		present = append(present, string(seat.attendee))
 	}
 	slices.Sort(present)
-	return s.decisions.put(c.controls, subject, on, slices.Compact(present)...)
+	return s.decisions.keep(c.ctx, c.controls, subject, on, slices.Compact(present)...)
 }
 
 // expel removes an attendee with all of their tabs, even one who has just left. New guests then need approval, because
@@ -212,7 +212,7 @@ func (s *Service) lock(c *call) (any, error) {
 	case on:
 		return nil, s.restrict(c, aboutLock, true)
 	}
-	return nil, s.decisions.put(c.controls, aboutLock, false)
+	return nil, s.decisions.keep(c.ctx, c.controls, aboutLock, false)
 }
 
 // decideAbout is like decide, for a guest or user who has joined with a browser.
