@@ -1,0 +1,94 @@
+package meet
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.uber.org/goleak"
+	"google.golang.org/protobuf/proto"
+
+	"maille/mesh"
+	"maille/node/api"
+	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/files"
+	"maille/node/meet/signin"
+	"maille/node/store/storetest"
+	adminpb "maille/proto/admin"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// fixture is the service on a fake cluster of one node, whose rooms are empty. The cookie "user" stands in for a
+// session, and every user except "visitor" can create meetings.
+type fixture struct {
+	*Service
+	t *testing.T
+}
+
+func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixture)) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config.Default()
+		cfg.DataDir, cfg.Meetings.Enabled = t.TempDir(), true
+		change(&cfg)
+		node := storetest.Network(t).Add("a")
+		d := feature.Deps{
+			Config: cfg, Log: slog.New(slog.DiscardHandler), Net: mesh.OS, Faults: node.Faults, Cluster: node.Cluster, Raft: node,
+			Store: storetest.Open(t, node, cfg.DataDir), Events: new(feature.Events), HTTP: http.NewServeMux(),
+			Keys:     &auth.Verifier{Keys: map[string]string{"key": "secret"}},
+			Call:     func(context.Context, string, proto.Message) (proto.Message, error) { return nil, nil },
+			Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
+		}
+		defer d.Store.Close()
+		stored, err := files.New(d)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stored.Close()
+		s := New(d, Options{AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored})
+		defer s.Close()
+		s.user = func(r *http.Request) *signin.User {
+			if name := cookie(r, "user"); name != "" {
+				return &signin.User{ID: "id-" + name, Name: name, MayCreate: name != "visitor"}
+			}
+			return nil
+		}
+		node.Start()
+		test(t, &fixture{s, t})
+	})
+}
+
+func withProvider(cfg *config.Config) { cfg.Meetings.OIDC.Issuer = "https://id.example.org" }
+
+type reply struct {
+	meetingView
+	Code, Token, Identity string
+	Meetings              []meetingView
+	cookies               []*http.Cookie
+}
+
+// expect sends a request below meetingsPath with cookies or a bearer credential, and checks its error code.
+func (f *fixture) expect(code, credential, request, body string) (out reply) {
+	f.t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	r, w := httptest.NewRequest(method, "https://meet.example.org"+meetingsPath+path, strings.NewReader(body)), httptest.NewRecorder()
+	if strings.HasPrefix(credential, "Bearer ") {
+		r.Header.Set("Authorization", credential)
+	} else {
+		r.Header.Set("Cookie", credential)
+	}
+	f.deps.HTTP.ServeHTTP(w, r)
+	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil && w.Code != http.StatusNoContent || out.Code != code {
+		f.t.Fatalf("%s as %.20s: %d %s, want the error %q", request, credential, w.Code, w.Body, code)
+	}
+	out.cookies = w.Result().Cookies()
+	return out
+}

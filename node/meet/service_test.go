@@ -1,0 +1,114 @@
+package meet
+
+import (
+	"fmt"
+	"path"
+	"strings"
+	"testing"
+	"time"
+	"unicode"
+
+	"maille/node/config"
+	"maille/node/meet/directory"
+	"maille/node/meet/policy"
+	meetpb "maille/proto/meet"
+)
+
+func joinBody(m reply) string { return fmt.Sprintf(`{"link":%q,"name":"ann"}`, path.Base(m.Path)) }
+
+func TestSignedInUsers(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		f.cfg.PerUser, f.cfg.DialInNumber = 1, "+33199001234"
+		f.expect("sign_in_required", "", "POST", "")
+		f.expect("forbidden", "user=visitor", "POST", "")
+		m := f.expect("", "user=ann", "POST", `{"access":"signed_in"}`)
+		f.expect("quota", "user=ann", "POST", "")
+		if len(f.expect("", "user=ann", "GET", "").Meetings) != 1 || len(f.expect("", "user=bob", "GET", "").Meetings) != 0 {
+			t.Error("a meeting should be listed for its owner only")
+		}
+		if _, _, known := f.AdmitCaller(directory.PIN(f.directory.Get(m.ID)), "call", "Phone"); known || m.DialIn != nil {
+			t.Error("a meeting of signed-in users takes calls")
+		}
+		join := "POST /" + m.ID + "/join"
+		f.expect("sign_in_required", "", join, joinBody(m))
+		f.expect("not_found", "user=bob", join, "")
+		f.expect("forbidden", "user=bob", "DELETE /"+m.ID, joinBody(m))
+		bob := f.expect("", "user=bob", join, joinBody(m))
+		again := f.expect("", "Bearer "+bob.Pass, join, `{"name":"ann","tab":"2"}`)
+		claims, err := f.deps.Keys.Verify(again.Token)
+		if err != nil || claims.Name != "bob" || claims.Attributes[guestAttribute] != "" || again.Role != policy.User || again.Identity == bob.Identity {
+			t.Errorf("a user's second tab: %+v, %v", claims, err)
+		}
+
+		time.Sleep(passLife - time.Second)
+		renewed := f.expect("", "Bearer "+bob.Pass, join, "")
+		time.Sleep(time.Second)
+		f.expect("bad_pass", "Bearer "+renewed.Pass, join, "")
+		f.expect("", "user=ann", "DELETE /"+m.ID, "")
+		f.expect("", "user=ann", "POST", "")
+	})
+}
+
+func TestBrowsersOwnMeetingsInDevelopment(t *testing.T) {
+	run(t, func(cfg *config.Config) { cfg.Dev = true }, func(t *testing.T, f *fixture) {
+		m := f.expect("", "", "POST", "")
+		c := m.cookies[0]
+		if !c.Secure || !c.HttpOnly || !strings.HasPrefix(c.Name, "__Host-") {
+			t.Errorf("the cookie is %s", c)
+		}
+		for cookies, want := range map[string]policy.Role{c.Name + "=" + c.Value: policy.Host, "": policy.Guest} {
+			if got := f.expect("", cookies, "POST /"+m.ID+"/open", joinBody(m)).Role; got != want {
+				t.Errorf("with the cookies %q: %s", cookies, got)
+			}
+		}
+	})
+}
+
+func TestOneOwnerCannotFillTheStore(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		var m reply
+		for range writeBurst {
+			m = f.expect("", "user=ann", "POST", "")
+		}
+		f.expect("rate_limited", "user=ann", "POST /"+m.ID+"/end", "")
+		for i := range shardDecisionLimit {
+			if err := f.decisions.table.Put(fmt.Sprint(m.ID, "/9/", i), new(meetpb.Decision)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		f.expect("storage_full", "user=ann", "POST /"+m.ID+"/lock", `{"on":true}`)
+		f.expect("", "user=bob", "POST /"+f.expect("", "user=bob", "POST", "").ID+"/lock", `{"on":true}`)
+	})
+}
+
+func TestUsePostponesExpiry(t *testing.T) {
+	run(t, func(cfg *config.Config) { cfg.Meetings.ExpiryDays = 1 }, func(t *testing.T, f *fixture) {
+		used, unused := f.expect("", "user=ann", "POST", ""), f.expect("", "user=ann", "POST", "")
+		time.Sleep(47 * time.Hour)
+		if err := f.postponeExpiry(t.Context(), f.directory.Get(used.ID)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		f.expect("", "", "POST /"+used.ID+"/open", joinBody(used))
+		f.expect("not_found", "", "POST /"+unused.ID+"/open", joinBody(unused))
+	})
+}
+
+func FuzzClientText(f *testing.F) {
+	for _, seed := range []string{"", "e30.", "Ann\u202e\n\x1b[2J", "\xff", strings.Repeat("<", 200)} {
+		f.Add(seed)
+	}
+	m, now := &meetpb.Meeting{Secret: []byte("secret")}, time.Unix(0, 0)
+	f.Fuzz(func(t *testing.T, text string) {
+		if _, err := verifyPass(m, text, now); err != errNotFound {
+			t.Errorf("an unsigned pass: %v", err)
+		}
+		p := pass{Name: truncate(oneLine(text), nameLimit), Tab: truncate(text, tabLimit), ExpiresS: 1}
+		if got, err := verifyPass(m, p.sign(m), now); err != nil || got != p {
+			t.Errorf("%+v came back as %+v, %v", p, got, err)
+		}
+		if strings.ContainsFunc(p.Name, unicode.IsControl) || strings.ContainsRune(p.Name, '\u202e') {
+			t.Errorf("the name is %q", p.Name)
+		}
+	})
+}
