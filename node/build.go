@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,7 @@ import (
 	"maille/node/proxyprotocol"
 	"maille/node/quality"
 	"maille/node/rebalance"
+	"maille/node/reload"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
@@ -99,6 +101,8 @@ type builder struct {
 	parts   parts
 	err     error // the first error that add encountered
 
+	reconfigure reload.Apply
+
 	// These fields are set by buildCore.
 	tracer      *export.Tracer
 	mesh        *cluster.Mesh
@@ -123,6 +127,7 @@ type builder struct {
 
 func newBuilder(o Options) *builder {
 	b := &builder{opts: o}
+	b.opts.Config, b.reconfigure = o.Config.Reloadable()
 	b.log = slog.New(telemetry.Calm(traces.Log(o.Log.Handler()), b.leaving.Load)).With("node", o.Config.Name)
 	b.faults = fault.NewMonitor(b.log)
 	for _, w := range o.Config.Warnings() {
@@ -214,13 +219,17 @@ func (b *builder) buildCore() (err error) {
 	})
 	b.engine = media.engine
 	b.keep(media, b.rooms)
-	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems), b.rooms.StateUsage
+	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems, b.keyring.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
 
-	network := &proxyprotocol.Net{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustedProxies.Contains, Refused: refused, Faults: b.faults, Log: b.log}
+	network := &proxyprotocol.Net{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults, Log: b.log}
+	destinations := destination.Policy{Admin: cfg.Admin, Reloaded: func() (allow, deny []netip.Prefix) {
+		lists := cfg.Current().Destinations
+		return lists.Allow, lists.Deny
+	}}
 	b.deps = feature.Deps{
 		Config: cfg, Log: b.log, Net: network, Addresses: addresses, Refused: refused,
-		Faults: b.faults, Overload: &b.gate, Destinations: destination.Policy{Allow: cfg.Destinations.Allow, Deny: cfg.Destinations.Deny, Admin: cfg.Admin},
+		Faults: b.faults, Overload: &b.gate, Destinations: destinations,
 		ServerInfo: &livekit.ServerInfo{Version: CompatVersion, Protocol: room.Protocol, Region: cfg.Region, NodeId: "ND_" + cfg.Name},
 		Cluster:    b.mesh.Cluster(), Raft: b.mesh, Store: entries, Rooms: b.rooms, Events: events,
 		Keys: b.keyring.Verifier(), Verify: b.revocations.APIVerifier(b.keyring.Verifier()),
@@ -257,7 +266,7 @@ func (b *builder) buildCore() (err error) {
 // first.
 func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, admit whip.AdmitFunc) (n *Node, err error) {
 	o, d := b.opts, b.deps
-	n = &Node{mesh: b.mesh, rooms: b.rooms}
+	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: reload.New(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
 
 	moves := rebalance.New(d, b.mesh, b.rooms.All)
 	b.keep(moves)
@@ -280,7 +289,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.admin = admin.New(admin.Config{
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
-		Audit: auditLog.Operated, History: b.history, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
+		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -296,8 +305,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
 	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))
 	n.api = api.New(api.Config{
-		Verify: d.Verify, Services: b.methods, Scopes: d.Config.Scopes, Faults: d.Faults, Log: d.Log,
-		Called: auditLog.Called, Refused: auditLog.CallRefused, TrustedProxies: d.Config.TrustedProxies,
+		Verify: d.Verify, Services: b.methods, Node: d.Config, Faults: d.Faults, Log: d.Log,
+		Called: auditLog.Called, Refused: auditLog.CallRefused,
 		Fields: fields, CheckAutoEgress: egress.CheckAuto,
 	})
 	b.api = n.api
@@ -313,7 +322,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	denied := func(denial signal.Denial) {
 		auditLog.Denied(denial)
 		if j := denial.Join; j != nil && !j.Reconnect {
-			regions := rooms.Settings(d.Config.Room, rooms.TokenConfiguration(j.Claims)).AllowedRegions
+			regions := rooms.Settings(d.Config.Current().Room, rooms.TokenConfiguration(j.Claims)).AllowedRegions
 			d.Events.PublishConnection(monitor.Event{Kind: monitor.Refused, At: time.Now(), Join: j, Regions: regions, Reason: denial.Reason})
 		}
 	}
@@ -325,7 +334,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
 	})
 	b.keep(whip.Register(d, whip.Config{
-		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Room.EnabledCodecs),
+		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Current().Room.EnabledCodecs),
 		Answered: n.telemetry.JoinAnswered, Refused: n.telemetry.JoinRejected,
 		Joined: joined, Denied: denied, Admit: admit,
 	}, b.tracer.Handler), n.joins)

@@ -19,6 +19,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/join"
+	"maille/node/reload"
 	"maille/node/rooms"
 	"maille/node/telemetry"
 	"maille/relay/fault"
@@ -32,6 +33,8 @@ const CompatVersion = "1.13.7"
 type Options struct {
 	Config   config.Config
 	Identity *identity.Identity
+	// LoadConfig reads the configuration again for Node.Reload. If it is nil, the node cannot be reloaded.
+	LoadConfig func(context.Context) (config.Config, error)
 	// Operator is the certificate that this node uses to forward operator commands to other nodes. If it is nil, the
 	// operator certificate in Config.CertsDir is used, if there is one.
 	Operator *identity.Identity
@@ -78,6 +81,7 @@ type Node struct {
 	drain     *admin.Drain
 	admin     *admin.Service
 	api       *api.Handler
+	reloads   *reload.Service
 	clients   *httpPort
 	operators *httpPort
 	scrapers  *httpPort
@@ -138,6 +142,10 @@ func (n *Node) Close() (err error) {
 	})
 	return err
 }
+
+// Reload calls Options.LoadConfig, and applies the settings that can change while the node runs. On error, it changes
+// nothing.
+func (n *Node) Reload(ctx context.Context) (config.Changes, error) { return n.reloads.Reload(ctx) }
 
 // API returns the handler of the server API.
 func (n *Node) API() *api.Handler { return n.api }

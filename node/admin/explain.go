@@ -30,7 +30,7 @@ func (s *Service) Explain(_ context.Context, req *adminpb.ExplainRequest) (*admi
 		out.Choice = s.cfg.ExplainRegion(addr, join)
 		if slices.Contains(s.mesh.Members().Regions(), req.Region) {
 			out.Choice.Region, out.Choice.Reason = req.Region, string(signal.PlacedByHint)
-		} else if region := s.cfg.Config.RegionOf(addr.String()); region != "" {
+		} else if region := s.cfg.Config.Current().RegionOf(addr.String()); region != "" {
 			out.Choice.Region, out.Choice.Reason = region, string(signal.PlacedByCIDR)
 		}
 		join.Region = out.Choice.Region

@@ -48,6 +48,7 @@ func (s *Service) operatorRoutes() http.Handler {
 	mux.HandleFunc("GET "+TokenPath, s.credentials.serveTokenPath)
 	mux.Handle("GET /snapshot", s.httpCall("Snapshot", s.snapshot))
 	mux.Handle("GET "+SettingsPath, s.httpCall("Settings", s.settings))
+	mux.HandleFunc("POST "+ReloadPath, s.reload)
 	mux.Handle("GET /debug/pprof/profile", s.httpCall("Profile", s.profile))
 	mux.Handle("/", console.Handler(consoleCalls{s}, s.cfg.MeetingPage))
 	return console.Guard(func(w http.ResponseWriter, r *http.Request) {

@@ -47,9 +47,9 @@ func (s *Service) ChangeKey(ctx context.Context, req *adminpb.ChangeKeyRequest) 
 func (s *Service) weakKeys() (example, short []string) {
 	inUse := s.cfg.Keyring.Describe().Keys
 	replaced := func(id string) bool {
-		hash := keys.APIHash(id, s.cfg.Config.Keys[id])
+		hash := keys.APIHash(id, s.cfg.Config.Current().Keys[id])
 		return !slices.ContainsFunc(inUse, func(k *adminpb.Key) bool { return k.Id == id && k.State == "valid" && k.Hash == hash })
 	}
-	example, short = s.cfg.Config.WeakKeys()
+	example, short = s.cfg.Config.Current().WeakKeys()
 	return slices.DeleteFunc(example, replaced), slices.DeleteFunc(short, replaced)
 }

@@ -230,7 +230,7 @@ func settingProblems(s *adminpb.StatusResponse, add addProblem) {
 			groups = append(groups, nodeList(s, nodes))
 		}
 		slices.Sort(groups)
-		add(key == "keys", "", "set the same value in every node.yaml, and restart the nodes one at a time",
+		add(key == "keys", "", "set the same value in every node.yaml, and run on each node:  maille node reload",
 			"the nodes do not have the same %s: %s", key, strings.Join(groups, " versus "))
 	}
 }

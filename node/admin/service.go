@@ -50,6 +50,8 @@ type Config struct {
 	Log         *slog.Logger
 	// LogLevel is the level of Log. It is nil if operators cannot change it.
 	LogLevel *slog.LevelVar
+	// Reload applies the edited configuration file.
+	Reload   func(context.Context) (config.Changes, error)
 	Faults   *fault.Monitor
 	Overload *overload.Gate
 }

@@ -12,7 +12,7 @@ const SettingsPath = "/settings"
 
 // settings serves the configuration from which `maille node token` derives that of a new node.
 func (s *Service) settings(w http.ResponseWriter, _ *http.Request) {
-	c := s.cfg.Config
+	c := *s.cfg.Config.Current()
 	c.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(c.Seeds), maps.Values(s.mesh.Gossip().Addrs())))))
 	for _, dir := range []*string{&c.DataDir, &c.CertsDir} { // the caller has another working directory
 		if abs, err := filepath.Abs(*dir); err == nil {

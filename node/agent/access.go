@@ -15,7 +15,7 @@ func scopeName(scope *config.Scope) string {
 // mayServe reports whether the worker's API key currently allows it to take a job in a room.
 func (w *worker) mayServe(room string) bool {
 	d := &w.service.deps
-	return d.Keys.Has(w.apiKey) && d.Config.Scopes.Allows(w.apiKey, room)
+	return d.Keys.Has(w.apiKey) && d.Config.Current().Scopes.Allows(w.apiKey, room)
 }
 
 // disconnectRevoked disconnects the workers whose API key was revoked with immediate effect. Workers with any other

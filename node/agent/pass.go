@@ -97,7 +97,7 @@ func (p *pass) reconcileRoom(record *meshpb.Room) {
 	runs := p.runs[record.Sid]
 	r := plan.Room{
 		Record: record, Info: room.Describe(record), Configured: p.configured[record], Dispatches: p.dispatches[record.Sid], Workers: p.workers,
-		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New, Scope: scopeName(p.deps.Config.Scopes.OfRoom(record.Name)),
+		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New, Scope: scopeName(p.deps.Config.Current().Scopes.OfRoom(record.Name)),
 	}
 	perParticipant := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
 	if len(runs) > 0 || slices.ContainsFunc(p.workers, perParticipant) {

@@ -109,7 +109,7 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
 		info: &meshpb.AgentWorker{
 			Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Namespace: r.GetNamespace(), Type: r.Type,
-			Scope: scopeName(s.deps.Config.Scopes.OfKey(apiKey)),
+			Scope: scopeName(s.deps.Config.Current().Scopes.OfKey(apiKey)),
 		},
 	}
 	if w.permission == nil {
@@ -215,7 +215,7 @@ const maxError = 1024
 func (w *worker) claim(jobs []string) {
 	for _, job := range jobs[:min(len(jobs), maxJobs)] {
 		found := w.service.runs.Find(job)
-		if len(found) == 0 || !validRun(found[0].Value) || !w.service.deps.Config.Scopes.Allows(w.apiKey, found[0].Value.Job.Room.GetName()) {
+		if len(found) == 0 || !validRun(found[0].Value) || !w.service.deps.Config.Current().Scopes.Allows(w.apiKey, found[0].Value.Job.Room.GetName()) {
 			w.sendTermination(job)
 			continue
 		}

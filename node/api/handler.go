@@ -55,9 +55,9 @@ type Config struct {
 	// Called is invoked after each call that can modify state, and Refused after each call that was refused before its
 	// method ran. Both may be nil.
 	Called, Refused func(Call)
-	TrustedProxies  config.Prefixes
 	Faults          *fault.Monitor
-	Scopes          config.Scopes
+	// Node provides the scopes and the trusted proxies.
+	Node config.Config
 	// Fields receives the unimplemented fields of requests. If it is nil, the Handler creates its own.
 	Fields *Fields
 	// CheckAutoEgress validates the automatic recordings of a room or dispatch rule. It may be nil.
@@ -115,7 +115,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	x := &exchange{Handler: h, w: w, r: r, method: method, contentType: contentType}
-	x.report = Call{Method: name, Address: clientaddr.Of(r).Client(h.cfg.TrustedProxies.Contains)}
+	x.report = Call{Method: name, Address: clientaddr.Of(r).Client(h.cfg.Node.TrustsProxy)}
 	var err error
 	if panicked := h.cfg.Faults.Unit(fault.APICall, nil, "method", name).Do(func() { err = x.serve() }); panicked != nil {
 		err = panicked
@@ -153,7 +153,7 @@ func (x *exchange) serve() error {
 	if err != nil {
 		return err
 	}
-	x.shares = sharesOf(claims, x.cfg.Scopes)
+	x.shares = sharesOf(claims, x.cfg.Node.Current().Scopes)
 	releaseRequest, err := x.requests.tryTake(x.shares, 1)
 	if err != nil {
 		return err
@@ -226,7 +226,7 @@ func (x *exchange) execute(ctx context.Context, claims *auth.Claims, body []byte
 	if err := x.method.checkGrants(claims.Video, request); err != nil {
 		return nil, err
 	}
-	if err := checkScope(x.cfg.Scopes, claims.Key, x.report.Method, request); err != nil {
+	if err := checkScope(x.cfg.Node.Current().Scopes, claims.Key, x.report.Method, request); err != nil {
 		return nil, err
 	}
 	if x.contentType != jsonType {

@@ -169,7 +169,7 @@ func post(h *Handler, token, method, body string) *httptest.ResponseRecorder {
 
 func TestRefusedReportsCallsThatDidNotRun(t *testing.T) {
 	h := newHandler(t)
-	h.cfg.Scopes = config.Scopes{{Name: "meet", Keys: []string{key}, Rooms: []string{"none"}}}
+	h.cfg.Node.Current().Scopes = config.Scopes{{Name: "meet", Keys: []string{key}, Rooms: []string{"none"}}}
 	var got []Call
 	h.cfg.Refused = func(c Call) {
 		if (c.Reason == "") != (c.Result == "malformed") {
@@ -184,7 +184,7 @@ func TestRefusedReportsCallsThatDidNotRun(t *testing.T) {
 	post(h, token(t, &auth.Grants{RoomJoin: true, Room: "a"}), list, `{`)
 	post(h, admin, remove, `{"room":"b"}`)
 	post(h, admin, remove, `{"room":"none"}`)
-	h.cfg.TrustedProxies = config.Prefixes{netip.MustParsePrefix(peer + "/32")}
+	h.cfg.Node.TrustedProxies = config.Prefixes{netip.MustParsePrefix(peer + "/32")}
 	post(h, admin, remove, `{`)
 	want := []Call{
 		{Method: remove, Address: peer, Result: "unauthenticated"},

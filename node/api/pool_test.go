@@ -56,7 +56,7 @@ func inServer(t *testing.T, test func(*server)) {
 		s.stop = sync.OnceFunc(func() { close(s.done) })
 		v := auth.Verifier{Keys: map[string]string{"meet-1": secret, "meet-2": secret, "chat": secret}}
 		h := New(Config{
-			Verify: v.Verify, Log: slog.New(slog.DiscardHandler), Scopes: config.Scopes{{Name: "meet", Keys: []string{"meet-*"}, Rooms: []string{"*"}}},
+			Verify: v.Verify, Log: slog.New(slog.DiscardHandler), Node: config.Config{Scopes: config.Scopes{{Name: "meet", Keys: []string{"meet-*"}, Rooms: []string{"*"}}}},
 			Services: []map[string]Method{{
 				quick: NewMethod(RoomAdmin, func(context.Context, *livekit.ListParticipantsRequest) (*livekit.Room, error) {
 					return new(livekit.Room), nil

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -19,13 +20,13 @@ import (
 // configured.
 type Service struct {
 	log     *Log // nil discards all entries
-	proxies config.Prefixes
+	trusted func(proxy netip.Addr) bool
 	events  *feature.Events
 }
 
 // New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
-	s, c := &Service{proxies: d.Config.TrustedProxies, events: d.Events}, d.Config.Audit
+	s, c := &Service{trusted: d.Config.TrustsProxy, events: d.Events}, d.Config.Audit
 	if c.Dir == "" {
 		return s, nil
 	}
@@ -55,13 +56,13 @@ func (s *Service) Joined(j *signal.Join, r *livekit.JoinResponse) {
 	p := r.GetParticipant()
 	s.log.Write(Entry{
 		Event: Join, Room: j.Room, RoomSid: r.GetRoom().GetSid(), Participant: j.Identity, ParticipantSid: p.GetSid(),
-		Address: j.Route.Client(s.proxies.Contains), Key: j.Claims.Key, Grants: grants(p),
+		Address: j.Route.Client(s.trusted), Key: j.Claims.Key, Grants: grants(p),
 	})
 }
 
 // Denied logs a refused join.
 func (s *Service) Denied(d signal.Denial) {
-	e := Entry{Event: JoinRefused, Address: d.Route.Client(s.proxies.Contains), Reason: d.Reason}
+	e := Entry{Event: JoinRefused, Address: d.Route.Client(s.trusted), Reason: d.Reason}
 	if d.Status != 0 {
 		e.Result = strconv.Itoa(d.Status)
 	}

@@ -15,7 +15,7 @@ func (s *Service) plan(info *livekit.EgressInfo) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if scope := s.deps.Config.Scopes.OfRoom(info.RoomName); scope != nil {
+	if scope := s.deps.Config.Current().Scopes.OfRoom(info.RoomName); scope != nil {
 		p.subdirectory = scope.Name
 	}
 	if s.defaultBucket == nil {

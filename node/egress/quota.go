@@ -54,7 +54,7 @@ func (u roomUsage) check(room string, percent int, reserveOnly bool) error {
 // checkQuotas returns a ResourceExhausted status error if a room or its scope cannot have another recording. Nodes
 // check their own copy of the store, so concurrent requests can exceed a quota by one recording per node.
 func (s *Service) checkQuotas(room string, percent int) error {
-	if scope := s.deps.Config.Scopes.OfRoom(room); scope != nil && scope.MaxRecordings > 0 && s.recordings.Count(scopeLabel(scope.Name)) >= int(scope.MaxRecordings) {
+	if scope := s.deps.Config.Current().Scopes.OfRoom(room); scope != nil && scope.MaxRecordings > 0 && s.recordings.Count(scopeLabel(scope.Name)) >= int(scope.MaxRecordings) {
 		return exhausted("scope %q has reached its limit of %d concurrent recordings (max_recordings); stop one first", scope.Name, scope.MaxRecordings)
 	}
 	u := roomUsage{active: s.recordings.Count(activeRoomLabel(room))}

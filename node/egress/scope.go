@@ -11,7 +11,7 @@ import (
 // visible reports whether the caller of an API method may see the recordings of a room.
 func (s *Service) visible(ctx context.Context, room string) bool {
 	key, ok := api.Key(ctx)
-	return !ok || s.deps.Config.Scopes.Allows(key, room)
+	return !ok || s.deps.Config.Current().Scopes.Allows(key, room)
 }
 
 // checkVisible makes another scope's recording look like one that does not exist.

@@ -68,7 +68,7 @@ var (
 // New returns a Service and registers its API methods, cluster methods and event handlers.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store, d.Config.Scopes), created: time.Now(), unit: d.Faults.Unit(fault.Recording, nil),
+		deps: d, cluster: d.Cluster, log: d.Log, tables: openTables(d.Store, d.Config), created: time.Now(), unit: d.Faults.Unit(fault.Recording, nil),
 		dir:        storage.DefaultDir(d.Config),
 		converting: make(chan struct{}, maxConversions), recheck: make(chan struct{}, 1),
 		jobs: make(map[string]*job), salvaging: make(map[string]bool), suspects: make(map[string]bool), finals: make(map[string]*meshpb.Recording),

@@ -39,7 +39,7 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 	if err := checkRouteSupport(info, s.deps.Raft.State().Format()); err != nil {
 		return nil, err
 	}
-	if err := webhook.Confine(ctx, info, s.deps.Keys, s.deps.Config.Scopes); err != nil {
+	if err := webhook.Confine(ctx, info, s.deps.Keys, s.deps.Config.Current().Scopes); err != nil {
 		return nil, err
 	}
 	if err := webhook.Check(info, s.deps.Keys); err != nil {

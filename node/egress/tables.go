@@ -37,11 +37,11 @@ type tables struct {
 // The prefixes of the tables whose usage is checked against a reserve.
 const recordingsPrefix, commandsPrefix = "egress/", "egress.order/"
 
-func openTables(s *store.Store, scopes config.Scopes) tables {
-	return tables{
+func openTables(s *store.Store, c config.Config) tables {
+	t := tables{
 		recordings: store.NewTable(s, store.Kind{
 			Name: "recordings", Prefix: "egress/", MaxEntries: maxRecordings, MaxBytes: 128 << 20, Life: activeTTL,
-		}, func(rec *meshpb.Recording) []string { return labels(rec, scopes) }),
+		}, func(rec *meshpb.Recording) []string { return labels(rec, c.Current().Scopes) }),
 		commands: store.NewTable[*meshpb.RecordingOrder](s, store.Kind{
 			Name: "recording commands", Prefix: "egress.order/", MaxEntries: maxRecordings, MaxBytes: 16 << 20, Life: endedTTL,
 		}, nil),
@@ -55,6 +55,8 @@ func openTables(s *store.Store, scopes config.Scopes) tables {
 			Name: "recording takeovers", Prefix: "egress.attempt/", MaxEntries: maxInterrupted, MaxBytes: 4 << 20, Life: endedTTL,
 		}, nil),
 	}
+	c.OnReload(t.recordings.Relabel)
+	return t
 }
 
 // Labels by which recordings are indexed.

@@ -39,7 +39,7 @@ func Dir(room string) string {
 }
 
 func (s *Service) scopedDir(room string) string {
-	if scope := s.deps.Config.Scopes.OfRoom(room); scope != nil {
+	if scope := s.deps.Config.Current().Scopes.OfRoom(room); scope != nil {
 		return path.Join(scope.Name, Dir(room))
 	}
 	return Dir(room)

@@ -30,7 +30,7 @@ func (s *Service) register() {
 // visible reports whether the key of an API call may see an ingress. An ingress belongs to the scope of its room.
 func (s *Service) visible(ctx context.Context, in *meshpb.Ingress) bool {
 	key, _ := api.Key(ctx)
-	return s.deps.Config.Scopes.Allows(key, in.Info.RoomName)
+	return s.deps.Config.Current().Scopes.Allows(key, in.Info.RoomName)
 }
 
 func (s *Service) get(ctx context.Context, id string) (*meshpb.Ingress, error) {

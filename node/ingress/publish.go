@@ -62,7 +62,7 @@ func (st *stream) publish(open func() (feed.Source, error)) error {
 }
 
 func (s *Service) options(info *livekit.IngressInfo) feed.Options {
-	return feed.Options{Audio: info.Audio, Video: info.Video, Transcode: info.GetEnableTranscoding(), Codecs: rtc.EnabledCodecs(s.deps.Config.Room.EnabledCodecs)}
+	return feed.Options{Audio: info.Audio, Video: info.Video, Transcode: info.GetEnableTranscoding(), Codecs: rtc.EnabledCodecs(s.deps.Config.Current().Room.EnabledCodecs)}
 }
 
 func (p *participant) join(ctx context.Context, returning bool) error {

@@ -50,11 +50,12 @@ func streamID(ingress, node string) string { return ingress + "/" + node }
 func (s *Service) openTables() {
 	s.ingresses = store.NewTable(s.deps.Store, ingressKind, func(in *meshpb.Ingress) []string {
 		labels := []string{roomLabel(in.Info.GetRoomName()), keyLabel(in.Info.GetStreamKey())}
-		if scope := s.deps.Config.Scopes.OfRoom(in.Info.GetRoomName()); scope != nil {
+		if scope := s.deps.Config.Current().Scopes.OfRoom(in.Info.GetRoomName()); scope != nil {
 			labels = append(labels, scopeLabel(scope.Name))
 		}
 		return labels
 	})
+	s.deps.Config.OnReload(s.ingresses.Relabel)
 	s.streams = store.NewTable(s.deps.Store, streamKind, func(e *meshpb.IngressStream) []string {
 		if active(e.State) {
 			return []string{activeLabel}
@@ -84,7 +85,7 @@ func (s *Service) byKey(key string, p protocol) *meshpb.Ingress {
 // checkQuota refuses an ingress that exceeds the quota of its room's scope. Each scope gets an equal share of the table,
 // and one share is left for the other rooms.
 func (s *Service) checkQuota(in *meshpb.Ingress) error {
-	scopes := s.deps.Config.Scopes
+	scopes := s.deps.Config.Current().Scopes
 	scope := scopes.OfRoom(in.Info.RoomName)
 	if scope == nil {
 		return nil

@@ -38,7 +38,7 @@ var refusalStatus = map[codes.Code]int{
 
 // AdmitWHIP implements whip.AdmitFunc.
 func (s *Service) AdmitWHIP(r *http.Request, key string) (whip.Stream, error) {
-	from, _ := netip.ParseAddr(clientaddr.Of(r).Client(s.deps.Config.TrustedProxies.Contains))
+	from, _ := netip.ParseAddr(clientaddr.Of(r).Client(s.deps.Config.TrustsProxy))
 	st, in, err := s.open(viaWHIP, key, from)
 	if err != nil {
 		return nil, &signal.Error{Status: cmp.Or(refusalStatus[status.Code(err)], http.StatusServiceUnavailable), Text: errorText(err)}
@@ -62,7 +62,7 @@ func (s *Service) AdmitWHIP(r *http.Request, key string) (whip.Stream, error) {
 func (s *Service) signingKey(in *meshpb.Ingress) string {
 	keys := s.deps.Keys
 	for _, key := range slices.Concat(keys.Lineage(in.ApiKey), keys.ValidKeys()) {
-		if keys.Has(key) && s.deps.Config.Scopes.Allows(key, in.Info.RoomName) {
+		if keys.Has(key) && s.deps.Config.Current().Scopes.Allows(key, in.Info.RoomName) {
 			return key
 		}
 	}

@@ -40,7 +40,7 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 
 // checkScope rejects a token for a room that its API key may not use. A refreshed token names the same key.
 func (s *Service) checkScope(j *signal.Join) error {
-	scopes := s.cfg.Config.Scopes
+	scopes := s.cfg.Config.Current().Scopes
 	if scopes.Allows(j.Claims.Key, j.Room) {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (s *Service) checkLimits(j *signal.Join) error {
 	if c.Session != nil && j.Request.GetMetadata() == "" && len(j.Request.GetParticipantAttributes()) == 0 {
 		return nil
 	}
-	if err := limit.Set(s.cfg.Config.Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
+	if err := limit.Set(s.cfg.Config.Current().Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
 		return &signal.Error{Status: http.StatusBadRequest, Text: err.Error()}
 	}
 	return nil

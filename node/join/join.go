@@ -192,7 +192,7 @@ func creation(j *signal.Join) rooms.Creation { return rooms.Creation(j.Claims.Vi
 // request leaves the region to place, because it does not affect whether a join is possible.
 func (s *Service) request(j *signal.Join, avoid []string) placement.Request {
 	return placement.Request{
-		Room: j.Room, Settings: rooms.Settings(s.cfg.Config.Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
+		Room: j.Room, Settings: rooms.Settings(s.cfg.Config.Current().Room, rooms.TokenConfiguration(j.Claims)), Entry: s.self, Avoid: avoid,
 		FormerSid:   formerRoom(j),
 		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.leaderAvailable(),
 	}

@@ -18,7 +18,7 @@ func (s *Service) chooseRegion(j *signal.Join, req placement.Request) (string, s
 	if slices.Contains(all.Regions(), j.Region) {
 		return j.Region, signal.PlacedByHint
 	}
-	if region := s.cfg.Config.RegionOf(j.RemoteAddr); region != "" {
+	if region := s.cfg.Config.Current().RegionOf(j.RemoteAddr); region != "" {
 		return region, signal.PlacedByCIDR
 	}
 	for _, name := range req.Avoid {
@@ -42,7 +42,7 @@ func outcome(a placement.Assignment, preferred string, why signal.Placement) sig
 
 // addrVerified computes signal.Join.AddrVerified on the entry node.
 func (s *Service) addrVerified(j *signal.Join) bool {
-	trusted := s.cfg.Config.TrustedProxies.Contains
+	trusted := s.cfg.Config.TrustsProxy
 	addr, err := netip.ParseAddr(j.RemoteAddr)
 	return err == nil && !trusted(addr) && j.Route.Client(trusted) == j.RemoteAddr
 }

@@ -36,7 +36,7 @@ var apiStates = [...]string{auth.Valid: "valid", auth.Closed: "withdrawn", auth.
 func (k *Keyring) Describe() *adminpb.NodeKeys {
 	set, gossip := k.current()
 	out := &adminpb.NodeKeys{Node: k.cfg.Config.Name}
-	configured := k.cfg.Config.APIKeys()
+	configured := k.cfg.Config.Current().APIKeys()
 	conflicts, all := set.Conflicts(configured), set.apiKeys(configured)
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		out.Keys = append(out.Keys, &adminpb.Key{
@@ -66,7 +66,7 @@ func (k *Keyring) Describe() *adminpb.NodeKeys {
 // use. It also describes each configured key that a command has overridden.
 func (k *Keyring) Fingerprints() (hashes map[string]string, conflicts []string) {
 	set, gossip := k.current()
-	c := k.cfg.Config
+	c := *k.cfg.Config.Current()
 	for id, conflict := range set.Conflicts(c.Keys) {
 		conflicts = append(conflicts, id+" "+conflict)
 	}
@@ -120,18 +120,21 @@ func (k *Keyring) addAPIKey(ctx context.Context, tx *store.Tx, set Set, id, repl
 	if len(id) > maxKeyID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' || r == ':' || r == '/' }) {
 		return nil, status.Errorf(codes.InvalidArgument, "an API key name consists of up to %d letters and digits; omit it to have one generated", maxKeyID)
 	}
-	key, known := set.apiKeys(k.cfg.Config.APIKeys())[id]
+	key, known := set.apiKeys(k.cfg.Config.Current().APIKeys())[id]
 	valid := known && key.State == auth.Valid
 	if valid && replaces == "" {
 		return nil, status.Errorf(codes.AlreadyExists, "%s is already valid; omit the name to create another key", id)
 	}
 	out := &adminpb.ChangeKeyResponse{Id: id, Restored: known && !valid, Scope: k.scopeName(id), Replaces: replaces}
-	if out.Scope == "" && len(k.cfg.Config.Scopes) > 0 {
+	c := k.cfg.Config.Current()
+	if err := c.CheckKeyName(id); err != nil && len(c.UnscopedKeys) > 0 {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	} else if err != nil {
 		out.Warning = id + " belongs to no scope, so it can use the rooms of every app. For a confined key, choose a name that matches the keys of a scope:  maille keys add NAME"
 	}
 	// The successor is committed first, so that a failure cannot leave a valid key whose secret was never shown.
 	if replaces != "" {
-		old, err := set.replaced(k.cfg.Config, replaces, id)
+		old, err := set.replaced(*k.cfg.Config.Current(), replaces, id)
 		if err == nil {
 			err = k.commit(ctx, tx, API+replaces, old)
 		}
@@ -154,7 +157,7 @@ func (k *Keyring) addAPIKey(ctx context.Context, tx *store.Tx, set Set, id, repl
 }
 
 func (k *Keyring) scopeName(id string) string {
-	if scope := k.cfg.Config.Scopes.OfKey(id); scope != nil {
+	if scope := k.cfg.Config.Current().Scopes.OfKey(id); scope != nil {
 		return scope.Name
 	}
 	return ""
@@ -162,7 +165,7 @@ func (k *Keyring) scopeName(id string) string {
 
 func (k *Keyring) revokeAPIKey(ctx context.Context, tx *store.Tx, set Set, req *adminpb.ChangeKeyRequest, allNodes func() []*adminpb.NodeKeys) (*adminpb.ChangeKeyResponse, error) {
 	id := req.Id
-	others := set.apiKeys(k.cfg.Config.APIKeys())
+	others := set.apiKeys(k.cfg.Config.Current().APIKeys())
 	key, known := others[id]
 	delete(others, id)
 	// The key may exist only in another node's configuration.
@@ -181,7 +184,7 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, tx *store.Tx, set Set, req *
 	}
 	now, successor := time.Now(), key.Successor
 	if key.State == auth.Valid && !slices.ContainsFunc(k.verifier.Lineage(successor), k.verifier.Has) {
-		successor = set.presumedSuccessor(k.cfg.Config, id, now)
+		successor = set.presumedSuccessor(*k.cfg.Config.Current(), id, now)
 	}
 	if err := k.commit(ctx, tx, API+id, &linkpb.APIKey{Secret: key.Secret, State: state, SinceMs: now.UnixMilli(), Successor: &successor}); err != nil {
 		return nil, err
@@ -198,7 +201,7 @@ func (k *Keyring) revokeAPIKey(ctx context.Context, tx *store.Tx, set Set, req *
 
 // stallsWebhooks reports whether a configured webhook was signed with the revoked key id and has no valid key left.
 func (k *Keyring) stallsWebhooks(id string) bool {
-	c, v := k.cfg.Config, k.verifier
+	c, v := *k.cfg.Config.Current(), k.verifier
 	stalled := func(urls []string, key string) bool {
 		lineage := v.Lineage(key)
 		return len(urls) > 0 && slices.Contains(lineage, id) && !slices.ContainsFunc(lineage, v.Has)

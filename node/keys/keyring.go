@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/store"
+	adminpb "maille/proto/admin"
 	linkpb "maille/proto/link"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
@@ -86,7 +88,7 @@ func NewKeyring(cfg Config) *Keyring {
 
 // load reads the keys from the store without consulting the other nodes.
 func (k *Keyring) load() {
-	c := k.cfg.Config
+	c := *k.cfg.Config.Current()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.set = k.read()
@@ -98,7 +100,7 @@ func (k *Keyring) load() {
 
 func (k *Keyring) read() Set {
 	set := Read(k.table.Entries())
-	set.fillSuccessors(k.cfg.Config)
+	set.fillSuccessors(*k.cfg.Config.Current())
 	return set
 }
 
@@ -117,7 +119,19 @@ func (k *Keyring) InitialGossipKeys() cluster.GossipKeys {
 func (k *Keyring) OnChange(fn func()) { k.onChange = append(k.onChange, fn) }
 
 // Start applies key changes in the background until Close is called.
-func (k *Keyring) Start() { k.cfg.Faults.Loop(k.ctx, &k.wg, "keys", k.follow) }
+func (k *Keyring) Start() {
+	k.cfg.Config.OnReload(func() { k.apply() })
+	k.cfg.Faults.Loop(k.ctx, &k.wg, "keys", k.follow)
+}
+
+// Problems reports the keys and presets that the scopes leave unrestricted.
+func (k *Keyring) Problems() (out []*adminpb.Problem) {
+	for _, warning := range k.cfg.Config.Current().ScopeWarnings(k.verifier.ValidKeys()) {
+		text, next, _ := strings.Cut(warning, "; ")
+		out = append(out, &adminpb.Problem{Text: text, Next: next})
+	}
+	return out
+}
 
 // Close waits for the Keyring's goroutine.
 func (k *Keyring) Close() error {
@@ -193,7 +207,7 @@ func (k *Keyring) createTokenKey() {
 func (k *Keyring) apply() (set Set, agreed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	c, nodes := k.cfg.Config, k.cfg.Mesh.Members().Nodes
+	c, nodes := *k.cfg.Config.Current(), k.cfg.Mesh.Members().Nodes
 	set = k.read()
 	k.cfg.Mesh.RevokeCredentials(set.revokedCredentials())
 	agreed, old := set.Agreed(c.Name, nodes)

@@ -4,13 +4,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"maille/node/config"
-	"maille/node/room/events"
 	"maille/node/store/journal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -30,7 +30,7 @@ const (
 
 // disk stores what a node needs to complete its webhooks after a crash. Without webhooks, it stores nothing.
 type disk struct {
-	journal   *journal.Journal // may be nil
+	journal   atomic.Pointer[journal.Journal] // nil until a webhook is configured
 	heartbeat time.Time
 }
 
@@ -42,14 +42,13 @@ type saved struct {
 	rooms    []*meshpb.Room
 }
 
-// openDisk opens the file, and discards its content if that is older than events.Retention.
-func openDisk(c config.Config, now time.Time) (_ *disk, out saved, err error) {
-	d := new(disk)
-	if len(c.Webhook.URLs) == 0 && !slices.ContainsFunc(c.Scopes, func(s config.Scope) bool { return len(s.Webhook.URLs) > 0 }) {
-		return d, out, nil
+// open opens the file if c has webhooks and the file is not open yet. It discards content that is older than retention.
+func (d *disk) open(c *config.Config, retention time.Duration, now time.Time) (out saved, err error) {
+	if d.journal.Load() != nil || len(c.Webhook.URLs) == 0 && !slices.ContainsFunc(c.Scopes, func(s config.Scope) bool { return len(s.Webhook.URLs) > 0 }) {
+		return out, nil
 	}
 	var keys []string
-	d.journal, err = journal.Open(filepath.Join(c.DataDir, fileName), []string{"1"}, func(key string, value []byte) error {
+	file, err := journal.Open(filepath.Join(c.DataDir, fileName), []string{"1"}, func(key string, value []byte) error {
 		keys = append(keys, key)
 		switch at, e, r := new(timestamppb.Timestamp), new(livekit.WebhookEvent), new(meshpb.Room); {
 		case key == heartbeatKey && proto.Unmarshal(value, at) == nil:
@@ -62,29 +61,31 @@ func openDisk(c config.Config, now time.Time) (_ *disk, out saved, err error) {
 		return nil
 	})
 	if err != nil {
-		return nil, out, err
+		return out, err
 	}
 	out.crashed = !slices.Contains(keys, stoppedKey)
-	if now.Sub(out.at) > events.Retention {
+	if now.Sub(out.at) > retention {
 		out = saved{}
 		for _, key := range keys {
-			d.journal.Delete(key)
+			file.Delete(key)
 		}
 	}
-	d.journal.Delete(stoppedKey)
-	d.tick(now)
-	return d, out, nil
+	file.Delete(stoppedKey)
+	d.journal.Store(file)
+	d.save(heartbeatKey, timestamppb.New(now))
+	return out, nil
 }
 
 // save stores a record, or deletes it if m is a nil pointer.
 func (d *disk) save(key string, m proto.Message) {
-	if d.journal == nil {
+	file := d.journal.Load()
+	if file == nil {
 		return
 	}
 	if !m.ProtoReflect().IsValid() {
-		d.journal.Delete(key)
+		file.Delete(key)
 	} else if b, err := proto.Marshal(m); err == nil { // a webhook cannot carry invalid UTF-8 either
-		d.journal.Put(key, b)
+		file.Put(key, b)
 	}
 }
 
@@ -96,9 +97,10 @@ func (d *disk) tick(now time.Time) {
 }
 
 func (d *disk) close() error {
-	if d.journal == nil {
+	file := d.journal.Load()
+	if file == nil {
 		return nil
 	}
 	d.save(stoppedKey, timestamppb.Now())
-	return d.journal.Close()
+	return file.Close()
 }

@@ -53,7 +53,8 @@ func TestRoomEvents(t *testing.T) {
 	cfg := config.Config{DataDir: t.TempDir(), Webhook: config.Webhook{URLs: []string{"http://meet"}}}
 	// A single server is always elected before it has applied its log again.
 	leadAndCrash := func(stored, last int) {
-		d, saved, err := openDisk(cfg, now)
+		d := new(disk)
+		saved, err := d.open(&cfg, time.Hour, now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +62,7 @@ func TestRoomEvents(t *testing.T) {
 		for _, s := range history[:last+1] {
 			r.follow(s, "paris", now)
 		}
-		if err := d.journal.Close(); err != nil {
+		if err := d.journal.Load().Close(); err != nil {
 			t.Fatal(err)
 		}
 	}

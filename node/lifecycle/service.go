@@ -53,7 +53,8 @@ type Service struct {
 
 // Open loads the rooms and sessions that were open when the node stopped.
 func Open(cfg Config) (*Service, error) {
-	d, saved, err := openDisk(cfg.Config, cfg.Cluster.Now())
+	d := new(disk)
+	saved, err := d.open(&cfg.Config, events.Retention, cfg.Cluster.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -63,6 +64,11 @@ func Open(cfg Config) (*Service, error) {
 	for _, e := range saved.sessions {
 		s.sessions.Restore(e, saved.at)
 	}
+	cfg.Config.OnReload(func() {
+		if _, err := d.open(cfg.Config.Current(), 0, cfg.Cluster.Now()); err != nil {
+			cfg.Log.Error("webhooks will be incomplete after a crash", "err", err)
+		}
+	})
 	queryMethod.Serve(cfg.Cluster, s.answer)
 	return s, nil
 }

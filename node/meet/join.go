@@ -138,7 +138,7 @@ func (s *Service) prepareRoom(c *call) error {
 
 // sign uses an API key of the room's own scope if there is one, and otherwise a key without a scope.
 func (s *Service) sign(claims *auth.Claims) (string, error) {
-	scopes, keys := s.deps.Config.Scopes, s.deps.Keys.ValidKeys()
+	scopes, keys := s.deps.Config.Current().Scopes, s.deps.Keys.ValidKeys()
 	for _, scope := range []*config.Scope{scopes.OfRoom(claims.Video.Room), nil} {
 		if i := slices.IndexFunc(keys, func(key string) bool { return scopes.OfKey(key) == scope }); i >= 0 {
 			return s.deps.Keys.Mint(keys[i], claims, tokenLife)

@@ -143,7 +143,7 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, h handler) (any, e
 	if err != nil {
 		return nil, invalid("the body is incomplete, or longer than %d bytes", bodyLimit)
 	}
-	return h(&call{w: w, r: r, ctx: r.Context(), body: body, address: clientaddr.Of(r).Client(s.deps.Config.TrustedProxies.Contains)})
+	return h(&call{w: w, r: r, ctx: r.Context(), body: body, address: clientaddr.Of(r).Client(s.deps.Config.TrustsProxy)})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {

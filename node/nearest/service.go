@@ -144,7 +144,7 @@ func (s *Service) networkOf(address string) netip.Prefix {
 }
 
 func (s *Service) isInfrastructure(addr netip.Addr) bool {
-	return s.deps.Config.TrustedProxies.Contains(addr) || slices.Contains(s.deps.Addresses, addr)
+	return s.deps.Config.TrustsProxy(addr) || slices.Contains(s.deps.Addresses, addr)
 }
 
 // openRegions returns the regions that have a healthy node with capacity for a request.

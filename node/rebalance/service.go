@@ -88,7 +88,7 @@ func (s *Service) Observe(sample policy.Sample) view.Shortage {
 	if shortage == view.NoShortage {
 		s.obstacle = nil
 	}
-	if s.mover.Due() && s.deps.Config.Capacity.Overload != config.Serve {
+	if s.mover.Due() && s.deps.Config.Current().Capacity.Overload != config.Serve {
 		select {
 		case s.due <- struct{}{}:
 		default:

@@ -41,8 +41,10 @@ func (m apiMesh) Describe(record *meshpb.Room) *livekit.Room { return room.Descr
 func (m apiMesh) Hears(node string) bool                     { return m.s.mesh.Cluster().Hears(node) }
 func (m apiMesh) Peers() []string                            { return m.s.mesh.Peers() }
 
-func (m apiMesh) Faults() *fault.Monitor       { return m.s.cfg.Faults }
-func (m apiMesh) Allows(key, room string) bool { return m.s.cfg.Config.Scopes.Allows(key, room) }
+func (m apiMesh) Faults() *fault.Monitor { return m.s.cfg.Faults }
+func (m apiMesh) Allows(key, room string) bool {
+	return m.s.cfg.Config.Current().Scopes.Allows(key, room)
+}
 
 func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
 	now := m.s.mesh.Cluster().Now()

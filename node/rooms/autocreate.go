@@ -44,10 +44,10 @@ const (
 
 // AutoCreates returns room.auto_create, or the value with which the room's scope overrides it.
 func (s *Service) AutoCreates(room string) bool {
-	if scope := s.cfg.Config.Scopes.OfRoom(room); scope != nil && scope.AutoCreate != nil {
+	if scope := s.cfg.Config.Current().Scopes.OfRoom(room); scope != nil && scope.AutoCreate != nil {
 		return *scope.AutoCreate
 	}
-	return !s.cfg.Config.Room.AutoCreate.Off
+	return !s.cfg.Config.Current().Room.AutoCreate.Off
 }
 
 // requireRoom applies room.auto_create. It returns a request that cannot create a new room, or a *placement.Error if

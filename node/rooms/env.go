@@ -29,15 +29,15 @@ func (e env) Region() string                   { return e.s.cfg.Config.Region }
 func (e env) Engine() *rtc.Engine              { return e.s.cfg.Engine }
 func (e env) Version() string                  { return e.s.cfg.Version }
 func (e env) Now() time.Time                   { return e.s.mesh.Cluster().Now() }
-func (e env) RemoteUnmute() bool               { return e.s.cfg.Config.Room.RemoteUnmute }
-func (e env) NodeAttribute() bool              { return e.s.cfg.Config.Room.NodeAttribute }
-func (e env) Limits() limit.Set                { return e.s.limits }
+func (e env) RemoteUnmute() bool               { return e.s.cfg.Config.Current().Room.RemoteUnmute }
+func (e env) NodeAttribute() bool              { return e.s.cfg.Config.Current().Room.NodeAttribute }
+func (e env) Limits() limit.Set                { return e.s.limits() }
 func (e env) Audio() config.Audio              { return e.s.cfg.Config.Audio }
 func (e env) Events() *events.Log              { return e.s.cfg.Events }
 func (e env) Refuse(why guard.Reason)          { e.s.cfg.Refused.Add(why) }
 func (e env) Linked(node string) bool          { return e.s.mesh.Linked(node) }
 func (e env) Gateways(nodes []string) []string { return policy.Gateways(e.s.mesh.Members(), nodes) }
-func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Scopes.Allows(key, room) }
+func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Current().Scopes.Allows(key, room) }
 func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }

@@ -63,7 +63,7 @@ func (s *Service) destinationSettings(from *room.Room, destination string) (*mes
 	if record == nil {
 		return nil, room.ErrClosed
 	}
-	settings := Settings(s.cfg.Config.Room, nil)
+	settings := Settings(s.cfg.Config.Current().Room, nil)
 	settings.AllowedRegions = record.GetSettings().GetAllowedRegions()
 	return settings, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"maille/node/config"
+	"maille/node/limit"
 	"maille/node/room/data"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -11,10 +12,12 @@ import (
 	adminpb "maille/proto/admin"
 )
 
+func (s *Service) limits() limit.Set { return limit.Set(s.cfg.Config.Current().Limit) }
+
 // excessiveLimits reports the configured limits that exceed what the node supports. The node still starts with them,
 // because LiveKit's server accepts any value, and most applications stay far below the limit that they configure.
 func excessiveLimits(cfg config.Config) (out []*adminpb.Problem) {
-	l := cfg.Limit
+	l := cfg.Current().Limit
 	for _, s := range []struct {
 		key            string
 		value, maximum uint32

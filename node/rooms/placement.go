@@ -55,7 +55,7 @@ func (s *Service) create(ctx context.Context, name string, c *livekit.RoomConfig
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	cfg := s.cfg.Config
-	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Room, c), Entry: cfg.Name}
+	req := placement.Request{Room: name, Region: cfg.Region, Settings: Settings(cfg.Current().Room, c), Entry: cfg.Name}
 	req.Settings.CreatedByApi = how == Explicit
 	// If joins cannot create rooms, meetings start without a quorum only if CreateRoom works without one.
 	req.Provisional = how == Explicit && !s.AutoCreates(name) && cfg.WithoutQuorum == config.Serve
@@ -102,7 +102,7 @@ func (s *Service) Place(ctx context.Context, req placement.Request, how Creation
 
 // withScopeLimit caps max_participants at the limit of the room's scope.
 func (s *Service) withScopeLimit(req placement.Request) placement.Request {
-	if scope := s.cfg.Config.Scopes.OfRoom(req.Room); scope != nil && scope.MaxParticipants > 0 {
+	if scope := s.cfg.Config.Current().Scopes.OfRoom(req.Room); scope != nil && scope.MaxParticipants > 0 {
 		req.Settings = proto.CloneOf(req.Settings)
 		req.Settings.MaxParticipants = min(cmp.Or(req.Settings.MaxParticipants, scope.MaxParticipants), scope.MaxParticipants)
 	}

@@ -90,9 +90,8 @@ func (l *updateLimiter) take(room string, size int, now time.Time) error {
 
 // openings tracks the rooms that this node is creating, so that a burst of joins cannot exceed a scope's max_rooms.
 type openings struct {
-	scopes config.Scopes
-
 	mu       sync.Mutex            // guards the fields below, and makes counting and reserving one step
+	scopes   config.Scopes         // those by which the rooms are counted
 	byName   map[string]int        // number of requests in progress
 	counted  *state.State          // the state that recorded describes
 	recorded map[*config.Scope]int // number of rooms
@@ -100,6 +99,14 @@ type openings struct {
 
 func newOpenings(scopes config.Scopes) *openings {
 	return &openings{scopes: scopes, byName: make(map[string]int), counted: state.New(), recorded: make(map[*config.Scope]int)}
+}
+
+// use discards the counts if a reload has replaced the scopes, which must not be empty. The caller holds mu.
+func (o *openings) use(scopes config.Scopes) {
+	if len(o.scopes) == 0 || &o.scopes[0] != &scopes[0] {
+		o.scopes, o.counted = scopes, state.New()
+		clear(o.recorded)
+	}
 }
 
 // follow keeps the counts current, so that they do not hold on to an old state.
@@ -144,13 +151,15 @@ func (o *openings) fits(scope *config.Scope, name string, st *state.State, provi
 // reserve counts a room towards its scope's max_rooms until release is called. It returns a *placement.Error if the room
 // is new and the scope has no space for it.
 func (s *Service) reserve(name string) (release func(), err error) {
-	scope := s.cfg.Config.Scopes.OfRoom(name)
+	scopes := s.cfg.Config.Current().Scopes
+	scope := scopes.OfRoom(name)
 	if scope == nil || scope.MaxRooms == 0 || s.exists(name) {
 		return func() {}, nil
 	}
 	o := s.opening
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.use(scopes)
 	if !o.fits(scope, name, s.mesh.State(), s.open.provisionalRooms()) {
 		return nil, &placement.Error{
 			Kind: meshpb.Error_FULL, Message: fmt.Sprintf("scope %q has reached its limit of %d rooms; retry when one has closed", scope.Name, scope.MaxRooms),

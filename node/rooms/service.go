@@ -15,7 +15,6 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/keys"
-	"maille/node/limit"
 	"maille/node/monitor"
 	"maille/node/overload"
 	"maille/node/room"
@@ -62,7 +61,6 @@ type Service struct {
 	updates  updateLimiter
 	opening  *openings
 	searches leaky.Keyed // by room name
-	limits   limit.Set
 	unwatch  func()
 	ctx      context.Context // canceled by Leave
 	cancel   context.CancelFunc
@@ -76,10 +74,10 @@ type Service struct {
 // New returns a Service and registers it with the mesh.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Scopes),
+		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Current().Scopes),
 		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
 		deleted:  store.NewTable(cfg.Store, deletedKind, func(r *meshpb.Room) []string { return []string{r.Name} }),
-		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched}, limits: limit.Set(cfg.Config.Limit),
+		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
@@ -197,10 +195,10 @@ func (s *Service) AddCaller(ctx context.Context, name string, c *livekit.RoomCon
 	if err := s.CheckSettings(name, c); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if err := s.limits.CheckJoin(name, who.Info.Identity, who.Info.Metadata, who.Info.Attributes); err != nil && !who.Returning {
+	if err := s.limits().CheckJoin(name, who.Info.Identity, who.Info.Metadata, who.Info.Attributes); err != nil && !who.Returning {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Room, c), who.Returning)
+	r, err := s.serveHere(ctx, name, Settings(s.cfg.Config.Current().Room, c), who.Returning)
 	if err != nil {
 		return nil, err
 	}

@@ -50,25 +50,28 @@ const maxSettingsSize = 3 << 19
 // limit of c applies.
 func (s *Service) CheckSettings(room string, c *livekit.RoomConfiguration) error {
 	preset := c.GetName()
+	if scopes := s.cfg.Config.Current().Scopes; !scopes.AllowsPreset(scopes.OfRoom(room), preset) {
+		return &signal.Error{Status: http.StatusForbidden, Text: fmt.Sprintf("room preset %.64q belongs to another scope than room %q", preset, room)}
+	}
 	if err := auth.CheckRegions(c); err != nil {
 		return invalidSettings("%v", err)
 	}
-	own, inherited := auth.Regions(c), auth.Regions(s.cfg.Config.Room.Presets[preset])
+	own, inherited := auth.Regions(c), auth.Regions(s.cfg.Config.Current().Room.Presets[preset])
 	if _, ok := state.Common(own, inherited); !ok {
 		return invalidSettings("room %q is restricted to %s, and its preset %q to %s", room, strings.Join(own, ", "), preset, strings.Join(inherited, ", "))
 	}
 	if s.exists(room) {
 		return nil
 	}
-	if _, ok := s.cfg.Config.Room.Presets[preset]; !ok && preset != "" {
+	if _, ok := s.cfg.Config.Current().Room.Presets[preset]; !ok && preset != "" {
 		return invalidSettings("unknown room preset %q: it is not in room.room_configurations on node %s", preset, s.cfg.Config.Name)
 	}
 	if size := proto.Size(c); size > maxSettingsSize {
 		return invalidSettings("room settings are limited to %d bytes, got %d", maxSettingsSize, size)
 	}
-	err := s.limits.CheckRoom(room)
+	err := s.limits().CheckRoom(room)
 	for _, agent := range c.GetAgents() {
-		err = cmp.Or(err, s.limits.CheckMetadata(agent.GetMetadata()), s.limits.CheckAttributes(agent.GetAttributes()))
+		err = cmp.Or(err, s.limits().CheckMetadata(agent.GetMetadata()), s.limits().CheckAttributes(agent.GetAttributes()))
 	}
 	if err != nil {
 		return invalidSettings("%v", err)
@@ -80,7 +83,7 @@ func (s *Service) checkMetadata(metadata string) error {
 	if len(metadata) > signal.MaxMetadata {
 		return invalidSettings("room metadata is limited to %d bytes, got %d", signal.MaxMetadata, len(metadata))
 	}
-	if err := s.limits.CheckMetadata(metadata); err != nil {
+	if err := s.limits().CheckMetadata(metadata); err != nil {
 		return invalidSettings("%v", err)
 	}
 	return nil

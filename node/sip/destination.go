@@ -162,7 +162,8 @@ func (c *call) checkPeer(origin, a netip.Addr) error {
 	}
 	for _, t := range trunks(s.cfg.Trunks, nil) {
 		if t.SipTrunkId == c.trunk.SipTrunkId && t.lists(a.Unmap()) {
-			return destination.Policy{Allow: t.networks, Deny: s.deps.Destinations.Deny}.Check(a)
+			_, deny := s.deps.Destinations.Lists()
+			return destination.Policy{Allow: t.networks, Deny: deny}.Check(a)
 		}
 	}
 	return err

@@ -60,7 +60,7 @@ func (s *Service) transfer(ctx context.Context, q *livekit.TransferSIPParticipan
 	if c == nil {
 		return nil, status.Errorf(codes.FailedPrecondition, "participant %q is not a phone participant, or the call has not been answered yet", q.ParticipantIdentity)
 	}
-	if registry.IsScoped(q) && !s.deps.Config.Scopes.OfRoom(q.RoomName).AllowsTrunk(c.trunk.SipTrunkId, c.trunk.Name) {
+	if registry.IsScoped(q) && !s.deps.Config.Current().Scopes.OfRoom(q.RoomName).AllowsTrunk(c.trunk.SipTrunkId, c.trunk.Name) {
 		return nil, status.Error(codes.PermissionDenied, "the call uses a trunk that is not in sip_trunks of the key's scope")
 	}
 	timeout := maxRinging

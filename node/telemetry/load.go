@@ -59,7 +59,7 @@ func (s *Service) reportLoad() {
 			load.Bandwidth = min(bandwidth, max(load.BitsOut, 1)) // what shedding frees is not spare capacity
 		}
 		p := *s.pressure.Load()
-		p.limit = reachedLimit(s.cfg.Config.Limit, sum, load)
+		p.limit = reachedLimit(s.cfg.Config.Current().Limit, sum, load)
 		s.applyPressure(p)
 		load.Memory, load.Overload = usage.Memory, s.cfg.Overload.Level()
 		load.Busy = policy.Busy(load, load.Busy)

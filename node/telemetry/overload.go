@@ -90,7 +90,7 @@ func (s *Service) applyPressure(now pressure) {
 	}
 }
 
-func (s *Service) refuses() bool { return s.cfg.Config.Capacity.Overload != config.Serve }
+func (s *Service) refuses() bool { return s.cfg.Config.Current().Capacity.Overload != config.Serve }
 
 func (s *Service) describe(p pressure) string {
 	text := fmt.Sprintf("is overloaded (CPU %.0f%%, memory %.0f%%)", 100*p.CPU, 100*p.Memory)

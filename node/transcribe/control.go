@@ -127,5 +127,5 @@ func (s *Service) administeredRoom(r *http.Request) (room string, ok bool) {
 	if err != nil || c.Video == nil {
 		return "", false
 	}
-	return c.Video.Room, (c.Video.RoomAdmin || s.deps.Config.Dev) && s.deps.Config.Scopes.Allows(c.Key, c.Video.Room)
+	return c.Video.Room, (c.Video.RoomAdmin || s.deps.Config.Dev) && s.deps.Config.Current().Scopes.Allows(c.Key, c.Video.Room)
 }

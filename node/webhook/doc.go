@@ -15,7 +15,7 @@
 //   - witness.go repeats the recent events of a node that has failed, and drops repeats that were not needed. clock.go
 //     orders events although the nodes' clocks differ.
 //   - routing.go picks an event's targets, and signing.go the keys that may sign it. egress.go checks the webhooks listed
-//     in a recording's request.
+//     in a recording's request. reload.go changes the targets of a running node.
 //
 // Delivery needs neither Raft nor a quorum. During a partition each side has its own senders, so an event can arrive
 // twice.

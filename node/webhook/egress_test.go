@@ -58,7 +58,7 @@ func TestEgressWebhook(t *testing.T) {
 }
 
 func TestEventTargets(t *testing.T) {
-	s := &Service{signingKey: "APIa", endpoints: endpointsOf(config.Config{Keys: keys, Webhook: config.Webhook{URLs: []string{"http://all"}, Events: []string{"egress_ended"}}})}
+	s := &routes{signingKey: "APIa", endpoints: endpointsOf(config.Config{Keys: keys, Webhook: config.Webhook{URLs: []string{"http://all"}, Events: []string{"egress_ended"}}})}
 	for _, tc := range []struct {
 		event string
 		own   *livekit.WebhookConfig

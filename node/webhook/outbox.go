@@ -134,7 +134,7 @@ func (o *outbox) stamp(now time.Time) int64 {
 
 // produce adds an event that this node generated.
 func (o *outbox) produce(e *Event, now time.Time) {
-	if o.isRepeat(e) {
+	if o.isRepeat(e) || !o.serves(e) { // a reload may just have removed the target
 		o.do.finished(e)
 		return
 	}

@@ -111,9 +111,13 @@ func rejectsSignature(code uint32) bool {
 func (s *Service) post(ctx context.Context, e *Event) (out *response) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	to := s.endpointOf(e)
+	r := s.routes.Load()
+	to := r.endpointOf(e)
+	if to.url == "" {
+		return &response{Error: "the URL is no longer configured"}
+	}
 	for tried := []string(nil); ; {
-		key := s.accepted.next(e, s.signers(to), tried) // read each time, because the keys can change during a request
+		key := s.accepted.next(e, s.signers(r, to), tried) // read each time, because the keys can change during a request
 		if key == "" {
 			break
 		}
@@ -129,7 +133,7 @@ func (s *Service) post(ctx context.Context, e *Event) (out *response) {
 		text, next := unsigned(to)
 		return &response{Error: text + "; " + next}
 	}
-	out.Rotating = s.rotating(to)
+	out.Rotating = s.rotating(r, to)
 	return out
 }
 

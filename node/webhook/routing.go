@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"maille/node/config"
@@ -15,6 +16,19 @@ type endpoint struct {
 	scope  *config.Scope // nil for the top-level webhook, which receives the events of all rooms
 	key    string        // empty if any key of the scope can sign
 }
+
+// routes holds the settings that decide where events go. A reload replaces it.
+type routes struct {
+	scopes     config.Scopes
+	signingKey string              // for a recording's webhook that names no key
+	endpoints  map[string]endpoint // by target ID
+}
+
+func routesOf(c config.Config) *routes {
+	return &routes{scopes: c.Scopes, signingKey: c.WebhookKey(), endpoints: endpointsOf(c)}
+}
+
+func (r *routes) targetIDs() []string { return slices.Sorted(maps.Keys(r.endpoints)) }
 
 // endpointsOf returns the configured targets by ID.
 func endpointsOf(c config.Config) map[string]endpoint {
@@ -40,8 +54,8 @@ func roomNameOf(e *livekit.WebhookEvent) string {
 }
 
 // wanted reports whether e may have a target. It is cheaper than targets, because rooms call it from their event loops.
-func (s *Service) wanted(e *livekit.WebhookEvent) bool {
-	for _, to := range s.endpoints {
+func (r *routes) wanted(e *livekit.WebhookEvent) bool {
+	for _, to := range r.endpoints {
 		if slices.Contains(to.events, e.Event) {
 			return true
 		}
@@ -50,21 +64,21 @@ func (s *Service) wanted(e *livekit.WebhookEvent) bool {
 }
 
 // targets returns one Event for each target of e. Only the fields that describe the target are set.
-func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
+func (r *routes) targets(e *livekit.WebhookEvent) (out []*Event) {
 	var scope *config.Scope
 	if room := roomNameOf(e); room != "" {
-		scope = s.scopes.OfRoom(room)
+		scope = r.scopes.OfRoom(room)
 	}
 	var configured []endpoint
-	for id, to := range s.endpoints {
+	for id, to := range r.endpoints {
 		if (to.scope == nil || to.scope == scope) && slices.Contains(to.events, e.Event) {
 			out, configured = append(out, &Event{Target: id}), append(configured, to)
 		}
 	}
 	for _, w := range webhooksOf(e.EgressInfo) {
-		key := cmp.Or(w.SigningKey, s.signingKey)
+		key := cmp.Or(w.SigningKey, r.signingKey)
 		same := func(to endpoint) bool {
-			return to.url == w.Url && (to.key == key || to.key == "" && s.scopes.OfKey(key) == to.scope)
+			return to.url == w.Url && (to.key == key || to.key == "" && r.scopes.OfKey(key) == to.scope)
 		}
 		if slices.ContainsFunc(configured, same) || !wants(w, e.Event) {
 			continue
@@ -77,10 +91,11 @@ func (s *Service) targets(e *livekit.WebhookEvent) (out []*Event) {
 	return out
 }
 
-// endpointOf returns the target of an event. For a recording's webhook, only url and key are set.
-func (s *Service) endpointOf(e *Event) endpoint {
+// endpointOf returns the target of an event. For a recording's webhook, only url and key are set. For a target
+// that has been removed, nothing is.
+func (r *routes) endpointOf(e *Event) endpoint {
 	if e.Url != "" {
-		return endpoint{url: e.Url, key: cmp.Or(e.SigningKey, s.signingKey)}
+		return endpoint{url: e.Url, key: cmp.Or(e.SigningKey, r.signingKey)}
 	}
-	return s.endpoints[e.Target]
+	return r.endpoints[e.Target]
 }

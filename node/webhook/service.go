@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"math/rand/v2"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maille/node/auth"
 	"maille/node/cluster"
-	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/store/journal"
 	"maille/proto/livekit"
@@ -49,15 +47,13 @@ const (
 
 // Service sends the webhooks of a node. It is safe for concurrent use.
 type Service struct {
-	cluster    *cluster.Cluster
-	raft       cluster.Log
-	log        *slog.Logger
-	keys       *auth.Verifier
-	faults     *fault.Monitor
-	scopes     config.Scopes
-	signingKey string              // for a recording's webhook that names no key
-	endpoints  map[string]endpoint // by target ID
-	accepted   acceptedKeys
+	cluster  *cluster.Cluster
+	raft     cluster.Log
+	log      *slog.Logger
+	keys     *auth.Verifier
+	faults   *fault.Monitor
+	routes   atomic.Pointer[routes]
+	accepted acceptedKeys
 	// client connects to the configured URLs, and restricted to those in requests. They share no connections, because the
 	// destination policy is applied when a connection is opened.
 	client, restricted *http.Client
@@ -88,16 +84,18 @@ type Service struct {
 // recording can specify its own.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys, signingKey: d.Config.WebhookKey(),
-		faults: d.Faults, scopes: d.Config.Scopes, endpoints: endpointsOf(d.Config), random: rand.Float64,
+		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys,
+		faults: d.Faults, random: rand.Float64,
 		client: newClient(d.Faults, d.Net.DialContext), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net)),
 		onProduced: func(*Event) {}, onFinished: func(*Event) {},
 		events: make(chan incoming, maxEvents), repeats: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), closing: make(chan struct{}),
 	}
 	now := s.cluster.Now()
-	s.outbox = newOutbox(d.Cluster.Self(), slices.Sorted(maps.Keys(s.endpoints)), s, now)
-	s.outbox.share = shareOf(len(s.endpoints))
+	r := routesOf(d.Config)
+	s.routes.Store(r)
+	s.outbox = newOutbox(d.Cluster.Self(), r.targetIDs(), s, now)
+	s.outbox.share = shareOf(len(r.endpoints))
 	var unused []string
 	var err error
 	s.journal, err = journal.Open(filepath.Join(d.Config.DataDir, fileName), []string{fileFormat}, func(key string, value []byte) error {
@@ -119,6 +117,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.Events.Subscribe(s.event)
 	d.Events.SubscribeRepeats(s.event, s.witness)
 	d.Problems(s.problems)
+	d.Config.OnReload(func() { s.reload(*d.Config.Current()) })
 	return s, nil
 }
 
@@ -206,7 +205,7 @@ type incoming struct {
 
 // witness queues an event of another node, unless the queue is half full. It never blocks.
 func (s *Service) witness(e *livekit.WebhookEvent, producer string) {
-	if s.wanted(e) && len(s.events) < maxEvents/2 {
+	if s.routes.Load().wanted(e) && len(s.events) < maxEvents/2 {
 		select {
 		case s.events <- incoming{e, true, producer}:
 		default:
@@ -216,7 +215,7 @@ func (s *Service) witness(e *livekit.WebhookEvent, producer string) {
 
 // event queues an event that this node generated. It never blocks.
 func (s *Service) event(e *livekit.WebhookEvent) {
-	if !s.wanted(e) {
+	if !s.routes.Load().wanted(e) {
 		return
 	}
 	select {
@@ -275,7 +274,7 @@ func (s *Service) fanOut(from *livekit.WebhookEvent) {
 		s.drop(tooLarge, err)
 		return
 	}
-	for _, e := range s.targets(from) {
+	for _, e := range s.routes.Load().targets(from) {
 		e.Room, e.Id, e.Name, e.Body = roomOf(from), from.Id, from.Event, body
 		s.locked(func() { e.At = s.outbox.stamp(s.cluster.Now()) })
 		if err := checkSize(e); err != nil {

@@ -21,18 +21,18 @@ func keysOf(scope *config.Scope, scopes config.Scopes, keys *auth.Verifier) []st
 
 // signers returns the valid keys of the application behind a target: the target's key and its successors or, if the
 // target names no key, the keys of its scope.
-func (s *Service) signers(to endpoint) []string {
+func (s *Service) signers(r *routes, to endpoint) []string {
 	if to.key == "" {
-		return keysOf(to.scope, s.scopes, s.keys)
+		return keysOf(to.scope, r.scopes, s.keys)
 	}
-	scope := s.scopes.OfKey(to.key)
-	return slices.DeleteFunc(s.keys.Lineage(to.key), func(key string) bool { return !s.keys.Has(key) || s.scopes.OfKey(key) != scope })
+	scope := r.scopes.OfKey(to.key)
+	return slices.DeleteFunc(s.keys.Lineage(to.key), func(key string) bool { return !s.keys.Has(key) || r.scopes.OfKey(key) != scope })
 }
 
 // rotating reports whether a target that rejects a signature now may accept one later without a restart. That is so if
 // its key has a successor, or if a new key may be about to become the successor.
-func (s *Service) rotating(to endpoint) bool {
-	return to.key == "" || len(s.keys.Lineage(to.key)) > 1 || slices.ContainsFunc(keysOf(s.scopes.OfKey(to.key), s.scopes, s.keys), s.keys.IsNew)
+func (s *Service) rotating(r *routes, to endpoint) bool {
+	return to.key == "" || len(s.keys.Lineage(to.key)) > 1 || slices.ContainsFunc(keysOf(r.scopes.OfKey(to.key), r.scopes, s.keys), s.keys.IsNew)
 }
 
 // acceptedKeys remembers the key that each configured target last accepted, so that only the first event after the
@@ -68,8 +68,9 @@ func unsigned(to endpoint) (text, next string) {
 // problems reports the configured targets whose events cannot be signed.
 func (s *Service) problems() (out []*adminpb.Problem) {
 	found := make(map[string]string)
-	for _, to := range s.endpoints {
-		if len(s.signers(to)) == 0 {
+	r := s.routes.Load()
+	for _, to := range r.endpoints {
+		if len(s.signers(r, to)) == 0 {
 			text, next := unsigned(to)
 			found[text] = next
 		}

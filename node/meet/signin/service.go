@@ -125,7 +125,7 @@ func (s *Service) complete(w http.ResponseWriter, r *http.Request, a attempt) er
 	case q.Get("code") == "" || len(q.Get("code")) > codeLimit:
 		return errors.New("the response has no usable code")
 	}
-	if !s.limiter.acquire(clientaddr.Of(r).Client(s.deps.Config.TrustedProxies.Contains), time.Now()) {
+	if !s.limiter.acquire(clientaddr.Of(r).Client(s.deps.Config.TrustsProxy), time.Now()) {
 		return fmt.Errorf("%w: too many attempts", errUnavailable)
 	}
 	defer s.limiter.release()

@@ -30,7 +30,7 @@ func (r *Registry) checkQuota(old, rule *livekit.SIPDispatchRuleInfo) error {
 	if scope == nil {
 		return nil
 	}
-	size, shares := proto.Size(rule), len(r.scopes)+1
+	size, shares := proto.Size(rule), len(r.scopes())+1
 	if size > maxScopedRuleSize {
 		return invalid("the rule has %d bytes, and the limit for a key with a scope is %d", size, maxScopedRuleSize)
 	}
@@ -61,13 +61,16 @@ type scopedRule struct {
 
 func newScopeUsage(r *Registry) *scopeUsage {
 	u := &scopeUsage{registry: r, totals: make(map[string]usage), rules: make(map[string]scopedRule)}
-	if len(r.scopes) > 0 {
-		r.rules.Watch(u.refresh)
-		for _, id := range r.ruleIDs() {
-			u.refresh(id)
-		}
-	}
+	r.rules.Watch(u.refresh)
+	r.config.OnReload(u.refreshAll)
+	u.refreshAll()
 	return u
+}
+
+func (u *scopeUsage) refreshAll() {
+	for _, id := range u.registry.ruleIDs() {
+		u.refresh(id)
+	}
 }
 
 func (u *scopeUsage) refresh(id string) {

@@ -51,9 +51,8 @@ type Registry struct {
 	lengths  *pinLengths
 	usage    *scopeUsage
 
-	scopes       config.Scopes
+	config       config.Config
 	configured   config.SIPTrunks
-	presets      map[string]*livekit.RoomConfiguration
 	destinations destination.Policy
 }
 
@@ -65,7 +64,7 @@ func New(s *store.Store, c config.Config, destinations destination.Policy) *Regi
 		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
 		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),
 
-		scopes: c.Scopes, configured: c.SIP.Trunks, presets: c.Room.Presets, destinations: destinations,
+		config: c, configured: c.SIP.Trunks, destinations: destinations,
 	}
 	r.lengths, r.usage = newPINLengths(r), newScopeUsage(r)
 	return r

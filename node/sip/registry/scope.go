@@ -33,10 +33,14 @@ func MarkScoped(m proto.Message, scoped bool) {
 // IsScoped reports whether MarkScoped has marked m.
 func IsScoped(m proto.Message) bool { return slices.Equal(m.ProtoReflect().GetUnknown(), scopedMark) }
 
+// scopes returns the current scopes. A request that overlaps a change of the scopes can be refused, because the old
+// and the new ones are not equal.
+func (r *Registry) scopes() config.Scopes { return r.config.Current().Scopes }
+
 // Scope returns the scope of the key that made an API call, or nil.
 func (r *Registry) Scope(ctx context.Context) *config.Scope {
 	if key, ok := api.Key(ctx); ok {
-		return r.scopes.OfKey(key)
+		return r.scopes().OfKey(key)
 	}
 	return nil
 }
@@ -53,15 +57,15 @@ func (r *Registry) requireUnscoped(ctx context.Context) error {
 func (r *Registry) roomScope(rule *livekit.SIPDispatchRuleInfo) *config.Scope {
 	room := RoomOf(rule)
 	if rule.Rule.GetDispatchRuleDirect() != nil {
-		return r.scopes.OfRoom(room)
+		return r.scopes().OfRoom(room)
 	}
 	if room == "" {
 		return nil
 	}
-	scope := scopeOfPrefix(r.scopes, room+"_")
+	scope := scopeOfPrefix(r.scopes(), room+"_")
 	// If the phone number is empty and no random suffix is added, the prefix is the whole name.
 	random := rule.Rule.GetDispatchRuleCallee().GetRandomize() || rule.Rule.GetDispatchRuleIndividual() != nil && !rule.Rule.GetDispatchRuleIndividual().NoRandomness
-	if !random && r.scopes.OfRoom(room) != scope {
+	if !random && r.scopes().OfRoom(room) != scope {
 		return nil
 	}
 	return scope
@@ -122,7 +126,7 @@ func (r *Registry) owns(scope *config.Scope, rule *livekit.SIPDispatchRuleInfo) 
 // call, so it needs a trunk that no other scope uses.
 func (r *Registry) Permits(rule *livekit.SIPDispatchRuleInfo, trunkID, trunkName string) bool {
 	scope := r.ruleScope(rule)
-	return scope == nil || scope.AllowsTrunk(trunkID, trunkName) && (pinOf(rule) != "" || !slices.ContainsFunc(r.scopes, func(other config.Scope) bool {
+	return scope == nil || scope.AllowsTrunk(trunkID, trunkName) && (pinOf(rule) != "" || !slices.ContainsFunc(r.scopes(), func(other config.Scope) bool {
 		return other.Name != scope.Name && other.AllowsTrunk(trunkID, trunkName)
 	}))
 }
@@ -139,6 +143,8 @@ func (r *Registry) checkScope(scope *config.Scope, rule *livekit.SIPDispatchRule
 	case scope == nil:
 	case r.roomScope(rule) != scope:
 		return denied("the rule can lead to a room outside the scope %q: use a room name or prefix that matches the scope's rooms")
+	case !r.scopes().AllowsPreset(scope, r.RoomConfig(rule).GetName()):
+		return denied("the room preset is not in presets of the scope %q")
 	case !r.owns(scope, rule):
 		return denied("trunk_ids contains a trunk that is not in sip_trunks of the scope %q")
 	case pinOf(rule) == "" && !slices.ContainsFunc(r.inboundNames(), func(t trunkName) bool { return r.matchesTrunk(rule, t) }):
