@@ -88,7 +88,7 @@ conditions affect both. A URL may include the API key and secret: ws://key:secre
 				return err
 			}
 			for _, t := range to {
-				if err := t.Reachable(cmd.Context()); err != nil {
+				if err := t.Reachable(cmd.Context(), s.FirstRoom()); err != nil {
 					return err
 				}
 			}

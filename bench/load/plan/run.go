@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 		if len(r.s.Faults) > 0 {
 			return nil, fmt.Errorf("%s injects faults, so it must start its own nodes; leave out --target, or choose another scenario", r.s.Name)
 		}
-		if err := checkTargets(ctx, o.Targets); err != nil {
+		if err := checkTargets(ctx, o.Targets, r.s.FirstRoom()); err != nil {
 			return nil, err
 		}
 		return r.execute(ctx)

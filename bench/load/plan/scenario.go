@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -95,6 +96,15 @@ type Fault struct {
 	Do string        `yaml:"do"`
 
 	Action Action `yaml:"-"`
+}
+
+// FirstRoom returns the name of the scenario's first room.
+func (s *Scenario) FirstRoom() string {
+	room := cmp.Or(s.Room, "bench")
+	if s.Rooms > 1 {
+		return room + "-1"
+	}
+	return room
 }
 
 // People returns the total number of participants in all rooms.

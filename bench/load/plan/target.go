@@ -41,9 +41,9 @@ func (t Target) read(ctx context.Context) (reading, error) {
 }
 
 // checkTargets checks that the servers accept participants and that their metrics can be read.
-func checkTargets(ctx context.Context, targets []Target) error {
+func checkTargets(ctx context.Context, targets []Target, room string) error {
 	for _, t := range targets {
-		if err := t.Reachable(ctx); err != nil {
+		if err := t.Reachable(ctx, room); err != nil {
 			return err
 		}
 		if _, err := t.read(ctx); err != nil {
@@ -95,9 +95,9 @@ func ParseTarget(text string, defaultKey load.Key) (Target, error) {
 	return t, nil
 }
 
-// Reachable checks that the server responds and accepts a token signed with the key.
-func (t Target) Reachable(ctx context.Context) error {
-	token, err := auth.Mint(t.Key.ID, t.Key.Secret, &auth.Claims{Identity: "bench", Video: &auth.Grants{RoomJoin: true, Room: "bench"}}, auth.DefaultTTL)
+// Reachable checks that the server responds and accepts a token signed with the key for a room.
+func (t Target) Reachable(ctx context.Context, room string) error {
+	token, err := auth.Mint(t.Key.ID, t.Key.Secret, &auth.Claims{Identity: "bench", Video: &auth.Grants{RoomJoin: true, Room: room}}, auth.DefaultTTL)
 	if err != nil {
 		return err
 	}
@@ -121,6 +121,8 @@ func (t Target) Reachable(ctx context.Context) error {
 		return nil
 	case http.StatusUnauthorized:
 		return fmt.Errorf("%s rejected a token signed with API key %q; specify one of the server's keys with --api-key and --api-secret", t.URL, t.Key.ID)
+	case http.StatusForbidden:
+		return fmt.Errorf("%s does not let API key %q use room %q; if the key has a scope, name one of its rooms with --room", t.URL, t.Key.ID, room)
 	}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, 200))
 	return fmt.Errorf("%s does not accept participants: %s %s", t.URL, res.Status, strings.TrimSpace(string(body)))

@@ -10,6 +10,7 @@ import (
 
 	"maille/bench/load"
 	"maille/bench/load/result"
+	"maille/node/auth"
 )
 
 func TestTargets(t *testing.T) {
@@ -38,7 +39,9 @@ func TestTargets(t *testing.T) {
 func TestUnusableTargets(t *testing.T) {
 	status := http.StatusOK
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/rtc/validate" || !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ") {
+		verifier := &auth.Verifier{Keys: map[string]string{"mine": strings.Repeat("s", 32)}}
+		claims, err := verifier.Verify(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
+		if r.URL.Path != "/rtc/validate" || err != nil || claims.Video.Room != "tax-load" { // a scoped key cannot use another room
 			status = http.StatusTeapot
 		}
 		http.Error(w, "full", status)
@@ -48,17 +51,17 @@ func TestUnusableTargets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := target.Reachable(t.Context()); err != nil {
+	if err := target.Reachable(t.Context(), "tax-load"); err != nil {
 		t.Error(err)
 	}
-	for code, want := range map[int]string{http.StatusUnauthorized: "--api-key", http.StatusServiceUnavailable: "503 Service Unavailable full"} {
+	for code, want := range map[int]string{http.StatusUnauthorized: "--api-key", http.StatusForbidden: "--room", http.StatusServiceUnavailable: "503 Service Unavailable full"} {
 		status = code
-		if err := target.Reachable(t.Context()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+		if err := target.Reachable(t.Context(), "tax-load"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%d: %v, want %q", code, err, want)
 		}
 	}
 	server.Close()
-	if err := target.Reachable(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot reach the server at ws://127.0.0.1") {
+	if err := target.Reachable(t.Context(), "tax-load"); err == nil || !strings.Contains(err.Error(), "cannot reach the server at ws://127.0.0.1") {
 		t.Errorf("closed: %v", err)
 	}
 }
