@@ -16,6 +16,7 @@ import (
 	"maille/node"
 	"maille/node/config"
 	"maille/node/keys"
+	"maille/node/migrate"
 	"maille/node/sip/prompts"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
@@ -121,50 +122,7 @@ func configCommand() *cobra.Command {
 Reference of all settings:  maille help configuration`,
 	}
 	cmd.AddCommand(
-		&cobra.Command{
-			Use:     "check FILE",
-			Short:   "Validate a configuration file and suggest corrections",
-			Example: "  maille config check node.yaml",
-			Args:    oneArg("a file"),
-			RunE: func(cmd *cobra.Command, args []string) error {
-				s, err := readSettings(args[0], nil)
-				if err != nil {
-					return err
-				}
-				if s.translated {
-					fmt.Fprintf(cmd.OutOrStdout(), "%s is a configuration of LiveKit's server\n", args[0])
-				}
-				for _, n := range s.notes {
-					fmt.Fprintln(cmd.OutOrStdout(), escapeLines(n.String()))
-				}
-				cfg, err := s.completeOffline(cmd.Context())
-				if err == nil {
-					err = errors.Join(cfg.Check(), checkCertificate(cfg), checkTURN(cfg, time.Now()))
-				}
-				if err != nil {
-					return err
-				}
-				promptWarnings, err := checkPrompts(cfg.SIP)
-				if err != nil {
-					return err
-				}
-				// A failed lookup is not a configuration error: the name may resolve later, or only on the node's own
-				// machine.
-				var cfgErr *config.Error
-				_, lookupErr := node.Advertised(cmd.Context(), cfg, nil)
-				if errors.As(lookupErr, &cfgErr) {
-					return lookupErr
-				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: node %s in region %s\n", args[0], cfg.Name, cfg.Region)
-				for _, w := range slices.Concat(cfg.Warnings(), promptWarnings, overriddenKeys(cmd.Context(), cfg)) {
-					fmt.Fprintf(cmd.OutOrStdout(), "warning: %s\n", w)
-				}
-				if lookupErr != nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "the node will start once its advertised name resolves: %v\n", lookupErr)
-				}
-				return nil
-			},
-		},
+		configCheckCommand(),
 		&cobra.Command{
 			Use:   "sample",
 			Short: "Print a commented configuration file with every setting",
@@ -177,5 +135,54 @@ Reference of all settings:  maille help configuration`,
 		configImportCommand(),
 		configMeshCommand(rand.Reader),
 	)
+	return cmd
+}
+
+func configCheckCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "check FILE",
+		Short:   "Validate a configuration file and suggest corrections",
+		Example: "  maille config check node.yaml",
+		Args:    oneArg("a file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := readSettings(args[0], cmd.Flags())
+			if err != nil {
+				return err
+			}
+			if s.translated {
+				fmt.Fprintf(cmd.OutOrStdout(), "%s is a configuration of LiveKit's server\n", args[0])
+			}
+			for _, n := range s.notes {
+				fmt.Fprintln(cmd.OutOrStdout(), escapeLines(n.String()))
+			}
+			cfg, err := s.completeOffline(cmd.Context())
+			if err == nil {
+				err = errors.Join(cfg.Check(), checkCertificate(cfg), checkTURN(cfg, time.Now()))
+			}
+			if err != nil {
+				return err
+			}
+			promptWarnings, err := checkPrompts(cfg.SIP)
+			if err != nil {
+				return err
+			}
+			// A failed lookup is not a configuration error: the name may resolve later, or only on the node's own
+			// machine.
+			var cfgErr *config.Error
+			_, lookupErr := node.Advertised(cmd.Context(), cfg, nil)
+			if errors.As(lookupErr, &cfgErr) {
+				return lookupErr
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: node %s in region %s\n", args[0], cfg.Name, cfg.Region)
+			for _, w := range slices.Concat(cfg.Warnings(), promptWarnings, overriddenKeys(cmd.Context(), cfg)) {
+				fmt.Fprintf(cmd.OutOrStdout(), "warning: %s\n", w)
+			}
+			if lookupErr != nil {
+				fmt.Fprintf(cmd.OutOrStdout(), "the node will start once its advertised name resolves: %v\n", lookupErr)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().Bool(migrate.LenientFlag, false, "ignore unknown keys in LiveKit's configuration, as maille serve does with this flag")
 	return cmd
 }

@@ -182,3 +182,15 @@ func TestServeLiveKitFile(t *testing.T) {
 		t.Error("the log lacks the report, or contains the secret")
 	}
 }
+
+func TestCheckGeneratedLiveKitFile(t *testing.T) {
+	file := writeTemp(t, "livekit.yaml", "port: 7880\nkeys: {k: "+processSecret+"}\ningress: {whip_base_url: 'http:///w'}\nnovelty: 1\n")
+	t.Setenv("MAILLE_DATA_DIR", t.TempDir())
+	t.Setenv("MAILLE_ADVERTISE", "192.0.2.1")
+	if _, err := run("config", "check", file); err == nil || !strings.Contains(err.Error(), "--disable-strict-config") {
+		t.Errorf("strict: %v", err)
+	}
+	if out, err := run("config", "check", file, "--disable-strict-config"); err != nil || !strings.Contains(out, "has no host name") {
+		t.Errorf("with the recommended flag: %s %v", out, err)
+	}
+}

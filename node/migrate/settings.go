@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -140,13 +141,23 @@ func (t *translation) webhooks() {
 	}
 }
 
+// baseURL returns a URL setting, or "" if it has no host. LiveKit's generator writes "http:///w" if no WHIP domain is given.
+func (t *translation) baseURL(key string) string {
+	text := t.text(key)
+	if u, err := url.Parse(text); err == nil && u.Scheme != "" && u.Opaque == "" && u.Host == "" {
+		t.note(Attention, "has no host name, so the node's own address is used", key)
+		return ""
+	}
+	return text
+}
+
 func (t *translation) ingressURLs() {
 	const rtmp, whip = "ingress.rtmp_base_url", "ingress.whip_base_url"
-	if url := t.text(rtmp); url != "" {
+	if url := t.baseURL(rtmp); url != "" {
 		t.set(rtmp, url, rtmp)
 		t.note(Attention, "the node accepts RTMP itself if ingress.rtmp_port is set, which importing ingress.yaml does; stop LiveKit's ingress service", rtmp)
 	}
-	if url := t.text(whip); url != "" {
+	if url := t.baseURL(whip); url != "" {
 		t.set(whip, url, whip)
 		t.note(Attention, "must now lead to /w on the signalling port, and no longer to LiveKit's ingress service", whip)
 	}
