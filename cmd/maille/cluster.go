@@ -74,11 +74,12 @@ unnecessary and would take the cluster away from them. The command checks with t
 nodes and refuses to continue in that case.`,
 		Example: "  " + example + "          # show what the node has stored\n  " + example + " --yes",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			cfg, err := o.load(cmd.Context(), example)
 			if err != nil {
 				return err
 			}
+			defer func() { err = errors.Join(err, keepOwner(cfg.DataDir)) }()
 			out := cmd.OutOrStdout()
 			s, err := consensus.Inspect(cfg.DataDir)
 			if err != nil {
@@ -223,12 +224,16 @@ Stop all nodes first, and empty data_dir on the others. This node's previous sto
 the "damaged" subdirectory of its data_dir.`,
 		Example: "  " + example + " --yes",
 		Args:    oneArg("a snapshot file"),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			cfg, err := o.load(cmd.Context(), example)
 			if err != nil {
 				return err
 			}
+			defer func() { err = errors.Join(err, keepOwner(cfg.DataDir)) }()
 			b, err := os.ReadFile(args[0])
+			if errors.Is(err, os.ErrPermission) {
+				return fmt.Errorf("%w; run this command as root, which leaves data_dir to its owner", err)
+			}
 			if err != nil {
 				return fmt.Errorf("%w; save a snapshot from a running node with:  maille cluster snapshot save FILE", err)
 			}

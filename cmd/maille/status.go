@@ -19,12 +19,15 @@ import (
 
 func statusCommand() *cobra.Command {
 	var a adminFlags
-	var watch, checkRestart, all bool
+	var watch, checkRestart, wait, all bool
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, regions, roles, rooms and links",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if wait {
+				return awaitRestartSafe(cmd.Context(), cmd.OutOrStdout(), a)
+			}
 			req := &adminpb.StatusRequest{Summary: true, MostRooms: roomListLimit}
 			if all || a.asJSON {
 				req = new(adminpb.StatusRequest)
@@ -69,7 +72,9 @@ func statusCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "list every node, room and problem, even in a large cluster")
 	cmd.Flags().BoolVar(&watch, "watch", false, "refresh the output every 2 seconds")
 	cmd.Flags().BoolVar(&checkRestart, "restart-safe", false, "exit with 0 only if any one node can be restarted now, and with 2 if not")
-	cmd.MarkFlagsMutuallyExclusive("watch", "restart-safe")
+	cmd.Flags().BoolVar(&wait, "wait-restart", false, "wait until a restart is safe or, with fewer than three nodes, until they are all healthy")
+	cmd.MarkFlagsMutuallyExclusive("watch", "restart-safe", "wait-restart")
+	cmd.MarkFlagsMutuallyExclusive("json", "wait-restart")
 	return cmd
 }
 
