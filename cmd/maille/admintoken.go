@@ -48,10 +48,14 @@ func readToken(file, addr string) string {
 	return ""
 }
 
-// adminGet requests a path of the admin port. It uses no proxy and follows no redirect, because either would receive the
-// token.
 func adminGet(ctx context.Context, addr, path, token string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+path, nil)
+	return adminRequest(ctx, http.MethodGet, addr, path, token)
+}
+
+// adminRequest requests a path of the admin port. It uses no proxy and follows no redirect, because either would receive
+// the token.
+func adminRequest(ctx context.Context, method, addr, path, token string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+addr+path, nil)
 	if err != nil {
 		return nil, err
 	}

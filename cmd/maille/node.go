@@ -19,8 +19,8 @@ import (
 )
 
 func nodeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "node", Short: "Add, drain and remove nodes, and change their log level"}
-	cmd.AddCommand(nodeTokenCommand(), nodeJoinCommand(), drainCommand(), undrainCommand(), removeCommand(), logLevelCommand())
+	cmd := &cobra.Command{Use: "node", Short: "Add, drain, reload and remove nodes, and change their log level"}
+	cmd.AddCommand(nodeTokenCommand(), nodeJoinCommand(), drainCommand(), undrainCommand(), removeCommand(), reloadCommand(), logLevelCommand())
 	return cmd
 }
 
@@ -148,7 +148,7 @@ automatically after a day offline.`,
 func logLevelCommand() *cobra.Command {
 	return adminCommand(&cobra.Command{
 		Use:     "log-level LEVEL [NODE]",
-		Short:   "Set a node's log level until it restarts: debug, info, warn or error",
+		Short:   "Set a node's log level until it restarts or reloads: debug, info, warn or error",
 		Example: "  maille node log-level debug paris-1",
 		Args:    cobra.RangeArgs(1, 2),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.SetLogLevelResponse, error) {

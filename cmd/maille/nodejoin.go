@@ -59,7 +59,7 @@ visible to all users of a machine.`,
 			if err != nil {
 				return err
 			}
-			return serve(cmd.Context(), cmd.OutOrStdout(), cfg)
+			return serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "/etc/maille", "directory for the configuration and the certificate")

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime/debug"
 	"sync"
 	"syscall"
@@ -32,7 +33,7 @@ func serveCommand() *cobra.Command {
 		Short: "Run one node",
 		Long: `Run one node. With only API keys, it creates its own certificates and starts a cluster of one, which
 other nodes can join later. MAILLE_* environment variables override the configuration file, and flags
-override both.`,
+override both. SIGHUP reloads the configuration, and SIGTERM drains the node and stops it.`,
 		Example: "  maille serve -c node.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return cobra.NoArgs(cmd, takeDevValue(cmd.Flags(), args))
@@ -47,7 +48,7 @@ override both.`,
 				return err
 			}
 			s.log(telemetry.NewLogger(os.Stderr, new(slog.LevelVar))) // log_level must not hide the report
-			return serve(cmd.Context(), cmd.OutOrStdout(), cfg)
+			return serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
 		},
 	}
 	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv)
@@ -56,7 +57,10 @@ override both.`,
 	return cmd
 }
 
-func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
+func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(context.Context) (config.Config, error)) error {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // also while starting and draining, when the default action would kill the node
+	defer signal.Stop(hangups)
 	level := new(slog.LevelVar)
 	level.Set(cfg.Level())
 	log := telemetry.NewLogger(os.Stderr, level)
@@ -91,7 +95,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 		return err
 	}
 	useHugePages(uint64(cfg.Capacity.MemoryMB) << 20)
-	o := node.Options{Config: cfg, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
+	o := node.Options{Config: cfg, LoadConfig: load, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		o.SetMemoryLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
@@ -106,6 +110,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config) error {
 	notifyCtx, stopNotify := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	fault.Critical(&wg, func() { notifyState(notifyCtx, n, cfg, log) })
+	fault.Critical(&wg, func() { reloadOn(notifyCtx, hangups, n) })
 	err = runUntil(ctx, out, n, time.Duration(cfg.DrainS)*time.Second)
 	stopNotify()
 	wg.Wait()
