@@ -6,6 +6,7 @@ import (
 	"maille/node/nearest"
 	"maille/node/quality"
 	"maille/node/sessions"
+	"maille/node/transcribe"
 )
 
 // featureCollectors returns the collectors that features pass to feature.Deps.Metrics. Listing one here adds its metrics
@@ -15,5 +16,6 @@ func featureCollectors() []prometheus.Collector {
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		sessions.NewMetrics(),
+		transcribe.NewMetrics(),
 	}
 }
