@@ -42,6 +42,8 @@ type telephone struct {
 	transferredTo atomic.Pointer[string] // target of the node's call transfer
 	stop          chan struct{}
 	digits        atomic.Pointer[string] // DTMF digits received
+
+	clip atomic.Pointer[audio.Clip] // sent once, instead of the tone
 }
 
 // tones lists the frequencies of the test tones, in Hz.
@@ -106,13 +108,16 @@ func (p *telephone) speak() {
 	check(p.c.t, err)
 	tick := time.NewTicker(audio.FrameTime)
 	defer tick.Stop()
-	for at := 0; ; at += audio.FrameSize {
+	for at, played := 0, 0; ; at += audio.FrameSize {
 		select {
 		case <-p.stop:
 			return
 		case <-tick.C:
 		}
 		f := sine(p.tone.Load(), at)
+		if clip := p.clip.Load(); clip != nil && clip.Frame(played, &f) {
+			played++
+		}
 		payload, err := encoder.Encode(nil, &f)
 		check(p.c.t, err)
 		p.timestamp.Store(uint32(at / 6))
