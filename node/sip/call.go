@@ -104,7 +104,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call,
 // newMenu returns the PIN prompt for a caller.
 func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 	forbidden := func(r *livekit.SIPDispatchRuleInfo) bool { return !s.registry.Permits(r, t.SipTrunkId, t.Name) }
-	return menu{
+	return s.withMeetings(who, menu{
 		wait: time.Duration(s.cfg.WaitS) * time.Second,
 		find: func(pin string) *livekit.SIPDispatchRuleInfo {
 			return who.choose(slices.DeleteFunc(s.registry.RulesWithPIN(pin), forbidden))
@@ -127,7 +127,7 @@ func (s *Service) newMenu(who caller, t *trunk, log *slog.Logger) menu {
 			s.auditRefusal(who, "", refusedPIN)
 			log.Info("unknown PIN: the meeting does not exist or has not started")
 		},
-	}
+	})
 }
 
 // run answers the call and returns when it has ended.

@@ -29,6 +29,8 @@ type menu struct {
 	// find returns the dispatch rule for a PIN, or nil. longest returns the length of the longest PIN in use.
 	find    func(code string) *livekit.SIPDispatchRuleInfo
 	longest func() int
+	// admit is Meetings.AdmitCaller for this call, or nil if the meeting service does not take it.
+	admit func(pin string) (rule *livekit.SIPDispatchRuleInfo, hold, known bool)
 	// allowed reports whether another PIN may be tried. wrong records a PIN that matches no meeting.
 	allowed func(now time.Time) bool
 	wrong   func(now time.Time)
@@ -94,8 +96,8 @@ func (m *menu) check(now time.Time) action {
 	if !m.allowed(now) {
 		return action{say: prompts.Tries, end: true}
 	}
-	if rule := m.find(m.pin); rule != nil {
-		return action{rule: rule}
+	if a, known := m.lookUp(now); known {
+		return a
 	}
 	m.wrong(now)
 	m.notBefore = now.Add(wrongPINDelay << m.tries)
@@ -111,12 +113,35 @@ func (m *menu) check(now time.Time) action {
 	return action{say: prompts.Early}
 }
 
+// lookUp returns the action for a PIN that a dispatch rule or the meeting service knows. The call itself limits how long
+// a caller stays in a waiting room.
+func (m *menu) lookUp(now time.Time) (a action, known bool) {
+	rule, hold := m.find(m.pin), false
+	if rule == nil && m.admit != nil {
+		rule, hold, known = m.admit(m.pin)
+	}
+	switch {
+	case rule != nil:
+		return action{rule: rule}, true
+	case !known:
+		return action{}, false
+	case !hold:
+		return action{say: prompts.Bye, end: true}, true
+	case m.waitingSince.IsZero():
+		m.waitingSince = now
+	case now.Sub(m.reminded) < reminderInterval:
+		return action{}, true
+	}
+	m.reminded = now
+	return action{say: prompts.Wait}, true
+}
+
 // tick handles timeouts and checks whether the meeting that the caller is waiting for has started.
 func (m *menu) tick(now time.Time) action {
 	if !m.waitingSince.IsZero() {
-		switch rule := m.find(m.pin); {
-		case rule != nil:
-			return action{rule: rule}
+		switch a, known := m.lookUp(now); {
+		case known:
+			return a
 		case now.Sub(m.waitingSince) >= m.wait:
 			return action{say: prompts.Bye, end: true}
 		case now.Sub(m.reminded) >= reminderInterval:

@@ -46,8 +46,9 @@ type Service struct {
 	dialed        dialed
 	lines         []*registeredLine
 
-	trunks atomic.Pointer[[]*trunk]
-	wake   chan struct{} // capacity 1
+	meetings atomic.Pointer[Meetings] // nil until UseMeetings
+	trunks   atomic.Pointer[[]*trunk]
+	wake     chan struct{} // capacity 1
 
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
