@@ -29,6 +29,7 @@ import (
 	"maille/node/keys"
 	"maille/node/legacy"
 	"maille/node/lifecycle"
+	"maille/node/meet"
 	"maille/node/monitor"
 	"maille/node/nearest"
 	"maille/node/overload"
@@ -48,6 +49,7 @@ import (
 	"maille/node/telemetry/metrics"
 	"maille/node/telemetry/traces"
 	"maille/node/telemetry/traces/export"
+	"maille/node/transcribe"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/node/whip"
@@ -73,12 +75,20 @@ func (b *builder) build() (*Node, error) {
 	b.files = add(b, files.New)
 	recorder := add(b, egress.New)
 	agents := add(b, agent.New)
+	b.transcriber = add(b, func(d feature.Deps) (*transcribe.Service, error) {
+		return transcribe.New(d, transcribe.Parts{Agents: agents, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List})
+	})
 	phone := add(b, sip.New)
 	streams := add(b, ingress.New)
 	if b.err != nil {
 		return nil, b.err
 	}
 
+	b.meetings = meet.New(b.deps, meet.Options{
+		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
+	})
+	b.keep(b.meetings)
+	phone.UseMeetings(b.meetings)
 	recorder.OnStored(b.files.AddRecording)
 	b.sources.Audit, b.sources.Webhooks, b.sources.Ingress = auditLog.Stats, webhooks.Stats, streams.Stats
 	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
@@ -114,8 +124,10 @@ type builder struct {
 	https       *https.Service // nil without https.domain
 	deps        feature.Deps
 
-	history *sessions.Service
-	files   *files.Service
+	history     *sessions.Service
+	transcriber *transcribe.Service
+	meetings    *meet.Service
+	files       *files.Service
 
 	api *api.Handler // set by buildFrontend
 
@@ -289,7 +301,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.admin = admin.New(admin.Config{
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
-		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
+		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -331,7 +343,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
 		Nearest: regions.Choose, HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
-		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied, CheckMeeting: b.meetings.CheckJoin,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Current().Room.EnabledCodecs),

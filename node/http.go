@@ -17,6 +17,7 @@ import (
 	"maille/node/feature"
 	"maille/node/guard"
 	"maille/node/https"
+	"maille/node/meet"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/node/web"
@@ -129,6 +130,9 @@ func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) 
 			}
 			return out
 		},
+	}
+	if d.Config.Meetings.On() {
+		page.Home = meet.HomePath
 	}
 	if d.Config.Dev { // in dev mode, anyone can get a token for any room
 		page.DevToken = func(r web.TokenRequest) (string, error) {

@@ -33,6 +33,9 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 		a.Target, a.Room, a.Participant = req.Sid, shown.GetSession().GetRoom(), shown.GetSession().GetIdentity()
 	case *sessionspb.EraseRequest:
 		a.Participant = req.Identity
+	case *adminpb.CreateMeetingRequest, *adminpb.MeetingRequest:
+		meeting, _ := res.(*adminpb.Meeting)
+		a.Room = meeting.GetRoom()
 	case *adminpb.DrainRequest:
 		if req.Undrain {
 			a.Method = "Undrain"

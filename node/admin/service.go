@@ -39,6 +39,7 @@ type Config struct {
 	Telemetry *telemetry.Service
 	Drain     *Drain
 	History   History
+	Meetings  Meetings
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
 	// ExplainRegion is nearest.Service.Explain.

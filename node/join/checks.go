@@ -32,6 +32,9 @@ func (s *Service) checkToken(ctx context.Context, j *signal.Join) error {
 	if err := s.checkLimits(j); err != nil {
 		return err
 	}
+	if err := s.checkMeeting(j); err != nil {
+		return err
+	}
 	if err := s.checkJob(ctx, j); err != nil {
 		return err
 	}
@@ -62,6 +65,15 @@ func (s *Service) checkLimits(j *signal.Join) error {
 		return &signal.Error{Status: http.StatusBadRequest, Text: err.Error()}
 	}
 	return nil
+}
+
+// checkMeeting applies the decisions of a meeting's hosts. A client of a deleted room is left to answerDeleted, which
+// tells it that the meeting is over.
+func (s *Service) checkMeeting(j *signal.Join) error {
+	if s.rooms.Deleted(formerRoom(j)) {
+		return nil
+	}
+	return s.cfg.CheckMeeting(j)
 }
 
 // checkJob rejects an agent whose job has ended. Such an agent would otherwise reopen its room, or join a later room

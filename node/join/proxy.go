@@ -256,6 +256,9 @@ func (s *Service) openProxied(ctx context.Context, open *meshpb.Open) (signal.Se
 	if err := s.checkScope(j); err != nil {
 		return nil, err
 	}
+	if err := s.checkMeeting(j); err != nil {
+		return nil, err
+	}
 	j.Region, j.RemoteAddr, j.SinglePC, j.Entry = open.Region, open.RemoteAddr, open.SinglePc, open.Entry
 	j.Placement, j.AddrVerified = signal.Placement(open.Placement), open.AddrVerified
 	j.Arrived = j.Arrived.Add(-time.Duration(open.ElapsedMs) * time.Millisecond)

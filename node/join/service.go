@@ -33,6 +33,8 @@ type Config struct {
 	Verifier    *auth.Verifier
 	Revocations *keys.Revocations
 	JobRoom     JobRoom
+	// CheckMeeting is meet.Service.CheckJoin.
+	CheckMeeting func(*signal.Join) error
 	// Failed is fallback.Service.Failed.
 	Failed func(*signal.Join) []string
 	// Nearest is nearest.Service.Choose.
