@@ -20,6 +20,7 @@ import (
 	"maille/node"
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/meet"
 )
 
 // portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.
@@ -84,7 +85,7 @@ func devConfig(file string, webhooks []string) (config.Config, error) {
 		return cfg, err
 	}
 	cfg.Webhook.URLs = append(cfg.Webhook.URLs, webhooks...)
-	cfg.Cluster, cfg.Dev = "dev", true
+	cfg.Cluster, cfg.Dev, cfg.Meetings.Enabled = "dev", true, true
 	cfg.Bind, cfg.Advertise = "127.0.0.1", "127.0.0.1"
 	cfg.Ingress.RTMP, cfg.Ingress.SRT = cmp.Or(cfg.Ingress.RTMP, devRTMPPort), cmp.Or(cfg.Ingress.SRT, devSRTPort)
 	if cfg.Record.Dir == "" {
@@ -202,13 +203,14 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 	}
 	fmt.Fprintf(out, `
 Open one of these pages to join. From the page you can add a guest in another region, or stop a node mid-meeting.
+Meetings with invitations and a waiting room:  %s
 LiveKit clients: url %s, key %s, secret %s. A token for ann in room standup:
 
   %s
 
 Inspect the mesh:  maille status        Inspect a room:  maille room show standup
 Stop with Ctrl-C.
-`, first.SignalURL(), auth.DevKey, cfg.APIKeys()[auth.DevKey], token)
+`, strings.Replace(first.SignalURL(), "ws", "http", 1)+meet.HomePath, first.SignalURL(), auth.DevKey, cfg.APIKeys()[auth.DevKey], token)
 	return nil
 }
 
