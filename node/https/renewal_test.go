@@ -14,7 +14,9 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"maille/node/certificate/certtest"
-	"maille/node/config"
+	"maille/node/feature"
+	"maille/node/store"
+	"maille/node/store/storetest"
 )
 
 // fakeCA issues certificates for 90 days.
@@ -55,7 +57,13 @@ func (c *fakeCA) run(dir string, d time.Duration) *renewal {
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), d)
 	defer cancel()
-	r := newRenewal(domain, c, storage(dir), openTables(deps(c.t, config.Config{})), discard)
+	// The store is not started, because its sweeps would take seconds of CPU time over these months.
+	n := storetest.Network(c.t).Add("node")
+	entries, err := store.Open(store.Config{Cluster: n.Cluster, Raft: n, Path: filepath.Join(c.t.TempDir(), "journal"), Log: discard})
+	check(c.t, err)
+	defer entries.Close()
+	n.Start()
+	r := newRenewal(domain, c, storage(dir), openTables(feature.Deps{Cluster: n.Cluster, Raft: n, Store: entries}), discard)
 	r.maintain(ctx)
 	return r
 }
