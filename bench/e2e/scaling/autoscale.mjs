@@ -7,12 +7,11 @@ import path from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EgressClient, EgressStatus, EncodedFileOutput, SipClient } from "livekit-server-sdk";
-import { framesFlow } from "../cases/https.mjs";
 import { launch } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { need, start } from "../lib/program.mjs";
 import { Datacentre, GATEWAY, run } from "./datacentre.mjs";
-import { assertNobodyDropped, enter } from "./meeting.mjs";
+import { assertNobodyDropped, enter, mediaFlows } from "./meeting.mjs";
 
 const REGIONS = ["paris", "lyon", "brest"];
 const MEETINGS = { standup: { ada: "paris", blaise: "lyon" }, review: { cleo: "brest", dora: "brest" } };
@@ -77,7 +76,7 @@ function probeQuorum(ctx) {
 }
 
 async function meetingsContinue(ctx) {
-  await Promise.all(Object.values(MEETINGS).map((names) => framesFlow(Object.keys(names).map((name) => ctx.people[name]))));
+  await Promise.all(Object.values(MEETINGS).map((names) => mediaFlows(Object.keys(names).map((name) => ctx.people[name]))));
   await assertNobodyDropped(Object.values(ctx.people));
 }
 

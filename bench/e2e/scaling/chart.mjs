@@ -76,6 +76,17 @@ async function checkParis(ctx) {
   }
 }
 
+/** Updates the secret, as the kubelet does in running pods, and revokes the old credential. */
+async function replaceCredential(ctx) {
+  const { dc, paris: { machines } } = ctx;
+  const [old] = (await machines[0].cli("keys", "list")).match(/(?<=^credential +)\S+/m);
+  await run(ctx.binary, "cert", "credential", "--ca", dc.ca, "--region", "paris", "--dir", dc.dir);
+  for (const { root } of machines) await writeFile(`${root}/etc/maille/certs/credential.pem`, await readFile(`${dc.dir}/credential.pem`));
+  await until("no node uses the old credential", 3, async () => (await machines[0].cli("cert", "revoke", old)).includes("is revoked"));
+  await dc.settled(5);
+  assert(!dc.machines.some((m) => m.child.printed.includes("link down")), "a link was interrupted");
+}
+
 async function secondRegion(ctx) {
   const { dc } = ctx;
   const files = { "ca.crt": `${dc.ca}/ca.crt` };
@@ -94,5 +105,6 @@ export default {
     { name: "the first region starts, and serves HTTPS on port 443", seconds: 30, vital: true, run: firstRegion },
     { name: "an added pod enrols", seconds: 20, run: (ctx) => scale(ctx, ctx.paris, 4).then(() => checkParis(ctx)) },
     { name: "a second region joins under its own name", seconds: 20, run: secondRegion },
+    { name: "a credential is replaced and revoked without a restart", seconds: 10, run: replaceCredential },
   ],
 };

@@ -1,17 +1,16 @@
 // Three nodes share one host name. Its DNS records list all three throughout, and the browser uses no load balancer.
 import { once } from "node:events";
 import tls from "node:tls";
-import { framesFlow } from "../cases/https.mjs";
 import { launch } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { pebble } from "../lib/pebble.mjs";
 import { Datacentre, GATEWAY } from "./datacentre.mjs";
-import { assertNobodyDropped, enter } from "./meeting.mjs";
+import { assertNobodyDropped, enter, mediaFlows } from "./meeting.mjs";
 
 const DOMAIN = "meet.maille.test";
 const PEOPLE = { ada: "paris", blaise: "lyon", cleo: "brest" };
 // Nodes renew after two thirds of this time.
-const VALIDITY_S = 60;
+const VALIDITY_S = 42;
 
 /** Resolves to the serial number of a machine's certificate, after verifying it. */
 async function serial(ctx, machine) {
@@ -66,7 +65,7 @@ async function relay(ctx) {
   const people = await Promise.all(Object.entries({ ines: "lyon", jules: "brest" }).map(([name, region]) =>
     enter(ctx, "relayed", name, `wss://${DOMAIN}?region=${region}`, { rtcConfig: { iceTransportPolicy: "relay" } })));
   assert(people[0].joined.server.region !== people[1].joined.server.region, "both participants are on one node");
-  await framesFlow(people);
+  await mediaFlows(people);
   for (const person of people) {
     const protocol = await person.do(5, relayProtocol);
     assert(protocol === "tls", `${person.name} is relayed over ${protocol}`);
@@ -78,14 +77,14 @@ async function relay(ctx) {
 async function renew(ctx) {
   const people = await Promise.all(Object.entries(PEOPLE).map(([name, region]) => enter(ctx, ctx.room, name, `wss://${DOMAIN}?region=${region}`)));
   await nextCertificate(ctx);
-  await framesFlow(people);
+  await mediaFlows(people);
 }
 
 async function lose(ctx, region) {
   const machine = ctx.dc.machines.find((m) => m.region === region);
   await machine.stop("SIGKILL");
   const people = Object.values(ctx.people);
-  await framesFlow(people);
+  await mediaFlows(people);
   await until("all participants are connected", 10, async () => (await Promise.all(people.map((p) => p.do(5, (c) => c.room.state)))).every((s) => s === "connected"));
   await assertNobodyDropped(people);
   machine.start();
