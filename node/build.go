@@ -86,6 +86,11 @@ func (b *builder) build() (*Node, error) {
 
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
+		CatchUp: func(ctx context.Context) bool {
+			index, ok := b.mesh.LeaderIndex(ctx)
+			b.mesh.Placement().CatchUp(ctx, index)
+			return ok && b.mesh.Raft().Applied() >= index
+		},
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings)

@@ -1,6 +1,10 @@
 // Package meet is the meeting service: permanent links, a waiting room and the hosts' controls, on top of ordinary rooms.
 // It changes rooms only through the server API, and browsers get no administrative grant.
 //
+// Two hooks are not part of that API. Package join calls Service.CheckJoin, because the API can only remove the holder of
+// an old token after it has joined and received media. Package sip calls Service.AdmitCaller, because a dispatch rule
+// cannot hold one caller and admit another, and the rules' quota is far below the number of meetings.
+//
 // A guest's path:
 //
 //  1. routes.go and credentials.go turn a link and cookies into a signed pass, which every node accepts.

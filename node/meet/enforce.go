@@ -63,6 +63,9 @@ func (s *Service) enforceLocally(ctx context.Context, id string) (occupied bool,
 		return false, nil
 	}
 	m := s.directory.Get(id)
+	if m == nil && !s.directory.Deleted(id) { // this node is behind
+		return true, nil
+	}
 	if slices.ContainsFunc(all, func(p *livekit.ParticipantInfo) bool { return !outdated(m, p) }) {
 		return true, cmp.Or(s.enforce(ctx, m, local), s.postponeExpiry(ctx, m))
 	}

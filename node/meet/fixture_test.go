@@ -53,7 +53,7 @@ func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixtu
 			t.Fatal(err)
 		}
 		defer stored.Close()
-		s := New(d, Options{AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored})
+		s := New(d, Options{CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored})
 		defer s.Close()
 		s.user = func(r *http.Request) *signin.User {
 			if name := cookie(r, "user"); name != "" {

@@ -25,11 +25,11 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	}
 	m := s.directory.Get(id)
 	switch {
-	case m == nil:
+	case m == nil && s.directory.Deleted(id):
 		return refuse(errNotFound)
-	case seat.round < m.Round:
+	case seat.round < m.GetRound():
 		return refuse(refusals[policy.Ended])
-	case seat.round > m.Round:
+	case m == nil || seat.round > m.Round:
 		return signal.Unavailable("this node has not received the meeting's latest state; retry", nil)
 	}
 	proof := policy.Proof{AdmittedMs: seat.admittedMs}

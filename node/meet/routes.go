@@ -176,8 +176,8 @@ func (s *Service) route(pattern string, who audience, h handler) {
 
 // authorize fills in the meeting and the caller.
 func (s *Service) authorize(c *call, who audience) (err error) {
-	if c.meeting = s.directory.Get(c.r.PathValue("id")); c.meeting == nil {
-		return errNotFound
+	if c.meeting, err = s.lookUp(c.r.PathValue("id")); err != nil {
+		return err
 	}
 	if c.pass, err = s.identify(c); err != nil {
 		return err

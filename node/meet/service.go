@@ -27,6 +27,8 @@ type Options struct {
 	AutoCreates func(room string) bool
 	Transcriber *transcribe.Service
 	Files       *files.Service
+	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
+	CatchUp func(context.Context) bool
 	// Audit writes a host's action to the audit log.
 	Audit func(api.Call)
 }
@@ -40,6 +42,7 @@ type Service struct {
 	directory *directory.Directory
 	decisions *decisions
 	waiting   *waitingRooms
+	freshness freshness
 	watched   watchList
 	metrics   *Metrics
 

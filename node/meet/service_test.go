@@ -1,6 +1,7 @@
 package meet
 
 import (
+	"context"
 	"fmt"
 	"path"
 	"strings"
@@ -8,9 +9,12 @@ import (
 	"time"
 	"unicode"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/config"
 	"maille/node/meet/directory"
 	"maille/node/meet/policy"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -91,6 +95,27 @@ func TestUsePostponesExpiry(t *testing.T) {
 		time.Sleep(time.Hour)
 		f.expect("", "", "POST /"+used.ID+"/open", joinBody(used))
 		f.expect("not_found", "", "POST /"+unused.ID+"/open", joinBody(unused))
+	})
+}
+
+func TestOnlyAKnownDeletionClosesARoom(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		deleted := f.expect("", "user=ann", "POST", "").ID
+		f.expect("", "user=ann", "DELETE /"+deleted, "")
+		p := &livekit.ParticipantInfo{Attributes: seat{attendee: "guest-a"}.attributes()}
+		livekit.SetNode(p, "a")
+		for id, want := range map[string]string{deleted: "RoomService/DeleteRoom", "0000aaaaaaaaaa": "RoomService/ListParticipants"} {
+			last := ""
+			f.deps.Call = func(_ context.Context, method string, _ proto.Message) (proto.Message, error) {
+				last = method
+				return &livekit.ListParticipantsResponse{Participants: []*livekit.ParticipantInfo{p}}, nil
+			}
+			if _, err := f.enforceLocally(t.Context(), id); err != nil || last != want {
+				t.Errorf("the last call is %s, want %s; %v", last, want, err)
+			}
+		}
+		f.opts.CatchUp = func(context.Context) bool { return false }
+		f.expect("unavailable", "", "POST /0000aaaaaaaaaa/open", "")
 	})
 }
 

@@ -9,11 +9,12 @@
 package meetpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -75,7 +76,8 @@ func (Access) EnumDescriptor() ([]byte, []int) {
 // The meetings whose IDs start with the same digits.
 type Shard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Meetings      []*Meeting             `protobuf:"bytes,1,rep,name=meetings,proto3" json:"meetings,omitempty"` // oldest first
+	Meetings      []*Meeting             `protobuf:"bytes,1,rep,name=meetings,proto3" json:"meetings,omitempty"`                                                                          // oldest first
+	Deleted       map[string]int64       `protobuf:"bytes,2,rep,name=deleted,proto3" json:"deleted,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // tombstones: when each expires, in Unix seconds, by meeting ID
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,6 +115,13 @@ func (*Shard) Descriptor() ([]byte, []int) {
 func (x *Shard) GetMeetings() []*Meeting {
 	if x != nil {
 		return x.Meetings
+	}
+	return nil
+}
+
+func (x *Shard) GetDeleted() map[string]int64 {
+	if x != nil {
+		return x.Deleted
 	}
 	return nil
 }
@@ -376,9 +385,13 @@ var File_meet_meet_proto protoreflect.FileDescriptor
 
 const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
-	"\x0fmeet/meet.proto\x12\vmaille.meet\"9\n" +
+	"\x0fmeet/meet.proto\x12\vmaille.meet\"\xb0\x01\n" +
 	"\x05Shard\x120\n" +
-	"\bmeetings\x18\x01 \x03(\v2\x14.maille.meet.MeetingR\bmeetings\"\x85\x02\n" +
+	"\bmeetings\x18\x01 \x03(\v2\x14.maille.meet.MeetingR\bmeetings\x129\n" +
+	"\adeleted\x18\x02 \x03(\v2\x1f.maille.meet.Shard.DeletedEntryR\adeleted\x1a:\n" +
+	"\fDeletedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x85\x02\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -419,23 +432,28 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 	return file_meet_meet_proto_rawDescData
 }
 
-var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
-var file_meet_meet_proto_goTypes = []any{
-	(Access)(0),      // 0: maille.meet.Access
-	(*Shard)(nil),    // 1: maille.meet.Shard
-	(*Meeting)(nil),  // 2: maille.meet.Meeting
-	(*Decision)(nil), // 3: maille.meet.Decision
-	(*Knock)(nil),    // 4: maille.meet.Knock
-}
+var (
+	file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_meet_meet_proto_msgTypes  = make([]protoimpl.MessageInfo, 5)
+	file_meet_meet_proto_goTypes   = []any{
+		Access(0),        // 0: maille.meet.Access
+		(*Shard)(nil),    // 1: maille.meet.Shard
+		(*Meeting)(nil),  // 2: maille.meet.Meeting
+		(*Decision)(nil), // 3: maille.meet.Decision
+		(*Knock)(nil),    // 4: maille.meet.Knock
+		nil,              // 5: maille.meet.Shard.DeletedEntry
+	}
+)
+
 var file_meet_meet_proto_depIdxs = []int32{
 	2, // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	0, // 1: maille.meet.Meeting.access:type_name -> maille.meet.Access
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	5, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	0, // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_meet_meet_proto_init() }
@@ -449,7 +467,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,6 +25,9 @@ var kind = store.Kind{Name: "meetings", Prefix: "meet/shard/", MaxEntries: 2 * s
 
 // shardLimit is the size in bytes at which a shard takes no more meetings. Room commands queue behind its writes.
 const shardLimit = store.BatchSize
+
+// tombstoneLife is several times the lifetime of a meeting's tokens.
+const tombstoneLife = time.Hour
 
 // Other errors are the gRPC status errors of package store.
 var (
@@ -55,6 +59,7 @@ func (d *Directory) read(name string) (shard *meetpb.Shard, expired bool) {
 	}
 	now, stored := time.Now().Unix(), len(shard.Meetings)
 	shard.Meetings = slices.DeleteFunc(shard.Meetings, func(m *meetpb.Meeting) bool { return m.ExpiresS <= now })
+	maps.DeleteFunc(shard.Deleted, func(_ string, expiresS int64) bool { return expiresS <= now })
 	return shard, len(shard.Meetings) < stored
 }
 
@@ -72,6 +77,13 @@ func (d *Directory) Get(id string) *meetpb.Meeting {
 	}
 	shard, _ := d.read(ShardOf(id))
 	return find(shard, func(m *meetpb.Meeting) bool { return m.Id == id })
+}
+
+// Deleted reports whether the meeting with a valid ID was deleted recently. That Get finds nothing can also mean that
+// this node is behind.
+func (d *Directory) Deleted(id string) bool {
+	shard, _ := d.read(ShardOf(id))
+	return shard.Deleted[id] != 0
 }
 
 // WithPIN returns the meeting that has a PIN, or nil.
@@ -151,6 +163,10 @@ func (d *Directory) Revoke(ctx context.Context, seen *meetpb.Meeting) (*meetpb.M
 func (d *Directory) Delete(ctx context.Context, seen *meetpb.Meeting) error {
 	_, err := d.update(ctx, seen, func(m *meetpb.Meeting, shard *meetpb.Shard) {
 		shard.Meetings = slices.DeleteFunc(shard.Meetings, func(other *meetpb.Meeting) bool { return other == m })
+		if shard.Deleted == nil {
+			shard.Deleted = make(map[string]int64)
+		}
+		shard.Deleted[m.Id] = time.Now().Add(tombstoneLife).Unix()
 	})
 	return err
 }
