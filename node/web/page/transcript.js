@@ -11,7 +11,7 @@ const SUBTITLE_LIMIT = 2; // paragraphs on screen
 const SUBTITLE_TIMEOUT = 8000; // ms; enough to read two lines
 
 /**
- * @typedef {{state: "running" | "slow" | "down" | "stopped", transcript: boolean, minutes: boolean}} Status
+ * @typedef {{state: "running" | "slow" | "down" | "stopped", transcript: boolean, minutes: boolean, language?: string}} Status
  * @typedef {{id: string, text: string, language: string}} Segment
  * @typedef {object} Paragraph
  * @property {string} identity
@@ -34,10 +34,10 @@ export const STOPPED = { state: "stopped", transcript: false, minutes: false };
 export function readStatus({ participantIdentity, user }) {
   if (participantIdentity || user?.topic !== STATUS_TOPIC || user.payload.length > STATUS_SIZE_LIMIT) return null;
   try {
-    const { state, transcript, minutes } = JSON.parse(new TextDecoder().decode(user.payload));
+    const { state, transcript, minutes, language } = JSON.parse(new TextDecoder().decode(user.payload));
     if (state === "stopped") return STOPPED;
     // A state from a later release must still show the notice.
-    return { state: state === "slow" || state === "down" ? state : "running", transcript: Boolean(transcript), minutes: Boolean(minutes) };
+    return { state: state === "slow" || state === "down" ? state : "running", transcript: Boolean(transcript), minutes: Boolean(minutes), language };
   } catch {
     return null;
   }
