@@ -6,8 +6,6 @@ import { capital } from "/assets/names.js";
 import { put } from "/assets/tile.js";
 import { Feedback, box, button, choice, confirmed, field, heading, hint } from "./widgets.js";
 
-/** @typedef {{state: string, transcript: boolean, minutes: boolean, language?: string}} Transcription */
-
 /** ISO 639-1. The speech server can detect others. */
 const SPOKEN_LANGUAGES = ["fr", "en", "de", "es", "it", "nl", "pl", "pt", "ro", "uk", "ar", "zh"];
 
@@ -106,7 +104,7 @@ export class HostPanel {
   /**
    * @param {import("./incall.js").State} state
    * @param {boolean} recording
-   * @param {Transcription} transcription
+   * @param {import("/assets/transcript.js").Status} transcription
    */
   draw(state, recording, transcription) {
     this.#recording = recording;

@@ -73,6 +73,7 @@ export class Shell {
     for (const dialog of document.querySelectorAll("dialog")) dialog.close();
     this.#screen?.remove();
     this.feedback.error("");
+    this.feedback.confirm("");
     scrollTo(0, 0);
   }
 }

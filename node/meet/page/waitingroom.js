@@ -1,5 +1,6 @@
 // @ts-check
 // The hosts' view of the waiting room.
+import { chime } from "/assets/devices.js";
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
@@ -43,6 +44,8 @@ export class WaitingRoom {
   /** @param {Visitor[]} visitors */
   draw(visitors) {
     const n = visitors.length;
+    // A host who is presenting another tab cannot see the alert.
+    if (n > 0 && this.#visitors.length === 0 && document.hidden) chime();
     this.#visitors = visitors;
     this.root.hidden = this.#open.hidden = n === 0;
     put(this.#title, t("waitingRoomCount", { n }));
