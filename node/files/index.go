@@ -172,11 +172,11 @@ func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 // Retry has failed minutes produced again.
 func (s *Service) Retry(ctx context.Context, room, item string) error {
 	found := latest(s.index.List(roomKey(room)+item+"."), time.Now())
-	i := slices.IndexFunc(found, func(f *filespb.File) bool { return f.Kind == filespb.Kind_MINUTES })
+	i := slices.IndexFunc(found, func(f *filespb.File) bool { return f.State == filespb.State_FAILED })
 	switch {
-	case i < 0:
+	case len(found) == 0 || found[0].Kind != filespb.Kind_MINUTES:
 		return errNotFound
-	case found[i].State != filespb.State_FAILED: // another host was quicker
+	case i < 0: // another host was quicker
 		return nil
 	case s.retry == nil:
 		return status.Error(codes.FailedPrecondition, "minutes are not configured on this node")
