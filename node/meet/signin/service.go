@@ -59,7 +59,7 @@ func New(d feature.Deps, cfg config.OIDC, origin func(*http.Request) string) *Se
 	if cfg.Issuer == "" {
 		return nil
 	}
-	s := &Service{deps: d, cfg: cfg, origin: origin, provider: newProvider(d, cfg), sessions: openSessions(d.Store, cfg)}
+	s := &Service{deps: d, cfg: cfg, origin: origin, provider: newProvider(d, cfg), sessions: openSessions(d.Store, cfg), limiter: newLimiter()}
 	d.HTTP.Handle("GET "+signInPath, private(s.signIn))
 	d.HTTP.Handle("GET "+callbackPath, private(s.callback))
 	d.HTTP.Handle("POST "+signOutPath, http.NewCrossOriginProtection().Handler(private(s.signOut)))
