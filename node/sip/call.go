@@ -229,7 +229,7 @@ func (c *call) processFrame(now int64, frames int) {
 		v.speak(&in, heard, time.Now(), now)
 		v.mix.render(now, &out)
 	}
-	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero()
+	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero() && !c.hangUpAfterPrompt
 	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
 		c.cancel(errOver)
 	}
