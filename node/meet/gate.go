@@ -6,10 +6,11 @@ import (
 
 	"maille/node/meet/policy"
 	"maille/node/signal"
+	"maille/proto/livekit"
 )
 
 // CheckJoin refuses a token of the meeting service whose holder may no longer enter. Otherwise it replaces the role and
-// permissions in j.Claims with the current ones. It ignores all other tokens.
+// permissions in j with the current ones. It ignores all other tokens.
 func (s *Service) CheckJoin(j *signal.Join) error {
 	id, ok := meetingID(j.Room)
 	if !ok {
@@ -42,6 +43,10 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	}
 	j.Claims = j.Claims.Clone()
 	grant(j.Claims, controls, standing)
+	role, allowed := string(controls.Role(standing)), sources(controls, standing)
+	j.Amend = func(p *livekit.ParticipantInfo) {
+		p.Attributes[roleAttribute], p.Permission.CanPublishSources = role, allowed
+	}
 	s.watched.add(id, time.Now())
 	return nil
 }

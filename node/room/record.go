@@ -153,6 +153,9 @@ func (p *Participant) inherit() {
 	for _, t := range append(records, r.env.SharedChanges(r.name, p.identity, p.history.Origin)...) {
 		history.Merge(p.history, p.info, t.Member)
 	}
+	if p.join.Amend != nil {
+		p.join.Amend(p.info)
+	}
 	r.setNodeAttribute(p.info.Attributes)
 	if !proto.Equal(p.info.Permission, p.claims.Permission()) {
 		p.claims.Video.SetPermission(p.info.Permission)

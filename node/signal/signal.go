@@ -67,6 +67,9 @@ type Join struct {
 	// Claims holds the token's verified claims, merged with the join request's metadata and attributes if the token
 	// allows that.
 	Claims *auth.Claims
+	// Amend, unless it is nil, changes the state that a returning client inherits from its earlier session. A feature uses
+	// it for rights that have changed while the client was away. It runs on the room's loop.
+	Amend func(*livekit.ParticipantInfo)
 	// Client is never nil. The browser and OS are taken from the User-Agent header if the client does not send them.
 	Client *livekit.ClientInfo
 
