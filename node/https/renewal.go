@@ -37,6 +37,8 @@ const (
 	// leaseInterval is how often a node tries to take the lease while its certificate is due. It only reads local state
 	// while another node has it.
 	leaseInterval = time.Second
+	// republishInterval prevents a loop between two nodes that cannot decode each other's certificate.
+	republishInterval = time.Minute
 	// publishDelay is how long a lease outlasts a successful order, so that the certificate reaches all nodes first.
 	publishDelay = 10 * time.Second
 )
@@ -69,6 +71,7 @@ type renewal struct {
 	due                  time.Time // when to renew
 	earliest             time.Time // no order is placed before this time
 	ordered              time.Time // when this node last obtained a certificate
+	published            time.Time // when this node last shared the current certificate
 	askAt                time.Time // when to ask for renewal information
 	info                 acme.RenewalInfo
 	unreachable, refused time.Duration // the latest retry delays
@@ -149,7 +152,8 @@ func (r *renewal) reconcile() {
 		r.replace(theirs, chainAndKey, slices.MaxFunc([]time.Time{theirs.Leaf.NotBefore, r.ordered}, time.Time.Compare))
 		r.adopted = true
 		r.log.Info("received a TLS certificate from another node", "expires", theirs.Leaf.NotAfter)
-	case own != nil && time.Now().Before(own.Leaf.NotAfter):
+	case own != nil && time.Now().Before(own.Leaf.NotAfter) && time.Since(r.published) >= republishInterval:
+		r.published = time.Now()
 		if chainAndKey, err = encode(own); err == nil {
 			err = r.shared.publish(chainAndKey, time.Until(own.Leaf.NotAfter))
 		}
@@ -168,7 +172,8 @@ func issuedLater(a, b *x509.Certificate) bool {
 func (r *renewal) replace(c *tls.Certificate, chainAndKey []byte, issued time.Time) {
 	r.use(c)
 	r.failed.Store(nil)
-	r.unreachable, r.refused, r.unsaved, r.seen = 0, 0, chainAndKey, nil
+	r.unreachable, r.refused, r.unsaved = 0, 0, chainAndKey
+	r.seen, r.published = nil, time.Time{}
 	r.earliest = issued.Add(max(min(lifetime(c.Leaf)/3, maxOrderSpacing), time.Second))
 }
 
