@@ -31,7 +31,6 @@ var functions = template.FuncMap{
 	"sha256sum": func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) },
 	"splitList": func(sep, s string) []string { return strings.Split(s, sep) },
 	"last":      func(s []string) string { return s[len(s)-1] },
-	"lookup":    func(_, _, _, _ string) map[string]any { return nil },
 	"get": func(m map[string]any, key string) any {
 		if v, ok := m[key]; ok {
 			return v
@@ -158,10 +157,11 @@ func decode(b []byte, v any) error {
 // objects, or the error that Helm would report.
 func render(t *testing.T, change func(values map[string]any), in apis) (map[string]object, error) {
 	t.Helper()
-	return renderRelease(t, "paris", change, in)
+	return renderRelease(t, "paris", change, in, nil)
 }
 
-func renderRelease(t *testing.T, name string, change func(values map[string]any), in apis) (map[string]object, error) {
+// renderRelease is like render. installed holds the objects of a running release, by kind.
+func renderRelease(t *testing.T, name string, change func(values map[string]any), in apis, installed map[string]map[string]any) (map[string]object, error) {
 	t.Helper()
 	text, err := os.ReadFile("helm/maille/values.yaml")
 	if err != nil {
@@ -178,8 +178,9 @@ func renderRelease(t *testing.T, name string, change func(values map[string]any)
 		t.Fatalf("no templates: %v", err)
 	}
 	out := make(map[string]object)
+	lookup := template.FuncMap{"lookup": func(_, kind, _, _ string) map[string]any { return installed[kind] }}
 	for _, file := range files {
-		tmpl, err := template.New(filepath.Base(file)).Funcs(functions).ParseFiles(file)
+		tmpl, err := template.New(filepath.Base(file)).Funcs(functions).Funcs(lookup).ParseFiles(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -374,7 +375,7 @@ func override(t *testing.T, text string) func(map[string]any) {
 
 func mustRender(t *testing.T, release, values string) map[string]object {
 	t.Helper()
-	objects, err := renderRelease(t, release, override(t, values), nil)
+	objects, err := renderRelease(t, release, override(t, values), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -397,22 +398,38 @@ func TestChartScales(t *testing.T) {
 	}
 }
 
+// Without MAILLE_REGION, a node takes its region from its configuration, its certificate or its credential.
 func TestChartDefaultRegion(t *testing.T) {
-	for values, want := range map[string]string{
-		"config: {bootstrap_expect: 0}": "lyon",
-		"seeds: ['192.0.2.10:7946']":    "lyon",
-		"replicas: 3":                   "paris", // installed releases rely on it
-		"config: {region: brest}":       "",
-		"credentialSecret: credential":  "",
+	const joins = "config: {bootstrap_expect: 0}"
+	running := func(env string) string {
+		return "StatefulSet: {spec: {template: {spec: {containers: [{env: [" + env + "]}]}}}}\n"
+	}
+	for name, c := range map[string]struct{ values, installed, want string }{
+		"first region":        {"replicas: 3", "{}", "paris"},
+		"second region":       {joins, "{}", ""},
+		"with seeds":          {"seeds: ['192.0.2.10:7946']", "{}", ""},
+		"configured":          {"config: {region: brest}", "{}", ""},
+		"credential":          {"credentialSecret: credential", "{}", ""},
+		"upgraded from 0.1.0": {joins, running("") + "ConfigMap: {data: {}}", "paris"},
+		"upgraded again":      {joins, running("{name: MAILLE_REGION, value: paris}"), "paris"},
+		"seeds removed":       {"replicas: 3", running("{name: HOST_IP}"), ""},
 	} {
+		var installed map[string]map[string]any
+		if err := decode([]byte(c.installed), &installed); err != nil {
+			t.Fatal(err)
+		}
+		objects, err := renderRelease(t, "lyon", override(t, c.values), nil, installed)
+		if err != nil {
+			t.Fatal(err)
+		}
 		got := ""
-		for _, e := range mustRender(t, "lyon", values)["StatefulSet lyon"].Spec.Template.Spec.Containers[0].Env {
+		for _, e := range objects["StatefulSet lyon"].Spec.Template.Spec.Containers[0].Env {
 			if e.Name == "MAILLE_REGION" {
 				got = e.Value
 			}
 		}
-		if got != want {
-			t.Errorf("%s: MAILLE_REGION is %q, want %q", values, got, want)
+		if got != c.want {
+			t.Errorf("%s: MAILLE_REGION is %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -26,8 +26,8 @@ const (
 // Complete returns the configuration with which a node runs. Call it after flags are applied and before Validate.
 //
 // If the node has created its own identity, or will do so, the missing settings are filled in and the result's
-// Standalone method returns true. A node with an enrolment credential gets its name, region and address. The configuration
-// of any other node is returned unchanged.
+// Standalone method returns true. A node with an enrolment credential gets its name, region and address. Any other node
+// only gets the region of its certificate, if it has none.
 func Complete(ctx context.Context, cfg config.Config) (config.Config, error) {
 	return thisMachine().complete(ctx, cfg)
 }
@@ -55,7 +55,7 @@ func (m machine) complete(ctx context.Context, given config.Config) (config.Conf
 			return given, err
 		}
 	case cfg.MeshSettings() || m.exists(cfg.CertsDir):
-		return given, nil
+		return withCertifiedRegion(given), nil
 	case errors.Is(err, fs.ErrPermission):
 		return given, fmt.Errorf("data_dir: %w; run this command with sudo, or set data_dir (--data-dir) to a directory of your own", err)
 	case !errors.Is(err, fs.ErrNotExist):
@@ -72,6 +72,16 @@ func (m machine) complete(ctx context.Context, given config.Config) (config.Conf
 		g.AdvertiseExtra = m.otherFamily(cfg.Bind)
 	}
 	return cfg.AsStandalone(g), nil
+}
+
+func withCertifiedRegion(cfg config.Config) config.Config {
+	if cfg.Region != "" {
+		return cfg
+	}
+	if id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert()); err == nil { // otherwise Validate asks for the setting
+		cfg.Region = id.Self().Region
+	}
+	return cfg
 }
 
 // dataDir replaces the default data directory with one in the user's home if the user cannot create it. A directory

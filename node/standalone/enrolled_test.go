@@ -44,4 +44,13 @@ func TestEnrolledConfiguration(t *testing.T) {
 	if _, err := m.complete(t.Context(), given); err == nil || !strings.Contains(err.Error(), "is for region paris") {
 		t.Errorf("in another region: %v", err)
 	}
+
+	// A certificate of its own takes precedence, and also provides the region.
+	own, err := ca.Issue("brest-1", "brest", nil, 0)
+	succeed(err)
+	succeed(own.SaveDir(given.CertsDir))
+	given.Name, given.Region = "brest-1", ""
+	if cfg, err := m.complete(t.Context(), given); err != nil || cfg.Name != "brest-1" || cfg.Region != "brest" {
+		t.Errorf("%s in %q: %v", cfg.Name, cfg.Region, err)
+	}
 }

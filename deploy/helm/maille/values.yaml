@@ -45,8 +45,8 @@ settingsSecret: maille-settings
 # The configuration file; `maille config sample` prints all settings. It is stored in a secret.
 config:
   cluster: maille
-  # The default is the region of the credential. With certsSecret, it is the name of the release if that joins a mesh
-  # (it has seeds, or bootstrap_expect is 0), and otherwise paris.
+  # The default is the region in the credential or the certificates. With certsSecret, it is paris for the release that
+  # starts a mesh, and for a release that already runs with that default.
   region: ""
   # 0 in every region but the first.
   bootstrap_expect: 3

@@ -16,6 +16,15 @@
   "sip" ($config.sip).port "sip-tls" ($config.sip).tls_port "metrics" $metrics }}
 {{- $udp := dict "media-udp" $ports.media_udp "link" $ports.link "gossip-udp" $gossip "turn-udp" $turn.udp_port
   "srt" ($config.ingress).srt_port "sip-udp" ($config.sip).port }}
+{{- /* Chart 0.1.0, which has a ConfigMap, defaults to the region paris. An upgrade must not rename a region. */}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $paris := and $config.bootstrap_expect (not .Values.seeds) }}
+{{- with $running }}
+{{- $paris = lookup "v1" "ConfigMap" $.Release.Namespace $.Release.Name }}
+{{- range .spec.template.spec.containers }}{{ range .env }}
+{{- if and (eq .name "MAILLE_REGION") (eq (get . "value") "paris") }}{{ $paris = true }}{{ end }}
+{{- end }}{{ end }}
+{{- end }}
 {{- $low := false }}
 {{- range list $tcp $udp }}{{ range . }}
 {{- if and . (lt (int .) 1024) }}{{ $low = true }}{{ end }}
@@ -29,7 +38,7 @@ spec:
 {{- if not (.Values.autoscaling).enabled }}
   replicas: {{ .Values.replicas }}
 {{- else }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- with $running }}
   # Removing the field from a running release would scale it to one node.
   replicas: {{ .spec.replicas }}
 {{- end }}
@@ -77,8 +86,8 @@ spec:
             - {name: HOST_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: MAILLE_ADVERTISE, value: {{ .Values.advertise | quote }}}
             - {name: MAILLE_CERTS_DIR, value: /etc/maille/certs}
-{{- if not (or $config.region .Values.credentialSecret) }}
-            - {name: MAILLE_REGION, value: {{ if or .Values.seeds (not $config.bootstrap_expect) }}{{ .Release.Name | quote }}{{ else }}paris{{ end }}}
+{{- if and $paris (not (or $config.region .Values.credentialSecret)) }}
+            - {name: MAILLE_REGION, value: paris}
 {{- end }}
 {{- with $metrics }}
             - {name: MAILLE_METRICS, value: "[$(HOST_IP)]:{{ . }}"}
