@@ -1,6 +1,6 @@
 // Nodes in two regions start from what Helm renders. Paris uses an enrolment credential and built-in HTTPS. Lyon joins
 // with one certificate per pod, and needs no capability.
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { appendFile, readdir, readFile, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { loadAll } from "js-yaml";
 import { assert, until } from "../lib/check.mjs";
@@ -87,6 +87,13 @@ async function replaceCredential(ctx) {
   assert(!dc.machines.some((m) => m.child.printed.includes("link down")), "a link was interrupted");
 }
 
+async function reload(ctx) {
+  const [machine] = ctx.paris.machines;
+  await appendFile(`${machine.root}/etc/maille/node.yaml`, "log_level: debug\n");
+  const outcome = await machine.cli("node", "reload");
+  assert(outcome === "applied: log_level\n", outcome);
+}
+
 async function secondRegion(ctx) {
   const { dc } = ctx;
   const files = { "ca.crt": `${dc.ca}/ca.crt` };
@@ -106,5 +113,6 @@ export default {
     { name: "an added pod enrols", seconds: 20, run: (ctx) => scale(ctx, ctx.paris, 4).then(() => checkParis(ctx)) },
     { name: "a second region joins under its own name", seconds: 20, run: secondRegion },
     { name: "a credential is replaced and revoked without a restart", seconds: 10, run: replaceCredential },
+    { name: "an enrolled node reloads its configuration", seconds: 5, run: reload },
   ],
 };
