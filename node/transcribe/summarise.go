@@ -3,11 +3,13 @@ package transcribe
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 	filespb "maille/proto/files"
@@ -98,7 +100,7 @@ func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.Fi
 	defer cancel()
 	for attempt := 0; ; attempt++ {
 		results, err := s.writeMinutes(ctx, client, h)
-		if err == nil || attempt == len(minutesRetryDelays) || !sleep(ctx, minutesRetryDelays[attempt]) {
+		if err == nil || errors.Is(err, endpoint.ErrRejected) || attempt == len(minutesRetryDelays) || !sleep(ctx, minutesRetryDelays[attempt]) {
 			return results, err
 		}
 	}
