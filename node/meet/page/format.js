@@ -13,12 +13,12 @@ export const formatDateTime = (time) => new Date(time).toLocaleString(locale(), 
 
 /**
  * @param {number} seconds
- * @returns {string} m:ss or h:mm:ss
+ * @returns {string} m:ss or h:mm:ss, with a minus sign for speech from before a recording
  */
 export function formatDuration(seconds) {
-  const total = Math.max(0, Math.floor(seconds));
+  const total = Math.floor(Math.abs(seconds));
   const parts = [Math.floor(total / 3600), Math.floor(total / 60) % 60, total % 60].slice(total < 3600 ? 1 : 0);
-  return parts.map((part, i) => String(part).padStart(i === 0 ? 1 : 2, "0")).join(":");
+  return (seconds <= -1 ? "−" : "") + parts.map((part, i) => String(part).padStart(i === 0 ? 1 : 2, "0")).join(":");
 }
 
 /** @param {number} bytes */
