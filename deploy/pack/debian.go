@@ -25,7 +25,9 @@ if [ "$1" = configure ]; then
 		install -d -m 750 -g maille /etc/maille
 		(umask 027 && maille config sample >/etc/maille/node.yaml)
 		chgrp maille /etc/maille/node.yaml
-		echo "maille: To run one server, set keys and https.domain in /etc/maille/node.yaml, or import LiveKit's configuration:"
+		echo "maille: To host meetings on this server:  maille meeting setup meet.example.org"
+		echo "maille:"
+		echo "maille: To run one server for your apps, set keys and https.domain in /etc/maille/node.yaml, or import LiveKit's configuration:"
 		echo "maille:   maille config import livekit.yaml --https-domain meet.example.org > /etc/maille/node.yaml"
 		echo "maille: Then start it:"
 		echo "maille:   systemctl enable --now maille"

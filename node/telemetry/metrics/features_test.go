@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maille/node/meet"
 	"maille/node/nearest"
 	"maille/node/quality"
 	"maille/node/sessions"
@@ -13,6 +14,7 @@ import (
 // to docs/metrics.md, and to the checks of names, cardinality, dashboards and alerts.
 func featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
+		meet.NewMetrics(),
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		sessions.NewMetrics(),
