@@ -26,8 +26,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// gosrt v0.11.0 leaks this goroutine if it notices the closed socket only after Close has returned.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/datarhei/gosrt.Dial.func1"))
+	goleak.VerifyTestMain(m)
 }
 
 // testServer is an RTMP server that records what it receives.

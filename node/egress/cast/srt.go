@@ -10,7 +10,7 @@ import (
 
 	gosrt "github.com/datarhei/gosrt"
 
-	"maille/relay/fault"
+	"maille/node/srtdial"
 )
 
 // srt is a sink that sends MPEG-TS to an SRT server.
@@ -44,7 +44,10 @@ func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := dialSRT(ctx, cfg.Unit, net.JoinHostPort(addr.String(), u.Port()), options)
+	conn, err := srtdial.Dial(ctx, cfg.Unit, net.JoinHostPort(addr.String(), u.Port()), options)
+	if failed, ok := errors.AsType[srtdial.HandshakeError](err); ok {
+		return nil, publicError(failed)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -54,33 +57,6 @@ func openSRT(ctx context.Context, u address, cfg Config) (sink, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-// dialSRT dials a server and returns as soon as ctx is done. The library's Dial cannot be canceled and blocks until its
-// ConnectionTimeout.
-func dialSRT(ctx context.Context, owner *fault.Unit, at string, options gosrt.Config) (gosrt.Conn, error) {
-	var conn gosrt.Conn
-	dialed := make(chan error)
-	owner.Go(nil, func() {
-		var err error
-		conn, err = gosrt.Dial("srt", at, options)
-		select {
-		case dialed <- err:
-		case <-ctx.Done():
-			if err == nil {
-				_ = conn.Close()
-			}
-		}
-	})
-	select {
-	case err := <-dialed:
-		if _, isNetwork := errors.AsType[net.Error](err); err != nil && !isNetwork {
-			err = publicError(err.Error()) // an SRT handshake carries numbers, and no text that the library could quote
-		}
-		return conn, err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 func (s *srt) write(u unit) error {

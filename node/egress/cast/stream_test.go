@@ -165,6 +165,9 @@ func TestWebSocketRedirectIsChecked(t *testing.T) {
 
 // The name resolves only through Config.Resolve, so the server is reached only if the checked address is dialed.
 func TestSRTDialsTheCheckedAddress(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a rejection takes seconds")
+	}
 	ln, err := gosrt.Listen("srt", "127.0.0.1:0", gosrt.DefaultConfig())
 	if err != nil {
 		t.Fatal(err)
