@@ -7,7 +7,8 @@ import (
 )
 
 // gap describes a part of LiveKit's API that nodes do not implement. A request that uses it is refused if ignoring it
-// would weaken security or privacy, or change what is recorded or who is called. Otherwise it is served and logged.
+// would weaken security or privacy, lose a recording or a part of it, or change who is called. Otherwise it is served
+// and logged.
 type gap struct {
 	refused bool
 	// advice says what happens instead, or what to do.
@@ -53,10 +54,10 @@ var gaps = map[string]gap{
 	"S3Upload.proxy":                             ignored("nodes use their own HTTPS_PROXY"),
 	"AutoParticipantEgress.segment_outputs":      ignored("only file_outputs is recorded; start HLS with StartParticipantEgress"),
 	"SegmentedFileProtocol=HLS_FMP4_PROTOCOL":    ignored("segments are always MPEG-TS"),
-	"EncodingOptions.video_codec=VP8":            refused("use one of the H264 codecs"),
-	"EncodingOptions.depth":                      {refused: true, advice: "video always has 24 bits per pixel", implemented: 24},
-	"EncodingOptions.audio_quality":              refused("use audio_bitrate"),
-	"EncodingOptions.video_quality":              refused("use video_bitrate"),
+	"EncodingOptions.video_codec=VP8":            ignored("video is encoded in H.264"),
+	"EncodingOptions.depth":                      {advice: "video always has 24 bits per pixel", implemented: 24},
+	"EncodingOptions.audio_quality":              ignored("use audio_bitrate"),
+	"EncodingOptions.video_quality":              ignored("use video_bitrate"),
 	"TokenPagination":                            noPages,
 
 	"CreateIngressRequest.bypass_transcoding": ignored("use enable_transcoding"),

@@ -75,11 +75,8 @@ func notFound(id string) error { return status.Errorf(codes.NotFound, "egress do
 
 // SetLayout changes the layout of a composite recording.
 func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
-	if err := checkLayout(q.Layout); err != nil {
-		return nil, err
-	}
 	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
-		o.Layout = q.Layout
+		o.Layout = shortLayout(q.Layout)
 		return nil
 	})
 }

@@ -96,8 +96,8 @@ func TestOnStored(t *testing.T) {
 	}, "lyon", "paris")
 }
 
-func TestTagsThatCannotBeSent(t *testing.T) {
-	for tagging, valid := range map[string]bool{"": true, "a=b+c&d=": true, "a=b&r%C3%A9union=1": false, "a=é": false, "a=%": false, "=b": false} {
+func TestOnlyMalformedTagsAreRefused(t *testing.T) {
+	for tagging, valid := range map[string]bool{"": true, "a=b+c&d=": true, "a=b&r%C3%A9union=1": true, "a=é": true, "a=%": false, "=b": true} {
 		request := trackRequest("standup", "ann")
 		request.GetTrack().GetFile().Output = &livekit.DirectFileOutput_S3{S3: &livekit.S3Upload{Bucket: "meetings", Tagging: tagging}}
 		if err := checkRequest(request); valid != (err == nil) {

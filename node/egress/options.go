@@ -55,7 +55,7 @@ func format(p *plan) string {
 // audioOptions returns the encoder settings for mixed audio, or nil if there is no audio. MP4 files use AAC, because
 // QuickTime and Windows Media Player cannot play Opus in MP4.
 //
-// Like videoOptions, it replaces what checkEncoding refuses, because an older release may have started the recording.
+// Like videoOptions, it replaces each option that the encoder cannot honour with the nearest valid value.
 func audioOptions(p *plan) *compose.Audio {
 	if p.videoOnly {
 		return nil
@@ -67,14 +67,31 @@ func audioOptions(p *plan) *compose.Audio {
 	case !p.file || format(p) == "mp4" && !p.opus():
 		out.Codec, out.Bitrate = aacEncoder, defaultAudioBitrate
 	}
-	if b := p.options.GetAudioBitrate(); b > 0 {
-		out.Bitrate = int(min(max(b, minAudioBitrate), maxAudioBitrate))
-		out.LiveBitrate = out.Bitrate
+	if rate := p.options.GetAudioFrequency(); rate > 0 {
+		out.Rate = nearest(sampleRatesOf(out.Codec), rate)
 	}
-	if rate := p.options.GetAudioFrequency(); slices.Contains(sampleRatesOf(out.Codec), rate) {
-		out.Rate = int(rate)
+	if b := p.options.GetAudioBitrate(); b > 0 {
+		out.Bitrate, out.LiveBitrate = audioBitrate(out.Codec, out.Rate, b), audioBitrate(aacEncoder, out.Rate, b)
 	}
 	return out
+}
+
+// audioBitrate returns the nearest bitrate that an encoder supports at a sample rate, in kbit/s.
+func audioBitrate(encoder string, sampleRate int, asked int32) int {
+	asked = min(max(asked, minAudioBitrate), maxAudioBitrate)
+	switch encoder {
+	case mp3Encoder:
+		return nearest(mp3Bitrates(sampleRate), asked)
+	case aacEncoder: // a frame holds at most 6,144 bits per channel for 1,024 samples (ISO 14496-3 section 4.5.3)
+		return min(int(asked), sampleRate*2*6/1000)
+	}
+	return int(asked)
+}
+
+// nearest returns the valid value that is closest to a positive number.
+func nearest(valid []int32, asked int32) int {
+	distance := func(v int32) int32 { return max(v-asked, asked-v) }
+	return int(slices.MinFunc(valid, func(a, b int32) int { return cmp.Compare(distance(a), distance(b)) }))
 }
 
 func sampleRatesOf(encoder string) []int32 {
@@ -92,7 +109,7 @@ func videoOptions(p *plan) *compose.Video {
 	out := &compose.Video{
 		Width: side(o.GetWidth(), defaults.Width), Height: side(o.GetHeight(), defaults.Height),
 		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
-		Profile: "main", Layout: p.layout, Single: !p.wholeRoom(), Turn: !p.sized,
+		Profile: "main", Layout: shortLayout(p.layout), Single: !p.wholeRoom(), Turn: !p.sized,
 	}
 	out.KeyframeInterval = keyframeInterval(p, out.FPS)
 	switch o.GetVideoCodec() {
@@ -136,72 +153,6 @@ func imageSize(i *livekit.ImageOutput, videoWidth, videoHeight int) (width, heig
 	return width, height
 }
 
-// checkEncoding returns an error if the encoding options of a new recording cannot be honoured.
-func checkEncoding(p *plan) error {
-	if !p.audioOnly {
-		if err := checkVideoOptions(p.options); err != nil {
-			return err
-		}
-	}
-	if p.videoOnly {
-		return nil
-	}
-	return checkAudioOptions(p)
-}
-
-// checkRange returns an error unless an option is unset or between two limits.
-func checkRange(name string, value, low, high int32, unit string) error {
-	if value != 0 && (value < low || value > high) {
-		return invalid("advanced.%s must be between %d and %d %s, got %d", name, low, high, unit, value)
-	}
-	return nil
-}
-
-func checkVideoOptions(o *livekit.EncodingOptions) error {
-	if o.GetWidth()%2 != 0 || o.GetHeight()%2 != 0 {
-		return invalid("advanced.width and advanced.height must be even for H.264, got %d and %d", o.GetWidth(), o.GetHeight())
-	}
-	if k, limit := o.GetKeyFrameInterval(), maxKeyframeInterval.Seconds(); math.IsNaN(k) || k < 0 || k > limit {
-		return invalid("advanced.key_frame_interval must be between 0 and %g seconds, got %g", limit, k)
-	}
-	return cmp.Or(
-		checkRange("width", o.GetWidth(), minVideoSide, maxVideoSide, "pixels"),
-		checkRange("height", o.GetHeight(), minVideoSide, maxVideoSide, "pixels"),
-		checkRange("framerate", o.GetFramerate(), 1, maxFrameRate, "frames per second"),
-		checkRange("video_bitrate", o.GetVideoBitrate(), 1, maxVideoBitrate, "kbit/s"),
-	)
-}
-
-func checkAudioOptions(p *plan) error {
-	o, audio := p.options, audioOptions(p)
-	streamed := p.live.stream || len(p.live.segments) > 0
-	encoder := map[livekit.AudioCodec]string{
-		livekit.AudioCodec_OPUS: opusEncoder, livekit.AudioCodec_AAC: aacEncoder, livekit.AudioCodec_AC_MP3: mp3Encoder,
-	}[o.GetAudioCodec()]
-	rate, bitrate := o.GetAudioFrequency(), o.GetAudioBitrate()
-	switch {
-	case encoder == "" || !p.advanced:
-	case streamed && encoder != aacEncoder:
-		return invalid("streams and HLS need AAC audio, but advanced.audio_codec is %s; remove it or use AAC", o.GetAudioCodec())
-	case p.file && encoder != audio.Codec:
-		return invalid("advanced.audio_codec %s cannot be stored in a .%s file; use AAC or OPUS for MP4, OPUS for OGG, and AC_MP3 for MP3", o.GetAudioCodec(), format(p))
-	}
-	if rate != 0 && int(rate) != audio.Rate {
-		return invalid("advanced.audio_frequency must be one of %v Hz for the encoder %s, got %d", sampleRatesOf(audio.Codec), audio.Codec, rate)
-	}
-	if err := checkRange("audio_bitrate", bitrate, minAudioBitrate, maxAudioBitrate, "kbit/s"); err != nil || bitrate == 0 {
-		return err
-	}
-	// An AAC frame holds at most 6,144 bits per channel for 1,024 samples (ISO 14496-3 section 4.5.3).
-	if limit := audio.Rate * 2 * 6 / 1000; (streamed || audio.Codec == aacEncoder) && int(bitrate) > limit {
-		return invalid("advanced.audio_bitrate must be at most %d kbit/s for AAC at %d Hz, got %d", limit, audio.Rate, bitrate)
-	}
-	if rates := mp3Bitrates(audio.Rate); audio.Codec == mp3Encoder && !slices.Contains(rates, bitrate) {
-		return invalid("advanced.audio_bitrate must be one of %v kbit/s for MP3 at %d Hz, got %d", rates, audio.Rate, bitrate)
-	}
-	return nil
-}
-
 // mp3Bitrates returns the bitrates that LAME can encode at a sample rate, in kbit/s.
 func mp3Bitrates(sampleRate int) []int32 {
 	switch {
@@ -216,12 +167,12 @@ func mp3Bitrates(sampleRate int) []int32 {
 // asksForEncoding reports whether the request has options that only transcoding can honour.
 func (p *plan) asksForEncoding() bool {
 	o := p.options
-	audio := o.GetAudioBitrate() != 0 || cmp.Or(o.GetAudioFrequency(), defaultSampleRate) != defaultSampleRate ||
-		o.GetAudioCodec() != livekit.AudioCodec_DEFAULT_AC && !p.opus()
+	audio := !p.videoOnly && (o.GetAudioBitrate() != 0 || audioOptions(p).Rate != defaultSampleRate ||
+		o.GetAudioCodec() != livekit.AudioCodec_DEFAULT_AC && !p.opus())
 	video := o.GetWidth()|o.GetHeight()|o.GetFramerate()|o.GetVideoBitrate() != 0 || o.GetKeyFrameInterval() != 0 ||
 		o.GetVideoCodec() != livekit.VideoCodec_DEFAULT_VC
 	passthrough := !p.advanced && p.opus()
-	return audio && !p.videoOnly || video && !p.audioOnly && p.sized && !passthrough
+	return audio || video && !p.audioOnly && p.sized && !passthrough
 }
 
 // checkFFmpeg returns an error if this node's ffmpeg cannot produce the recording.

@@ -18,7 +18,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// Each encoding option reaches the encoders, or the request is refused with the option's name.
+// Each encoding option reaches the encoders, or is replaced by the nearest valid value and reported.
 func TestEncodingOptions(t *testing.T) {
 	const (
 		mp4, ogg, mp3 = `"file_outputs": [{}]`, `"file_outputs": [{"file_type": "OGG"}]`, `"file_outputs": [{"file_type": "MP3"}]`
@@ -39,21 +39,22 @@ func TestEncodingOptions(t *testing.T) {
 		{voices, `"audio_codec": "AAC"`, "mp4: aac"},
 		{voices, `"audio_codec": "AC_MP3", "width": 1`, "mp3: libmp3lame"},
 
-		{mp4, `"width": 641`, "refused: advanced.width"},
-		{mp4, `"height": 4000`, "refused: advanced.height"},
-		{mp4, `"framerate": 120`, "refused: advanced.framerate"},
-		{mp4, `"framerate": -1`, "refused: advanced.framerate"},
-		{mp4, `"video_bitrate": 3000000`, "refused: advanced.video_bitrate"},
-		{mp4, `"key_frame_interval": 60`, "refused: advanced.key_frame_interval"},
-		{mp4, `"key_frame_interval": "NaN"`, "refused: advanced.key_frame_interval"},
-		{mp4, `"audio_bitrate": 128000`, "refused: advanced.audio_bitrate"},
-		{mp4, `"audio_bitrate": 128, "audio_frequency": 8000`, "refused: advanced.audio_bitrate"},
-		{mp3, `"audio_bitrate": 100`, "refused: advanced.audio_bitrate"},
-		{mp4, `"audio_frequency": 44000`, "refused: advanced.audio_frequency"},
-		{ogg, `"audio_frequency": 44100`, "refused: advanced.audio_frequency"},
-		{mp4, `"audio_codec": "AC_MP3"`, "refused: advanced.audio_codec"},
-		{ogg, `"audio_codec": "AAC"`, "refused: advanced.audio_codec"},
-		{hls, `"audio_codec": "OPUS"`, "refused: streams and HLS need AAC"},
+		{mp4, `"width": 853, "height": 480`, "width is 852 instead of 853"},
+		{mp4, `"height": 4000`, "height is 3840 "},
+		{mp4, `"framerate": 120`, "framerate is 60 "},
+		{mp4, `"framerate": -1`, "framerate is 30 "},
+		{mp4, `"video_bitrate": 3000000`, "video_bitrate is 50000 "},
+		{mp4, `"key_frame_interval": 60`, "key_frame_interval is 20 "},
+		{mp4, `"key_frame_interval": "NaN"`, "key_frame_interval is 4 "},
+		{mp4, `"audio_bitrate": 128000`, "audio_bitrate is 320 "},
+		{mp4, `"audio_bitrate": 128, "audio_frequency": 8000`, "audio_bitrate is 96 "},
+		{mp3, `"audio_bitrate": 100`, "audio_bitrate is 96 "},
+		{mp4, `"audio_frequency": 44000`, "audio_frequency is 44100 "},
+		{ogg, `"audio_frequency": 44100`, "audio_frequency is 48000 "},
+		{mp4, `"audio_codec": "AC_MP3"`, "audio_codec is AAC "},
+		{ogg, `"audio_codec": "AAC"`, "audio_codec is OPUS "},
+		{hls, `"audio_codec": "OPUS"`, "audio_codec of streams and HLS is AAC "},
+		{`"file_outputs": [{"s3": {"bucket": "b", "tagging": "a=é"}}]`, ``, "s3.tagging"},
 		{`"image_outputs": [{"width": 100}, {"width": 200}]`, ``, "refused: two image_outputs"},
 	} {
 		r := new(livekit.RoomCompositeEgressRequest)
@@ -66,6 +67,9 @@ func TestEncodingOptions(t *testing.T) {
 			p, _ := planOf(composite(r))
 			a, v := audioOptions(p), videoOptions(p)
 			got = fmt.Sprintf("%s: %s %dk, live %dk, %d Hz; %d fps, %dk, keyframe every %d", format(p), a.Codec, a.Bitrate, a.LiveBitrate, a.Rate, v.FPS, v.Bitrate, v.KeyframeInterval)
+			if changes := adjustments(p); changes != nil {
+				got = strings.Join(changes, "; ")
+			}
 		}
 		if !strings.Contains(got, tc.want) {
 			t.Errorf("%s with %s: got %q, want %q", tc.outputs, tc.advanced, got, tc.want)
@@ -77,7 +81,8 @@ func TestEncodingOptions(t *testing.T) {
 func TestOptionsCauseTranscoding(t *testing.T) {
 	for text, want := range map[string]bool{
 		`"preset": "H264_720P_30"`: false, `"preset": "PASSTHROUGH"`: false, `"advanced": {"audio_codec": "OPUS", "audio_frequency": 48000}`: false,
-		`"preset": "H264_1080P_30"`: true, `"advanced": {"framerate": 15}`: true, `"advanced": {"audio_bitrate": 32}`: true,
+		`"advanced": {"audio_codec": "OPUS", "audio_frequency": 44100}`: false,
+		`"preset": "H264_1080P_30"`:                                     true, `"advanced": {"framerate": 15}`: true, `"advanced": {"audio_bitrate": 32}`: true,
 	} {
 		r := new(livekit.ParticipantEgressRequest)
 		if err := protojson.Unmarshal(fmt.Appendf(nil, `{"identity": "ann", "file_outputs": [{}], %s}`, text), r); err != nil {

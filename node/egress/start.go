@@ -124,6 +124,9 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 		j.abort()
 		return nil, err
 	}
+	if changes := adjustments(plan); len(changes) > 0 {
+		j.log.Warn("recording uses the nearest valid options", "changes", strings.Join(changes, "; "))
+	}
 	response := public(j.record, info)
 	if err := s.add(j); err != nil {
 		j.abort()

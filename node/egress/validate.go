@@ -48,10 +48,13 @@ func checkRequest(info *livekit.EgressInfo) error {
 	case p.audioOnly && len(p.live.images) > 0:
 		return invalid("an audio-only recording cannot have image outputs")
 	}
-	errs := []error{checkEncoding(p), checkImageNames(p.live.images), checkLayout(p.layout), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
+	errs := []error{checkImageNames(p.live.images), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
 	for _, s := range p.live.segments {
 		errs = append(errs, checkS3(s.s3))
 		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
+			if strings.ContainsFunc(name, unicode.IsControl) { // RFC 8216 section 4.1
+				return invalid("file name %q contains a control character, which would break the playlist", name)
+			}
 			errs = append(errs, checkPath(name, s.s3 == nil, maxPrefixLen))
 		}
 	}
@@ -66,10 +69,10 @@ func checkRequest(info *livekit.EgressInfo) error {
 	return nil
 }
 
-// checkS3 rejects tags that cannot be sent, and an endpoint whose port cannot exist, which a recording would take for an
+// checkS3 rejects malformed tags, and an endpoint whose port cannot exist, which a recording would take for an
 // outage.
 func checkS3(s3 *livekit.S3Upload) error {
-	if err := storage.CheckTagging(s3.GetTagging()); err != nil {
+	if _, _, err := storage.ParseTags(s3.GetTagging()); err != nil {
 		return invalid("%v", err)
 	}
 	endpoint := s3.GetEndpoint()
@@ -97,11 +100,9 @@ func checkImageNames(images []imageOutput) error {
 	return nil
 }
 
-func checkLayout(layout string) error {
-	if len(layout) > maxLayoutLen {
-		return invalid("layout has %d bytes; use grid, speaker or single-speaker", len(layout))
-	}
-	return nil
+// shortLayout truncates the name of a layout to the size that is stored.
+func shortLayout(layout string) string {
+	return strings.ToValidUTF8(layout[:min(len(layout), maxLayoutLen)], "")
 }
 
 func checkURLLengths(urls []string) error {
@@ -118,8 +119,8 @@ func checkPath(name string, local bool, componentLimit int) error {
 	if len(name) > maxPathLen {
 		return invalid("a file name has %d bytes, and the limit is %d", len(name), maxPathLen)
 	}
-	if strings.ContainsFunc(name, unicode.IsControl) {
-		return invalid("file name %q contains a control character", name)
+	if strings.ContainsRune(name, 0) {
+		return invalid("file name %q contains the control character NUL", name)
 	}
 	for part := range strings.SplitSeq(path.Clean(name), "/") {
 		if reservedName(part) {

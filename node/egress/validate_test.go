@@ -23,12 +23,13 @@ func TestNewRequestsAreCheckedStrictly(t *testing.T) {
 	}{
 		{&request{FileOutputs: to(long)}, codes.OK, ""},
 		{&request{FileOutputs: to(strings.Repeat("a/", 600))}, codes.InvalidArgument, "limit is 1024"},
+		{&request{FileOutputs: to("a\tb")}, codes.OK, ""},
 		{&request{FileOutputs: to("a\x00b")}, codes.InvalidArgument, "control character"},
 		{&request{FileOutputs: to("a/../.unfinished/EG_1/b")}, codes.InvalidArgument, "reserved"},
-		{&request{FileOutputs: to("a"), Layout: long}, codes.InvalidArgument, "layout"},
+		{&request{FileOutputs: to("a"), Layout: long}, codes.OK, ""},
 		{&request{FileOutputs: to("a"), Layout: strings.Repeat(long, 300)}, codes.ResourceExhausted, "the request has"},
 		{&request{SegmentOutputs: []*livekit.SegmentedFileOutput{{PlaylistName: long}}}, codes.InvalidArgument, "component"},
-		{&request{ImageOutputs: []*livekit.ImageOutput{{FilenamePrefix: "a\nb"}}}, codes.InvalidArgument, "control character"},
+		{&request{SegmentOutputs: []*livekit.SegmentedFileOutput{{FilenamePrefix: "a\nb"}}}, codes.InvalidArgument, "control character"},
 		{&request{ImageOutputs: []*livekit.ImageOutput{{}}, FileOutputs: output(&livekit.EncodedFileOutput{FileType: livekit.EncodedFileType_MP3})}, codes.InvalidArgument, "audio-only"},
 		{&request{StreamOutputs: []*livekit.StreamOutput{{Urls: []string{"rtmp://live.example.org/app/" + strings.Repeat(long, 7)}}}}, codes.InvalidArgument, "2048"},
 		{&request{FileOutputs: output(&livekit.EncodedFileOutput{

@@ -99,7 +99,7 @@ func OpenS3(cfg Bucket) (*S3, error) {
 	if s.at, err = endpoint(s.to.Endpoint); err != nil {
 		return nil, err
 	}
-	if s.tags, err = parseTagging(s.to.Tagging); err != nil {
+	if s.tags, _, err = ParseTags(s.to.Tagging); err != nil {
 		return nil, err
 	}
 	if s.transport, err = newTransport(cfg, s.at.Scheme == "https"); err != nil {
