@@ -33,7 +33,7 @@ func TestInlineTrunk(t *testing.T) {
 			{"invalid_argument", operator, inlineCall("", "")},
 			{"invalid_argument", operator, inlineCall("u:hidden@"+phoneIP, "")},
 			{"invalid_argument", operator, inlineCall(phoneIP, `,"from_host":"a\r\nX: 1"`)},
-			{"invalid_argument", operator, inlineCall(phoneIP, `,"attributes_to_headers":{"a":"Route"}`)},
+			{dialed, operator, inlineCall(phoneIP, `,"attributes_to_headers":{"a":"Route"}`)},
 			{"invalid_argument", operator, strings.Replace(inlineCall(phoneIP, ""), "+331", "", 1)},
 		} {
 			if out := n.want(tt.code, tt.key, "CreateSIPParticipant", tt.body); strings.Contains(fmt.Sprint(out), "hidden") || n.logged("hidden") {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net/http"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -259,9 +258,6 @@ func TestListedCodecs(t *testing.T) {
 				n := f.start("paris", c)
 				n.mustCall("CreateSIPInboundTrunk", fmt.Sprintf(`{"trunk":{"allowed_addresses":[%q]%s}}`, phoneIP, tc.trunk))
 				n.mustCall("CreateSIPDispatchRule", ruleJSON("standup", "", tc.rule))
-				if code, _ := n.call("CreateSIPDispatchRule", ruleJSON("other", "1", only(`{"name":"G729"}`))); code != http.StatusBadRequest {
-					t.Errorf("a list without a supported codec got status %d", code)
-				}
 				time.Sleep(time.Second)
 				if code := f.newPhone(n, 0, 0).dial(pcmu, ""); code != tc.status {
 					t.Errorf("the call got status %d, want %d", code, tc.status)

@@ -51,8 +51,8 @@ func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 		return invalid("room_name is missing")
 	case len(q.ParticipantIdentity)+len(q.ParticipantName) > 2*maxNumber:
 		return invalid("participant_identity and participant_name together exceed %d bytes", 2*maxNumber)
-	case len(q.Dtmf) > maxQueuedDigits || siptext.HasControl(q.Dtmf):
-		return invalid("dtmf contains control characters or more than %d digits", maxQueuedDigits)
+	case len(q.Dtmf) > maxQueuedDigits:
+		return invalid("dtmf has more than %d digits", maxQueuedDigits)
 	}
 	for field, user := range map[string]string{"sip_call_to": q.SipCallTo, "sip_number": q.SipNumber, "to_user_override": q.ToUserOverride} {
 		if len(user) > maxNumber || strings.ContainsAny(user, "@:;<>\"\\?/ ") || siptext.HasControl(user) {
@@ -66,8 +66,7 @@ func checkCall(q *livekit.CreateSIPParticipantRequest) error {
 		return invalid("headers: %v", err)
 	}
 	return cmp.Or(
-		registry.CheckParticipant(q.ParticipantMetadata, q.ParticipantAttributes), registry.CheckMedia(q.Media),
-		registry.CheckEnum("include_headers", q.IncludeHeaders),
+		registry.CheckParticipant(q.ParticipantMetadata, q.ParticipantAttributes),
 		registry.CheckEnum("media_encryption", q.MediaEncryption), //nolint:staticcheck // deprecated, but backends still send it
 	)
 }
@@ -79,7 +78,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 	if !s.hasPorts() {
 		return nil, cluster.ErrAbsent
 	}
-	if err := checkCall(q); err != nil {
+	if err := cmp.Or(checkCall(q), s.registry.CheckMedia(q.Media)); err != nil {
 		return nil, err
 	}
 	if !s.mayServe(q.RoomName, nil) {
@@ -141,7 +140,7 @@ func (s *Service) placeCall(ctx context.Context, _ cluster.Scope, q *livekit.Cre
 // over an inline one.
 func (s *Service) outboundTrunk(ctx context.Context, scope *config.Scope, q *livekit.CreateSIPParticipantRequest) (*livekit.SIPOutboundTrunkInfo, error) {
 	if q.SipTrunkId == "" && q.Trunk != nil {
-		return registry.InlineTrunk(scope, q.Trunk)
+		return s.registry.InlineTrunk(scope, q.Trunk)
 	}
 	return s.registry.OutboundTrunk(ctx, scope, q.SipTrunkId)
 }

@@ -74,7 +74,7 @@ var _ interface {
 // New registers the service. It fails if a port that the existing trunks need is already in use.
 func New(d feature.Deps) (*Service, error) {
 	s := &Service{
-		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store, d.Config, d.Destinations), callLimit: callLimit(d.Config),
+		deps: d, cfg: d.Config.SIP, registry: registry.New(d.Store, d.Config, d.Destinations, d.Log), callLimit: callLimit(d.Config),
 		tickets: store.NewTable[*livekit.SIPDispatchRuleInfo](d.Store, ticketKind, nil),
 		calls:   make(map[string]*call), ended: make(chan struct{}), wake: make(chan struct{}, 1), authenticator: newAuthenticator(rand.Text()),
 		pinLimiter: newPINLimiter(), resolver: net.DefaultResolver,

@@ -49,9 +49,15 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFixture(t).start("paris", withPorts)
 		const inbound, outbound = `{"trunk":{"allowed_addresses":["10.9.0.1"],%s}}`, `{"trunk":{"address":"10.9.0.1","numbers":["1"],%s}}`
-		common := []string{
-			`"auth_username":"a\r\nX: 1"`, `"headers":{"X-A":"1\r\nRoute: x"}`, `"headers":{"X A":"1"}`, `"attributes_to_headers":{"a":"X\n"}`,
-			`"include_headers":9`, `"media_encryption":9`, `"media":{"encryption":9}`,
+		common := []string{`"auth_username":"a\r\nX: 1"`, `"media_encryption":9`, `"media":{"encryption":9}`}
+		for _, ignored := range []string{
+			`"headers":{"X-A":"1\r\nRoute: x"}`, `"headers":{"From":"1"}`, `"attributes_to_headers":{"a":"X\n"}`, `"include_headers":9`,
+			`"media":{"only_listed_codecs":true,"codecs":[{"name":"G729"}]}`,
+		} {
+			n.mustCall("CreateSIPOutboundTrunk", fmt.Sprintf(outbound, ignored))
+		}
+		if sent := headers(map[string]string{"X-A": "1\r\nRoute: x", "From": "1", "X\n": "1", "X-B": "2"}); len(sent) != 1 {
+			t.Errorf("a call sends the headers %v", sent)
 		}
 		for _, tt := range []struct {
 			method, format string
@@ -61,7 +67,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 			{"CreateSIPOutboundTrunk", outbound, append([]string{`"from_host":"a>\r\nX: 1"`, `"from_host":"a;maddr=b"`, `"transport":9`}, common...)},
 			{"CreateSIPOutboundTrunk", `{"trunk":{%s}}`, []string{`"address":"a\r\nX:1","numbers":["1"]`, `"address":"a","numbers":["1\r\nX: 1"]`}},
 			{"CreateSIPParticipant", `{"sip_trunk_id":"ST_1","sip_call_to":"1","room_name":"a",%s}`, []string{
-				`"dtmf":"1\r\n"`, `"dtmf":"` + strings.Repeat("1", 129) + `"`, `"media_encryption":9`, `"include_headers":-1`,
+				`"dtmf":"` + strings.Repeat("1", 129) + `"`, `"media_encryption":9`,
 				`"participant_attributes":{"a":"` + strings.Repeat("a", 64<<10) + `"}`,
 			}},
 			{"CreateSIPDispatchRule", `{"rule":{"dispatch_rule_direct":{%s}}}`, []string{

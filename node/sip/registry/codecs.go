@@ -26,12 +26,3 @@ func ListedCodecs(settings ...*livekit.SIPMediaConfig) (codecs []audio.Codec) {
 	}
 	return codecs
 }
-
-// checkCodecs rejects a restriction that leaves no codec. A list without names passes: older releases store it that way.
-func checkCodecs(m *livekit.SIPMediaConfig) error {
-	named := slices.ContainsFunc(m.GetCodecs(), func(c *livekit.SIPCodec) bool { return c.GetName() != "" })
-	if m.GetOnlyListedCodecs() && named && ListedCodecs(m) == nil {
-		return invalid("media.codecs has no supported codec: list opus (rate 48000), G722, PCMA or PCMU (rate 8000), or unset only_listed_codecs")
-	}
-	return nil
-}

@@ -77,7 +77,7 @@ func updatedInbound(t *livekit.SIPInboundTrunkInfo, u *livekit.SIPInboundTrunkUp
 }
 
 func (r *Registry) putInbound(ctx context.Context, tx *store.Tx, t *livekit.SIPInboundTrunkInfo) (*livekit.SIPInboundTrunkInfo, error) {
-	if err := checkInbound(t); err != nil {
+	if err := r.checkInbound(t); err != nil {
 		return nil, err
 	}
 	t.UpdatedAt = timestamppb.New(time.Now())

@@ -18,7 +18,7 @@ const inlinePrefix = "inline:"
 
 // InlineTrunk validates the trunk in a CreateSIPParticipant request and converts it to an outbound trunk without an ID.
 // The trunk is not stored.
-func InlineTrunk(scope *config.Scope, c *livekit.SIPOutboundConfig) (*livekit.SIPOutboundTrunkInfo, error) {
+func (r *Registry) InlineTrunk(scope *config.Scope, c *livekit.SIPOutboundConfig) (*livekit.SIPOutboundTrunkInfo, error) {
 	t := &livekit.SIPOutboundTrunkInfo{
 		Name: inlinePrefix + c.Hostname, Address: c.Hostname, Transport: c.Transport, FromHost: c.FromHost,
 		AuthUsername: c.AuthUsername, AuthPassword: c.AuthPassword,
@@ -30,7 +30,7 @@ func InlineTrunk(scope *config.Scope, c *livekit.SIPOutboundConfig) (*livekit.SI
 	if max(len(c.HeadersToAttributes), len(c.AttributesToHeaders)) > siptext.MaxHeaders {
 		return nil, invalid("trunk maps more than %d headers", siptext.MaxHeaders)
 	}
-	if err := cmp.Or(CheckDialing(t), checkText("auth_password", t.AuthPassword), checkTrunk(t)); err != nil {
+	if err := cmp.Or(CheckDialing(t), checkText("auth_password", t.AuthPassword), r.checkTrunk(t)); err != nil {
 		return nil, invalid("trunk.%s", status.Convert(err).Message())
 	}
 	if scope != nil && !allowsInline(scope, t.Name) {

@@ -5,6 +5,7 @@ package registry
 
 import (
 	"context"
+	"log/slog"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -54,17 +55,18 @@ type Registry struct {
 	config       config.Config
 	configured   config.SIPTrunks
 	destinations destination.Policy
+	log          *slog.Logger
 }
 
 // New returns a Registry whose tables are kept in s.
-func New(s *store.Store, c config.Config, destinations destination.Policy) *Registry {
+func New(s *store.Store, c config.Config, destinations destination.Policy, log *slog.Logger) *Registry {
 	r := &Registry{
 		store:    s,
 		rules:    store.NewTable(s, ruleKind, ruleLabels),
 		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
 		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),
 
-		config: c, configured: c.SIP.Trunks, destinations: destinations,
+		config: c, configured: c.SIP.Trunks, destinations: destinations, log: log,
 	}
 	r.lengths, r.usage = newPINLengths(r), newScopeUsage(r)
 	return r

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -39,7 +40,7 @@ func startNode(t testing.TB, net *clustertest.Network, name, dir string) *node {
 func startNodeWith(t testing.TB, net *clustertest.Network, name, dir string, c config.Config) *node {
 	raft := net.Add(name)
 	s := storetest.Open(t, raft, dir)
-	n := &node{Registry: New(s, c, destination.Policy{}), t: t, net: net, raft: raft, stop: sync.OnceFunc(func() {
+	n := &node{Registry: New(s, c, destination.Policy{}, slog.New(slog.DiscardHandler)), t: t, net: net, raft: raft, stop: sync.OnceFunc(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}

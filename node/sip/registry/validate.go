@@ -36,7 +36,7 @@ func (r *Registry) checkRule(rule *livekit.SIPDispatchRuleInfo) error {
 		return invalid("pin is longer than %d digits", MaxPINLength)
 	}
 	return cmp.Or(
-		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), CheckMedia(rule.Media),
+		CheckParticipant(rule.Metadata, rule.Attributes), r.checkRoomConfig(rule), r.CheckMedia(rule.Media),
 		CheckEnum("media_encryption", rule.MediaEncryption), //nolint:staticcheck // deprecated, but backends still send it
 	)
 }
@@ -55,7 +55,7 @@ func CheckParticipant(metadata string, attributes map[string]string) error {
 
 // checkInbound rejects trunks that would accept calls from anyone. LiveKit's server is more permissive and accepts them
 // if they list a phone number.
-func checkInbound(t *livekit.SIPInboundTrunkInfo) error {
+func (r *Registry) checkInbound(t *livekit.SIPInboundTrunkInfo) error {
 	if len(t.AllowedAddresses) == 0 && (t.AuthUsername == "" || t.AuthPassword == "") {
 		return invalid("the trunk would accept calls from anyone: set allowed_addresses to the SIP provider's addresses, or set auth_username and auth_password")
 	}
@@ -67,7 +67,7 @@ func checkInbound(t *livekit.SIPInboundTrunkInfo) error {
 	return cmp.Or(
 		checkText("auth_username", t.AuthUsername), checkText("auth_realm", t.AuthRealm),
 		checkText("numbers", t.Numbers...), checkText("allowed_numbers", t.AllowedNumbers...),
-		checkTrunk(t),
+		r.checkTrunk(t),
 	)
 }
 
@@ -75,7 +75,7 @@ func (r *Registry) checkOutbound(t *livekit.SIPOutboundTrunkInfo) error {
 	if len(t.Numbers) == 0 {
 		return invalid("numbers is empty: set it to the phone numbers to use as caller ID")
 	}
-	if err := cmp.Or(CheckDialing(t), checkText("numbers", t.Numbers...), checkTrunk(t)); err != nil {
+	if err := cmp.Or(CheckDialing(t), checkText("numbers", t.Numbers...), r.checkTrunk(t)); err != nil {
 		return err
 	}
 	// Each call checks the resolved address. An IP address can be refused earlier.
@@ -106,28 +106,29 @@ func isAddress(s string) bool {
 }
 
 // checkTrunk validates the fields that inbound and outbound trunks have in common.
-func checkTrunk(t interface {
+func (r *Registry) checkTrunk(t interface {
 	GetHeaders() map[string]string
 	GetAttributesToHeaders() map[string]string
-	GetIncludeHeaders() livekit.SIPHeaderOptions
 	GetMediaEncryption() livekit.SIPMediaEncryption
 	GetMedia() *livekit.SIPMediaConfig
 },
 ) error {
-	if err := siptext.CheckHeaders(t.GetHeaders()); err != nil {
-		return invalid("headers: %v", err)
-	}
+	skipped := siptext.CheckHeaders(t.GetHeaders())
 	for _, name := range t.GetAttributesToHeaders() {
-		if err := siptext.CheckHeader(name, ""); err != nil {
-			return invalid("attributes_to_headers: %v", err)
-		}
+		skipped = cmp.Or(skipped, siptext.CheckHeader(name, ""))
 	}
-	return cmp.Or(CheckEnum("include_headers", t.GetIncludeHeaders()), CheckEnum("media_encryption", t.GetMediaEncryption()), CheckMedia(t.GetMedia()))
+	if skipped != nil {
+		r.log.Warn("calls will omit a header of a SIP trunk", "why", skipped)
+	}
+	return cmp.Or(CheckEnum("media_encryption", t.GetMediaEncryption()), r.CheckMedia(t.GetMedia()))
 }
 
 // CheckMedia validates the media settings of a trunk, rule or call. m may be nil.
-func CheckMedia(m *livekit.SIPMediaConfig) error {
-	return cmp.Or(CheckEnum("media.encryption", m.GetEncryption()), checkCodecs(m))
+func (r *Registry) CheckMedia(m *livekit.SIPMediaConfig) error {
+	if m.GetOnlyListedCodecs() && ListedCodecs(m) == nil {
+		r.log.Warn("SIP media.codecs has no supported codec and is ignored; list opus (rate 48000), G722, PCMA or PCMU (rate 8000)")
+	}
+	return CheckEnum("media.encryption", m.GetEncryption())
 }
 
 // CheckEnum rejects a value that the enum does not define.
