@@ -50,6 +50,7 @@ func TestSession(t *testing.T) {
 		{"a candidate", "a=ice-ufrag:nxcM\r\na=ice-pwd:ezjAjgSSLLvbRhUA1zc6Se\r\na=candidate:1 1 udp 1 10.1.0.9 5000 typ host\r\n", `"node1"`, 204, ""},
 		{"a restart", restart, "*", 200, `"node2"`},
 		{"the same again", restart, `"x", "node2"`, 204, ""},
+		{"a quoted wildcard", restart, `"*"`, 204, ""},
 		{"a candidate with a stale ETag", "a=end-of-candidates\r\n", `"node1"`, 412, ""},
 		{"no tag", restart, "", 428, ""},
 		{"half the credentials", "a=ice-ufrag:abcd\r\n", "*", 400, ""},

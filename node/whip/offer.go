@@ -33,6 +33,9 @@ func newOffer(text string, publishes, screen bool, codecs []string) (*offer, err
 	o := &offer{sdp: d}
 	seen := make(map[string]bool)
 	for _, s := range d.Sections {
+		if !s.Open && s.Port != "0" { // RFC 9725 section 4.4.1
+			return nil, refuse(http.StatusUnprocessableEntity, "the %s section is not in a=group:BUNDLE: set the client's bundle policy to max-bundle", s.Kind)
+		}
 		if s.Kind == "application" {
 			continue
 		}

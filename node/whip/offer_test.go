@@ -133,3 +133,31 @@ func FuzzFragment(f *testing.F) {
 		}
 	})
 }
+
+func TestOfferWithoutBundle(t *testing.T) {
+	text, err := os.ReadFile("testdata/obs-30.sdp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unbundled := strings.ReplaceAll(string(text), "a=group:", "a=other:")
+	if _, err := newOffer(unbundled, true, false, codecs); err == nil || !strings.Contains(err.Error(), "max-bundle") {
+		t.Errorf("two sections: got %v", err)
+	}
+	if _, err := newOffer(unbundled[:strings.LastIndex(unbundled, "\nm=")+1], true, false, codecs); err != nil {
+		t.Errorf("one section: %v", err)
+	}
+}
+
+func TestAdditionalWeakFingerprintIsSkipped(t *testing.T) {
+	text, err := os.ReadFile("testdata/obs-30.sdp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := newOffer(strings.ReplaceAll(string(text), "a=fingerprint:", "a=fingerprint:sha-1 00:11\r\na=fingerprint:"), true, false, codecs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if transport, err := o.sdp.Transport(); err != nil || !strings.HasPrefix(transport.Fingerprint, "sha-256 ") {
+		t.Errorf("got %q and %v", transport.Fingerprint, err)
+	}
+}

@@ -102,7 +102,8 @@ func (h *Handler) patch(ctx context.Context, s *session, q *meshpb.SessionReques
 	switch tags := strings.Split(strings.ReplaceAll(q.IfMatch, " ", ""), ","); {
 	case q.IfMatch == "":
 		return nil, refuse(http.StatusPreconditionRequired, "If-Match is missing: send the ETag of the session, or * to restart ICE")
-	case !slices.Contains(tags, "*") && !slices.Contains(tags, s.etag):
+	case slices.Contains(tags, "*"), slices.Contains(tags, `"*"`): // the example in RFC 9725 section 4.3.3 has the quotes
+	case !slices.Contains(tags, s.etag):
 		return nil, refuse(http.StatusPreconditionFailed, "If-Match is stale because ICE has restarted: the current ETag is %s", s.etag)
 	}
 	if f.ufrag == "" || f.ufrag == s.offer.sdp.Ufrag {

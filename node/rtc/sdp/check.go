@@ -99,7 +99,7 @@ func Check(text string, limits Bounds) (*Description, error) {
 	case len(d.Sections) == 0:
 		return nil, Refuse("SDP has no m-lines")
 	case len(fingerprints) == 0:
-		return nil, Refuse("SDP has no fingerprint")
+		return nil, Refuse("SDP has no fingerprint with sha-256, sha-384 or sha-512")
 	}
 	if err := d.checkSections(limits); err != nil {
 		return nil, err
@@ -153,6 +153,12 @@ func hasControl(line string) bool {
 	return strings.ContainsFunc(line, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
 }
 
+// isUsableFingerprint is false for weaker hash functions, which a client may offer in addition (RFC 8122 section 5.1).
+func (l Line) isUsableFingerprint() bool {
+	hash, _, _ := strings.Cut(l.Value, " ")
+	return l.Key == "a=fingerprint" && slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, strings.ToLower(hash))
+}
+
 // check rejects transport parameters that the node does not support, and header extensions without a valid ID. A
 // session has one certificate, and so at most one fingerprint per hash function (RFC 8122 section 5.1). check collects
 // them in fingerprints.
@@ -166,10 +172,10 @@ func (l Line) check(fingerprints map[string]string) error {
 			return Limit(l.Key[2:]+" bytes", len(l.Value), maxCredentials)
 		}
 	case "a=fingerprint":
-		hash := strings.ToLower(first)
-		if !slices.Contains([]string{"sha-256", "sha-384", "sha-512"}, hash) { // other hashes are deprecated (RFC 8122 section 5)
-			return Refuse("unsupported fingerprint hash %q", first)
+		if !l.isUsableFingerprint() {
+			break
 		}
+		hash := strings.ToLower(first)
 		if known, ok := fingerprints[hash]; ok && !strings.EqualFold(known, l.Value) {
 			return Refuse("SDP has conflicting fingerprints")
 		}

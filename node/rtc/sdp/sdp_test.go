@@ -56,7 +56,7 @@ func TestCheck(t *testing.T) {
 		{"long line", sdpOf(videoSection("0", "a="+strings.Repeat("x", maxLineBytes))...), ErrLimit},
 		{"md5", strings.ReplaceAll(sdpOf(videoSection("0")...), "sha-256", "md5"), ErrRefused},
 		{"sha-1", strings.ReplaceAll(sdpOf(videoSection("0")...), "sha-256", "sha-1"), ErrRefused},
-		{"a second, weak fingerprint", sdpOf(videoSection("0", "a=fingerprint:md5 AA:BB")...), ErrRefused},
+		{"a second, weak fingerprint", sdpOf(videoSection("0", "a=fingerprint:md5 AA:BB")...), nil},
 		{"another fingerprint", sdpOf(videoSection("0", "a=fingerprint:sha-256 00:11")...), ErrRefused},
 		{"one fingerprint per hash, as in aiortc", sdpOf(videoSection("0", validFingerprint, "a=fingerprint:sha-384 00:11", "a=fingerprint:sha-512 22:33")...), nil},
 		{"another fingerprint after another hash", sdpOf(videoSection("0", "a=fingerprint:sha-384 00:11", "a=fingerprint:SHA-256 22:33")...), ErrRefused},

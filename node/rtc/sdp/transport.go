@@ -36,7 +36,8 @@ func (d *Description) Transport() (Transport, error) {
 	tagged := d.Tagged()
 	value := func(key string) string { return strings.TrimSpace(cmp.Or(tagged.value(key), d.Session.value(key))) }
 	t := Transport{
-		Ufrag: value("a=ice-ufrag"), Password: value("a=ice-pwd"), Fingerprint: value("a=fingerprint"), Setup: value("a=setup"),
+		Ufrag: value("a=ice-ufrag"), Password: value("a=ice-pwd"), Setup: value("a=setup"),
+		Fingerprint:     cmp.Or(tagged.fingerprint(), d.Session.fingerprint()),
 		MixedExtensions: d.Session.has("a=extmap-allow-mixed"),
 	}
 	for _, s := range d.Sections {
@@ -49,6 +50,15 @@ func (d *Description) Transport() (Transport, error) {
 		return t, Refuse("the first bundled m-line lacks a=ice-ufrag, a=ice-pwd or a=fingerprint")
 	}
 	return t, nil
+}
+
+func (s *Section) fingerprint() string {
+	for _, l := range s.Lines {
+		if l.isUsableFingerprint() {
+			return strings.TrimSpace(l.Value)
+		}
+	}
+	return ""
 }
 
 // Origin identifies a description (RFC 8866 section 5.2). The version must increase with each one.
