@@ -110,6 +110,25 @@ func TestAcceptedPeerIsLimited(t *testing.T) {
 	}
 }
 
+func TestFCPublishIsAnswered(t *testing.T) {
+	var in, out bytes.Buffer
+	_ = newConn(&in).send(newCommand(0, "releaseStream", 2, nil, "key"), newCommand(0, "FCPublish", 3, nil, "key"))
+	_, _ = newConn(struct {
+		io.Reader
+		io.Writer
+	}{&in, &out}).awaitPublish()
+	encoder := newConn(&out)
+	for _, want := range []command{{name: "_result", id: 2}, {name: "_result", id: 3}, {name: "onFCPublish"}} {
+		m, err := encoder.read()
+		if err != nil {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+		if got := parseCommand(m); got.name != want.name || got.id != want.id {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}
+
 func FuzzConn(f *testing.F) {
 	var b bytes.Buffer
 	_ = newConn(&b).send(newCommand(0, "connect", 1, status("a", "b", "c")), newCommand(0, "createStream", 2, nil), newCommand(0, "publish", 3, nil, "key"))

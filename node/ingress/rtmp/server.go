@@ -42,6 +42,12 @@ func (c *Conn) awaitPublish() (key string, err error) {
 					amf0.Object{{Key: "fmsVer", Value: "FMS/3,0,1,123"}, {Key: "capabilities", Value: 31.0}},
 					append(status("status", "NetConnection.Connect.Success", "Connected."), amf0.ObjectEntry{Key: "objectEncoding", Value: 0.0})),
 			)
+		case "releaseStream":
+			err = c.acknowledge(cmd)
+		case "FCPublish": // not in the specification, but encoders that were built for Flash Media Server wait for this answer
+			if err = c.acknowledge(cmd); err == nil {
+				err = c.send(newCommand(0, "onFCPublish", 0, nil, status("status", "NetStream.Publish.Start", "Ready.")))
+			}
 		case "createStream":
 			err = c.send(newCommand(0, "_result", cmd.id, nil, 1.0))
 		case "publish":
@@ -55,6 +61,14 @@ func (c *Conn) awaitPublish() (key string, err error) {
 			return "", err
 		}
 	}
+}
+
+// acknowledge answers a command that has no effect, unless its transaction ID is 0 (RTMP 1.0, section 7.2.1.2).
+func (c *Conn) acknowledge(cmd command) error {
+	if cmd.id == 0 {
+		return nil
+	}
+	return c.send(newCommand(0, "_result", cmd.id, nil, nil))
 }
 
 // streamKey returns the last element of the URL's path. Encoders differ in how they split the path into an application
