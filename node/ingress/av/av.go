@@ -54,14 +54,22 @@ type Stream struct {
 	Tag   Tag
 	// Config is the decoder's configuration, which ffmpeg calls extradata.
 	Config []byte
+	// Continuous is true if the container's timestamps cannot jump, so that a long gap between two frames is a pause.
+	Continuous bool
 
 	// Width and Height are in pixels. Like PixelAspect (width by height of a pixel) and FrameRate, they are 0 if unknown.
 	Width, Height          int
 	PixelAspect, FrameRate float64
 	Interlaced             bool
+	Orientation            Orientation
+	// BT709 is true if the video is known to have the colour space of HDTV.
+	BT709 bool
 
 	SampleRate, Channels int
 }
+
+// Orientation turns decoded frames into those to show, by swapping the axes and then mirroring along each.
+type Orientation struct{ Transpose, FlipX, FlipY bool }
 
 func (s *Stream) Codec() Codec { return tagCodecs[s.Tag] }
 
@@ -71,8 +79,12 @@ type Frame struct {
 	// PTS and DTS are the presentation and decoding timestamps.
 	PTS, DTS time.Duration
 	// Key is true if a decoder can start at this frame.
-	Key  bool
-	Data []byte
+	Key bool
+	// Hidden is true for a video frame that must not be shown, but that later frames refer to.
+	Hidden bool
+	// Discontinuity is true if the timestamps of both streams are unrelated to earlier ones from this frame on.
+	Discontinuity bool
+	Data          []byte
 }
 
 // Ticks converts a timestamp to the nearest tick of a clock. It does not overflow for any rate below 1 GHz.

@@ -19,6 +19,7 @@ const (
 	nalSEI   = 6
 	nalSPS   = 7
 	nalPPS   = 8
+	nalEnd   = 10 // of a sequence
 	nalSTAPA = 24
 	nalFUA   = 28
 
@@ -42,9 +43,10 @@ type H264Parser struct {
 	in, out    *Stream
 	lengthSize int // of the prefix of each NAL unit, or 0 for start codes
 
-	sps      []byte
-	pps      map[uint32][]byte // by ID
-	obstacle string
+	sps       []byte
+	pps       map[uint32][]byte // by ID
+	obstacle  string
+	refreshes bool
 
 	started          bool
 	lastPTS, lastDTS time.Duration
@@ -52,18 +54,22 @@ type H264Parser struct {
 
 // Parse returns f as a byte stream (H.264 annex B) that holds only its slices, with the parameter sets before every
 // keyframe. The result's Stream describes the current SPS. idr is false for a keyframe that is only a recovery point,
-// at which browsers cannot start. ok is false if f has no slice, or if no valid parameter sets have arrived yet.
+// at which browsers cannot start; it keeps the SEI without which ffmpeg cannot either. ok is false if f has no slice, or if
+// no valid parameter sets have arrived yet.
 func (p *H264Parser) Parse(f Frame) (out Frame, idr, ok bool) {
 	if f.Stream != p.in {
 		p.configure(f.Stream)
 	}
 	hasSlice, size := false, 0
+	var recovery []byte
 	for nal := range units(f.Data, p.lengthSize) {
 		switch kind := nal[0] & 0x1f; kind {
 		case nalSPS, nalPPS:
 			p.keep(nal)
 		case nalSEI:
-			f.Key = f.Key || len(nal) > 1 && nal[1] == seiRecoveryPoint
+			if frames, found := recoveryPoint(nal); found {
+				f.Key, recovery, p.refreshes = true, nal, p.refreshes || frames > 0
+			}
 		case nalSlice, nalIDR:
 			hasSlice, idr, size = true, idr || kind == nalIDR, size+len(startCode)+len(nal)
 			if isBSlice(nal) {
@@ -79,12 +85,15 @@ func (p *H264Parser) Parse(f Frame) (out Frame, idr, ok bool) {
 	}
 	p.started, p.lastPTS, p.lastDTS = true, f.PTS, f.DTS
 
-	out = Frame{Stream: p.out, PTS: f.PTS, DTS: f.DTS, Key: f.Key || idr}
+	out = Frame{Stream: p.out, PTS: f.PTS, DTS: f.DTS, Key: f.Key || idr, Hidden: f.Hidden}
 	if out.Key {
 		out.Data = slices.Concat(startCode, p.sps)
 		for _, id := range slices.Sorted(maps.Keys(p.pps)) {
 			out.Data = append(append(out.Data, startCode...), p.pps[id]...)
 		}
+	}
+	if recovery != nil && !idr {
+		out.Data = append(append(out.Data, startCode...), recovery...)
 	}
 	out.Data = slices.Grow(out.Data, size)
 	for nal := range units(f.Data, p.lengthSize) {
@@ -101,9 +110,39 @@ const hasBFrames = "the video has B-frames"
 // stream does not alternate between pass-through and transcoding.
 func (p *H264Parser) Obstacle() string { return p.obstacle }
 
+// IntraRefresh reports whether the encoder refreshes the image gradually instead of sending keyframes.
+func (p *H264Parser) IntraRefresh() bool { return p.refreshes }
+
+// H264EndOfSequence returns the data of a frame without a slice, for which ffmpeg's decoder outputs the next frame that it
+// holds back for reordering.
+func H264EndOfSequence() []byte { return []byte{0, 0, 0, 1, nalEnd, 0x80} }
+
+// recoveryPoint returns the recovery_frame_cnt in an SEI NAL unit (H.264 sections 7.3.2.3.1 and D.1.8).
+func recoveryPoint(nal []byte) (frames uint32, found bool) {
+	b := h264.EmulationPreventionRemove(nal[1:])
+	number := func() (n int) {
+		for more := true; more && len(b) > 0; b = b[1:] {
+			n, more = n+int(b[0]), b[0] == 0xff
+		}
+		return n
+	}
+	for len(b) > 0 {
+		kind, size := number(), number()
+		if kind == seiRecoveryPoint {
+			frames, _ = bits.ReadGolombUnsigned(b, new(0))
+			return frames, true
+		}
+		b = b[min(size, len(b)):]
+	}
+	return 0, false
+}
+
 // configure reads the parameter sets from an AVCDecoderConfigurationRecord (ISO 14496-15) or a byte stream.
 func (p *H264Parser) configure(s *Stream) {
 	p.in, p.lengthSize = s, 0
+	if s.Continuous { // each clip of a file needs its own decoder, because its hidden frames overlap the previous clip
+		p.sps, p.out = nil, nil
+	}
 	b := s.Config
 	if len(b) < 6 || b[0] != 1 {
 		for nal := range units(b, 0) {
@@ -151,7 +190,8 @@ func (p *H264Parser) keep(nal []byte) {
 		p.sps = bytes.Clone(nal)
 		next := &Stream{
 			Video: true, Tag: TagH264, Width: sps.Width(), Height: sps.Height(), Interlaced: !sps.FrameMbsOnlyFlag,
-			PixelAspect: p.in.PixelAspect, FrameRate: p.in.FrameRate,
+			PixelAspect: p.in.PixelAspect, FrameRate: p.in.FrameRate, Orientation: p.in.Orientation,
+			BT709: sps.VUI != nil && sps.VUI.MatrixCoefficients == 1, // H.264 table E-5
 		}
 		if rate := sps.FPS(); next.FrameRate == 0 && rate < 1000 { // some encoders put their time base there
 			next.FrameRate = rate

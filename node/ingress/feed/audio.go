@@ -2,21 +2,32 @@ package feed
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
+	"maille/node/ingress/nut"
 	"maille/proto/livekit"
 )
+
+// audioRetryInterval is the pause after which audio that could not be transcoded is retried.
+const audioRetryInterval = 10 * time.Second
 
 // audioPath passes Opus through, and transcodes everything else to Opus. That takes too little CPU to need a slot.
 type audioPath struct {
 	path
 	oversized bool // a packet did not fit into an RTP packet
+	retryAt   time.Time
 }
 
 func (a *audioPath) push(f av.Frame) error {
+	if time.Now().Before(a.retryAt) {
+		return nil
+	}
 	a.oversized = a.oversized || len(f.Data) > av.MaxPayloadSize
 	transcode := f.Stream.Codec() != av.Opus || f.Stream.Channels > 2 || a.oversized ||
 		a.options.Transcode || a.options.Audio.GetEncodingOptions() != nil
@@ -25,7 +36,18 @@ func (a *audioPath) push(f av.Frame) error {
 			return err
 		}
 	}
-	return a.forward(f)
+	return a.tolerate(a.forward(f))
+}
+
+// tolerate keeps a failure of the audio transcoder from ending the video.
+func (a *audioPath) tolerate(err error) error {
+	if err == nil || a.video.out == nil {
+		return err
+	}
+	a.env.Log.Warn("an ingress continues without its audio", "retry_in", audioRetryInterval, "error", err)
+	a.transcoder.stop()
+	a.transcoder, a.retryAt = nil, time.Now().Add(audioRetryInterval)
+	return nil
 }
 
 func (a *audioPath) start(f av.Frame, transcode bool) (err error) {
@@ -51,7 +73,15 @@ func (a *audioPath) start(f av.Frame, transcode bool) (err error) {
 	}
 	a.out.Request = request
 	if transcode {
-		a.transcoder = a.startTranscoder(f.Stream, encoding.args(), a.out.send)
+		a.transcoder = a.startTranscoder(f.Stream, nil, func(ctx context.Context, feed feeder, progress func()) error {
+			args := slices.Concat(ffmpeg.DecoderArgs(), nut.InputArgs(), encoding.args())
+			return process{args: args, feeders: []feeder{feed}}.run(ctx, a.unit, func(_ int, f av.Frame) error {
+				progress()
+				f.PTS -= timestampOffset
+				a.out.send(0, f)
+				return nil
+			})
+		})
 	}
 	a.reportTracks()
 	return nil

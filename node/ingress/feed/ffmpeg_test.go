@@ -68,7 +68,7 @@ func checkClip(t *testing.T, r result, mime, sizes string) {
 	if loud < 0 {
 		t.Fatalf("none of %d audio packets is loud", len(audio))
 	}
-	if offset := audio[loud].at - video.frames[0][0].at - toneStart; offset.Abs() > 60*time.Millisecond {
+	if offset := audio[loud].at - video.frames[0][0].at + r.held - toneStart; offset.Abs() > 60*time.Millisecond {
 		t.Errorf("audio is %v behind video", offset)
 	}
 	if !video.closed || !r.audio[0].closed {

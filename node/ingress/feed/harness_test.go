@@ -18,8 +18,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// gosrt v0.11.0 leaks this goroutine if it notices the closed socket only after Close has returned.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/datarhei/gosrt.Dial.func1"))
+	goleak.VerifyTestMain(m)
 }
 
 func testEnv(n mesh.Net) Env {
@@ -76,6 +75,7 @@ func (s *subscriber) Close() {
 // result is what a call of Run published.
 type result struct {
 	err          error
+	held         time.Duration // by how much the first video frame is delayed
 	audio, video []*subscriber // in the order of publication
 	audioState   *livekit.InputAudioState
 	videoState   *livekit.InputVideoState
@@ -90,6 +90,9 @@ func record(ctx context.Context, env Env, source Source, o Options) result {
 func recordFrames(ctx context.Context, env Env, source Source, o Options, limit int) (r result) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if source.live() {
+		r.held = subscribeDelay
+	}
 	var complete atomic.Int64
 	onFrame := func(count int) {
 		if count == limit && complete.Add(1) == 2 {

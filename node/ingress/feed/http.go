@@ -14,8 +14,8 @@ import (
 
 	"maille/node/destination"
 	"maille/node/ingress/av"
+	"maille/node/ingress/download"
 	"maille/node/ingress/hls"
-	"maille/node/redact"
 	"maille/relay/fault"
 )
 
@@ -26,94 +26,91 @@ const (
 	responseTimeout = 10 * time.Second
 	// maxIdleConnections covers the hosts of a playlist, its keys and its segments.
 	maxIdleConnections = 8
+	// resumeTimeout is how long the server of an interrupted file may be unavailable. It is below fileStallTimeout.
+	resumeTimeout = 25 * time.Second
+	// maxStoredSkew is how far the video of a file may be stored behind its audio, as it is if the encoder has held slides back.
+	// ffmpeg buffers that much to restore the order.
+	maxStoredSkew = 30 * time.Second
 	// sniffSize is enough bytes to recognise a playlist or an MP4 file.
 	sniffSize = 12
 )
 
-// downloader makes all HTTP requests of a source. Every connection, also after a redirect, is checked by the policy.
-type downloader struct{ client http.Client }
-
-func newDownloader(env Env, unit *fault.Unit) *downloader {
-	return &downloader{http.Client{Transport: &http.Transport{
-		DialContext:            destination.InUnit(unit, env.Destinations.Dialer(env.Net)),
-		MaxResponseHeaderBytes: maxHeaderSize, MaxIdleConns: maxIdleConnections,
-		TLSHandshakeTimeout: responseTimeout, ResponseHeaderTimeout: responseTimeout,
-	}}}
-}
-
-// get implements hls.Get. Its errors, and those of the body, quote neither the URL nor the server.
-func (d *downloader) get(ctx context.Context, u *url.URL, byteRange string) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
-	if err != nil {
-		return nil, redact.ConnectionError(err)
-	}
-	request.Header.Set("User-Agent", "maille")
-	if byteRange != "" {
-		request.Header.Set("Range", byteRange)
-	}
-	response, err := d.client.Do(request)
-	if err != nil {
-		return nil, redact.ConnectionError(err)
-	}
-	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusPartialContent {
-		_ = response.Body.Close()
-		return nil, statusError(response.StatusCode)
-	}
-	response.Body = redactedBody{response.Body}
-	return response, nil
-}
-
-type statusError int
-
-func (e statusError) Error() string { return fmt.Sprintf("the server answered with status %d", int(e)) }
-
-type redactedBody struct{ io.ReadCloser }
-
-func (b redactedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if err != io.EOF {
-		err = redact.ConnectionError(err)
-	}
-	return n, err
+// puller plays one HTTP URL.
+type puller struct {
+	demuxer
+	client *download.Client
+	url    *url.URL
 }
 
 func pullHTTP(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit func(av.Frame) error) error {
-	d := newDownloader(env, unit)
-	defer d.client.CloseIdleConnections()
+	transport := &http.Transport{ // the policy checks every connection, also after a redirect
+		DialContext:            destination.InUnit(unit, env.Destinations.Dialer(env.Net)),
+		MaxResponseHeaderBytes: maxHeaderSize, MaxIdleConns: maxIdleConnections,
+		TLSHandshakeTimeout: responseTimeout, ResponseHeaderTimeout: responseTimeout,
+	}
+	defer transport.CloseIdleConnections()
+	p := &puller{demuxer{unit: unit, log: env.Log, emit: emit}, download.NewClient(transport), u}
+	return p.tryAudioModes(func() error { return p.play(ctx) })
+}
+
+// abortableBody can be closed while it is being read.
+type abortableBody struct {
+	*bufio.Reader
+	abort func()
+}
+
+func (b abortableBody) Close() error {
+	b.abort()
+	return nil
+}
+
+// copyFrom returns a feeder that copies r, and closes c to interrupt it.
+func copyFrom(r io.Reader, c io.Closer) feeder {
+	return func(ctx context.Context, w io.Writer) error {
+		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+		_, err := io.Copy(w, r)
+		return err
+	}
+}
+
+func (p *puller) play(ctx context.Context) error {
 	firstCtx, abortFirst := context.WithCancel(ctx)
 	defer abortFirst()
-	response, err := d.get(firstCtx, u, "")
+	response, err := p.client.Get(firstCtx, p.url, "", resumeTimeout)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
-	body := bufio.NewReader(response.Body)
-	start, err := body.Peek(sniffSize)
-	switch {
+	body := abortableBody{bufio.NewReader(response.Body), abortFirst}
+	var filter frameFilter
+	args := pipeInput(0, fileFormats)
+	switch start, err := body.Peek(sniffSize); {
 	case errors.Is(err, io.EOF):
 		return errNoMedia
 	case err != nil:
 		return err
 	case hls.IsPlaylist(start):
-		renditions, err := hls.Open(ctx, d.get, response.Request.URL, body)
+		renditions, err := hls.Open(ctx, p.client.Get, p.log, response.Request.URL, body)
 		if err != nil {
 			return err
 		}
-		return playHLS(ctx, unit, renditions, emit)
-	case slices.Contains([]string{"ftyp", "moov", "mdat", "free", "wide"}, string(start[4:8])) && response.ContentLength > 0:
-		abortFirst()
-		return playMP4(ctx, unit, d, u, emit)
+		return p.playHLS(ctx, renditions)
+	case slices.Contains([]string{"ftyp", "moov", "mdat", "free", "wide"}, string(start[4:8])):
+		if response.ContentLength > 0 {
+			return p.playMP4(ctx, body)
+		}
+		return p.playStreamedMP4(ctx, body)
+	case slices.Contains([]string{"\x1a\x45\xdf\xa3", "RIFF"}, string(start[:4])): // Matroska, AVI
+		filter = continuous(av.Orientation{})
+		if skew := fmt.Sprint(maxStoredSkew.Microseconds()); response.ContentLength > 0 {
+			args = append(pipeInput(0, fileFormats, "-analyzeduration", skew), "-max_interleave_delta", skew)
+		}
 	}
-	feed := func(ctx context.Context, w io.Writer) error {
-		defer context.AfterFunc(ctx, abortFirst)()
-		_, err := body.WriteTo(w)
-		return err
-	}
-	return demux(ctx, unit, slices.Concat(pipeInput(0, fileFormats), copyArgs(0)), []feeder{feed}, emit)
+	return p.demux(ctx, args, 0, []feeder{copyFrom(body, body)}, filter)
 }
 
 // playHLS runs one ffmpeg for each period between discontinuities.
-func playHLS(ctx context.Context, unit *fault.Unit, renditions []*hls.Rendition, emit func(av.Frame) error) error {
+func (p *puller) playHLS(ctx context.Context, renditions []*hls.Rendition) error {
 	var args []string
 	var feeders []feeder
 	var continuing atomic.Int64 // renditions that have another period
@@ -133,9 +130,12 @@ func playHLS(ctx context.Context, unit *fault.Unit, renditions []*hls.Rendition,
 	if len(renditions) > 1 && renditions[1].HasTimestamps() {
 		args = append(args, "-copyts") // otherwise each input starts at 0
 	}
-	args = append(args, copyArgs(len(renditions)-1)...)
 	for {
-		if err := demux(ctx, unit, args, feeders, emit); err != nil || continuing.Swap(0) < int64(len(renditions)) {
+		err := p.demux(ctx, args, len(renditions)-1, feeders, nil)
+		if errors.Is(err, hls.ErrEmpty) {
+			return nil
+		}
+		if err != nil || continuing.Swap(0) < int64(len(renditions)) {
 			return err
 		}
 	}

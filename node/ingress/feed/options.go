@@ -93,6 +93,8 @@ type videoEncoding struct {
 	layers    []layer // smallest first
 }
 
+func (e videoEncoding) top() layer { return e.layers[len(e.layers)-1] }
+
 var (
 	hd     = layer{1280, 720, 1_900_000}
 	fullHD = layer{1920, 1080, 3_500_000}
@@ -169,6 +171,9 @@ func (e videoEncoding) fit(in *av.Stream) videoEncoding {
 		e.frameRate = min(e.frameRate, in.FrameRate)
 	}
 	width, height := float64(in.Width)*cmp.Or(in.PixelAspect, 1), float64(in.Height)
+	if in.Orientation.Transpose {
+		width, height = height, width
+	}
 	even := func(side float64) int { return max(int(math.Round(side))&^1, minLayerSide) }
 	var layers []layer
 	for _, l := range slices.Backward(e.layers) {

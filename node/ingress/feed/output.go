@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -26,6 +27,12 @@ const (
 	maxBursts       = 6
 	minBurstPackets = 12
 	burstInterval   = 3 * time.Millisecond
+	// subscribeDelay holds the first keyframe of a live track back until the participants in the room have subscribed. The video
+	// then plays at double speed until it has caught up. Its timestamps say so, or browsers would delay the audio to match.
+	subscribeDelay = time.Second
+	// maxSilenceDelay is how late silence is still sent. A transcoder fills a gap with silence only when the gap has passed,
+	// and subscribers would delay the audio that follows.
+	maxSilenceDelay = 200 * time.Millisecond
 	// clockInterval is the interval at which a layer reports its RTP-to-NTP mapping.
 	clockInterval = time.Second
 
@@ -104,6 +111,7 @@ func (s *session) newOutput(c av.Codec, layers int, request *livekit.AddTrackReq
 		w := &sender{
 			track: t, clock: s.clock, layer: layer, packetizer: av.Packetizer{Codec: c}, inspector: codec.NewInspector(string(c)),
 			rate: int64(codec.Of(string(c)).ClockRate()), ssrc: rand.Uint32() | 1, decoder: decoder,
+			holdsStart: s.live && kind == relay.Video,
 		}
 		s.unit.Go(&sending, func() { w.run(s.ctx, queue) })
 	}
@@ -140,6 +148,7 @@ type sender struct {
 	packetizer av.Packetizer
 	inspector  *codec.Inspector
 	rate       int64 // of the RTP clock
+	holdsStart bool  // see subscribeDelay
 
 	ssrc      uint32
 	seq       uint16
@@ -151,11 +160,18 @@ type sender struct {
 }
 
 func (w *sender) run(ctx context.Context, queue <-chan av.Frame) {
-	for {
+	if w.holdsStart { // the playout clock is not enough, because it jumps if the input starts with a burst
+		sleep(ctx, subscribeDelay)
+	}
+	for first := time.Duration(0); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case f, ok := <-queue:
+			if w.holdsStart {
+				first = cmp.Or(first, f.PTS)
+				f.PTS = max(f.PTS, first+subscribeDelay+(f.PTS-first)/2)
+			}
 			if !ok || !sleep(ctx, w.clock.wait(f.PTS)) {
 				return
 			}
@@ -178,7 +194,9 @@ func (w *sender) send(f av.Frame) {
 		if timestamp <= w.next+audioTolerance {
 			timestamp = w.next
 		}
-		length, level = w.measure(f.Data)
+		if length, level = w.measure(f.Data); level == silentLevel && w.clock.wait(f.PTS) < -maxSilenceDelay {
+			return
+		}
 	}
 	timestamp = max(timestamp, w.next)
 	w.next = timestamp + length

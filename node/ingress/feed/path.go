@@ -53,10 +53,10 @@ func (p *path) rates() (bitrate uint32, frameRate float64) {
 	return uint32(float64(8*p.bytes) / seconds), float64(p.frames-1) / seconds
 }
 
-// drain waits until all frames have been sent, or ctx is done.
-func (p *path) drain(ctx context.Context) {
-	if p.transcoder != nil && !p.transcoder.flush(ctx) {
-		return
+// drain waits until all frames have been sent, or ctx is done. It returns the transcoder's error.
+func (p *path) drain(ctx context.Context) error {
+	if t := p.transcoder; t != nil && (!t.flush(ctx) || t.failure() != nil) {
+		return t.failure()
 	}
 	if p.out != nil {
 		select {
@@ -64,4 +64,5 @@ func (p *path) drain(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+	return nil
 }

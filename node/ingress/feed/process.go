@@ -13,6 +13,7 @@ import (
 	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
+	"maille/node/ingress/pace"
 	"maille/relay/fault"
 )
 
@@ -22,13 +23,27 @@ type feeder func(ctx context.Context, w io.Writer) error
 // pipeNames are the names under which ffmpeg reads from its feeders.
 var pipeNames = []string{"pipe:0", "pipe:3"}
 
-// runFFmpeg runs ffmpeg until it exits, and calls emit for each frame of its output, with the index of its stream.
-func runFFmpeg(ctx context.Context, unit *fault.Unit, args []string, feeders []feeder, emit func(int, av.Frame) error) error {
+// timestampOffset is added to timestamps on their way through ffmpeg. NUT has no negative ones, but hidden frames precede the
+// start of their file.
+const timestampOffset = 2 * pace.MaxPause
+
+// process is a run of ffmpeg.
+type process struct {
+	args    []string
+	feeders []feeder
+	// check, if not nil, can reject the output before its first frame.
+	check func([]*av.Stream) error
+	// For raw frames, these are the arguments of nut.Reader.Reuse.
+	buffers, bufferSize int
+}
+
+// run runs ffmpeg until it exits, and calls emit for each frame of its output, with the index of its stream.
+func (p process) run(ctx context.Context, unit *fault.Unit, emit func(int, av.Frame) error) error {
 	var feeding sync.WaitGroup
 	defer feeding.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	cmd, stderr, err := ffmpeg.Command(ctx, "", slices.Concat(args, nut.OutputArgs())...)
+	cmd, stderr, err := ffmpeg.Command(ctx, "", slices.Concat(p.args, nut.OutputArgs())...)
 	if err != nil {
 		return err
 	}
@@ -39,7 +54,7 @@ func runFFmpeg(ctx context.Context, unit *fault.Unit, args []string, feeders []f
 		}
 	})
 	defer closeChildEnds()
-	for _, feed := range feeders {
+	for _, feed := range p.feeders {
 		r, w, err := os.Pipe()
 		if err != nil {
 			return err
@@ -68,10 +83,18 @@ func runFFmpeg(ctx context.Context, unit *fault.Unit, args []string, feeders []f
 		cancel(nil)
 		_ = wait()
 	}()
-	for r := nut.NewReader(stdout); err == nil; {
+	r := nut.NewReader(stdout)
+	if p.buffers > 0 {
+		r.Reuse(p.buffers, p.bufferSize)
+		growPipe(stdout)
+	}
+	for err == nil {
 		var index int
 		var f av.Frame
-		if index, f, err = r.Read(); err == nil && len(f.Data) > 0 {
+		if index, f, err = r.Read(); err == nil && p.check != nil {
+			err, p.check = p.check(r.Streams()), nil
+		}
+		if err == nil && len(f.Data) > 0 {
 			err = emit(index, f)
 		}
 	}

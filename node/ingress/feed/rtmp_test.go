@@ -19,6 +19,7 @@ import (
 
 	"maille/bench/sim"
 	"maille/node/guard"
+	"maille/relay"
 	"maille/relay/fault"
 )
 
@@ -103,7 +104,10 @@ func TestPassThroughSurvivesJumpAndResize(t *testing.T) {
 	t.Setenv("PATH", "") // it needs no ffmpeg
 	virtual(t, nil, func(r rig) {
 		c := r.mustPublish()
-		stream(c, sps320, time.Hour)
+		published := time.Duration(relay.Now())
+		for i := range time.Duration(3) {
+			stream(c, sps320, time.Hour+i*time.Second)
+		}
 		stream(c, sps640, 0)
 		c.Close()
 		got := <-r.results
@@ -111,10 +115,13 @@ func TestPassThroughSurvivesJumpAndResize(t *testing.T) {
 			r.Fatalf("got %+v", got)
 		}
 		audio, video := got.audio[0].frames[0], got.video[0].frames[0]
-		if len(audio) != 100 || len(video) != 100 || !video[50].key || got.video[0].request.Width != 640 || got.videoState.Height != 360 {
+		if len(audio) != 200 || len(video) != 200 || !video[150].key || got.video[0].request.Width != 640 || got.videoState.Height != 360 {
 			r.Fatalf("got %d audio and %d video frames, %v and %v", len(audio), len(video), got.video[0].request, got.videoState)
 		}
-		for i := 20; i < 100; i++ { // by then, the playout delay covers the bundles
+		if held := video[0].arrived - published; held < time.Second || audio[0].arrived >= video[0].arrived {
+			r.Errorf("participants have %v to subscribe before the first keyframe, or the audio waits too", held)
+		}
+		for i := 101; i < 200; i++ { // by then, the video has caught up, and the playout delay covers the bundles
 			step, offset, apart := video[i].at-video[i-1].at, audio[i].at-video[i].at, audio[i].arrived-video[i].arrived
 			if step < frameTime-time.Millisecond || step > 3*frameTime || offset.Abs() > time.Millisecond || apart.Abs() > frameTime {
 				r.Fatalf("frame %d follows after %v; its audio is %v later, and is sent %v later", i, step, offset, apart)

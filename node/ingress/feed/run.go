@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ const (
 	// readAheadSize is how much of an input is read before it is due, in bytes. It bridges a slow download.
 	readAheadSize = 2 * av.MaxFrameSize
 	stateInterval = 10 * time.Second
+	// stillInterval is how often a frame is repeated while the input has neither audio nor video to drive that.
+	stillInterval = 50 * time.Millisecond
 )
 
 var errNoMedia = errors.New("the input has no audio or video that can be played")
@@ -38,9 +41,12 @@ type session struct {
 	env     Env
 	options Options
 	events  Events
+	live    bool
 	unit    *fault.Unit
 	workers sync.WaitGroup
 	clock   *playoutClock
+	// position is how far the input has advanced on the timeline.
+	position time.Duration
 
 	audio audioPath
 	video videoPath
@@ -52,8 +58,8 @@ func Run(ctx context.Context, env Env, source Source, o Options, events Events) 
 	if err := CheckOptions(o); err != nil {
 		return err
 	}
-	s := &session{env: env, options: o, events: events}
-	s.clock = &playoutClock{started: time.Now(), playout: pace.Playout{Live: source.live()}}
+	s := &session{env: env, options: o, events: events, live: source.live()}
+	s.clock = &playoutClock{started: time.Now(), playout: pace.Playout{Live: s.live}}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	s.unit = env.Faults.Unit(fault.Ingress, s.fail)
 	s.audio.session, s.video.session = s, s
@@ -86,11 +92,12 @@ func (s *session) run(source Source) error {
 		close(frames)
 	})
 
-	timeline, gate, stallTimeout := pace.Timeline{Live: source.live()}, pace.Gate{Live: source.live()}, fileStallTimeout
-	if source.live() {
+	timeline, gate, stallTimeout := pace.Timeline{Live: s.live}, pace.Gate{Live: s.live}, fileStallTimeout
+	if s.live {
 		stallTimeout = liveStallTimeout
 	}
 	stalled, report := time.NewTimer(startTimeout), time.NewTicker(stateInterval)
+	idle, admittedAt := time.NewTimer(pace.MaxDelay), time.Now()
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -102,18 +109,27 @@ func (s *session) run(source Source) error {
 			return fmt.Errorf("the input sent no media for %s", stallTimeout)
 		case <-report.C:
 			s.reportState()
+		case <-idle.C: // beyond the jitter that playout absorbs, the clock of a live stream runs on
+			if s.live {
+				idle.Reset(stillInterval)
+				if err := s.video.advance(s.position + time.Since(admittedAt) - pace.MaxDelay); err != nil {
+					return err
+				}
+			}
 		case f, ok := <-frames:
 			if !ok {
 				return s.finish(readErr)
 			}
 			room.Release(cost(f))
 			f = timeline.Place(f, s.clock.now())
-			if !sleep(s.ctx, gate.Wait(f.DTS, len(f.Data), s.clock.now())) {
-				return s.ctx.Err()
+			if err := s.advanceTo(f.DTS, gate.Wait(f.DTS, len(f.Data), s.clock.now())); err != nil {
+				return err
 			}
 			if err := s.route(f); err != nil {
 				return err
 			}
+			admittedAt = time.Now()
+			idle.Reset(pace.MaxDelay)
 			if s.published() {
 				stalled.Reset(stallTimeout)
 			}
@@ -121,25 +137,39 @@ func (s *session) run(source Source) error {
 	}
 }
 
+// advanceTo moves the position to a timestamp that is due after wait.
+func (s *session) advanceTo(dts, wait time.Duration) error {
+	for due := time.Now().Add(wait); sleep(s.ctx, min(time.Until(due), stillInterval)); {
+		left := max(time.Until(due), 0)
+		if s.position = max(s.position, dts-left); left == 0 {
+			return nil
+		}
+		if err := s.video.advance(s.position); err != nil {
+			return err
+		}
+	}
+	return s.ctx.Err()
+}
+
 func (s *session) route(f av.Frame) error {
 	s.clock.admitted(f.DTS)
 	if f.Stream.Video {
 		return s.video.push(f)
 	}
-	return s.audio.push(f)
+	return cmp.Or(s.audio.push(f), s.video.advance(s.position))
 }
 
-// finish sends the frames that are still on their way after the input has ended. It is reached only if
-// a transcoder is short of CPU.
+// finish sends the frames that are still on their way after the input has ended.
 func (s *session) finish(err error) error {
 	if err == nil && !s.published() {
 		return errNoMedia
 	}
+	if err == nil { // reordered slides are due long after they were read
+		err = s.advanceTo(s.video.highest, s.video.highest-s.position)
+	}
 	ctx, cancel := context.WithTimeout(s.ctx, drainTimeout)
 	defer cancel()
-	s.audio.drain(ctx)
-	s.video.drain(ctx)
-	return err
+	return cmp.Or(err, s.audio.tolerate(s.audio.drain(ctx)), s.video.drain(ctx))
 }
 
 func (s *session) published() bool { return s.audio.out != nil || s.video.out != nil }

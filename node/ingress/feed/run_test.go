@@ -90,13 +90,27 @@ func TestRareKeyframesAreTranscodedIfPossible(t *testing.T) {
 		}
 		v := videoPath{path: path{session: &session{ctx: t.Context(), env: env}}}
 		for _, dts := range []time.Duration{time.Minute, time.Minute + maxKeyframeInterval, 2 * time.Minute} {
-			if v.rareKeyframes {
+			if v.preferred != "" {
 				t.Fatalf("transcoding before %v", dts)
 			}
-			v.watchKeyframes(av.Frame{DTS: dts, Key: true}, true)
+			f := av.Frame{Stream: new(av.Stream), DTS: dts, Key: true}
+			v.gop.add(f, true)
+			v.considerTranscoding(f, true)
 		}
 		if got := v.reasonToTranscode(&av.Stream{Tag: av.TagH264}); got != want {
 			t.Errorf("with %d slots: got %q, want %q", slots, got, want)
 		}
 	}
+}
+
+func TestLongSlidesDoNotTimeOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		silent := &transcoder{backlog: make(chan av.Frame, maxBacklogFrames)}
+		for i := range maxHeldFrames + 1 {
+			time.Sleep(time.Minute)
+			if err := silent.write(av.Frame{Key: true}); (err != nil) != (i == maxHeldFrames) {
+				t.Errorf("frame %d: got %v", i, err)
+			}
+		}
+	})
 }

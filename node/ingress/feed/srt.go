@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +18,7 @@ import (
 	"maille/node/guard"
 	"maille/node/ingress/av"
 	"maille/node/redact"
+	"maille/node/srtdial"
 	"maille/relay/fault"
 )
 
@@ -26,6 +27,8 @@ const (
 	// holds 8 s of latency at 40 Mbit/s. The buffer is checked every srtCheckInterval.
 	maxSRTBufferPackets = 32_768
 	srtCheckInterval    = 250 * time.Millisecond
+	// srtQueuePackets bridges the start of ffmpeg, for 1 s at 40 Mbit/s. Beyond it, the library drops packets.
+	srtQueuePackets = 4096
 )
 
 func srtConfig() gosrt.Config {
@@ -161,7 +164,7 @@ type srtSource struct{ conn gosrt.Conn }
 
 func (srtSource) live() bool { return true }
 
-func (s srtSource) read(ctx context.Context, _ Env, unit *fault.Unit, emit func(av.Frame) error) error {
+func (s srtSource) read(ctx context.Context, env Env, unit *fault.Unit, emit func(av.Frame) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -173,14 +176,26 @@ func (s srtSource) read(ctx context.Context, _ Env, unit *fault.Unit, emit func(
 			}
 		}
 	})
-	feed := func(ctx context.Context, w io.Writer) error {
-		defer context.AfterFunc(ctx, func() { _ = s.conn.Close() })()
-		_, err := io.Copy(w, s.conn)
-		return err
-	}
-	// ffmpeg starts as soon as it knows the streams of the first program, and does not wait to interleave them.
-	input := pipeInput(0, "mpegts", "-f", "mpegts", "-scan_all_pmts", "0", "-fpsprobesize", "0", "-analyzeduration", "12M", "-probesize", "32M")
-	return demux(ctx, unit, slices.Concat(input, copyArgs(0), []string{"-max_interleave_delta", "1"}), []feeder{feed}, emit)
+	context.AfterFunc(ctx, func() { _ = s.conn.Close() })
+	chunks := make(chan []byte, srtQueuePackets)
+	unit.Go(&watching, func() {
+		defer close(chunks)
+		for {
+			packet, err := s.conn.ReadPacket()
+			if err != nil {
+				if !errors.Is(err, io.EOF) {
+					cancel(redact.ConnectionError(err))
+				}
+				return
+			}
+			select {
+			case chunks <- bytes.Clone(packet.Data()):
+			case <-ctx.Done():
+			}
+			packet.Decommission()
+		}
+	})
+	return (&liveTS{demuxer: demuxer{unit: unit, log: env.Log, emit: emit}, chunks: chunks}).play(ctx)
 }
 
 func pullSRT(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit func(av.Frame) error) error {
@@ -192,12 +207,12 @@ func pullSRT(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit fu
 	if err != nil {
 		return redact.ConnectionError(err)
 	}
-	conn, err := gosrt.Dial("srt", net.JoinHostPort(addr.String(), u.Port()), config) // it cannot be canceled, but times out
-	if _, isNetwork := errors.AsType[net.Error](err); isNetwork {
-		return redact.ConnectionError(err)
+	conn, err := srtdial.Dial(ctx, unit, net.JoinHostPort(addr.String(), u.Port()), config)
+	if failed, ok := errors.AsType[srtdial.HandshakeError](err); ok {
+		return failed
 	}
 	if err != nil {
-		return err // an SRT handshake carries numbers, and no text that the library could quote
+		return redact.ConnectionError(err)
 	}
 	defer conn.Close()
 	return srtSource{conn}.read(ctx, env, unit, emit)

@@ -5,10 +5,12 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	gosrt "github.com/datarhei/gosrt"
 
 	"maille/mesh"
+	"maille/node/srtdial"
 )
 
 func FuzzStreamID(f *testing.F) {
@@ -41,6 +43,10 @@ func TestSRTURL(t *testing.T) {
 
 // The SRT library opens its own sockets, so this test cannot run in virtual time.
 func TestSRTLimitsPendingConnections(t *testing.T) {
+	if testing.Short() {
+		t.Skip("each rejection takes seconds")
+	}
+	t.Parallel()
 	offered, decided := make(chan struct{}), make(chan struct{})
 	l, err := ListenSRT(testEnv(mesh.OS), "127.0.0.1:0", func(_ context.Context, o *Offer) {
 		if o.Key == "slow" {
@@ -57,8 +63,8 @@ func TestSRTLimitsPendingConnections(t *testing.T) {
 	}
 	dial := func(id string) string {
 		config := gosrt.DefaultConfig()
-		config.StreamId = id
-		_, err := gosrt.Dial("srt", l.Addr().String(), config)
+		config.StreamId, config.ConnectionTimeout = id, time.Minute
+		_, err := srtdial.Dial(t.Context(), nil, l.Addr().String(), config)
 		return err.Error()
 	}
 	wrongKey := dial("wrong")

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync/atomic"
 	"time"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
 )
@@ -19,36 +17,54 @@ const (
 	// them, frames are dropped until the next keyframe, so that a node short of CPU does not fall further and further behind.
 	maxBacklogFrames = 128
 	maxBacklogSize   = 2 * av.MaxFrameSize
-	// transcodeTimeout is how long a transcoder may receive frames without producing any.
+	// transcodeTimeout is how long a transcoder may produce nothing, if it has received more frames than a decoder holds back.
 	transcodeTimeout = 30 * time.Second
+	maxHeldFrames    = 16
 )
 
-// transcoder is an ffmpeg process that converts one stream. Its failure ends the session.
+// conversion runs ffmpeg on the NUT stream that feed writes, whose timestamps include timestampOffset. It calls progress for
+// each decoded frame.
+type conversion func(ctx context.Context, feed feeder, progress func()) error
+
+// transcoder queues the frames of one stream for a conversion.
 type transcoder struct {
 	session *session
 	stop    func() // ends the process and waits for it
 	done    chan struct{}
+	err     error // valid once done is closed
 
 	backlog     chan av.Frame
 	backlogSize atomic.Int64
+	queued      time.Duration // the DTS of the latest frame that was not dropped
 	skipping    bool
 	dropped     int
 
 	produced   atomic.Bool // since the previous write
-	producedAt time.Time
+	unanswered int         // frames since the latest output
+	healthyAt  time.Time   // when unanswered was last within maxHeldFrames
 }
 
-// startTranscoder starts ffmpeg with the given output arguments. emit is called on another goroutine.
-func (s *session) startTranscoder(in *av.Stream, outputArgs []string, emit func(int, av.Frame)) *transcoder {
+// startTranscoder starts a conversion on another goroutine. It receives preroll before the frames that are written.
+func (s *session) startTranscoder(in *av.Stream, preroll []av.Frame, convert conversion) *transcoder {
 	ctx, cancel := context.WithCancel(s.ctx)
-	t := &transcoder{session: s, done: make(chan struct{}), backlog: make(chan av.Frame, maxBacklogFrames), producedAt: time.Now()}
+	t := &transcoder{session: s, done: make(chan struct{}), backlog: make(chan av.Frame, maxBacklogFrames)}
 	t.stop = func() {
 		cancel()
 		<-t.done
 	}
 	var flushed atomic.Bool
 	feed := func(ctx context.Context, pipe io.Writer) error {
-		for w := nut.NewWriter(pipe, in); ; {
+		w := nut.NewWriter(pipe, in)
+		write := func(f av.Frame) error {
+			f.PTS += timestampOffset
+			return w.Write(f)
+		}
+		for _, f := range preroll {
+			if err := write(f); err != nil {
+				return err
+			}
+		}
+		for preroll = nil; ; {
 			select {
 			case <-ctx.Done():
 				return nil
@@ -58,7 +74,7 @@ func (s *session) startTranscoder(in *av.Stream, outputArgs []string, emit func(
 					return nil
 				}
 				t.backlogSize.Add(-int64(len(f.Data)))
-				if err := w.Write(f); err != nil {
+				if err := write(f); err != nil {
 					return err
 				}
 			}
@@ -66,30 +82,44 @@ func (s *session) startTranscoder(in *av.Stream, outputArgs []string, emit func(
 	}
 	s.unit.Go(&s.workers, func() {
 		defer close(t.done)
-		err := runFFmpeg(ctx, s.unit, slices.Concat(ffmpeg.DecoderArgs(), nut.InputArgs(), outputArgs), []feeder{feed}, func(index int, f av.Frame) error {
-			t.produced.Store(true)
-			emit(index, f)
-			return nil
-		})
+		err := convert(ctx, feed, func() { t.produced.Store(true) })
 		if err == nil && !flushed.Load() {
 			err = errors.New("ffmpeg stopped before the end of the input")
 		}
 		if err != nil && ctx.Err() == nil {
-			s.fail(fmt.Errorf("transcoding failed: %w", err))
+			t.err = fmt.Errorf("transcoding failed: %w", err)
 		}
 	})
 	return t
 }
 
+// failure returns the error with which the conversion has ended, if it has.
+func (t *transcoder) failure() error {
+	select {
+	case <-t.done:
+		return t.err
+	default:
+		return nil
+	}
+}
+
 // write queues a frame, or drops it if ffmpeg is too far behind.
 func (t *transcoder) write(f av.Frame) error {
-	if t.produced.Swap(false) {
-		t.producedAt = time.Now()
-	} else if time.Since(t.producedAt) > transcodeTimeout {
+	if err := t.failure(); err != nil {
+		return err
+	}
+	if t.unanswered++; t.produced.Swap(false) {
+		t.unanswered = 0
+	}
+	if t.unanswered <= maxHeldFrames {
+		t.healthyAt = time.Now()
+	} else if time.Since(t.healthyAt) > transcodeTimeout {
 		return fmt.Errorf("transcoding failed: ffmpeg produced nothing for %s; the input may be damaged", transcodeTimeout)
 	}
 	full := len(t.backlog) == cap(t.backlog) || t.backlogSize.Load()+int64(len(f.Data)) > maxBacklogSize
-	if t.skipping = full || t.skipping && !f.Key; t.skipping {
+	// With intra refresh, a keyframe may never come, and the image recovers without one.
+	resumes := f.Key || f.Stream.Codec() == av.H264 && f.DTS-t.queued > maxKeyframeInterval
+	if t.skipping = full || t.skipping && !resumes; t.skipping {
 		if t.dropped++; t.dropped%1000 == 1 {
 			t.session.env.Log.Warn("an ingress drops frames because transcoding is too slow; choose a smaller preset or add CPU", "video", f.Stream.Video, "dropped", t.dropped)
 		}
@@ -97,6 +127,7 @@ func (t *transcoder) write(f av.Frame) error {
 	}
 	t.backlogSize.Add(int64(len(f.Data)))
 	t.backlog <- f
+	t.queued = f.DTS
 	return nil
 }
 

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
+	"maille/node/ingress/pace"
 	"maille/node/overload"
 	"maille/proto/livekit"
 )
@@ -24,36 +24,93 @@ const (
 	maxKeyframeInterval     = 11 * time.Second
 )
 
+// encoderRetryInterval is how often video that should be transcoded asks for an encoder.
+const encoderRetryInterval = 10 * time.Second
+
 var encoderNames = map[av.Codec]string{av.H264: "libx264", av.VP8: "libvpx"}
 
 // videoPath passes H.264 through if browsers can play it, and transcodes everything else.
 type videoPath struct {
 	path
-	parser av.H264Parser
+	parser   av.H264Parser
+	gop      gop // empty while the stream is transcoded
+	still    pace.Still
+	pipeline *videoPipeline // that of the transcoder
+	highest  time.Duration  // the highest PTS that is shown
 
-	lastIDR       time.Duration // 0 before the first frame
-	warned        bool
-	rareKeyframes bool
-	release       func() // returns the encoder slot; nil if none is held
+	lastIDR time.Duration // 0 before the first frame
+	warned  bool
+	// preferred is the reason to transcode video that could pass through. It is set only once an encoder is reserved.
+	preferred string
+	retryAt   time.Time
+	release   func() // returns the encoder slot; nil if none is held
 }
 
 func (v *videoPath) push(f av.Frame) error {
-	idr := false
+	independent := f.Key
 	if f.Stream.Codec() == av.H264 {
 		var ok bool
-		if f, idr, ok = v.parser.Parse(f); !ok {
+		if f, independent, ok = v.parser.Parse(f); !ok {
 			return nil
 		}
-		v.watchKeyframes(f, idr)
 	}
-	reason := v.reasonToTranscode(f.Stream)
-	if f.Stream != v.in || (reason != "") != (v.transcoder != nil) {
-		if !f.Key || reason == "" && !idr {
+	if v.transcoder != nil && f.Stream == v.in {
+		return v.send(f)
+	}
+	if v.gop.add(f, independent); f.Hidden {
+		return nil
+	}
+	if v.reasonToTranscode(f.Stream) == "" {
+		v.considerTranscoding(f, independent)
+	}
+	if reason := v.reasonToTranscode(f.Stream); f.Stream != v.in || reason != "" {
+		if len(v.gop.frames) == 0 || reason == "" && !independent {
 			return nil
 		}
 		if err := v.start(f, reason); err != nil {
 			return err
 		}
+	}
+	return v.send(f)
+}
+
+func (v *videoPath) send(f av.Frame) error {
+	if !f.Hidden {
+		v.highest = max(v.highest, f.PTS)
+	}
+	v.still.Admitted(f.PTS, f.DTS, v.position, v.clock.now())
+	return v.forward(f)
+}
+
+// advance keeps the latest frame on screen while the input reaches a position without another.
+func (v *videoPath) advance(position time.Duration) error {
+	until, overdue := v.still.Advance(position, v.clock.now())
+	switch {
+	case v.in == nil || until == 0:
+		return nil
+	case v.transcoder == nil:
+		return v.transcodeStill(until)
+	case overdue && v.in.Codec() == av.H264:
+		return v.transcoder.write(av.Frame{Stream: v.in, PTS: until, DTS: until, Data: av.H264EndOfSequence()})
+	}
+	v.pipeline.repeatUntil(until)
+	return v.transcoder.failure()
+}
+
+// transcodeStill starts to transcode a slide that has passed through so long ago that new subscribers need a keyframe.
+func (v *videoPath) transcodeStill(at time.Duration) error {
+	if len(v.gop.frames) == 0 {
+		return nil
+	}
+	f := v.gop.frames[len(v.gop.frames)-1]
+	if f.PTS, f.DTS = at, at; f.Hidden {
+		return nil
+	}
+	if v.considerTranscoding(f, false); v.preferred == "" {
+		return nil
+	}
+	if err := v.start(f, v.preferred); err != nil {
+		return err
 	}
 	return v.forward(f)
 }
@@ -67,28 +124,40 @@ func (v *videoPath) reasonToTranscode(in *av.Stream) string {
 		return "the video is not H.264"
 	case !v.options.allows(av.H264):
 		return "room.enabled_codecs lacks video/H264"
-	case v.rareKeyframes:
-		return "the video has too few keyframes"
 	}
-	return v.parser.Obstacle()
+	return cmp.Or(v.preferred, v.parser.Obstacle())
 }
 
-func (v *videoPath) watchKeyframes(f av.Frame, idr bool) {
+// considerTranscoding decides whether video that can pass through is better transcoded. It needs a free encoder for that.
+func (v *videoPath) considerTranscoding(f av.Frame, idr bool) {
 	v.lastIDR = cmp.Or(v.lastIDR, f.DTS)
-	interval := f.DTS - v.lastIDR
+	interval, reason := f.DTS-v.lastIDR, ""
 	if idr {
 		v.lastIDR = f.DTS
 	}
-	if v.transcoder != nil {
-		return
-	}
-	if interval > advisedKeyframeInterval && !v.warned {
+	switch {
+	case len(v.gop.frames) == 0:
+	case f.Stream.Orientation != av.Orientation{}:
+		reason = "the video is rotated"
+	case v.gop.frames[0].Hidden:
+		reason = "the video is trimmed between two keyframes"
+	case v.parser.IntraRefresh() && !idr:
+		reason = "the video uses intra refresh"
+	case interval > maxKeyframeInterval:
+		reason = "the video has too few keyframes"
+	case interval > advisedKeyframeInterval && !v.warned:
 		v.warned = true
 		v.env.Log.Warn("new subscribers of an ingress wait for its next keyframe; set the encoder's keyframe interval to 1 or 2 s", "interval_above", advisedKeyframeInterval)
 	}
-	if interval > maxKeyframeInterval && f.Key && v.reserveEncoder() == nil {
-		v.rareKeyframes = true
+	if reason == "" || time.Now().Before(v.retryAt) {
+		return
 	}
+	if err := v.reserveEncoder(); err == nil {
+		v.preferred = reason
+	} else if v.retryAt.IsZero() {
+		v.env.Log.Warn("the video of an ingress passes through although it should be transcoded", "reason", reason, "error", err)
+	}
+	v.retryAt = time.Now().Add(encoderRetryInterval)
 }
 
 // reserveEncoder checks that the node can transcode, and takes a slot unless the path holds one.
@@ -119,7 +188,7 @@ func (v *videoPath) releaseEncoder() {
 	}
 }
 
-// start sets the path up at a keyframe. It keeps the track unless the codec or the number of layers changes.
+// start sets the path up at the last frame of the GOP. It keeps the track unless the codec or the number of layers changes.
 func (v *videoPath) start(f av.Frame, reason string) (err error) {
 	v.reset(f)
 	encoding := videoEncoding{codec: av.H264, layers: []layer{{width: f.Stream.Width, height: f.Stream.Height}}}
@@ -129,6 +198,9 @@ func (v *videoPath) start(f av.Frame, reason string) (err error) {
 		}
 		encoding, _ = v.options.video()
 		encoding = encoding.fit(f.Stream)
+		if reason == v.preferred && v.out != nil { // a new track would interrupt the subscribers
+			encoding.layers = encoding.layers[max(len(encoding.layers)-len(v.out.queues), 0):]
+		}
 		v.env.Log.Info("transcoding the video of an ingress", "reason", reason, "codec", encoding.codec, "layers", len(encoding.layers))
 	}
 	request := encoding.request(v.options.Video)
@@ -142,7 +214,8 @@ func (v *videoPath) start(f av.Frame, reason string) (err error) {
 	}
 	v.out.Request = request
 	if reason != "" {
-		v.transcoder = v.startTranscoder(f.Stream, encoding.args(f.Stream), encodedTo(v.out))
+		v.pipeline = &videoPipeline{unit: v.unit, in: f.Stream, encoding: encoding, emit: encodedTo(v.out), still: make(chan time.Duration, 1)}
+		v.transcoder = v.startTranscoder(f.Stream, v.gop.takePreroll(), v.pipeline.run)
 	}
 	v.reportTracks()
 	return nil
@@ -173,45 +246,6 @@ func (e videoEncoding) request(given *livekit.IngressVideoOptions) *livekit.AddT
 		r.Layers[0].Quality = livekit.VideoQuality_HIGH
 	}
 	return r
-}
-
-// args returns ffmpeg's output arguments, for one stream per layer. The top layer is padded if the input changes its
-// shape without notice, and each other layer is scaled from the one above it.
-func (e videoEncoding) args(in *av.Stream) []string {
-	var graph strings.Builder
-	graph.WriteString("[0:v]")
-	if in.Interlaced || in.Codec() == "" {
-		graph.WriteString("yadif=deint=interlaced,")
-	}
-	top := e.layers[len(e.layers)-1]
-	fmt.Fprintf(&graph, "fps=%.4f,", e.frameRate)
-	if in.Codec() == av.H264 || in.PixelAspect != 0 && in.PixelAspect != 1 {
-		fmt.Fprintf(&graph, "scale=%d:%d:flags=bilinear", top.width, top.height)
-	} else {
-		fmt.Fprintf(&graph, "scale=%d:%d:flags=bilinear:force_original_aspect_ratio=decrease:force_divisible_by=2,pad=%[1]d:%[2]d:-1:-1", top.width, top.height)
-	}
-	graph.WriteString(",format=yuv420p,setsar=1")
-	for i := len(e.layers) - 1; i > 0; i-- {
-		fmt.Fprintf(&graph, ",split[layer%d][rest%[1]d];[rest%[1]d]scale=%d:%d:flags=bilinear,setsar=1", i, e.layers[i-1].width, e.layers[i-1].height)
-	}
-	graph.WriteString("[layer0]")
-
-	frames := fmt.Sprint(math.Round(e.frameRate * keyframeInterval.Seconds()))
-	args := []string{"-filter_complex_threads", "1", "-filter_complex", graph.String(), "-c:v", encoderNames[e.codec], "-g", frames, "-keyint_min", frames}
-	if e.codec == av.H264 {
-		args = append(args, "-preset", "superfast", "-tune", "zerolatency", "-profile:v", "baseline", "-sc_threshold", "0")
-	} else {
-		args = append(args, "-deadline", "realtime", "-cpu-used", "8", "-lag-in-frames", "0", "-auto-alt-ref", "0")
-	}
-	for i, l := range e.layers {
-		option := func(name string, value int) { args = append(args, fmt.Sprintf("-%s:v:%d", name, i), fmt.Sprint(value)) }
-		args = append(args, "-map", fmt.Sprintf("[layer%d]", i))
-		option("b", l.bitrate)
-		option("maxrate", l.bitrate)
-		option("bufsize", l.bitrate/2) // limits the burst of a keyframe
-		option("threads", min(1+l.width*l.height/1_000_000, 4))
-	}
-	return args
 }
 
 func (v *videoPath) state() *livekit.InputVideoState {

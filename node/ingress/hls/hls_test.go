@@ -8,34 +8,40 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 	"time"
 )
 
+var errUnavailable = errors.New("unavailable")
+
 // play returns the output of each rendition of /top, with "|" between periods. Files that serve does not know contain
 // their own name.
 func play(ctx context.Context, serve func(name string) string) (string, error) {
-	get := func(_ context.Context, u *url.URL, byteRange string) (*http.Response, error) {
+	get := func(_ context.Context, u *url.URL, byteRange string, _ time.Duration) (*http.Response, error) {
 		r, w := httptest.NewRequest(http.MethodGet, u.String(), nil), httptest.NewRecorder()
 		r.Header.Set("Range", byteRange)
 		content := serve(u.Path[1:])
-		if content == "unavailable" {
-			return nil, errors.New(content)
+		if content == "unavailable" || u.Path == "/missing" {
+			return nil, errUnavailable
 		}
 		if content == "" {
 			content = u.Path[1:] + " "
 		}
 		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(content))
 		response := w.Result()
-		response.Request = r
+		if response.Request = r; u.Path == "/broken" {
+			response.Body = io.NopCloser(io.MultiReader(response.Body, iotest.ErrReader(errUnavailable)))
+		}
 		return response, nil
 	}
-	renditions, err := Open(ctx, get, &url.URL{Scheme: "http", Host: "cdn.test", Path: "/top"}, strings.NewReader(serve("top")))
+	renditions, err := Open(ctx, get, slog.New(slog.DiscardHandler), &url.URL{Scheme: "http", Host: "cdn.test", Path: "/top"}, strings.NewReader(serve("top")))
 	var out bytes.Buffer
 	for _, r := range renditions {
 		for err = nil; err == nil; out.WriteString("|") {
@@ -80,12 +86,32 @@ clear
 1080/list
 #EXT-X-STREAM-INF:BANDWIDTH=9,RESOLUTION=3840x2160,AUDIO="a"
 2160/list`, "1080/a |fr/a |", io.EOF},
+	{"flaws that players tolerate", `#EXTM3U x
+#EXT-X-VERSION:12
+#EXT-X-START:TIME-OFFSET=0
+#EXT-X-PLAYLIST-TYPE:LIVE
+#EXT-X-MEDIA-SEQUENCE:1700000000000
+#EXT-X-PROGRAM-DATE-TIME:today
+#EXTINF:-1 name="x",init
+#EXT-X-KEY:METHOD=AES-128, URI="key" ,IV=0x2A,
+ sealed42
+#EXT-X-ENDLIST `, "forty-two |", io.EOF},
+	{"flawed variant", "#EXTM3U\n#EXT-X-MEDIA:TYPE=SUBTITLES\n#EXT-X-STREAM-INF:BANDWIDTH=1.5,FRAME-RATE=30/1\n\n# x\n1/list", "1/a |", io.EOF},
+	{"two maps", "#EXTM3U\n#EXT-X-MAP:URI=\"i\"\na\n#EXT-X-DISCONTINUITY\n#EXT-X-MAP:URI=\"jkl\",BYTERANGE=\"1@1\"\nb\n#EXT-X-ENDLIST", "i a |kb |", io.EOF},
+	{"gap", "#EXTM3U\na\n#EXT-X-GAP\nb\nc\n#EXT-X-ENDLIST", "a c |", io.EOF},
+	{"missing and broken", "#EXTM3U\nmissing\na\nbroken\nb\nmissing\n#EXT-X-ENDLIST", "a broken b |", io.EOF},
+	{"broken fragment", "#EXTM3U\n#EXT-X-MAP:URI=\"i\"\nbroken\na\nbroken\nb\n#EXT-X-ENDLIST", "i a b |", io.EOF},
+	{"last period missing", "#EXTM3U\na\n#EXT-X-DISCONTINUITY\nmissing\n#EXT-X-ENDLIST", "a ||", ErrEmpty},
+	{"all missing", "#EXTM3U\nmissing\n#EXT-X-ENDLIST", "|", errUnavailable},
+	{"too many missing", "#EXTM3U\na\n" + strings.Repeat("missing\n", maxSkippedSegments+1) + "b\n#EXT-X-ENDLIST", "a |", errUnavailable},
 	{"variant of itself", "#EXTM3U\n#EXT-X-STREAM-INF:BANDWIDTH=1\ntop", "", errMalformed},
 	{"DRM", "#EXTM3U\n#EXT-X-KEY:METHOD=SAMPLE-AES,URI=\"key\"\na", "", errDRM},
 	{"too many segments", "#EXTM3U\n" + strings.Repeat("a\n", maxSegments+1), "", errTooLarge},
 }
 
-func TestPlaylists(t *testing.T) {
+func TestPlaylists(t *testing.T) { synctest.Test(t, testPlaylists) }
+
+func testPlaylists(t *testing.T) {
 	for _, tt := range playlists {
 		files := map[string]string{"top": tt.top, "key": key, "sealed7": encrypt(key, 7, "seven "), "sealed42": encrypt(key, 42, "forty-two ")}
 		got, err := play(t.Context(), func(name string) string {
@@ -126,6 +152,42 @@ func TestLiveStream(t *testing.T) {
 	})
 }
 
+func TestReloads(t *testing.T) {
+	const end, down = " #EXT-X-ENDLIST", "unavailable"
+	for _, tt := range []struct {
+		name     string
+		versions []string // the first sequence number and the segments; the last version stays
+		want     string
+		err      error
+	}{
+		{"no segments yet", []string{"0", "0 a" + end}, "a |", io.EOF},
+		{"stale cache", []string{"5 b c", "4 a b", "6 c d" + end}, "b c d |", io.EOF},
+		{"restart", []string{"500 a b", down, down, down, down, "0", "0 c", "0 c d" + end}, "a b |c d |", io.EOF},
+		{"new numbers", []string{"500 a b", "0 b c" + end}, "a b |c |", io.EOF},
+		{"restart with the same names", []string{"0 a b c", "0 a" + end}, "a b c |a |", io.EOF},
+		{"outage", []string{"0 a", down}, "a |", errUnavailable},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			loads := 0
+			got, err := play(ctx, func(name string) string {
+				if name != "top" {
+					return ""
+				}
+				version := tt.versions[min(loads, len(tt.versions)-1)]
+				if loads++; version == down {
+					return down
+				}
+				return "#EXTM3U\n#EXT-X-MEDIA-SEQUENCE:" + strings.ReplaceAll(version, " ", "\n")
+			})
+			if got != tt.want || err != tt.err {
+				t.Errorf("%s: got %q and %v", tt.name, got, err)
+			}
+		})
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for _, tt := range playlists {
 		f.Add(tt.top[:min(len(tt.top), 1000)])
@@ -135,9 +197,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if len(p.variants) > 0 {
-			p.choose()
-		}
+		cutID3([]byte(text))
 		for _, s := range p.segments {
 			if s.iv != "" && len(s.iv) != aes.BlockSize {
 				t.Fatalf("IV of %d bytes", len(s.iv))

@@ -7,12 +7,12 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
-	"math"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	m3u8 "github.com/bluenviron/gohlslib/v2/pkg/playlist"
 )
 
 const (
@@ -30,6 +30,9 @@ type Error string
 func (e Error) Error() string { return string(e) }
 
 const (
+	// ErrEmpty means that a stream has ended without another segment.
+	ErrEmpty = Error("the HLS stream has no more segments")
+
 	errMalformed = Error("the HLS playlist is malformed")
 	errTooLarge  = Error("the HLS playlist, a key or a segment is too large")
 	errDRM       = Error("the HLS stream uses an encryption method other than AES-128, which is not supported")
@@ -55,18 +58,14 @@ type segment struct {
 	init          resource // EXT-X-MAP
 	sequence      int64
 	discontinuity bool
+	gap           bool // EXT-X-GAP
 }
 
-type variant struct {
-	uri, audioGroup   string
-	bandwidth, height int64
-}
-
-// playlist is a multivariant playlist if it has variants, and otherwise a media playlist.
+// playlist is a multivariant playlist if it has renditions, and otherwise a media playlist.
 type playlist struct {
-	base     *url.URL
-	variants []variant
-	audio    map[string]string // the URI of the preferred rendition, by group
+	base *url.URL
+	// renditions are the URIs of the media playlists to play: the best variant, then its audio if that is separate.
+	renditions []string
 
 	segments       []segment
 	targetDuration time.Duration
@@ -77,111 +76,84 @@ func parse(text []byte) (*playlist, error) {
 	if !IsPlaylist(text) {
 		return nil, errMalformed
 	}
-	p := &playlist{audio: make(map[string]string)}
-	var next segment
-	var nextVariant *variant
-	var rangeEnd int64
-	for line := range strings.Lines(string(bytes.TrimPrefix(text, byteOrderMark))) {
-		line = strings.TrimSpace(line)
-		switch tag, value, _ := strings.Cut(line, ":"); tag {
-		case "#EXT-X-STREAM-INF":
-			_, height, _ := strings.Cut(attribute(value, "RESOLUTION"), "x")
-			nextVariant = &variant{audioGroup: attribute(value, "AUDIO"), bandwidth: number(attribute(value, "BANDWIDTH")), height: number(height)}
-		case "#EXT-X-MEDIA":
-			group := attribute(value, "GROUP-ID")
-			if _, known := p.audio[group]; attribute(value, "TYPE") == "AUDIO" && (!known || attribute(value, "DEFAULT") == "YES") {
-				p.audio[group] = attribute(value, "URI")
-			}
-		case "#EXT-X-TARGETDURATION":
-			p.targetDuration = time.Duration(min(number(value), math.MaxInt32)) * time.Second
-		case "#EXT-X-MEDIA-SEQUENCE":
-			next.sequence = number(value)
-		case "#EXT-X-DISCONTINUITY":
-			next.discontinuity = true
-		case "#EXT-X-ENDLIST":
-			p.ended = true
-		case "#EXT-X-BYTERANGE":
-			next.offset, next.length = byteRange(value, rangeEnd)
-		case "#EXT-X-MAP":
-			next.init = resource{uri: attribute(value, "URI"), key: next.key, iv: next.iv}
-			next.init.offset, next.init.length = byteRange(attribute(value, "BYTERANGE"), 0)
-		case "#EXT-X-KEY":
-			switch attribute(value, "METHOD") {
-			case "NONE":
-				next.key, next.iv = "", ""
-			case "AES-128":
-				iv, err := hex.DecodeString(fmt.Sprintf("%032s", strings.TrimPrefix(strings.ToLower(attribute(value, "IV")), "0x")))
-				if next.key, next.iv = attribute(value, "URI"), string(iv); err != nil || len(iv) != keySize || next.key == "" {
-					return nil, errMalformed
-				}
-				if attribute(value, "IV") == "" {
-					next.iv = ""
-				}
-			default:
-				return nil, errDRM
-			}
-		default:
-			switch {
-			case line == "" || line[0] == '#':
-			case len(p.segments)+len(p.variants) == maxSegments:
-				return nil, errTooLarge
-			case nextVariant != nil:
-				nextVariant.uri = line
-				p.variants, nextVariant = append(p.variants, *nextVariant), nil
-			default:
-				next.uri, rangeEnd = line, next.offset+next.length
-				p.segments = append(p.segments, next)
-				next.sequence, next.discontinuity, next.offset, next.length = next.sequence+1, false, 0, 0
-			}
-		}
-	}
-	return p, nil
-}
-
-// attribute returns a value from an attribute list (RFC 8216 section 4.2), without its quotes.
-func attribute(list, name string) string {
-	for list != "" {
-		key, rest, _ := strings.Cut(list, "=")
-		var value string
-		if quoted, ok := strings.CutPrefix(rest, `"`); ok {
-			value, rest, _ = strings.Cut(quoted, `"`)
-			_, list, _ = strings.Cut(rest, ",")
-		} else {
-			value, list, _ = strings.Cut(rest, ",")
-		}
-		if strings.TrimSpace(key) == name {
-			return value
-		}
-	}
-	return ""
-}
-
-// number returns 0 for anything but a number that is small enough to be added to another.
-func number(text string) int64 {
-	whole, _, _ := strings.Cut(strings.TrimSpace(text), ".")
-	n, err := strconv.ParseUint(whole, 10, 61)
+	n, err := normalize(text)
 	if err != nil {
-		return 0
+		return nil, err
 	}
-	return int64(n)
+	p := &playlist{ended: n.ended}
+	if n.variants+n.segments == 0 {
+		return p, nil
+	}
+	if n.variants > 0 {
+		var m m3u8.Multivariant
+		if m.Unmarshal(n.text.Bytes()) != nil {
+			return nil, errMalformed // the library's errors quote the playlist
+		}
+		p.renditions = choose(&m)
+		return p, nil
+	}
+	var m m3u8.Media
+	if m.Unmarshal(n.text.Bytes()) != nil {
+		return nil, errMalformed
+	}
+	p.targetDuration = time.Duration(m.TargetDuration) * time.Second
+	p.segments, err = segmentsOf(&m, n.sequence)
+	return p, err
 }
 
-// byteRange parses "length[@offset]".
-func byteRange(text string, defaultOffset int64) (offset, length int64) {
-	size, at, hasOffset := strings.Cut(text, "@")
-	if hasOffset {
-		return number(at), number(size)
+func segmentsOf(m *m3u8.Media, sequence int64) (segments []segment, err error) {
+	var init, media resource
+	for _, s := range m.Segments {
+		if s.Title == initTitle {
+			init, err = resourceOf(s, 0)
+		} else {
+			media, err = resourceOf(s, media.offset+media.length)
+			segments = append(segments, segment{media, init, sequence + int64(len(segments)), s.Discontinuity, s.Gap})
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
-	return defaultOffset, number(size)
+	return segments, nil
 }
 
-// choose returns the URIs of the media playlists to play: the best variant, then its audio if that is separate.
-func (p *playlist) choose() []string {
-	best := slices.MaxFunc(p.variants, func(a, b variant) int {
-		return cmp.Or(cmp.Compare(max(b.height, maxVariantHeight), max(a.height, maxVariantHeight)), cmp.Compare(a.bandwidth, b.bandwidth))
+func resourceOf(s *m3u8.MediaSegment, defaultOffset int64) (resource, error) {
+	r := resource{uri: s.URI}
+	if s.ByteRangeLength != nil {
+		r.offset, r.length = defaultOffset, int64(*s.ByteRangeLength)
+	}
+	if s.ByteRangeStart != nil {
+		r.offset = int64(*s.ByteRangeStart)
+	}
+	if s.Key == nil || s.Key.Method == m3u8.MediaKeyMethodNone {
+		return r, nil
+	}
+	if r.key = s.Key.URI; s.Key.IV != "" {
+		iv, err := hex.DecodeString(fmt.Sprintf("%032s", strings.TrimPrefix(strings.ToLower(s.Key.IV), "0x")))
+		if r.iv = string(iv); err != nil || len(iv) != keySize {
+			return r, errMalformed
+		}
+	}
+	return r, nil
+}
+
+func choose(m *m3u8.Multivariant) []string {
+	excess := make(map[*m3u8.MultivariantVariant]int64)
+	for _, v := range m.Variants {
+		_, height, _ := strings.Cut(v.Resolution, "x")
+		excess[v] = max(number(height, 31)-maxVariantHeight, 0)
+	}
+	best := slices.MaxFunc(m.Variants, func(a, b *m3u8.MultivariantVariant) int {
+		return cmp.Or(cmp.Compare(excess[b], excess[a]), cmp.Compare(a.Bandwidth, b.Bandwidth))
 	})
-	if audio := p.audio[best.audioGroup]; audio != "" && audio != best.uri {
-		return []string{best.uri, audio}
+	var audio *string
+	for _, r := range m.Renditions {
+		if r.GroupID == best.Audio && (audio == nil || r.Default) {
+			audio = r.URI
+		}
 	}
-	return []string{best.uri}
+	if audio != nil && *audio != "" && *audio != best.URI {
+		return []string{best.URI, *audio}
+	}
+	return []string{best.URI}
 }

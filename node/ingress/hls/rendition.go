@@ -1,13 +1,11 @@
 package hls
 
 import (
+	"cmp"
 	"context"
-	"crypto/aes"
 	"crypto/cipher"
-	"encoding/binary"
-	"fmt"
 	"io"
-	"net/http"
+	"log/slog"
 	"net/url"
 	"path"
 	"slices"
@@ -16,119 +14,156 @@ import (
 )
 
 const (
-	// maxBufferedSize limits an encrypted segment, which is decrypted in memory, in bytes. It holds 10 s at 50 Mbit/s.
-	maxBufferedSize = 64 << 20
-	keySize         = 16
 	// liveDistance is the number of segments from the end at which a live stream starts (RFC 8216 section 6.3.3).
 	liveDistance = 3
 	// A live playlist is reloaded after half of its target duration (RFC 8216 section 6.3.4), within these limits.
 	minReloadInterval = 500 * time.Millisecond
 	maxReloadInterval = 5 * time.Second
-	// A request is made up to maxAttempts times, so that one failure of a CDN does not end a stream of hours.
-	maxAttempts   = 3
-	retryInterval = 500 * time.Millisecond
+	// outageTimeout is how long a live playlist may be unavailable, as it is while its packager restarts.
+	outageTimeout = 25 * time.Second
+	// maxStaleReloads is how often in a row a playlist may lag behind an earlier one, as the copy in a cache can.
+	maxStaleReloads = 3
+	// maxSkippedSegments limits the segments in a row that cannot be downloaded.
+	maxSkippedSegments = 5
 )
-
-// Get requests a URL, or the range of it in a Range header. It fails unless the status is 200 or 206.
-type Get func(ctx context.Context, u *url.URL, byteRange string) (*http.Response, error)
 
 // Rendition follows one media playlist. It is not safe for concurrent use.
 type Rendition struct {
 	get  Get
+	log  *slog.Logger
 	url  *url.URL
 	list *playlist
-	next int64 // sequence number
+
+	paired  bool // audio and video are separate renditions
+	packed  bool // the segments are packed audio with timestamps
+	untimed bool
+
+	next      int64 // sequence number
+	stale     int   // reloads in a row
+	restarted bool  // the next segment is the first of a restarted packager
+	played    bool
+	skipped   int // segments in a row
+	skipErr   error
 
 	keyURI string
 	key    cipher.Block
 }
 
 // Open reads the playlist at u from body, and returns the renditions to play: one, or video followed by audio.
-func Open(ctx context.Context, get Get, u *url.URL, body io.Reader) ([]*Rendition, error) {
+func Open(ctx context.Context, get Get, log *slog.Logger, u *url.URL, body io.Reader) ([]*Rendition, error) {
 	top, err := read(u, body)
 	if err != nil {
 		return nil, err
 	}
-	renditions := []*Rendition{{get: get, url: u, list: top}}
-	if len(top.variants) > 0 {
-		renditions = nil
-		for _, uri := range top.choose() {
-			r := &Rendition{get: get}
-			if r.url, err = u.Parse(uri); err != nil {
-				return nil, errMalformed
-			}
-			if err := r.reload(ctx); err != nil {
-				return nil, err
-			}
-			renditions = append(renditions, r)
-		}
+	if len(top.renditions) == 0 {
+		return []*Rendition{{get: get, log: log, url: u, list: top, next: top.start()}}, nil
 	}
-	for _, r := range renditions {
-		if s := r.list.segments; !r.list.ended && len(s) > liveDistance {
-			r.next = s[len(s)-liveDistance].sequence
+	var renditions []*Rendition
+	for _, uri := range top.renditions {
+		r := &Rendition{get: get, log: log, paired: len(top.renditions) > 1}
+		if r.url, err = u.Parse(uri); err != nil {
+			return nil, errMalformed
 		}
+		if r.list, err = r.fetchPlaylist(ctx); err != nil {
+			return nil, err
+		}
+		r.next, renditions = r.list.start(), append(renditions, r)
+	}
+	if len(renditions) > 1 {
+		renditions[1].probeAudio(ctx, renditions[0].list)
 	}
 	return renditions, nil
 }
 
-func read(base *url.URL, body io.Reader) (*playlist, error) {
-	text, err := readAll(body, maxPlaylistSize)
-	if err != nil {
-		return nil, err
+// start returns the sequence number at which playback starts.
+func (p *playlist) start() int64 {
+	if p.ended || len(p.segments) <= liveDistance {
+		return 0
 	}
-	p, err := parse(text)
-	if err == nil {
-		p.base = base
-	}
-	return p, err
+	return p.segments[len(p.segments)-liveDistance].sequence
 }
 
-func readAll(r io.Reader, limit int64) ([]byte, error) {
-	b, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if int64(len(b)) > limit {
-		return nil, errTooLarge
+// find returns the segment with a sequence number, or the oldest one if that has already left the playlist.
+func (p *playlist) find(sequence int64) (segment, bool) {
+	if len(p.segments) == 0 || sequence > p.last().sequence {
+		return segment{}, false
 	}
-	return b, err
+	return p.segments[max(sequence-p.segments[0].sequence, 0)], true
 }
 
-// HasTimestamps reports whether the segments are in a container. Packed audio (RFC 8216 section 3.4) is not, and ffmpeg
-// counts its time from 0.
-func (r *Rendition) HasTimestamps() bool {
-	if len(r.list.segments) == 0 {
-		return true
+func (p *playlist) last() segment { return p.segments[len(p.segments)-1] }
+
+// probeAudio finds out whether the rendition is packed audio, and whether its timestamps relate to the video's.
+func (r *Rendition) probeAudio(ctx context.Context, video *playlist) {
+	s, ok := r.list.find(r.next)
+	name, _, _ := strings.Cut(s.uri, "?")
+	if !ok || s.init.uri != "" || path.Ext(name) == ".ts" {
+		return
 	}
-	name, _, _ := strings.Cut(r.list.segments[0].uri, "?")
-	return !slices.Contains([]string{".aac", ".mp3", ".ac3", ".ec3"}, path.Ext(name))
+	named := slices.Contains([]string{".aac", ".mp3", ".ac3", ".ec3"}, path.Ext(name))
+	data, err := r.fetch(ctx, s.resource, s.sequence)
+	_, pts := cutID3(data)
+	r.packed = pts != nil || named && err != nil && err != errTooLarge
+	// The timestamps of a live stream in fragmented MP4 can exceed the 33 bits of packed audio.
+	wider := !video.ended && len(video.segments) > 0 && video.last().init.uri != ""
+	r.untimed = named && !r.packed || r.packed && wider
 }
 
-// CopyPeriod writes segments to w for as long as they continue one another. After a discontinuity it returns nil, and
-// the next call needs a new demuxer. It returns io.EOF after the last segment.
+// HasTimestamps reports whether the timestamps of separate audio are on the video's clock.
+func (r *Rendition) HasTimestamps() bool { return !r.untimed }
+
+// period is the input of one demuxer.
+type period struct {
+	w       io.Writer
+	err     error // of w
+	started bool
+	init    resource
+	audio   packedAudio
+}
+
+func (p *period) Write(b []byte) (n int, _ error) {
+	p.started = true
+	n, p.err = p.w.Write(b)
+	return n, p.err
+}
+
+// CopyPeriod writes segments to w for as long as they continue one another. A segment that is missing leaves a gap in the
+// timestamps. After a discontinuity CopyPeriod returns nil, and the next call needs a new demuxer. It returns io.EOF after
+// the last segment, and ErrEmpty if it has written nothing by then.
 func (r *Rendition) CopyPeriod(ctx context.Context, w io.Writer) error {
-	var previous *segment
-	for {
+	for to := (&period{w: w}); ; {
 		s, err := r.await(ctx)
+		// Segments that have left the playlist may have included a discontinuity. Paired renditions must agree on their periods.
+		missed := s.sequence != r.next && !r.paired
 		switch {
+		case err == io.EOF && !r.played && r.skipErr != nil:
+			return r.skipErr
+		case err == io.EOF && !to.started:
+			return ErrEmpty
 		case err != nil:
 			return err
-		case previous != nil && (s.discontinuity || s.init != previous.init || s.sequence != r.next):
+		case to.started && (s.discontinuity || r.restarted || s.init != to.init || missed):
 			return nil
-		case previous == nil && s.init.uri != "":
-			if err := r.copy(ctx, w, s.init, s.sequence); err != nil {
-				return err
-			}
 		}
-		if err := r.copy(ctx, w, s.resource, s.sequence); err != nil {
-			return err
+		if r.next, r.restarted, to.init = s.sequence+1, false, s.init; s.gap {
+			continue
 		}
-		previous, r.next = &s, s.sequence+1
+		if r.skipErr = r.copy(ctx, to, s); r.skipErr == nil {
+			r.played, r.skipped = true, 0
+			continue
+		}
+		if r.skipped++; cmp.Or(to.err, ctx.Err()) != nil || r.skipped > maxSkippedSegments {
+			return r.skipErr
+		}
+		r.log.Warn("an ingress skips an HLS segment", "sequence", s.sequence, "error", r.skipErr)
 	}
 }
 
-// await returns the next segment, or the oldest one if the next has already left the playlist.
+// await returns the next segment.
 func (r *Rendition) await(ctx context.Context) (segment, error) {
-	for reloaded := false; ; reloaded = true {
-		if i := slices.IndexFunc(r.list.segments, func(s segment) bool { return s.sequence >= r.next }); i >= 0 {
-			return r.list.segments[i], nil
+	for reloaded, availableAt := false, time.Now(); ; reloaded = true {
+		if s, ok := r.list.find(r.next); ok {
+			return s, nil
 		}
 		if r.list.ended {
 			return segment{}, io.EOF
@@ -138,124 +173,31 @@ func (r *Rendition) await(ctx context.Context) (segment, error) {
 				return segment{}, err
 			}
 		}
-		if err := r.reload(ctx); err != nil {
+		if list, err := r.fetchPlaylist(ctx); err == nil {
+			availableAt = time.Now()
+			r.update(list)
+		} else if time.Since(availableAt) > outageTimeout {
 			return segment{}, err
 		}
 	}
 }
 
-func (r *Rendition) reload(ctx context.Context) error {
-	response, err := r.request(ctx, r.url, "")
-	if err != nil {
-		return err
+// update takes a reloaded playlist, after all segments of the previous one have been played. One that ends before the previous
+// one comes from a cache or from a packager that has restarted its numbering.
+func (r *Rendition) update(list *playlist) {
+	if len(list.segments) == 0 {
+		r.list.ended = list.ended
+		return
 	}
-	defer response.Body.Close()
-	list, err := read(response.Request.URL, response.Body)
-	if err != nil {
-		return err
-	}
-	if len(list.variants) > 0 {
-		return errMalformed
-	}
-	r.list = list
-	return nil
-}
-
-func (r *Rendition) request(ctx context.Context, u *url.URL, byteRange string) (*http.Response, error) {
-	for attempt := 1; ; attempt++ {
-		response, err := r.get(ctx, u, byteRange)
-		if err == nil || attempt == maxAttempts || sleep(ctx, retryInterval) != nil {
-			return response, err
+	if list.last().sequence < r.next-1 {
+		if r.stale++; r.stale <= maxStaleReloads && list.last().sequence >= r.list.segments[0].sequence {
+			return
+		}
+		r.log.Info("the HLS stream of an ingress has restarted")
+		r.next, r.restarted, r.keyURI = list.start(), true, ""
+		if i := slices.IndexFunc(list.segments, func(s segment) bool { return s.resource == r.list.last().resource }); i >= 0 {
+			r.next = list.segments[i].sequence + 1
 		}
 	}
-}
-
-func (r *Rendition) open(ctx context.Context, res resource) (io.ReadCloser, error) {
-	u, err := r.list.base.Parse(res.uri)
-	if err != nil {
-		return nil, errMalformed
-	}
-	byteRange := ""
-	if res.length > 0 {
-		byteRange = fmt.Sprintf("bytes=%d-%d", res.offset, res.offset+res.length-1)
-	}
-	response, err := r.request(ctx, u, byteRange)
-	if err != nil {
-		return nil, err
-	}
-	if res.length > 0 && response.StatusCode != http.StatusPartialContent {
-		_ = response.Body.Close()
-		return nil, Error("the HLS playlist uses byte ranges, but its server does not support them")
-	}
-	return response.Body, nil
-}
-
-func (r *Rendition) copy(ctx context.Context, w io.Writer, res resource, sequence int64) error {
-	if res.key != "" && res.key != r.keyURI {
-		if err := r.loadKey(ctx, res.key); err != nil {
-			return err
-		}
-	}
-	body, err := r.open(ctx, res)
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	if res.key == "" {
-		_, err := io.Copy(w, body)
-		return err
-	}
-	data, err := readAll(body, maxBufferedSize)
-	if err != nil {
-		return err
-	}
-	iv := []byte(res.iv)
-	if len(iv) == 0 {
-		iv = binary.BigEndian.AppendUint64(make([]byte, 8), uint64(sequence))
-	}
-	if data, err = decrypt(r.key, iv, data); err == nil {
-		_, err = w.Write(data)
-	}
-	return err
-}
-
-const errDecrypt = Error("an HLS segment cannot be decrypted with the key that the playlist names")
-
-func (r *Rendition) loadKey(ctx context.Context, uri string) error {
-	body, err := r.open(ctx, resource{uri: uri})
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	key, err := readAll(body, keySize)
-	if err != nil {
-		return err
-	}
-	if r.key, err = aes.NewCipher(key); err != nil {
-		return errDecrypt
-	}
-	r.keyURI = uri
-	return nil
-}
-
-// decrypt decrypts in place, and removes the PKCS #7 padding.
-func decrypt(key cipher.Block, iv, data []byte) ([]byte, error) {
-	if len(data) == 0 || len(data)%aes.BlockSize != 0 {
-		return nil, errDecrypt
-	}
-	cipher.NewCBCDecrypter(key, iv).CryptBlocks(data, data)
-	padding := int(data[len(data)-1])
-	if padding == 0 || padding > aes.BlockSize {
-		return nil, errDecrypt
-	}
-	return data[:len(data)-padding], nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+	r.list, r.stale = list, 0
 }

@@ -49,11 +49,29 @@ type Reader struct {
 	timeBases []float64
 	headers   [][]byte // elided frame headers
 	streams   []stream
+
+	maxSize int // of a frame
+	buffers [][]byte
+	turn    int // index in buffers
 }
 
 func NewReader(r io.Reader) *Reader {
 	b := bufio.NewReader(r)
-	return &Reader{in: fields{r: b}, buffered: b}
+	return &Reader{in: fields{r: b}, buffered: b, maxSize: av.MaxFrameSize}
+}
+
+// Reuse makes the reader fill count buffers in turn instead of allocating, and accept frames of the given size in bytes.
+func (r *Reader) Reuse(count, size int) {
+	r.buffers, r.maxSize = make([][]byte, count), av.MaxFrameSize+size // a frame's size includes its side data
+}
+
+func (r *Reader) buffer(size int) []byte {
+	if len(r.buffers) == 0 {
+		return make([]byte, size)
+	}
+	r.turn = (r.turn + 1) % len(r.buffers)
+	r.buffers[r.turn] = slices.Grow(r.buffers[r.turn][:0], size)
+	return r.buffers[r.turn][:size]
 }
 
 // Read returns the next frame and the index of its stream, or io.EOF at the end.
@@ -76,6 +94,16 @@ func (r *Reader) Read() (index int, f av.Frame, err error) {
 		}
 	}
 	return 0, av.Frame{}, r.in.err
+}
+
+// Streams returns the formats of all streams, once a frame has been read.
+func (r *Reader) Streams() (formats []*av.Stream) {
+	for _, s := range r.streams {
+		if s.format != nil {
+			formats = append(formats, s.format)
+		}
+	}
+	return formats
 }
 
 func (r *Reader) readPacket() {
@@ -222,7 +250,7 @@ func (r *Reader) readFrame() (int, av.Frame) {
 	}
 	size := int64(c.sizeLSB)
 	if c.flags&flagSizeMSB != 0 {
-		size += int64(c.sizeMul) * int64(in.upTo(av.MaxFrameSize))
+		size += int64(c.sizeMul) * int64(in.upTo(r.maxSize))
 	}
 	if c.flags&flagMatchTime != 0 {
 		in.int()
@@ -242,12 +270,12 @@ func (r *Reader) readFrame() (int, av.Frame) {
 	if size > longPacketSize {
 		c.header = 0
 	}
-	if size > av.MaxFrameSize || c.header >= len(r.headers) || int64(len(r.headers[c.header])) > size {
+	if size > int64(r.maxSize) || c.header >= len(r.headers) || int64(len(r.headers[c.header])) > size {
 		in.fail(ErrMalformed)
 		return 0, av.Frame{}
 	}
 	elided := r.headers[c.header]
-	data := in.fill(make([]byte, int(size)-len(elided)))
+	data := in.fill(r.buffer(int(size) - len(elided)))
 	if c.flags&flagSideData != 0 {
 		data = r.cutSideData(s, data)
 	}

@@ -12,13 +12,20 @@ import (
 const (
 	// clockRate is a multiple of the RTP clock rates of audio and video.
 	clockRate = 720_000
+	// videoTick is a tick of the RTP clock of video.
+	videoTick = clockRate / 90_000
 	// ptsShift is the number of bits of an abbreviated timestamp. A Writer never abbreviates.
 	ptsShift = 7
 )
 
+// SkipHidden is the video filter that drops the hidden frames of a Writer after they are decoded. A timestamp is all that passes
+// through a decoder, so theirs is one tick after a multiple of videoTick.
+const SkipHidden = "select='not(eq(mod(pts,8),1))'"
+
 // Writer writes one stream.
 type Writer struct {
 	w       io.Writer
+	video   bool
 	pending []byte // precedes the data of the next frame
 }
 
@@ -39,7 +46,7 @@ func NewWriter(w io.Writer, s *av.Stream) *Writer {
 
 	b := appendPacket([]byte(fileID), mainCode, main)
 	b = appendPacket(b, streamCode, appendUints(stream, format...))
-	return &Writer{w: w, pending: appendPacket(b, syncpointCode, appendUints(nil, 0, 0))}
+	return &Writer{w: w, video: s.Video, pending: appendPacket(b, syncpointCode, appendUints(nil, 0, 0))}
 }
 
 // Write writes a frame. A negative timestamp is written as 0.
@@ -49,7 +56,14 @@ func (w *Writer) Write(f av.Frame) error {
 	if f.Key {
 		flags |= flagKey
 	}
-	header := appendUints(append(w.pending, code), flags, uint64(av.Ticks(max(f.PTS, 0), clockRate))+1<<ptsShift, uint64(len(f.Data)))
+	pts := av.Ticks(max(f.PTS, 0), clockRate)
+	if w.video {
+		pts -= pts % videoTick
+	}
+	if f.Hidden {
+		pts++
+	}
+	header := appendUints(append(w.pending, code), flags, uint64(pts)+1<<ptsShift, uint64(len(f.Data)))
 	header = binary.BigEndian.AppendUint32(header, checksum(header[len(w.pending):]))
 	w.pending = header[:0]
 	if _, err := w.w.Write(header); err != nil {
@@ -78,13 +92,4 @@ func appendPacket(b []byte, code uint64, body []byte) []byte {
 	return binary.BigEndian.AppendUint32(append(b, body...), checksum(body))
 }
 
-// checksum is CRC-32 with the most significant bit first and no inversion, which hash/crc32 does not offer.
-func checksum(b []byte) (sum uint32) {
-	for _, c := range b {
-		sum ^= uint32(c) << 24
-		for range 8 {
-			sum = sum<<1 ^ 0x04c11db7*(sum>>31)
-		}
-	}
-	return sum
-}
+func checksum(b []byte) uint32 { return av.CRC32(0, b) }

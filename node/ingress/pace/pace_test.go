@@ -118,3 +118,43 @@ func TestPlayoutDelay(t *testing.T) {
 		}
 	}
 }
+
+func TestSlidesKeepTheirTimes(t *testing.T) {
+	var line Timeline
+	slides := &av.Stream{Video: true, Continuous: true}
+	for at := time.Duration(0); at < time.Hour; at += 10 * time.Minute {
+		if f := line.Place(av.Frame{Stream: slides, DTS: at, PTS: at + 20*time.Minute}, 0); f.DTS != Start+at || f.PTS != f.DTS+20*time.Minute {
+			t.Fatalf("the slide of %v is at %v, %v", at, f.DTS, f.PTS)
+		}
+	}
+}
+
+func TestAudioJoinsAtDiscontinuity(t *testing.T) {
+	var line Timeline
+	line.Place(av.Frame{Stream: video}, 0)
+	line.Place(av.Frame{Stream: video, DTS: 3 * time.Second}, 0)
+	if a, v := line.Place(av.Frame{Stream: audio, Discontinuity: true}, 0), line.Place(av.Frame{Stream: video}, 0); a.DTS != v.DTS {
+		t.Errorf("audio is at %v and video at %v", a.DTS, v.DTS)
+	}
+}
+
+func TestStill(t *testing.T) {
+	const s = time.Second
+	var still Still
+	still.Admitted(5*s, s, 3*s, 0) // the audio is 2 s ahead
+	for _, tt := range []struct {
+		name                 string
+		position, now, until time.Duration
+		overdue              bool
+	}{
+		{"a bundle of audio", 4 * s, frame, 0, false},
+		{"a stalled download", 3 * s, s, 0, false},
+		{"a pause", 5 * s, 2 * s, 3*s - stillMargin, false},
+		{"the reordered frame", 8 * s, 5 * s, 6*s - stillMargin, true},
+		{"only once", 9 * s, 6 * s, 7*s - stillMargin, false},
+	} {
+		if until, overdue := still.Advance(tt.position, tt.now); until != tt.until || overdue != tt.overdue {
+			t.Errorf("%s: got %v and %v", tt.name, until, overdue)
+		}
+	}
+}

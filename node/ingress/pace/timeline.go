@@ -18,6 +18,9 @@ const (
 	// same for a file, whose frames are all available immediately and may be seconds apart.
 	maxLiveGap = 2 * time.Second
 	maxFileGap = 10 * time.Second
+	// MaxPause replaces maxFileGap and maxCompositionOffset in a container whose timestamps cannot jump. A slide can be shown
+	// for that long.
+	MaxPause = time.Hour
 	// maxSkew is how far one stream may lag behind the other.
 	maxSkew = 10 * time.Second
 	// maxCompositionOffset limits the difference between a frame's PTS and DTS.
@@ -49,8 +52,15 @@ func (t *Timeline) Place(f av.Frame, now time.Duration) av.Frame {
 	}
 	if !t.started {
 		t.started, t.shared, t.latest, t.latestAt = true, Start-f.DTS, Start, now
+	} else if f.Discontinuity {
+		t.splice(f.DTS, now)
+		clear(t.streams[:])
 	}
-	lowest, highest := t.latest-maxSkew, t.latest+maxFileGap
+	maxGap, maxOffset := maxFileGap, maxCompositionOffset
+	if f.Stream.Continuous {
+		maxGap, maxOffset = MaxPause, MaxPause
+	}
+	lowest, highest := t.latest-maxSkew, t.latest+maxGap
 	if s.started {
 		lowest = s.last - maxBackstep
 	}
@@ -62,17 +72,22 @@ func (t *Timeline) Place(f av.Frame, now time.Duration) av.Frame {
 	fits := func(offset time.Duration) bool { return f.DTS+offset >= lowest && f.DTS+offset <= highest }
 	if !s.started || !fits(s.offset) {
 		if !fits(t.shared) {
-			t.shared = t.latest + spliceGap - f.DTS
-			if t.Live {
-				t.shared += now - t.latestAt
-			}
+			t.splice(f.DTS, now)
 		}
 		s.started, s.offset = true, t.shared
 	}
 	s.last = f.DTS + s.offset
-	f.PTS, f.DTS = s.last+min(max(f.PTS-f.DTS, -maxCompositionOffset), maxCompositionOffset), s.last
+	f.PTS, f.DTS = s.last+min(max(f.PTS-f.DTS, -maxOffset), maxOffset), s.last
 	if f.DTS > t.latest {
 		t.latest, t.latestAt = f.DTS, now
 	}
 	return f
+}
+
+// splice chooses the offset at which a timestamp follows the latest frame.
+func (t *Timeline) splice(dts, now time.Duration) {
+	t.shared = t.latest + spliceGap - dts
+	if t.Live {
+		t.shared += now - t.latestAt
+	}
 }
