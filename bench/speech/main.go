@@ -23,7 +23,7 @@ func main() {
 	flag.StringVar(&o.speech, "speech", "", "a program that starts whisper-server and takes --port (see install.sh)")
 	flag.StringVar(&o.chat, "chat", "", "the same for llama-server")
 	flag.StringVar(&o.out, "out", "bench/out/speech", "directory for logs and files")
-	flag.IntVar(&o.sentences, "sentences", 30, "sentences per language; 0 skips accuracy and latency")
+	flag.IntVar(&o.sentences, "sentences", 24, "sentences per language; 0 skips accuracy and latency")
 	flag.IntVar(&o.microphones, "microphones", 150, "open microphones in the large meeting; 0 skips it")
 	flag.Parse()
 	if err := run(o); err != nil {
