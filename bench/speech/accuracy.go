@@ -9,8 +9,6 @@ import (
 	"time"
 	"unicode"
 
-	"golang.org/x/sync/errgroup"
-
 	"maille/node/transcribe/asr"
 )
 
@@ -39,14 +37,12 @@ func (r *rig) accuracy(ctx context.Context, language string, n int) error {
 	var total, directErrors, subtitleErrors int
 	var latencies []time.Duration
 	for _, s := range sentences {
-		var direct string
-		var g errgroup.Group
-		g.Go(func() (err error) {
-			direct, err = transcribeDirectly(ctx, language, s)
+		direct, err := transcribeDirectly(ctx, language, s)
+		if err != nil {
 			return err
-		})
-		subtitle, added, err := r.say(ctx, pair[0], pair[1], language, s)
-		if err := errors.Join(err, g.Wait()); err != nil {
+		}
+		subtitle, added, err := r.say(ctx, pair[0], pair[1], s)
+		if err != nil {
 			return err
 		}
 		fmt.Printf("%s\n  direct:%s\n  maille:%s (%d ms)\n", s.text, direct, subtitle, added.Milliseconds())

@@ -56,13 +56,14 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 	if err := joins.Wait(); err != nil {
 		return err
 	}
-	if _, err := all[0].transcribe(ctx, `{"language":"en"}`); err != nil {
+	// With a transcript, the nodes send all utterances even to a server that is too slow for subtitles.
+	if _, err := all[0].transcribe(ctx, `{"language":"en","transcript":true}`); err != nil {
 		return err
 	}
-	before := r.meter.usage("en").audio
+	before := r.meter.usage().audio
 	var busy time.Time
 	err = pace(ctx, func(frame int) (bool, error) {
-		if frame < len(speech) || r.meter.usage("en").pending > 0 {
+		if frame < len(speech) || r.meter.usage().pending > 0 {
 			busy = time.Now()
 		}
 		if frame >= len(speech) {
@@ -79,7 +80,7 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 		return err
 	}
 	length := time.Duration(len(speech)) * audio.FrameTime
-	rate := float64(r.meter.usage("en").audio-before) / float64(length)
+	rate := float64(r.meter.usage().audio-before) / float64(length)
 	fmt.Printf("== %d open microphones for %v: %.2f s of audio sent per second, %d subtitles for %d sentences\n",
 		microphones, length, rate, len(all[microphones-1].newSubtitles()), crowdSentences)
 	if rate < minAudioRate || rate > maxAudioRate {

@@ -43,9 +43,5 @@ func run(o options) error {
 	if o.chat != "" {
 		return r.minutes(ctx)
 	}
-	results := make(chan error)
-	for _, language := range []string{"en", "fr"} {
-		go func() { results <- r.accuracy(ctx, language, o.sentences) }()
-	}
-	return errors.Join(<-results, <-results, r.crowd(ctx, o.microphones))
+	return errors.Join(r.accuracy(ctx, "en", o.sentences), r.accuracy(ctx, "fr", o.sentences), r.crowd(ctx, o.microphones))
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// usage describes the nodes' requests in one language.
+// usage describes the nodes' requests.
 type usage struct {
 	pending    int
 	audio      time.Duration
@@ -17,25 +17,20 @@ type usage struct {
 
 // meter is a proxy between the nodes and the speech server.
 type meter struct {
-	mu     sync.Mutex // guards usages
-	usages map[string]usage
+	mu      sync.Mutex // guards current
+	current usage
 }
 
-func (m *meter) usage(language string) usage {
+func (m *meter) usage() usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.usages[language]
+	return m.current
 }
 
-func (m *meter) update(language string, change func(*usage)) {
+func (m *meter) update(change func(*usage)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.usages == nil {
-		m.usages = make(map[string]usage)
-	}
-	u := m.usages[language]
-	change(&u)
-	m.usages[language] = u
+	change(&m.current)
 }
 
 func (m *meter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -46,12 +41,12 @@ func (m *meter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	language, start := r.FormValue("language"), time.Now()
-	m.update(language, func(u *usage) {
+	start := time.Now()
+	m.update(func(u *usage) {
 		u.pending++
 		u.audio += time.Duration(file.Size/2) * time.Second / speechRate
 	})
-	defer m.update(language, func(u *usage) {
+	defer m.update(func(u *usage) {
 		u.pending--
 		u.serverTime = time.Since(start)
 	})

@@ -31,7 +31,7 @@ func (r *rig) minutes(ctx context.Context) error {
 		return err
 	}
 	for _, s := range sentences {
-		if _, _, err := r.say(ctx, p, p, "en", s); err != nil {
+		if _, _, err := r.say(ctx, p, p, s); err != nil {
 			return err
 		}
 	}

@@ -69,7 +69,7 @@ func pace(ctx context.Context, frame func(i int) (done bool, err error)) error {
 
 // say plays a sentence, and then stays silent until the server is idle. It returns the listener's subtitles, and the time
 // from the end of the sentence to the last of them, less the server's time.
-func (r *rig) say(ctx context.Context, speaker, listener *participant, language string, s sentence) (text string, added time.Duration, err error) {
+func (r *rig) say(ctx context.Context, speaker, listener *participant, s sentence) (text string, added time.Duration, err error) {
 	var ended, busy time.Time
 	err = pace(ctx, func(i int) (bool, error) {
 		now, next := time.Now(), packet{level: audio.Silence}
@@ -79,7 +79,7 @@ func (r *rig) say(ctx context.Context, speaker, listener *participant, language 
 		if next.level <= audibleLevel {
 			ended = now
 		}
-		subtitles, server := listener.newSubtitles(), r.meter.usage(language)
+		subtitles, server := listener.newSubtitles(), r.meter.usage()
 		for _, subtitle := range subtitles {
 			text, added = text+" "+subtitle, now.Sub(ended)-server.serverTime
 		}

@@ -14,8 +14,8 @@ import { Served } from "../lib/served.mjs";
 const SOUNDS = "/usr/share/asterisk/sounds/en";
 const SPEECH_PORT = 7871;
 const SPEECH_URL = `http://127.0.0.1:${SPEECH_PORT}`;
-/** 6.4 s, which holds any of the sentences. The server's CPU time is proportional to it. */
-const AUDIO_CONTEXT = 320;
+/** 9 s. The server's CPU time is proportional to it, but with much less the model repeats itself. */
+const AUDIO_CONTEXT = 448;
 
 /** Marseille has only the noise, so that its node's metrics show whether any of it was sent. */
 const REGIONS = { ada: "paris", blaise: "lyon", noise: "marseille" };
@@ -23,9 +23,9 @@ const REGIONS = { ada: "paris", blaise: "lyon", noise: "marseille" };
 /** at is in seconds. Any of its words identifies a sentence, because the model is tiny and a busy browser drops audio. */
 const SENTENCES = [
   { speaker: "ada", at: 1, sound: "agent-pass", words: /password|followed|pound/i },
-  { speaker: "blaise", at: 16, sound: "conf-waitforleader", words: /begin|leader|arrive/i },
-  { speaker: "ada", at: 17, sound: "vm-nobodyavail", words: /nobody|available|moment/i },
-  { speaker: "blaise", at: 36, sound: "conf-onlyperson", words: /currently|only|person/i },
+  { speaker: "blaise", at: 12, sound: "conf-waitforleader", words: /begin|leader|arrive/i },
+  { speaker: "ada", at: 13, sound: "vm-nobodyavail", words: /nobody|available|moment/i },
+  { speaker: "blaise", at: 32, sound: "conf-onlyperson", words: /currently|only|person/i },
 ];
 
 /** ffmpeg sources that play for 12 s each: silence, hiss, a fan, mains hum and typing. */
@@ -75,7 +75,7 @@ async function setUp(ctx) {
   need("ffmpeg");
   if (!process.env.SPEECH_SERVER) throw new Skip("needs SPEECH_SERVER=$(bench/speech/install.sh whisper-tiny)");
   if (!existsSync(`${SOUNDS}/agent-pass.g722`)) throw new Skip("needs the package asterisk-core-sounds-en-g722");
-  start(ctx, "whisper", "nice", [process.env.SPEECH_SERVER, "--port", SPEECH_PORT, "--audio-ctx", AUDIO_CONTEXT]);
+  start(ctx, "whisper", process.env.SPEECH_SERVER, ["--port", SPEECH_PORT, "--audio-ctx", AUDIO_CONTEXT]);
   const dir = path.join(ctx.out, ctx.room);
   const served = new Served(ctx.binary, ctx.out, "127.0.0.1", Object.values(REGIONS), () => ({ drain_s: 1, record: { dir }, transcribe: { url: `${SPEECH_URL}/v1` } }));
   ctx.undo.push(() => served.stop());
@@ -117,13 +117,21 @@ async function transcript(ctx) {
   assert(missingFrom(segments).length === 0, `the transcript lacks ${missingFrom(segments)}:${shown}`);
 }
 
+/** Returns a counter of each node, in the order of REGIONS. */
+function counters(pattern) {
+  return Promise.all(Object.values(REGIONS).map(async (_, i) => {
+    const metrics = await (await fetch(`http://127.0.0.1:${6789 + 10 * i}/metrics`)).text();
+    return Number(pattern.exec(metrics)?.[1] ?? 0);
+  }));
+}
+
 async function subtitles(ctx) {
+  // On a slow machine, the nodes drop late subtitles. All others must arrive.
+  const late = (await counters(/^maille_transcribe_utterances_total\S*"late"\S* (\S+)/m)).reduce((a, b) => a + b);
   for (const person of Object.values(ctx.people)) {
-    // On a slow machine, late subtitles are dropped. The participants must then have been notified.
-    const warned = (await notices(person)).includes("slow");
     for (const type of ["subtitle event", "subtitle stream"]) {
       const missing = missingFrom(await person.seen({ type }));
-      assert(missing.length === 0 || warned, `${person.name} has no ${type} for ${missing}`);
+      assert(missing.length <= late, `${person.name} has no ${type} for ${missing}`);
       ctx.report.figure(`${type}s at ${person.name}`, `${SENTENCES.length - missing.length} of ${SENTENCES.length}`);
     }
   }
@@ -135,11 +143,8 @@ async function noise(ctx) {
     return [...stats.values()].find((s) => s.type === "inbound-rtp").totalAudioEnergy;
   });
   assert(energy > 0.01, `the noise did not reach the room: its energy is ${energy}`);
-  for (const [i, name] of Object.keys(REGIONS).entries()) {
-    const metrics = await (await fetch(`http://127.0.0.1:${6789 + 10 * i}/metrics`)).text();
-    const seconds = Number(/^maille_transcribe_audio_seconds_total\S* (\S+)/m.exec(metrics)?.[1]);
-    assert(name === "noise" ? seconds === 0 : seconds > 0, `${REGIONS[name]} sent ${seconds} s of audio`);
-  }
+  const [paris, lyon, marseille] = await counters(/^maille_transcribe_audio_seconds_total\S* (\S+)/m);
+  assert(paris > 0 && lyon > 0 && marseille === 0, `the nodes sent ${paris}, ${lyon} and ${marseille} s of audio`);
 }
 
 export default [
