@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-nearest bench-scale bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -124,6 +124,12 @@ bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium 
 
 bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
 	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
+
+bench-speech: build ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp; SPEECH_SERVER=/path/to/script selects another server
+	go run ./bench/speech -speech "$${SPEECH_SERVER:-$$(bench/speech/install.sh whisper-tiny)}" $(ARGS)
+
+minutes-test: build ## write the minutes of a short meeting with whisper.cpp and llama.cpp (2 min)
+	go run ./bench/speech -speech "$$(bench/speech/install.sh whisper-tiny)" -chat "$$(bench/speech/install.sh smollm2)"
 
 bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
 	bench/joins.sh

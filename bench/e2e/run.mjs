@@ -59,6 +59,7 @@ import sdk from "./cases/sdk.mjs";
 import secret from "./cases/secret.mjs";
 import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
+import subtitles from "./cases/subtitles.mjs";
 import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
 import turnProxy from "./cases/turnproxy.mjs";
@@ -106,6 +107,7 @@ const after = [
   { name: "broadcast", cases: broadcast },
   { name: "hls", cases: hls },
   { name: "ingress", cases: ingress },
+  { name: "subtitles", cases: subtitles },
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...proxies,
