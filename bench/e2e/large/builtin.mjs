@@ -46,7 +46,7 @@ async function addAudience(served) {
     name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0,
   }));
   const scenario = path.join(ctx.out, "audience.yaml");
-  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 15, regions }));
+  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
   await addBots(ctx, served, "bots", count, [scenario]);
 }
 

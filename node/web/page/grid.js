@@ -11,7 +11,9 @@ import { Tile, localTrack, put } from "./tile.js";
 import { caption, memory } from "./names.js";
 
 const $ = (id) => document.getElementById(id);
-const PIXEL_RATIO_LIMIT = 2; // with their ratio of 3, phones would request the highest layer for small tiles
+// The node sends the next larger layer, which can have four times the pixels. On a full page, small tiles therefore
+// request this share of their size in CSS pixels, and enlarge the video a little.
+const CROWDED_SCALE = 0.8;
 
 export class Grid {
   // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
@@ -70,15 +72,17 @@ export class Grid {
     session.watch(this.videos(session.subscriptions));
   }
 
-  // videos returns the size of each remote video on the page in device pixels, by track sid. It is 0 in a background
+  // videos returns the size to request for each remote video on the page, by track sid. It is 0 in a background
   // tab, and behind a panel that covers the grid.
   videos(subscriptions) {
     const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
-    const scale = visible ? Math.min(devicePixelRatio, PIXEL_RATIO_LIMIT) : 0, sizes = new Map();
-    for (const [key, { video }] of this.tiles) {
+    const sizes = new Map();
+    for (const [key, { video, element }] of this.tiles) {
       const { person, sid, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;
       // A camera that is turned off keeps its subscription, and so returns without a negotiation.
       if (mine || !(sid || subscriptions.has(camera))) continue;
+      const crowded = this.seating.pages > 1 && !element.classList.contains("big");
+      const scale = !visible ? 0 : crowded ? CROWDED_SCALE : devicePixelRatio;
       sizes.set(sid || camera, { width: Math.round(video.clientWidth * scale), height: Math.round(video.clientHeight * scale) });
     }
     return sizes;

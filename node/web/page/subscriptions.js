@@ -10,7 +10,7 @@ const URGENT = 1;
 
 /**
  * @typedef {{sid: string, type: number, muted: boolean}} Track
- * @typedef {{width: number, height: number}} Size in device pixels; 0 pauses the video
+ * @typedef {{width: number, height: number}} Size in pixels; 0 pauses the video
  */
 
 /** The state of one session's subscriptions. Its methods return the signalling requests to send. */
