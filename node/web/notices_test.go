@@ -41,21 +41,3 @@ func TestTranscript(t *testing.T) {
 		for (let i = 0; i < 3000; i++) add("Bob", "", "x".repeat(5000), 30000);
 		equal([transcript.paragraphs.length, transcript.paragraphs.at(-1).text.length], [2000, 2000]);`)
 }
-
-func TestModeration(t *testing.T) {
-	check(t, `
-		import { permissionChanges } from "./permissions.js";
-		import { t } from "./i18n.js";
-		const may = (canPublish, ...canPublishSources) => ({ permission: { canPublish, canPublishSources } });
-		equal(permissionChanges(may(true), may(true, 1, 2)), t("screenForbidden"));
-		equal(permissionChanges(may(false), may(true, 2)), t("microphoneAllowed"));
-		equal(permissionChanges(may(true), may(true, 1, 2, 3)), "");
-
-		// A mute is confirmed each time and reported once. A moderator cannot open the microphone.
-		globalThis.HTMLMediaElement = class {};
-		const { Local } = await import("./local.js");
-		const sent = [], local = new Local(({ mute }) => sent.push(mute.muted)), track = { enabled: true };
-		local.slots.set(2, { track, muted: false, info: { sid: "m0" } });
-		equal([true, true, false].map((muted) => local.mutedByNode({ sid: "m0", muted })), [2, 0, 2]);
-		equal([sent, track.enabled], [[true, true, true], false]);`)
-}

@@ -111,7 +111,9 @@ export class Local {
     slot.track.onended = null;
     slot.track.stop();
     if (slot.transceiver && this.publisher.pc.signalingState !== "closed") {
-      slot.transceiver.stop();
+      // Rejecting the first m-line would replace the transport that all the others share (RFC 8843).
+      if (slot.transceiver === this.publisher.pc.getTransceivers()[0]) slot.transceiver.direction = "inactive";
+      else slot.transceiver.stop();
       this.publisher.negotiate();
     }
   }
