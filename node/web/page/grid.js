@@ -2,7 +2,7 @@
 import { t } from "./i18n.js";
 import { setChildren } from "./dom.js";
 import { Source } from "./messages.js";
-import { pictures, track } from "./roster.js";
+import { microphoneOff, pictures, track } from "./roster.js";
 import { Seating } from "./seating.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
@@ -14,6 +14,7 @@ const $ = (id) => document.getElementById(id);
 // The node sends the next larger layer, which can have four times the pixels. On a full page, small tiles therefore
 // request this share of their size in CSS pixels, and enlarge the video a little.
 const CROWDED_SCALE = 0.8;
+const LISTENER_FRAME_RATE = 15; // for those tiles, while the participant is muted
 
 export class Grid {
   // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
@@ -83,7 +84,8 @@ export class Grid {
       if (mine || !(sid || subscriptions.has(camera))) continue;
       const crowded = this.seating.pages > 1 && !element.classList.contains("big");
       const scale = !visible ? 0 : crowded ? CROWDED_SCALE : devicePixelRatio;
-      sizes.set(sid || camera, { width: Math.round(video.clientWidth * scale), height: Math.round(video.clientHeight * scale) });
+      const fps = crowded && microphoneOff(person) ? LISTENER_FRAME_RATE : 0;
+      sizes.set(sid || camera, { width: Math.round(video.clientWidth * scale), height: Math.round(video.clientHeight * scale), fps });
     }
     return sizes;
   }

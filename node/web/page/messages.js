@@ -20,7 +20,7 @@ message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int
 message("VideoLayer", "1 quality int; 2 width int; 3 height int; 4 bitrate int; 6 spatialLayer int; 7 rid string");
 message("SimulcastCodec", "1 codec string; 2 cid string");
 message("MuteTrackRequest", "1 sid string; 2 muted bool");
-message("UpdateTrackSettings", "1 trackSids []string; 3 disabled bool; 4 quality int; 5 width int; 6 height int; 8 priority int");
+message("UpdateTrackSettings", "1 trackSids []string; 3 disabled bool; 4 quality int; 5 width int; 6 height int; 7 fps int; 8 priority int");
 message("UpdateParticipantMetadata", "1 metadata string; 2 name string; 3 attributes map; 4 requestId int");
 message("LeaveRequest", "2 reason int; 3 action int");
 message("Ping", "1 timestamp int; 2 rtt int");

@@ -10,7 +10,7 @@ const URGENT = 1;
 
 /**
  * @typedef {{sid: string, type: number, muted: boolean}} Track
- * @typedef {{width: number, height: number}} Size in pixels; 0 pauses the video
+ * @typedef {{width: number, height: number, fps: number}} Size a width of 0 pauses the video; 0 fps means unlimited
  */
 
 /** The state of one session's subscriptions. Its methods return the signalling requests to send. */
@@ -54,7 +54,7 @@ export class Subscriptions {
   watch(sizes) {
     const before = this.#video;
     this.#video = sizes;
-    const resized = [...sizes].filter(([sid, size]) => before.get(sid)?.width !== size.width || before.get(sid)?.height !== size.height);
+    const resized = [...sizes].filter(([sid, size]) => describe(before.get(sid)) !== describe(size));
     // Sizes precede the subscription, so that the first keyframe is of the right layer.
     return [
       ...subscription([...before.keys()].filter((sid) => !sizes.has(sid)), false),
@@ -78,6 +78,11 @@ export class Subscriptions {
   }
 }
 
+/** @param {Size} [size] */
+function describe(size) {
+  return size ? `${size.width}x${size.height}@${size.fps}` : "";
+}
+
 /**
  * @param {string[]} trackSids
  * @param {boolean} subscribe
@@ -94,7 +99,7 @@ function settings(videos) {
   /** @type {Map<string, Size & {trackSids: string[]}>} */
   const groups = new Map();
   for (const [sid, size] of videos) {
-    const key = `${size.width}x${size.height}`;
+    const key = describe(size);
     groups.set(key, { ...size, trackSids: [...groups.get(key)?.trackSids ?? [], sid] });
   }
   return [...groups.values()].map((group) => ({ trackSetting: { ...group, disabled: !group.width, priority: URGENT } }));
