@@ -13,16 +13,16 @@ import { installClient } from "../lib/builtin.mjs";
 import { assert } from "../lib/check.mjs";
 import { file, site } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
-import { addBots, deploy, launchInside, limitUplink, PARTICIPANTS, REGIONS, ROOM } from "./meeting.mjs";
+import { addBots, CHROMIUM, deploy, launchInside, limitUplink, PARTICIPANTS, REGIONS, ROOM } from "./meeting.mjs";
 
 const VIEWER = "viewer";
 const CHAIR = "speaker-0"; // speaks while the page joins
-const SPEAKERS = ["speaker-1", "speaker-2", "speaker-3", "speaker-4"];
+const SPEAKERS = ["speaker-1", "speaker-2", "speaker-3"];
 const CAMERAS_PER_REGION = 5; // together more than a page of tiles
 const JOIN_TARGET_MS = 2000;
 const SPEAKER_TARGET_MS = 1000;
 const TIMEOUT_MS = 5000;
-const PAUSE_MS = 1500; // between speakers
+const PAUSE_MS = 2000; // from a speaker's join to the measurement
 const SCREENS = {
   laptop: { viewport: { width: 1366, height: 768 } },
   phone: { viewport: { width: 390, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true },
@@ -41,30 +41,34 @@ const ctx = { out: path.resolve(options.out), room: ROOM, undo: [] };
 
 /** Fills the meeting with bots that take turns to speak. They only publish, which leaves the CPU to Chromium. */
 async function addAudience(served) {
-  const count = PARTICIPANTS - [VIEWER, CHAIR, ...SPEAKERS].length, people = count / REGIONS.length;
-  const regions = REGIONS.map((name) => ({
-    name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0,
-  }));
+  const count = PARTICIPANTS - [VIEWER, CHAIR].length;
+  const regions = REGIONS.map((name, i) => {
+    const people = Math.floor((count + i) / REGIONS.length);
+    return { name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0 };
+  });
   const scenario = path.join(ctx.out, "audience.yaml");
-  await writeFile(scenario, JSON.stringify({ ramp: "8s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
+  await writeFile(scenario, JSON.stringify({ ramp: "5s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
   await addBots(ctx, served, "bots", count, [scenario]);
 }
 
-/** Joins the speakers from a second browser, outside the slow uplink. Returns a function that starts or stops one. */
-async function addSpeakers(served) {
+/** Starts a second browser for the speakers, outside the slow uplink. They join the regions in turn. */
+async function openSpeakers(served) {
   const web = await site({ "/": file("large/page/speakers.html"), "/speakers.mjs": file("large/page/speakers.mjs") });
-  const browser = await launch();
+  const executable = path.join(ctx.out, "outside.sh");
+  await writeFile(executable, `#!/bin/sh\nexec ${CHROMIUM} "$@"\n`, { mode: 0o755 });
+  const browser = await launch({ executable });
   ctx.undo.push(() => web.close(), () => browser.close());
   const { page } = await open(browser, "speakers", web.url, ctx.out, { watch: false });
-  for (const [i, identity] of [CHAIR, ...SPEAKERS].entries()) {
-    await page.evaluate((o) => globalThis.speakers.join(o), {
-      url: served.nodes[REGIONS[(i + 1) % REGIONS.length]].ws,
+  let turn = 0;
+  return {
+    join: (identity) => page.evaluate((o) => globalThis.speakers.join(o), {
+      url: served.nodes[REGIONS[++turn % REGIONS.length]].ws,
       token: token(ROOM, identity, {}, served.key),
       mutes,
-      watches: identity === CHAIR ? VIEWER : "", // without a subscriber, the page would send no video
-    });
-  }
-  return (identity, on) => page.evaluate((o) => globalThis.speakers.speak(o), { identity, on });
+      watches: VIEWER, // without a subscriber, the page would send no video
+    }),
+    speak: () => page.evaluate(() => globalThis.speakers.speak()),
+  };
 }
 
 /** Runs in the page. Returns when a participant is first heard, and first has a decoded frame on screen, in Unix ms. */
@@ -92,24 +96,24 @@ async function perceive({ identity, timeoutMs, join }) {
 }
 
 /** Joins with one screen size. Returns the checks as [met, text]. */
-async function visit(browser, served, speak, screen) {
+async function visit(browser, served, speakers, screen) {
   const url = `${served.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, served.key)}`;
   const { page, close } = await open(browser, screen, url, ctx.out, { watch: false, ...SCREENS[screen] });
   await page.evaluate(installClient);
   await page.evaluate(() => { globalThis.audioContext = new AudioContext(); });
   await page.waitForSelector("#mirror");
-  await speak(CHAIR, true);
+  await speakers.join(CHAIR);
+  await speakers.speak();
   await sleep(PAUSE_MS);
   const joined = await page.evaluate(perceive, { identity: CHAIR, timeoutMs: TIMEOUT_MS, join: true });
-  await speak(CHAIR, false);
   const heard = [], seen = [];
   for (const identity of SPEAKERS) {
+    await speakers.join(identity);
     await sleep(PAUSE_MS);
     assert(!(await page.textContent("#grid")).includes(identity), `${identity} is on screen before speaking`);
-    const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS }), speak(identity, true)]);
+    const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS }), speakers.speak()]);
     heard.push(times.audio - start);
     seen.push(times.video - start);
-    await speak(identity, false);
   }
   const count = Number(await page.textContent("#people-count"));
   const elements = `${await page.locator("#grid video").count()} video and ${await page.locator("audio").count()} audio elements`;
@@ -129,10 +133,9 @@ async function visit(browser, served, speak, screen) {
 try {
   const { ns, served } = await deploy(ctx, path.resolve(options.maille));
   await limitUplink(ns, options.uplink);
-  const [browser] = await Promise.all([launchInside(ctx, ns, served.nodes.paris.http), addAudience(served)]);
-  const speak = await addSpeakers(served);
+  const [browser, speakers] = await Promise.all([launchInside(ctx, ns, served.nodes.paris.http), openSpeakers(served), addAudience(served)]);
   for (const screen of Object.keys(SCREENS)) {
-    for (const [met, text] of await visit(browser, served, speak, screen)) {
+    for (const [met, text] of await visit(browser, served, speakers, screen)) {
       console.log(`${met ? "met   " : "MISSED"}  ${screen}: ${text}`);
       if (!met) process.exitCode = 2;
     }

@@ -10,6 +10,8 @@ import { Served } from "../lib/served.mjs";
 export const ROOM = "large";
 export const REGIONS = ["paris", "lyon", "marseille"];
 export const PARTICIPANTS = 150;
+// As root, Chromium would raise the priority of its threads and starve the nodes.
+export const CHROMIUM = `setpriv --bounding-set=-sys_nice ${process.env.CHROMIUM || "/usr/bin/chromium"}`;
 const RAMP_TIMEOUT_S = 300;
 // The tracks of the last bots reach subscribers with the next negotiation.
 const SETTLE_MS = 6000;
@@ -28,8 +30,7 @@ export async function deploy(ctx, binary) {
 /** Starts Chromium in the namespace, and lets it treat the origin of url as secure. */
 export async function launchInside(ctx, ns, url) {
   const browser = await launch({
-    // As root, Chromium would raise the priority of its threads and starve the nodes.
-    executable: await ns.wrapper(ctx.out, `setpriv --bounding-set=-sys_nice ${process.env.CHROMIUM || "/usr/bin/chromium"}`),
+    executable: await ns.wrapper(ctx.out, CHROMIUM),
     more: [`--unsafely-treat-insecure-origin-as-secure=${new URL(url).origin}`],
   });
   ctx.undo.push(() => browser.close());

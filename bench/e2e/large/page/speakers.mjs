@@ -1,12 +1,12 @@
-// Participants who speak on command. With dynacast, each camera is encoded only once it has a subscriber.
-const { Room, RoomEvent } = globalThis.LivekitClient;
+// A participant who speaks on command. There is one at a time, because each costs CPU time that the measured page needs.
+const { Room, RoomEvent, VideoQuality } = globalThis.LivekitClient;
 
-const FRAME_RATE = 20;
+const FRAME_RATE = 15;
 // Nodes treat a constant level as noise, so the tone varies at the rate of syllables.
 const SYLLABLE_HZ = 4;
 
-const audio = new AudioContext();
-const participants = new Map();
+const audio = new AudioContext({ sampleRate: 48000 });
+let current;
 
 const canvas = Object.assign(document.createElement("canvas"), { width: 320, height: 180 });
 setInterval(() => {
@@ -24,30 +24,36 @@ tone.start();
 syllables.start();
 
 /**
- * Joins with a camera and a silent microphone.
- * @param {{url: string, token: string, mutes: boolean, watches: string}} options mutes keeps the microphone muted except
- *   while speaking; watches is an identity to subscribe to
+ * Replaces the participant with one that has a camera and a silent microphone.
+ * @param {{url: string, token: string, mutes: boolean, watches: string}} options mutes keeps the microphone muted until
+ *   speak is called; watches is an identity to subscribe to
  */
 async function join({ url, token, mutes, watches }) {
   const room = new Room({ dynacast: true }), gate = new GainNode(audio, { gain: 0 });
-  room.on(RoomEvent.TrackPublished, (publication, { identity }) => identity === watches && publication.setSubscribed(true));
+  const watch = (publication) => {
+    publication.setSubscribed(true);
+    if (publication.kind === "video") publication.setVideoQuality(VideoQuality.MEDIUM);
+  };
+  room.on(RoomEvent.TrackPublished, (publication, { identity }) => identity === watches && watch(publication));
+  current?.gate.disconnect();
+  await current?.room.disconnect();
   await room.connect(url, token, { autoSubscribe: false });
+  room.remoteParticipants.get(watches)?.trackPublications.forEach(watch);
   const { stream } = voice.connect(gate).connect(new MediaStreamAudioDestinationNode(audio, { channelCount: 1 }));
   await room.localParticipant.publishTrack(canvas.captureStream().getTracks()[0], { source: "camera", simulcast: false });
   const microphone = await room.localParticipant.publishTrack(stream.getTracks()[0], { source: "microphone" });
   if (mutes) await microphone.mute();
-  participants.set(room.localParticipant.identity, { gate, microphone, mutes });
+  current = { room, gate, microphone };
 }
 
 /**
- * Starts or stops speaking.
- * @param {{identity: string, on: boolean}} options
+ * Unmutes and starts speaking at the same instant.
  * @returns {Promise<number>} when it happened, in Unix milliseconds
  */
-async function speak({ identity, on }) {
-  const { gate, microphone, mutes } = participants.get(identity), now = Date.now();
-  gate.gain.value = Number(on);
-  if (mutes) await (on ? microphone.unmute() : microphone.mute());
+async function speak() {
+  const now = Date.now();
+  current.gate.gain.value = 1;
+  if (current.microphone.isMuted) await current.microphone.unmute();
   return now;
 }
 
