@@ -10,7 +10,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { launch, open } from "../lib/browser.mjs";
 import { installClient } from "../lib/builtin.mjs";
-import { assert } from "../lib/check.mjs";
 import { file, site } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
 import { addBots, CHROMIUM, deploy, launchInside, limitUplink, PARTICIPANTS, REGIONS, ROOM } from "./meeting.mjs";
@@ -106,11 +105,11 @@ async function visit(browser, served, speakers, screen) {
   await speakers.speak();
   await sleep(PAUSE_MS);
   const joined = await page.evaluate(perceive, { identity: CHAIR, timeoutMs: TIMEOUT_MS, join: true });
-  const heard = [], seen = [];
+  const heard = [], seen = [], early = [];
   for (const identity of SPEAKERS) {
     await speakers.join(identity);
     await sleep(PAUSE_MS);
-    assert(!(await page.textContent("#grid")).includes(identity), `${identity} is on screen before speaking`);
+    if ((await page.textContent("#grid")).includes(identity)) early.push(identity);
     const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS }), speakers.speak()]);
     heard.push(times.audio - start);
     seen.push(times.video - start);
@@ -125,6 +124,7 @@ async function visit(browser, served, speakers, screen) {
     [count === PARTICIPANTS, `${count} participants, ${elements}`],
     timed("join: speaker heard", [joined.audio - joined.start], JOIN_TARGET_MS),
     timed("join: speaker on screen", [joined.video - joined.start], JOIN_TARGET_MS),
+    [early.length === 0, `on screen before speaking: ${early.join(", ") || "none"}`],
     timed("new speakers heard", heard, SPEAKER_TARGET_MS),
     timed("new speakers on screen", seen, SPEAKER_TARGET_MS),
   ];

@@ -1,5 +1,5 @@
 // The chat beside the tiles.
-import { t } from "./i18n.js";
+import { clock, t } from "./i18n.js";
 import { element } from "./dom.js";
 import { parts } from "./weblinks.js";
 import { put } from "./tile.js";
@@ -47,7 +47,7 @@ export class ChatPanel {
     body.className = "body";
     const date = new Date(timestamp || Date.now());
     when.dateTime = date.toISOString();
-    when.textContent = date.toLocaleTimeString(navigator.language, { hour: "2-digit", minute: "2-digit" });
+    when.textContent = clock(date);
     head.append(element("bdi", {}, mine ? t("you", { name }) : name), " ", element("span", { className: "mark" }, marks), " ");
     head.append(when, edited ? ` (${t("edited")})` : "");
     body.append(...parts(text).map(({ text: words, href }) => (href ? link(words, href) : words)));

@@ -30,6 +30,9 @@ export function t(key, values = {}) {
 export const number = (n, digits) => n.toLocaleString(language, { minimumFractionDigits: digits, maximumFractionDigits: digits });
 export const millis = (n) => (Number.isFinite(n) ? t("ms", { n: number(n, n < 10 ? 1 : 0) }) : "");
 
+// clock formats a time of day, in the browser's variant of the language.
+export const clock = (date) => date.toLocaleTimeString(navigator.languages.find((tag) => tag.startsWith(language)) ?? language, { timeStyle: "short" });
+
 // translate inserts texts into elements with data-t (text), data-t-label or data-t-hint.
 export function translate(root) {
   for (const e of root.querySelectorAll("[data-t]")) e.textContent = t(e.dataset.t);

@@ -135,7 +135,9 @@ export class Meeting {
     const { self, local } = this.session, before = this.self;
     if (self === before) return;
     this.self = self;
-    for (const source of [...local.slots.keys()]) if (!this.permitted(source)) local.unpublish(source);
+    // The node can unpublish a track before it reports the permission.
+    const sources = [...local.slots.keys(), ...[...before?.tracks.values() ?? []].map((track) => track.source)];
+    for (const source of sources) if (!this.permitted(source)) local.unpublish(source);
     if (!before) return;
     for (const source of this.problems.keys()) if (!mayPublish(before, source) && mayPublish(self, source)) this.problems.delete(source);
     const lowered = before.hand && !self.hand && !this.lowering;

@@ -28,9 +28,12 @@ export function arrange(count, width, height, staged) {
   const half = Math.floor((width - GAP) / 2), limit = width * height < PHONE_AREA ? PHONE_TILE_LIMIT : TILE_LIMIT;
   const size = (w, h) => ({ width: Math.max(1, Math.floor(w)), height: Math.max(1, Math.floor(h)) });
   if (!staged) {
-    const least = Math.min(GRID_WIDTH, half), ratio = height > width && count > 3 ? 1 : RATIO;
+    const least = Math.min(GRID_WIDTH, half);
     const seats = Math.max(2, Math.min(limit, fit(width, least) * fit(height, least / RATIO)));
-    const tile = largest(Math.min(count, seats), width, height, ratio);
+    // In portrait orientation, two columns of tiles grow up to squares to fill the height.
+    const shown = Math.min(count, seats), rowHeight = (height + GAP) / Math.ceil(shown / 2) - GAP;
+    const ratio = height > width && shown > 3 ? Math.min(RATIO, Math.max(1, half / rowHeight)) : RATIO;
+    const tile = largest(shown, width, height, ratio);
     return { seats, side: false, tile: size(tile, tile / ratio) };
   }
   const small = Math.min(SMALL, half, ((height - GAP) / 2) * RATIO), tile = size(small, small / RATIO);

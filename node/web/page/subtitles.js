@@ -1,13 +1,14 @@
 // @ts-check
 // The subtitles below the tiles, their button, and the transcript panel.
 import { byId, element, setChildren } from "./dom.js";
-import { language, t } from "./i18n.js";
+import { clock, language, t } from "./i18n.js";
 import { memory } from "./names.js";
 import { put } from "./tile.js";
-import { Transcript } from "./transcript.js";
+import { revealed, Transcript } from "./transcript.js";
 
 /** @typedef {import("./transcript.js").Paragraph} Paragraph */
 
+const REVEAL_INTERVAL = 250; // ms
 const FOLLOW_DISTANCE = 40; // px from the end within which the panel scrolls with new text
 
 export class Subtitles {
@@ -29,7 +30,9 @@ export class Subtitles {
       byId("subtitles").dataset.size = size.value;
       memory.set("subtitles-size", size.value);
     }, { signal });
+    const timer = setInterval(() => this.shown && this.#drawLines(), REVEAL_INTERVAL);
     signal.addEventListener("abort", () => {
+      clearInterval(timer);
       byId("subtitles").hidden = true;
       for (const id of ["subtitles-lines", "transcript-log"]) byId(id).replaceChildren();
     });
@@ -68,7 +71,7 @@ export class Subtitles {
     setChildren(box, this.#transcript.subtitles(Date.now()).map((paragraph) => {
       const line = this.#lines.get(paragraph) ?? element("p", {}, element("b", {}, paragraph.name), " ", body(paragraph));
       this.#lines.set(paragraph, line);
-      put(line.lastElementChild, paragraph.text);
+      put(line.lastElementChild, revealed(paragraph, Date.now()));
       return line;
     }), box);
   }
@@ -89,7 +92,7 @@ export class Subtitles {
 /** @param {Paragraph} paragraph */
 function heading({ name, started }) {
   const date = new Date(started);
-  const time = element("time", { dateTime: date.toISOString() }, date.toLocaleTimeString(language, { timeStyle: "short" }));
+  const time = element("time", { dateTime: date.toISOString() }, clock(date));
   return element("p", { className: "from" }, element("bdi", {}, name), " ", time);
 }
 

@@ -9,6 +9,8 @@ const PARAGRAPH_LIMIT = 2000; // more than three hours of conversation
 const OPEN_PARAGRAPH_LIMIT = 20; // the latest paragraphs, whose segments an agent can still revise
 const SUBTITLE_LIMIT = 2; // paragraphs on screen
 const SUBTITLE_TIMEOUT = 8000; // ms; enough to read two lines
+const REVEAL_LENGTH = 70; // characters of new text that appear immediately; they fit on a phone
+const REVEAL_RATE = 0.025; // characters per ms for the rest, a fast reader's pace
 
 /**
  * @typedef {{state: "running" | "slow" | "down" | "stopped", transcript: boolean, minutes: boolean, language?: string}} Status
@@ -19,6 +21,7 @@ const SUBTITLE_TIMEOUT = 8000; // ms; enough to read two lines
  * @property {string} language
  * @property {Map<string | symbol, string>} segments texts by segment ID
  * @property {string} text
+ * @property {number} added characters that the last update added
  * @property {number} started Unix ms
  * @property {number} updated Unix ms
  */
@@ -43,6 +46,20 @@ export function readStatus({ participantIdentity, user }) {
   }
 }
 
+/** @param {Paragraph} paragraph */
+const revealedAt = ({ updated, added }) => updated + Math.max(0, added - REVEAL_LENGTH) / REVEAL_RATE;
+
+/**
+ * Returns the text of a subtitle. A long sentence appears word by word, or its start would scroll away unread.
+ * @param {Paragraph} paragraph
+ * @param {number} now Unix ms
+ * @returns {string}
+ */
+export function revealed(paragraph, now) {
+  const { text } = paragraph, end = text.indexOf(" ", text.length - (revealedAt(paragraph) - now) * REVEAL_RATE);
+  return end < 0 ? text : text.slice(0, end);
+}
+
 export class Transcript {
   /** @type {Paragraph[]} */
   paragraphs = [];
@@ -61,11 +78,13 @@ export class Transcript {
     let paragraph = this.paragraphs.slice(-OPEN_PARAGRAPH_LIMIT).find((p) => p.identity === identity && p.segments.has(id));
     if (continues) paragraph ??= last;
     if (!paragraph) {
-      paragraph = { identity, name, language, segments: new Map(), text: "", started: now, updated: now };
+      paragraph = { identity, name, language, segments: new Map(), text: "", added: 0, started: now, updated: now };
       if (this.paragraphs.push(paragraph) > PARAGRAPH_LIMIT) this.paragraphs.shift();
     }
     paragraph.segments.set(id || Symbol(), words);
-    paragraph.text = [...paragraph.segments.values()].join(" ");
+    const joined = [...paragraph.segments.values()].join(" ");
+    paragraph.added = joined.length - paragraph.text.length;
+    paragraph.text = joined;
     paragraph.updated = now;
   }
 
@@ -75,6 +94,6 @@ export class Transcript {
    * @returns {Paragraph[]}
    */
   subtitles(now) {
-    return this.paragraphs.slice(-SUBTITLE_LIMIT).filter((p) => now - p.updated < SUBTITLE_TIMEOUT);
+    return this.paragraphs.slice(-SUBTITLE_LIMIT).filter((p) => now - revealedAt(p) < SUBTITLE_TIMEOUT);
   }
 }

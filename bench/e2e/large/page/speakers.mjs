@@ -1,5 +1,5 @@
 // A participant who speaks on command. There is one at a time, because each costs CPU time that the measured page needs.
-const { Room, RoomEvent, VideoQuality } = globalThis.LivekitClient;
+const { LocalAudioTrack, Room, RoomEvent, VideoQuality } = globalThis.LivekitClient;
 
 const FRAME_RATE = 15;
 // Nodes treat a constant level as noise, so the tone varies at the rate of syllables.
@@ -41,8 +41,9 @@ async function join({ url, token, mutes, watches }) {
   room.remoteParticipants.get(watches)?.trackPublications.forEach(watch);
   const { stream } = voice.connect(gate).connect(new MediaStreamAudioDestinationNode(audio, { channelCount: 1 }));
   await room.localParticipant.publishTrack(canvas.captureStream().getTracks()[0], { source: "camera", simulcast: false });
-  const microphone = await room.localParticipant.publishTrack(stream.getTracks()[0], { source: "microphone" });
+  const microphone = new LocalAudioTrack(stream.getTracks()[0]);
   if (mutes) await microphone.mute();
+  await room.localParticipant.publishTrack(microphone, { source: "microphone" });
   current = { room, gate, microphone };
 }
 
