@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -130,6 +130,9 @@ bench-speech: build ## measure the word error rate, latency and audio volume of 
 
 minutes-test: build ## write the minutes of a short meeting with whisper.cpp and llama.cpp (2 min)
 	go run ./bench/speech -speech "$$(bench/speech/install.sh whisper-tiny)" -chat "$$(bench/speech/install.sh smollm2)"
+
+bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
+	node bench/e2e/large/builtin.mjs --maille bin/maille $(ARGS)
 
 bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
 	bench/joins.sh
