@@ -57,6 +57,7 @@ import record from "./cases/record.mjs";
 import rights from "./cases/rights.mjs";
 import sdk from "./cases/sdk.mjs";
 import secret from "./cases/secret.mjs";
+import service from "./cases/service.mjs";
 import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
 import subtitles from "./cases/subtitles.mjs";
@@ -110,6 +111,7 @@ const after = [
   { name: "subtitles", cases: subtitles },
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
+  ...service,
   ...proxies,
   ...failover,
   ...matrix,
