@@ -64,7 +64,7 @@ func certRevokeCommand() *cobra.Command {
 		Short: "Revoke an enrolment credential on all nodes",
 		Long: `Revoke an enrolment credential, so that no machine can join or stay in the cluster with it. This
 cannot be undone. Give the region's nodes a new credential first; maille keys list shows which they use.`,
-		Example: "  maille cert revoke paris-k3v7qa2xe",
+		Example: "  maille cert revoke paris-k4dvszrtk",
 		Args:    oneArg("the ID of a credential (see `maille keys list`)"),
 	}, func(args []string) *adminpb.ChangeKeyRequest {
 		return &adminpb.ChangeKeyRequest{Action: "withdraw", Kind: "credential", Id: args[0], Now: now}
