@@ -83,6 +83,7 @@ var sections = []struct {
 	{"Server API", "", []string{"api_"}},
 	{"Webhooks", "", []string{"webhooks_"}},
 	{"Ingress", "", []string{"ingress_"}},
+	{"Meeting service", "", []string{"meeting_"}},
 	{"Subtitles", "Only nodes with a speech server export these metrics.", []string{"transcribe_"}},
 	{"SIP", "Only nodes that handle phone calls export these metrics.", []string{"phone_"}},
 	{"HTTPS", "Only nodes with ´https.domain´ export these metrics.", []string{"https_"}},
