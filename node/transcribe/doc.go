@@ -2,10 +2,10 @@
 //
 // # From speech to subtitle
 //
-//  1. options.go: the agent dispatches of a room say whether it is transcribed, and how. control.go changes them.
-//  2. reconcile.go: every node of such a room runs a session (session.go) for the microphones that are published on it.
+//  1. options.go: combine reads a room's agent dispatches, which say how it is transcribed. control.go changes them.
+//  2. reconcile.go: Service.reconcile starts a session (session.go) on each of its nodes, for that node's microphones.
 //     The work therefore moves with the participant, and needs no failover of its own.
-//  3. microphone.go: package segment cuts each track into utterances, and only decodes audio that may be speech.
+//  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.
 //  4. queue.go decides which utterance is next, and recognizer.go sends it to the speech server (package asr).
 //  5. subtitle.go sends the text to the room. health.go tells participants and operators when the server fails.
 //
@@ -14,7 +14,7 @@
 //  1. Each utterance is added to the node's journal (package journal) when it starts, when it ends, and with its text. One
 //     that never gets text, for whatever reason, thereby becomes a marked gap.
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
-//  3. finish.go: when the transcript has ended, one node claims it, gathers all journals and writes the files (package
+//  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.
 //  4. summarise.go writes the minutes from the stored transcript (package minutes).
 package transcribe
