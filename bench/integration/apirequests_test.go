@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"maille/proto/livekit"
+	transcribepb "maille/proto/transcribe"
 )
 
 // methods returns the names of all methods that the nodes have registered.
@@ -17,8 +18,9 @@ func (c *Cluster) methods() []string {
 	return slices.Sorted(maps.Keys(c.Nodes["lyon"].Node.API().Requests()))
 }
 
-// refusedWithoutFFmpeg holds the error codes of the valid requests that a node without ffmpeg does not accept.
+// refusedWithoutFFmpeg holds the error codes of the valid requests that a node without ffmpeg or a speech server refuses.
 var refusedWithoutFFmpeg = map[string]string{
+	"Transcript/RetryMinutes":         "failed_precondition",
 	"Egress/StartRoomCompositeEgress": "failed_precondition",
 	"Egress/UpdateStream":             "failed_precondition",
 	"Egress/StartWebEgress":           "unimplemented",
@@ -141,6 +143,8 @@ func (s *stage) validRequest(method string) proto.Message {
 	case "SIP/TransferSIPParticipant":
 		callee := must[livekit.SIPParticipantInfo](s, s.key, "SIP/CreateSIPParticipant", s.phoneCall(s.outbound))
 		return &livekit.TransferSIPParticipantRequest{RoomName: s.room, ParticipantIdentity: callee.ParticipantIdentity, TransferTo: "tel:+33700"}
+	case "Transcript/RetryMinutes":
+		return &transcribepb.RetryMinutesRequest{Room: s.room, TranscriptId: "TX_1"}
 	}
 	s.t.Fatalf("add a valid request for %s to validRequest", method)
 	return nil

@@ -269,3 +269,27 @@ func TestSpeechServerOutages(t *testing.T) {
 		wantLines(t, "transcript", spokenLines(c.nextTranscript()), "ann: new 1", "ann: new 2", "ann: gap")
 	})
 }
+
+// A host's change of language continues the transcript, and ending the transcript leaves the subtitles on.
+func TestSubtitleControlsOfHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startSpeechCluster(t, 11, enableMeetings, "paris")
+		host := c.visit("paris", "Host", c.createMeeting("paris", "").HostLink).enters("host")
+		microphone := newTalker(host.Client, livekit.Encryption_NONE)
+		for _, options := range []object{
+			{"on": true, "transcript": true},
+			{"on": true, "transcript": true, "language": "fr"},
+			{"on": true},
+			{"on": false},
+		} {
+			host.act("transcription", options)
+			microphone.breathe()
+			microphone.say()
+		}
+		doc := c.nextTranscript()
+		wantLines(t, "transcript", spokenLines(doc), "Host: main 1", "Host: main 2")
+		if got := host.subtitles(); len(got) != 3 || doc.Language != "fr" {
+			t.Errorf("subtitles %q, and a transcript in %q", got, doc.Language)
+		}
+	})
+}
