@@ -197,12 +197,13 @@ export class KeyedList {
 }
 
 /**
- * Applies a change to the page. If it removes or hides the focused element, the focus moves to the fallback.
+ * Applies a change to the page. If that leaves no visible element with the focus, the fallback receives it.
  * @param {() => void} change
  * @param {() => HTMLElement} fallback
  */
 export function keepingFocus(change, fallback) {
-  const focused = document.activeElement;
+  const hasFocus = () => document.activeElement !== document.body && !document.activeElement?.closest("[hidden]");
+  const hadFocus = hasFocus();
   change();
-  if (focused && (!focused.isConnected || focused.closest("[hidden]"))) fallback().focus();
+  if (hadFocus && !hasFocus()) fallback().focus();
 }
