@@ -55,6 +55,7 @@ import phones from "./cases/phones.mjs";
 import proxies from "./cases/proxies.mjs";
 import record from "./cases/record.mjs";
 import rights from "./cases/rights.mjs";
+import screens from "./cases/screens.mjs";
 import sdk from "./cases/sdk.mjs";
 import secret from "./cases/secret.mjs";
 import service from "./cases/service.mjs";
@@ -98,6 +99,7 @@ const acts = [
 const after = [
   { name: "idle", cases: idle },
   { name: "settings", cases: settings },
+  ...screens,
   { name: "firefox", cases: firefox },
   { name: "old-client", cases: oldClient },
   { name: "narrow", cases: narrow },

@@ -1,0 +1,287 @@
+// Every screen of the meeting service, by keyboard alone, checked with axe-core. The host uses English on a desktop, and
+// the guests French on a narrow phone. With SCREENSHOTS=1 the languages are then swapped, and each screen is saved at
+// both sizes.
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import path from "node:path";
+import { buffer } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { strings as serviceStrings } from "../../../node/meet/page/strings.js";
+import { strings as callStrings } from "../../../node/web/page/strings.js";
+import { DESKTOP, KeyboardUser, REFLOW_VIEWPORT } from "../lib/accessibility.mjs";
+import { launch, open } from "../lib/browser.mjs";
+import { assert, until } from "../lib/check.mjs";
+import { startProvider } from "../lib/provider.mjs";
+import { Served } from "../lib/served.mjs";
+
+const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
+// The node advertises 127.0.0.1, so the page takes it for a second node to fail over to.
+const ORIGIN = "http://localhost:7880";
+const TITLE = "Budget <u>2027</u>", NAME = "<u>Guest</u>", SENTENCE = "The <u>budget</u> is approved.";
+
+/** Stands in for the speech server and the language model, which refuses requests until writesMinutes is set. */
+async function startModels() {
+  const minutes = { summary: SENTENCE, decisions: ["Renovate the library."], actions: ["Publish the tender by March."] };
+  const server = createServer(async (request, response) => {
+    await buffer(request);
+    const speech = request.url.endsWith("/transcriptions");
+    response.writeHead(speech || models.writesMinutes ? 200 : 400, { "Content-Type": "application/json" });
+    response.end(JSON.stringify(speech ? { text: SENTENCE } : { choices: [{ message: { content: JSON.stringify(minutes) }, finish_reason: "stop" }] }));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const models = { url: `http://127.0.0.1:${server.address().port}/v1`, writesMinutes: false, close: () => server.close().closeAllConnections() };
+  return models;
+}
+
+/** Runs in a guest's page. The browser's flags grant every permission. */
+function refuseCamera() {
+  const { getUserMedia } = MediaDevices.prototype;
+  MediaDevices.prototype.getUserMedia = function (wanted) {
+    return wanted.video ? Promise.reject(new DOMException("", "NotAllowedError")) : getUserMedia.call(this, wanted);
+  };
+}
+
+async function start(ctx, hostLanguage, guestLanguage) {
+  const provider = await startProvider([ORIGIN]), models = await startModels();
+  ctx.undo.push(provider.close, models.close);
+  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris"], () => ({
+    room: { max_participants: 2 },
+    meetings: { oidc: provider.oidc, dial_in_number: "+33 1 99 00 12 34" },
+    transcribe: { url: models.url, minutes: { url: models.url } },
+  }));
+  ctx.undo.push(() => served.stop());
+  const findings = new Set();
+  async function openUsers() {
+    // Chromium's own microphone only beeps, which is not transcribed.
+    const speech = path.join(ctx.out, "screens-speech.wav");
+    const prompt = fileURLToPath(new URL("../../../node/sip/prompts/en/joined.opus", import.meta.url));
+    await promisify(execFile)("ffmpeg", ["-y", "-i", prompt, "-t", "2.2", "-af", "atrim=0:1.2,apad", speech]);
+    const browser = await launch({ more: [`--use-file-for-fake-audio-capture=${speech}`] });
+    ctx.undo.push(() => browser.close());
+    await ready;
+    return Promise.all(["host", "guest", "latecomer"].map(async (name) => {
+      const options = name === "host" ? { locale: hostLanguage, ...DESKTOP } : { locale: guestLanguage, viewport: REFLOW_VIEWPORT, colorScheme: "dark" };
+      const view = await open(browser, `screens-${name}`, `${ORIGIN}/readyz`, ctx.out, options);
+      if (name !== "host") await view.page.addInitScript(refuseCamera);
+      const texts = { ...callStrings[options.locale], ...serviceStrings[options.locale] };
+      return Object.assign(new KeyboardUser(view, findings, SCREENSHOTS ? ctx.out : undefined), { texts });
+    }));
+  }
+  const ready = served.start(20);
+  [ctx.guests] = await Promise.all([openUsers(), ready]);
+  const [host, guest, latecomer] = ctx.guests;
+  ctx.screens = { host, guest, latecomer, findings, models };
+}
+
+async function create({ host, guest }) {
+  await host.page.goto(`${ORIGIN}/m/?signin_error=unavailable`);
+  await host.check("home-provider-down", "#error [role=alert]", host.texts.signin_unavailable);
+  await host.press("#sign-in-provider");
+  await host.type("input[name=email]", "host@example.org");
+  await host.press("#log-in");
+  await host.check("home-empty", "#new-meeting");
+  await host.press("#new-meeting");
+  await host.type("#meeting-title", TITLE);
+  await host.press("[name=access]:checked", "ArrowDown");
+  await host.check("new-meeting", "[value=signed_in]:checked");
+  await host.press("#create");
+  await guest.page.goto(await host.page.inputValue("#invite-link"));
+  await Promise.all([guest.check("sign-in-required", "#outcome #sign-in-provider"), host.press("[name=access]:checked", "ArrowUp")]);
+  await host.press("#save");
+  await host.sees(".toast", host.texts.saved);
+}
+
+async function browse({ host }) {
+  await host.check("settings", "#settings .dial-in", "+33 1 99 00 12 34");
+  await host.press("#open-recordings");
+  await host.check("recordings-empty", "#recordings");
+  await host.press(".back");
+  await host.check("home", "#meetings", TITLE);
+  await host.press("#meetings .join");
+  await host.check("prejoin-host", "#mirror");
+  // Encoding video would take most of the test's CPU time.
+  await host.press("#with-camera", "Space");
+}
+
+async function knock({ guest, latecomer }) {
+  await Promise.all([guest.page.reload(), latecomer.page.goto(guest.page.url())]);
+  await guest.type("#name", NAME);
+  await guest.check("prejoin-camera-refused", "#preview-problem", guest.texts.cameraDenied);
+  await guest.press("#go");
+  await guest.press("#stop-waiting");
+  await latecomer.type("#name", "Latecomer");
+  await latecomer.press("#with-microphone", "Space");
+  await latecomer.press("#go");
+  await guest.press("#go");
+}
+
+async function admit({ host, guest }) {
+  await host.press("#go");
+  await guest.check("waiting", "#waiting[data-reason=approval]");
+  await host.press("#host-toggle");
+  await host.press("#record");
+  await host.press("#allow-screen", "Space");
+  await host.press("#spoken-language", "ArrowDown");
+  await host.press("#minutes-on", "Space");
+  await host.check("host-controls", "#transcript-on:checked");
+  assert((await host.page.inputValue("#spoken-language")) === "fr", "the spoken language was reset");
+  await host.escapeTo("#host-toggle");
+  await host.press("#waiting-open");
+  await host.check("waiting-room", "#admit-all");
+  await host.press(`#waiting-list li:has-text("${NAME}") .admit`);
+  await host.sees(".waiting-room h3:focus");
+  await host.press("#host-toggle");
+  await guest.sees("#recording", guest.texts.beingRecorded);
+  await guest.check("call-guest", "#meeting-name", TITLE);
+  assert(await guest.page.isHidden("#host-toggle"), "a guest has the host controls");
+  await host.press("#record");
+  await guest.sees("#meeting:has(#recording:empty)");
+}
+
+async function openPanels({ guest }) {
+  await guest.press("#chat-toggle");
+  await guest.type("#text", SENTENCE);
+  await guest.press("#text");
+  await guest.check("chat", "#messages", SENTENCE);
+  await guest.escapeTo("#chat-toggle");
+  for (const menu of ["react", "more"]) {
+    await guest.press(`#${menu}`);
+    await guest.check(menu, `#${menu}-menu:focus-within`);
+    await guest.escapeTo(`#${menu}`);
+  }
+  for (const [item, ...screen] of [
+    ["#invite", "invitation", "#invite-link"], ["#devices-open", "devices", "#devices"],
+    ["#network-toggle", "network", "#network"], ["#transcript-toggle", "transcript", "#transcript-log", SENTENCE],
+  ]) {
+    await guest.press("#more");
+    await guest.sees("#more-menu:focus-within");
+    await guest.press(item);
+    await guest.check(...screen);
+    await guest.escapeTo("#more");
+  }
+}
+
+async function lockOut({ host, latecomer }) {
+  await host.press("#lock", "Space");
+  await latecomer.check("locked", "#outcome[data-reason=locked]");
+  await host.press("#lock", "Space");
+  await host.reach("#lock");
+  await latecomer.press("#rejoin");
+  await latecomer.press("#go");
+  await host.escapeTo("#host-toggle");
+  await host.press("#subtitles-toggle");
+  await host.press("#waiting-list .admit");
+  await latecomer.check("full", "#problem", latecomer.texts.left7);
+}
+
+/** Without cookies, the latecomer is a new guest who has not been admitted. */
+async function knockAgain({ latecomer }) {
+  await latecomer.page.context().clearCookies();
+  await latecomer.page.reload();
+  await latecomer.press("#go");
+  await latecomer.check("refused", "#outcome[data-reason=refused]");
+}
+
+async function moderate({ host, guest }) {
+  const row = `#people-list li:has-text("${NAME}")`;
+  async function act(label, screen) {
+    await host.press(`${row} > button`);
+    if (screen) await host.check(screen, "#subtitles-lines", SENTENCE);
+    await host.press(`${row} .actions button:text-is("${host.texts[label]}")`);
+  }
+  for (const mute of [() => act("muteOne", "participants"), () => host.press("#mute-all")]) {
+    await mute();
+    await guest.press("#microphone.off");
+    await host.sees(`${row}:has(.silent[hidden])`);
+  }
+  for (const lower of [() => act("lowerOne"), () => host.press("#lower-all")]) {
+    await guest.press("#hand");
+    await Promise.all([host.sees(`${row} .raised`), guest.sees("#hand.live")]);
+    await lower();
+    await guest.sees("#hand:not(.live)");
+  }
+  await host.press("#waiting-list .refuse");
+  await host.sees("#people-search:focus");
+  await act("allowScreen");
+  await act("forbidScreen");
+  await act("promote");
+  await guest.press("#host-toggle");
+  await guest.check("cohost", "#allow-screen:not(:checked)");
+  await act("demote");
+  await guest.sees("#people-toggle:focus");
+  await act("remove");
+  await host.check("confirmation", "dialog[open]", NAME);
+  await host.press("#confirm-yes");
+  await guest.check("removed", "#outcome[data-reason=removed]");
+  await host.press("#host-toggle");
+  await host.press("#end");
+  await host.press("#confirm-yes");
+  await host.check("ended", "#outcome[data-reason=ended]");
+}
+
+async function replay({ host, models }) {
+  await host.press("#open-recordings");
+  await host.sees(".play");
+  await host.check("minutes-failed", ".retry");
+  models.writesMinutes = true;
+  await host.press(".retry");
+  await host.sees("#recordings:not(:has(.retry))");
+  await host.press(".play");
+  await until("the recording plays with subtitles", 5, () => host.page.$eval(".player video", (video, sentence) => {
+    const cue = video.textTracks[0]?.cues[0]?.getCueAsHTML().textContent;
+    return (video.currentTime > 0 && cue?.includes(sentence)) || { time: video.currentTime, cue };
+  }, SENTENCE));
+  await host.sees("[data-kind=transcript] .reader", SENTENCE);
+  await host.check("recordings", "[data-kind=minutes] .reader", SENTENCE);
+
+  await host.page.route(`${ORIGIN}/**`, (route) => route.abort());
+  const [download] = await Promise.all([host.page.waitForEvent("download"), host.press("[data-kind=recording] .download")]);
+  assert(download.url().startsWith("blob:") && (await readFile(await download.path())).includes("ftyp"), "no MP4 file came through the other origin");
+  await host.press("[data-kind=recording] .delete");
+  await host.press("#confirm-yes");
+  await host.sees("#recordings:focus-within:not(:has([data-kind=recording]))");
+  await host.page.unroute(`${ORIGIN}/**`);
+}
+
+async function revoke({ host, guest }) {
+  await host.press("#open-settings");
+  await host.press("#revoke");
+  await host.press("#confirm-yes");
+  await host.sees(".toast", host.texts.revoked);
+  await guest.page.reload();
+  await guest.check("revoked", "#outcome[data-reason=not_found]");
+  await guest.press("#language");
+  await guest.sees("h1", host.texts.outcome_not_found);
+  await host.press("#delete");
+  await host.press("#confirm-yes");
+  await host.sees("#home", host.texts.noMeetings);
+  await host.press("#sign-out");
+  await host.press("#log-out");
+  await host.sees("#sign-in");
+}
+
+const together = (...steps) => (users) => Promise.all(steps.map((step) => step(users)));
+
+const steps = {
+  "the host signs in and creates a meeting": create,
+  "guests ask to join while the host finds the meeting": together(browse, knock),
+  "the host records, transcribes and admits a guest": admit,
+  "a guest opens the panels, while the host locks the meeting": together(openPanels, lockOut),
+  "the host moderates and ends the meeting": together(moderate, knockAgain),
+  "the host plays the recording and reads the transcript and minutes": replay,
+  "the host revokes the link, deletes the meeting and signs out": revoke,
+  "no screen has an accessibility fault": ({ findings }) => assert(findings.size === 0, [...findings].join("\n")),
+};
+
+const walk = (hostLanguage, guestLanguage) => ({
+  name: `screens-${hostLanguage}`,
+  cases: [
+    { name: "a node starts with sign-in, dial-in and subtitles", seconds: 30, vital: true, run: (ctx) => start(ctx, hostLanguage, guestLanguage) },
+    ...Object.entries(steps).map(([name, step]) => ({ name, seconds: 30, vital: true, run: async (ctx) => step(ctx.screens) })),
+  ],
+});
+
+export default SCREENSHOTS ? [walk("en", "fr"), walk("fr", "en")] : [walk("en", "fr")];
