@@ -3,6 +3,7 @@ package directory
 import (
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"strings"
 	"sync"
@@ -10,10 +11,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/cluster/clustertest"
 	"maille/node/store/storetest"
 	"maille/placement/state"
 	meetpb "maille/proto/meet"
+	meshpb "maille/proto/mesh"
 )
 
 func open(t testing.TB, node *clustertest.Node) *Directory {
@@ -102,13 +106,13 @@ func heapMiB() float64 {
 
 // BenchmarkDirectory stores five meetings for each of 200,000 users.
 func BenchmarkDirectory(b *testing.B) {
-	node := storetest.Network(b).Add("a")
-	d, empty := open(b, node), heapMiB()
+	net, empty := storetest.Network(b), heapMiB()
 	owners := make(map[string][]string)
 	for i := range 200_000 {
 		owner := fmt.Sprintf("%022d", i)
 		owners[ownerShard(owner)] = append(owners[ownerShard(owner)], owner)
 	}
+	write := new(meshpb.WriteEntries)
 	var sample []*meetpb.Meeting
 	for name, list := range owners {
 		shard := new(meetpb.Shard)
@@ -118,9 +122,15 @@ func BenchmarkDirectory(b *testing.B) {
 			rekey(m, shard)
 			shard.Meetings = append(shard.Meetings, m)
 		}
-		must(b, d.table.Commit(b.Context(), name, shard))
+		value, err := proto.Marshal(shard)
+		must(b, err)
+		write.Entries = append(write.Entries, &meshpb.Entry{Key: kind.Prefix + name, Value: value, Version: 1, ExpiresMs: math.MaxInt64})
 		sample = append(sample, shard.Meetings[0])
 	}
+	net.Apply(&meshpb.Command{Body: &meshpb.Command_WriteEntries{WriteEntries: write}})
+	node := net.Add("a")
+	d := open(b, node)
+	d.table.Await(b.Context(), ShardOf(sample[0].Id))
 	heap := heapMiB() - empty
 
 	b.Run("lookup", func(b *testing.B) {
@@ -131,11 +141,7 @@ func BenchmarkDirectory(b *testing.B) {
 		}
 		b.ReportMetric(heap, "MiB-heap")
 	})
-	b.Run("create", func(b *testing.B) {
-		for b.Loop() {
-			must(b, d.Create(b.Context(), draft("", time.Hour), 1))
-		}
-	})
+	must(b, d.Create(b.Context(), draft("", time.Hour), 1)) // the quota is not reached
 	b.Run("list", func(b *testing.B) {
 		for b.Loop() {
 			for range d.All() {
