@@ -1,0 +1,68 @@
+// The CA, the host and the guest for the meeting service's part of deploy/install-test.sh. This script prints the CA's
+// directory URL and the file that a node must trust. It then reads a host link and a guest link, one per line, and
+// prints a line once the two have met.
+import { mkdir } from "node:fs/promises";
+import path from "node:path";
+import { createInterface } from "node:readline";
+import { parseArgs } from "node:util";
+import { launch, open } from "../lib/browser.mjs";
+import { until } from "../lib/check.mjs";
+import { get, pebble } from "../lib/pebble.mjs";
+
+const { values: opt } = parseArgs({ options: Object.fromEntries(["out", "ca", "address"].map((name) => [name, { type: "string" }])) });
+const ctx = { out: opt.out, undo: [] };
+const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+
+async function askToJoin(page, name) {
+  await page.fill("#name", name);
+  await page.click("#go");
+}
+
+async function visit(browser, name, link) {
+  const { page, close } = await open(browser, name, link, ctx.out, { watch: false });
+  ctx.undo.push(close, () => page.screenshot({ path: path.join(ctx.out, `${name}.png`) }));
+  await askToJoin(page, name);
+  return page;
+}
+
+async function seeEachOther(pages) {
+  const playing = (videos) => videos.filter((video) => video.getVideoPlaybackQuality().totalVideoFrames > 5).length;
+  for (const page of pages) await until("both cameras play", 30, async () => await page.$$eval("#meeting video", playing) === 2);
+}
+
+async function main() {
+  await mkdir(ctx.out, { recursive: true });
+  const ca = await pebble(ctx, opt.address, opt.ca);
+  console.log(ca.url, ca.trust);
+  const hostLink = (await input.next()).value;
+  const guestLink = (await input.next()).value;
+  const domain = new URL(hostLink).hostname;
+
+  // Chromium has no option to add a root certificate, so the chain is verified here.
+  const home = () => get(`https://${opt.address}/m/`, { servername: domain, ca: ca.root });
+  await until("the home page has a certificate from the CA", 30, () => home().then((res) => res.status === 200 || res, String));
+  const browser = await launch({ more: ["--ignore-certificate-errors", `--host-resolver-rules=MAP ${domain} ${opt.address}, MAP *.com ~NOTFOUND`] });
+  ctx.undo.push(() => browser.close());
+
+  const host = await visit(browser, "Host", hostLink);
+  const guest = await visit(browser, "Guest", guestLink);
+  await guest.waitForSelector("#waiting");
+  await host.click("#waiting-open");
+  await host.click("#waiting-list .admit");
+  await seeEachOther([host, guest]);
+
+  for (const [name, page] of [["Guest", guest], ["Host", host]]) {
+    await page.reload();
+    await askToJoin(page, name);
+    await seeEachOther([page]);
+  }
+  await host.waitForSelector("#host-toggle");
+  console.log("a host and an admitted guest see each other over HTTPS, also after a reload");
+}
+
+try {
+  await main();
+} finally {
+  for (const undo of ctx.undo.reverse()) await undo();
+  process.stdin.destroy();
+}
