@@ -37,9 +37,9 @@ export async function showRecordings(context) {
     const groups = groupByCall(items);
     calls.update(groups, (group) => group[0].started, callSection).forEach((section, i) => {
       /** @type {(list: KeyedList<FileCard>, kinds: string[]) => FileCard[]} */
-      const fill = (list, kinds) => list.update(groups[i].filter((item) => kinds.includes(item.kind)),
+      const fill = (list, kinds) => list.update(kinds.flatMap((kind) => groups[i].filter((item) => item.kind === kind)),
         (item) => `${item.id} ${item.state} ${item.formats?.length}`, (item) => new FileCard(context, item, { expanded: i === 0, refresh }));
-      const transcripts = fill(section.texts, ["transcript", "minutes"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
+      const transcripts = fill(section.texts, ["minutes", "transcript"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
       for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
     });
   }

@@ -28,7 +28,7 @@ export function groupByCall(items) {
   /** @type {Item[][]} */
   const groups = [];
   let end = -Infinity;
-  for (const item of [...items].sort((a, b) => Date.parse(a.started) - Date.parse(b.started) || a.kind.localeCompare(b.kind))) {
+  for (const item of [...items].sort((a, b) => Date.parse(a.started) - Date.parse(b.started))) {
     const start = Date.parse(item.started);
     if (start > end + GAP_LIMIT) groups.push([]);
     groups[groups.length - 1].push(item);
