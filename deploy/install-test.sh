@@ -1,6 +1,7 @@
 #!/bin/bash
 # Installs maille on three machines as an operator does. First one of them replaces LiveKit's server and grows to a mesh during a
-# meeting in Chromium. Then a mesh is installed from dpkg -i and what each message says. Last, the released version is installed by
+# meeting in Chromium. Then one hosts a meeting with a guest, and
+# a mesh is installed from dpkg -i and what each message says. Last, the released version is installed by
 # hand, and upgraded as docs/operate.md says. The machines are Debian 12 and 13 with systemd, in containers with the addresses of the
 # manual. It takes 5 minutes, and needs Debian with root:
 #   make install-test
@@ -36,7 +37,7 @@ if [ "${1:-}" != inside ]; then
 	unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0" inside "$dir"
 	exit
 fi
-dir=$2 root=$PWD pages=("$PWD"/docs/{mesh,operate}.md) arch=$ARCHES
+dir=$2 root=$PWD pages=("$PWD"/docs/{mesh,operate,meetings}.md) arch=$ARCHES
 export PATH=$dir/bin:$PATH
 mkdir "$dir/bin" "$dir/operator"
 cp "bin/maille-$arch" "$dir/bin/maille"
@@ -198,6 +199,47 @@ ssh root@lyon-1 maille room show install
 echo >&"${browsers[1]}"
 ssh root@paris-1 'systemctl restart maille' # it has no seeds, and must find the others again
 serving
+purge
+
+title "one server: reload, restart, back up and restore"
+all 'dpkg -i maille_*.deb' >/dev/null
+ssh root@paris-1 "bash -exs" <<END
+ready() { timeout 30 maille status --wait-restart; }
+echo 'keys: {first: $secret}' >/etc/maille/node.yaml
+systemctl start maille && ready
+pid=\$(systemctl show --property MainPID --value maille)
+echo 'keys: {second: $secret' >/etc/maille/node.yaml
+if systemctl reload maille; then exit 1; fi
+echo 'keys: {second: $secret}' | install -m 600 /dev/stdin /etc/maille/node.yaml
+systemctl reload maille
+maille keys list | grep second
+kill -0 \$pid
+systemctl show --property OOMPolicy --value maille | grep -x continue
+until maille keys add third >/dev/null; do sleep 1; done
+$(block '## Backup and restore')
+# This process stands in for ffmpeg. It must get SIGKILL after the node has stopped, and no SIGTERM before.
+sleep 100 &
+echo \$! >/sys/fs/cgroup/system.slice/maille.service/cgroup.procs
+systemctl stop maille
+wait \$! || [ \$? = 137 ]
+rm -rf /var/lib/maille/*
+$(block '### Loss of all disks')
+systemctl start maille && ready
+maille keys list | grep third
+END
+purge
+
+title "three commands to a meeting with a guest"
+coproc browsers { node "$root/bench/e2e/install/meeting.mjs" --out "$root/bench/out/install" --ca 192.0.2.1 --address 192.0.2.10; }
+read -r acme trust <&"${browsers[0]}"
+ssh root@paris-1 'cat >/etc/ssl/certs/test-ca.pem' <"$trust"
+commands=$(block '## Set up a meeting server' | sed "s|apt-get install|& -y|; s|meeting setup|& --https-acme-url $acme|")
+[ "$(wc -l <<<"$commands")" -le 3 ]
+ssh root@paris-1 "set -ex; $commands" | tee said
+awk '/^(Host|Guest) link:/ { print $3 }' said >&"${browsers[1]}"
+meeting
+ssh root@paris-1 "set -e; maille meeting list; maille meeting revoke $(awk '/^Guest link:/ { print $3 }' said)"
+all 'dpkg -i maille_*.deb' >/dev/null # purge expects the package on every machine
 purge
 
 title "dpkg -i, and what the messages say"
