@@ -238,7 +238,8 @@ commands=$(block '## Set up a meeting server' | sed "s|apt-get install|& -y|; s|
 ssh root@paris-1 "set -ex; $commands" | tee said
 awk '/^(Host|Guest) link:/ { print $3 }' said >&"${browsers[1]}"
 meeting
-ssh root@paris-1 "set -e; maille meeting list; maille meeting revoke $(awk '/^Guest link:/ { print $3 }' said)"
+link=$(awk '/^Guest link:/ { print $3 }' said)
+ssh root@paris-1 "set -e; maille meeting list; maille meeting revoke $link"
 all 'dpkg -i maille_*.deb' >/dev/null # purge expects the package on every machine
 purge
 
