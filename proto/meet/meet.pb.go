@@ -9,12 +9,11 @@
 package meetpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -432,19 +431,16 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 	return file_meet_meet_proto_rawDescData
 }
 
-var (
-	file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_meet_meet_proto_msgTypes  = make([]protoimpl.MessageInfo, 5)
-	file_meet_meet_proto_goTypes   = []any{
-		Access(0),        // 0: maille.meet.Access
-		(*Shard)(nil),    // 1: maille.meet.Shard
-		(*Meeting)(nil),  // 2: maille.meet.Meeting
-		(*Decision)(nil), // 3: maille.meet.Decision
-		(*Knock)(nil),    // 4: maille.meet.Knock
-		nil,              // 5: maille.meet.Shard.DeletedEntry
-	}
-)
-
+var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_meet_meet_proto_goTypes = []any{
+	(Access)(0),      // 0: maille.meet.Access
+	(*Shard)(nil),    // 1: maille.meet.Shard
+	(*Meeting)(nil),  // 2: maille.meet.Meeting
+	(*Decision)(nil), // 3: maille.meet.Decision
+	(*Knock)(nil),    // 4: maille.meet.Knock
+	nil,              // 5: maille.meet.Shard.DeletedEntry
+}
 var file_meet_meet_proto_depIdxs = []int32{
 	2, // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
 	5, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
