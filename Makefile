@@ -40,6 +40,7 @@ race: ## run all Go tests with the race detector
 CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./node/egress ./node/egress/cast ./node/egress/storage \
 	./node/join ./node/keys ./node/legacy ./node/lifecycle ./node/room ./node/room/media ./node/rooms ./node/rtc ./node/rtc/icelite ./node/rtc/rtpio ./node/signal ./node/sip \
 	./node/store ./node/telemetry ./node/turn ./node/webhook ./node/whip ./mesh/enroll ./mesh/gossip ./mesh/rpc ./placement \
+	./node/files ./node/meet/... ./node/transcribe \
 	./node/api ./node/https ./node/proxyprotocol ./node/ingress ./node/ingress/feed ./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
 race-short: ## run the quick tests of the concurrent packages with the race detector (2 min)
 	go test $(RACE) -short $(ARGS) $(CONCURRENT)
