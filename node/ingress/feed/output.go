@@ -28,7 +28,8 @@ const (
 	minBurstPackets = 12
 	burstInterval   = 3 * time.Millisecond
 	// subscribeDelay holds the first keyframe of a live track back until the participants in the room have subscribed. The video
-	// then plays at double speed until it has caught up. Its timestamps say so, or browsers would delay the audio to match.
+	// then plays at double speed until it has caught up. Its timestamps follow that faster pace, because
+	// browsers would otherwise delay the audio to match.
 	subscribeDelay = time.Second
 	// maxSilenceDelay is how late silence is still sent. A transcoder fills a gap with silence only when the gap has passed,
 	// and subscribers would delay the audio that follows.

@@ -53,7 +53,7 @@ func kyutaiServer(t *testing.T, respond func(message string) []string) Client {
 }
 
 // delayedModel behaves like moshi-server: only audio advances it, a marker returns after delay steps, and a word a little
-// later. Each frame with sound is a word, which is the number of its samples at half scale.
+// later. Each frame that is not silent yields one word: the number of its samples at half scale.
 func delayedModel(t *testing.T, delay int) func(string) []string {
 	step, due := 0, map[int][]string{}
 	return func(m string) []string {
