@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -55,6 +55,10 @@ robustness: ## simulate meetings under overlapping faults, one for each of SEEDS
 AWAY ?= 0
 store-test: ## record to a real S3 server that is killed during uploads; WEED=/path/to/weed is the SeaweedFS binary, AWAY=10m sets the downtime
 	go test -count=1 -v -timeout 1h -run '^TestRealStore' ./node/egress -away $(AWAY)
+
+FUZZTIME ?= 1m
+fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders
+	.ci/fuzz $(FUZZTIME) $(ARGS)
 
 CASES ?= 10000
 explore: ## run each property test on CASES new cases; a failure prints the seed that reproduces it
