@@ -82,9 +82,8 @@ func TestPorts(t *testing.T) {
 
 // notSettings are the names in the operator docs that only look like settings.
 var notSettings = []string{
-	"queue_full", "channel_full", "outbox.db", "trace_id", "node.yaml", "mesh.yaml", "livekit.yaml", "values.yaml", "maille.regions",
-	"admin_call", "admin_call_refused", "api_call_refused", "join_refused", "permission_denied",
-	"frame_rate", "thumbnail_motion", "main_quality",
+	"queue_full", "raft.db", "node.yaml", "mesh.yaml", "livekit.yaml", "maille.regions",
+	"admin_call", "admin_call_refused", "api_call_refused", "join_refused",
 }
 
 // Every setting mentioned in the operator docs exists and is written with its section prefix.
