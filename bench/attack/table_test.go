@@ -60,11 +60,11 @@ func TestTableIsTrue(t *testing.T) {
 	}
 	known, named := declared(t), make(map[string]bool)
 	for line := range strings.Lines(string(page)) {
-		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| attack") {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| Attack") {
 			continue
 		}
 		cells := strings.Split(line, "|")
-		if len(cells) != 6 || !quoted.MatchString(cells[4]) {
+		if len(cells) != 5 || !quoted.MatchString(cells[3]) {
 			t.Errorf("not a row with a test: %s", line)
 		}
 		for _, m := range quoted.FindAllStringSubmatch(line, -1) {
