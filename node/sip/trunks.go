@@ -103,9 +103,17 @@ type authenticator struct {
 	failures *leaky.Keyed // by trunk and address
 }
 
+const (
+	// An address may send passwordBurst wrong passwords for a trunk, and then passwordRate per second. The burst lets an
+	// operator correct a typo without being locked out.
+	passwordBurst = 20
+	passwordRate  = 1.0 / 60
+	// passwordSourceLimit caps the memory for the pairs of a trunk and an address whose failures are counted.
+	passwordSourceLimit = 10_000
+)
+
 func newAuthenticator(secret string) authenticator {
-	// Allow a burst of 20 wrong passwords, and then one per minute.
-	return authenticator{[]byte(secret), &leaky.Keyed{Rate: 1.0 / 60, Burst: 20, MaxKeys: 10_000}}
+	return authenticator{[]byte(secret), &leaky.Keyed{Rate: passwordRate, Burst: passwordBurst, MaxKeys: passwordSourceLimit}}
 }
 
 var (
