@@ -120,7 +120,7 @@ func (c *constants) eval(d *declarations, e ast.Expr) (constant.Value, error) {
 			return c.eval(c.load(dir), e.Sel)
 		}
 		for _, kind := range d.kinds {
-			if value := fieldOf(kind, e.Sel.Name); value != nil && qualifier == c.kindName(d, kind) {
+			if value := fieldOf(kind, e.Sel.Name); value != nil && qualifier == fmt.Sprintf("Kind[%q]", c.kindPrefix(d, kind)) {
 				return c.eval(d, value)
 			}
 		}
@@ -147,14 +147,14 @@ func (c *constants) binary(d *declarations, e *ast.BinaryExpr) (constant.Value, 
 	return constant.BinaryOp(x, e.Op, y), nil
 }
 
-// kindName returns the expression that the limits page uses to refer to a store.Kind literal, such as Kind["egress/"].
-func (c *constants) kindName(d *declarations, kind *ast.CompositeLit) string {
+// kindPrefix returns the Prefix of a store.Kind literal.
+func (c *constants) kindPrefix(d *declarations, kind *ast.CompositeLit) string {
 	if e := fieldOf(kind, "Prefix"); e != nil {
 		if prefix, err := c.eval(d, e); err == nil {
-			return "Kind[" + prefix.ExactString() + "]"
+			return constant.StringVal(prefix)
 		}
 	}
-	return "a store.Kind without a constant prefix"
+	return "(no constant prefix)"
 }
 
 // fieldOf returns the value of a field in a struct literal, or nil.

@@ -25,12 +25,13 @@ var unitScales = map[string]string{
 	"ms": "1e6", "s": "1e9", "min": "60e9", "h": "3600e9", "days": "86400e9",
 }
 
-// Limits reports the rows of the limits page whose values differ from the code, and the store.Kind literals that have
-// no row. configPage is the text of the configuration reference, which must list every key in a Value cell.
+// Limits reports the rows of the limits page whose values differ from the code, and the store.Kind literals whose
+// table it does not name as the metrics do, because the quota alert sends operators there. configPage is the text of the
+// configuration reference, which must list every key in a Value cell.
 //
 // A row ends with a comment that has one Go expression for each number in its Value cell, grouped by directory:
 //
-//	| Prompt file | 40 MiB, 3 min | Rejected. <!-- node/sip/prompts: maxFile; node/sip/sound: maxClip/Rate*time.Second --> |
+//	| Prompt file | 40 MiB, 3 min | Rejected. <!-- node/sip/prompts: maxFile; node/sip/audio: maxClip/Rate*time.Second --> |
 //
 // Two special forms refer to unnamed values. Kind["egress/"].MaxBytes is a field of the store.Kind literal with that
 // prefix, and rateOf[3] is the fourth number in the body of func rateOf.
@@ -60,8 +61,8 @@ func Limits(page Source, configPage string, files []Source) []string {
 	for _, dir := range slices.Compact(dirs) {
 		d := c.load(dir)
 		for _, kind := range d.kinds {
-			if name := c.kindName(d, kind); !strings.Contains(page.Text, name) {
-				out = append(out, fmt.Sprintf("%s: add a row for the quota of %s in %s", page.Path, name, dir))
+			if table := "`" + strings.TrimSuffix(c.kindPrefix(d, kind), "/") + "`"; !strings.Contains(page.Text, table) {
+				out = append(out, fmt.Sprintf("%s: say what happens when the table %s of %s is full", page.Path, table, dir))
 			}
 		}
 	}

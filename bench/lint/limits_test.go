@@ -36,7 +36,7 @@ func rates() [2]int { return [2]int{300, 1 << 20} }`},
 	}
 	const (
 		config = "| `drain_s` | integer |"
-		quota  = `| Quota | 1,000 entries, 8 MiB | x <!-- node/a: Kind["a/"].MaxEntries, Kind["a/"].MaxBytes --> |`
+		quota  = "| `a` " + `| 1,000 entries, 8 MiB | x <!-- node/a: Kind["a/"].MaxEntries, Kind["a/"].MaxBytes --> |`
 	)
 	check := func(rows ...string) []string {
 		return Limits(Source{Path: "p.md", Text: strings.Join(rows, "\n")}, config, files)
@@ -45,7 +45,7 @@ func rates() [2]int { return [2]int{300, 1 << 20} }`},
 		"| Units | 3 MiB in 1 min, 20%, 1.5 MiB | 429 <!-- node/a: size, window, share; node/b: Size --> |",
 		"| Unnamed | 300 messages, 1,024 KiB | x <!-- node/a: rates[0], rates[1] --> |",
 		"| Key | `drain_s` | x |"))
-	expect(t, check(), `add a row for the quota of Kind["a/"]`)
+	expect(t, check(), "the table `a` of node/a")
 	expect(t, check(strings.Replace(quota, "8 MiB", "9 MiB", 1)), "the page says 9 MiB")
 	for row, want := range map[string]string{
 		"| L | 4 MiB | x <!-- node/a: size --> |":        "the page says 4 MiB, but size in node/a is 3145728",
