@@ -23,7 +23,7 @@ const (
 )
 
 // recordBacklog is how many bytes of records may wait for decryption: a full SCTP receive window, and as much again for
-// the headers of small messages.
+// the headers of small messages. Further records are dropped.
 const recordBacklog = 2 * sctpReceive
 
 // recordConn is the net.PacketConn beneath a client's DTLS endpoint. It filters the client's records by their headers.

@@ -16,7 +16,8 @@ import (
 )
 
 // maxEarlyPackets limits the packets that are held while the DTLS handshake is finishing. A client may send as
-// soon as its own side has finished, and its first packets contain a keyframe and its SCTP INIT.
+// soon as its own side has finished, and its first packets contain a keyframe and its SCTP INIT. Further packets are
+// dropped.
 const maxEarlyPackets = 64
 
 // transport connects a peer to its client. It holds the ICE session, and runs DTLS (dtls.go) and SCTP (sctp.go) over it.

@@ -21,7 +21,8 @@ const (
 
 	// queueLimit caps the ended sessions of each archive.Series that wait for the disk. It holds all sessions of a full node.
 	queueLimit = 10_000
-	// sampleQueueLimit caps one session's samples that wait for the disk. It covers four checkpoints.
+	// sampleQueueLimit caps one session's samples that wait for the disk. It covers four checkpoints. The oldest is
+	// dropped, but still counts for the verdict.
 	sampleQueueLimit = 12
 	// attemptTimeout is how long a session without media stays off the disk, because its series is not yet known. Clients
 	// give up sooner.

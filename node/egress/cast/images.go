@@ -42,7 +42,7 @@ type StoredImage struct {
 }
 
 // maxListedImages limits the memory for the list of an output's images to about 20 MB. At the default interval it lasts
-// for 11 days.
+// for 11 days. Later images are stored, but not listed.
 const maxListedImages = 100_000
 
 // StoredImages returns the images that this node has stored. It must be called after Close.

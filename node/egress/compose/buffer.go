@@ -13,7 +13,7 @@ import (
 )
 
 // maxBufferSize and maxBufferFrames limit what is held for a publisher that sends no keyframes. They allow for a minute
-// at 8 Mbit/s and 60 frames per second.
+// at 8 Mbit/s and 60 frames per second. Beyond them, the video is not shown until its next keyframe.
 const maxBufferSize, maxBufferFrames = 64 << 20, 3600
 
 // trackBuffer holds a track's frames, starting at the last keyframe before the current clip.

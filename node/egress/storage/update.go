@@ -14,7 +14,7 @@ import (
 )
 
 // maxUpdateSize limits the size of a file that Update reads, in bytes. An HLS playlist of 1-second segments reaches it
-// after about a week.
+// after about a week. A node that takes over then starts a second playlist.
 const maxUpdateSize = 64 << 20
 
 // readLimited returns the content of r, or nil if it is larger than maxUpdateSize.

@@ -6,6 +6,7 @@ import (
 )
 
 // maxGOPSize limits the frames that are kept since a keyframe, in bytes. It holds maxKeyframeInterval at 24 Mbit/s.
+// Beyond it, transcoding cannot start before the next keyframe.
 const maxGOPSize = 32 << 20
 
 // gop holds the frames since the last keyframe, so that a transcoder can start without waiting for the next, which some encoders
