@@ -11,14 +11,16 @@ import { Cluster, nodes } from "./lib/cluster.mjs";
 import { drawn } from "./page/drawn.mjs";
 
 const ROOM = "weekly";
-const HEIGHT = 600;
-const sharp = { deviceScaleFactor: 1.5, locale: "en-GB" };
+const HEIGHT = 740;
+const MEETING_WIDTH = 1100; // a narrower page hides the labels of its buttons
+const CONSOLE_WIDTH = 620;
+const sharp = { deviceScaleFactor: 1.25, locale: "en-GB" };
 const CONSOLE = "http://127.0.0.1:6789/";
 const people = [
-  { name: "Ada", node: nodes.paris, look: { wall: "#cfdde6", shelf: "#8fa9b8", shirt: "#2f5d8a", skin: "#e8b48f", hair: "#3a2a22", long: true } },
-  { name: "Blaise", node: nodes.lyon, look: { wall: "#e9e0d0", shelf: "#b9a27f", shirt: "#3d6b4f", skin: "#8d5a3b", hair: "#1d1715" } },
-  { name: "Cléo", node: nodes.marseille, look: { wall: "#d9e4d3", shelf: "#93ad86", shirt: "#b1553f", skin: "#d59a72", hair: "#7a3b1d", long: true } },
-  { name: "Dora", node: nodes.marseille, look: { wall: "#e2d8e6", shelf: "#a692b0", shirt: "#5a4a7d", skin: "#f0c6a6", hair: "#b98d4f", long: true } },
+  { name: "Chair", node: nodes.paris, look: { wall: "#cfdde6", shelf: "#8fa9b8", shirt: "#2f5d8a", skin: "#e8b48f", hair: "#3a2a22", long: true } },
+  { name: "Presenter", node: nodes.lyon, look: { wall: "#e9e0d0", shelf: "#b9a27f", shirt: "#3d6b4f", skin: "#8d5a3b", hair: "#1d1715" } },
+  { name: "Secretary", node: nodes.marseille, look: { wall: "#d9e4d3", shelf: "#93ad86", shirt: "#b1553f", skin: "#d59a72", hair: "#7a3b1d", long: true } },
+  { name: "Guest", node: nodes.marseille, look: { wall: "#e2d8e6", shelf: "#a692b0", shirt: "#5a4a7d", skin: "#f0c6a6", hair: "#b98d4f", long: true } },
 ];
 
 const { values: opt } = parseArgs({
@@ -33,7 +35,7 @@ try {
   await cluster.start(40);
   browser = await launch();
   for (const who of people) {
-    const view = await open(browser, who.name, `${who.node.http}/readyz`, dir, { ...sharp, viewport: { width: 860, height: HEIGHT } });
+    const view = await open(browser, who.name, `${who.node.http}/readyz`, dir, { ...sharp, viewport: { width: MEETING_WIDTH, height: HEIGHT } });
     views.push(view);
     await view.page.addInitScript(drawn, who.look);
     await view.page.goto(`${who.node.http}/r/${ROOM}#name=${who.name}&region=${who.node.region}`);
@@ -45,7 +47,7 @@ try {
     const widths = await first.page.locator("#grid video").evaluateAll((all) => all.map((v) => v.videoWidth));
     return (widths.length === people.length && widths.every((w) => w > 300)) || widths;
   });
-  const operator = await open(browser, "operator", CONSOLE, dir, { ...sharp, viewport: { width: 540, height: HEIGHT } });
+  const operator = await open(browser, "operator", CONSOLE, dir, { ...sharp, viewport: { width: CONSOLE_WIDTH, height: HEIGHT } });
   views.push(operator);
   await operator.page.getByRole("button", { name: ROOM, exact: true }).click();
   await until("every link has a round trip", 20, async () => {
@@ -58,7 +60,7 @@ try {
     scrollTo(0, 0);
   });
   const shots = await Promise.all([first, operator].map(async (v) => (await v.page.screenshot()).toString("base64")));
-  const both = await browser.newPage({ ...sharp, viewport: { width: 860 + 540 + 3 * 16, height: HEIGHT + 2 * 16 } });
+  const both = await browser.newPage({ ...sharp, viewport: { width: MEETING_WIDTH + CONSOLE_WIDTH + 3 * 16, height: HEIGHT + 2 * 16 } });
   const image = (data) => `<img src="data:image/png;base64,${data}" style="height: ${HEIGHT}px; border-radius: 8px; box-shadow: 0 1px 8px #0004">`;
   await both.setContent(`<body style="margin: 0; padding: 16px; display: flex; gap: 16px; background: #dde5ee">${shots.map(image).join("")}`);
   await both.screenshot({ path: opt.out, type: "jpeg", quality: 72 });
