@@ -99,6 +99,9 @@ func TestParseWindowsEncodings(t *testing.T) {
 	if want := "maille.yaml: is not UTF-8 text; save it as UTF-8"; err == nil || err.Error() != want {
 		t.Errorf("UTF-16 without a mark: %v, want %s", err, want)
 	}
+	if _, err = Parse("maille.yaml", []byte("# a\r\n# b\r\nnmae: c\r\n")); err == nil || !strings.HasPrefix(err.Error(), "maille.yaml:3:") {
+		t.Errorf("after comments with CRLF: %v, want an error in line 3", err)
+	}
 }
 
 func utf16File(order binary.AppendByteOrder, s string) (out []byte) {

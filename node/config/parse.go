@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -59,10 +60,13 @@ func blameInvisible(file, text string, err error) error {
 	return errors.Join(append(errs, other)...)
 }
 
+// crlfComment matches a comment that ends in CRLF, which the YAML lexer would count as two lines.
+var crlfComment = regexp.MustCompile(`(#.*)\r\n`)
+
 func parseText(file, text string) (Config, error) {
 	p := &fileParser{file: file, lines: strings.Split(text, "\n"), c: Default(), seen: make(map[string]int)}
 	p.c.origin = make(map[string]string)
-	f, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	f, err := parser.ParseBytes([]byte(crlfComment.ReplaceAllString(text, "$1\n")), 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
