@@ -1,4 +1,4 @@
-// Plots draws the bar charts of bench/RESULTS.md from that page's tables. Run it from the repository root.
+// Command plots draws the bar charts of bench/RESULTS.md from that page's tables. Run it from the repository root.
 //
 // To add a chart, put an image such as ![Title](plots/name.svg) directly above a table, and list it in plotted.
 package main
