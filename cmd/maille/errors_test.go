@@ -79,7 +79,7 @@ func TestHelp(t *testing.T) {
 		!strings.Contains(got, "(maille help agents)") || strings.Contains(got, ".md") {
 		t.Errorf("%v\n%s", err, got)
 	}
-	if got, err := run("help", "limits"); err != nil || !strings.Contains(got, "| Token length |") || strings.Contains(got, "<!--") {
+	if got, err := run("help", "limits"); err != nil || !strings.Contains(got, "| Refreshed token |") || strings.Contains(got, "<!--") {
 		t.Errorf("want the tables without their comments: %v\n%s", err, got)
 	}
 }
