@@ -77,7 +77,7 @@ func New(cfg Config) *Handler {
 		cfg.Fields = NewFields(cfg.Log)
 	}
 	h := &Handler{
-		cfg: cfg, methods: make(map[string]Method),
+		cfg: cfg, methods: maps.Clone(refusedMethods),
 		requests: newPool(requestLimit, "open API requests"), buffers: newPool(bufferLimit, "bytes of API requests and responses"),
 		calls: newPool(callLimit, "concurrent API calls"), longCalls: newPool(longCallLimit, "API calls that wait for an answer"),
 	}

@@ -86,6 +86,7 @@ var (
 	RoomCreate = Needs(func(g *auth.Grants) bool { return g.RoomCreate }, "roomCreate")
 	RoomList   = Needs(func(g *auth.Grants) bool { return g.RoomList }, "roomList")
 	RoomRecord = Needs(func(g *auth.Grants) bool { return g.RoomRecord }, "roomRecord")
+	SIPAdmin   = Needs(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
 )
 
 // RoomAdmin is required for calls that target a single room. The grant is valid only for the room that it names.

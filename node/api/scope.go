@@ -21,7 +21,6 @@ var selfFiltering = []string{
 	"SIP/CreateSIPInboundTrunk", "SIP/UpdateSIPInboundTrunk", "SIP/GetSIPInboundTrunk", "SIP/ListSIPInboundTrunk",
 	"SIP/CreateSIPOutboundTrunk", "SIP/UpdateSIPOutboundTrunk", "SIP/GetSIPOutboundTrunk", "SIP/ListSIPOutboundTrunk",
 	"SIP/ListSIPTrunk", "SIP/DeleteSIPTrunk",
-	"Egress/StartWebEgress", "SIP/CreateSIPTrunk", // these two refuse every call
 }
 
 // namesRoom reports whether a field holds the name of a room.
@@ -56,7 +55,7 @@ func checkScope(scopes config.Scopes, key, method string, request proto.Message)
 		return refuse(denied, "room %.300q is outside the scope %q of API key %q; use a room name that matches %q", room, scope.Name, key, scope.Rooms)
 	}
 	m := request.ProtoReflect()
-	if !slices.Contains(selfFiltering, method) {
+	if _, refused := refusedMethods[method]; !refused && !slices.Contains(selfFiltering, method) {
 		fields := roomFields(m)
 		if len(fields) == 0 {
 			return refuse(denied, "API key %q has the scope %q, and %s needs a key without a scope", key, scope.Name, method)

@@ -1,10 +1,31 @@
 package api
 
 import (
+	"context"
 	"fmt"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"maille/proto/livekit"
 )
+
+// refusedMethods holds the methods of LiveKit's API that nodes do not implement. The tables in this file also generate
+// docs/fields.md.
+var refusedMethods = map[string]Method{
+	"Egress/StartWebEgress": NewMethod(RoomRecord, notImplemented[livekit.WebEgressRequest](
+		"web egress is not supported because nodes do not run a browser; use StartRoomCompositeEgress to record a room")),
+	"SIP/CreateSIPTrunk": NewMethod(SIPAdmin, notImplemented[emptypb.Empty]( // LiveKit's server has removed it too
+		"CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")),
+}
+
+func notImplemented[In any](message string) func(context.Context, *In) (*emptypb.Empty, error) {
+	return func(context.Context, *In) (*emptypb.Empty, error) {
+		return nil, status.Error(codes.Unimplemented, message)
+	}
+}
 
 // gap describes a part of LiveKit's API that nodes do not implement. A request that uses it is refused if ignoring it
 // would weaken security or privacy, lose a recording or a part of it, or change who is called. Otherwise it is served
