@@ -3,23 +3,26 @@
 # (--ports-signal) override environment variables. Secrets have no flag. Unknown keys are
 # rejected. Relative paths are resolved against the directory of this file.
 
-# Node name. It must be unique in the cluster and match the name in the node's
-# certificate. A single server defaults to its host name, which it then keeps. With an
-# enrolment credential, it is the first part of the name, and defaults to the region.
+# Node name. It must be unique in the cluster and match the name in the node's certificate.
+# A single server defaults to its host name, which it then keeps. With an enrolment
+# credential, it is the first part of the name, and defaults to the region. Other nodes
+# require it.
 # name: paris-1
 
 # Cluster name, identical on all nodes of a mesh. Nodes of other clusters are rejected.
 cluster: maille
 
-# Region of this node. Clients are served from their nearest region. A single server
-# defaults to "default".
+# Region of this node. It defaults to the region in the node's certificate or enrolment
+# credential, and to "default" on a single server.
 # region: paris
 
-# Directory for the Raft log. It must be on a local disk and survive restarts.
+# Directory for the node's state, such as the Raft log and pending webhooks. It must be on a
+# local disk and survive restarts. If the default does not exist, a single server that does
+# not run as root uses maille in $XDG_STATE_HOME or ~/.local/state.
 data_dir: /var/lib/maille
 
 # Directory that contains ca.crt, and either node.crt and node.key or the region's
-# credential.pem; see maille cert.
+# credential.pem; see maille cert. A single server keeps its own in data_dir instead.
 certs_dir: /etc/maille/certs
 
 # IP address to listen on. Empty means all addresses.
@@ -30,8 +33,10 @@ certs_dir: /etc/maille/certs
 # signal_bind: 127.0.0.1
 
 # IP address or host name at which other nodes and clients reach this node. With a host
-# name, the node waits until it resolves, and gives clients all of its addresses. A single
-# server defaults to the address of its default route.
+# name, the node waits until it resolves, and gives clients its addresses. It is required,
+# except on a single server or with an enrolment credential, where it defaults to bind or
+# the address of the default route. If that is private, a single server uses https.domain,
+# provided that the name has a public address.
 # advertise: 192.0.2.10
 
 # Further IP addresses at which clients reach this node's media ports, such as an IPv6 or
@@ -56,9 +61,10 @@ certs_dir: /etc/maille/certs
 #     username: maille
 #     credential: every-client-gets-this
 
-# Ports to listen on, all on the bind address.
+# Ports to listen on, at the address in bind or signal_bind.
 ports:
-  # TCP port for clients: the signalling WebSocket and the meeting page.
+  # TCP port for clients and backends: signalling, the server API, WHIP, WHEP and the meeting
+  # pages.
   signal: 7880
   # TCP port for clients: media over ICE-TCP, used when UDP is blocked. 0 disables it.
   ice_tcp: 7881
@@ -140,8 +146,8 @@ dev: false
 # gossip_keys:
 #   - the output of: head -c 32 /dev/urandom | base64
 
-# Number of nodes that bootstrap a new cluster, identical on each of them. With 0, the
-# node only joins an existing cluster.
+# Number of nodes that bootstrap a new cluster, identical on each of them. With 0, a node of
+# a mesh only joins an existing cluster. A single server does not need it.
 bootstrap_expect: 0
 
 # How to handle new rooms while the cluster has no leader because a majority of the nodes
@@ -182,7 +188,8 @@ region_learning: move
 #   "*": [paris, lyon, marseille]
 
 # Addresses or networks of the proxies and load balancers in front of this node. The audit
-# log accepts a forwarded client address only from them.
+# log, region learning and the meeting service accept a forwarded client address only from
+# them.
 # trusted_proxies: 10.0.0.5, 10.8.0.0/24
 
 # Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), by the
@@ -214,25 +221,25 @@ destinations:
 capacity:
   # What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,
   # then new rooms, then new participants, and moves meetings to other nodes. serve: it
-  # accepts and keeps everything, as load tests need.
+  # refuses and moves nothing, as load tests need.
   overload: refuse
   # Memory available to this node and its ffmpeg processes, in MiB. 0 means the limit of its
   # cgroup, or else the memory of the machine.
   memory_mb: 0
-  # Maximum number of video encoders that run on this node at the same time. 0 derives it
-  # from the number of cores.
+  # Maximum number of video encoders that run on this node at the same time. 0 means 2 per
+  # core, and at least 8.
   encoders: 0
-  # Maximum number of phone calls on this node. 0 derives it from the number of cores.
+  # Maximum number of phone calls on this node. 0 means 250 per core, up to 2000.
   calls: 0
 
 # Links to the other nodes.
 links:
-  # Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to
-  # QUIC on paths that drop them. quic: always use QUIC, for networks that allow nothing
-  # else. QUIC takes twice the CPU time and carries much less video over a lossy path.
+  # Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to QUIC
+  # on paths that drop them. quic: always use QUIC, for networks that allow nothing else. QUIC
+  # takes more CPU time and carries much less video over a lossy path.
   media: auto
 
-# Defaults for new rooms. The first participant's token can override them.
+# Room settings. A room can have its own timeouts, max_participants and playout delays.
 room:
   # Whether joining creates a room that does not exist. With false, only CreateRoom and
   # tokens with the roomCreate grant do, and other joins get a 404. Must be identical on
@@ -246,9 +253,10 @@ room:
   empty_timeout_s: 300
   # Seconds after which a room is closed once its last participant has left.
   departure_timeout_s: 20
-  # Maximum number of participants in a room. 0 means no limit.
+  # Maximum number of standard and SIP participants in a room, not counting hidden ones. 0
+  # means no limit.
   max_participants: 0
-  # Number of simultaneous speakers whose audio is forwarded, at most 32. The loudest are
+  # Number of microphones that each subscriber hears at a time, at most 32. The loudest are
   # selected continuously by audio level. 0 forwards every microphone to every subscriber.
   loudest: 3
   # Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer
@@ -264,7 +272,7 @@ room:
   # all attributes.
   node_attribute: false
   # Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first
-  # participant's token. A preset has the same fields as CreateRoom, and values in the
+  # participant's token. A preset has the fields of a token's roomConfig, and values in the
   # request take precedence. Must be identical on all nodes.
   # room_configurations:
   #   webinar:
@@ -275,46 +283,51 @@ room:
   #     egress: {room: {file_outputs: [{filepath: "{room_name}-{time}.mp4"}]}}
   #     tags: {maille.regions: "paris,lyon"} # the only regions that may serve the room
 
-# Active speaker detection. 0 means the default.
+# Active speaker detection.
 audio:
-  # Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov. It does
-  # not affect which microphones are forwarded; see room.loudest.
+  # Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov. It does not
+  # affect which microphones are forwarded; see room.loudest. 0 means 35.
   active_level: 0
-  # Percentage of an interval for which the audio must reach that level.
+  # Percentage of an interval for which the audio must reach that level. 0 means 40.
   min_percentile: 0
-  # Milliseconds between active speaker updates, from 50 to 10000.
+  # Milliseconds between active speaker updates, from 50 to 10000. 0 means 400.
   update_interval: 0
-  # Number of intervals over which the reported level is averaged, from 1 (no smoothing)
-  # to 100.
+  # Number of intervals over which the reported level is averaged, from 1 (no smoothing) to
+  # 100. 0 means 2.
   smooth_intervals: 0
 
-# Limits for applications. 0 means the built-in limit.
+# Limits for applications.
 limit:
-  # Published and subscribed tracks on a node at which it refuses new participants.
+  # Published and subscribed tracks on a node at which it refuses new participants. 0 means no
+  # limit.
   num_tracks: 0
-  # Media traffic of a node in bytes per second, in and out combined, at which it refuses
-  # new participants.
+  # Media traffic of a node in bytes per second, in and out combined, at which it refuses new
+  # participants. 0 means no limit.
   bytes_per_sec: 0
-  # Video tracks that one participant receives at a time, at most 512. Screen shares, then
-  # speakers, take precedence.
+  # Video tracks that one participant receives at a time. Screen shares, then speakers, take
+  # precedence. Firefox has a lower limit. 0 means 512, the maximum.
   subscription_limit_video: 0
-  # Audio tracks that one participant receives at a time, at most 512.
+  # Audio tracks that one participant receives at a time. Firefox has a lower limit. 0 means
+  # 512, the maximum.
   subscription_limit_audio: 0
-  # Bytes of metadata of a room, a participant or an agent dispatch, at most 524288.
+  # Bytes of metadata of a room, a participant or an agent dispatch. 0 means 524288, the
+  # maximum.
   max_metadata_size: 0
-  # Bytes of all attributes of a participant or an agent dispatch, at most 65536.
+  # Bytes of all attributes of a participant or an agent dispatch. 0 means 65536, the maximum.
   max_attributes_size: 0
-  # Bytes in a room name, at most 256.
+  # Bytes in a room name. 0 means 256, the maximum.
   max_room_name_length: 0
-  # Bytes in a participant's identity, at most 256.
+  # Bytes in a participant's identity. 0 means 256, the maximum.
   max_participant_identity_length: 0
-  # Bytes in a participant's name when it is updated, by default 256 and at most 524288.
+  # Bytes in a participant's name when it is updated, at most 524288. 0 means 256.
   max_participant_name_length: 0
-  # Bytes in the key of a data blob, at most 1024.
+  # Bytes in the key of a data blob. With 0, only the limit of 1024 bytes on the encoded key
+  # applies.
   max_data_blob_key_length: 0
-  # Bytes of all data blobs of a participant, by default 262144 and at most 4096000.
+  # Bytes of all data blobs of a participant, at most 4096000. 0 means 262144.
   max_data_blobs_size: 0
-  # Bytes in the name of a data track's custom frame or schema encoding, at most 1024.
+  # Bytes in the name of a data track's custom frame or schema encoding. With 0, only the
+  # limit of 1024 bytes on the whole publish request applies.
   max_data_track_custom_encoding_length: 0
 
 # Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.
@@ -334,8 +347,8 @@ webhook:
   # urls: https://meet.example.org/api/v1.0/rooms/webhooks-livekit/
   # The API key from keys that signs webhooks. Empty means the first in alphabetical order.
   # api_key: APIq8mD2
-  # Events to send, for backends that reject unknown events. Empty means all events that
-  # LiveKit's server sends.
+  # Events to send. Empty means all events that LiveKit's server sends, which excludes
+  # transcript_ready, minutes_ready and minutes_failed.
   # events: room_started, room_finished, egress_updated, egress_ended
 
 # Audit log of who did what, with a hash on each line; see maille audit verify.
@@ -407,8 +420,8 @@ transcribe:
   diarize: false
   # Maximum number of concurrent requests from this node to a speech server. 0 means 16.
   concurrency: 0
-  # Agent name whose dispatches start a transcription, instead of going to a worker. Empty
-  # means multi-user-transcriber, which La Suite Meet dispatches.
+  # Agent name whose dispatches start a transcription, instead of going to a worker. The
+  # default is the one that La Suite Meet dispatches. Empty means "multi-user-transcriber".
   # agent_name: subtitles
 
   # The language model that summarises transcripts.
@@ -478,7 +491,7 @@ sip:
   # cert: /etc/maille/sip.crt
   # PEM file with the certificate's private key.
   # key: /etc/maille/sip.key
-  # UDP port range for the RTP audio of phone calls. Each call uses one port.
+  # UDP port range for the RTP audio of phone calls. Each call uses one even port.
   media_ports: 10000-19999
   # Inbound trunks that may call. Calls from other sources get no response. The server API
   # can add more trunks (CreateSIPInboundTrunk).

@@ -11,19 +11,19 @@ type Audio struct {
 var audioFields = []Field{
 	{
 		Key: "audio.active_level", Example: "35", ptr: func(c *Config) any { return &c.Audio.ActiveLevel },
-		Doc: "Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov. It does\nnot affect which microphones are forwarded; see room.loudest.",
+		Doc: "Quietest audio level that counts as speech, from 1 (loudest) to 127 in -dBov. It does not\naffect which microphones are forwarded; see room.loudest. 0 means 35.",
 	},
 	{
 		Key: "audio.min_percentile", Example: "40", ptr: func(c *Config) any { return &c.Audio.MinPercentile },
-		Doc: "Percentage of an interval for which the audio must reach that level.",
+		Doc: "Percentage of an interval for which the audio must reach that level. 0 means 40.",
 	},
 	{
 		Key: "audio.update_interval", Example: "400", ptr: func(c *Config) any { return &c.Audio.UpdateInterval },
-		Doc: "Milliseconds between active speaker updates, from 50 to 10000.",
+		Doc: "Milliseconds between active speaker updates, from 50 to 10000. 0 means 400.",
 	},
 	{
 		Key: "audio.smooth_intervals", Example: "2", ptr: func(c *Config) any { return &c.Audio.SmoothIntervals },
-		Doc: "Number of intervals over which the reported level is averaged, from 1 (no smoothing)\nto 100.",
+		Doc: "Number of intervals over which the reported level is averaged, from 1 (no smoothing) to\n100. 0 means 2.",
 	},
 }
 

@@ -13,7 +13,8 @@ type Field struct {
 	// Key is the path in the YAML file, such as ports.signal.
 	Key string
 	// Doc describes the setting, wrapped into lines. It is used in the sample file, in docs/config.md and as
-	// the flag's help text.
+	// the flag's help text. If the node replaces the zero value with a fixed one, Doc ends with a sentence such as
+	// "0 means 35.", and docs/config.md shows that value as the default.
 	Doc string
 	// Example is an example value in YAML, shown in errors and in the sample file.
 	Example string
@@ -46,7 +47,7 @@ var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audi
 var nodeFields = []Field{
 	{
 		Key: "name", Example: "paris-1", ptr: func(c *Config) any { return &c.Name },
-		Doc: "Node name. It must be unique in the cluster and match the name in the node's\ncertificate. A single server defaults to its host name, which it then keeps. With an\nenrolment credential, it is the first part of the name, and defaults to the region.",
+		Doc: "Node name. It must be unique in the cluster and match the name in the node's certificate.\nA single server defaults to its host name, which it then keeps. With an enrolment\ncredential, it is the first part of the name, and defaults to the region. Other nodes\nrequire it.",
 	},
 	{
 		Key: "cluster", Example: "maille", ptr: func(c *Config) any { return &c.Cluster },
@@ -54,15 +55,15 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "region", Example: "paris", ptr: func(c *Config) any { return &c.Region },
-		Doc: "Region of this node. Clients are served from their nearest region. A single server\ndefaults to \"default\".",
+		Doc: "Region of this node. It defaults to the region in the node's certificate or enrolment\ncredential, and to \"default\" on a single server.",
 	},
 	{
 		Key: "data_dir", Example: "/var/lib/maille", ptr: func(c *Config) any { return &c.DataDir },
-		Doc: "Directory for the Raft log. It must be on a local disk and survive restarts.",
+		Doc: "Directory for the node's state, such as the Raft log and pending webhooks. It must be on a\nlocal disk and survive restarts. If the default does not exist, a single server that does\nnot run as root uses maille in $XDG_STATE_HOME or ~/.local/state.",
 	},
 	{
 		Key: "certs_dir", Example: "/etc/maille/certs", ptr: func(c *Config) any { return &c.CertsDir },
-		Doc: "Directory that contains ca.crt, and either node.crt and node.key or the region's\ncredential.pem; see maille cert.",
+		Doc: "Directory that contains ca.crt, and either node.crt and node.key or the region's\ncredential.pem; see maille cert. A single server keeps its own in data_dir instead.",
 	},
 	{
 		Key: "bind", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Bind },
@@ -74,7 +75,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "advertise", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Advertise },
-		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients all of its addresses. A single\nserver defaults to the address of its default route.",
+		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients its addresses. It is required,\nexcept on a single server or with an enrolment credential, where it defaults to bind or\nthe address of the default route. If that is private, a single server uses https.domain,\nprovided that the name has a public address.",
 	},
 	{
 		Key: "advertise_extra", Example: "2001:db8::10", ptr: func(c *Config) any { return &c.AdvertiseExtra },
@@ -95,7 +96,7 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "ports.signal", Example: "7880", ptr: func(c *Config) any { return &c.Ports.Signal },
-		Doc: "TCP port for clients: the signalling WebSocket and the meeting page.",
+		Doc: "TCP port for clients and backends: signalling, the server API, WHIP, WHEP and the meeting\npages.",
 	},
 	{
 		Key: "ports.ice_tcp", Example: "7881", ptr: func(c *Config) any { return &c.Ports.MediaTCP },
@@ -174,7 +175,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "bootstrap_expect", Example: "3", ptr: func(c *Config) any { return &c.BootstrapExpect },
-		Doc: "Number of nodes that bootstrap a new cluster, identical on each of them. With 0, the\nnode only joins an existing cluster.",
+		Doc: "Number of nodes that bootstrap a new cluster, identical on each of them. With 0, a node of\na mesh only joins an existing cluster. A single server does not need it.",
 	},
 	{
 		Key: "without_quorum", Example: "serve", ptr: func(c *Config) any { return &c.WithoutQuorum },
@@ -206,7 +207,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "trusted_proxies", Example: "10.0.0.5, 10.8.0.0/24", ptr: func(c *Config) any { return &c.TrustedProxies },
-		Doc: "Addresses or networks of the proxies and load balancers in front of this node. The audit\nlog accepts a forwarded client address only from them.",
+		Doc: "Addresses or networks of the proxies and load balancers in front of this node. The audit\nlog, region learning and the meeting service accept a forwarded client address only from\nthem.",
 	},
 	{
 		Key: "proxy_protocol", Example: "turn.tls_port, https.port", ptr: func(c *Config) any { return &c.ProxyProtocol },
@@ -231,7 +232,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "capacity.overload", Example: "refuse", ptr: func(c *Config) any { return &c.Capacity.Overload },
-		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants, and moves meetings to other nodes. serve: it\naccepts and keeps everything, as load tests need.",
+		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants, and moves meetings to other nodes. serve: it\nrefuses and moves nothing, as load tests need.",
 	},
 	{
 		Key: "capacity.memory_mb", Example: "0", ptr: func(c *Config) any { return &c.Capacity.MemoryMB },
@@ -239,15 +240,15 @@ var meshFields = []Field{
 	},
 	{
 		Key: "capacity.encoders", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Encoders },
-		Doc: "Maximum number of video encoders that run on this node at the same time. 0 derives it\nfrom the number of cores.",
+		Doc: "Maximum number of video encoders that run on this node at the same time. 0 means 2 per\ncore, and at least 8.",
 	},
 	{
 		Key: "capacity.calls", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Calls },
-		Doc: "Maximum number of phone calls on this node. 0 derives it from the number of cores.",
+		Doc: "Maximum number of phone calls on this node. 0 means 250 per core, up to 2000.",
 	},
 	{
 		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
-		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to\nQUIC on paths that drop them. quic: always use QUIC, for networks that allow nothing\nelse. QUIC takes twice the CPU time and carries much less video over a lossy path.",
+		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to QUIC\non paths that drop them. quic: always use QUIC, for networks that allow nothing else. QUIC\ntakes more CPU time and carries much less video over a lossy path.",
 	},
 }
 
@@ -262,7 +263,7 @@ var featureFields = []Field{
 	},
 	{
 		Key: "webhook.events", Example: "room_started, room_finished, egress_updated, egress_ended", ptr: func(c *Config) any { return &c.Webhook.Events },
-		Doc: "Events to send, for backends that reject unknown events. Empty means all events that\nLiveKit's server sends.",
+		Doc: "Events to send. Empty means all events that LiveKit's server sends, which excludes\ntranscript_ready, minutes_ready and minutes_failed.",
 	},
 	{
 		Key: "audit.dir", Example: "/var/log/maille/audit", ptr: func(c *Config) any { return &c.Audit.Dir },
@@ -293,7 +294,7 @@ var sipAndLogFields = []Field{
 	},
 	{
 		Key: "sip.media_ports", Example: "10000-19999", ptr: func(c *Config) any { return &c.SIP.MediaPorts },
-		Doc: "UDP port range for the RTP audio of phone calls. Each call uses one port.",
+		Doc: "UDP port range for the RTP audio of phone calls. Each call uses one even port.",
 	},
 	{
 		Key: "sip.trunks", Secret: true, ptr: func(c *Config) any { return &c.SIP.Trunks },
@@ -324,16 +325,16 @@ var sipAndLogFields = []Field{
 
 // sections holds the description of each section of the configuration file.
 var sections = map[string]string{
-	"ports":         "Ports to listen on, all on the bind address.",
+	"ports":         "Ports to listen on, at the address in bind or signal_bind.",
 	"https":         "Built-in HTTPS, for nodes without a proxy in front of them.",
-	"audio":         "Active speaker detection. 0 means the default.",
-	"limit":         "Limits for applications. 0 means the built-in limit.",
+	"audio":         "Active speaker detection.",
+	"limit":         "Limits for applications.",
 	"ingress":       "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
 	"turn":          "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
 	"destinations":  "Where API requests may make this node connect. Host names are checked after resolution.",
 	"capacity":      "Limits on the work that this node accepts.",
 	"links":         "Links to the other nodes.",
-	"room":          "Defaults for new rooms. The first participant's token can override them.",
+	"room":          "Room settings. A room can have its own timeouts, max_participants and playout delays.",
 	"webhook":       "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
 	"audit":         "Audit log of who did what, with a hash on each line; see maille audit verify.",
 	"history":       "Session history, stored in data_dir. It is personal data.",

@@ -21,50 +21,50 @@ type Limit struct {
 var limitFields = []Field{
 	{
 		Key: "limit.num_tracks", Example: "8000", ptr: func(c *Config) any { return &c.Limit.NumTracks },
-		Doc: "Published and subscribed tracks on a node at which it refuses new participants.",
+		Doc: "Published and subscribed tracks on a node at which it refuses new participants. 0 means no\nlimit.",
 	},
 	{
 		Key: "limit.bytes_per_sec", Example: "1000000000", ptr: func(c *Config) any { return &c.Limit.BytesPerSec },
-		Doc: "Media traffic of a node in bytes per second, in and out combined, at which it refuses\nnew participants.",
+		Doc: "Media traffic of a node in bytes per second, in and out combined, at which it refuses new\nparticipants. 0 means no limit.",
 	},
 	{
 		Key: "limit.subscription_limit_video", Example: "25", ptr: func(c *Config) any { return &c.Limit.SubscriptionLimitVideo },
-		Doc: "Video tracks that one participant receives at a time, at most 512. Screen shares, then\nspeakers, take precedence.",
+		Doc: "Video tracks that one participant receives at a time. Screen shares, then speakers, take\nprecedence. Firefox has a lower limit. 0 means 512, the maximum.",
 	},
 	{
 		Key: "limit.subscription_limit_audio", Example: "25", ptr: func(c *Config) any { return &c.Limit.SubscriptionLimitAudio },
-		Doc: "Audio tracks that one participant receives at a time, at most 512.",
+		Doc: "Audio tracks that one participant receives at a time. Firefox has a lower limit. 0 means\n512, the maximum.",
 	},
 	{
 		Key: "limit.max_metadata_size", Example: "65536", ptr: func(c *Config) any { return &c.Limit.MaxMetadataSize },
-		Doc: "Bytes of metadata of a room, a participant or an agent dispatch, at most 524288.",
+		Doc: "Bytes of metadata of a room, a participant or an agent dispatch. 0 means 524288, the\nmaximum.",
 	},
 	{
 		Key: "limit.max_attributes_size", Example: "65536", ptr: func(c *Config) any { return &c.Limit.MaxAttributesSize },
-		Doc: "Bytes of all attributes of a participant or an agent dispatch, at most 65536.",
+		Doc: "Bytes of all attributes of a participant or an agent dispatch. 0 means 65536, the maximum.",
 	},
 	{
 		Key: "limit.max_room_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxRoomNameLength },
-		Doc: "Bytes in a room name, at most 256.",
+		Doc: "Bytes in a room name. 0 means 256, the maximum.",
 	},
 	{
 		Key: "limit.max_participant_identity_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxParticipantIdentityLength },
-		Doc: "Bytes in a participant's identity, at most 256.",
+		Doc: "Bytes in a participant's identity. 0 means 256, the maximum.",
 	},
 	{
 		Key: "limit.max_participant_name_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxParticipantNameLength },
-		Doc: "Bytes in a participant's name when it is updated, by default 256 and at most 524288.",
+		Doc: "Bytes in a participant's name when it is updated, at most 524288. 0 means 256.",
 	},
 	{
 		Key: "limit.max_data_blob_key_length", Example: "256", ptr: func(c *Config) any { return &c.Limit.MaxDataBlobKeyLength },
-		Doc: "Bytes in the key of a data blob, at most 1024.",
+		Doc: "Bytes in the key of a data blob. With 0, only the limit of 1024 bytes on the encoded key\napplies.",
 	},
 	{
 		Key: "limit.max_data_blobs_size", Example: "64000", ptr: func(c *Config) any { return &c.Limit.MaxDataBlobsSize },
-		Doc: "Bytes of all data blobs of a participant, by default 262144 and at most 4096000.",
+		Doc: "Bytes of all data blobs of a participant, at most 4096000. 0 means 262144.",
 	},
 	{
 		Key: "limit.max_data_track_custom_encoding_length", Example: "32", ptr: func(c *Config) any { return &c.Limit.MaxDataTrackCustomEncodingLength },
-		Doc: "Bytes in the name of a data track's custom frame or schema encoding, at most 1024.",
+		Doc: "Bytes in the name of a data track's custom frame or schema encoding. With 0, only the\nlimit of 1024 bytes on the whole publish request applies.",
 	},
 }

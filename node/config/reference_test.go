@@ -25,7 +25,7 @@ func TestReferencePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("docs/config.md is stale; regenerate it with: go test ./node/config -write\n%s", diff)
+		t.Errorf("docs/config.md is stale; regenerate it with: make docs\n%s", diff)
 	}
 }
 
@@ -78,7 +78,7 @@ const referenceEnd = `
 | ´AWS_*´ | Credentials and region for ´record.s3´. See [Default storage](recording.md#default-storage). |
 | ´NOTIFY_SOCKET´ | Set by systemd. The node reports readiness and shutdown progress to it. |
 
-This page is generated from ´node/config/fields.go´. To update it, run ´go test ./node/config -write´.
+This page is generated from the tables in ´node/config´. To update it, run ´make docs´.
 `
 
 // liveSettings lists the settings that can change without a restart.
@@ -87,7 +87,7 @@ var liveSettings = []struct {
 	how  string
 }{
 	{[]string{"certs_dir"}, "The node reloads the certificate files in this directory when they change. Changing the path requires a restart."},
-	{[]string{"turn.cert", "turn.key", "sip.cert", "sip.key"}, "The node reloads these files when they change. Changing a path requires a restart."},
+	{[]string{"https.cert", "https.key", "turn.cert", "turn.key", "sip.cert", "sip.key"}, "The node reloads these files when they change. Changing a path requires a restart."},
 	{[]string{"keys"}, "`maille keys add` and `maille keys withdraw KEY` change the API keys on all nodes, and take precedence over the file."},
 	{[]string{"gossip_keys"}, "`maille keys rotate gossip` replaces the key on all nodes, and takes precedence over the file."},
 	{[]string{"sip.trunks"}, "The server API can add trunks in addition to those in the file."},
@@ -166,7 +166,7 @@ func writeSection(t *testing.T, b *strings.Builder, section string, settings []F
 }
 
 var (
-	snakeCase = regexp.MustCompile(`\b[a-z]+(_[a-z]+)+\b`)
+	snakeCase = regexp.MustCompile(`\b([a-z]+\.)*[a-z]+(_[a-z]+)+\b`)
 	pagePath  = regexp.MustCompile(`docs/(\w+)\.md`)
 )
 
@@ -205,16 +205,39 @@ func typeCell(t *testing.T, f Field) string {
 	return name
 }
 
+var (
+	// builtInDefault captures the value that a description gives for the zero value. bench/lint compares the numbers
+	// with the constants that the node uses.
+	builtInDefault = regexp.MustCompile(`\b(?:0\smeans\s(\d+)(?:,\sthe\smaximum)?|Empty\smeans\s"(.+)")\.$`)
+	mentionsZero   = regexp.MustCompile(`\s0[,\s]`)
+)
+
+// A default of 0 can mean off, unlimited, derived or a built-in value.
+func TestZeroDefaultsAreExplained(t *testing.T) {
+	for _, f := range fields {
+		if defaultCell(f) == "`0`" && !mentionsZero.MatchString(f.Doc) {
+			t.Errorf("%s defaults to 0, and its description must say what that means", f.Key)
+		}
+	}
+}
+
+// defaultCell returns the value that is in effect if a setting is omitted.
 func defaultCell(f Field) string {
+	if m := builtInDefault.FindStringSubmatch(f.Doc); m != nil {
+		return "`" + m[1] + m[2] + "`"
+	}
 	d := Default()
 	if value := defaultText(f.ptr(&d)); value != "" {
 		return "`" + value + "`"
 	}
 	if strings.Contains("\n"+d.Validate().Error(), "\n"+f.Key+" is not set") {
-		if f.Key == "keys" {
+		switch f.Key {
+		case "keys":
 			return "required"
+		case "gossip_keys":
+			return "required in a mesh"
 		}
-		return "required in a mesh"
+		return "see description" // package standalone fills these in for some nodes
 	}
 	return "empty"
 }
