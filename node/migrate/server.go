@@ -32,7 +32,7 @@ var networkRules = []rule{
 	},
 	{
 		"rtc.external_ip_only?", Unnecessary,
-		"clients only get the advertised address, unless `bind` is set", (*translation).externalOnly,
+		"clients only get the advertised addresses, unless `bind` is set", (*translation).externalOnly,
 	},
 	{"rtc.advertise_internal_ip?", Unsupported, "to give clients the internal address too, add it to `advertise_extra`", nil},
 	{
@@ -128,11 +128,11 @@ var operationRules = []rule{
 	{in("ingress", "rtmp_base_url whip_base_url"), Translated, "the same keys", (*translation).ingressURLs},
 	{
 		"prometheus_port prometheus.port", Unsupported,
-		"metrics have other names and are served at `/metrics` on the `admin` address, 127.0.0.1:6789 by default; scrape them with an agent on this machine (manual page: metrics)", nil,
+		"metrics have other names and are served at `/metrics` on the `admin` address; to scrape them from another machine, set `metrics`", nil,
 	},
 	{
 		in("prometheus", "username password"), refused,
-		"metrics are served only on loopback, but without a password", nil,
+		"metrics have no password; they are served only on loopback, unless you set `metrics`", nil,
 	},
 	{"debug_handler.port debug_handler_port[]", Unsupported, "the `admin` address serves `/debug/pprof/profile`", nil},
 	{"trace.jaeger_url", Unsupported, "set `OTEL_EXPORTER_OTLP_ENDPOINT` to export traces", nil},
