@@ -2,6 +2,7 @@
 package docs
 
 import (
+	"bytes"
 	"embed"
 	"regexp"
 	"strings"
@@ -24,6 +25,13 @@ func Names() (out []string) {
 		out = append(out, strings.TrimSuffix(p.Name(), ".md"))
 	}
 	return out
+}
+
+// Title returns the first heading of a page.
+func Title(name string) string {
+	b, _ := files.ReadFile(name + ".md")
+	line, _, _ := bytes.Cut(b, []byte("\n"))
+	return strings.TrimPrefix(string(line), "# ")
 }
 
 // Page returns a page without its images and comments. For each link to a file, it calls link with the link's text and its

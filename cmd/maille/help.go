@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,16 +36,22 @@ func addCommands(root *cobra.Command) {
 // topics returns the manual pages as cobra's "additional help topics", which are commands without a Run function.
 func topics() (out []*cobra.Command) {
 	for _, name := range docs.Names() {
-		page := docs.Page(name, func(text, file string) string {
-			if topic, ok := strings.CutSuffix(file, ".md"); ok && !strings.Contains(topic, "/") {
-				return text + " (maille help " + topicName(topic) + ")"
-			}
-			return text
+		topic := &cobra.Command{Use: topicName(name), Short: docs.Title(name)}
+		// Converting every page in advance would delay the start of every command.
+		topic.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+			fmt.Fprint(cmd.OutOrStdout(), strings.TrimPrefix(docs.Page(name, helpLink), "# "))
 		})
-		title, text, _ := strings.Cut(strings.TrimPrefix(page, "# "), "\n")
-		out = append(out, &cobra.Command{Use: topicName(name), Short: title, Long: title + "\n" + text})
+		out = append(out, topic)
 	}
 	return out
+}
+
+// helpLink replaces a link to a manual page with the command that prints it.
+func helpLink(text, file string) string {
+	if page, ok := strings.CutSuffix(file, ".md"); ok && !strings.Contains(page, "/") {
+		return text + " (maille help " + topicName(page) + ")"
+	}
+	return text
 }
 
 // topicName returns the help topic for a manual page. Topics and commands share one namespace.
