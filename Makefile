@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test generate generated clean
+.PHONY: all build profile package test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -204,6 +204,9 @@ lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not li
 
 protocol-test: $(NODE_MODULES) ## compare proto/livekit and the API's methods with LiveKit's npm packages (requires protoc)
 	node bench/e2e/protocol/check.mjs
+
+docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
+	go test ./node/api ./node/config ./node/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
 
 generate: ## regenerate every .pb.go from its .proto (requires protoc)
 	sh proto/generate.sh

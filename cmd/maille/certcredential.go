@@ -63,7 +63,8 @@ func certRevokeCommand() *cobra.Command {
 		Use:   "revoke CREDENTIAL",
 		Short: "Revoke an enrolment credential on all nodes",
 		Long: `Revoke an enrolment credential, so that no machine can join or stay in the cluster with it. This
-cannot be undone. Give the region's nodes a new credential first; maille keys list shows which they use.`,
+cannot be undone. Give the region's nodes a new credential first.
+To see which they use, run:  maille keys list`,
 		Example: "  maille cert revoke paris-k4dvszrtk",
 		Args:    oneArg("the ID of a credential (see `maille keys list`)"),
 	}, func(args []string) *adminpb.ChangeKeyRequest {

@@ -78,7 +78,7 @@ On a node, the key defaults to the one in the node's configuration.`,
 	}
 	f := cmd.Flags()
 	f.StringVarP(&file, "config", "c", "", "node configuration file that contains the signing key")
-	f.StringVar(&key, "key", auth.DevKey, "API key to sign with (the default only works with maille dev)")
+	f.StringVar(&key, "key", auth.DevKey, "API key to sign with; with --config or on an installed node, the default is a configured key")
 	f.StringVar(&secret, "secret", auth.DevSecret, "API secret")
 	f.StringVar(&room, "room", "", "room the token is for")
 	f.StringVar(&identity, "identity", "", "participant identity, unique in the room")
