@@ -60,17 +60,19 @@ func Root() (string, error) {
 	}
 }
 
-// Tree reads all source files below root, except those that git ignores.
+// Tree reads all source files below root, except test data, CI scripts and those that git ignores.
 func Tree(root string) ([]Source, error) {
-	return read(root, func(ext string) bool { return sourceExtensions[ext] })
+	return read(root, func(path string) bool {
+		return sourceExtensions[filepath.Ext(path)] && !strings.HasPrefix(path, ".") && !strings.Contains(path, "/testdata/")
+	})
 }
 
 // Pages reads all Markdown files below root.
 func Pages(root string) ([]Source, error) {
-	return read(root, func(ext string) bool { return ext == ".md" })
+	return read(root, func(path string) bool { return filepath.Ext(path) == ".md" })
 }
 
-func read(root string, wanted func(ext string) bool) ([]Source, error) {
+func read(root string, wanted func(path string) bool) ([]Source, error) {
 	var out []Source
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -82,13 +84,13 @@ func read(root string, wanted func(ext string) bool) ([]Source, error) {
 		}
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
-			if d.Name() == "node_modules" || d.Name() == "testdata" || untracked[rel] ||
-				(rel != "." && strings.HasPrefix(d.Name(), ".")) {
+			_, known := topLevel[rel]
+			if hidden := rel != "." && strings.HasPrefix(d.Name(), "."); hidden && !known || d.Name() == "node_modules" || d.Name() == "venv" || untracked[rel] {
 				return fs.SkipDir
 			}
 			return nil
 		}
-		if !wanted(filepath.Ext(rel)) {
+		if !wanted(rel) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
