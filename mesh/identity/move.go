@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"maille/mesh/filesystem"
 )
 
 // MoveCA copies the CA from one directory to another, reads the copy back, and then deletes the original key. It
@@ -33,11 +35,7 @@ func MoveCA(from, to string) error {
 	}
 	// The copy must survive a power failure before the original is deleted.
 	for _, dir := range []string{to, filepath.Join(to, "..")} {
-		d, err := os.Open(dir)
-		if err == nil {
-			err = errors.Join(d.Sync(), d.Close())
-		}
-		if err != nil {
+		if err := filesystem.SyncDir(dir); err != nil {
 			return fmt.Errorf("identity: %w", err)
 		}
 	}

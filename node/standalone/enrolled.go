@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"maille/mesh/filesystem"
 	"maille/mesh/identity"
 	"maille/node/config"
 )
@@ -51,5 +52,5 @@ func LoadIdentity(cfg config.Config) (*identity.Identity, config.Config, error) 
 		return nil, cfg, err
 	}
 	cfg.Name = id.Name()
-	return id, cfg, syncDir(cfg.DataDir)
+	return id, cfg, filesystem.SyncDir(cfg.DataDir)
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"maille/mesh/filesystem"
 	"maille/mesh/identity"
 	"maille/node/config"
 )
@@ -93,7 +94,7 @@ func create(cfg config.Config) error {
 	if err := os.Rename(tmp, cfg.IdentityDir()); err != nil {
 		return err
 	}
-	return syncDir(cfg.DataDir)
+	return filesystem.SyncDir(cfg.DataDir)
 }
 
 // issue writes new node and operator certificates to dir.
@@ -137,13 +138,5 @@ func writeDurably(dir, name string, content []byte) error {
 		return err
 	}
 	_, err = f.Write(content)
-	return errors.Join(err, f.Sync(), f.Close(), syncDir(dir))
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return errors.Join(err, f.Sync(), f.Close(), filesystem.SyncDir(dir))
 }

@@ -6,8 +6,9 @@ import (
 	"log/slog"
 	"os"
 	"sync"
-	"syscall"
 	"time"
+
+	"maille/mesh/filesystem"
 )
 
 const (
@@ -53,11 +54,11 @@ func (d *disk) due(now time.Time) bool {
 // check writes a block to disk, and logs when writes start or stop failing. It blocks for as long as the disk is
 // stalled.
 func (d *disk) check() {
-	var fs syscall.Statfs_t
-	err := errors.Join(writeBlock(d.dir), syscall.Statfs(d.dir, &fs))
+	err := writeBlock(d.dir)
+	free, _ := filesystem.Free(d.dir)
 	d.mu.Lock()
 	before := d.failure
-	d.busy, d.free, d.failure = false, fs.Bavail*uint64(fs.Bsize), err
+	d.busy, d.free, d.failure = false, free, err
 	d.mu.Unlock()
 	switch {
 	case before == nil && err != nil:

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"maille/mesh/filesystem"
 )
 
 // A store consists of these files:
@@ -279,10 +281,5 @@ func writeFile(dir, name, content string) error {
 	if err := os.Rename(tmp.Name(), filepath.Join(dir, name)); err != nil {
 		return err
 	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
+	return filesystem.SyncDir(dir)
 }

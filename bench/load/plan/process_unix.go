@@ -3,6 +3,7 @@
 package plan
 
 import (
+	"os"
 	"os/exec"
 	"syscall"
 )
@@ -14,6 +15,15 @@ func setProcessGroup(cmd *exec.Cmd) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
 	cmd.SysProcAttr.Setpgid = true
+}
+
+// suspend stops or resumes a process.
+func suspend(p *os.Process, stop bool) {
+	signal := syscall.SIGCONT
+	if stop {
+		signal = syscall.SIGSTOP
+	}
+	_ = p.Signal(signal) // it may have exited already
 }
 
 // running reports whether a process with this ID exists.

@@ -133,12 +133,8 @@ func (m *mesh) lastStopped(region string) (last *member) {
 
 // freeze suspends or resumes the process. The load balancers send no clients to a suspended node.
 func (n *member) freeze(frozen bool) {
-	signal := syscall.SIGCONT
-	if frozen {
-		signal = syscall.SIGSTOP
-	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.stopped, n.frozen = frozen, frozen
-	_ = n.cmd.Process.Signal(signal) // it may have exited already
+	suspend(n.cmd.Process, frozen)
 }

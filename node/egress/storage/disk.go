@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"maille/mesh/filesystem"
 )
 
 // unfinishedDir is the subdirectory of the recording directory that holds the chunks of unfinished recordings.
@@ -73,7 +75,7 @@ func (d *Disk) at(name string) string { return path.Join(unfinishedDir, d.id, na
 
 // Put implements Store. The write is atomic.
 func (d *Disk) Put(_ context.Context, name string, data []byte) error {
-	if free, ok := freeBytes(d.root.Name()); ok && free < minFreeBytes {
+	if free, ok := filesystem.Free(d.root.Name()); ok && free < minFreeBytes {
 		return ErrFull
 	}
 	if err := d.root.MkdirAll(d.at(""), 0o750); err != nil {

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
+
+	"maille/mesh/filesystem"
 )
 
 // Directory stores files under a directory. No name can escape that directory, even through a symlink.
@@ -25,7 +27,7 @@ func (f Directory) Write(_ context.Context, name string, data []byte) (location 
 
 // replace writes a temporary file, and renames it unless check returns an error.
 func (f Directory) replace(name string, data []byte, check func() error) (location string, err error) {
-	if free, ok := freeBytes(f.root.Name()); ok && free < minFreeBytes {
+	if free, ok := filesystem.Free(f.root.Name()); ok && free < minFreeBytes {
 		return "", ErrFull
 	}
 	name = cleanName(name)

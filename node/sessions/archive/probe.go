@@ -4,7 +4,8 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"maille/mesh/filesystem"
 )
 
 // Probe waits until the disk responds, and returns its free space in bytes.
@@ -18,9 +19,8 @@ func Probe(dir string) (free uint64) {
 		_ = f.Sync()
 		_ = f.Close()
 	}
-	var fs syscall.Statfs_t
-	if syscall.Statfs(dir, &fs) != nil || fs.Blocks == 0 { // some file systems report no size
-		return math.MaxUint64
+	if free, known := filesystem.Free(dir); known {
+		return free
 	}
-	return fs.Bavail * uint64(fs.Bsize)
+	return math.MaxUint64
 }
