@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"maille/node/reload"
 	"maille/node/rooms"
 	"maille/node/telemetry"
+	"maille/node/version"
 	"maille/relay/fault"
 )
 
@@ -151,9 +151,4 @@ func (n *Node) Reload(ctx context.Context) (config.Changes, error) { return n.re
 func (n *Node) API() *api.Handler { return n.api }
 
 // Version returns the build version that is shown to operators. Clients receive CompatVersion instead.
-func Version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
-	}
-	return "devel"
-}
+func Version() string { return version.Current().Version }
