@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
+.PHONY: all build profile package release release-test platforms vulnerabilities test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -14,18 +14,27 @@ BUILDFLAGS ?= -trimpath -pgo=$(PROFILE)
 all: build
 
 build: ## build bin/maille
-	go build $(BUILDFLAGS) -o bin/maille ./cmd/maille
+	go build -buildvcs=auto $(BUILDFLAGS) -o bin/maille ./cmd/maille
 
 profile: build ## regenerate the PGO profile (2 min); commit it before a release
 	bench/profile.sh $(PROFILE)
 
 ARCHES ?= amd64 arm64
-package: ## build a static tarball and a Debian package in bin for each of ARCHES; VERSION=v1.2.3 overrides the version
-	@for arch in $(ARCHES); do \
-		CGO_ENABLED=0 GOOS=linux GOARCH=$$arch go build -trimpath -pgo=$(PROFILE) -buildvcs=true -ldflags=-s -o bin/maille-$$arch ./cmd/maille && \
-		go run ./deploy/pack -binary bin/maille-$$arch -arch $$arch -out bin -version "$${VERSION:-$$(go version -m bin/maille-$$arch | \
-			awk '$$1 == "mod" { print $$3 }')}" || exit 1; \
-	done
+package: ## build a static tarball, a deb and an rpm in bin for each of ARCHES; VERSION=v1.2.3 overrides the version
+	@go run ./deploy/release -version '$(VERSION)' -out bin package $(ARCHES:%=linux/%)
+
+release: ## build reproducible archives, packages and SHA256SUMS in bin/release; PLATFORMS=linux/amd64 selects platforms
+	rm -rf bin/release
+	@go run ./deploy/release -version '$(VERSION)' -out bin/release release $(PLATFORMS)
+
+release-test: ## build the release of HEAD twice, inspect it, and hold a meeting on the package, a clone and an embedded node
+	@PLATFORMS='$(PLATFORMS)' deploy/release-test.sh
+
+platforms: ## type-check the code and check the third-party licences for every released platform
+	@go run ./deploy/release check $(PLATFORMS)
+
+vulnerabilities: ## report known vulnerabilities in the code that maille calls (requires access to the Go vulnerability database)
+	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 $(ARGS) ./cmd/maille
 
 test: ## run all Go tests (no browser)
 	go test ./...

@@ -4,7 +4,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -pgo=cmd/maille/node.pgo -o /maille ./cmd/maille
+RUN go run ./deploy/release -out /out image "linux/$(go env GOARCH)"
 
 FROM debian:bookworm-slim
 # ffmpeg is for composite recordings and ingress, ca-certificates for webhooks, S3 and ACME, and libcap2-bin for setcap.
@@ -16,8 +16,9 @@ RUN apt-get update \
  && groupadd --gid 7880 maille \
  && useradd --uid 7880 --gid 7880 --home-dir /var/lib/maille --create-home maille
 # The file capability lets the unprivileged user bind ports below 1024, such as 443 for HTTPS.
-RUN --mount=type=bind,from=build,source=/maille,target=/mnt/maille \
+RUN --mount=type=bind,from=build,source=/out/maille,target=/mnt/maille \
     install /mnt/maille /usr/bin/maille && setcap cap_net_bind_service=p /usr/bin/maille
+COPY --from=build /out/doc /usr/share/doc/maille
 # Compose files and charts written for LiveKit name this entrypoint.
 RUN ln -s /usr/bin/maille /livekit-server
 USER 7880:7880

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const uPlotDir = root + "/bench/load/report/uplot/"
+
+// linked returns the components of a program that imports the directory a/b of a module with these files.
+func linked(t *testing.T, files map[string]string) ([]component, error) {
+	t.Helper()
+	files["a/b/license.go"] = "package b"
+	m := &goModule{Path: "example.org/m", Version: "v1.0.0", Dir: tree(t, files)}
+	return linkedModules([]goPackage{{ImportPath: "fmt"}, {ImportPath: "example.org/m/a/b", Module: m}})
+}
+
+func TestNoticesHaveFullTexts(t *testing.T) {
+	apache, mit := read(t, root+"/LICENSE"), read(t, uPlotDir+"LICENSE")
+	components, err := linked(t, map[string]string{"LICENSE": apache, "NOTICE.txt": "A credit.", "a/COPYING": mit, "unused/LICENSE": "Proprietary."})
+	must(t, err)
+	if len(components) != 1 || !slices.Equal(components[0].licences, []string{"Apache-2.0", "MIT"}) {
+		t.Fatalf("got %v", components)
+	}
+	for _, want := range []string{"example.org/m v1.0.0", apache, mit, "A credit."} {
+		if strings.Count(string(notices(components).data), strings.TrimSpace(want)) != 1 {
+			t.Errorf("the notices do not contain %.60q once", want)
+		}
+	}
+}
+
+func TestUnknownLicenceFails(t *testing.T) {
+	mit := read(t, uPlotDir+"LICENSE")
+	for name, files := range map[string]map[string]string{
+		"no licence":        {"NOTICE": "A credit."},
+		"unknown text":      {"LICENSE": "All rights reserved."},
+		"in a subdirectory": {"LICENSE": mit, "a/b/LICENSE.md": "All rights reserved."},
+		"in LICENSES":       {"LICENSE": mit, "LICENSES/Other.txt": "All rights reserved."},
+		"added restriction": {"LICENSE": mit + "\nSubject to the Commons\nClause."},
+	} {
+		if _, err := linked(t, files); err == nil || !strings.Contains(err.Error(), "example.org/m/a/b") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestEmbeddedAssets(t *testing.T) {
+	report := goPackage{
+		ImportPath: "maille/bench/load/report", Dir: root + "/bench/load/report", Module: &goModule{Main: true},
+		EmbedFiles: []string{"page.js", "uplot/uPlot.iife.min.js"},
+	}
+	components, err := embeddedAssets([]goPackage{report})
+	must(t, err)
+	if len(components) != 1 || !strings.Contains(read(t, uPlotDir+"uPlot.iife.min.js"), "(v"+components[0].version+")") {
+		t.Error("assets does not list the embedded version of uPlot")
+	}
+	report.EmbedFiles = append(report.EmbedFiles, "vendor/chart.js")
+	if _, err := embeddedAssets([]goPackage{report}); err == nil {
+		t.Error("a directory of unknown origin is accepted")
+	}
+}

@@ -1,0 +1,155 @@
+// Command release builds what maille is distributed as. The Makefile and the Dockerfile run it in the repository root:
+//
+//	release [-version VERSION] [-out DIR] ACTION [OS/ARCH...]
+//
+// The actions are:
+//
+//	package  an archive for each platform and, with nfpm, a deb and an rpm for Linux
+//	release  the same, and SHA256SUMS
+//	image    the binary, licence, notices and SBOM for the container image
+//	check    type-check the code and check the licences, without compiling
+//
+// The output depends only on the commit, the version and the Go release.
+package main
+
+import (
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"maille/node/version"
+)
+
+func main() {
+	log.SetFlags(0)
+	log.SetPrefix("release: ")
+	override := flag.String("version", "", "version to use instead of the checkout's")
+	out := flag.String("out", "bin", "output directory")
+	flag.Parse()
+	if flag.NArg() == 0 {
+		log.Fatal("specify an action: package, release, image or check")
+	}
+	if err := run(flag.Arg(0), flag.Args()[1:], *override, *out); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(action string, names []string, override, out string) error {
+	targets, err := parsePlatforms(names)
+	if err != nil {
+		return err
+	}
+	if action == "check" {
+		return check(targets)
+	}
+	checkout, err := version.FromGit(".")
+	if err != nil && override == "" && action != "image" { // a package without its commit's time would sort below its predecessors
+		return fmt.Errorf("cannot identify the commit: %w; outside a clone, specify a version:  make %s VERSION=%s", err, action, version.Release)
+	}
+	r, err := newRelease(checkout, override, out)
+	if err != nil {
+		return err
+	}
+	switch action {
+	case "image":
+		return r.writeImageFiles(targets[0])
+	case "package", "release":
+		return r.writeAll(targets, action == "release")
+	}
+	return fmt.Errorf("unknown action %q", action)
+}
+
+// check finds what would make a release fail, at a fraction of its cost.
+func check(targets []platform) error {
+	checker := newTypeChecker()
+	for _, p := range targets {
+		pkgs, err := p.list("./...")
+		if err == nil {
+			err = checker.check(pkgs, p.arch)
+		}
+		if err == nil {
+			_, err = p.thirdParties()
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", p, err)
+		}
+		fmt.Println("ok", p)
+	}
+	return nil
+}
+
+// release is what the files of one release have in common.
+type release struct {
+	version.Build
+	time time.Time // of every file
+	out  string    // directory
+}
+
+// versionLimit is the longest version that a node can announce by gossip, in bytes.
+const versionLimit = 63
+
+var versionPattern = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+[-+.0-9A-Za-z]*$`)
+
+func newRelease(c version.Checkout, override, out string) (release, error) {
+	r := release{Build: c.Build(), time: c.Time.UTC(), out: out}
+	if c.Time.IsZero() {
+		r.time = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) // the earliest time that a zip file can store
+	}
+	if override != "" {
+		r.Version = override
+	}
+	if !versionPattern.MatchString(r.Version) || len(r.Version) > versionLimit {
+		return r, fmt.Errorf("%q is not a semantic version of at most %d characters, such as VERSION=v1.2.3", r.Version, versionLimit)
+	}
+	return r, nil
+}
+
+// writeAll writes the archives and packages, and prints their paths.
+func (r release) writeAll(targets []platform, checksums bool) error {
+	var sums []byte
+	for _, p := range targets {
+		files, err := r.artefacts(p)
+		if err == nil {
+			err = writeTree(r.out, files)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", p, err)
+		}
+		for _, f := range files {
+			sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(f.data), f.path)
+			fmt.Println(filepath.Join(r.out, f.path))
+		}
+	}
+	if !checksums {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), sums, 0o644)
+}
+
+// artefacts returns the archive and the packages of one platform.
+func (r release) artefacts(p platform) ([]file, error) {
+	c, err := r.contents(p)
+	if err != nil {
+		return nil, err
+	}
+	archive, err := r.archive(p, c)
+	if err != nil || p.os != "linux" {
+		return []file{archive}, err
+	}
+	packages, err := r.packages(p, c)
+	return append(packages, archive), err
+}
+
+func (r release) writeImageFiles(p platform) error {
+	c, err := r.contents(p)
+	if err != nil {
+		return err
+	}
+	return writeTree(r.out, slices.Concat([]file{c.binary}, under("doc", c.licence), under("doc", c.thirdParty...)))
+}
