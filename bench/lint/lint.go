@@ -111,8 +111,8 @@ var topLevel = map[string]string{
 	"cmd": "the maille command", "node": "the server process", "mesh": "cluster membership", "relay": "the media plane",
 	"placement": "room placement", "proto": "protocol messages", "bench": "system and load tests", "deploy": "deployment",
 	"docs":   "documentation",
-	"go.mod": "", "go.sum": "", "README.md": "", "LICENSE": "", "CONTRIBUTING.md": "", "Makefile": "",
-	".gitignore": "", ".gitattributes": "", ".ci": "",
+	"go.mod": "", "go.sum": "", "README.md": "", "LICENSE": "", "CONTRIBUTING.md": "", "SECURITY.md": "", "Makefile": "",
+	".gitignore": "", ".gitattributes": "", ".ci": "", ".github": "",
 }
 
 // TopLevel reports entries of the repository root that are not listed in topLevel.
