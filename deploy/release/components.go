@@ -34,12 +34,8 @@ var (
 // licenceHeaders names, for packages whose module has no licence file, the source file that starts with the licence.
 var licenceHeaders = map[string]string{"github.com/benburkert/openpgp/aes/keywrap": "keywrap.go"}
 
-// thirdParties returns the components of the platform's binary. It fails if the licence of one is unknown.
-func (p platform) thirdParties() ([]component, error) {
-	pkgs, err := p.list(mainPackage)
-	if err != nil {
-		return nil, err
-	}
+// thirdParties returns the components of a binary that consists of pkgs. It fails if the licence of one is unknown.
+func (p platform) thirdParties(pkgs []goPackage) ([]component, error) {
 	runtime, runtimeErr := p.goRuntime()
 	modules, modulesErr := linkedModules(pkgs)
 	assets, assetsErr := embeddedAssets(pkgs)

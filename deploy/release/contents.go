@@ -20,7 +20,11 @@ type contents struct {
 }
 
 func (r release) contents(p platform) (c contents, err error) {
-	components, err := p.thirdParties() // first, so that an unknown licence fails before the slow compilation
+	pkgs, err := p.list(mainPackage)
+	if err != nil {
+		return c, err
+	}
+	components, err := p.thirdParties(pkgs) // first, so that an unknown licence fails before the slow compilation
 	if err != nil {
 		return c, err
 	}
@@ -45,7 +49,8 @@ func (r release) contents(p platform) (c contents, err error) {
 
 // manual returns the manual pages and the deployment files that they link to. Other links that leave docs become text.
 func manual() ([]file, error) {
-	out, err := readFiles("deploy", "maille.yaml", "alerts.yaml", "grafana/maille.json", "compose/one-server.yaml",
+	out, err := readFiles("deploy", "maille.yaml", "alerts.yaml", "grafana/maille.json", "helm/maille/values.yaml",
+		"compose/compose.yaml", "compose/setup.sh", "compose/one-server.yaml",
 		"proxy/Caddyfile", "proxy/nginx.conf", "proxy/haproxy.cfg", "proxy/haproxy-turn.cfg", "proxy/traefik.yaml")
 	for _, name := range docs.Names() {
 		out = append(out, file{path: name + ".md", data: []byte(docs.Page(name, func(text, to string) string {

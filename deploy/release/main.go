@@ -14,14 +14,19 @@ package main
 
 import (
 	"crypto/sha256"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"maille/node/version"
 )
@@ -67,21 +72,25 @@ func run(action string, names []string, override, out string) error {
 
 // check finds what would make a release fail, at a fraction of its cost.
 func check(targets []platform) error {
+	debug.SetGCPercent(400) // almost everything that the checker allocates stays in use
 	checker := newTypeChecker()
+	var g errgroup.Group
+	g.SetLimit(runtime.GOMAXPROCS(0))
 	for _, p := range targets {
-		pkgs, err := p.list("./...")
-		if err == nil {
-			err = checker.check(pkgs, p.arch)
-		}
-		if err == nil {
-			_, err = p.thirdParties()
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", p, err)
-		}
-		fmt.Println("ok", p)
+		g.Go(func() error {
+			pkgs, err := p.list(mainPackage, "./...")
+			if err == nil {
+				last := slices.IndexFunc(pkgs, func(p goPackage) bool { return p.ImportPath == mainPackage })
+				_, err = p.thirdParties(pkgs[:last+1])
+			}
+			if err = errors.Join(err, checker.check(pkgs, p.arch)); err != nil {
+				return fmt.Errorf("%s: %w", p, err)
+			}
+			fmt.Println("ok", p)
+			return nil
+		})
 	}
-	return nil
+	return g.Wait()
 }
 
 // release is what the files of one release have in common.

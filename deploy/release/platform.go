@@ -11,7 +11,7 @@ import (
 	"maille/node/version"
 )
 
-const mainPackage = "./cmd/maille"
+const mainPackage = "maille/cmd/maille"
 
 // platform is a GOOS and a GOARCH.
 type platform struct{ os, arch string }
@@ -88,9 +88,9 @@ type goModule struct {
 // own reports whether the package is in this repository.
 func (p goPackage) own() bool { return p.Module != nil && p.Module.Main }
 
-// list returns the packages that match pattern and their dependencies, each after those that it imports.
-func (p platform) list(pattern string) ([]goPackage, error) {
-	out, err := p.goCommand("list", "-deps", "-json=ImportPath,Dir,GoFiles,EmbedFiles,ImportMap,Module", pattern)
+// list returns the packages that match the patterns and their dependencies, in depth-first post-order.
+func (p platform) list(patterns ...string) ([]goPackage, error) {
+	out, err := p.goCommand(append([]string{"list", "-deps", "-json=ImportPath,Dir,GoFiles,EmbedFiles,ImportMap,Module"}, patterns...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -9,12 +9,15 @@ import (
 	"go/token"
 	"go/types"
 	"path/filepath"
+	"sync"
 )
 
 // typeChecker checks packages from source, and skips the function bodies of dependencies. It takes seconds for a
 // platform, whereas go build and go vet take minutes on an empty build cache.
 type typeChecker struct {
-	fset  *token.FileSet
+	fset *token.FileSet
+
+	mu    sync.Mutex           // guards files
 	files map[string]*ast.File // by path; the platforms share most files
 }
 
@@ -55,6 +58,8 @@ func (c *typeChecker) check(pkgs []goPackage, arch string) error {
 }
 
 func (c *typeChecker) parse(p goPackage) (files []*ast.File, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, name := range p.GoFiles {
 		path := filepath.Join(p.Dir, name)
 		f := c.files[path]
