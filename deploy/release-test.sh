@@ -28,17 +28,16 @@ trap '[ -z "$node" ] || kill "$node" || true; rm -rf "$dir"' EXIT
 cd "$dir"
 
 title "two builds"
-build() ( # build DIRECTORY UMASK VARIABLE=VALUE...
-	umask "$2"
-	git -c advice.detachedHead=false clone --quiet --depth 1 "$origin" "$1"
-	env "${@:3}" make --silent -C "$1" release
-)
-cache=$dir/cache
+clone() { git -c advice.detachedHead=false clone --quiet --depth 1 "$origin" "$1"; }
+second="another place/source" cache=$dir/cache
 [ -z "${WARM:-}" ] || cache=$(go env GOCACHE)
-build maille 022 TZ=UTC0
-build "another place/source" 077 TZ=NPT-5:45 GOCACHE="$cache" GOFLAGS=-tags=netgo
+umask 022
+clone maille
+(umask 077 && clone "$second")
+TZ=UTC0 make --silent -C maille release
+(umask 077 && TZ=NPT-5:45 GOCACHE=$cache GOFLAGS=-tags=netgo make --silent -C "$second" release)
 release=$dir/maille/bin/release
-diff "$release/SHA256SUMS" "another place/source/bin/release/SHA256SUMS" || fail "the builds differ"
+diff "$release/SHA256SUMS" "$second/bin/release/SHA256SUMS" || fail "the builds differ"
 (cd "$release" && sha256sum --check --quiet SHA256SUMS && cat SHA256SUMS)
 
 title "contents"
