@@ -70,8 +70,8 @@ leader. This command makes a stopped node whose disk is intact the only voter. W
 restarts, it becomes the leader and adds the other nodes as they start.
 
 If a majority of the voters still have their disks, start those nodes instead: recovery is
-unnecessary and would take the cluster away from them. The command checks with the running
-nodes and refuses to continue in that case.`,
+unnecessary and would take the cluster away from them. The command refuses only if
+running nodes show this; it cannot check stopped ones.`,
 		Example: "  " + example + "          # show what the node has stored\n  " + example + " --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
