@@ -67,7 +67,7 @@ func (s *Service) admit(j *job) error {
 	if err := s.deps.Overload.Admit(overload.Recording); err != nil {
 		return err
 	}
-	if j.plan.audioOnly || !j.plan.composite() && !j.plan.live.composed() {
+	if j.plan.AudioOnly || !j.plan.Composite() && !j.plan.Live.Composed() {
 		return nil
 	}
 	var ok bool
@@ -93,7 +93,7 @@ func (s *Service) serve(ctx context.Context, room *meshpb.Room) (*meshpb.Room, e
 
 // awaitEncoder reserves a video encoder for work that can wait.
 func (j *job) awaitEncoder(ctx context.Context) (err error) {
-	if !j.plan.audioOnly {
+	if !j.plan.AudioOnly {
 		j.encoder, err = j.service.deps.Encoders.Wait(ctx)
 	}
 	return err

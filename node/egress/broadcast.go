@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"maille/node/egress/cast"
+	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
 	"maille/node/redact"
@@ -38,29 +39,29 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	}
 	b.term.Store(j.record.Term)
 	j.live = b
-	video := videoOptions(j.plan)
+	video := j.plan.VideoOptions()
 	cfg = cast.Config{
 		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
-		Audio: !j.plan.videoOnly, Video: !j.plan.audioOnly, Dial: j.service.deps.Net.DialContext, Log: j.log,
+		Audio: !j.plan.VideoOnly, Video: !j.plan.AudioOnly, Dial: j.service.deps.Net.DialContext, Log: j.log,
 		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
 		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate},
 	}
-	if audio := audioOptions(j.plan); audio != nil {
+	if audio := j.plan.AudioOptions(); audio != nil {
 		cfg.Encoding.AudioBitrate, cfg.Encoding.SampleRate = audio.LiveBitrate, audio.Rate
 	}
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
 	}
 	id, self := j.info.EgressId, j.service.cluster.Self()
-	for _, s := range j.plan.live.segments {
+	for _, s := range j.plan.Live.Segments {
 		n := cast.Name(j.liveName(s.FilenamePrefix), j.liveName(s.PlaylistName), j.liveName(s.LivePlaylistName), j.liveName(defaultLiveName))
 		cfg.Segments = &cast.Segments{
 			Prefix: n.Prefix, Playlist: n.Playlist, Live: n.Live, Stamped: s.FilenameSuffix == livekit.SegmentedFileSuffix_TIMESTAMP,
-			Length:    time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second,
+			Length:    s.Length(),
 			Writer:    func() cast.Writer { return cast.Writer{Egress: id, Term: b.term.Load(), Node: self} },
 			Requested: time.Unix(0, j.record.AskedNs), Before: j.info.SegmentResults,
 		}
-		cfg.Segments.Files, err = b.files(ctx, j, s.s3, n.Playlist)
+		cfg.Segments.Files, err = b.files(ctx, j, s.S3, n.Playlist)
 	}
 	return cfg, err
 }
@@ -70,13 +71,13 @@ const defaultLiveName = "{room_name}-{time}"
 
 // liveName expands the placeholders in the name of a playlist, a segment or an image.
 func (j *job) liveName(name string) string {
-	return expandPlaceholders(name, j.plan, j.info, j.first(), time.Unix(0, j.record.AskedNs))
+	return j.plan.Expand(name, j.info, j.first(), time.Unix(0, j.record.AskedNs))
 }
 
 // openPlaylists prepares to end the HLS playlists of a recording that has ended on a failed node. Players would
 // otherwise wait for more segments forever.
 func (j *job) openPlaylists(ctx context.Context) {
-	if len(j.plan.live.segments) == 0 || j.record.OriginNs == 0 {
+	if len(j.plan.Live.Segments) == 0 || j.record.OriginNs == 0 {
 		return
 	}
 	cfg, err := j.newBroadcast(ctx)
@@ -96,36 +97,31 @@ func (j *job) broadcast(ctx context.Context) error {
 	}
 	b := j.live
 	cfg.Streams = j.streams()
-	for n, i := range j.plan.live.images {
+	for n, i := range j.plan.Live.Images {
 		out := cast.Images{
-			Prefix: j.liveName(cmp.Or(i.FilenamePrefix, defaultLiveName)), Interval: time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second,
+			Prefix: j.liveName(cmp.Or(i.FilenamePrefix, defaultLiveName)), Interval: i.Interval(),
 			Suffix: i.FilenameSuffix,
 		}
-		out.Width, out.Height = imageSize(i.ImageOutput, cfg.Encoding.Width, cfg.Encoding.Height)
+		out.Width, out.Height = plan.ImageSize(i.ImageOutput, cfg.Encoding.Width, cfg.Encoding.Height)
 		if n < len(j.info.ImageResults) {
 			out.Before = int(j.info.ImageResults[n].ImageCount)
 		}
-		if out.Files, err = b.files(ctx, j, i.s3, out.Prefix); err != nil {
+		if out.Files, err = b.files(ctx, j, i.S3, out.Prefix); err != nil {
 			return err
 		}
 		cfg.Images = append(cfg.Images, out)
 	}
 	b.Cast = cast.New(cfg)
-	if !j.plan.live.composed() {
+	if !j.plan.Live.Composed() {
 		j.audioSink.Store(b.Cast)
 		return nil
 	}
-	if b.shared = j.plan.file && j.plan.composite() && j.term == 0; b.shared {
+	if b.shared = j.plan.File && j.plan.Composite() && j.term == 0; b.shared {
 		return nil
 	}
 	b.composition, err = j.encode(context.Background(), recorder.FromNow(j.store, j.log), encoding{live: j.recorder, to: b.Cast, from: j.resumed})
 	return err
 }
-
-const (
-	// The default segment duration and image capture interval, in seconds. They match LiveKit's server.
-	defaultSegmentSeconds, defaultImageIntervalSeconds = 4, 10
-)
 
 // files opens the storage that a segment or image output writes to.
 func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, name string) (cast.SharedFiles, error) {
@@ -154,10 +150,10 @@ func (j *job) streams() []string {
 	if o := j.service.lastCommand(j.info.EgressId); o.GetOtherStreams() {
 		return o.Streams
 	}
-	if s := j.plan.live.socket; s != "" {
+	if s := j.plan.Live.Socket; s != "" {
 		return []string{s}
 	}
-	return j.plan.live.urls
+	return j.plan.Live.URLs
 }
 
 // onAudio passes an Opus packet from the recorder to the WebSocket output.

@@ -3,8 +3,6 @@ package egress
 import (
 	"cmp"
 	"context"
-	"errors"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -12,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
-	"maille/node/egress/cast"
+	"maille/node/egress/plan"
 	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -76,13 +74,10 @@ func notFound(id string) error { return status.Errorf(codes.NotFound, "egress do
 // SetLayout changes the layout of a composite recording.
 func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
 	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
-		o.Layout = shortLayout(q.Layout)
+		o.Layout = plan.ShortLayout(q.Layout)
 		return nil
 	})
 }
-
-// maxURLsPerUpdate limits the work of an UpdateStream call. It exceeds maxOutputs because duplicates are ignored.
-const maxURLsPerUpdate = 100
 
 // SetStreams adds and removes stream outputs of a recording.
 func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
@@ -90,25 +85,14 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	if info == nil {
 		return nil, notFound(q.EgressId)
 	}
-	p, err := planOf(info)
+	p, err := plan.Parse(info)
 	if err != nil {
 		return nil, err
 	}
-	if !p.live.stream {
-		return nil, status.Errorf(codes.FailedPrecondition, "egress %q was started without stream_outputs: to add streams later, start it with a stream output, with or without urls", q.EgressId)
-	}
-	if n := max(len(q.AddOutputUrls), len(q.RemoveOutputUrls)); n > maxURLsPerUpdate {
-		return nil, invalid("a recording can have at most %d streams, got %d", maxOutputs, n)
-	}
-	if err := checkURLLengths(q.AddOutputUrls); err != nil {
+	if err := p.CheckStreamUpdate(q); err != nil {
 		return nil, err
 	}
-	change := func(o *meshpb.RecordingOrder) error {
-		if !o.OtherStreams {
-			o.Streams, o.OtherStreams = slices.Clone(p.live.urls), true
-		}
-		return updateStreams(o, q)
-	}
+	change := func(o *meshpb.RecordingOrder) error { return p.UpdateStreams(o, q) }
 	// The destination check can wait for DNS, so it runs only for a valid change, and outside the transaction.
 	if err := change(cmp.Or(s.lastCommand(q.EgressId), new(meshpb.RecordingOrder))); err != nil {
 		return nil, err
@@ -117,20 +101,6 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 		return nil, err
 	}
 	return s.sendCommand(q.EgressId, change)
-}
-
-func updateStreams(o *meshpb.RecordingOrder, q *livekit.UpdateStreamRequest) (err error) {
-	if o.Streams, err = cast.Remove(o.Streams, q.RemoveOutputUrls); errors.Is(err, cast.ErrNoStream) {
-		return status.Errorf(codes.NotFound, "egress %q has %v", q.EgressId, err)
-	} else if err != nil {
-		return invalid("egress %q has %v", q.EgressId, err)
-	}
-	for _, u := range q.AddOutputUrls {
-		if !slices.Contains(o.Streams, u) {
-			o.Streams = append(o.Streams, u)
-		}
-	}
-	return checkStreams(o.Streams)
 }
 
 // sendCommand sends a command to the node that runs a recording. Each command includes the earlier ones.

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/egress/plan"
 	"maille/node/feature"
 	"maille/proto/livekit"
 )
@@ -35,7 +36,7 @@ func TestDefaultStorage(t *testing.T) {
 		p, err := m.node("lyon").service.plan(composite(&livekit.RoomCompositeEgressRequest{
 			SegmentOutputs: []*livekit.SegmentedFileOutput{{}}, ImageOutputs: []*livekit.ImageOutput{{}},
 		}))
-		if err != nil || p.live.segments[0].s3 == nil || p.live.images[0].s3 == nil {
+		if err != nil || p.Live.Segments[0].S3 == nil || p.Live.Images[0].S3 == nil {
 			m.t.Errorf("live outputs stay on disk: %v", err)
 		}
 		id := m.record("lyon", "ann", "a/1", nil)
@@ -100,7 +101,7 @@ func TestOnlyMalformedTagsAreRefused(t *testing.T) {
 	for tagging, valid := range map[string]bool{"": true, "a=b+c&d=": true, "a=b&r%C3%A9union=1": true, "a=é": true, "a=%": false, "=b": true} {
 		request := trackRequest("standup", "ann")
 		request.GetTrack().GetFile().Output = &livekit.DirectFileOutput_S3{S3: &livekit.S3Upload{Bucket: "meetings", Tagging: tagging}}
-		if err := checkRequest(request); valid != (err == nil) {
+		if err := plan.Check(request); valid != (err == nil) {
 			t.Errorf("%q: %v", tagging, err)
 		}
 	}

@@ -55,7 +55,7 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 	if err != nil {
 		return nil, err
 	}
-	c := &composition{dir: dir, name: "composed." + format(j.plan), done: make(chan struct{})}
+	c := &composition{dir: dir, name: "composed." + j.plan.Format(), done: make(chan struct{})}
 	ctx, c.cancel = context.WithCancel(ctx)
 	o := compose.Options{Dir: dir, End: j.length, From: e.from, Unit: j.unit, Parser: j.parser, Skipped: func(sid string, err error) {
 		j.log.Warn("leaving out a track that cannot be decoded", "track", sid, "err", err)
@@ -67,10 +67,10 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 	if e.to != nil {
 		o.Live = e.to
 	}
-	o.Audio = audioOptions(j.plan)
+	o.Audio = j.plan.AudioOptions()
 	release := func() {}
-	if !j.plan.audioOnly {
-		o.Video = videoOptions(j.plan)
+	if !j.plan.AudioOnly {
+		o.Video = j.plan.VideoOptions()
 		o.Video.Keep = e.keep
 		release = j.takeEncoder()
 	}
@@ -110,13 +110,13 @@ func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
 	}
 	archive.Limit(j.term, j.resumed)
 	archive.Until(j.length())
-	if keep, ok := j.plan.converts(archive.Tracks); ok {
+	if keep, ok := j.plan.Converts(archive.Tracks, checkFFmpeg); ok {
 		return j.convert(ctx, archive, keep, startedAt)
 	}
 	name := func(k file.Kind) string {
-		return j.storedName(fileName(j.plan, j.info, j.first(), startedAt, string(k)))
+		return j.storedName(j.plan.FileName(j.info, j.first(), startedAt, string(k)))
 	}
-	return archive.Finish(ctx, j.plan.kind(), name, j.service.temp())
+	return archive.Finish(ctx, j.plan.Kind(), name, j.service.temp())
 }
 
 // convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
@@ -155,7 +155,7 @@ func (j *job) storeComposition(ctx context.Context, c *composition, startedAt ti
 	if r.End = c.end; c.err != nil {
 		return r, c.err
 	}
-	return j.deliver(ctx, filepath.Join(c.dir, c.name), j.storedName(fileName(j.plan, j.info, j.first(), startedAt, format(j.plan))), r)
+	return j.deliver(ctx, filepath.Join(c.dir, c.name), j.storedName(j.plan.FileName(j.info, j.first(), startedAt, j.plan.Format())), r)
 }
 
 // length returns the duration of the recording once it has ended.

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/compose"
+	"maille/node/egress/plan"
 	"maille/node/ffmpeg"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -84,9 +85,9 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		s.failOrphan(own, reasonCrashes, crashesError(own, info))
 		return
 	}
-	plan, err := s.plan(info)
+	p, err := s.plan(info)
 	if err == nil {
-		err = s.checkCapable(plan)
+		err = s.checkCapable(p)
 	}
 	if err != nil {
 		log.Info("cannot take over recording from failed node", "media_node", rec.Node, "err", status.Convert(err).Message())
@@ -94,15 +95,15 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	former, self := rec.Node, s.cluster.Self()
 	only := onlyOn(rec, currentFile(rec, info))
-	if len(rec.OnlyOn) == 0 && plan.s3 == nil { // written by an older version that did not set OnlyOn
+	if len(rec.OnlyOn) == 0 && p.S3 == nil { // written by an older version that did not set OnlyOn
 		only = former
 	}
-	if i := currentFile(rec, info); plan.otherDefault(rec) && only == "" && i < len(own.OnlyOn) {
+	if i := currentFile(rec, info); otherDefault(p, rec) && only == "" && i < len(own.OnlyOn) {
 		only, own.OnlyOn[i] = former, former
 	}
-	separateFile := plan.file && only != self && (only != "" || plan.s3 == nil || plan.otherDefault(rec))
+	separateFile := p.File && only != self && (only != "" || p.S3 == nil || otherDefault(p, rec))
 	own.Node, own.Term = self, rec.Term+1
-	j := s.newJob(plan, info, own)
+	j := s.newJob(p, info, own)
 	room := s.room(info.RoomName)
 	if j.ended = s.endTime(rec, info); !j.ended.IsZero() {
 		room = nil
@@ -154,11 +155,11 @@ func (s *Service) checkOrphaned(rec *meshpb.Recording, id string) error {
 }
 
 // checkCapable returns an error if this node lacks something that the recording needs.
-func (s *Service) checkCapable(p *plan) error {
-	if p.wantsFFmpeg() {
-		switch err := p.checkFFmpeg(compose.KeepNone); {
+func (s *Service) checkCapable(p *plan.Plan) error {
+	if p.WantsFFmpeg() {
+		switch err := checkFFmpeg(p.FFmpegOutputs(compose.KeepNone)); {
 		case err == nil:
-		case p.needsFFmpeg():
+		case p.NeedsFFmpeg():
 			return status.Error(codes.FailedPrecondition, err.Error())
 		default:
 			s.log.Warn("recording will keep the published codecs, which few players support in MP4, and ignore its encoding options", "err", err)
@@ -179,3 +180,5 @@ func dirError(err error) error {
 	}
 	return status.Errorf(codes.FailedPrecondition, "cannot write recordings on this node: %v; set record.dir to a writable directory", err)
 }
+
+func checkFFmpeg(o compose.Outputs) error { return o.Check(context.Background()) }

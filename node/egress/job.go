@@ -10,6 +10,7 @@ import (
 
 	"maille/node/egress/cast"
 	"maille/node/egress/file"
+	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
@@ -41,7 +42,7 @@ func (r reason) details() string { return "End reason: " + string(r) }
 // job is a recording that runs on this node. Its info, record and superseded fields are owned by the run goroutine.
 type job struct {
 	service *Service
-	plan    *plan
+	plan    *plan.Plan
 	info    *livekit.EgressInfo
 	record  *meshpb.Recording
 	file    int // index of this job's file in info.FileResults
@@ -111,11 +112,11 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	}
 	err = nil
 	cfg := recorder.Config{
-		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.composite(), Term: j.term, Tracks: archive.Tracks, Unit: j.unit, Parser: j.parser,
-		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.live.any(),
-		Stage: j.plan.stage(),
+		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.Composite(), Term: j.term, Tracks: archive.Tracks, Unit: j.unit, Parser: j.parser,
+		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.Live.Any(),
+		Stage: stage(j.plan),
 	}
-	if j.plan.live.socket != "" {
+	if j.plan.Live.Socket != "" {
 		cfg.OnAudio = j.onAudio
 	}
 	if j.record.OriginNs > 0 {
@@ -137,13 +138,13 @@ func (j *job) start(room *meshpb.Room) (err error) {
 			err = refused(why)
 		}
 	}
-	if err == nil && room != nil && j.plan.live.any() {
+	if err == nil && room != nil && j.plan.Live.Any() {
 		err = j.broadcast(ctx)
 	}
 	if room == nil {
 		j.openPlaylists(ctx)
 	}
-	if err == nil && j.plan.file && j.plan.composite() && !unavailable {
+	if err == nil && j.plan.File && j.plan.Composite() && !unavailable {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
 	return err
@@ -302,7 +303,7 @@ func (j *job) activate(at time.Time) {
 	if j.info.Status = livekit.EgressStatus_EGRESS_ACTIVE; j.info.StartedAt == 0 {
 		j.info.StartedAt = at.UnixNano()
 	}
-	if j.plan.file {
+	if j.plan.File {
 		j.info.FileResults = append(j.info.FileResults, &livekit.FileInfo{StartedAt: at.UnixNano()})
 	}
 	j.publish()
@@ -331,7 +332,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 		defer close(done)
 		var sending sync.WaitGroup
 		j.unit.Go(&sending, func() { liveErr = j.live.close(ctx) })
-		if j.plan.file && !unrecordable {
+		if j.plan.File && !unrecordable {
 			err = j.try(func() (err error) {
 				if err = j.composeLate(ctx); err == nil {
 					out, err = j.finalize(ctx)
@@ -347,12 +348,12 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 	if unrecordable {
 		return file.ErrEmpty
 	}
-	if !j.plan.file {
+	if !j.plan.File {
 		err = liveErr
 	} else if liveErr != nil {
 		j.log.Warn("failed to send live output", "err", liveErr)
 	}
-	if err != nil || !j.plan.file {
+	if err != nil || !j.plan.File {
 		return err
 	}
 	f := j.info.FileResults[len(j.info.FileResults)-1]
@@ -370,7 +371,7 @@ func (j *job) finish(ctx context.Context, ended time.Time) error {
 
 // composeLate starts the composition if it could not start during the takeover because the chunks were unreadable.
 func (j *job) composeLate(ctx context.Context) error {
-	if !j.plan.composite() || j.composition != nil {
+	if !j.plan.Composite() || j.composition != nil {
 		return nil
 	}
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)

@@ -84,12 +84,12 @@ func (j *job) manifestDirectories() (out []outputDirectory) {
 		}
 	}
 	p := j.plan
-	add(!p.file || p.noManifest, p.s3, fileName(p, j.info, j.first(), j.nameTime(), "json"))
-	for i, s := range p.live.segments[:min(len(p.live.segments), len(j.info.SegmentResults))] {
-		add(s.DisableManifest, s.s3, j.info.SegmentResults[i].PlaylistName)
+	add(!p.File || p.NoManifest, p.S3, p.FileName(j.info, j.first(), j.nameTime(), "json"))
+	for i, s := range p.Live.Segments[:min(len(p.Live.Segments), len(j.info.SegmentResults))] {
+		add(s.DisableManifest, s.S3, j.info.SegmentResults[i].PlaylistName)
 	}
-	for i, image := range p.live.images[:min(len(p.live.images), len(j.info.ImageResults))] {
-		add(image.DisableManifest, image.s3, j.info.ImageResults[i].FilenamePrefix)
+	for i, image := range p.Live.Images[:min(len(p.Live.Images), len(j.info.ImageResults))] {
+		add(image.DisableManifest, image.S3, j.info.ImageResults[i].FilenamePrefix)
 	}
 	return out
 }
@@ -123,12 +123,12 @@ func (j *job) storeManifest(ctx context.Context, to outputDirectory, text []byte
 func (j *job) manifest() manifest {
 	info := j.info
 	m := manifest{
-		EgressID: info.EgressId, RoomID: info.RoomId, RoomName: info.RoomName, StartedAt: info.StartedAt, EndedAt: info.EndedAt, Publisher: j.plan.identity,
+		EgressID: info.EgressId, RoomID: info.RoomId, RoomName: info.RoomName, StartedAt: info.StartedAt, EndedAt: info.EndedAt, Publisher: j.plan.Identity,
 	}
 	if m.TrackID = info.GetTrack().GetTrackId(); m.TrackID == "" {
-		m.AudioTrackID, m.VideoTrackID = j.plan.audio, j.plan.video
+		m.AudioTrackID, m.VideoTrackID = j.plan.AudioTrack, j.plan.VideoTrack
 	} else if first := j.first(); first != nil {
-		m.Publisher, m.TrackKind, m.TrackSource = first.owner, strings.ToLower(first.info.Type.String()), strings.ToLower(first.info.Source.String())
+		m.Publisher, m.TrackKind, m.TrackSource = first.Owner, strings.ToLower(first.Info.Type.String()), strings.ToLower(first.Info.Source.String())
 	}
 	for _, f := range j.service.withLateFiles(info) {
 		if f.Filename != "" {
@@ -151,7 +151,7 @@ func (j *job) manifest() manifest {
 }
 
 func (j *job) manifestSegments() (out []manifestFile) {
-	files, err := j.openOutput(j.plan.live.segments[0].s3)
+	files, err := j.openOutput(j.plan.Live.Segments[0].S3)
 	if err != nil {
 		return nil // storeManifest reports it
 	}

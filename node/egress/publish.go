@@ -31,8 +31,8 @@ func (j *job) publish() {
 	j.copyRegions()
 	j.forgetCrashes()
 	if first := j.first(); first != nil && j.record.FirstTrack == nil {
-		j.record.FirstOwner = first.owner
-		j.record.FirstTrack, _ = proto.Marshal(&livekit.TrackInfo{Sid: first.info.Sid, Type: first.info.Type, Source: first.info.Source}) // the publisher chooses the size of the rest
+		j.record.FirstOwner = first.Owner
+		j.record.FirstTrack, _ = proto.Marshal(&livekit.TrackInfo{Sid: first.Info.Sid, Type: first.Info.Type, Source: first.Info.Source}) // the publisher chooses the size of the rest
 	}
 	if j.record.OriginNs > 0 && j.ended.IsZero() {
 		j.setLocalOnly(j.store.Local(grace))

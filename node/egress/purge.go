@@ -70,10 +70,10 @@ func (s *Service) shouldPurge(info *livekit.EgressInfo) bool {
 
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.
 func (s *Service) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	plan, err := s.plan(info)
-	for file := 0; err == nil && plan.s3 != nil && file <= currentFile(rec, info); file++ {
+	p, err := s.plan(info)
+	for file := 0; err == nil && p.S3 != nil && file <= currentFile(rec, info); file++ {
 		var b *storage.S3
-		if b, err = storage.OpenS3(s.bucket(plan, chunkSetName(info.EgressId, file), file, s.unit, func(error) {})); err == nil {
+		if b, err = storage.OpenS3(s.bucket(p, chunkSetName(info.EgressId, file), file, s.unit, func(error) {})); err == nil {
 			err = b.Discard(ctx)
 			_ = b.Close()
 		}

@@ -11,6 +11,7 @@ import (
 
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
+	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
 	"maille/node/egress/stream"
 	"maille/node/room"
@@ -35,7 +36,7 @@ type roomState struct {
 	skipped, unrecordable reason
 	wasUnrecordable       bool // unrecordable was set at some point
 	muted                 bool // whether the first track is muted
-	first                 *firstTrack
+	first                 *plan.FirstTrack
 	latest                recorder.Scene
 	sides                 map[string]compose.Side // stereo channel by audio track SID
 }
@@ -58,23 +59,7 @@ func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
 
 // want reports whether a track should be recorded.
 func (j *job) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
-	p, isAudio := j.plan, t.Type == livekit.TrackType_AUDIO
-	screen := t.Source == livekit.TrackSource_SCREEN_SHARE || t.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO
-	switch {
-	case isAudio && p.videoOnly:
-		return p.wholeRoom() && t.Encryption == livekit.Encryption_NONE // see splitLevelOnly
-	case !isAudio && p.audioOnly:
-		return false
-	case isAudio && p.mixing != nil:
-		if _, ok := p.mixing.side(owner, t, 0); !ok {
-			return false
-		}
-	case p.wholeRoom():
-	case p.identity != "":
-		if owner.Identity != p.identity || screen != p.screen {
-			return false
-		}
-	case t.Sid != p.audio && t.Sid != p.video:
+	if !j.plan.Selects(owner, t) {
 		return false
 	}
 	if t.Encryption != livekit.Encryption_NONE {
@@ -142,7 +127,7 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 	if l := j.audioSink.Load(); l != nil && muteChanged {
 		l.Mute(len(tracks) > 0 && tracks[0].Info.Muted)
 	}
-	if why := j.unrecordable(); why != "" && !j.plan.composite() && j.plan.identity == "" {
+	if why := j.unrecordable(); why != "" && !j.plan.Composite() && j.plan.Identity == "" {
 		j.end(why)
 	}
 }
@@ -154,11 +139,11 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 	tracks, levelOnly := j.splitLevelOnly(tracks)
 	present, allSkipped := len(tracks) > 0, len(tracks) == 0 && len(s.skipping) > 0
 	switch {
-	case j.plan.composite():
+	case j.plan.Composite():
 		present = len(participants) > 0
 		allSkipped = allSkipped && !slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return s.skipping[p.Identity] == "" })
-	case j.plan.identity != "":
-		present = slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.identity })
+	case j.plan.Identity != "":
+		present = slices.ContainsFunc(participants, func(p *livekit.ParticipantInfo) bool { return p.Identity == j.plan.Identity })
 	}
 	if s.unrecordable = ""; allSkipped {
 		s.unrecordable, s.wasUnrecordable = s.skipped, true
@@ -169,10 +154,10 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 	}
 	s.present, s.seen = present, s.seen || present
 	if s.first == nil && len(tracks) > 0 {
-		s.first = &firstTrack{tracks[0].Info, tracks[0].Owner.Identity}
+		s.first = &plan.FirstTrack{Info: tracks[0].Info, Owner: tracks[0].Owner.Identity}
 	}
 	s.latest.Sources = append(j.sources(tracks), levelOnly...)
-	if j.plan.composite() {
+	if j.plan.Composite() {
 		s.latest.Participants = tiles(tracks, participants)
 	}
 	was := s.muted
@@ -183,7 +168,7 @@ func (j *job) updateRoomState(tracks []media.Recordable, participants []*livekit
 // splitLevelOnly separates the audio tracks of a video-only composite, which it reads only to find the active speaker.
 func (j *job) splitLevelOnly(tracks []media.Recordable) (recorded []media.Recordable, levelOnly []recorder.Source) {
 	for _, t := range tracks {
-		if j.plan.videoOnly && t.Info.Type == livekit.TrackType_AUDIO {
+		if j.plan.VideoOnly && t.Info.Type == livekit.TrackType_AUDIO {
 			levelOnly = append(levelOnly, recorder.Source{Sid: t.Info.Sid, Identity: recordedIdentity(t.Owner), Track: t.Track, Muted: t.Info.Muted, LevelOnly: true})
 		} else {
 			recorded = append(recorded, t)
@@ -212,11 +197,11 @@ func (j *job) emptySince() time.Time {
 }
 
 // stage returns what chooses the video tracks and layers of a room composite, or nil for other recordings.
-func (p *plan) stage() recorder.Stage {
-	if !p.wholeRoom() || p.audioOnly {
+func stage(p *plan.Plan) recorder.Stage {
+	if !p.WholeRoom() || p.AudioOnly {
 		return nil
 	}
-	return compose.NewStage(*videoOptions(p))
+	return compose.NewStage(*p.VideoOptions())
 }
 
 // tiles returns the name, the microphone state and the visible video tracks of each participant.
@@ -254,9 +239,9 @@ func (j *job) sources(tracks []media.Recordable) (out []recorder.Source) {
 		s.ScreenShare = t.Info.Source == livekit.TrackSource_SCREEN_SHARE
 		isAudio := t.Info.Type == livekit.TrackType_AUDIO
 		switch s.Line = t.Info.Type.String(); {
-		case isAudio && j.plan.composite():
+		case isAudio && j.plan.Composite():
 			s.Line, s.Title = t.Info.Sid, compose.Title(t.Info.Sid, j.side(t))
-		case j.plan.wholeRoom():
+		case j.plan.WholeRoom():
 			s.Line, s.Title = t.Info.Sid, t.Info.Sid
 			for _, l := range t.Info.Layers {
 				s.Layers = append(s.Layers, image.Pt(int(l.Width), int(l.Height)))
@@ -277,7 +262,7 @@ func (j *job) side(t media.Recordable) compose.Side {
 		if j.roomState.sides == nil {
 			j.roomState.sides = make(map[string]compose.Side)
 		}
-		s, _ = j.plan.mixing.side(t.Owner, t.Info, len(j.roomState.sides))
+		s = j.plan.Side(t.Owner, t.Info, len(j.roomState.sides))
 		j.roomState.sides[t.Info.Sid] = s
 	}
 	return s
@@ -294,7 +279,7 @@ func (j *job) tracks() (out []file.Track) {
 }
 
 // first returns the first track of the recording, or nil if there has been none.
-func (j *job) first() *firstTrack {
+func (j *job) first() *plan.FirstTrack {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.roomState.first

@@ -79,15 +79,15 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 
 // resolveOrphan builds a file from local chunks or deletes them, depending on action.
 func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
-	plan, err := s.plan(info)
+	p, err := s.plan(info)
 	if err == nil {
-		err = s.checkCapable(plan)
+		err = s.checkCapable(p)
 	}
 	if err != nil {
 		return err
 	}
 	rec.Term = max(rec.Term, 1) // this is not a new recording
-	j := s.newJob(plan, info, rec)
+	j := s.newJob(p, info, rec)
 	if j.file = file; file < len(info.FileResults) {
 		rec.OriginNs = info.FileResults[file].StartedAt
 	}
@@ -109,7 +109,7 @@ func (j *job) salvage(ctx context.Context) error {
 	}
 	j.duration.Store(int64(archive.End))
 	j.resumed = archive.End // no other node continued this file, so none of its chunks is cut short
-	if j.plan.composite() {
+	if j.plan.Composite() {
 		if err := j.awaitEncoder(ctx); err != nil {
 			return err
 		}

@@ -23,11 +23,11 @@ func (s *Service) checkVisible(ctx context.Context, id string) error {
 }
 
 // directory returns the local directory for the job's segments and images.
-func (j *job) directory() string { return filepath.Join(j.service.dir, j.plan.subdirectory) }
+func (j *job) directory() string { return filepath.Join(j.service.dir, j.plan.Subdirectory) }
 
 // storedName returns the name under which the job's store saves a file.
 func (j *job) storedName(name string) string {
-	if dir := j.plan.subdirectory; dir != "" && j.plan.s3 == nil {
+	if dir := j.plan.Subdirectory; dir != "" && j.plan.S3 == nil {
 		return dir + path.Clean("/"+name)
 	}
 	return name

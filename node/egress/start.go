@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
+	"maille/node/egress/plan"
 	"maille/node/egress/storage"
 	"maille/node/room/sid"
 	"maille/node/webhook"
@@ -33,20 +34,20 @@ const visibilityTimeout = time.Second
 // StartRecording starts a recording on the first candidate that accepts it, and returns its state. info must contain
 // the request and the room name. Errors are gRPC status errors.
 func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	if err := checkRequest(info); err != nil {
+	if err := plan.Check(info); err != nil {
 		return nil, err
 	}
-	if err := checkRouteSupport(info, s.deps.Raft.State().Format()); err != nil {
+	if err := plan.CheckRouteSupport(info, s.deps.Raft.State().Format()); err != nil {
 		return nil, err
 	}
 	if err := webhook.Confine(ctx, info, s.deps.Keys, s.deps.Config.Current().Scopes); err != nil {
 		return nil, err
 	}
 	if err := webhook.Check(info, s.deps.Keys); err != nil {
-		return nil, invalid("%v", err)
+		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if info.RoomName == "" {
-		return nil, invalid("room_name is missing")
+		return nil, status.Error(codes.InvalidArgument, "room_name is missing")
 	}
 	record := s.room(info.RoomName)
 	if record == nil {
@@ -89,7 +90,7 @@ func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) 
 
 // begin starts a recording on this node. It validates as much as possible before it returns.
 func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	plan, err := s.plan(info)
+	p, err := s.plan(info)
 	if err != nil {
 		return nil, err
 	}
@@ -97,16 +98,16 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 	if record == nil || record.Sid != info.RoomId {
 		return nil, status.Errorf(codes.Unavailable, "room %q has not been replicated to this node yet", info.RoomName)
 	}
-	if err := s.checkCapable(plan); err != nil {
+	if err := s.checkCapable(p); err != nil {
 		return nil, err
 	}
-	if err := s.checkStreamDestinations(ctx, append([]string{plan.live.socket}, plan.live.urls...)...); err != nil {
+	if err := s.checkStreamDestinations(ctx, append([]string{p.Live.Socket}, p.Live.URLs...)...); err != nil {
 		return nil, err
 	}
 	if !s.mayServe(record, s.cluster.Self()) {
 		return nil, status.Errorf(codes.Unavailable, "room %q may not be served in region %s; retry", info.RoomName, s.deps.Config.Region)
 	}
-	j := s.newJob(plan, info, &meshpb.Recording{
+	j := s.newJob(p, info, &meshpb.Recording{
 		Node: s.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(), AskedNs: time.Now().UnixNano(),
 	})
 	if err := s.admit(j); err != nil {
@@ -124,7 +125,7 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 		j.abort()
 		return nil, err
 	}
-	if changes := adjustments(plan); len(changes) > 0 {
+	if changes := p.Adjustments(); len(changes) > 0 {
 		j.log.Warn("recording uses the nearest valid options", "changes", strings.Join(changes, "; "))
 	}
 	response := public(j.record, info)
@@ -166,42 +167,42 @@ func (j *job) launch(ctx context.Context, room *meshpb.Room) (err error) {
 	return err
 }
 
-func (s *Service) newJob(p *plan, info *livekit.EgressInfo, rec *meshpb.Recording) *job {
+func (s *Service) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Recording) *job {
 	j := &job{
 		file: currentFile(rec, info), service: s, plan: p, info: info, record: rec, term: int(rec.Term),
 		log: s.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
 		started: make(chan time.Time, 1), stop: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
 		healthySince: time.Now(),
 	}
-	rec.DefaultStorage = p.defaultStorage
+	rec.DefaultStorage = p.DefaultStorage
 	j.unit = s.deps.Faults.Unit(fault.Recording, func(error) { j.end(reasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
-	if j.parser = j.unit; p.composite() {
+	if j.parser = j.unit; p.Composite() {
 		j.parser = s.deps.Faults.Unit(fault.Recording, nil, "room", info.RoomName, "egress", info.EgressId)
 	}
 	if first := new(livekit.TrackInfo); rec.FirstTrack != nil && proto.Unmarshal(rec.FirstTrack, first) == nil {
-		j.roomState.first = &firstTrack{first, rec.FirstOwner}
+		j.roomState.first = &plan.FirstTrack{Info: first, Owner: rec.FirstOwner}
 	}
 	return j
 }
 
 // open opens a job's store. recording is true if more chunks will be written.
 func (s *Service) open(ctx context.Context, j *job, recording bool) error {
-	if !j.plan.file {
+	if !j.plan.File {
 		j.store = new(storage.Memory)
 		return nil
 	}
 	name := chunkSetName(j.info.EgressId, j.file)
 	disk, err := storage.OpenDisk(s.dir, name)
-	if err != nil || j.plan.s3 == nil {
+	if err != nil || j.plan.S3 == nil {
 		j.store = disk
 		return dirError(err)
 	}
 	b, err := storage.OpenS3(s.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))
 	if err != nil {
-		if err = errors.Join(err, disk.Close()); j.plan.defaultStorage != "" {
+		if err = errors.Join(err, disk.Close()); j.plan.DefaultStorage != "" {
 			return destinationError(err)
 		}
-		return invalid("%v", err)
+		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	if j.term > 0 {
 		j.store = storage.Continue(b, disk, recording)
@@ -222,11 +223,11 @@ func (s *Service) open(ctx context.Context, j *job, recording bool) error {
 const bucketCheckTimeout = 3 * time.Second
 
 // bucket returns the S3 destination for the named chunks and for the file that is built from them.
-func (s *Service) bucket(p *plan, chunks string, file int, unit *fault.Unit, onWait func(error)) storage.Bucket {
-	dir, _, _ := strings.Cut(strings.TrimLeft(p.path, "/"), "{") // placeholders are only expanded at the end
-	out := storage.Bucket{To: p.s3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, Unit: unit, OnWait: onWait, Leave: s.watching.Done()}
+func (s *Service) bucket(p *plan.Plan, chunks string, file int, unit *fault.Unit, onWait func(error)) storage.Bucket {
+	dir, _, _ := strings.Cut(strings.TrimLeft(p.Path, "/"), "{") // placeholders are only expanded at the end
+	out := storage.Bucket{To: p.S3, Dir: path.Dir(dir), ID: chunks, Dial: s.deps.Net.DialContext, Resolve: net.DefaultResolver.LookupHost, Unit: unit, OnWait: onWait, Leave: s.watching.Done()}
 	out.Destinations, out.Proxy = s.deps.Destinations, http.ProxyFromEnvironment
-	out.Default, out.Subdirectory = s.defaultBucket, p.subdirectory
+	out.Default, out.Subdirectory = s.defaultBucket, p.Subdirectory
 	if file > 0 {
 		out.Suffix = fmt.Sprintf("-%d", file+1)
 	}

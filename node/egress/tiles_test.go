@@ -3,6 +3,7 @@ package egress
 import (
 	"testing"
 
+	"maille/node/egress/plan"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 )
@@ -27,7 +28,7 @@ func TestMutedTiles(t *testing.T) {
 
 // A composite without audio still needs to know who speaks.
 func TestVideoOnlyCompositeReadsAudioLevels(t *testing.T) {
-	j := &job{plan: &plan{videoOnly: true}}
+	j := &job{plan: &plan.Plan{VideoOnly: true}}
 	ann, microphone := &livekit.ParticipantInfo{Identity: "ann"}, &livekit.TrackInfo{Sid: "TR_ann", Type: livekit.TrackType_AUDIO}
 	if !j.want(ann, microphone) {
 		t.Error("the microphone is not read")
@@ -36,7 +37,7 @@ func TestVideoOnlyCompositeReadsAudioLevels(t *testing.T) {
 	if len(scene.Sources) != 1 || !scene.Sources[0].LevelOnly || j.first() != nil {
 		t.Errorf("sources %+v, first track %v", scene.Sources, j.first())
 	}
-	if j.plan.identity = "ann"; j.want(ann, microphone) {
+	if j.plan.Identity = "ann"; j.want(ann, microphone) {
 		t.Error("a recording of one participant reads the microphone")
 	}
 }

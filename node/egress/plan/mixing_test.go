@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"fmt"
@@ -75,16 +75,16 @@ func TestMediaSources(t *testing.T) {
 		{"a track and her audio", &livekit.MediaSource{Video: camera}, []*livekit.AudioRoute{ann}, true},
 	} {
 		tc.m.Audio = &livekit.AudioConfig{Routes: tc.routes}
-		p := new(plan)
-		if err := p.parseMedia(tc.m); err != nil || p.composite() != tc.mixed || p.needsFFmpeg() != tc.mixed || p.audioOnly != (tc.m.Video == nil) {
+		p := new(Plan)
+		if err := p.parseMedia(tc.m); err != nil || p.Composite() != tc.mixed || p.NeedsFFmpeg() != tc.mixed || p.AudioOnly != (tc.m.Video == nil) {
 			t.Errorf("%s: %+v %v", tc.name, p, err)
 		}
 	}
-	p, without := new(plan), &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{Match: ann.Match, Exclude: true}}}
-	if err := p.parseMedia(&livekit.MediaSource{Video: video, Audio: without}); err != nil || !p.videoOnly {
+	p, without := new(Plan), &livekit.AudioConfig{Routes: []*livekit.AudioRoute{{Match: ann.Match, Exclude: true}}}
+	if err := p.parseMedia(&livekit.MediaSource{Video: video, Audio: without}); err != nil || !p.VideoOnly {
 		t.Errorf("an exclusion alone selects audio: %+v %v", p, err)
 	}
-	if err := new(plan).parseMedia(&livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: slices.Repeat([]*livekit.AudioRoute{ann}, maxRoutes+1)}}); err == nil {
+	if err := new(Plan).parseMedia(&livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: slices.Repeat([]*livekit.AudioRoute{ann}, maxRoutes+1)}}); err == nil {
 		t.Error("too many routes were accepted")
 	}
 }
@@ -94,10 +94,10 @@ func TestExclusionsWaitForOlderReleases(t *testing.T) {
 	info := &livekit.EgressInfo{Request: &livekit.EgressInfo_Egress{Egress: &livekit.StartEgressRequest{
 		Source: &livekit.StartEgressRequest_Media{Media: &livekit.MediaSource{Audio: &livekit.AudioConfig{Routes: []*livekit.AudioRoute{route}}}},
 	}}}
-	if err := checkRouteSupport(info, 1); err != nil {
+	if err := CheckRouteSupport(info, 1); err != nil {
 		t.Errorf("a plain route: %v", err)
 	}
-	if route.Exclude = true; checkRouteSupport(info, 1) == nil || checkRouteSupport(info, 2) != nil {
+	if route.Exclude = true; CheckRouteSupport(info, 1) == nil || CheckRouteSupport(info, 2) != nil {
 		t.Error("an exclusion must be refused in store format 1, and only then")
 	}
 }

@@ -1,8 +1,7 @@
-package egress
+package plan
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"slices"
 	"time"
@@ -40,31 +39,31 @@ var (
 	opusSampleRates = []int32{8000, 12000, 16000, 24000, 48000}
 )
 
-// format returns the extension of the file that ffmpeg produces.
-func format(p *plan) string {
-	codec, anyType := p.options.GetAudioCodec(), p.fileType == livekit.EncodedFileType_DEFAULT_FILETYPE
+// Format returns the extension of the file that ffmpeg produces.
+func (p *Plan) Format() string {
+	codec, anyType := p.options.GetAudioCodec(), p.FileType == livekit.EncodedFileType_DEFAULT_FILETYPE
 	switch {
-	case !p.audioOnly || p.fileType == livekit.EncodedFileType_MP4 || anyType && codec == livekit.AudioCodec_AAC:
+	case !p.AudioOnly || p.FileType == livekit.EncodedFileType_MP4 || anyType && codec == livekit.AudioCodec_AAC:
 		return "mp4"
-	case p.fileType == livekit.EncodedFileType_MP3 || anyType && codec == livekit.AudioCodec_AC_MP3:
+	case p.FileType == livekit.EncodedFileType_MP3 || anyType && codec == livekit.AudioCodec_AC_MP3:
 		return "mp3"
 	}
 	return "ogg"
 }
 
-// audioOptions returns the encoder settings for mixed audio, or nil if there is no audio. MP4 files use AAC, because
+// AudioOptions returns the encoder settings for mixed audio, or nil if there is no audio. MP4 files use AAC, because
 // QuickTime and Windows Media Player cannot play Opus in MP4.
 //
-// Like videoOptions, it replaces each option that the encoder cannot honour with the nearest valid value.
-func audioOptions(p *plan) *compose.Audio {
-	if p.videoOnly {
+// Like VideoOptions, it replaces each option that the encoder cannot honour with the nearest valid value.
+func (p *Plan) AudioOptions() *compose.Audio {
+	if p.VideoOnly {
 		return nil
 	}
-	out := &compose.Audio{Codec: opusEncoder, Bitrate: defaultOpusBitrate, LiveBitrate: defaultAudioBitrate, Rate: defaultSampleRate, Continuous: p.composite()}
+	out := &compose.Audio{Codec: opusEncoder, Bitrate: defaultOpusBitrate, LiveBitrate: defaultAudioBitrate, Rate: defaultSampleRate, Continuous: p.Composite()}
 	switch {
-	case p.file && format(p) == "mp3":
+	case p.File && p.Format() == "mp3":
 		out.Codec, out.Bitrate = mp3Encoder, defaultAudioBitrate
-	case !p.file || format(p) == "mp4" && !p.opus():
+	case !p.File || p.Format() == "mp4" && !p.opus():
 		out.Codec, out.Bitrate = aacEncoder, defaultAudioBitrate
 	}
 	if rate := p.options.GetAudioFrequency(); rate > 0 {
@@ -101,15 +100,15 @@ func sampleRatesOf(encoder string) []int32 {
 	return sampleRates
 }
 
-// videoOptions returns the encoder settings for video.
-func videoOptions(p *plan) *compose.Video {
+// VideoOptions returns the encoder settings for video.
+func (p *Plan) VideoOptions() *compose.Video {
 	o, defaults := p.options, preset(livekit.EncodingOptionsPreset_H264_720P_30)
 	clamp := func(v, defaults, limit int32) int { return int(min(cmp.Or(max(v, 0), defaults), limit)) }
 	side := func(v, defaults int32) int { return max(clamp(v, defaults, maxVideoSide)&^1, minVideoSide) }
 	out := &compose.Video{
 		Width: side(o.GetWidth(), defaults.Width), Height: side(o.GetHeight(), defaults.Height),
 		FPS: clamp(o.GetFramerate(), defaults.Framerate, maxFrameRate), Bitrate: clamp(o.GetVideoBitrate(), defaults.VideoBitrate, maxVideoBitrate),
-		Profile: "main", Layout: shortLayout(p.layout), Single: !p.wholeRoom(), Turn: !p.sized,
+		Profile: "main", Layout: ShortLayout(p.layout), Single: !p.WholeRoom(), Turn: !p.sized,
 	}
 	out.KeyframeInterval = keyframeInterval(p, out.FPS)
 	switch o.GetVideoCodec() {
@@ -123,16 +122,16 @@ func videoOptions(p *plan) *compose.Video {
 
 // keyframeInterval returns the number of frames between keyframes. Each HLS segment starts with one, so the interval is
 // shortened until it divides the segment duration.
-func keyframeInterval(p *plan, fps int) int {
+func keyframeInterval(p *Plan, fps int) int {
 	seconds := compose.DefaultKeyframeInterval.Seconds()
 	switch asked := p.options.GetKeyFrameInterval(); {
 	case asked > 0:
 		seconds = min(asked, maxKeyframeInterval.Seconds())
-	case p.live.composed():
+	case p.Live.Composed():
 		seconds = liveKeyframeInterval.Seconds()
 	}
 	frames := max(int(math.Round(seconds*float64(fps))), 1)
-	for _, s := range p.live.segments {
+	for _, s := range p.Live.Segments {
 		for int(cmp.Or(s.SegmentDuration, defaultSegmentSeconds))*fps%frames != 0 {
 			frames--
 		}
@@ -140,8 +139,8 @@ func keyframeInterval(p *plan, fps int) int {
 	return frames
 }
 
-// imageSize returns the size of the images of an output. A side that it leaves out follows the video's aspect ratio.
-func imageSize(i *livekit.ImageOutput, videoWidth, videoHeight int) (width, height int) {
+// ImageSize returns the size of the images of an output. A side that it leaves out follows the video's aspect ratio.
+func ImageSize(i *livekit.ImageOutput, videoWidth, videoHeight int) (width, height int) {
 	switch width, height = int(i.Width), int(i.Height); {
 	case width == 0 && height == 0:
 		return videoWidth, videoHeight
@@ -164,26 +163,21 @@ func mp3Bitrates(sampleRate int) []int32 {
 	return []int32{8, 16, 24, 32, 40, 48, 56, 64}
 }
 
-// asksForEncoding reports whether the request has options that only transcoding can honour.
-func (p *plan) asksForEncoding() bool {
-	o := p.options
-	audio := !p.videoOnly && (o.GetAudioBitrate() != 0 || audioOptions(p).Rate != defaultSampleRate ||
-		o.GetAudioCodec() != livekit.AudioCodec_DEFAULT_AC && !p.opus())
-	video := o.GetWidth()|o.GetHeight()|o.GetFramerate()|o.GetVideoBitrate() != 0 || o.GetKeyFrameInterval() != 0 ||
-		o.GetVideoCodec() != livekit.VideoCodec_DEFAULT_VC
-	passthrough := !p.advanced && p.opus()
-	return audio || video && !p.audioOnly && p.sized && !passthrough
-}
-
-// checkFFmpeg returns an error if this node's ffmpeg cannot produce the recording.
-func (p *plan) checkFFmpeg(keep compose.Keep) error {
-	o := compose.Outputs{Audio: audioOptions(p), Live: p.live.composed(), Stills: len(p.live.images) > 0}
-	if p.file {
-		o.Extension = format(p)
+// preset returns the encoding options of a LiveKit preset.
+func preset(p livekit.EncodingOptionsPreset) *livekit.EncodingOptions {
+	o := &livekit.EncodingOptions{Width: 1280, Height: 720, Framerate: 30, VideoBitrate: 3000}
+	switch p {
+	case livekit.EncodingOptionsPreset_H264_720P_60, livekit.EncodingOptionsPreset_PORTRAIT_H264_720P_60:
+		o.Framerate, o.VideoBitrate = 60, 4500
+	case livekit.EncodingOptionsPreset_H264_1080P_30, livekit.EncodingOptionsPreset_PORTRAIT_H264_1080P_30:
+		o.Width, o.Height, o.VideoBitrate = 1920, 1080, 4500
+	case livekit.EncodingOptionsPreset_H264_1080P_60, livekit.EncodingOptionsPreset_PORTRAIT_H264_1080P_60:
+		o.Width, o.Height, o.Framerate, o.VideoBitrate = 1920, 1080, 60, 6000
+	case livekit.EncodingOptionsPreset_PASSTHROUGH:
+		o.AudioCodec = livekit.AudioCodec_OPUS
 	}
-	if !p.audioOnly {
-		o.Video = videoOptions(p)
-		o.Video.Keep = keep
+	if p >= livekit.EncodingOptionsPreset_PORTRAIT_H264_720P_30 && p <= livekit.EncodingOptionsPreset_PORTRAIT_H264_1080P_60 {
+		o.Width, o.Height = o.Height, o.Width
 	}
-	return o.Check(context.Background())
+	return o
 }

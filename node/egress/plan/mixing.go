@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"slices"
@@ -60,7 +60,7 @@ func matches(r *livekit.AudioRoute, owner *livekit.ParticipantInfo, t *livekit.T
 }
 
 // parseMedia fills in the plan from the tracks that a media source selects.
-func (p *plan) parseMedia(m *livekit.MediaSource) error {
+func (p *Plan) parseMedia(m *livekit.MediaSource) error {
 	routes, all := m.Audio.GetRoutes(), m.Audio.GetCaptureAll()
 	if len(routes) > maxRoutes {
 		return invalid("media.audio has %d routes; the maximum is %d", len(routes), maxRoutes)
@@ -70,23 +70,23 @@ func (p *plan) parseMedia(m *livekit.MediaSource) error {
 			return invalid("media.audio.routes[%d] needs track_id, participant_identity, participant_kind or track_name, and a valid channel", i)
 		}
 	}
-	p.video = m.GetVideoTrackId()
-	p.identity, p.screen = m.GetParticipantVideo().GetIdentity(), m.GetParticipantVideo().GetPreferScreenShare()
-	p.audioOnly = p.video == "" && p.identity == ""
-	p.videoOnly = !all && !slices.ContainsFunc(routes, func(r *livekit.AudioRoute) bool { return !r.Exclude })
+	p.VideoTrack = m.GetVideoTrackId()
+	p.Identity, p.screen = m.GetParticipantVideo().GetIdentity(), m.GetParticipantVideo().GetPreferScreenShare()
+	p.AudioOnly = p.VideoTrack == "" && p.Identity == ""
+	p.VideoOnly = !all && !slices.ContainsFunc(routes, func(r *livekit.AudioRoute) bool { return !r.Exclude })
 	switch {
-	case p.audioOnly && p.videoOnly:
+	case p.AudioOnly && p.VideoOnly:
 		return invalid("media specifies no track or participant")
-	case p.videoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
+	case p.VideoOnly || !all && len(routes) == 1 && p.singleRoute(routes[0]):
 	default:
 		p.mixing = &mixing{routes: routes, all: all}
 	}
 	return nil
 }
 
-// checkRouteSupport refuses the routes that an older release would misread, for as long as a node of that release can
+// CheckRouteSupport refuses the routes that an older release would misread, for as long as a node of that release can
 // run the recording or take it over. Such a node would record the tracks that a route excludes.
-func checkRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
+func CheckRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
 	narrows := func(r *livekit.AudioRoute) bool { return r.Exclude || r.TrackName != "" }
 	if storeFormat < 2 && slices.ContainsFunc(info.GetEgress().GetMedia().GetAudio().GetRoutes(), narrows) {
 		return status.Error(codes.FailedPrecondition,
@@ -97,15 +97,15 @@ func checkRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
 
 // singleRoute handles a request with only one route. If the route selects the participant whose video is recorded, or a
 // single track, no mixing is needed: singleRoute then updates the plan and returns true.
-func (p *plan) singleRoute(r *livekit.AudioRoute) bool {
+func (p *Plan) singleRoute(r *livekit.AudioRoute) bool {
 	track, identity := r.GetTrackId(), r.GetParticipantIdentity()
 	switch {
 	case r.Channel != livekit.AudioChannel_AUDIO_CHANNEL_BOTH, r.TrackName != "":
 		return false
-	case track != "" && p.identity == "":
-		p.audio = track
-	case identity != "" && (p.audioOnly || identity == p.identity):
-		p.identity = identity
+	case track != "" && p.Identity == "":
+		p.AudioTrack = track
+	case identity != "" && (p.AudioOnly || identity == p.Identity):
+		p.Identity = identity
 	default:
 		return false
 	}

@@ -1,61 +1,67 @@
-package egress
+package plan
 
 import (
+	"cmp"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"maille/node/egress/cast"
 	"maille/proto/livekit"
 )
 
-// outputs lists the live outputs of a recording.
-type outputs struct {
-	socket   string // WebSocket URL for a single track's audio
+// Outputs lists the live outputs of a recording.
+type Outputs struct {
+	Socket   string // WebSocket URL for a single track's audio
 	stream   bool   // whether streams are enabled; URLs can be added later
-	urls     []string
-	segments []segments
-	images   []imageOutput
+	URLs     []string
+	Segments []Segments
+	Images   []Images
 }
 
-type segments struct {
+// The default segment duration and image capture interval, in seconds. They match LiveKit's server.
+const defaultSegmentSeconds, defaultImageIntervalSeconds = 4, 10
+
+// Segments is an HLS output.
+type Segments struct {
 	*livekit.SegmentedFileOutput
-	s3 *livekit.S3Upload // nil for the local disk
+	S3 *livekit.S3Upload // nil for the local disk
 }
 
-type imageOutput struct {
+// Length returns the duration of a segment.
+func (s Segments) Length() time.Duration {
+	return time.Duration(cmp.Or(s.SegmentDuration, defaultSegmentSeconds)) * time.Second
+}
+
+// Images is an output of still images.
+type Images struct {
 	*livekit.ImageOutput
-	s3 *livekit.S3Upload
+	S3 *livekit.S3Upload // nil for the local disk
 }
 
-func (o *outputs) any() bool { return o.socket != "" || o.composed() }
+// Interval returns the time between two images.
+func (i Images) Interval() time.Duration {
+	return time.Duration(cmp.Or(i.CaptureInterval, defaultImageIntervalSeconds)) * time.Second
+}
 
-// composed reports whether any live output needs encoded media, as opposed to a single raw track.
-func (o *outputs) composed() bool { return o.stream || len(o.segments)+len(o.images) > 0 }
+// Any reports whether there is a live output.
+func (o *Outputs) Any() bool { return o.Socket != "" || o.Composed() }
+
+// Composed reports whether any live output needs encoded media, as opposed to a single raw track.
+func (o *Outputs) Composed() bool { return o.stream || len(o.Segments)+len(o.Images) > 0 }
 
 // maxOutputs limits the number of streams in a recording, and separately the number of image outputs. Each stream needs
 // its own connection, and each image output captures its own frames.
 const maxOutputs = 10
 
-func (o *outputs) addStream(s *livekit.StreamOutput) error {
+func (o *Outputs) addStream(s *livekit.StreamOutput) error {
 	o.stream = true
-	o.urls = append(o.urls, s.Urls...)
-	return checkStreams(o.urls)
+	o.URLs = append(o.URLs, s.Urls...)
+	return checkStreams(o.URLs)
 }
 
-func checkStreams(urls []string) error {
-	if len(urls) > maxOutputs {
-		return invalid("a recording can have at most %d streams, got %d", maxOutputs, len(urls))
-	}
-	for _, u := range urls {
-		if err := cast.Check(u); err != nil {
-			return invalid("%v", err)
-		}
-	}
-	return nil
-}
-
-func (o *outputs) addSegments(s *livekit.SegmentedFileOutput, to *livekit.S3Upload, local bool) error {
-	if len(o.segments) > 0 {
+func (o *Outputs) addSegments(s *livekit.SegmentedFileOutput, to *livekit.S3Upload, local bool) error {
+	if len(o.Segments) > 0 {
 		return invalid("segment_outputs can have only one entry")
 	}
 	names := cast.Name(s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName, "a")
@@ -65,7 +71,7 @@ func (o *outputs) addSegments(s *livekit.SegmentedFileOutput, to *livekit.S3Uplo
 	if s.SegmentDuration > maxSegmentSeconds {
 		return invalid("segment_duration must be at most %d seconds, got %d", maxSegmentSeconds, s.SegmentDuration)
 	}
-	o.segments = append(o.segments, segments{s, to})
+	o.Segments = append(o.Segments, Segments{s, to})
 	return checkStorage(to, local, s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName)
 }
 
@@ -76,8 +82,8 @@ const (
 	maxImageSize = 3840
 )
 
-func (o *outputs) addImages(i *livekit.ImageOutput, to *livekit.S3Upload, local bool) error {
-	if o.images = append(o.images, imageOutput{i, to}); len(o.images) > maxOutputs {
+func (o *Outputs) addImages(i *livekit.ImageOutput, to *livekit.S3Upload, local bool) error {
+	if o.Images = append(o.Images, Images{i, to}); len(o.Images) > maxOutputs {
 		return invalid("image_outputs can have at most %d entries", maxOutputs)
 	}
 	if i.Width < 0 || i.Height < 0 || max(i.Width, i.Height) > maxImageSize {

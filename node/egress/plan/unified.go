@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"cmp"
@@ -7,10 +7,10 @@ import (
 )
 
 // parseUnified parses a StartEgressRequest, which newer clients use for every kind of recording.
-func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
+func (p *Plan) parseUnified(r *livekit.StartEgressRequest) error {
 	switch s := r.Source.(type) {
 	case *livekit.StartEgressRequest_Template:
-		p.audioOnly, p.videoOnly, p.layout = s.Template.AudioOnly, s.Template.VideoOnly, s.Template.Layout
+		p.AudioOnly, p.VideoOnly, p.layout = s.Template.AudioOnly, s.Template.VideoOnly, s.Template.Layout
 	case *livekit.StartEgressRequest_Media:
 		if err := p.parseMedia(s.Media); err != nil {
 			return err
@@ -28,17 +28,17 @@ func (p *plan) parseUnified(r *livekit.StartEgressRequest) error {
 		var err error
 		switch o := out.Config.(type) {
 		case *livekit.Output_File:
-			if p.file {
+			if p.File {
 				return invalid("a recording can have only one file output")
 			}
-			p.file, p.path, p.s3, p.noManifest, fileType = true, o.File.Filepath, to.GetS3(), o.File.DisableManifest, o.File.FileType
-			err = checkStorage(p.s3, local, p.path)
+			p.File, p.Path, p.S3, p.NoManifest, fileType = true, o.File.Filepath, to.GetS3(), o.File.DisableManifest, o.File.FileType
+			err = checkStorage(p.S3, local, p.Path)
 		case *livekit.Output_Stream:
-			err = p.live.addStream(o.Stream)
+			err = p.Live.addStream(o.Stream)
 		case *livekit.Output_Segments:
-			err = p.live.addSegments(o.Segments, cmp.Or(to.GetS3(), o.Segments.GetS3()), local && o.Segments.Output == nil)
+			err = p.Live.addSegments(o.Segments, cmp.Or(to.GetS3(), o.Segments.GetS3()), local && o.Segments.Output == nil)
 		case *livekit.Output_Images:
-			err = p.live.addImages(o.Images, cmp.Or(to.GetS3(), o.Images.GetS3()), local && o.Images.Output == nil)
+			err = p.Live.addImages(o.Images, cmp.Or(to.GetS3(), o.Images.GetS3()), local && o.Images.Output == nil)
 		}
 		if err != nil {
 			return err

@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"net/url"
@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/api"
@@ -30,36 +32,36 @@ const (
 	maxURLLen = 2048
 )
 
-// checkRequest validates the request of a new recording. It is stricter than planOf, which must also accept the running
+// Check validates the request of a new recording. It is stricter than Parse, which must also accept the running
 // recordings that an older release has started.
-func checkRequest(info *livekit.EgressInfo) error {
+func Check(info *livekit.EgressInfo) error {
 	if size := proto.Size(info); size > maxRequestSize {
-		return exhausted("the request has %d bytes, and the limit is %d", size, maxRequestSize)
+		return status.Errorf(codes.ResourceExhausted, "the request has %d bytes, and the limit is %d", size, maxRequestSize)
 	}
 	if err := api.CheckImplemented(info); err != nil { // an automatic recording has not passed through the API
 		return err
 	}
-	p, err := planOf(info)
+	p, err := Parse(info)
 	switch {
 	case err != nil:
 		return err
-	case p.audioOnly && p.videoOnly:
+	case p.AudioOnly && p.VideoOnly:
 		return invalid("audio_only and video_only are mutually exclusive")
-	case p.audioOnly && len(p.live.images) > 0:
+	case p.AudioOnly && len(p.Live.Images) > 0:
 		return invalid("an audio-only recording cannot have image outputs")
 	}
-	errs := []error{checkImageNames(p.live.images), checkURLLengths(p.live.urls), checkPath(p.path, p.s3 == nil, maxPathLen), checkS3(p.s3)}
-	for _, s := range p.live.segments {
-		errs = append(errs, checkS3(s.s3))
+	errs := []error{checkImageNames(p.Live.Images), checkURLLengths(p.Live.URLs), checkPath(p.Path, p.S3 == nil, maxPathLen), checkS3(p.S3)}
+	for _, s := range p.Live.Segments {
+		errs = append(errs, checkS3(s.S3))
 		for _, name := range []string{s.FilenamePrefix, s.PlaylistName, s.LivePlaylistName} {
 			if strings.ContainsFunc(name, unicode.IsControl) { // RFC 8216 section 4.1
 				return invalid("file name %q contains a control character, which would break the playlist", name)
 			}
-			errs = append(errs, checkPath(name, s.s3 == nil, maxPrefixLen))
+			errs = append(errs, checkPath(name, s.S3 == nil, maxPrefixLen))
 		}
 	}
-	for _, i := range p.live.images {
-		errs = append(errs, checkPath(i.FilenamePrefix, i.s3 == nil, maxPrefixLen), checkS3(i.s3))
+	for _, i := range p.Live.Images {
+		errs = append(errs, checkPath(i.FilenamePrefix, i.S3 == nil, maxPrefixLen), checkS3(i.S3))
 	}
 	for _, err := range errs {
 		if err != nil {
@@ -88,11 +90,11 @@ func checkS3(s3 *livekit.S3Upload) error {
 }
 
 // checkImageNames rejects image outputs that would overwrite each other's files with different images.
-func checkImageNames(images []imageOutput) error {
+func checkImageNames(images []Images) error {
 	for n, a := range images {
-		if slices.ContainsFunc(images[:n], func(b imageOutput) bool {
+		if slices.ContainsFunc(images[:n], func(b Images) bool {
 			same := a.Width == b.Width && a.Height == b.Height && a.CaptureInterval == b.CaptureInterval
-			return !same && a.FilenamePrefix == b.FilenamePrefix && a.FilenameSuffix == b.FilenameSuffix && proto.Equal(a.s3, b.s3)
+			return !same && a.FilenamePrefix == b.FilenamePrefix && a.FilenameSuffix == b.FilenameSuffix && proto.Equal(a.S3, b.S3)
 		}) {
 			return invalid("two image_outputs would write the same files; give each its own filename_prefix")
 		}
@@ -100,18 +102,9 @@ func checkImageNames(images []imageOutput) error {
 	return nil
 }
 
-// shortLayout truncates the name of a layout to the size that is stored.
-func shortLayout(layout string) string {
+// ShortLayout truncates the name of a layout to the size that is stored.
+func ShortLayout(layout string) string {
 	return strings.ToValidUTF8(layout[:min(len(layout), maxLayoutLen)], "")
-}
-
-func checkURLLengths(urls []string) error {
-	for _, u := range urls {
-		if len(u) > maxURLLen {
-			return invalid("a stream URL has %d bytes, and the limit is %d", len(u), maxURLLen)
-		}
-	}
-	return nil
 }
 
 // checkPath validates a file name from a request. componentLimit applies only if the file is stored locally.

@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"strings"
@@ -25,9 +25,9 @@ func TestAutomaticNames(t *testing.T) {
 			Participant: &livekit.AutoParticipantEgress{FileOutputs: output(&livekit.EncodedFileOutput{Filepath: path})}, Tracks: &livekit.AutoTrackEgress{Filepath: path},
 		}
 		event.Event = events.Joined
-		participant := autoEgress(event, auto).GetParticipant().FileOutputs[0].Filepath
+		participant := Auto(event, auto).GetParticipant().FileOutputs[0].Filepath
 		event.Event = events.TrackPublished
-		if track := autoEgress(event, auto).GetTrack().GetFile().Filepath; participant != want[0] || track != want[1] {
+		if track := Auto(event, auto).GetTrack().GetFile().Filepath; participant != want[0] || track != want[1] {
 			t.Errorf("%q becomes %q and %q", path, participant, track)
 		}
 	}
@@ -57,7 +57,7 @@ func TestAutomaticPreset(t *testing.T) {
 	const preset = livekit.EncodingOptionsPreset_H264_1080P_30
 	event := &livekit.WebhookEvent{Event: events.Joined, Room: new(livekit.Room), Participant: new(livekit.ParticipantInfo)}
 	auto := &livekit.RoomEgress{Participant: &livekit.AutoParticipantEgress{Options: &livekit.AutoParticipantEgress_Preset{Preset: preset}}}
-	if got := autoEgress(event, auto).GetParticipant().GetPreset(); got != preset {
+	if got := Auto(event, auto).GetParticipant().GetPreset(); got != preset {
 		t.Errorf("the preset is %v", got)
 	}
 }

@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"fmt"
@@ -12,20 +12,20 @@ var encoderCodecs = map[string]livekit.AudioCodec{
 	opusEncoder: livekit.AudioCodec_OPUS, aacEncoder: livekit.AudioCodec_AAC, mp3Encoder: livekit.AudioCodec_AC_MP3,
 }
 
-// adjustments describes the options of a request that are replaced with the nearest valid value.
-func adjustments(p *plan) (changes []string) {
-	if p.advanced && !p.audioOnly {
+// Adjustments describes the options of a request that are replaced with the nearest valid value.
+func (p *Plan) Adjustments() (changes []string) {
+	if p.advanced && !p.AudioOnly {
 		changes = videoAdjustments(p)
 	}
-	if p.advanced && !p.videoOnly {
+	if p.advanced && !p.VideoOnly {
 		changes = append(changes, audioAdjustments(p)...)
 	}
-	uploads := []*livekit.S3Upload{p.s3}
-	for _, s := range p.live.segments {
-		uploads = append(uploads, s.s3)
+	uploads := []*livekit.S3Upload{p.S3}
+	for _, s := range p.Live.Segments {
+		uploads = append(uploads, s.S3)
 	}
-	for _, i := range p.live.images {
-		uploads = append(uploads, i.s3)
+	for _, i := range p.Live.Images {
+		uploads = append(uploads, i.S3)
 	}
 	for _, upload := range uploads {
 		if _, adjusted, _ := storage.ParseTags(upload.GetTagging()); adjusted { // tags can be personal data
@@ -35,8 +35,8 @@ func adjustments(p *plan) (changes []string) {
 	return changes
 }
 
-func videoAdjustments(p *plan) []string {
-	o, v := p.options, videoOptions(p)
+func videoAdjustments(p *Plan) []string {
+	o, v := p.options, p.VideoOptions()
 	changes := slices.Concat(
 		adjustment("width", int(o.Width), v.Width), adjustment("height", int(o.Height), v.Height),
 		adjustment("framerate", int(o.Framerate), v.FPS), adjustment("video_bitrate", int(o.VideoBitrate), v.Bitrate),
@@ -47,14 +47,14 @@ func videoAdjustments(p *plan) []string {
 	return append(changes, adjustment("key_frame_interval", o.KeyFrameInterval, float64(v.KeyframeInterval)/float64(v.FPS))...)
 }
 
-func audioAdjustments(p *plan) []string {
-	o, a := p.options, audioOptions(p)
+func audioAdjustments(p *Plan) []string {
+	o, a := p.options, p.AudioOptions()
 	changes := adjustment("audio_frequency", int(o.AudioFrequency), a.Rate)
-	if p.file {
+	if p.File {
 		changes = slices.Concat(changes,
 			adjustment("audio_codec", o.AudioCodec, encoderCodecs[a.Codec]), adjustment("audio_bitrate", int(o.AudioBitrate), a.Bitrate))
 	}
-	if p.live.stream || len(p.live.segments) > 0 {
+	if p.Live.stream || len(p.Live.Segments) > 0 {
 		changes = slices.Concat(changes,
 			adjustment("audio_codec of streams and HLS", o.AudioCodec, livekit.AudioCodec_AAC),
 			adjustment("audio_bitrate of streams and HLS", int(o.AudioBitrate), a.LiveBitrate))

@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"strings"
@@ -36,7 +36,7 @@ func TestNewRequestsAreCheckedStrictly(t *testing.T) {
 			Output: &livekit.EncodedFileOutput_S3{S3: &livekit.S3Upload{Bucket: "b", Endpoint: "s3.example.org:90000"}},
 		})}, codes.InvalidArgument, "65535"},
 	} {
-		if err := checkRequest(composite(tc.request)); status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
+		if err := Check(composite(tc.request)); status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
 			t.Errorf("%.100v: %v, want %s with %q", tc.request, err, tc.code, tc.text)
 		}
 	}

@@ -1,20 +1,13 @@
-package egress
+package plan
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"maille/bench/encoded"
-	"maille/node/feature"
 	"maille/proto/livekit"
 )
 
@@ -61,13 +54,13 @@ func TestEncodingOptions(t *testing.T) {
 		if err := protojson.Unmarshal(fmt.Appendf(nil, `{%s, "advanced": {%s}}`, tc.outputs, tc.advanced), r); err != nil {
 			t.Fatal(err)
 		}
-		err := checkRequest(composite(r))
+		err := Check(composite(r))
 		got := "refused: " + status.Convert(err).Message()
 		if err == nil {
-			p, _ := planOf(composite(r))
-			a, v := audioOptions(p), videoOptions(p)
-			got = fmt.Sprintf("%s: %s %dk, live %dk, %d Hz; %d fps, %dk, keyframe every %d", format(p), a.Codec, a.Bitrate, a.LiveBitrate, a.Rate, v.FPS, v.Bitrate, v.KeyframeInterval)
-			if changes := adjustments(p); changes != nil {
+			p, _ := Parse(composite(r))
+			a, v := p.AudioOptions(), p.VideoOptions()
+			got = fmt.Sprintf("%s: %s %dk, live %dk, %d Hz; %d fps, %dk, keyframe every %d", p.Format(), a.Codec, a.Bitrate, a.LiveBitrate, a.Rate, v.FPS, v.Bitrate, v.KeyframeInterval)
+			if changes := p.Adjustments(); changes != nil {
 				got = strings.Join(changes, "; ")
 			}
 		}
@@ -88,7 +81,7 @@ func TestOptionsCauseTranscoding(t *testing.T) {
 		if err := protojson.Unmarshal(fmt.Appendf(nil, `{"identity": "ann", "file_outputs": [{}], %s}`, text), r); err != nil {
 			t.Fatal(err)
 		}
-		if p, err := planOf(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: r}}); err != nil || p.wantsFFmpeg() != want {
+		if p, err := Parse(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: r}}); err != nil || p.WantsFFmpeg() != want {
 			t.Errorf("%s: transcoding is not %v: %v", text, want, err)
 		}
 	}
@@ -96,40 +89,8 @@ func TestOptionsCauseTranscoding(t *testing.T) {
 
 func TestImageSize(t *testing.T) {
 	for asked, want := range map[[2]int32][2]int{{}: {1280, 720}, {320, 0}: {320, 180}, {0, 360}: {640, 360}, {100, 100}: {100, 100}, {0, 3840}: {3840, 3840}} {
-		if w, h := imageSize(&livekit.ImageOutput{Width: asked[0], Height: asked[1]}, 1280, 720); [2]int{w, h} != want {
+		if w, h := ImageSize(&livekit.ImageOutput{Width: asked[0], Height: asked[1]}, 1280, 720); [2]int{w, h} != want {
 			t.Errorf("%v becomes %dx%d", asked, w, h)
 		}
-	}
-}
-
-// A node whose ffmpeg lacks an encoder refuses the recordings that need it, and a node outside the room is asked next.
-func TestIncompleteFFmpeg(t *testing.T) {
-	encoded.Need(t)
-	complete, _ := exec.LookPath("ffmpeg")
-	dir := t.TempDir()
-	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
-	// The nodes share a PATH, so after the first of them has asked, the script turns into a complete ffmpeg.
-	script := fmt.Sprintf(`#!/bin/sh
-if [ "$2" = -encoders ] && [ ! -e "$0.asked" ]; then touch "$0.asked"; touch -t 200001010000 "$0"; exit; fi
-exec %s "$@"`, complete)
-	inConfiguredMesh(t, func(_ string, d *feature.Deps) { d.Config.Region = "fr" }, func(m *virtual) {
-		info := composite(&livekit.RoomCompositeEgressRequest{AudioOnly: true, FileOutputs: output(new(livekit.EncodedFileOutput))})
-		info.RoomName = "standup"
-		if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte(script), 0o700); err != nil {
-			m.t.Fatal(err)
-		}
-		m.unserve("paris")
-		time.Sleep(time.Second)
-		if got := m.owner(m.begin("lyon", info)); got != "paris" {
-			m.t.Errorf("%s records", got)
-		}
-	}, "lyon", "paris")
-
-	if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte("#!/bin/sh\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	err := new(Service).checkCapable(&plan{file: true})
-	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "the encoder libx264") || !strings.Contains(err.Error(), "the muxer mp4") {
-		t.Errorf("got %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package egress
+package plan
 
 import (
 	"regexp"
@@ -7,7 +7,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"go.uber.org/goleak"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -15,15 +14,16 @@ import (
 	"maille/docs"
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
-	"maille/node/ffmpeg"
 	"maille/proto/livekit"
 	"maille/relay/codec"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
 func composite(r *livekit.RoomCompositeEgressRequest) *livekit.EgressInfo {
 	return &livekit.EgressInfo{RoomName: "a/../b", RoomId: "RM_1", Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}
+}
+
+func output(f *livekit.EncodedFileOutput) []*livekit.EncodedFileOutput {
+	return []*livekit.EncodedFileOutput{f}
 }
 
 func unified(source interface{}) *livekit.EgressInfo {
@@ -37,10 +37,6 @@ func unified(source interface{}) *livekit.EgressInfo {
 		r.Source = s
 	}
 	return &livekit.EgressInfo{Request: &livekit.EgressInfo_Egress{Egress: r}}
-}
-
-func output(f *livekit.EncodedFileOutput) []*livekit.EncodedFileOutput {
-	return []*livekit.EncodedFileOutput{f}
 }
 
 // Invalid and unsupported requests are rejected with LiveKit's error code and a message that says what to do instead.
@@ -85,7 +81,7 @@ func TestRequestValidation(t *testing.T) {
 		{"no source", unified(nil), codes.InvalidArgument, "template or media"},
 		{"no identity", &livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: &livekit.ParticipantEgressRequest{FileOutputs: file}}}, codes.InvalidArgument, "identity"},
 	} {
-		err := checkRequest(tc.info)
+		err := Check(tc.info)
 		if status.Code(err) != tc.code || !strings.Contains(status.Convert(err).Message(), tc.text) {
 			t.Errorf("%s: %v, want %s with %q", tc.name, err, tc.code, tc.text)
 		}
@@ -101,7 +97,7 @@ func TestFileNames(t *testing.T) {
 		{"v1.2", "v1.2.mp4"},
 		{"recordings/1.mp4", "recordings/1.mp4"},
 	} {
-		if got := fileName(&plan{path: tc.path}, composite(nil), nil, start, "mp4"); got != tc.want {
+		if got := (&Plan{Path: tc.path}).FileName(composite(nil), nil, start, "mp4"); got != tc.want {
 			t.Errorf("%q becomes %q, want %q", tc.path, got, tc.want)
 		}
 	}
@@ -111,30 +107,17 @@ func TestFileNames(t *testing.T) {
 // start.
 func TestTrackFileNames(t *testing.T) {
 	start := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
-	first := &firstTrack{&livekit.TrackInfo{Source: livekit.TrackSource_MICROPHONE}, "zoe"}
+	first := &FirstTrack{&livekit.TrackInfo{Source: livekit.TrackSource_MICROPHONE}, "zoe"}
 	info := &livekit.EgressInfo{RoomName: strings.Repeat("réunion-", 30)}
-	if got := fileName(&plan{audio: "TR_1", path: "people/{publisher_identity}/{track_source}"}, info, first, start, "ogg"); got != "people/zoe/microphone.ogg" {
+	if got := (&Plan{AudioTrack: "TR_1", Path: "people/{publisher_identity}/{track_source}"}).FileName(info, first, start, "ogg"); got != "people/zoe/microphone.ogg" {
 		t.Error(got)
 	}
-	got := fileName(&plan{identity: "zoe", path: "a/"}, info, first, start, "ogg")
+	got := (&Plan{Identity: "zoe", Path: "a/"}).FileName(info, first, start, "ogg")
 	if part, ok := strings.CutPrefix(got, "a/"); !ok || len(part) > maxComponentLen || !utf8.ValidString(part) || !strings.HasSuffix(part, "réunion--zoe-2026-03-04T050607.ogg") {
 		t.Error(got)
 	}
-	if got := fileName(&plan{identity: "..", path: "a/{publisher_identity}/b"}, info, first, start, "ogg"); got != "a/__/b.ogg" {
+	if got := (&Plan{Identity: "..", Path: "a/{publisher_identity}/b"}).FileName(info, first, start, "ogg"); got != "a/__/b.ogg" {
 		t.Error(got)
-	}
-}
-
-// Listing recordings never reveals their storage credentials.
-func TestRedacted(t *testing.T) {
-	info := composite(&livekit.RoomCompositeEgressRequest{FileOutputs: output(&livekit.EncodedFileOutput{Output: &livekit.EncodedFileOutput_S3{
-		S3: &livekit.S3Upload{AccessKey: "hidden", Secret: "hidden", SessionToken: "hidden", Bucket: "b"},
-	}})})
-	if text := redacted(info).String(); strings.Contains(text, "hidden") || !strings.Contains(text, "{access_key}") {
-		t.Error(text)
-	}
-	if !strings.Contains(info.String(), "hidden") {
-		t.Error("the original was changed")
 	}
 }
 
@@ -150,7 +133,7 @@ func TestDocumentedRequests(t *testing.T) {
 		if err := protojson.Unmarshal([]byte(m[1]), r); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := planOf(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}); err != nil {
+		if _, err := Parse(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_RoomComposite{RoomComposite: r}}); err != nil {
 			t.Errorf("%s: %v", m[1], err)
 		}
 	}
@@ -163,8 +146,8 @@ func TestRequestWithTemplate(t *testing.T) {
 	if err := protojson.Unmarshal([]byte(text), r); err != nil {
 		t.Fatal(err)
 	}
-	p, err := planOf(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_Egress{Egress: r}})
-	if err != nil || !p.composite() || p.layout != "speaker-light" || p.path != "demo.mp4" || p.options.Width != 1280 {
+	p, err := Parse(&livekit.EgressInfo{RoomName: r.RoomName, Request: &livekit.EgressInfo_Egress{Egress: r}})
+	if err != nil || !p.Composite() || p.layout != "speaker-light" || p.Path != "demo.mp4" || p.options.Width != 1280 {
 		t.Errorf("%+v: %v", p, err)
 	}
 }
@@ -172,7 +155,6 @@ func TestRequestWithTemplate(t *testing.T) {
 // A participant's codecs are kept where possible, and are converted to H.264 and AAC for MP4.
 func TestConversion(t *testing.T) {
 	vp8, h264, voice := []file.Track{{Codec: codec.Opus}, {Codec: codec.VP8}}, []file.Track{{Codec: codec.Opus}, {Codec: codec.H264}}, []file.Track{{Codec: codec.Opus}}
-	_, findErr := ffmpeg.Find()
 	type request = livekit.ParticipantEgressRequest
 	opus := &livekit.ParticipantEgressRequest_Advanced{Advanced: &livekit.EncodingOptions{AudioCodec: livekit.AudioCodec_OPUS}}
 	for _, tc := range []struct {
@@ -195,40 +177,26 @@ func TestConversion(t *testing.T) {
 		{name: "OGG", r: new(request), kind: livekit.EncodedFileType_OGG, tracks: voice},
 	} {
 		tc.r.Identity, tc.r.FileOutputs = "ann", output(&livekit.EncodedFileOutput{FileType: tc.kind, Filepath: tc.path})
-		p, err := planOf(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: tc.r}})
+		p, err := Parse(&livekit.EgressInfo{Request: &livekit.EgressInfo_Participant{Participant: tc.r}})
 		if err != nil {
 			t.Errorf("%s: %v", tc.name, err)
 			continue
 		}
-		if findErr != nil && tc.kind != livekit.EncodedFileType_MP3 {
-			tc.keep, tc.ok = compose.KeepNone, false
-		}
-		if keep, ok := p.converts(tc.tracks); p.wantsFFmpeg() != tc.wants || keep != tc.keep || ok != tc.ok {
-			t.Errorf("%s: wants ffmpeg %v, converts %v %v", tc.name, p.wantsFFmpeg(), ok, keep)
-		}
-	}
-}
-
-// Without ffmpeg, requests that need it are rejected up front instead of after the meeting, and a single participant is
-// recorded in the published codecs.
-func TestWithoutFFmpeg(t *testing.T) {
-	t.Setenv("PATH", t.TempDir())
-	s := open(t, t.TempDir(), nil, 0).service
-	for fileType, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
-		p := &plan{identity: "ann", fileType: fileType}
-		err := s.checkCapable(p)
-		if status.Code(err) != want || want != codes.OK && !strings.Contains(err.Error(), "apt-get install ffmpeg") {
-			t.Errorf("%v: %v", fileType, err)
-		}
-		if _, ok := p.converts([]file.Track{{Codec: codec.VP8}}); ok && want == codes.OK {
-			t.Errorf("%v: converted", fileType)
+		for _, missing := range []error{nil, compose.ErrMissing} {
+			if missing != nil && tc.kind != livekit.EncodedFileType_MP3 {
+				tc.keep, tc.ok = compose.KeepNone, false
+			}
+			keep, ok := p.Converts(tc.tracks, func(compose.Outputs) error { return missing })
+			if p.WantsFFmpeg() != tc.wants || ok != tc.ok || (ok || missing == nil) && keep != tc.keep {
+				t.Errorf("%s (%v): wants ffmpeg %v, converts %v %v", tc.name, missing, p.WantsFFmpeg(), ok, keep)
+			}
 		}
 	}
 }
 
 // The compositor divides by the frame rate, so a value that is rounded down to 0 would crash the node.
 func TestSmallestEncodingOptions(t *testing.T) {
-	v := videoOptions(&plan{options: &livekit.EncodingOptions{Width: 1, Height: 1, Framerate: 1, VideoBitrate: 1}})
+	v := (&Plan{options: &livekit.EncodingOptions{Width: 1, Height: 1, Framerate: 1, VideoBitrate: 1}}).VideoOptions()
 	if got := min(v.Width, v.Height, v.FPS, v.Bitrate, v.KeyframeInterval); got != 1 {
 		t.Errorf("the smallest value is %d, want 1: %+v", got, v)
 	}
@@ -236,12 +204,12 @@ func TestSmallestEncodingOptions(t *testing.T) {
 
 func TestStorageInsideUnifiedOutputs(t *testing.T) {
 	s3 := &livekit.S3Upload{Bucket: "b"}
-	p := new(plan)
+	p := new(Plan)
 	err := p.parseUnified(&livekit.StartEgressRequest{Source: &livekit.StartEgressRequest_Template{Template: new(livekit.TemplateSource)}, Outputs: []*livekit.Output{
 		{Config: &livekit.Output_Segments{Segments: &livekit.SegmentedFileOutput{Output: &livekit.SegmentedFileOutput_S3{S3: s3}}}},
 		{Config: &livekit.Output_Images{Images: &livekit.ImageOutput{Output: &livekit.ImageOutput_S3{S3: s3}}}},
 	}})
-	if err != nil || p.live.segments[0].s3 != s3 || p.live.images[0].s3 != s3 {
-		t.Errorf("the outputs do not go to their bucket: %+v %v", p.live, err)
+	if err != nil || p.Live.Segments[0].S3 != s3 || p.Live.Images[0].S3 != s3 {
+		t.Errorf("the outputs do not go to their bucket: %+v %v", p.Live, err)
 	}
 }
