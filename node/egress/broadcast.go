@@ -71,7 +71,7 @@ const defaultLiveName = "{room_name}-{time}"
 
 // liveName expands the placeholders in the name of a playlist, a segment or an image.
 func (j *job) liveName(name string) string {
-	return j.plan.Expand(name, j.info, j.first(), time.Unix(0, j.record.AskedNs))
+	return j.plan.Expand(name, j.info, j.roomState.firstTrack(), time.Unix(0, j.record.AskedNs))
 }
 
 // openPlaylists prepares to end the HLS playlists of a recording that has ended on a failed node. Players would

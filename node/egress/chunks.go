@@ -24,20 +24,22 @@ const (
 	// Some grace is needed because the newest chunk is always still being uploaded.
 	uploadGracePeriod = 5 * time.Second
 	// cleanupTimeout limits the time spent deleting chunks, or uploading them if they are kept. Chunks that are not
-	// deleted in time are left to purge.
+	// deleted in time are left to the purger.
 	cleanupTimeout = time.Minute
 )
 
-// clean deletes the chunks, unless keep is set because no file was produced. Chunks that cannot be deleted yet are left
-// to purge.
-func (j *job) clean(ctx context.Context, keep bool) {
+// keepChunks leaves the chunks of a recording that produced no file to the purger.
+func (j *job) keepChunks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	if keep {
-		j.service.saveLeftover(j.record, j.info)
-		j.store.Settle(ctx) // the last chunk may not be in the bucket yet
-		return
-	}
+	j.service.saveLeftover(j.record, j.info)
+	j.store.Settle(ctx) // the last chunk may not be in the bucket yet
+}
+
+// deleteChunks leaves any chunks that it cannot delete to the purger.
+func (j *job) deleteChunks(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	defer cancel()
 	err := j.store.Discard(ctx)
 	if err != nil {
 		j.log.Warn("failed to delete recording chunks; will retry later", "err", err)

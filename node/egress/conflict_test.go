@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/egress/lifecycle"
 	"maille/proto/livekit"
 )
 
@@ -169,7 +170,7 @@ func TestCutOffNodeDoesNotEndRecording(t *testing.T) {
 		heal := m.isolate("paris")
 		time.Sleep(3 * time.Second)
 		m.node("paris").recorder.Load().Changed(nil, nil)
-		time.Sleep(rejoinTimeout + 5*time.Second)
+		time.Sleep(lifecycle.RejoinTimeout + 5*time.Second)
 		if got := m.get("paris", id); !ended(got) {
 			t.Fatalf("on the node that is cut off: %v", got)
 		}

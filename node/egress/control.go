@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
+	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -39,7 +40,7 @@ func (s *Service) answerStop(_ context.Context, _ cluster.Scope, q *livekit.Egre
 	if j == nil {
 		return nil, cluster.ErrAbsent
 	}
-	j.end(reasonStopped)
+	j.end(lifecycle.ReasonStopped)
 	return q, nil
 }
 
@@ -58,7 +59,7 @@ func (s *Service) stopDirectly(id string) (*livekit.EgressInfo, error) {
 		}
 		return public(rec, info), nil
 	}
-	info.EndedAt, info.Details = s.lastAlive(rec, time.Now()).UnixNano(), reasonStopped.details()
+	info.EndedAt, info.Details = s.lastAlive(rec, time.Now()).UnixNano(), lifecycle.ReasonStopped.Details()
 	var err error
 	if rec.Info, err = proto.Marshal(info); err == nil {
 		err = s.put(rec, info)
@@ -142,13 +143,13 @@ func (s *Service) onCommand(id string) {
 	}
 	_ = j.unit.Do(func() {
 		if o.Layout != "" {
-			j.setLayout(o.Layout)
+			j.roomState.setLayout(o.Layout, j.recorder)
 		}
 		if o.OtherStreams && j.live != nil && j.ended.IsZero() {
 			j.live.Stream(o.Streams)
 		}
 	})
 	if o.Stop {
-		j.end(reasonStopped)
+		j.end(lifecycle.ReasonStopped)
 	}
 }

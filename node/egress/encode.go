@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
-	"sync"
 	"time"
 
 	"maille/node/egress/cast"
@@ -25,10 +23,6 @@ type composition struct {
 	done      chan struct{} // closed when the fields above are set
 	cancel    context.CancelFunc
 }
-
-// maxConversions limits how many single-participant recordings are transcoded concurrently. Each transcode uses at most
-// one core, and only the CPU time that live meetings leave unused.
-const maxConversions = 2
 
 // compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.
 func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composition, error) {
@@ -96,83 +90,4 @@ func (c *composition) close() {
 	c.cancel()
 	<-c.done
 	_ = os.RemoveAll(c.dir)
-}
-
-// finalize builds the recording's file and stores it.
-func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
-	startedAt := j.nameTime()
-	if j.composition != nil {
-		return j.storeComposition(ctx, j.composition, startedAt)
-	}
-	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	if err != nil {
-		return r, err
-	}
-	archive.Limit(j.term, j.resumed)
-	archive.Until(j.length())
-	if keep, ok := j.plan.Converts(archive.Tracks, checkFFmpeg); ok {
-		return j.convert(ctx, archive, keep, startedAt)
-	}
-	name := func(k file.Kind) string {
-		return j.storedName(j.plan.FileName(j.info, j.first(), startedAt, string(k)))
-	}
-	return archive.Finish(ctx, j.plan.Kind(), name, j.service.temp())
-}
-
-// convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
-func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, startedAt time.Time) (r recorder.Result, err error) {
-	select {
-	case j.service.converting <- struct{}{}:
-	case <-ctx.Done():
-		return r, ctx.Err()
-	}
-	free := sync.OnceFunc(func() { <-j.service.converting })
-	defer free()
-	if err := j.awaitEncoder(ctx); err != nil {
-		return r, err
-	}
-	defer j.releaseEncoder()
-	c, err := j.encode(ctx, archive, encoding{file: true, keep: keep})
-	if err != nil {
-		return r, err
-	}
-	defer c.close()
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-	}
-	free() // before the upload, which may block
-	return j.storeComposition(ctx, c, startedAt)
-}
-
-// storeComposition waits for ffmpeg to finish and stores the resulting file.
-func (j *job) storeComposition(ctx context.Context, c *composition, startedAt time.Time) (r recorder.Result, err error) {
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-		return r, ctx.Err()
-	}
-	if r.End = c.end; c.err != nil {
-		return r, c.err
-	}
-	return j.deliver(ctx, filepath.Join(c.dir, c.name), j.storedName(j.plan.FileName(j.info, j.first(), startedAt, j.plan.Format())), r)
-}
-
-// length returns the duration of the recording once it has ended.
-func (j *job) length() time.Duration { return time.Duration(j.duration.Load()) }
-
-// deliver stores a finished file.
-func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result) (recorder.Result, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return r, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return r, err
-	}
-	r.Size = info.Size()
-	r.Filename, r.Location, err = j.store.Finish(ctx, name, f, r.Size)
-	return r, err
 }

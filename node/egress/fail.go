@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/egress/lifecycle"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -25,9 +26,9 @@ func (j *job) abandon(ctx context.Context) {
 	switch {
 	case info == nil || ended(info) || claimOf(rec, info).beats(claim{term: j.record.Term, node: s.cluster.Self()}):
 	case rec.Term == j.record.Term:
-		s.fail(rec, reasonPanic, string(reasonPanic))
+		s.fail(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 	default: // the job had not written its record yet
-		s.failOrphan(rec, reasonPanic, string(reasonPanic))
+		s.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 	}
 }
 
@@ -54,7 +55,7 @@ func (j *job) shutDown() {
 }
 
 // failOrphan fails a recording that runs on no node, without reading its media.
-func (s *Service) failOrphan(rec *meshpb.Recording, why reason, message string) {
+func (s *Service) failOrphan(rec *meshpb.Recording, why lifecycle.Reason, message string) {
 	if s.checkOrphaned(rec, infoOf(rec).GetEgressId()) != nil {
 		return
 	}
@@ -64,9 +65,9 @@ func (s *Service) failOrphan(rec *meshpb.Recording, why reason, message string) 
 }
 
 // fail stores and announces the end of a recording that has no working job. Its chunks are kept for chunkRetention.
-func (s *Service) fail(rec *meshpb.Recording, why reason, message string) {
+func (s *Service) fail(rec *meshpb.Recording, why lifecycle.Reason, message string) {
 	info, now := s.describe(rec), time.Now().UnixNano()
-	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.details(), now
+	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
 	if info.EndedAt == 0 {
 		info.EndedAt = now
 	}

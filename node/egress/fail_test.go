@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/bench/encoded"
+	"maille/node/egress/lifecycle"
 	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/node/overload"
@@ -75,7 +76,7 @@ func spoil(t *testing.T, n *member, id string) {
 func (m *virtual) wantPanicked(b *bomb, id string) *livekit.EgressInfo {
 	m.t.Helper()
 	info := m.get("paris", id)
-	if info.Status != livekit.EgressStatus_EGRESS_FAILED || info.Error != string(reasonPanic) {
+	if info.Status != livekit.EgressStatus_EGRESS_FAILED || info.Error != string(lifecycle.ReasonPanic) {
 		m.t.Errorf("after the panic: %v", info)
 	}
 	if n := b.monitor.Counts()["recording"]; n != 1 {
@@ -100,7 +101,7 @@ func TestPanicFailsOneRecording(t *testing.T) {
 		inject func(m *virtual, b *bomb, id string)
 	}{
 		{"job", func(m *virtual, b *bomb, id string) {
-			b.arm("(*job).wait")
+			b.arm("(*job).publish")
 			signal(m.node("lyon").service.job(id).recordChanged)
 		}},
 		{"room callback", func(m *virtual, _ *bomb, _ string) {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/compose"
+	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/ffmpeg"
 	"maille/proto/livekit"
@@ -76,13 +77,13 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	log := s.log.With("room", info.RoomName, "egress", info.EgressId)
 	if !s.mayProcess(rec, info, s.cluster.Self()) {
 		if s.lost(rec) {
-			s.failOrphan(rec, reasonFailed, "no node came back in the regions that the room allows")
+			s.failOrphan(rec, lifecycle.ReasonFailed, "no node came back in the regions that the room allows")
 		}
 		return
 	}
 	own := s.withCrashes(rec, info.EgressId)
 	if tooManyCrashes(own) {
-		s.failOrphan(own, reasonCrashes, crashesError(own, info))
+		s.failOrphan(own, lifecycle.ReasonCrashes, crashesError(own, info))
 		return
 	}
 	p, err := s.plan(info)
@@ -112,7 +113,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	if separateFile && room == nil {
 		if s.lost(rec) {
-			s.failOrphan(rec, reasonFailed, "node "+only+", which has the recording on its disk, did not come back")
+			s.failOrphan(rec, lifecycle.ReasonFailed, "node "+only+", which has the recording on its disk, did not come back")
 		}
 		return
 	}
@@ -122,7 +123,7 @@ func (s *Service) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	s.noteAttempt(ctx, rec, info.EgressId)
 	if err = j.launch(ctx, room); errors.Is(err, errPanic) {
-		s.failOrphan(rec, reasonPanic, string(reasonPanic))
+		s.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 		return
 	}
 	if err == nil {

@@ -25,11 +25,11 @@ func (j *job) nameFile() {
 	if !j.plan.File || announced && j.record.FileName != "" || j.file > 0 && j.record.OriginNs == 0 {
 		return
 	}
-	extension, tracks := j.plan.Format(), j.tracks()
+	extension, tracks := j.plan.Format(), j.roomState.tracks()
 	if _, converted := j.plan.Converts(tracks, checkFFmpeg); !converted {
 		extension = string(file.KindFor(j.plan.Kind(), tracks))
 	}
-	j.record.FileName = j.store.Name(j.storedName(j.plan.FileName(j.info, j.first(), j.nameTime(), extension)))
+	j.record.FileName = j.store.Name(j.storedName(j.plan.FileName(j.info, j.roomState.firstTrack(), j.nameTime(), extension)))
 }
 
 // showFileName adds the expected name of the unfinished file to a copy of a recording's info. The stored info must not

@@ -16,24 +16,29 @@ const (
 	lateSettleTimeout = time.Minute
 )
 
-// handOver stops this node's work on a recording that another node continues. If the other node cannot read the chunks,
-// they are turned into a separate file.
+// handOver passes the recording to another node at shutdown.
 func (j *job) handOver(ctx context.Context, at time.Time) {
-	j.duration.Store(at.UnixNano() - j.record.OriginNs)
-	j.recorder.Stop(ctx, at)
+	j.stopRecorder(ctx, at)
 	j.live.handOver()
-	var separateFile bool
-	if !j.superseded {
-		separateFile = !j.release(ctx)
-		j.closeLive(ctx, settleTimeout) // the next node reads the playlist only when its own first segment is ready
-	} else {
-		j.closeLive(ctx, 0)
-		late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
-		defer cancel()
-		j.store.Settle(late)
-		rec, _ := j.service.get(j.info.EgressId)
-		separateFile = onlyOn(rec, j.file) == j.service.cluster.Self()
-	}
+	shared := j.release(ctx)
+	j.closeLive(ctx, settleTimeout) // the next node reads the playlist only when its own first segment is ready
+	j.closePart(ctx, at, !shared)
+}
+
+// yield stops this node's work on a recording that another node has taken over.
+func (j *job) yield(ctx context.Context, at time.Time) {
+	j.stopRecorder(ctx, at)
+	j.live.handOver()
+	j.closeLive(ctx, 0)
+	late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
+	defer cancel()
+	j.store.Settle(late)
+	rec, _ := j.service.get(j.info.EgressId)
+	j.closePart(ctx, at, onlyOn(rec, j.file) == j.service.cluster.Self())
+}
+
+// closePart disposes of this node's chunks. They become a separate file if the next node cannot read them.
+func (j *job) closePart(ctx context.Context, at time.Time, separateFile bool) {
 	var err error
 	switch {
 	case !separateFile:
@@ -65,7 +70,7 @@ func (j *job) release(ctx context.Context) bool {
 		j.setLocalOnly(!shared)
 	}
 	j.record.Node = ""
-	if err := j.write(); err != nil {
+	if _, err := j.write(); err != nil {
 		j.log.Warn("failed to hand over recording", "err", err)
 	}
 	return shared

@@ -84,7 +84,7 @@ func (j *job) manifestDirectories() (out []outputDirectory) {
 		}
 	}
 	p := j.plan
-	add(!p.File || p.NoManifest, p.S3, p.FileName(j.info, j.first(), j.nameTime(), "json"))
+	add(!p.File || p.NoManifest, p.S3, p.FileName(j.info, j.roomState.firstTrack(), j.nameTime(), "json"))
 	for i, s := range p.Live.Segments[:min(len(p.Live.Segments), len(j.info.SegmentResults))] {
 		add(s.DisableManifest, s.S3, j.info.SegmentResults[i].PlaylistName)
 	}
@@ -127,7 +127,7 @@ func (j *job) manifest() manifest {
 	}
 	if m.TrackID = info.GetTrack().GetTrackId(); m.TrackID == "" {
 		m.AudioTrackID, m.VideoTrackID = j.plan.AudioTrack, j.plan.VideoTrack
-	} else if first := j.first(); first != nil {
+	} else if first := j.roomState.firstTrack(); first != nil {
 		m.Publisher, m.TrackKind, m.TrackSource = first.Owner, strings.ToLower(first.Info.Type.String()), strings.ToLower(first.Info.Source.String())
 	}
 	for _, f := range j.service.withLateFiles(info) {

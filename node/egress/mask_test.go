@@ -22,7 +22,7 @@ func TestPhoneNumbersAreMasked(t *testing.T) {
 		guest := &livekit.ParticipantInfo{Identity: "123456", Name: "Room 123456"}
 		tracks := []media.Recordable{{Owner: caller, Info: &livekit.TrackInfo{Sid: "TR_1"}}}
 		shown := tiles(tracks, []*livekit.ParticipantInfo{caller, guest})
-		source := (&job{plan: &plan.Plan{Identity: caller.Identity}}).sources(tracks)[0]
+		source := (&roomState{plan: &plan.Plan{Identity: caller.Identity}}).sources(tracks)[0]
 		if stored := fmt.Sprint(shown, source); shown[0].Name != want || strings.Contains(stored, "98") || source.Identity != shown[0].Identity {
 			t.Errorf("%q is recorded as %s, want %q", name, stored, want)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/egress/lifecycle"
 	"maille/node/redact"
 	"maille/node/room/events"
 	"maille/proto/livekit"
@@ -17,8 +18,8 @@ import (
 // segment.
 const pollInterval = time.Second
 
-// publish updates the recording's record in the store.
-func (j *job) publish() {
+// publish updates the recording's record in the store, and reports whether the job still owns the recording.
+func (j *job) publish() bool {
 	ending, grace := j.info.Status == livekit.EgressStatus_EGRESS_ENDING, uploadGracePeriod
 	if ending {
 		grace = 0
@@ -30,16 +31,18 @@ func (j *job) publish() {
 	j.describe()
 	j.copyRegions()
 	j.forgetCrashes()
-	if first := j.first(); first != nil && j.record.FirstTrack == nil {
+	if first := j.roomState.firstTrack(); first != nil && j.record.FirstTrack == nil {
 		j.record.FirstOwner = first.Owner
 		j.record.FirstTrack, _ = proto.Marshal(&livekit.TrackInfo{Sid: first.Info.Sid, Type: first.Info.Type, Source: first.Info.Source}) // the publisher chooses the size of the rest
 	}
 	if j.record.OriginNs > 0 && j.ended.IsZero() {
 		j.setLocalOnly(j.store.Local(grace))
 	}
-	if err := j.write(); err != nil {
+	owner, err := j.write()
+	if err != nil {
 		j.log.Warn("failed to publish recording state to the cluster", "err", err)
 	}
+	return owner
 }
 
 // describe updates what backends see of the outputs.
@@ -72,7 +75,7 @@ func trimStreams(info *livekit.EgressInfo) {
 
 // write stores the job's record if it differs from the stored one, either because the job has changed or because
 // another node has overwritten it. If the stored record wins the conflict, write sets j.superseded and stops writing.
-func (j *job) write() (err error) {
+func (j *job) write() (owner bool, err error) {
 	s := j.service
 	stored, _ := s.recordings.Get(j.info.EgressId)
 	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).beats(claim{j.record.Term, ended(j.info), s.cluster.Self()}) {
@@ -83,55 +86,33 @@ func (j *job) write() (err error) {
 		}
 	}
 	if j.superseded {
-		return nil
+		return false, nil
 	}
 	info := j.info
 	if ended(info) {
 		info = redacted(info)
 	}
 	if j.record.Info, err = (proto.MarshalOptions{Deterministic: true}).Marshal(info); err != nil {
-		return err
+		return true, err
 	}
 	if j.record.BeatNs = stored.GetBeatNs(); proto.Equal(j.record, stored) {
-		return nil
+		return true, nil
 	}
 	j.record.BeatNs = time.Now().UnixNano()
-	return s.put(j.record, info)
+	return true, s.put(j.record, info)
 }
 
 // outlasts reports whether another node ended the recording because it saw no participants or took this node for dead,
 // while this job is still recording them. That node was cut off from the meeting, so its decision must not end the recording.
 func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	mistaken := theirs.Details == reasonEmpty.details() || theirs.Details == reasonCrashes.details()
-	return mistaken && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.present
-}
-
-// publishUntil keeps the record up to date until done is closed or the job is superseded.
-func (j *job) publishUntil(done <-chan struct{}) {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for j.publish(); !j.superseded; j.publish() {
-		select {
-		case <-tick.C:
-		case <-j.recordChanged:
-		case <-done:
-			return
-		}
-	}
-}
-
-// announce reports that the recording is active.
-func (j *job) announce() {
-	j.record.Unannounced = false
-	j.notify("egress_updated")
+	mistaken := theirs.Details == lifecycle.ReasonEmpty.Details() || theirs.Details == lifecycle.ReasonCrashes.Details()
+	return mistaken && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.occupied()
 }
 
 // notify publishes the recording's state to the cluster and sends a webhook event, unless the job is superseded.
 func (j *job) notify(event string) {
 	j.info.UpdatedAt = time.Now().UnixNano()
-	if j.publish(); !j.superseded {
+	if j.publish() {
 		j.service.emit(event, j.record, j.info)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/bench/encoded"
+	"maille/node/egress/lifecycle"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -29,9 +30,9 @@ func vp8(d time.Duration) (out []encoded.Packet) {
 // A track that cannot be recorded is skipped. Only a request that selects nothing else is refused.
 func TestUnrecordableTracks(t *testing.T) {
 	encoded.Need(t)
-	for why, spoil := range map[reason]func(*media.Recordable){
-		reasonEncrypted: func(r *media.Recordable) { r.Info.Encryption = livekit.Encryption_GCM },
-		reasonCodec: func(r *media.Recordable) {
+	for why, spoil := range map[lifecycle.Reason]func(*media.Recordable){
+		lifecycle.ReasonEncrypted: func(r *media.Recordable) { r.Info.Encryption = livekit.Encryption_GCM },
+		lifecycle.ReasonCodec: func(r *media.Recordable) {
 			r.Track.Close()
 			r.Track = track.New(relay.TrackID(r.Info.Sid), relay.Audio, "audio/PCMU")
 		},

@@ -11,6 +11,7 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/destination"
+	"maille/node/egress/lifecycle"
 	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/proto/livekit"
@@ -116,7 +117,7 @@ func (s *Service) Leave() {
 	s.closed = true
 	s.unwatch()
 	for _, j := range s.jobs {
-		j.end(reasonShutdown)
+		j.end(lifecycle.ReasonShutdown)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
+	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/egress/storage"
 	"maille/node/room/sid"
@@ -141,7 +142,7 @@ func (s *Service) begin(ctx context.Context, _ cluster.Scope, info *livekit.Egre
 func (s *Service) register(j *job) (err error) {
 	s.admitting.Lock()
 	defer s.admitting.Unlock()
-	if err = s.checkQuotas(j.info.RoomName, 100); err == nil && j.unit.Do(func() { j.describe(); err = j.write() }) != nil {
+	if err = s.checkQuotas(j.info.RoomName, 100); err == nil && j.unit.Do(func() { j.describe(); _, err = j.write() }) != nil {
 		return errPanic
 	}
 	return err
@@ -171,11 +172,12 @@ func (s *Service) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Rec
 	j := &job{
 		file: currentFile(rec, info), service: s, plan: p, info: info, record: rec, term: int(rec.Term),
 		log: s.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
-		started: make(chan time.Time, 1), stop: make(chan reason, 1), failed: make(chan error, 1), leave: func() {},
+		started: make(chan time.Time, 1), stop: make(chan lifecycle.Reason, 1), failed: make(chan error, 1), leave: func() {},
 		healthySince: time.Now(),
 	}
+	j.roomState.plan, j.roomState.log = p, j.log
 	rec.DefaultStorage = p.DefaultStorage
-	j.unit = s.deps.Faults.Unit(fault.Recording, func(error) { j.end(reasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
+	j.unit = s.deps.Faults.Unit(fault.Recording, func(error) { j.end(lifecycle.ReasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
 	if j.parser = j.unit; p.Composite() {
 		j.parser = s.deps.Faults.Unit(fault.Recording, nil, "room", info.RoomName, "egress", info.EgressId)
 	}

@@ -28,16 +28,16 @@ func TestMutedTiles(t *testing.T) {
 
 // A composite without audio still needs to know who speaks.
 func TestVideoOnlyCompositeReadsAudioLevels(t *testing.T) {
-	j := &job{plan: &plan.Plan{VideoOnly: true}}
+	r := &roomState{plan: &plan.Plan{VideoOnly: true}}
 	ann, microphone := &livekit.ParticipantInfo{Identity: "ann"}, &livekit.TrackInfo{Sid: "TR_ann", Type: livekit.TrackType_AUDIO}
-	if !j.want(ann, microphone) {
+	if !r.want(ann, microphone) {
 		t.Error("the microphone is not read")
 	}
-	scene, _ := j.updateRoomState([]media.Recordable{{Owner: ann, Info: microphone}}, []*livekit.ParticipantInfo{ann})
-	if len(scene.Sources) != 1 || !scene.Sources[0].LevelOnly || j.first() != nil {
-		t.Errorf("sources %+v, first track %v", scene.Sources, j.first())
+	scene, _ := r.update([]media.Recordable{{Owner: ann, Info: microphone}}, []*livekit.ParticipantInfo{ann})
+	if len(scene.Sources) != 1 || !scene.Sources[0].LevelOnly || r.firstTrack() != nil {
+		t.Errorf("sources %+v, first track %v", scene.Sources, r.firstTrack())
 	}
-	if j.plan.Identity = "ann"; j.want(ann, microphone) {
+	if r.plan.Identity = "ann"; r.want(ann, microphone) {
 		t.Error("a recording of one participant reads the microphone")
 	}
 }

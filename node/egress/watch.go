@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/egress/lifecycle"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -118,7 +119,7 @@ func (s *Service) watch(ctx context.Context) {
 						return
 					}
 					if s.deps.Faults.Unit(fault.Recording, nil, "egress", o.info.EgressId).Do(func() { s.takeOver(ctx, o.rec) }) != nil {
-						s.failOrphan(o.rec, reasonPanic, string(reasonPanic))
+						s.failOrphan(o.rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 					}
 				})
 			case due.Before(next):
