@@ -26,7 +26,7 @@ func TestOverloadedNodeIsPassedOver(t *testing.T) {
 				m.t.Errorf("%s records, want %s", got, tc.want)
 			}
 		}
-		if _, ok := state.Serving(m.node("paris").service.room("standup"), "paris"); !ok {
+		if _, ok := state.Serving(m.node("paris").service.topology.room("standup"), "paris"); !ok {
 			m.t.Error("paris records a room that it does not serve")
 		}
 		m.node("paris").service.deps.Overload.Set(view.RefusesRecordings)

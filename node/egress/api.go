@@ -11,6 +11,22 @@ import (
 	"maille/proto/livekit"
 )
 
+// StartRecording starts a recording on a suitable node, and returns its state. info must contain the request and the room
+// name. Errors are gRPC status errors.
+func (s *Service) StartRecording(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
+	return s.dispatcher.start(ctx, info)
+}
+
+// Stop stops a recording, whichever node runs it.
+func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
+	return s.controller.stop(q)
+}
+
+// List returns the recordings that match a request, newest first.
+func (s *Service) List(q *livekit.ListEgressRequest) *livekit.ListEgressResponse {
+	return s.lister.list(q)
+}
+
 // methods returns the methods of LiveKit's Egress service.
 func (s *Service) methods() map[string]api.Method {
 	return map[string]api.Method{
@@ -36,7 +52,7 @@ func (s *Service) methods() map[string]api.Method {
 			if err := s.checkVisible(ctx, q.EgressId); err != nil {
 				return nil, err
 			}
-			return s.SetLayout(q)
+			return s.controller.setLayout(q)
 		}),
 		"Egress/ListEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.ListEgressRequest) (*livekit.ListEgressResponse, error) {
 			out := s.List(q)
@@ -53,7 +69,21 @@ func (s *Service) methods() map[string]api.Method {
 			if err := s.checkVisible(ctx, q.EgressId); err != nil {
 				return nil, err
 			}
-			return s.SetStreams(q)
+			return s.controller.setStreams(q)
 		}),
 	}
+}
+
+// visible reports whether the caller of an API method may see the recordings of a room.
+func (s *Service) visible(ctx context.Context, room string) bool {
+	key, ok := api.Key(ctx)
+	return !ok || s.deps.Config.Current().Scopes.Allows(key, room)
+}
+
+// checkVisible makes another scope's recording look like one that does not exist.
+func (s *Service) checkVisible(ctx context.Context, id string) error {
+	if _, info := s.registry.get(id); info == nil || !s.visible(ctx, info.RoomName) {
+		return notFound(id)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package egress
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -18,46 +19,58 @@ const (
 	autoStartRetryInterval = time.Second
 )
 
+// autoStarter starts recordings in response to room events.
+type autoStarter struct {
+	*env
+	topology   *topology
+	runner     *runner
+	quotas     *quotas
+	dispatcher *dispatcher
+
+	mu sync.Mutex // guards the fields below
+	// triggers counts the automatic recordings that each participant has caused since triggersSince.
+	triggers      map[trigger]int
+	triggersSince time.Time
+}
+
 // onEvent starts the automatic recordings configured in a room's settings (LiveKit's RoomEgress): room composite, per
 // participant and per track. It does not block.
-func (s *Service) onEvent(e *livekit.WebhookEvent) {
-	record := s.room(e.GetRoom().GetName())
+func (a *autoStarter) onEvent(e *livekit.WebhookEvent) {
+	record := a.topology.room(e.GetRoom().GetName())
 	if len(record.GetSettings().GetEgress()) == 0 {
 		return
 	}
 	auto := new(livekit.RoomEgress)
 	if err := proto.Unmarshal(record.Settings.Egress, auto); err != nil {
-		s.log.Warn("cannot decode the auto egress settings of a room", "room", record.Name, "err", err)
+		a.log.Warn("cannot decode the auto egress settings of a room", "room", record.Name, "err", err)
 		return
 	}
 	info := plan.Auto(e, auto)
 	if info == nil {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch n := s.countTrigger(e); {
+	switch n := a.countTrigger(e); {
 	case n == maxTriggers+1:
-		s.log.Warn("participant has caused too many automatic recordings; skipping further ones", "room", record.Name, "participant", e.Participant.GetIdentity())
-	case n <= maxTriggers && !s.closed:
-		s.unit.Go(&s.wg, func() { s.startWithRetry(info) })
+		a.log.Warn("participant has caused too many automatic recordings; skipping further ones", "room", record.Name, "participant", e.Participant.GetIdentity())
+	case n <= maxTriggers:
+		a.runner.spawn(func() { a.startWithRetry(info) })
 	}
 }
 
 // startWithRetry starts a recording, retrying as long as no node is available.
-func (s *Service) startWithRetry(info *livekit.EgressInfo) {
-	ctx, cancel := context.WithTimeout(s.watching, autoStartTimeout)
+func (a *autoStarter) startWithRetry(info *livekit.EgressInfo) {
+	ctx, cancel := context.WithTimeout(a.watching, autoStartTimeout)
 	defer cancel()
 	for {
-		err := s.checkQuotas(info.RoomName, automaticPercent)
+		err := a.quotas.check(info.RoomName, automaticPercent)
 		if err == nil {
-			_, err = s.StartRecording(ctx, proto.CloneOf(info))
+			_, err = a.dispatcher.start(ctx, proto.CloneOf(info))
 		}
 		if err == nil {
 			return
 		}
 		if status.Code(err) != codes.Unavailable || ctx.Err() != nil {
-			s.log.Warn("failed to start automatic recording", "room", info.RoomName, "err", err)
+			a.log.Warn("failed to start automatic recording", "room", info.RoomName, "err", err)
 			return
 		}
 		select {
@@ -69,3 +82,19 @@ func (s *Service) startWithRetry(info *livekit.EgressInfo) {
 
 // CheckAuto returns a gRPC status error if one of a room's automatic recordings could never start.
 func CheckAuto(auto *livekit.RoomEgress) error { return plan.CheckAuto(auto) }
+
+// trigger identifies a participant who causes automatic recordings.
+type trigger struct{ room, identity string }
+
+// countTrigger counts an automatic recording that an event causes, and returns the number of those that its participant
+// has caused in the current interval.
+func (a *autoStarter) countTrigger(e *livekit.WebhookEvent) int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if time.Since(a.triggersSince) >= triggerInterval {
+		a.triggers, a.triggersSince = make(map[trigger]int), time.Now()
+	}
+	who := trigger{e.Room.Name, e.Participant.GetIdentity()}
+	a.triggers[who]++
+	return a.triggers[who]
+}

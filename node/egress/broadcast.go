@@ -34,7 +34,7 @@ type broadcast struct {
 // newBroadcast creates j.live, and returns the configuration of its Cast with the HLS output, if there is one.
 func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	b := &broadcast{previous: j.info.StreamResults}
-	if b.dir, err = os.MkdirTemp(j.service.temp(), "live-*"); err != nil {
+	if b.dir, err = os.MkdirTemp(j.workspace.temp(), "live-*"); err != nil {
 		return cfg, err
 	}
 	b.term.Store(j.record.Term)
@@ -42,8 +42,8 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	video := j.plan.VideoOptions()
 	cfg = cast.Config{
 		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
-		Audio: !j.plan.VideoOnly, Video: !j.plan.AudioOnly, Dial: j.service.deps.Net.DialContext, Log: j.log,
-		Resolve: net.DefaultResolver.LookupHost, Destinations: j.service.deps.Destinations, Faults: j.service.deps.Faults,
+		Audio: !j.plan.VideoOnly, Video: !j.plan.AudioOnly, Dial: j.env.deps.Net.DialContext, Log: j.log,
+		Resolve: net.DefaultResolver.LookupHost, Destinations: j.env.deps.Destinations, Faults: j.env.deps.Faults,
 		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate},
 	}
 	if audio := j.plan.AudioOptions(); audio != nil {
@@ -52,7 +52,7 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	if j.record.AskedNs == 0 {
 		j.record.AskedNs = time.Now().UnixNano()
 	}
-	id, self := j.info.EgressId, j.service.cluster.Self()
+	id, self := j.info.EgressId, j.env.cluster.Self()
 	for _, s := range j.plan.Live.Segments {
 		n := cast.Name(j.liveName(s.FilenamePrefix), j.liveName(s.PlaylistName), j.liveName(s.LivePlaylistName), j.liveName(defaultLiveName))
 		cfg.Segments = &cast.Segments{
@@ -135,7 +135,7 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 	}
 	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
 	defer cancel()
-	to := j.service.bucket(j.plan, "", 0, j.unit, j.setStorageErr)
+	to := j.workspace.bucket(j.plan, "", 0, j.unit, j.setStorageErr)
 	to.To, to.Dir = s3, filepath.Dir(name)
 	f, err := storage.OpenFiles(ctx, to)
 	if err != nil {
@@ -147,7 +147,7 @@ func (b *broadcast) files(ctx context.Context, j *job, s3 *livekit.S3Upload, nam
 
 // streams returns the URLs that the recording should currently be streamed to.
 func (j *job) streams() []string {
-	if o := j.service.lastCommand(j.info.EgressId); o.GetOtherStreams() {
+	if o := j.registry.lastCommand(j.info.EgressId); o.GetOtherStreams() {
 		return o.Streams
 	}
 	if s := j.plan.Live.Socket; s != "" {

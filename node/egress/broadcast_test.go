@@ -37,7 +37,7 @@ func TestPlaylistOfFailedNodeIsEnded(t *testing.T) {
 			}
 			rec := &meshpb.Recording{Node: "lyon", RoomEpoch: 1, OriginNs: start, AskedNs: start, BeatNs: time.Now().UnixNano()}
 			rec.Info, _ = proto.Marshal(info)
-			if err := m.node("paris").service.put(rec, info); err != nil {
+			if err := m.node("paris").service.registry.put(rec, info); err != nil {
 				t.Fatal(err)
 			}
 			m.stop("paris", info.EgressId)

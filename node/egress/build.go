@@ -118,7 +118,7 @@ func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
 	name := func(k file.Kind) string {
 		return j.storedName(j.plan.FileName(j.info, j.roomState.firstTrack(), startedAt, string(k)))
 	}
-	return archive.Finish(ctx, j.plan.Kind(), name, j.service.temp())
+	return archive.Finish(ctx, j.plan.Kind(), name, j.workspace.temp())
 }
 
 // maxConversions limits how many single-participant recordings are transcoded concurrently. Each transcode uses at most
@@ -128,11 +128,11 @@ const maxConversions = 2
 // convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
 func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, startedAt time.Time) (r recorder.Result, err error) {
 	select {
-	case j.service.converting <- struct{}{}:
+	case j.workspace.converting <- struct{}{}:
 	case <-ctx.Done():
 		return r, ctx.Err()
 	}
-	free := sync.OnceFunc(func() { <-j.service.converting })
+	free := sync.OnceFunc(func() { <-j.workspace.converting })
 	defer free()
 	if err := j.awaitEncoder(ctx); err != nil {
 		return r, err
@@ -178,4 +178,14 @@ func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result)
 	r.Size = info.Size()
 	r.Filename, r.Location, err = j.store.Finish(ctx, name, f, r.Size)
 	return r, err
+}
+
+// reportStored must precede the deletion of the chunks, so that the file is built and reported again after a crash.
+func (j *job) reportStored(out recorder.Result) {
+	if j.workspace.onStored == nil || out.Filename == "" || j.plan.S3 != nil && j.plan.DefaultStorage == "" {
+		return
+	}
+	regions, _ := j.topology.regionsOf(j.record, j.info)
+	file := &livekit.FileInfo{Filename: out.Filename, Size: out.Size, StartedAt: j.record.OriginNs, Duration: int64(out.End)}
+	j.workspace.onStored(j.info.RoomName, j.info.EgressId, file, regions)
 }

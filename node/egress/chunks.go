@@ -2,7 +2,12 @@ package egress
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"maille/node/egress/storage"
 )
@@ -32,7 +37,7 @@ const (
 func (j *job) keepChunks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	j.service.saveLeftover(j.record, j.info)
+	j.registry.saveLeftover(j.record, j.info)
 	j.store.Settle(ctx) // the last chunk may not be in the bucket yet
 }
 
@@ -45,7 +50,7 @@ func (j *job) deleteChunks(ctx context.Context) {
 		j.log.Warn("failed to delete recording chunks; will retry later", "err", err)
 	}
 	if err != nil || missingFile(j.info) {
-		j.service.saveLeftover(j.record, j.info)
+		j.registry.saveLeftover(j.record, j.info)
 	}
 }
 
@@ -55,7 +60,7 @@ func (j *job) setLocalOnly(localOnly bool) {
 		j.record.OnlyOn = append(j.record.OnlyOn, "")
 	}
 	if j.record.OnlyOn[j.file] = ""; localOnly {
-		j.record.OnlyOn[j.file] = j.service.cluster.Self()
+		j.record.OnlyOn[j.file] = j.env.cluster.Self()
 	}
 }
 
@@ -68,4 +73,50 @@ func (j *job) setStorageErr(err error) {
 	if j.storageErr.Swap(&err) == nil {
 		j.log.Warn("recording is waiting for storage", "err", err)
 	}
+}
+
+// chunkSetName returns the name under which the chunks of one of a recording's files are stored. A recording has a
+// second file if another node took over and could not read the existing chunks.
+func chunkSetName(id string, file int) string {
+	if file == 0 {
+		return id
+	}
+	return fmt.Sprintf("%s.%d", id, file)
+}
+
+// bucketCheckTimeout is how long to wait for a bucket to respond. After that, the recording starts without knowing
+// whether the bucket is usable.
+const bucketCheckTimeout = 3 * time.Second
+
+// openStore opens the job's store. recording is true if more chunks will be written.
+func (j *job) openStore(ctx context.Context, recording bool) error {
+	if !j.plan.File {
+		j.store = new(storage.Memory)
+		return nil
+	}
+	name := chunkSetName(j.info.EgressId, j.file)
+	disk, err := storage.OpenDisk(j.workspace.dir, name)
+	if err != nil || j.plan.S3 == nil {
+		j.store = disk
+		return dirError(err)
+	}
+	b, err := storage.OpenS3(j.workspace.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))
+	if err != nil {
+		if err = errors.Join(err, disk.Close()); j.plan.DefaultStorage != "" {
+			return destinationError(err)
+		}
+		return status.Error(codes.InvalidArgument, err.Error())
+	}
+	if j.term > 0 {
+		j.store = storage.Continue(b, disk, recording)
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
+	defer cancel()
+	copied, err := storage.Begin(ctx, b, disk)
+	if err != nil {
+		return destinationError(errors.Join(err, b.Close(), disk.Close()))
+	}
+	j.store = copied
+	return nil
 }

@@ -37,56 +37,51 @@ func (c claim) beats(other claim) bool {
 	return c.node != "" && c.node < other.node
 }
 
-// onRecordingChanged is called whenever any node writes a recording's record.
-func (s *Service) onRecordingChanged(id string) {
-	rec, _ := s.recordings.Get(id)
-	info := infoOf(rec)
-	if info == nil {
-		return
-	}
-	s.defendEnd(rec, info)
-	if j := s.job(id); j != nil {
-		signal(j.recordChanged)
-	} else if !ended(info) {
-		s.suspect(rec.Node)
-	}
+// arbiter restores the winning record of a recording that has no job on this node.
+type arbiter struct {
+	*env
+	registry *registry
+
+	mu sync.Mutex // guards finals
+	// finals holds the final records of recordings that ended after a takeover, by egress ID.
+	finals map[string]*meshpb.Recording
 }
 
 // defendEnd restores the final record of a recording that ended after a takeover, if a late write from a previous owner
 // has overwritten it. Every node does this, because the job that wrote the final record has exited and its node may be
 // down.
-func (s *Service) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
-	s.mu.Lock()
-	final := s.finals[info.EgressId]
+func (a *arbiter) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
+	a.mu.Lock()
+	final := a.finals[info.EgressId]
 	revived := final != nil && claim{term: final.Term, ended: true}.beats(claimOf(rec, info))
 	switch {
 	case revived:
-	case ended(info) && rec.Term > 0 && (final != nil || len(s.finals) < maxInterrupted):
-		s.finals[info.EgressId] = rec
+	case ended(info) && rec.Term > 0 && (final != nil || len(a.finals) < maxInterrupted):
+		a.finals[info.EgressId] = rec
 	default:
-		delete(s.finals, info.EgressId)
+		delete(a.finals, info.EgressId)
 	}
-	s.mu.Unlock()
+	a.mu.Unlock()
 	if !revived {
 		return
 	}
-	if err := s.put(final, infoOf(final)); err != nil {
-		s.log.Warn("failed to restore the state of an ended recording", "egress", info.EgressId, "err", err)
+	if err := a.registry.put(final, infoOf(final)); err != nil {
+		a.log.Warn("failed to restore the state of an ended recording", "egress", info.EgressId, "err", err)
 	}
 }
 
 // expireFinals drops the saved final record of a recording once all of its earlier records must have expired.
-func (s *Service) expireFinals() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	maps.DeleteFunc(s.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
+func (a *arbiter) expireFinals() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
 }
 
 // getMethod fetches a node's record of a recording by egress ID. Older releases return ErrAbsent.
 const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
 
-func (s *Service) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
-	if rec, ok := s.recordings.Get(q.EgressId); ok {
+func (a *arbiter) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
+	if rec, ok := a.registry.recordings.Get(q.EgressId); ok {
 		return rec, nil
 	}
 	return nil, cluster.ErrAbsent
@@ -95,15 +90,15 @@ func (s *Service) answerGet(_ context.Context, _ cluster.Scope, q *livekit.Egres
 // adoptNewer asks the peers for their records of a recording. If one of them beats rec, adoptNewer stores it and
 // returns true. This is needed because a node that was down otherwise learns of the writes it missed only through Raft,
 // which may be lagging or have no quorum.
-func (s *Service) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) bool {
+func (a *arbiter) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) bool {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ReachTimeout)
 	defer cancel()
-	peers := s.cluster.Peers()
+	peers := a.cluster.Peers()
 	answers := make([]*meshpb.Recording, len(peers))
 	var wg sync.WaitGroup
 	for i, peer := range peers {
-		s.unit.Go(&wg, func() {
-			answers[i], _ = getMethod.Call(ctx, s.cluster, peer, cluster.Scope{}, &livekit.EgressInfo{EgressId: info.EgressId})
+		a.unit.Go(&wg, func() {
+			answers[i], _ = getMethod.Call(ctx, a.cluster, peer, cluster.Scope{}, &livekit.EgressInfo{EgressId: info.EgressId})
 		})
 	}
 	wg.Wait()
@@ -116,8 +111,8 @@ func (s *Service) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *l
 	if best == rec {
 		return false
 	}
-	if err := s.put(best, bestInfo); err != nil {
-		s.log.Warn("failed to store a peer's state of a recording", "egress", info.EgressId, "err", err)
+	if err := a.registry.put(best, bestInfo); err != nil {
+		a.log.Warn("failed to store a peer's state of a recording", "egress", info.EgressId, "err", err)
 	}
 	return true
 }

@@ -35,8 +35,8 @@ func (m *mesh) runsOn(id, owner string) {
 		if m.node(n.Name) != n {
 			continue
 		}
-		if rec, info := n.service.get(id); rec.Node != owner || ended(info) || (n.service.job(id) != nil) != (n.Name == owner) {
-			m.t.Errorf("%s sees %v on %q, want %s; its job: %v", n.Name, info.Status, rec.Node, owner, n.service.job(id) != nil)
+		if rec, info := n.service.registry.get(id); rec.Node != owner || ended(info) || (n.service.runner.job(id) != nil) != (n.Name == owner) {
+			m.t.Errorf("%s sees %v on %q, want %s; its job: %v", n.Name, info.Status, rec.Node, owner, n.service.runner.job(id) != nil)
 		}
 	}
 }
@@ -57,9 +57,9 @@ func (m *mesh) isolate(name string) (heal func()) {
 func (m *mesh) rewrite(node, id string) {
 	m.t.Helper()
 	s := m.node(node).service
-	rec, info := s.get(id)
+	rec, info := s.registry.get(id)
 	rec.BeatNs = time.Now().UnixNano()
-	if err := s.put(rec, info); err != nil {
+	if err := s.registry.put(rec, info); err != nil {
 		m.t.Fatal(err)
 	}
 }
@@ -148,7 +148,7 @@ func TestEndedRecordingStaysEnded(t *testing.T) {
 				}
 				time.Sleep(2 * replicationTimeout)
 				for _, node := range []string{"lyon", "paris"} {
-					if got := m.get(node, id); !proto.Equal(got, want) || m.node(node).service.job(id) != nil {
+					if got := m.get(node, id); !proto.Equal(got, want) || m.node(node).service.runner.job(id) != nil {
 						t.Errorf("on %s: %v", node, got)
 					}
 				}

@@ -17,14 +17,21 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Stop stops a recording, whichever node runs it.
-func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
-	info, err := s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+// controller sends commands to recordings, whichever node runs them.
+type controller struct {
+	*env
+	topology *topology
+	registry *registry
+	quotas   *quotas
+}
+
+func (c *controller) stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error) {
+	info, err := c.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
 		o.Stop = true
 		return nil
 	})
 	if status.Code(err) == codes.ResourceExhausted {
-		info, err = s.stopDirectly(q.EgressId)
+		info, err = c.stopDirectly(q.EgressId)
 	}
 	if err == nil {
 		info.Status = livekit.EgressStatus_EGRESS_ENDING
@@ -35,34 +42,25 @@ func (s *Service) Stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, error
 // stopMethod asks the node that runs a recording to stop it. Older releases return ErrAbsent.
 const stopMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "StopRecording"
 
-func (s *Service) answerStop(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*livekit.EgressInfo, error) {
-	j := s.job(q.EgressId)
-	if j == nil {
-		return nil, cluster.ErrAbsent
-	}
-	j.end(lifecycle.ReasonStopped)
-	return q, nil
-}
-
 // stopDirectly stops a recording although the table of commands is full. If no node runs the recording, the end time is
 // written to its record, where the node that takes over finds it. A full table still accepts changes to its entries.
-func (s *Service) stopDirectly(id string) (*livekit.EgressInfo, error) {
-	rec, info := s.get(id)
+func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
+	rec, info := c.registry.get(id)
 	if info == nil {
 		return nil, notFound(id)
 	}
-	if s.cluster.Alive(rec.Node) {
-		ctx, cancel := context.WithTimeout(s.ctx, 2*cluster.ReachTimeout) // a ping, then the call
+	if c.cluster.Alive(rec.Node) {
+		ctx, cancel := context.WithTimeout(c.ctx, 2*cluster.ReachTimeout) // a ping, then the call
 		defer cancel()
-		if _, err := stopMethod.Call(ctx, s.cluster, rec.Node, cluster.Scope{}, &livekit.EgressInfo{EgressId: id}); err != nil {
+		if _, err := stopMethod.Call(ctx, c.cluster, rec.Node, cluster.Scope{}, &livekit.EgressInfo{EgressId: id}); err != nil {
 			return nil, status.Errorf(codes.Unavailable, "node %s, which runs egress %q, did not stop it; retry", rec.Node, id)
 		}
 		return public(rec, info), nil
 	}
-	info.EndedAt, info.Details = s.lastAlive(rec, time.Now()).UnixNano(), lifecycle.ReasonStopped.Details()
+	info.EndedAt, info.Details = c.topology.lastAlive(rec, time.Now()).UnixNano(), lifecycle.ReasonStopped.Details()
 	var err error
 	if rec.Info, err = proto.Marshal(info); err == nil {
-		err = s.put(rec, info)
+		err = c.registry.put(rec, info)
 	}
 	if err != nil {
 		return nil, err
@@ -72,17 +70,17 @@ func (s *Service) stopDirectly(id string) (*livekit.EgressInfo, error) {
 
 func notFound(id string) error { return status.Errorf(codes.NotFound, "egress does not exist: %q", id) }
 
-// SetLayout changes the layout of a composite recording.
-func (s *Service) SetLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
-	return s.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
+// setLayout changes the layout of a composite recording.
+func (c *controller) setLayout(q *livekit.UpdateLayoutRequest) (*livekit.EgressInfo, error) {
+	return c.sendCommand(q.EgressId, func(o *meshpb.RecordingOrder) error {
 		o.Layout = plan.ShortLayout(q.Layout)
 		return nil
 	})
 }
 
-// SetStreams adds and removes stream outputs of a recording.
-func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
-	_, info := s.get(q.EgressId)
+// setStreams adds and removes stream outputs of a recording.
+func (c *controller) setStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
+	_, info := c.registry.get(q.EgressId)
 	if info == nil {
 		return nil, notFound(q.EgressId)
 	}
@@ -95,29 +93,29 @@ func (s *Service) SetStreams(q *livekit.UpdateStreamRequest) (*livekit.EgressInf
 	}
 	change := func(o *meshpb.RecordingOrder) error { return p.UpdateStreams(o, q) }
 	// The destination check can wait for DNS, so it runs only for a valid change, and outside the transaction.
-	if err := change(cmp.Or(s.lastCommand(q.EgressId), new(meshpb.RecordingOrder))); err != nil {
+	if err := change(cmp.Or(c.registry.lastCommand(q.EgressId), new(meshpb.RecordingOrder))); err != nil {
 		return nil, err
 	}
-	if err := s.checkStreamDestinations(s.ctx, q.AddOutputUrls...); err != nil {
+	if err := checkStreamDestinations(c.ctx, c.deps.Destinations, q.AddOutputUrls...); err != nil {
 		return nil, err
 	}
-	return s.sendCommand(q.EgressId, change)
+	return c.sendCommand(q.EgressId, change)
 }
 
 // sendCommand sends a command to the node that runs a recording. Each command includes the earlier ones.
-func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder) error) (*livekit.EgressInfo, error) {
-	return store.Transact(s.ctx, s.deps.Store, func(tx *store.Tx) (*livekit.EgressInfo, error) {
-		if err := tx.Lock(s.ctx, "egress", id); err != nil {
+func (c *controller) sendCommand(id string, change func(*meshpb.RecordingOrder) error) (*livekit.EgressInfo, error) {
+	return store.Transact(c.ctx, c.deps.Store, func(tx *store.Tx) (*livekit.EgressInfo, error) {
+		if err := tx.Lock(c.ctx, "egress", id); err != nil {
 			return nil, err
 		}
-		rec, info := s.get(id)
+		rec, info := c.registry.get(id)
 		if info == nil {
 			return nil, notFound(id)
 		}
 		if info.Status >= livekit.EgressStatus_EGRESS_ENDING {
 			return nil, status.Errorf(codes.FailedPrecondition, "egress with status %s cannot be changed", info.Status)
 		}
-		o := s.lastCommand(id)
+		o := c.registry.lastCommand(id)
 		if o == nil {
 			o = new(meshpb.RecordingOrder)
 		}
@@ -125,31 +123,12 @@ func (s *Service) sendCommand(id string, change func(*meshpb.RecordingOrder) err
 			return nil, err
 		}
 		o.AtNs = time.Now().UnixNano()
-		if !o.Stop && proto.Size(o) > ordinaryCommandSize && s.reserveOnly(commandsPrefix) {
+		if !o.Stop && proto.Size(o) > ordinaryCommandSize && c.quotas.reserveOnly(commandsPrefix) {
 			return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")
 		}
-		if err := s.commands.PutIn(s.ctx, tx, id, o); err != nil {
+		if err := c.registry.commands.PutIn(c.ctx, tx, id, o); err != nil {
 			return nil, err
 		}
 		return public(rec, info), nil
 	})
-}
-
-// onCommand applies the latest command to a recording that runs on this node.
-func (s *Service) onCommand(id string) {
-	j, o := s.job(id), s.lastCommand(id)
-	if j == nil || o == nil {
-		return
-	}
-	_ = j.unit.Do(func() {
-		if o.Layout != "" {
-			j.roomState.setLayout(o.Layout, j.recorder)
-		}
-		if o.OtherStreams && j.live != nil && j.ended.IsZero() {
-			j.live.Stream(o.Streams)
-		}
-	})
-	if o.Stop {
-		j.end(lifecycle.ReasonStopped)
-	}
 }

@@ -45,13 +45,13 @@ func crashesError(rec *meshpb.Recording, info *livekit.EgressInfo) string {
 
 // withCrashes returns a copy of an orphan's record whose counts include its owner, unless the owner released it, and
 // the nodes that died while taking it over.
-func (s *Service) withCrashes(rec *meshpb.Recording, id string) *meshpb.Recording {
+func (s *successor) withCrashes(rec *meshpb.Recording, id string) *meshpb.Recording {
 	var died uint32
 	if rec.Node != "" {
 		died++
 	}
-	for _, row := range s.attempts.List(id + "/") {
-		if row.Value.Term == rec.Term && !s.runsElsewhere(row.Value.Node) {
+	for _, row := range s.registry.attempts.List(id + "/") {
+		if row.Value.Term == rec.Term && !s.topology.runsElsewhere(row.Value.Node) {
 			died += row.Value.Crashes
 		}
 	}
@@ -60,23 +60,23 @@ func (s *Service) withCrashes(rec *meshpb.Recording, id string) *meshpb.Recordin
 	return out
 }
 
-func (s *Service) attemptID(id string) string { return id + "/" + s.cluster.Self() }
+func (s *successor) attemptID(id string) string { return id + "/" + s.cluster.Self() }
 
 // noteAttempt tells the cluster that this node is about to read an orphan's media. The recording's own record is only
 // written once the takeover has succeeded, which is too late if the takeover kills the node. A successful takeover
 // raises the term, which makes the attempt obsolete. After a failed one, the caller deletes it.
-func (s *Service) noteAttempt(ctx context.Context, rec *meshpb.Recording, id string) {
+func (s *successor) noteAttempt(ctx context.Context, rec *meshpb.Recording, id string) {
 	attempt := &meshpb.Recording{Node: s.cluster.Self(), Term: rec.Term, Crashes: 1}
-	if before, ok := s.attempts.Get(s.attemptID(id)); ok && before.Term == rec.Term {
+	if before, ok := s.registry.attempts.Get(s.attemptID(id)); ok && before.Term == rec.Term {
 		attempt.Crashes += before.Crashes
 	}
-	if err := s.attempts.Put(s.attemptID(id), attempt); err != nil {
+	if err := s.registry.attempts.Put(s.attemptID(id), attempt); err != nil {
 		s.log.Warn("failed to store a takeover attempt", "egress", id, "err", err)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	s.attempts.AwaitCommit(ctx, s.attemptID(id))
+	s.registry.attempts.AwaitCommit(ctx, s.attemptID(id))
 }
 
 // forgetCrashes resets the count of recent crashes once the job has been healthy for long enough.
@@ -94,8 +94,8 @@ const attemptsFile = ".attempts"
 
 // countAttempt calls salvage, unless that has crashed maxRecentCrashes times for the named chunks. The attempt is
 // written to disk first, so that it counts even if it ends the process.
-func (s *Service) countAttempt(ctx context.Context, chunks string, salvage func() error) error {
-	disk, err := storage.OpenDisk(s.dir, chunks)
+func countAttempt(ctx context.Context, dir, chunks string, salvage func() error) error {
+	disk, err := storage.OpenDisk(dir, chunks)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // owner returns the node that runs a recording, or "".
 func (m *mesh) owner(id string) string {
 	for name, n := range m.nodes {
-		if n.service.job(id) != nil {
+		if n.service.runner.job(id) != nil {
 			return name
 		}
 	}
@@ -78,7 +78,7 @@ func TestDeathDuringTakeoverCounts(t *testing.T) {
 		m.speak("ann", speech(6*time.Second))
 		m.network.Isolate("store") // the takeover blocks while it lists the chunks
 		m.fail("lyon")
-		for len(m.node("paris").service.attempts.List(id)) == 0 {
+		for len(m.node("paris").service.registry.attempts.List(id)) == 0 {
 			time.Sleep(100 * time.Millisecond)
 		}
 		m.fail("brest")
@@ -123,7 +123,7 @@ func TestSalvageAttemptsAreCountedOnDisk(t *testing.T) {
 	dir, calls := t.TempDir(), 0
 	attempt := func(salvage func() error) {
 		defer func() { _ = recover() }() // stands in for a restart
-		_ = (&Service{dir: dir}).countAttempt(t.Context(), "EG_1", func() error { calls++; return salvage() })
+		_ = countAttempt(t.Context(), dir, "EG_1", func() error { calls++; return salvage() })
 	}
 	for range 3 {
 		attempt(func() error { return errors.New("the storage is full") })

@@ -33,7 +33,7 @@ func TestDefaultStorage(t *testing.T) {
 			signatures.Store(r.URL.Path, r.Header.Get("Authorization"))
 			store.ServeHTTP(w, r)
 		})
-		p, err := m.node("lyon").service.plan(composite(&livekit.RoomCompositeEgressRequest{
+		p, err := m.node("lyon").service.workspace.plan(composite(&livekit.RoomCompositeEgressRequest{
 			SegmentOutputs: []*livekit.SegmentedFileOutput{{}}, ImageOutputs: []*livekit.ImageOutput{{}},
 		}))
 		if err != nil || p.Live.Segments[0].S3 == nil || p.Live.Images[0].S3 == nil {
@@ -41,7 +41,7 @@ func TestDefaultStorage(t *testing.T) {
 		}
 		id := m.record("lyon", "ann", "a/1", nil)
 		m.speak("ann", speech(6*time.Second))
-		rec, _ := m.node("paris").service.get(id)
+		rec, _ := m.node("paris").service.registry.get(id)
 		if b, _ := proto.Marshal(rec); bytes.Contains(b, []byte("hunter2")) || bytes.Contains(b, []byte("key-of")) {
 			m.t.Errorf("the record has credentials: %v", rec)
 		}

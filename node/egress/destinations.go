@@ -12,12 +12,12 @@ import (
 )
 
 // checkStreamDestinations refuses stream URLs that are known to lead to a forbidden address.
-func (s *Service) checkStreamDestinations(ctx context.Context, urls ...string) error {
+func checkStreamDestinations(ctx context.Context, policy destination.Policy, urls ...string) error {
 	for _, u := range urls {
 		if u == "" {
 			continue
 		}
-		if err := cast.CheckDestination(ctx, u, s.deps.Destinations, net.DefaultResolver.LookupHost); err != nil {
+		if err := cast.CheckDestination(ctx, u, policy, net.DefaultResolver.LookupHost); err != nil {
 			return destinationError(err)
 		}
 	}

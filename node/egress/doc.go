@@ -2,16 +2,16 @@
 //
 // # Life of a recording
 //
-//  1. Service.StartRecording (start.go) parses the request on the node that the backend called, and asks a node that
-//     serves the room to start the recording (Service.begin).
-//  2. A job (job.go) on that node joins the room as a hidden participant and passes the requested tracks to package
-//     recorder. It writes the recording's record to the store whenever its state changes (publish.go), so that any node
-//     can answer ListEgress (list.go).
-//  3. Other nodes stop the recording or change its layout by writing a command to the store (control.go).
-//  4. Live outputs are encoded in real time and sent by package cast (broadcast.go).
-//  5. When the recording ends, the job joins the stored chunks into one file, either by remuxing (package recorder) or
-//     with ffmpeg (package compose). It waits until the storage accepts the file, writes the manifest
-//     (manifest.go) and deletes the chunks. Leftover chunks are deleted later (purge.go).
+//  1. dispatch.go: dispatcher.start validates the request (package plan) on the node that the backend called, and offers
+//     it to the nodes that serve the room.
+//  2. admission.go: admission.begin creates a job, which joins the room as a hidden participant and passes the requested
+//     tracks to package recorder. Live outputs are encoded in real time and sent by package cast (broadcast.go).
+//  3. run.go: job.run is the job's event loop. Package lifecycle defines its states and transitions.
+//  4. publish.go: job.publish writes the recording's record to the store, so that any node can answer ListEgress.
+//  5. control.go: controller.sendCommand stops or changes the recording from any node, also through the store.
+//  6. build.go: job.startBuild joins the chunks into one file, by remuxing (package recorder) or with ffmpeg (package
+//     compose), and waits until the storage accepts it. The job then writes the manifest and deletes the chunks.
+//  7. purge.go: purger.run deletes leftover chunks later.
 //
 // # Failover
 //
@@ -25,6 +25,6 @@
 // # Containment
 //
 // A panic fails one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new
-// recording must pass validate.go, quota.go and admission.go. Its media stays in its room's regions (regions.go), and its
-// files in its room's scope (scope.go). The credentials of the default storage (defaultstorage.go) stay on their node.
+// recording must pass plan.Check, quota.go and admission.go. Its media stays in its room's regions (topology.go). Its files
+// stay in its room's scope, and the credentials of the default storage on their node (workspace.go).
 package egress

@@ -45,7 +45,7 @@ type encoding struct {
 
 // encode starts an ffmpeg run in the background.
 func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding) (*composition, error) {
-	dir, err := os.MkdirTemp(j.service.temp(), "compose-*")
+	dir, err := os.MkdirTemp(j.workspace.temp(), "compose-*")
 	if err != nil {
 		return nil, err
 	}
@@ -90,4 +90,28 @@ func (c *composition) close() {
 	c.cancel()
 	<-c.done
 	_ = os.RemoveAll(c.dir)
+}
+
+// awaitEncoder reserves a video encoder for work that can wait.
+func (j *job) awaitEncoder(ctx context.Context) (err error) {
+	if !j.plan.AudioOnly {
+		j.encoder, err = j.env.deps.Encoders.Wait(ctx)
+	}
+	return err
+}
+
+// takeEncoder passes the job's reserved encoder to the caller. A takeover has none and cannot wait, so it may exceed the
+// limit.
+func (j *job) takeEncoder() (release func()) {
+	if release, j.encoder = j.encoder, nil; release == nil {
+		return j.env.deps.Encoders.Force()
+	}
+	return release
+}
+
+// releaseEncoder gives up a reserved encoder that the job has not used.
+func (j *job) releaseEncoder() {
+	if j.encoder != nil {
+		j.takeEncoder()()
+	}
 }

@@ -4,11 +4,7 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/egress/lifecycle"
-	"maille/proto/livekit"
-	meshpb "maille/proto/mesh"
 )
 
 // abandon fails a job whose run method has panicked. The job's state may be corrupt, so the final record is derived from
@@ -21,14 +17,13 @@ func (j *job) abandon(ctx context.Context) {
 		j.store.Settle(ctx)
 	})
 	_ = j.unit.Do(func() { _ = j.store.Close() })
-	s := j.service
-	rec, info := s.get(j.info.EgressId)
+	rec, info := j.registry.get(j.info.EgressId)
 	switch {
-	case info == nil || ended(info) || claimOf(rec, info).beats(claim{term: j.record.Term, node: s.cluster.Self()}):
+	case info == nil || ended(info) || claimOf(rec, info).beats(claim{term: j.record.Term, node: j.env.cluster.Self()}):
 	case rec.Term == j.record.Term:
-		s.fail(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+		j.registry.fail(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 	default: // the job had not written its record yet
-		s.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+		j.registry.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 	}
 }
 
@@ -52,40 +47,4 @@ func (j *job) shutDown() {
 	} {
 		_ = j.unit.Do(step)
 	}
-}
-
-// failOrphan fails a recording that runs on no node, without reading its media.
-func (s *Service) failOrphan(rec *meshpb.Recording, why lifecycle.Reason, message string) {
-	if s.checkOrphaned(rec, infoOf(rec).GetEgressId()) != nil {
-		return
-	}
-	rec = proto.CloneOf(rec)
-	rec.Term++
-	s.fail(rec, why, message)
-}
-
-// fail stores and announces the end of a recording that has no working job. Its chunks are kept for chunkRetention.
-func (s *Service) fail(rec *meshpb.Recording, why lifecycle.Reason, message string) {
-	info, now := s.describe(rec), time.Now().UnixNano()
-	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
-	if info.EndedAt == 0 {
-		info.EndedAt = now
-	}
-	for _, stream := range append(info.GetStream().GetInfo(), info.StreamResults...) {
-		if stream.Status == livekit.StreamInfo_ACTIVE {
-			stream.Status, stream.EndedAt = livekit.StreamInfo_FAILED, now
-		}
-	}
-	rec.Node, rec.Unannounced, rec.BeatNs = s.cluster.Self(), false, now
-	s.saveLeftover(rec, info)
-	var err error
-	if rec.Info, err = proto.Marshal(redacted(info)); err == nil {
-		err = s.put(rec, info)
-	}
-	if err != nil {
-		s.log.Warn("failed to publish recording state to the cluster", "egress", info.EgressId, "err", err)
-		return
-	}
-	s.emit("egress_ended", rec, info)
-	s.log.Warn("recording failed", "room", info.RoomName, "egress", info.EgressId, "err", message)
 }

@@ -84,7 +84,7 @@ func (m *virtual) wantPanicked(b *bomb, id string) *livekit.EgressInfo {
 	}
 	var sent []string
 	for name, n := range m.nodes {
-		if sent = append(sent, n.sent()...); n.service.job(id) != nil {
+		if sent = append(sent, n.sent()...); n.service.runner.job(id) != nil {
 			m.t.Errorf("%s still runs the recording", name)
 		}
 	}
@@ -102,7 +102,7 @@ func TestPanicFailsOneRecording(t *testing.T) {
 	}{
 		{"job", func(m *virtual, b *bomb, id string) {
 			b.arm("(*job).publish")
-			signal(m.node("lyon").service.job(id).recordChanged)
+			signal(m.node("lyon").service.runner.job(id).recordChanged)
 		}},
 		{"room callback", func(m *virtual, _ *bomb, _ string) {
 			m.node("lyon").recorder.Load().Changed([]media.Recordable{{}}, nil)
@@ -148,7 +148,7 @@ func TestPanicInEncoder(t *testing.T) {
 	inConfiguredMesh(t, b.configure, func(m *virtual) {
 		id := m.begin("paris", composite(&livekit.RoomCompositeEgressRequest{VideoOnly: true, FileOutputs: output(new(livekit.EncodedFileOutput))}))
 		// The encoder logs that its directory is missing.
-		if err := os.RemoveAll(m.node("paris").service.temp()); err != nil {
+		if err := os.RemoveAll(m.node("paris").service.workspace.temp()); err != nil {
 			m.t.Fatal(err)
 		}
 		b.arm("(*job).encode")
@@ -168,7 +168,7 @@ func TestPanicInTakeover(t *testing.T) {
 	inConfiguredMesh(t, b.configure, func(m *virtual) {
 		id := m.record("lyon", "ann", "1", m.upload)
 		m.speak("ann", speech(6*time.Second))
-		b.arm("(*Service).takeOver(")
+		b.arm("(*successor).takeOver(")
 		m.fail("lyon")
 		time.Sleep(20 * time.Second)
 		m.wantPanicked(b, id)
@@ -199,7 +199,7 @@ func TestTakeoverLoopRestarts(t *testing.T) {
 		b.arm("findOrphans")
 		m.fail("lyon")
 		time.Sleep(10 * time.Second)
-		if m.node("paris").service.job(id) == nil || b.monitor.Counts()["service"] != 1 {
+		if m.node("paris").service.runner.job(id) == nil || b.monitor.Counts()["service"] != 1 {
 			m.t.Errorf("no takeover after %v", b.monitor.Counts())
 		}
 	}, "lyon", "paris")

@@ -27,7 +27,7 @@ func TestWithoutFFmpeg(t *testing.T) {
 	s := open(t, t.TempDir(), nil, 0).service
 	for fileType, want := range map[livekit.EncodedFileType]codes.Code{livekit.EncodedFileType_MP3: codes.FailedPrecondition, livekit.EncodedFileType_MP4: codes.OK} {
 		p := &plan.Plan{Identity: "ann", FileType: fileType}
-		err := s.checkCapable(p)
+		err := s.workspace.checkCapable(p)
 		if status.Code(err) != want || want != codes.OK && !strings.Contains(err.Error(), "apt-get install ffmpeg") {
 			t.Errorf("%v: %v", fileType, err)
 		}
@@ -63,7 +63,7 @@ exec %s "$@"`, complete)
 	if err := os.WriteFile(filepath.Join(dir, "ffmpeg"), []byte("#!/bin/sh\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	err := new(Service).checkCapable(&plan.Plan{File: true})
+	err := new(workspace).checkCapable(&plan.Plan{File: true})
 	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "the encoder libx264") || !strings.Contains(err.Error(), "the muxer mp4") {
 		t.Errorf("got %v", err)
 	}

@@ -2,6 +2,8 @@ package egress
 
 import (
 	"cmp"
+	"path"
+	"path/filepath"
 	"time"
 
 	"maille/node/egress/file"
@@ -46,4 +48,15 @@ func showFileName(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	if info.Result == nil && len(info.StreamResults)+len(info.SegmentResults)+len(info.ImageResults) == 0 {
 		info.Result = &livekit.EgressInfo_File{File: f} // for legacy clients
 	}
+}
+
+// directory returns the local directory for the job's segments and images.
+func (j *job) directory() string { return filepath.Join(j.workspace.dir, j.plan.Subdirectory) }
+
+// storedName returns the name under which the job's store saves a file.
+func (j *job) storedName(name string) string {
+	if dir := j.plan.Subdirectory; dir != "" && j.plan.S3 == nil {
+		return dir + path.Clean("/"+name)
+	}
+	return name
 }

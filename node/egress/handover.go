@@ -33,8 +33,8 @@ func (j *job) yield(ctx context.Context, at time.Time) {
 	late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
 	defer cancel()
 	j.store.Settle(late)
-	rec, _ := j.service.get(j.info.EgressId)
-	j.closePart(ctx, at, onlyOn(rec, j.file) == j.service.cluster.Self())
+	rec, _ := j.registry.get(j.info.EgressId)
+	j.closePart(ctx, at, onlyOn(rec, j.file) == j.env.cluster.Self())
 }
 
 // closePart disposes of this node's chunks. They become a separate file if the next node cannot read them.
@@ -91,7 +91,7 @@ func (j *job) finishPart(ctx context.Context, ended time.Time) error {
 	if f.EndedAt = f.StartedAt + f.Duration; !ended.IsZero() {
 		f.EndedAt = ended.UnixNano()
 	}
-	if err := j.service.lateFiles.Put(j.info.EgressId+"/"+j.service.cluster.Self()+chunkSetName("", j.file), f); err != nil {
+	if err := j.registry.lateFiles.Put(j.info.EgressId+"/"+j.env.cluster.Self()+chunkSetName("", j.file), f); err != nil {
 		return err
 	}
 	return j.store.Discard(ctx)

@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"maille/node/egress/cast"
 	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
@@ -19,14 +22,18 @@ import (
 
 // job is a recording that runs on this node. Its info, record and superseded fields are owned by the run goroutine.
 type job struct {
-	service *Service
-	plan    *plan.Plan
-	info    *livekit.EgressInfo
-	record  *meshpb.Recording
-	file    int // index of this job's file in info.FileResults
-	term    int // initial record.Term; used in this job's chunk names
-	store   jobStore
-	log     *slog.Logger
+	env       *env
+	topology  *topology
+	registry  *registry
+	workspace *workspace
+
+	plan   *plan.Plan
+	info   *livekit.EgressInfo
+	record *meshpb.Recording
+	file   int // index of this job's file in info.FileResults
+	term   int // initial record.Term; used in this job's chunk names
+	store  jobStore
+	log    *slog.Logger
 	// unit ends the recording if it panics. parser runs the code that parses a publisher's media. In a composite it is a
 	// separate unit, whose panics affect only that publisher's track.
 	unit, parser *fault.Unit
@@ -70,6 +77,26 @@ func (j *job) end(why lifecycle.Reason) {
 func (j *job) try(fn func() error) (err error) {
 	if panicked := j.unit.Do(func() { err = fn() }); panicked != nil {
 		return panicked
+	}
+	return err
+}
+
+var errPanic = status.Error(codes.Internal, fault.ErrPanic.Error())
+
+// launch opens the job's store and starts the job. room is nil if only the file is left to build. If launch fails, it
+// releases all of the job's resources. Errors are gRPC status errors.
+func (j *job) launch(ctx context.Context, room *meshpb.Room) (err error) {
+	if _ = j.unit.Do(func() {
+		if err = j.openStore(ctx, room != nil); err != nil {
+			j.store = nil
+		} else {
+			err = j.start(room)
+		}
+	}); j.unit.Failed() {
+		err = errPanic
+	}
+	if err != nil {
+		j.abort()
 	}
 	return err
 }

@@ -106,7 +106,7 @@ func (j *job) openOutput(s3 *livekit.S3Upload) (outputStorage, error) {
 	if s3 == nil {
 		return storage.OpenDirectory(j.directory())
 	}
-	bucket := j.service.bucket(j.plan, "", 0, j.unit, func(error) {})
+	bucket := j.workspace.bucket(j.plan, "", 0, j.unit, func(error) {})
 	bucket.To = s3
 	return storage.OpenS3(bucket)
 }
@@ -130,7 +130,7 @@ func (j *job) manifest() manifest {
 	} else if first := j.roomState.firstTrack(); first != nil {
 		m.Publisher, m.TrackKind, m.TrackSource = first.Owner, strings.ToLower(first.Info.Type.String()), strings.ToLower(first.Info.Source.String())
 	}
-	for _, f := range j.service.withLateFiles(info) {
+	for _, f := range j.registry.withLateFiles(info) {
 		if f.Filename != "" {
 			m.Files = append(m.Files, manifestFile{Filename: f.Filename, Location: f.Location})
 		}

@@ -111,7 +111,7 @@ func TestFileNameFromTheStart(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			m.speak("ann", packets[i*100:][:100])
 			check("active", m.get("paris", info.EgressId))
-			if _, stored := n.service.get(info.EgressId); !missingFile(stored) {
+			if _, stored := n.service.registry.get(info.EgressId); !missingFile(stored) {
 				m.t.Errorf("the stored record claims a finished file: %v", stored)
 			}
 			check("end", m.await(info.EgressId))

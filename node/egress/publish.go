@@ -1,17 +1,13 @@
 package egress
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/lifecycle"
-	"maille/node/redact"
-	"maille/node/room/events"
 	"maille/proto/livekit"
-	meshpb "maille/proto/mesh"
 )
 
 // pollInterval is how often a job polls for changes that trigger no notification, such as a late upload or a new
@@ -76,9 +72,8 @@ func trimStreams(info *livekit.EgressInfo) {
 // write stores the job's record if it differs from the stored one, either because the job has changed or because
 // another node has overwritten it. If the stored record wins the conflict, write sets j.superseded and stops writing.
 func (j *job) write() (owner bool, err error) {
-	s := j.service
-	stored, _ := s.recordings.Get(j.info.EgressId)
-	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).beats(claim{j.record.Term, ended(j.info), s.cluster.Self()}) {
+	stored, _ := j.registry.recordings.Get(j.info.EgressId)
+	if theirs := infoOf(stored); theirs != nil && claimOf(stored, theirs).beats(claim{j.record.Term, ended(j.info), j.env.cluster.Self()}) {
 		if j.outlasts(theirs) {
 			j.record.Term = stored.Term + 1
 		} else {
@@ -99,7 +94,7 @@ func (j *job) write() (owner bool, err error) {
 		return true, nil
 	}
 	j.record.BeatNs = time.Now().UnixNano()
-	return true, s.put(j.record, info)
+	return true, j.registry.put(j.record, info)
 }
 
 // outlasts reports whether another node ended the recording because it saw no participants or took this node for dead,
@@ -113,17 +108,14 @@ func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
 func (j *job) notify(event string) {
 	j.info.UpdatedAt = time.Now().UnixNano()
 	if j.publish() {
-		j.service.emit(event, j.record, j.info)
+		j.registry.emit(event, j.record, j.info)
 	}
 }
 
-// emit sends a webhook event to backends.
-func (s *Service) emit(event string, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
-	showFileName(rec, info)
-	state := info.Status.String()
-	for _, stream := range info.StreamResults {
-		state += fmt.Sprint(stream.Status, stream.StartedAt > 0, stream.Retries)
+// copyRegions copies the regions of the job's room into its record, where they outlive the room. A token can narrow
+// them while the room is open.
+func (j *job) copyRegions() {
+	if room := j.topology.room(j.info.RoomName); room != nil && room.Epoch == j.record.RoomEpoch {
+		j.record.Regions = room.Settings.GetAllowedRegions()
 	}
-	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: info})
 }

@@ -2,11 +2,8 @@ package egress
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
@@ -23,85 +20,68 @@ const (
 	leftoverTTL = chunkRetention + 2*24*time.Hour
 )
 
-// purge periodically deletes the chunks of failed recordings until ctx is done.
-func (s *Service) purge(ctx context.Context) {
+// purger deletes what ended recordings have left behind, once it expires.
+type purger struct {
+	*env
+	registry  *registry
+	workspace *workspace
+	runner    *runner
+	arbiter   *arbiter
+}
+
+// run periodically deletes the chunks of failed recordings until ctx is done.
+func (p *purger) run(ctx context.Context) {
 	for wait := linkTimeout; ; wait = purgeInterval {
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return
 		}
-		deleted, err := storage.Purge(s.dir, time.Now().Add(-chunkRetention), s.active)
+		deleted, err := storage.Purge(p.workspace.dir, time.Now().Add(-chunkRetention), p.active)
 		if err != nil {
-			s.log.Warn("cannot delete chunks of failed recordings", "err", err)
+			p.log.Warn("cannot delete chunks of failed recordings", "err", err)
 		}
 		for _, name := range deleted {
-			s.log.Info("deleted chunks of failed recording", "egress", name)
+			p.log.Info("deleted chunks of failed recording", "egress", name)
 		}
-		for _, row := range s.leftovers.List("") {
-			if info := s.describe(row.Value); info != nil && s.shouldPurge(info) {
-				s.purgeBucket(ctx, row.Value, info)
+		for _, row := range p.registry.leftovers.List("") {
+			if info := p.registry.describe(row.Value); info != nil && p.shouldPurge(info) {
+				p.purgeBucket(ctx, row.Value, info)
 			}
 		}
-		s.expireFinals()
+		p.arbiter.expireFinals()
 	}
 }
 
 // active reports whether a recording is in progress on any node. name is the name under which its chunks are stored.
-func (s *Service) active(name string) bool {
+func (p *purger) active(name string) bool {
 	id, _, _ := strings.Cut(name, ".")
-	_, info := s.get(id)
-	return s.job(id) != nil || info != nil && !ended(info)
-}
-
-// missingFile reports whether a recording lacks a file that some node may still produce.
-func missingFile(info *livekit.EgressInfo) bool {
-	return slices.ContainsFunc(info.FileResults, func(f *livekit.FileInfo) bool { return f.Filename == "" })
+	_, info := p.registry.get(id)
+	return p.runner.job(id) != nil || info != nil && !ended(info)
 }
 
 // shouldPurge reports whether this node should now delete the chunks that an ended recording left in its bucket.
-func (s *Service) shouldPurge(info *livekit.EgressInfo) bool {
+func (p *purger) shouldPurge(info *livekit.EgressInfo) bool {
 	kept := time.Duration(0)
 	if missingFile(info) {
 		kept = chunkRetention
 	}
-	return time.Since(time.Unix(0, info.EndedAt)) >= kept && s.cluster.Successor(s.cluster.Nodes()) == s.cluster.Self()
+	return time.Since(time.Unix(0, info.EndedAt)) >= kept && p.cluster.Successor(p.cluster.Nodes()) == p.cluster.Self()
 }
 
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.
-func (s *Service) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
-	p, err := s.plan(info)
-	for file := 0; err == nil && p.S3 != nil && file <= currentFile(rec, info); file++ {
+func (p *purger) purgeBucket(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
+	planned, err := p.workspace.plan(info)
+	for file := 0; err == nil && planned.S3 != nil && file <= currentFile(rec, info); file++ {
 		var b *storage.S3
-		if b, err = storage.OpenS3(s.bucket(p, chunkSetName(info.EgressId, file), file, s.unit, func(error) {})); err == nil {
+		if b, err = storage.OpenS3(p.workspace.bucket(planned, chunkSetName(info.EgressId, file), file, p.unit, func(error) {})); err == nil {
 			err = b.Discard(ctx)
 			_ = b.Close()
 		}
 	}
 	if err != nil {
-		s.log.Warn("failed to delete recording chunks", "egress", info.EgressId, "err", err)
+		p.log.Warn("failed to delete recording chunks", "egress", info.EgressId, "err", err)
 		return
 	}
-	s.leftovers.Delete(info.EgressId)
-}
-
-// saveLeftover saves an ended recording together with its storage credentials, so that its leftover chunks can be
-// deleted later.
-func (s *Service) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo) {
-	out := proto.CloneOf(rec)
-	var err error
-	if out.Info, err = proto.Marshal(info); err == nil {
-		err = s.leftovers.Put(info.EgressId, out)
-	}
-	if err != nil {
-		s.log.Warn("failed to schedule recording for cleanup; delete its chunks manually", "egress", info.EgressId, "err", err)
-	}
-}
-
-// getWithCredentials returns an active or ended recording, including its storage credentials if they are still needed.
-func (s *Service) getWithCredentials(id string) (*meshpb.Recording, *livekit.EgressInfo) {
-	if rec, ok := s.leftovers.Get(id); ok {
-		return rec, s.describe(rec)
-	}
-	return s.get(id)
+	p.registry.leftovers.Delete(info.EgressId)
 }

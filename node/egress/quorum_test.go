@@ -69,7 +69,7 @@ func (n *member) fill(from, to int) {
 	for i := from; i < to; i++ {
 		info := &livekit.EgressInfo{EgressId: fmt.Sprint("EG_", i), RoomName: "old", Status: livekit.EgressStatus_EGRESS_COMPLETE}
 		b, _ := proto.Marshal(info)
-		if err := n.service.put(&meshpb.Recording{Info: b, Node: "lyon"}, info); err != nil {
+		if err := n.service.registry.put(&meshpb.Recording{Info: b, Node: "lyon"}, info); err != nil {
 			n.m.t.Fatal(err)
 		}
 	}
@@ -84,9 +84,9 @@ func TestCostDoesNotGrowWithEndedRecordings(t *testing.T) {
 		queries := []*livekit.ListEgressRequest{{Active: true}, {RoomName: "standup"}, {RoomName: "old", Active: true}, {EgressId: "EG_1"}}
 		cost := func() float64 {
 			return testing.AllocsPerRun(3, func() {
-				a.service.suspect("lyon")
+				a.service.watcher.suspect("lyon")
 				time.Sleep(10 * time.Second)
-				a.service.candidates(a.service.room("standup"))
+				a.service.dispatcher.candidates(a.service.topology.room("standup"))
 				for _, q := range queries {
 					a.service.List(q)
 				}

@@ -5,8 +5,6 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-
-	"maille/proto/livekit"
 )
 
 const (
@@ -51,39 +49,31 @@ func (u roomUsage) check(room string, percent int, reserveOnly bool) error {
 	return nil
 }
 
-// checkQuotas returns a ResourceExhausted status error if a room or its scope cannot have another recording. Nodes
+// quotas keeps one room or scope from filling the tables.
+type quotas struct {
+	*env
+	registry *registry
+}
+
+// check returns a ResourceExhausted status error if a room or its scope cannot have another recording. Nodes
 // check their own copy of the store, so concurrent requests can exceed a quota by one recording per node.
-func (s *Service) checkQuotas(room string, percent int) error {
-	if scope := s.deps.Config.Current().Scopes.OfRoom(room); scope != nil && scope.MaxRecordings > 0 && s.recordings.Count(scopeLabel(scope.Name)) >= int(scope.MaxRecordings) {
+func (q *quotas) check(room string, percent int) error {
+	if scope := q.deps.Config.Current().Scopes.OfRoom(room); scope != nil && scope.MaxRecordings > 0 && q.registry.recordings.Count(scopeLabel(scope.Name)) >= int(scope.MaxRecordings) {
 		return exhausted("scope %q has reached its limit of %d concurrent recordings (max_recordings); stop one first", scope.Name, scope.MaxRecordings)
 	}
-	u := roomUsage{active: s.recordings.Count(activeRoomLabel(room))}
-	for _, row := range s.recordings.Find(roomLabel(room)) {
+	u := roomUsage{active: q.registry.recordings.Count(activeRoomLabel(room))}
+	for _, row := range q.registry.recordings.Find(roomLabel(room)) {
 		u.listed, u.size = u.listed+1, u.size+len(row.Value.Info)
 	}
-	return u.check(room, percent, s.reserveOnly(recordingsPrefix))
+	return u.check(room, percent, q.reserveOnly(recordingsPrefix))
 }
 
 // reserveOnly reports whether only the reserve of a table is left.
-func (s *Service) reserveOnly(prefix string) bool {
-	for _, u := range s.deps.Store.Usage() {
+func (q *quotas) reserveOnly(prefix string) bool {
+	for _, u := range q.deps.Store.Usage() {
 		if u.Prefix == prefix {
 			return u.Entries >= u.MaxEntries/100*reservePercent || u.Bytes >= u.MaxBytes/100*reservePercent
 		}
 	}
 	return false
-}
-
-// trigger identifies a participant who causes automatic recordings.
-type trigger struct{ room, identity string }
-
-// countTrigger counts an automatic recording that an event causes, and returns the number of those that its participant
-// has caused in the current interval. The caller must hold mu.
-func (s *Service) countTrigger(e *livekit.WebhookEvent) int {
-	if time.Since(s.triggersSince) >= triggerInterval {
-		s.triggers, s.triggersSince = make(map[trigger]int), time.Now()
-	}
-	who := trigger{e.Room.Name, e.Participant.GetIdentity()}
-	s.triggers[who]++
-	return s.triggers[who]
 }

@@ -52,7 +52,7 @@ func TestFullRoomLeavesOthersAlone(t *testing.T) {
 		for i := range 8 {
 			info := &livekit.EgressInfo{EgressId: fmt.Sprint("EG_", i), RoomName: "standup", Status: livekit.EgressStatus_EGRESS_COMPLETE, Details: strings.Repeat("x", maxRoomSize/8)}
 			encoded, _ := proto.Marshal(info)
-			if err := s.put(&meshpb.Recording{Info: encoded}, info); err != nil {
+			if err := s.registry.put(&meshpb.Recording{Info: encoded}, info); err != nil {
 				m.t.Fatal(err)
 			}
 		}
@@ -77,11 +77,11 @@ func TestStopWhenCommandsAreFull(t *testing.T) {
 		m.speak("ann", speech(6*time.Second))
 		s := m.node("paris").service
 		for i, size := 0, 1<<20; size > 0; i++ {
-			if s.commands.Put(fmt.Sprint(i), &meshpb.RecordingOrder{Layout: strings.Repeat("x", size)}) != nil {
+			if s.registry.commands.Put(fmt.Sprint(i), &meshpb.RecordingOrder{Layout: strings.Repeat("x", size)}) != nil {
 				size /= 2
 			}
 		}
-		if _, err := s.SetLayout(&livekit.UpdateLayoutRequest{EgressId: running, Layout: "grid"}); status.Code(err) != codes.ResourceExhausted {
+		if _, err := s.controller.setLayout(&livekit.UpdateLayoutRequest{EgressId: running, Layout: "grid"}); status.Code(err) != codes.ResourceExhausted {
 			m.t.Fatalf("the table is not full: %v", err)
 		}
 		m.stop("paris", running)
@@ -106,9 +106,9 @@ func TestAutomaticRecordingsOfOneGuest(t *testing.T) {
 		time.Sleep(time.Second)
 		s := m.node("paris").service
 		publish := func(who string, track *livekit.TrackInfo) int {
-			s.onEvent(&livekit.WebhookEvent{Event: events.TrackPublished, Room: &livekit.Room{Name: "standup"}, Participant: &livekit.ParticipantInfo{Identity: who}, Track: track})
+			s.autoStarter.onEvent(&livekit.WebhookEvent{Event: events.TrackPublished, Room: &livekit.Room{Name: "standup"}, Participant: &livekit.ParticipantInfo{Identity: who}, Track: track})
 			synctest.Wait()
-			return s.recordings.Count(activeLabel)
+			return s.registry.recordings.Count(activeLabel)
 		}
 		if n := publish("guest", &livekit.TrackInfo{Sid: "TR_0", Encryption: livekit.Encryption_GCM}); n != 0 {
 			m.t.Error("an encrypted track is recorded")

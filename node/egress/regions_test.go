@@ -34,7 +34,7 @@ func TestMediaStaysInItsRegions(t *testing.T) {
 				}
 				m.speak("ann", speech(12*time.Second))
 				restart := m.fail("lyon")
-				m.net.Apply(&meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{Name: "cabinet", Epoch: m.node("paris").service.room("cabinet").Epoch}}})
+				m.net.Apply(&meshpb.Command{Body: &meshpb.Command_CloseRoom{CloseRoom: &meshpb.CloseRoom{Name: "cabinet", Epoch: m.node("paris").service.topology.room("cabinet").Epoch}}})
 				time.Sleep(time.Minute)
 				if got := m.get("paris", info.EgressId); got.Status != livekit.EgressStatus_EGRESS_ENDING || !strings.HasSuffix(got.Error, "room allows: fr") {
 					m.t.Errorf("without a node in the region: %v", got)

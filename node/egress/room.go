@@ -22,7 +22,7 @@ func refused(why lifecycle.Reason) error { return status.Error(codes.FailedPreco
 
 // enter joins the room as a recorder. The room calls back on its own loop, which a panic in the job must not reach.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
-	return j.service.deps.Rooms.AddRecorder(record, room.Recorder{
+	return j.env.deps.Rooms.AddRecorder(record, room.Recorder{
 		Identity: j.info.EgressId, Ended: func() { j.end(lifecycle.ReasonRoom) },
 		Want: func(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) (want bool) {
 			_ = j.unit.Do(func() { want = j.roomState.want(owner, t) })

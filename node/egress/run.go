@@ -50,7 +50,7 @@ func (j *job) run(ctx context.Context) {
 
 func (j *job) initialState() lifecycle.State {
 	s := lifecycle.State{
-		Takeover: j.term > 0, LaterFile: j.file > 0, MaxDuration: time.Duration(j.service.deps.Config.Record.LongestS) * time.Second,
+		Takeover: j.term > 0, LaterFile: j.file > 0, MaxDuration: time.Duration(j.env.deps.Config.Record.LongestS) * time.Second,
 		Started: j.info.Status != livekit.EgressStatus_EGRESS_STARTING, Unannounced: j.record.Unannounced, End: j.ended,
 	}
 	if j.record.OriginNs > 0 {
@@ -79,8 +79,8 @@ func (l *loop) next(ctx context.Context) lifecycle.Event {
 	case l.state.Phase.Waits():
 		return l.wait(ctx)
 	}
-	e := lifecycle.Event{Kind: lifecycle.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.service.watching.Err() != nil, Result: l.result}
-	e.HasSuccessor = e.ShuttingDown && len(j.service.inRegion(j.record, j.info, j.service.cluster.Peers())) > 0
+	e := lifecycle.Event{Kind: lifecycle.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.env.watching.Err() != nil, Result: l.result}
+	e.HasSuccessor = e.ShuttingDown && len(j.topology.inRegion(j.record, j.info, j.env.cluster.Peers())) > 0
 	return e
 }
 
@@ -132,7 +132,7 @@ func (l *loop) perform(ctx context.Context, a lifecycle.Action) {
 	case lifecycle.Publish:
 		j.publish()
 	case lifecycle.ReportStarted:
-		j.service.emit("egress_started", j.record, j.info)
+		j.registry.emit("egress_started", j.record, j.info)
 	case lifecycle.Activate:
 		j.record.OriginNs, j.record.Unannounced = s.Origin.UnixNano(), s.Unannounced
 		j.info.Status, j.info.StartedAt = livekit.EgressStatus_EGRESS_ACTIVE, cmp.Or(j.info.StartedAt, j.record.OriginNs)

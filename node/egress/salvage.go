@@ -39,13 +39,25 @@ func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, 
 	return keep
 }
 
-// salvage finishes the files that this node was recording to its disk when it failed, and that another node has since
+// salvager resolves the chunks on the local disk that belong to no running job.
+type salvager struct {
+	*env
+	topology  *topology
+	registry  *registry
+	workspace *workspace
+	runner    *runner
+
+	// salvaging holds the chunk names that are being processed or have been given up on. Only run uses it.
+	salvaging map[string]bool
+}
+
+// run finishes the files that this node was recording to its disk when it failed, and that another node has since
 // continued without those chunks. It runs until ctx is done.
-func (s *Service) salvage(ctx context.Context) {
+func (s *salvager) run(ctx context.Context) {
 	tick := time.NewTicker(salvageInterval)
 	defer tick.Stop()
 	for {
-		for _, name := range storage.Unfinished(s.dir) {
+		for _, name := range storage.Unfinished(s.workspace.dir) {
 			s.salvageOne(ctx, name)
 		}
 		select {
@@ -56,21 +68,19 @@ func (s *Service) salvage(ctx context.Context) {
 	}
 }
 
-func (s *Service) salvageOne(ctx context.Context, name string) {
+func (s *salvager) salvageOne(ctx context.Context, name string) {
 	id, number, _ := strings.Cut(name, ".")
 	file, _ := strconv.Atoi(number) // 0 for the first file, which has no suffix
-	rec, info := s.getWithCredentials(id)
-	if info == nil || !s.mayProcess(rec, info, s.cluster.Self()) {
+	rec, info := s.registry.getWithCredentials(id)
+	if info == nil || !s.topology.mayProcess(rec, info, s.cluster.Self()) {
 		return
 	}
 	action := orphanActionFor(rec, info, file, s.cluster.Self())
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if j := s.jobs[id]; action == keep || s.closed || s.salvaging[name] || j != nil && j.file == file {
+	if j := s.runner.job(id); action == keep || s.salvaging[name] || j != nil && j.file == file {
 		return
 	}
 	s.salvaging[name] = true
-	s.unit.Go(&s.wg, func() {
+	s.runner.spawn(func() {
 		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
 			s.log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
 		}
@@ -78,27 +88,27 @@ func (s *Service) salvageOne(ctx context.Context, name string) {
 }
 
 // resolveOrphan builds a file from local chunks or deletes them, depending on action.
-func (s *Service) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
-	p, err := s.plan(info)
+func (s *salvager) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
+	p, err := s.workspace.plan(info)
 	if err == nil {
-		err = s.checkCapable(p)
+		err = s.workspace.checkCapable(p)
 	}
 	if err != nil {
 		return err
 	}
 	rec.Term = max(rec.Term, 1) // this is not a new recording
-	j := s.newJob(p, info, rec)
+	j := s.runner.newJob(p, info, rec)
 	if j.file = file; file < len(info.FileResults) {
 		rec.OriginNs = info.FileResults[file].StartedAt
 	}
-	if err := s.open(ctx, j, false); err != nil {
+	if err := j.openStore(ctx, false); err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, j.store.Close()) }()
 	if action == forget {
 		return j.store.Forget(ctx)
 	}
-	return s.countAttempt(ctx, chunkSetName(info.EgressId, file), func() error { return j.try(func() error { return j.salvage(ctx) }) })
+	return countAttempt(ctx, s.workspace.dir, chunkSetName(info.EgressId, file), func() error { return j.try(func() error { return j.salvage(ctx) }) })
 }
 
 // salvage builds a file from the chunks that this node stored before it failed.

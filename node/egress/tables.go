@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/config"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -86,17 +84,6 @@ func labels(rec *meshpb.Recording, scopes config.Scopes) []string {
 	}
 	return []string{roomLabel(info.RoomName)}
 }
-
-// infoOf decodes the EgressInfo of a record. It returns nil if rec is nil or malformed.
-func infoOf(rec *meshpb.Recording) *livekit.EgressInfo {
-	info := new(livekit.EgressInfo)
-	if rec == nil || proto.Unmarshal(rec.Info, info) != nil {
-		return nil
-	}
-	return info
-}
-
-func ended(info *livekit.EgressInfo) bool { return info.Status >= livekit.EgressStatus_EGRESS_COMPLETE }
 
 // describe is like infoOf, but also fills in the files that previous owners finished after a takeover.
 func (t tables) describe(rec *meshpb.Recording) *livekit.EgressInfo {

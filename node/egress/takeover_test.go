@@ -99,7 +99,7 @@ func TestLaggingNodeDoesNotEndRecording(t *testing.T) {
 		m.unserve("brest")
 		m.fail("lyon")
 		time.Sleep(20 * time.Second)
-		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.job(id) == nil {
+		if got := m.get("brest", id); got.Status != livekit.EgressStatus_EGRESS_ACTIVE || m.node("paris").service.runner.job(id) == nil {
 			t.Fatalf("paris did not take over %v", got)
 		}
 		// If the room is never replicated because the Raft state was lost, brest finishes the file after

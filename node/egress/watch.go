@@ -78,48 +78,64 @@ func (o *orphan) due(down time.Time) time.Time {
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
-// suspect asks the watch loop to check a node's recordings for orphans. It does not block.
-func (s *Service) suspect(node string) {
-	s.mu.Lock()
-	s.suspects[node] = true
-	s.mu.Unlock()
-	signal(s.recheck)
+// watcher finds orphans, and decides when it is this node's turn to take them over.
+type watcher struct {
+	*env
+	topology  *topology
+	registry  *registry
+	runner    *runner
+	arbiter   *arbiter
+	successor *successor
+
+	recheck chan struct{} // signals a new entry in suspects; capacity 1
+
+	mu sync.Mutex // guards suspects
+	// suspects holds the nodes that still have to be checked for orphans.
+	suspects map[string]bool
 }
 
-// watch takes over orphaned recordings until ctx is done. While there are none, it sleeps until suspect is called.
-func (s *Service) watch(ctx context.Context) {
+// suspect asks run to check a node's recordings for orphans. It does not block.
+func (w *watcher) suspect(node string) {
+	w.mu.Lock()
+	w.suspects[node] = true
+	w.mu.Unlock()
+	signal(w.recheck)
+}
+
+// run takes over orphaned recordings until ctx is done. While there are none, it sleeps until suspect is called.
+func (w *watcher) run(ctx context.Context) {
 	started := time.Now()
 	var orphans map[string]*orphan // by egress ID
 	var again <-chan time.Time
-	for _, row := range s.recordings.Find(activeLabel) { // a restart of the loop loses its orphans
-		s.suspect(row.Value.Node)
+	for _, row := range w.registry.recordings.Find(activeLabel) { // a restart of the loop loses its orphans
+		w.suspect(row.Value.Node)
 	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.recheck:
+		case <-w.recheck:
 		case <-again:
 		}
 		now := time.Now()
 		next := now.Add(orphanInterval)
-		orphans = s.findOrphans(orphans, now)
+		orphans = w.findOrphans(orphans, now)
 		var takeovers sync.WaitGroup // takeovers run concurrently, as each may block on storage
 		for _, o := range orphans {
 			if o.rank < 0 {
 				continue
 			}
-			down, _ := s.cluster.DownSince(o.rec.Node)
-			switch due := latest(o.due(down), started.Add(s.startupDelay(o.rec))); {
+			down, _ := w.cluster.DownSince(o.rec.Node)
+			switch due := latest(o.due(down), started.Add(w.startupDelay(o.rec))); {
 			case !due.After(now):
 				o.notBefore = now.Add(orphanInterval)
-				mayBeStale := now.Sub(started) < replicationTimeout || !s.deps.Raft.Quorum()
-				s.unit.Go(&takeovers, func() {
-					if mayBeStale && s.adoptNewer(ctx, o.rec, o.info) {
+				mayBeStale := now.Sub(started) < replicationTimeout || !w.deps.Raft.Quorum()
+				w.unit.Go(&takeovers, func() {
+					if mayBeStale && w.arbiter.adoptNewer(ctx, o.rec, o.info) {
 						return
 					}
-					if s.deps.Faults.Unit(fault.Recording, nil, "egress", o.info.EgressId).Do(func() { s.takeOver(ctx, o.rec) }) != nil {
-						s.failOrphan(o.rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+					if w.deps.Faults.Unit(fault.Recording, nil, "egress", o.info.EgressId).Do(func() { w.successor.takeOver(ctx, o.rec) }) != nil {
+						w.registry.failOrphan(o.rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
 					}
 				})
 			case due.Before(next):
@@ -133,23 +149,23 @@ func (s *Service) watch(ctx context.Context) {
 	}
 }
 
-// findOrphans returns the orphaned recordings of the nodes in s.suspects and of the nodes that had orphans in the
+// findOrphans returns the orphaned recordings of the nodes in w.suspects and of the nodes that had orphans in the
 // previous check.
-func (s *Service) findOrphans(before map[string]*orphan, now time.Time) map[string]*orphan {
-	s.mu.Lock()
-	nodes := maps.Clone(s.suspects)
-	clear(s.suspects)
-	s.mu.Unlock()
+func (w *watcher) findOrphans(before map[string]*orphan, now time.Time) map[string]*orphan {
+	w.mu.Lock()
+	nodes := maps.Clone(w.suspects)
+	clear(w.suspects)
+	w.mu.Unlock()
 	for _, o := range before {
 		nodes[o.rec.Node] = true
 	}
 	out := make(map[string]*orphan)
 	for node := range nodes {
-		if s.runsElsewhere(node) {
+		if w.topology.runsElsewhere(node) {
 			continue
 		}
-		for _, row := range s.recordings.Find(ownerLabel(node)) {
-			if s.job(row.ID) != nil {
+		for _, row := range w.registry.recordings.Find(ownerLabel(node)) {
+			if w.runner.job(row.ID) != nil {
 				continue
 			}
 			o := before[row.ID]
@@ -157,8 +173,8 @@ func (s *Service) findOrphans(before map[string]*orphan, now time.Time) map[stri
 				o = &orphan{found: now}
 			}
 			rec, info, rank := row.Value, infoOf(row.Value), -1
-			if s.deps.Raft.State().Epoch() >= rec.RoomEpoch || now.Sub(o.found) >= replicationTimeout {
-				rank = s.takeoverRank(rec, info)
+			if w.deps.Raft.State().Epoch() >= rec.RoomEpoch || now.Sub(o.found) >= replicationTimeout {
+				rank = w.takeoverRank(rec, info)
 			}
 			o.observe(rec, info, rank, now)
 			out[row.ID] = o
@@ -167,14 +183,9 @@ func (s *Service) findOrphans(before map[string]*orphan, now time.Time) map[stri
 	return out
 }
 
-// runsElsewhere reports whether node is another node that is alive.
-func (s *Service) runsElsewhere(node string) bool {
-	return node != s.cluster.Self() && s.cluster.Alive(node)
-}
-
 // startupDelay returns how long this node waits after startup before it takes over the given orphan.
-func (s *Service) startupDelay(rec *meshpb.Recording) time.Duration {
-	if (rec.Node == "" || rec.Node == s.cluster.Self()) && s.deps.Raft.Quorum() {
+func (w *watcher) startupDelay(rec *meshpb.Recording) time.Duration {
+	if (rec.Node == "" || rec.Node == w.cluster.Self()) && w.deps.Raft.Quorum() {
 		return resumeDelay
 	}
 	return linkTimeout
@@ -182,19 +193,19 @@ func (s *Service) startupDelay(rec *meshpb.Recording) time.Duration {
 
 // takeoverRank returns how many nodes are ahead of this one in line to take over an orphan, or -1 if this node is not a
 // candidate.
-func (s *Service) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) int {
+func (w *watcher) takeoverRank(rec *meshpb.Recording, info *livekit.EgressInfo) int {
 	var candidates []string
 	switch only := onlyOn(rec, currentFile(rec, info)); {
-	case s.endTime(rec, info).IsZero():
-		candidates = state.ServingNodes(s.room(info.RoomName))
-	case only != "" && !s.lost(rec): // an ended recording waits for the node with its chunks
+	case w.registry.endTime(rec, info).IsZero():
+		candidates = state.ServingNodes(w.topology.room(info.RoomName))
+	case only != "" && !w.topology.lost(rec): // an ended recording waits for the node with its chunks
 		candidates = []string{only}
 	default:
-		candidates = s.cluster.Nodes()
+		candidates = w.cluster.Nodes()
 	}
-	candidates = s.cluster.Succession(candidates)
-	if allowed := s.inRegion(rec, info, candidates); len(allowed) > 0 || !s.lost(rec) { // any node can fail a lost recording
+	candidates = w.cluster.Succession(candidates)
+	if allowed := w.topology.inRegion(rec, info, candidates); len(allowed) > 0 || !w.topology.lost(rec) { // any node can fail a lost recording
 		candidates = allowed
 	}
-	return slices.Index(s.overloadedLast(candidates), s.cluster.Self())
+	return slices.Index(w.topology.overloadedLast(candidates), w.cluster.Self())
 }

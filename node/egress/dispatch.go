@@ -1,0 +1,132 @@
+package egress
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/mesh/view"
+	"maille/node/cluster"
+	"maille/node/egress/plan"
+	"maille/node/ffmpeg"
+	"maille/node/room/sid"
+	"maille/node/webhook"
+	"maille/placement/state"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// beginMethod asks a node to start a recording.
+const beginMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "BeginRecording"
+
+// visibilityTimeout is how long StartRecording waits for a recording started on another node to be replicated to this
+// one, so that the caller can list and stop it here. If the link has failed, the recording arrives later.
+const visibilityTimeout = time.Second
+
+// dispatcher validates a request on the node that received it, and finds a node to run it.
+type dispatcher struct {
+	*env
+	topology *topology
+	registry *registry
+	quotas   *quotas
+}
+
+// start starts a recording on the first candidate that accepts it.
+func (d *dispatcher) start(ctx context.Context, info *livekit.EgressInfo) (*livekit.EgressInfo, error) {
+	if err := plan.Check(info); err != nil {
+		return nil, err
+	}
+	if err := plan.CheckRouteSupport(info, d.deps.Raft.State().Format()); err != nil {
+		return nil, err
+	}
+	if err := webhook.Confine(ctx, info, d.deps.Keys, d.deps.Config.Current().Scopes); err != nil {
+		return nil, err
+	}
+	if err := webhook.Check(info, d.deps.Keys); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	if info.RoomName == "" {
+		return nil, status.Error(codes.InvalidArgument, "room_name is missing")
+	}
+	record := d.topology.room(info.RoomName)
+	if record == nil {
+		return nil, status.Errorf(codes.NotFound, "requested room does not exist: %q", info.RoomName)
+	}
+	if err := d.quotas.check(info.RoomName, 100); err != nil {
+		return nil, err
+	}
+	info.EgressId, info.RoomId = sid.New("EG_"), record.Sid
+	info.SourceType = livekit.EgressSourceType_EGRESS_SOURCE_TYPE_SDK
+	var failed error
+	serving, extra := d.candidates(record)
+	for i, node := range append(serving, extra...) {
+		if i >= len(serving) && status.Code(failed) != codes.Unavailable && !lacksFFmpeg(failed) { // another node would not help
+			break
+		}
+		out, err := beginMethod.Call(ctx, d.cluster, node, cluster.Scope{Room: info.RoomName}, info)
+		if errors.Is(err, cluster.ErrAbsent) {
+			err = status.Errorf(codes.Unavailable, "node %s cannot record yet; retry", node)
+		}
+		if err == nil {
+			waitCtx, cancel := context.WithTimeout(ctx, visibilityTimeout)
+			defer cancel()
+			d.registry.recordings.Await(waitCtx, info.EgressId)
+			return out, nil
+		}
+		d.log.Info("node failed to start recording", "media_node", node, "room", info.RoomName, "err", err)
+		if failed == nil || status.Code(failed) == codes.Unavailable {
+			failed = err
+		}
+		if code := status.Code(err); code != codes.Unavailable && code != codes.FailedPrecondition {
+			break
+		}
+	}
+	if failed == nil {
+		failed = status.Errorf(codes.Unavailable, "no node currently serves room %q; retry", info.RoomName)
+	}
+	return nil, failed
+}
+
+// maxExtraCandidates limits how many nodes that do not serve the room are asked to start a recording, because each
+// refusal costs the caller a round trip.
+const maxExtraCandidates = 3
+
+// candidates returns the nodes to ask to start a recording: those that serve the room and therefore already receive
+// its tracks, and extra ones in its regions. In each list, the node with the fewest recordings comes first.
+func (d *dispatcher) candidates(room *meshpb.Room) (serving, extra []string) {
+	serving = slices.DeleteFunc(state.ServingNodes(room), func(n string) bool { return !d.cluster.Linked(n) })
+	if len(serving) == 0 {
+		return nil, nil
+	}
+	for _, n := range d.cluster.Members().Nodes {
+		if n.State == view.Serving && !slices.Contains(serving, n.Name) && d.cluster.Linked(n.Name) && d.topology.mayServe(room, n.Name) {
+			extra = append(extra, n.Name)
+		}
+	}
+	extra = d.topology.overloadedLast(d.byRecordings(extra))
+	return d.byRecordings(serving), extra[:min(len(extra), maxExtraCandidates)]
+}
+
+// byRecordings sorts nodes by their number of recordings, fewest first. This node wins a tie.
+func (d *dispatcher) byRecordings(nodes []string) []string {
+	cost := make(map[string]int)
+	for _, n := range nodes {
+		if cost[n] = 2 * d.registry.recordings.Count(ownerLabel(n)); n != d.cluster.Self() {
+			cost[n]++
+		}
+	}
+	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(cost[a], cost[b]) })
+	return nodes
+}
+
+// lacksFFmpeg reports whether another node's error says that its ffmpeg is missing or unsuitable. All releases answer
+// that with the same advice.
+func lacksFFmpeg(err error) bool {
+	return status.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), ffmpeg.InstallAdvice)
+}

@@ -1,0 +1,118 @@
+package egress
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/egress/lifecycle"
+	"maille/node/redact"
+	"maille/node/room/events"
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// registry reads and writes the records of all recordings in the cluster, and sends their webhook events.
+type registry struct {
+	*env
+	tables
+	topology *topology
+	created  time.Time // when this node started
+}
+
+// emit sends a webhook event to backends.
+func (r *registry) emit(event string, rec *meshpb.Recording, info *livekit.EgressInfo) {
+	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
+	showFileName(rec, info)
+	state := info.Status.String()
+	for _, stream := range info.StreamResults {
+		state += fmt.Sprint(stream.Status, stream.StartedAt > 0, stream.Retries)
+	}
+	r.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, info.EgressId+state), EgressInfo: info})
+}
+
+// endTime returns an upper bound on the end time of a failed node's recording, or the zero time if the recording should
+// continue. The failed node may be this node before a restart.
+func (r *registry) endTime(rec *meshpb.Recording, info *livekit.EgressInfo) time.Time {
+	room, failed := r.topology.room(info.RoomName), r.topology.lastAlive(rec, r.created)
+	switch o := r.lastCommand(info.EgressId); {
+	case info.EndedAt > 0:
+		return time.Unix(0, info.EndedAt)
+	case o.GetStop():
+		return time.Unix(0, min(o.AtNs, failed.UnixNano()))
+	case room == nil || room.Epoch != rec.RoomEpoch:
+		return failed
+	}
+	return time.Time{}
+}
+
+// checkOrphaned returns an error if a recording has ended or been taken over since rec was read. That can happen
+// because opening the storage for a takeover can take seconds.
+func (r *registry) checkOrphaned(rec *meshpb.Recording, id string) error {
+	switch now, info := r.get(id); {
+	case info == nil || ended(info):
+		return errors.New("it has ended")
+	case now.Term != rec.Term || r.topology.runsElsewhere(now.Node):
+		return errors.New("another node runs it")
+	}
+	return nil
+}
+
+// failOrphan fails a recording that runs on no node, without reading its media.
+func (r *registry) failOrphan(rec *meshpb.Recording, why lifecycle.Reason, message string) {
+	if r.checkOrphaned(rec, infoOf(rec).GetEgressId()) != nil {
+		return
+	}
+	rec = proto.CloneOf(rec)
+	rec.Term++
+	r.fail(rec, why, message)
+}
+
+// fail stores and announces the end of a recording that has no working job. Its chunks are kept for chunkRetention.
+func (r *registry) fail(rec *meshpb.Recording, why lifecycle.Reason, message string) {
+	info, now := r.describe(rec), time.Now().UnixNano()
+	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
+	if info.EndedAt == 0 {
+		info.EndedAt = now
+	}
+	for _, stream := range append(info.GetStream().GetInfo(), info.StreamResults...) {
+		if stream.Status == livekit.StreamInfo_ACTIVE {
+			stream.Status, stream.EndedAt = livekit.StreamInfo_FAILED, now
+		}
+	}
+	rec.Node, rec.Unannounced, rec.BeatNs = r.cluster.Self(), false, now
+	r.saveLeftover(rec, info)
+	var err error
+	if rec.Info, err = proto.Marshal(redacted(info)); err == nil {
+		err = r.put(rec, info)
+	}
+	if err != nil {
+		r.log.Warn("failed to publish recording state to the cluster", "egress", info.EgressId, "err", err)
+		return
+	}
+	r.emit("egress_ended", rec, info)
+	r.log.Warn("recording failed", "room", info.RoomName, "egress", info.EgressId, "err", message)
+}
+
+// saveLeftover saves an ended recording together with its storage credentials, so that its leftover chunks can be
+// deleted later.
+func (r *registry) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo) {
+	out := proto.CloneOf(rec)
+	var err error
+	if out.Info, err = proto.Marshal(info); err == nil {
+		err = r.leftovers.Put(info.EgressId, out)
+	}
+	if err != nil {
+		r.log.Warn("failed to schedule recording for cleanup; delete its chunks manually", "egress", info.EgressId, "err", err)
+	}
+}
+
+// getWithCredentials returns an active or ended recording, including its storage credentials if they are still needed.
+func (r *registry) getWithCredentials(id string) (*meshpb.Recording, *livekit.EgressInfo) {
+	if rec, ok := r.leftovers.Get(id); ok {
+		return rec, r.describe(rec)
+	}
+	return r.get(id)
+}
