@@ -10,7 +10,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// maxRecordingGap is how much media a recording may lose per node restart; see docs/recording.md. Starting and stopping it
+// maxRecordingGap is how much media a recording may lose per node restart: one chunk. Starting and stopping it
 // gets the same allowance.
 const maxRecordingGap = 5 * time.Second
 

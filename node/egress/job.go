@@ -45,7 +45,7 @@ type job struct {
 	ended time.Time
 	// resumed is the offset into the recording at which this node took over.
 	resumed time.Duration
-	// superseded is set once this job has lost a conflict with another node's record.
+	// superseded is set once this job has lost a conflict with another node's record. loop.next reacts to it.
 	superseded bool
 
 	recorder      *recorder.Recorder
@@ -107,7 +107,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	unavailable := errors.Is(err, storage.ErrUnavailable) // if so, finish reads the chunks later
+	unavailable := errors.Is(err, storage.ErrUnavailable) // if so, the build reads the chunks later
 	if err != nil && !unavailable {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 
 const (
 	// downDelay is how long a node must be down before its recordings are taken over, which gives a dropped link time
-	// to reconnect. A link is declared dead after 1.2 s of silence, so the takeover starts less than 2 s after the
-	// failure.
+	// to reconnect. A link is declared dead after 1.2 s of silence, so a takeover starts about 2 s after the failure
+	// on an idle machine.
 	downDelay = 500 * time.Millisecond
 	// writeDelay is how long after a write its node is assumed to be running. This is needed for older releases, which
 	// write every second but cannot confirm that another node is still reachable.
