@@ -4,9 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"maille/node/api"
 	"maille/proto/livekit"
 )
@@ -61,9 +58,6 @@ func (s *Service) methods() map[string]api.Method {
 		}),
 		"Egress/StartEgress": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.StartEgressRequest) (*livekit.EgressInfo, error) {
 			return s.StartRecording(ctx, &livekit.EgressInfo{RoomName: q.RoomName, Request: &livekit.EgressInfo_Egress{Egress: q}})
-		}),
-		"Egress/StartWebEgress": api.NewMethod(api.RoomRecord, func(context.Context, *livekit.WebEgressRequest) (*livekit.EgressInfo, error) {
-			return nil, status.Error(codes.Unimplemented, "web egress is not supported because nodes do not run a browser; use StartRoomCompositeEgress to record a room")
 		}),
 		"Egress/UpdateStream": api.NewMethod(api.RoomRecord, func(ctx context.Context, q *livekit.UpdateStreamRequest) (*livekit.EgressInfo, error) {
 			if err := s.checkVisible(ctx, q.EgressId); err != nil {
