@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"maille/node/migrate/yamltree"
 )
 
 // Flags and variables of LiveKit's server that are not settings.
@@ -89,12 +89,9 @@ func (o override) inEnv(env map[string]string) bool {
 func (d *document) override(flags, env map[string]string) {
 	for _, o := range overrides {
 		if text, set := flags[o.flag]; set {
-			d.values[o.key] = value{plain(text), "--" + o.flag}
+			d.values[o.key] = value{yamltree.Plain(text), "--" + o.flag}
 		} else if o.inEnv(env) {
-			d.values[o.key] = value{plain(env[o.env]), o.env}
+			d.values[o.key] = value{yamltree.Plain(env[o.env]), o.env}
 		}
 	}
 }
-
-// plain returns text as an unquoted YAML scalar, whose type depends on its spelling.
-func plain(text string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Value: text} }

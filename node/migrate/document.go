@@ -2,17 +2,14 @@ package migrate
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"maille/node/config"
+	"maille/node/migrate/yamltree"
 )
 
 // File is a configuration file and its content.
@@ -23,7 +20,7 @@ type File struct {
 
 // A value is one setting and its source: "livekit.yaml:12", a variable or a flag.
 type value struct {
-	node   *yaml.Node
+	node   *yamltree.Node
 	origin string
 }
 
@@ -36,29 +33,19 @@ type document struct {
 	written []string
 }
 
-// parse uses the same YAML library as LiveKit's server, so that anchors, merge keys and the spellings of numbers and
-// booleans mean the same. Its errors contain no values, which may be secret.
+// parse returns errors that contain no values, which may be secret.
 func parse(f File, t *table) (*document, error) {
 	d := &document{table: t, values: make(map[string]value), unknown: make(map[string]value)}
 	name := filepath.Base(f.Path)
-	decoder := yaml.NewDecoder(bytes.NewReader(f.Text))
-	for found := false; ; {
-		var root yaml.Node
-		switch err := decoder.Decode(&root); {
-		case errors.Is(err, io.EOF):
-			return d, nil
-		case err != nil:
-			text, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "yaml: "), " '") // an unknown anchor is quoted
-			return nil, &config.Error{Origin: name, Text: "invalid YAML: " + text + syntaxHint(f.Text)}
-		case len(root.Content) == 0 || isNull(root.Content[0]):
-			continue
-		case found:
-			return nil, &config.Error{Origin: at(name, &root), Text: "found a second YAML document; put all settings in one document"}
-		}
-		if err := d.section(name, "", root.Content[0]); err != nil {
-			return nil, err
-		}
-		found = true
+	switch all, err := yamltree.Parse(f.Text); {
+	case err != nil:
+		return nil, &config.Error{Origin: name, Text: "invalid YAML: " + err.Error() + syntaxHint(f.Text)}
+	case len(all) == 0:
+		return d, nil
+	case len(all) > 1:
+		return nil, &config.Error{Origin: at(name, all[1].Line), Text: "found a second YAML document; put all settings in one document"}
+	default:
+		return d, d.section(name, "", all[0].Root)
 	}
 }
 
@@ -77,27 +64,24 @@ func syntaxHint(text []byte) string {
 }
 
 // section reads the keys under prefix. It only descends into the table's sections, which limits the expansion of aliases.
-func (d *document) section(file, prefix string, n *yaml.Node) error {
-	var entries map[string]yaml.Node
-	if err := n.Decode(&entries); err != nil {
-		return &config.Error{Origin: at(file, n), Text: `expected settings in the form "key: value", with each key only once`}
+func (d *document) section(file, prefix string, n *yamltree.Node) error {
+	entries, ok := n.Entries()
+	if !ok {
+		return &config.Error{Origin: at(file, n.Line), Text: `expected settings in the form "key: value", with each key only once`}
 	}
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		entry, key := entries[name], prefix+name
-		v := value{&entry, at(file, &entry)}
-		if entry.Kind == yaml.AliasNode {
-			v.node = entry.Alias
-		}
+		v := value{entry, at(file, entry.Line)}
 		shape, known := d.table.shapes[key]
-		empty := isNull(v.node) || v.node.Kind == yaml.MappingNode && len(v.node.Content) == 0
+		empty := v.node.IsNull() || v.node.Kind == yamltree.Mapping && len(v.node.Items) == 0
 		switch {
 		case strings.Contains(name, "."):
 			d.unknown[key] = v
 		case empty && (known || d.table.sections[key]):
 			d.written = append(d.written, key)
-		case known && (shape == structured || v.node.Kind == yaml.ScalarNode):
+		case known && (shape == structured || v.node.Kind == yamltree.Scalar):
 			d.values[key], d.written = v, append(d.written, key)
-		case d.table.sections[key] && v.node.Kind == yaml.MappingNode:
+		case d.table.sections[key] && v.node.Kind == yamltree.Mapping:
 			if err := d.section(file, key+".", v.node); err != nil {
 				return err
 			}
@@ -108,9 +92,7 @@ func (d *document) section(file, prefix string, n *yaml.Node) error {
 	return nil
 }
 
-func at(file string, n *yaml.Node) string { return fmt.Sprintf("%s:%d", file, n.Line) }
-
-func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
+func at(file string, line int) string { return fmt.Sprintf("%s:%d", file, line) }
 
 // Format says which program a file is written for.
 type Format int
