@@ -189,6 +189,9 @@ var (
 	regionName = regexp.MustCompile(`^[a-z][a-z0-9]{0,30}$`)
 )
 
+// crlfComment matches a comment that ends in CRLF, which the YAML lexer would count as two lines.
+var crlfComment = regexp.MustCompile(`(#.*)\r\n`)
+
 // Parse parses and validates a scenario. Errors are a single line and start with file.
 func Parse(file string, b []byte) (*Scenario, error) {
 	if len(b) > maxFileSize {
@@ -198,6 +201,7 @@ func Parse(file string, b []byte) (*Scenario, error) {
 		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker", Codec: "vp8", FrameRate: load.MaxFrameRate,
 		Rooms: 1, Room: "bench",
 	}
+	b = crlfComment.ReplaceAll(b, []byte("$1\n"))
 	if err := yaml.UnmarshalWithOptions(b, s, yaml.Strict(), yaml.CustomUnmarshaler(readDuration)); err != nil {
 		if y, ok := errors.AsType[*yaml.TypeError](err); ok && y.Token != nil {
 			return nil, fmt.Errorf("%s:%d: %q has the wrong type for this field; maille bench sample prints a scenario with every field", file, y.Token.Position.Line, y.Token.Value)

@@ -34,6 +34,7 @@ func TestInvalidScenarios(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                       "1 to 10",
 		"regions: [":             "a.yaml",
+		"# a\r\npepole: 5\r\n":   "a.yaml:2:",
 		"pepole: 5":              `a.yaml:1: unknown field "pepole"; maille bench sample`,
 		"duration: soon" + valid: `invalid duration "soon"; use a value such as 30s`,
 		"duration: -5s" + valid:  "use a value such as 60s",
