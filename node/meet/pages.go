@@ -1,12 +1,8 @@
 package meet
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"embed"
-	"fmt"
 	"net/http"
-	"time"
 
 	"maille/node/web"
 )
@@ -25,18 +21,5 @@ func (s *Service) servePages() {
 	}
 	s.deps.HTTP.Handle("GET "+HomePath+"{$}", page)
 	s.deps.HTTP.HandleFunc("GET "+HomePath+"{id}/{link}", unlisted)
-	s.deps.HTTP.HandleFunc("GET "+assetsPath+"{name}", serveAsset)
-}
-
-func serveAsset(w http.ResponseWriter, r *http.Request) {
-	name := r.PathValue("name")
-	body, err := pageFiles.ReadFile("page/" + name)
-	if err != nil {
-		http.NotFound(w, r)
-		return
-	}
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-cache") // revalidate with the ETag
-	w.Header().Set("ETag", fmt.Sprintf(`"%.12x"`, sha256.Sum256(body)))
-	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
+	s.deps.HTTP.Handle("GET "+assetsPath+"{name}", web.Assets(pageFiles))
 }

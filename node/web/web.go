@@ -7,16 +7,13 @@ package web
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
 	"encoding/json"
 	"fmt"
 	"html"
-	"io/fs"
 	"log/slog"
 	"net/http"
 	"strings"
-	"time"
 
 	"maille/node/signal"
 )
@@ -84,13 +81,8 @@ const maxTokenRequest = 4 << 10
 const maxName = 256
 
 type page struct {
-	opts   Options
-	assets map[string]asset
-}
-
-type asset struct {
-	body []byte
-	tag  string
+	opts  Options
+	index asset
 }
 
 // Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json, /links.json and
@@ -100,13 +92,13 @@ func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &page{opts: opts, assets: load(opts)}
+	p := &page{opts: opts, index: indexWith("<html ", rootTag(opts))}
 	mux := http.NewServeMux()
 	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
 	// whether its node is available again.
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
-	mux.HandleFunc("GET /assets/{name}", p.serveAsset)
+	mux.Handle("GET /assets/{name}", Assets(files))
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
 	mux.HandleFunc("GET /unresponsive.json", p.serveUnresponsive)
@@ -123,35 +115,18 @@ func Handler(opts Options) http.Handler {
 // Page serves the page with another entry module instead of app.js, and with one more style sheet. A feature uses it to
 // build on the pre-join and call screens; see page/call.js. Handler must be served on the same origin.
 func Page(regions func() []Region, script, stylesheet string) http.Handler {
-	entry := fmt.Appendf(nil, `<link rel="stylesheet" href="%s"><script type="module" src="%s">`,
+	entry := fmt.Sprintf(`<link rel="stylesheet" href="%s"><script type="module" src="%s">`,
 		html.EscapeString(stylesheet), html.EscapeString(script))
-	index := bytes.Replace(read("index.html"), []byte(`<script type="module" src="/assets/app.js">`), entry, 1)
-	p := &page{opts: Options{Regions: regions}, assets: map[string]asset{"index.html": newAsset(index)}}
+	p := &page{opts: Options{Regions: regions}, index: indexWith(`<script type="module" src="/assets/app.js">`, entry)}
 	return http.HandlerFunc(p.serveIndex)
 }
 
-func read(name string) []byte {
-	body, err := files.ReadFile("page/" + name)
-	if err != nil {
-		panic(err) // cannot happen: the files are embedded
-	}
-	return body
+func indexWith(old, replacement string) asset {
+	return newAsset(indexName, bytes.Replace(read(files, indexName), []byte(old), []byte(replacement), 1))
 }
 
-func newAsset(body []byte) asset {
-	sum := sha256.Sum256(body)
-	return asset{body, fmt.Sprintf(`"%x"`, sum[:12])}
-}
-
-func load(opts Options) map[string]asset {
-	out := make(map[string]asset)
-	entries, err := fs.ReadDir(files, "page")
-	if err != nil {
-		panic(err) // cannot happen: the files are embedded
-	}
-	for _, e := range entries {
-		out[e.Name()] = newAsset(read(e.Name()))
-	}
+// rootTag returns the start of the html tag, whose attributes pass the options to the page's scripts.
+func rootTag(opts Options) string {
 	root := "<html "
 	if opts.DevToken != nil {
 		root += "data-dev "
@@ -165,8 +140,7 @@ func load(opts Options) map[string]asset {
 	if opts.Home != "" {
 		root += `data-home="` + html.EscapeString(opts.Home) + `" `
 	}
-	out["index.html"] = newAsset(bytes.Replace(read("index.html"), []byte("<html "), []byte(root), 1))
-	return out
+	return root
 }
 
 func (p *page) home(w http.ResponseWriter, r *http.Request) {
@@ -191,25 +165,7 @@ func (p *page) serveIndex(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "no-referrer") // the URL contains the room name
 	h.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), autoplay=(self)")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
-	p.send(w, r, "index.html")
-}
-
-func (p *page) serveAsset(w http.ResponseWriter, r *http.Request) {
-	name := r.PathValue("name")
-	if _, ok := p.assets[name]; !ok || name == "index.html" {
-		http.NotFound(w, r)
-		return
-	}
-	p.send(w, r, name)
-}
-
-func (p *page) send(w http.ResponseWriter, r *http.Request, name string) {
-	a := p.assets[name]
-	h := w.Header()
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", "no-cache") // revalidate with the ETag
-	h.Set("ETag", a.tag)
-	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(a.body))
+	p.index.serve(w, r)
 }
 
 func (p *page) regions() []Region {
