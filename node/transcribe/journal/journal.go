@@ -5,6 +5,7 @@ package journal
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -141,12 +142,12 @@ func (j *Journal) append(b *transcribepb.Batch) (n int, err error) {
 	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil {
 		return 0, err
 	}
-	f, err := os.OpenFile(j.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	f, err := os.OpenFile(j.path, os.O_WRONLY|os.O_CREATE, 0o600) // with O_APPEND, Windows would refuse Truncate
 	if err != nil {
 		return 0, err
 	}
 	if err = f.Truncate(j.savedBytes); err == nil { // drops an incomplete record
-		n, err = protodelim.MarshalTo(f, b)
+		n, err = protodelim.MarshalTo(io.NewOffsetWriter(f, j.savedBytes), b)
 	}
 	return n, errors.Join(err, f.Sync(), f.Close())
 }
