@@ -1,6 +1,7 @@
 package transcribe
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -121,6 +122,20 @@ func (m *microphone) read(now time.Time, clock int64) (chunks []segment.Chunk, e
 		chunks = append(chunks, m.segmenter.Flush()...)
 	} else if m.segmenter.Active() {
 		chunks = append(chunks, m.segmenter.Tick(now)...)
+	}
+	return chunks, ended
+}
+
+// debts holds the Segmenter.PaidUntil of each identity's last ended microphone. Unmuting creates a new microphone, which
+// would otherwise reset the limit on how much audio a participant can have decoded and transcribed.
+type debts map[string]time.Time
+
+// read is like microphone.read.
+func (d debts) read(m *microphone, now time.Time, clock int64) (chunks []segment.Chunk, ended bool) {
+	m.segmenter.Inherit(d[m.identity])
+	if chunks, ended = m.read(now, clock); ended {
+		d[m.identity] = m.segmenter.PaidUntil()
+		maps.DeleteFunc(d, func(_ string, paidUntil time.Time) bool { return paidUntil.Before(now) })
 	}
 	return chunks, ended
 }

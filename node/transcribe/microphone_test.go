@@ -35,3 +35,24 @@ func TestMicrophoneReadsREDUpToItsLimit(t *testing.T) {
 		t.Errorf("ended %v with %v of audio", ended, length)
 	}
 }
+
+func TestUnmutingGrantsNoNewBurst(t *testing.T) {
+	const sampleRate = 16000
+	speech, d := segmenttest.Speech(4*time.Second), make(debts)
+	burst := func(identity string) (heard bool) {
+		source := track.New("TR_1", relay.Audio, "audio/opus")
+		m := attachMicrophone(identity, "", source, sampleRate, NewMetrics().droppedPackets)
+		for i, payload := range speech {
+			p := relay.NewPacket()
+			p.Seq, p.Timestamp, p.Arrived, p.Payload = uint16(i), uint32(i*960), 1, append(p.Buffer()[:0], payload...)
+			source.Push(p)
+		}
+		source.Close()
+		chunks, _ := d.read(m, epoch, 1)
+		return len(chunks) > 0
+	}
+	got := [...]bool{burst("ann"), burst("ann"), burst("ann"), burst("ann"), burst("bob")}
+	if want := [...]bool{true, true, true, false, true}; got != want {
+		t.Errorf("bursts heard: %v, want %v", got, want)
+	}
+}

@@ -33,6 +33,7 @@ type session struct {
 
 	// These fields are owned by the session's goroutine.
 	microphones []*microphone
+	debts       debts
 	language    string
 	replica     *replica // nil if nothing is stored
 	notice      notice   // the last one sent
@@ -44,7 +45,7 @@ func (s *Service) startSession(r *room.Room, a assignment) {
 		s.deps.Log.Warn("ignoring the metadata of a subtitle dispatch", "room", r.Name(), "err", a.invalid)
 	}
 	n := &session{
-		service: s, room: r, recognizer: a.recognizer, attached: make(map[string][]*microphone),
+		service: s, room: r, recognizer: a.recognizer, attached: make(map[string][]*microphone), debts: make(debts),
 		unit: s.deps.Faults.Unit(fault.AgentJob, nil, "room", r.Name()),
 	}
 	s.mu.Lock()
@@ -160,7 +161,7 @@ func (n *session) read() {
 	n.mu.Unlock()
 	now, clock := time.Now(), relay.Now()
 	n.microphones = slices.DeleteFunc(n.microphones, func(m *microphone) bool {
-		chunks, ended := m.read(now, clock)
+		chunks, ended := n.debts.read(m, now, clock)
 		n.consume(m, chunks)
 		return ended
 	})

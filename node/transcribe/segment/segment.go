@@ -91,6 +91,16 @@ func (s *Segmenter) Flush() []Chunk {
 	return chunks
 }
 
+// PaidUntil returns when the audio so far would have arrived at the highest speed that a track may have.
+func (s *Segmenter) PaidUntil() time.Time { return s.paidUntil }
+
+// Inherit takes over the PaidUntil of a Segmenter that this one replaces, so that a publisher gets no further burst.
+func (s *Segmenter) Inherit(paidUntil time.Time) {
+	if paidUntil.After(s.paidUntil) {
+		s.paidUntil = paidUntil
+	}
+}
+
 // release processes the packets that are in order, or have waited for timeout.
 func (s *Segmenter) release(now time.Time, timeout time.Duration) {
 	for {
