@@ -18,13 +18,32 @@ const (
 	gatherTimeout = 30 * time.Second
 	// maxFinishDelay limits the interval between attempts, which grows with the time since the end.
 	maxFinishDelay = 30 * time.Second
+	// confirmationDelay lets a node that has regained the quorum learn which rooms have ended in its absence.
+	confirmationDelay = time.Minute
 )
 
 // expired reports whether the transcript's job may have expired. The journal could then replace complete files.
-func (r *replica) expired() bool {
-	limit := time.Now().Add(-jobKind.Life).UnixMilli()
+func (r *replica) expired(now time.Time) bool {
+	limit := now.Add(-jobKind.Life).UnixMilli()
 	recent := func(u *transcribepb.Utterance) bool { return u.EndMs > limit }
-	return r.journal.Header().UpdatedMs < limit && !slices.ContainsFunc(r.journal.Utterances(), recent)
+	return max(r.journal.Header().UpdatedMs, r.running.confirmedMs) < limit && !slices.ContainsFunc(r.journal.Utterances(), recent)
+}
+
+// runningTime tracks until when a transcript is known to have run, which can be days after its last utterance.
+type runningTime struct {
+	since       time.Time // zero unless the last observation was positive
+	confirmedMs int64
+}
+
+func (t *runningTime) observe(running bool, now time.Time) {
+	switch {
+	case !running:
+		t.since = time.Time{}
+	case t.since.IsZero():
+		t.since = now
+	case now.Sub(t.since) >= confirmationDelay:
+		t.confirmedMs = now.UnixMilli()
+	}
 }
 
 // tryFinish calls finish if an attempt is due.

@@ -36,6 +36,7 @@ type replica struct {
 
 	// These fields are owned by the replica's goroutine.
 	peers     map[string]*peer
+	running   runningTime
 	endedAt   time.Time // when this node saw the transcript end
 	finishAt  time.Time // of the next attempt
 	finishErr error
@@ -147,7 +148,8 @@ func (r *replica) run() {
 // step reports whether this node no longer needs its journal.
 func (r *replica) step() (obsolete bool, err error) {
 	s, active := r.service, r.active()
-	if !active && r.expired() {
+	r.running.observe(active && s.deps.Raft.Quorum(), time.Now())
+	if !active && r.expired(time.Now()) {
 		s.deps.Log.Warn("discarding a transcript that could not be finished in time", "transcript", r.id)
 		return true, nil
 	}

@@ -1,0 +1,29 @@
+package transcribe
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"maille/node/transcribe/journal"
+	transcribepb "maille/proto/transcribe"
+)
+
+// A room can stay open and silent for longer than a job is kept. Its transcript must still be written.
+func TestJournalExpiresFromTheEndOfItsTranscript(t *testing.T) {
+	j, err := journal.Open(filepath.Join(t.TempDir(), "TX_1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.Add(&transcribepb.Batch{Header: &transcribepb.Header{UpdatedMs: epoch.UnixMilli()}})
+	now := epoch.Add(2 * jobKind.Life)
+	for seenRunning, want := range map[time.Duration]bool{time.Second: true, confirmationDelay: false} {
+		r := &replica{journal: j}
+		r.running.observe(true, now.Add(-seenRunning))
+		r.running.observe(true, now)
+		r.running.observe(false, now)
+		if got := r.expired(now); got != want || !r.expired(now.Add(jobKind.Life+time.Second)) {
+			t.Errorf("seen running for %v: expired %t, want %t, and true a week later", seenRunning, got, want)
+		}
+	}
+}
