@@ -293,3 +293,22 @@ func TestSubtitleControlsOfHost(t *testing.T) {
 		}
 	})
 }
+
+func TestDeletingAMeetingDiscardsItsPendingMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startSpeechCluster(t, 12, enableMeetings, "paris")
+		host := c.visit("paris", "Host", c.createMeeting("paris", "").HostLink).enters("host")
+		host.act("transcription", object{"on": true, "minutes": true})
+		newTalker(host.Client, livekit.Encryption_NONE).say()
+		c.server.behave(10*time.Second, false)
+		host.act("transcription", object{"on": false})
+		c.nextTranscript()
+		time.Sleep(3 * time.Second)
+		host.expect("", "DELETE", nil)
+		time.Sleep(10 * time.Second)
+		_, _, chats := c.server.received()
+		if stored := c.stores("paris", "The budget was approved"); len(chats) != 1 || stored || slices.Contains(c.problemKinds("paris"), "minutes_failed") {
+			t.Errorf("%d chats, minutes stored: %t, problems %q", len(chats), stored, c.problemKinds("paris"))
+		}
+	})
+}

@@ -62,6 +62,12 @@ func (s *Service) markMinutes(h *transcribepb.Header, state filespb.State) {
 	}
 }
 
+// minutesListed reports whether the file index has the minutes, in any state.
+func (s *Service) minutesListed(h *transcribepb.Header) bool {
+	_, err := s.parts.Files.Get(h.Room, files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_MINUTES, Extension: "md"}))
+	return err == nil
+}
+
 // recordingsOf returns the files of the meeting's recordings.
 func (s *Service) recordingsOf(h *transcribepb.Header) (out []transcript.Recording) {
 	for _, info := range s.parts.Recordings(&livekit.ListEgressRequest{RoomName: h.Room}).Items {

@@ -27,6 +27,8 @@ const (
 // minutesRetryDelays outlast a restart of the chat server.
 var minutesRetryDelays = []time.Duration{10 * time.Second, time.Minute}
 
+var errDeleted = errors.New("the host has deleted the pending minutes, or their meeting")
+
 // startMinutes starts the minutes that are assigned to this node, or whose node has failed.
 func (s *Service) startMinutes() {
 	for _, row := range s.jobs.Find(transcribepb.Job_SUMMARISING.String()) {
@@ -74,6 +76,8 @@ func (s *Service) summarise(id string) {
 	}
 	if err == nil {
 		s.publish(minutesReady, h, int64(claim.Revision), results...)
+	}
+	if err == nil || errors.Is(err, errDeleted) {
 		_ = s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
 		return
 	}
@@ -98,28 +102,33 @@ func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.Fi
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(s.ctx, minutesTimeout)
 	defer cancel()
+	listed := s.minutesListed(h)
 	for attempt := 0; ; attempt++ {
-		results, err := s.writeMinutes(ctx, client, h)
+		var results []*livekit.FileInfo
+		doc, formats, err := s.draftMinutes(ctx, client, h)
+		if listed && !s.minutesListed(h) {
+			return nil, errDeleted
+		}
+		if err == nil {
+			results, err = s.writeFiles(h, filespb.Kind_MINUTES, doc, formats...)
+		}
 		if err == nil || errors.Is(err, endpoint.ErrRejected) || attempt == len(minutesRetryDelays) || !sleep(ctx, minutesRetryDelays[attempt]) {
 			return results, err
 		}
 	}
 }
 
-func (s *Service) writeMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) ([]*livekit.FileInfo, error) {
+func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) (*transcript.Document, []file, error) {
 	doc, err := s.readTranscript(h)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m, err := client.Write(ctx, doc.Language, linesOf(doc))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	encoded, err := json.Marshal(m)
-	if err != nil {
-		return nil, err
-	}
-	return s.writeFiles(h, filespb.Kind_MINUTES, doc, file{"json", encoded}, file{"md", m.Markdown()})
+	return doc, []file{{"json", encoded}, {"md", m.Markdown()}}, err
 }
 
 func linesOf(doc *transcript.Document) (lines []minutes.Line) {
