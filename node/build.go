@@ -95,10 +95,6 @@ func (b *builder) build() (*Node, error) {
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings)
 	recorder.OnStored(b.files.AddRecording)
-	b.sources.Audit, b.sources.Webhooks, b.sources.Ingress = auditLog.Stats, webhooks.Stats, streams.Stats
-	if c := b.opts.Config.SIP; c.Port != 0 || c.TLS != 0 {
-		b.sources.Phone = phone.Stats
-	}
 	n, err := b.buildFrontend(auditLog, agents.RoomOf, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err
@@ -265,7 +261,6 @@ func (b *builder) buildCore() (err error) {
 		if b.https = add(b, https.New); b.err != nil {
 			return b.err
 		}
-		b.sources.Certificates = b.https.Certificates
 	}
 	if len(cfg.TURNURLs()) > 0 {
 		siblings := turn.NewSiblings(b.deps, media.engine.Addresses)
@@ -274,7 +269,6 @@ func (b *builder) buildCore() (err error) {
 			return err
 		}
 		b.keep(siblings, relay)
-		b.sources.TURN = relay.Stats
 	}
 	return nil
 }
@@ -287,7 +281,6 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 
 	moves := rebalance.New(d, b.mesh, b.rooms.All)
 	b.keep(moves)
-	b.sources.MovedRooms = moves.Moved
 	fallbacks := fallback.New(d, b.rooms.Find)
 	regions := nearest.New(d, b.mesh, b.rooms.Find)
 	b.keep(fallbacks, regions)

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -77,6 +78,21 @@ func TestMetricsOfAMeeting(t *testing.T) {
 				if family, _, _ := strings.Cut(metric, "{"); strings.HasPrefix(family, "maille_") && strings.HasSuffix(family, "_total") && after[metric] < v {
 					t.Errorf("%s: %s went from %v to %v", name, metric, v, after[metric])
 				}
+			}
+		}
+	})
+}
+
+// Alerts rely on which metrics a node exports for the features that it does not use.
+func TestMetricsOfUnusedFeatures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		series := fmt.Sprint(Start(t, 32, 0, "paris").Metrics("paris"))
+		for prefix, want := range map[string]bool{
+			"audit": true, "ingress": true, "meeting": true, "overload_moved": true, "webhooks": true,
+			"https": false, "phone": false, "transcribe": false, "turn": false,
+		} {
+			if got := strings.Contains(series, "maille_"+prefix+"_"); got != want {
+				t.Errorf("maille_%s_* exported: %t, want %t", prefix, got, want)
 			}
 		}
 	})

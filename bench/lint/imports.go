@@ -36,6 +36,7 @@ var (
 	featurePackages = []string{
 		"maille/node/agent/...", "maille/node/audit/...", "maille/node/egress/...", "maille/node/sip/...", "maille/node/turn/...",
 		"maille/node/https/...", "maille/node/webhook/...", "maille/node/whip/...", "maille/node/sessions/...",
+		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality/...", "maille/node/transcribe/...",
 	}
 	// corePackages depend on the real mesh, so they cannot run on the fake cluster.
 	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/keys", "maille/node/rooms", "maille/node/telemetry"}
@@ -123,6 +124,12 @@ var rules = []rule{
 		forbid: append([]string{"maille/node/feature"}, featurePackages...),
 		deep:   true,
 		why:    "the cluster layer, the store and the API transport are below the features, which register with them",
+	},
+	{
+		from:   []string{"maille/node/telemetry/..."},
+		forbid: []string{"maille/node/feature"}, // which every feature imports
+		deep:   true,
+		why:    "telemetry must not depend on features, which register their own metrics with feature.Deps.Metrics",
 	},
 	{
 		from:   featurePackages,

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"maille/bench/sim"
 	"maille/mesh/identity"
 	"maille/mesh/rpc"
@@ -86,7 +88,7 @@ func (c *testCluster) startNode(m *machine) *node {
 	}, nil)
 	d := feature.Deps{
 		Config: cfg, Log: log, Net: n, Cluster: n.mesh.Cluster(), Raft: n.mesh, Store: n.store, Rooms: n.rooms, Events: &n.events,
-		Keys: &auth.Verifier{Keys: cfg.APIKeys(), Log: log}, RPC: n.mesh, Conn: n.mesh.Conn,
+		Keys: &auth.Verifier{Keys: cfg.APIKeys(), Log: log}, RPC: n.mesh, Conn: n.mesh.Conn, Metrics: func(...prometheus.Collector) {},
 		API: func(map[string]api.Method) {}, Problems: func(func() []*adminpb.Problem) {},
 	}
 	n.events.Subscribe(func(e *livekit.WebhookEvent) {

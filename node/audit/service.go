@@ -27,6 +27,7 @@ type Service struct {
 // New opens the audit log specified in the node's configuration, if any.
 func New(d feature.Deps) (*Service, error) {
 	s, c := &Service{trusted: d.Config.TrustsProxy, events: d.Events}, d.Config.Audit
+	d.Metrics(NewMetrics(s.stats))
 	if c.Dir == "" {
 		return s, nil
 	}
@@ -48,8 +49,8 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// Stats returns how many entries were written and dropped.
-func (s *Service) Stats() (written, dropped uint64) { return s.log.Stats() }
+// stats returns zeros on a node without an audit log.
+func (s *Service) stats() (written, dropped uint64) { return s.log.Stats() }
 
 // Joined logs a join. It is called on the node that the client connected to, which knows the client's address.
 func (s *Service) Joined(j *signal.Join, r *livekit.JoinResponse) {

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
 	"maille/bench/sim"
@@ -61,7 +62,7 @@ func nodeDeps(t *testing.T, network *clustertest.Network, name string, cfg confi
 	n.Start()
 	return feature.Deps{
 		Config: cfg, Log: discard, Refused: new(guard.Counts), Faults: fault.NewMonitor(discard), Problems: func(func() []*adminpb.Problem) {},
-		Cluster: n.Cluster, Raft: n, Store: entries,
+		Cluster: n.Cluster, Raft: n, Store: entries, Metrics: func(...prometheus.Collector) {},
 	}, closeStore
 }
 

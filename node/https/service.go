@@ -51,6 +51,7 @@ func New(d feature.Deps) (*Service, error) {
 	}
 	d.Problems(s.problems)
 	d.Problems(s.entryProblems)
+	d.Metrics(NewMetrics(s.Certificates))
 	return s, nil
 }
 

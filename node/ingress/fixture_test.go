@@ -13,6 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"maille/bench/sim"
 	"maille/node/api"
 	"maille/node/cluster/clustertest"
@@ -104,7 +106,7 @@ func (f *fixture) start(name string, changes ...func(*config.Config)) *testNode 
 		Config: config.Config{Bind: ip, Advertise: ip, Ports: config.Ports{Signal: 7880}, Ingress: config.Ingress{RTMP: 1935}},
 		Log:    slog.New(slog.NewTextHandler(f, nil)), Net: f.sockets.Host(fmt.Sprint(name, f.nodes), "here", ip),
 		Refused: new(guard.Counts), Overload: new(overload.Gate), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n,
-		Events: new(feature.Events), API: func(map[string]api.Method) {},
+		Events: new(feature.Events), API: func(map[string]api.Method) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	for _, change := range changes {
 		change(&d.Config)

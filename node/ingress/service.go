@@ -68,6 +68,7 @@ func New(d feature.Deps) (*Service, error) {
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	s.openTables()
 	s.register()
+	d.Metrics(NewMetrics(s.Stats))
 	if err := s.listen(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

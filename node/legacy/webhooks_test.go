@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"maille/bench/sim"
@@ -83,7 +84,7 @@ func (f *hookFixture) startHooks(name string) {
 	h.service, err = webhook.New(feature.Deps{
 		Config: config.Config{DataDir: n.bridge.cfg.Dir, Keys: keys, Webhook: config.Webhook{URLs: []string{hookURL}}},
 		Log:    slog.New(slog.DiscardHandler), Net: f.host, Cluster: n.Cluster, Raft: n, Events: &h.events, Keys: &auth.Verifier{Keys: keys},
-		Problems: func(func() []*adminpb.Problem) {},
+		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	})
 	f.must(err)
 	h.mirror = NewWebhooks(n.bridge, h.service)

@@ -56,6 +56,7 @@ func New(d feature.Deps, mesh *cluster.Mesh, rooms func() []*room.Room) *Service
 	offerMethod.Serve(d.Cluster, s.answer)
 	movedMethod.Serve(d.Cluster, s.notice)
 	d.Problems(s.problems)
+	d.Metrics(NewMetrics(s.movedRooms))
 	return s
 }
 
@@ -138,8 +139,8 @@ func (s *Service) notice(_ context.Context, _ cluster.Scope, moved *meshpb.MoveO
 	return new(meshpb.MoveAnswer), nil
 }
 
-// Moved returns the number of rooms that this node has moved away.
-func (s *Service) Moved() uint64 {
+// movedRooms returns the number of rooms that this node has moved away.
+func (s *Service) movedRooms() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.moved

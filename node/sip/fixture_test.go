@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -89,6 +90,7 @@ func (f *fixture) start(name string, c config.SIP, changes ...func(*feature.Deps
 	d := feature.Deps{
 		Config: config.Config{SIP: c}, Log: log, Net: f.sockets.Host(name, "here", ip), Addresses: []netip.Addr{netip.MustParseAddr(ip)},
 		Refused: new(guard.Counts), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n, Events: new(feature.Events),
+		Metrics: func(...prometheus.Collector) {},
 		API: func(methods map[string]api.Method) {
 			n.handler = api.New(api.Config{Verify: n.keys.Verify, Log: log, Services: []map[string]api.Method{methods}})
 		},

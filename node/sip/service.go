@@ -83,6 +83,7 @@ func New(d feature.Deps) (*Service, error) {
 	claims := register.NewClaims(d.Store) // every node declares every table
 	if s.hasPorts() {
 		s.addLines(claims)
+		d.Metrics(NewMetrics(s.Stats))
 		if err := s.open(); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}

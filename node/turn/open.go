@@ -56,5 +56,10 @@ func Open(d feature.Deps, engine *rtc.Engine, secure *https.Service, siblings *S
 		}
 		return nil, err
 	}
-	return New(cfg)
+	s, err := New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	d.Metrics(NewMetrics(s.Stats))
+	return s, nil
 }

@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/encoding/protojson"
 
@@ -86,7 +87,7 @@ func (w *testCluster) launch(name string, urls ...string) *node {
 	d := feature.Deps{
 		Config: config.Config{DataDir: n.dir, Keys: keys, Webhook: config.Webhook{URLs: urls, Events: []string{"track_published"}}},
 		Log:    slog.New(slog.DiscardHandler), Net: n.host, Cluster: member.Cluster, Raft: member, Events: new(feature.Events),
-		Keys: w.keys, Problems: func(source func() []*adminpb.Problem) { n.problems = source },
+		Keys: w.keys, Problems: func(source func() []*adminpb.Problem) { n.problems = source }, Metrics: func(...prometheus.Collector) {},
 	}
 	n.problems = func() []*adminpb.Problem { return nil }
 	w.configure(&d)

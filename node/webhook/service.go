@@ -117,6 +117,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.Events.Subscribe(s.event)
 	d.Events.SubscribeRepeats(s.event, s.witness)
 	d.Problems(s.problems)
+	d.Metrics(NewMetrics(s.Stats))
 	d.Config.OnReload(func() { s.reload(*d.Config.Current()) })
 	return s, nil
 }

@@ -1,23 +1,48 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maille/node/audit"
+	"maille/node/https"
+	"maille/node/ingress"
 	"maille/node/meet"
 	"maille/node/nearest"
 	"maille/node/quality"
+	"maille/node/rebalance"
 	"maille/node/sessions"
+	"maille/node/sip"
 	"maille/node/transcribe"
+	"maille/node/turn"
+	"maille/node/webhook"
 )
+
+// sample holds the values of a node's core, and those of the features that differ between tests.
+type sample struct {
+	Sources
+	ingress  map[string]int
+	phone    sip.Stats
+	turn     turn.Stats
+	webhooks webhook.Stats
+}
 
 // featureCollectors returns the collectors that features pass to feature.Deps.Metrics. Listing one here adds its metrics
 // to docs/metrics.md, and to the checks of names, cardinality, dashboards and alerts.
-func featureCollectors() []prometheus.Collector {
+func (s sample) featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
+		audit.NewMetrics(func() (written, dropped uint64) { return 7, 8 }),
+		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),
+		ingress.NewMetrics(returning(s.ingress)),
 		meet.NewMetrics(),
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
+		rebalance.NewMetrics(returning[uint64](2)),
 		sessions.NewMetrics(),
+		sip.NewMetrics(returning(s.phone)),
 		transcribe.NewMetrics(),
+		turn.NewMetrics(returning(s.turn)),
+		webhook.NewMetrics(returning(s.webhooks)),
 	}
 }

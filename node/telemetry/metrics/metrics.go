@@ -12,10 +12,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"maille/node/telemetry/scrape"
 )
 
 // namespace is the prefix of all metrics except the Go runtime and process metrics.
-const namespace = "maille"
+const namespace = scrape.Namespace
 
 // Config configures a node's metrics.
 type Config struct {
@@ -49,7 +51,7 @@ func New(cfg Config) *Metrics {
 	}})
 	targetInfo.Set(1)
 	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		m.joins, m.joinTime, targetInfo, collector{cfg.Sources})
+		m.joins, m.joinTime, targetInfo, scrape.Func(cfg.Sources.collect))
 	for _, o := range outcomes {
 		m.joins.WithLabelValues(string(o)) // Prometheus's rate() needs an initial sample of 0
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
-	"maille/node/https"
 	"maille/node/overload"
 	"maille/node/sip"
 	"maille/node/store"
@@ -31,7 +30,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // mesh returns sources that populate every metric, for a node with the given number of peers.
-func mesh(peers int) Sources {
+func mesh(peers int) sample {
 	links := make(map[string]*link.Stats)
 	totals := make(map[Key]Counts)
 	drops := make(map[string]uint64)
@@ -52,7 +51,7 @@ func mesh(peers int) Sources {
 			totals[Key{Where: where, Kind: kind.String()}] = Counts{Packets: 10, Bytes: 100, Drops: drops}
 		}
 	}
-	return Sources{
+	core := Sources{
 		Rooms: func() Rooms {
 			r := Rooms{Rooms: 1000, Participants: 10000, Published: Kinds{Audio: 1, Video: 2}, Subscribed: Kinds{Audio: 3, Video: 4}}
 			for _, estimate := range []float64{300, 0, 100, 200} {
@@ -60,13 +59,8 @@ func mesh(peers int) Sources {
 			}
 			return r
 		},
-		MovedRooms: func() uint64 { return 2 },
-		Guards:     func() map[string]uint64 { return map[string]uint64{"packet": 6} },
-		TURN: func() turn.Stats {
-			return turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, Refused: map[string]uint64{"rate": 10}}
-		},
-		Phone: func() sip.Stats { return sip.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}} },
-		Links: func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
+		Guards: func() map[string]uint64 { return map[string]uint64{"packet": 6} },
+		Links:  func() map[string]*link.Stats { return links }, Refused: func() map[string]uint64 { return map[string]uint64{"name": 4} },
 		ClientUnsent:    func() map[string]uint64 { return map[string]uint64{"forbidden": 4} },
 		ClientFallbacks: func() map[string]error { return map[string]error{"gso": nil, "steering": errors.ErrUnsupported} },
 		Unsent:          func() map[string]uint64 { return map[string]uint64{"unreachable": 6} }, Totals: func() map[Key]Counts { return totals },
@@ -84,12 +78,13 @@ func mesh(peers int) Sources {
 		APIFields: func() map[string]uint64 { return map[string]uint64{"ignored": 0, "refused": 0} },
 		Panics:    (*fault.Monitor)(nil).Counts,
 		Sessions:  func() int { return 12 },
-		Webhooks: func() webhook.Stats {
-			return webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}}
-		},
-		Certificates: returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}}),
-		Audit:        func() (written, dropped uint64) { return 7, 8 },
-		Traces:       func() map[string]uint64 { return map[string]uint64{"exported": 9} },
+		Traces:    func() map[string]uint64 { return map[string]uint64{"exported": 9} },
+	}
+	return sample{
+		Sources:  core,
+		turn:     turn.Stats{Allocations: map[string]int{"tls": 7}, In: 8, Out: 9, Refused: map[string]uint64{"rate": 10}},
+		phone:    sip.Stats{Calls: 2, Outcomes: map[string]uint64{"joined": 3}},
+		webhooks: webhook.Stats{Waiting: 3, Delivered: 4, Retried: 5, Dropped: map[string]uint64{"full": 1, "too_large": 2, "refused": 3, "expired": 4}},
 	}
 }
 
@@ -106,13 +101,13 @@ func (fakeStore) Usage() []store.Usage {
 	}
 }
 
-func start(src Sources) *Metrics {
+func start(src sample) *Metrics {
 	src.Features = prometheus.NewRegistry()
-	src.Features.MustRegister(featureCollectors()...)
-	return New(Config{Node: "paris-1", Region: "paris", Version: "v1", Sources: src})
+	src.Features.MustRegister(src.featureCollectors()...)
+	return New(Config{Node: "paris-1", Region: "paris", Version: "v1", Sources: src.Sources})
 }
 
-func scrape(t *testing.T, m *Metrics) string {
+func scrapeText(t *testing.T, m *Metrics) string {
 	t.Helper()
 	w := httptest.NewRecorder()
 	m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
@@ -127,7 +122,7 @@ func TestScrape(t *testing.T) {
 	m := start(mesh(2))
 	m.Join(Joined, 30*time.Millisecond)
 	m.Join(RefusedWith(http.StatusServiceUnavailable), 0)
-	text := scrape(t, m)
+	text := scrapeText(t, m)
 	for _, want := range []string{
 		`target_info{node="paris-1",region="paris",service_name="maille",service_version="v1"} 1`,
 		`maille_rooms_active 1000`,
@@ -257,16 +252,16 @@ func TestNames(t *testing.T) {
 func TestTwoNodes(t *testing.T) {
 	a, b := start(mesh(1)), start(mesh(1))
 	a.Join(Joined, time.Second)
-	if !strings.Contains(scrape(t, b), `maille_signal_joins_total{outcome="joined"} 0`) {
+	if !strings.Contains(scrapeText(t, b), `maille_signal_joins_total{outcome="joined"} 0`) {
 		t.Error("a join at one node is counted by the other")
 	}
 }
 
 func TestOptionalSources(t *testing.T) {
 	src := mesh(1)
-	src.TURN, src.Traces = nil, nil
-	if text := scrape(t, start(src)); strings.Contains(text, "maille_turn") || strings.Contains(text, "maille_trace") {
-		t.Errorf("without a TURN server and traces:\n%s", text)
+	src.Traces = nil
+	if text := scrapeText(t, start(src)); strings.Contains(text, "maille_trace") {
+		t.Errorf("without traces:\n%s", text)
 	}
 }
 

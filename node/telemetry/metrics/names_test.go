@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "regenerate testdata/metrics.txt")
 
 // Users' dashboards and alerts depend on these names, types and labels, so they must not change.
 func TestGoldenNames(t *testing.T) {
-	m := start(mesh(2))
+	m := start(everyLabelValue(t))
 	m.Join(Joined, time.Second)
 	families, err := m.registry.Gather()
 	if err != nil {

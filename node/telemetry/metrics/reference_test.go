@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -48,9 +49,21 @@ func TestReferencePage(t *testing.T) {
 // The page is generated from a scrape, so it would silently lack a metric that the test's sources do not populate.
 func TestReferencePageIsComplete(t *testing.T) {
 	page := referencePage(t)
-	for name := range namesIn(t, "node/telemetry/metrics/collect.go", `(?s).*`, `\br\.\w+\("(\w+)"`) {
-		if !strings.Contains(page, "`"+namespace+"_"+name+"`") {
-			t.Errorf("%s is missing from the page; make the sources in func mesh populate it", name)
+	files, err := filepath.Glob(repository + "node/*/metrics.go")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no feature has a metrics.go: %v", err)
+	}
+	// A name is passed to a scrape.Emitter, or starts with the namespace. The latter may be a prefix.
+	const names = `(?:\br\.\w+\("|"` + namespace + `_)(\w+)"`
+	for _, file := range append(files, "node/telemetry/metrics/collect.go") {
+		for name := range namesIn(t, strings.TrimPrefix(filepath.ToSlash(file), repository), `(?s).*`, names) {
+			want := "`" + namespace + "_" + name
+			if !strings.HasSuffix(name, "_") {
+				want += "`"
+			}
+			if !strings.Contains(page, want) {
+				t.Errorf("%s: %s is missing from the page; populate it in func mesh or func featureCollectors", file, name)
+			}
 		}
 	}
 }
@@ -163,7 +176,7 @@ func labelsCell(labels map[string][]string) string {
 // everyLabelValue returns sources that report every possible value of each enumerated label. The values come from the
 // packages that count them: from a package's API if that works without a running node, and otherwise from its source
 // code.
-func everyLabelValue(t *testing.T) Sources {
+func everyLabelValue(t *testing.T) sample {
 	t.Helper()
 	const gather = "node/telemetry/gather.go"
 	linkDrops := namesIn(t, gather, `st\.Drops\[.*`, quotedName)
@@ -194,18 +207,18 @@ func everyLabelValue(t *testing.T) Sources {
 	relayed := new(turn.Server).Stats()
 	relayed.Allocations = map[string]int{turn.UDP: 1, turn.TCP: 1, turn.TLS: 1}
 
-	s.Totals, s.Gossip, s.TURN = returning(totals), returning(gossip), returning(relayed)
+	s.Totals, s.Gossip, s.turn = returning(totals), returning(gossip), relayed
 	phone := new(sip.Service).Stats()
 	phone.Lines["line"] = register.Status{}
-	s.Guards, s.Phone = new(guard.Counts).Snapshot, returning(phone)
-	s.Ingress = new(ingress.Service).Stats
+	s.Guards, s.phone = new(guard.Counts).Snapshot, phone
+	s.ingress = new(ingress.Service).Stats()
 	s.Refused = returning(namesIn(t, "relay/link/handshake.go", `refusal = .*`, quotedName))
 	clientUnsent := namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName)
 	clientUnsent["tcp_backlog"] = 1
 	s.ClientUnsent = returning(clientUnsent)
 	s.Unsent = returning(namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName))
 	s.Traces = returning(namesIn(t, "node/telemetry/traces/export/queue.go", `return map\[string\]uint64.*`, quotedName))
-	s.Webhooks = returning(webhook.Stats{Dropped: namesIn(t, "node/webhook/stats.go", `(?s)const \(.*?\n\)`, quotedName)})
+	s.webhooks = webhook.Stats{Dropped: namesIn(t, "node/webhook/stats.go", `(?s)const \(.*?\n\)`, quotedName)}
 	return s
 }
 

@@ -6,16 +6,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maille/mesh/view"
-	"maille/node/https"
-	"maille/node/sip"
 	"maille/node/store"
-	"maille/node/turn"
-	"maille/node/webhook"
 	"maille/relay/link"
 )
 
-// Sources holds the functions that supply a node's values on every scrape. They must not block on the network, a disk
-// or a room.
+// Sources holds the functions that supply the values of a node's core on every scrape. They must not block on the
+// network, a disk or a room.
 type Sources struct {
 	// Features holds the collectors that features register themselves. New adds the remaining metrics to it.
 	Features *prometheus.Registry
@@ -35,8 +31,6 @@ type Sources struct {
 	// RoomState is the usage of the budget for room records, which is exported like a table of the store.
 	RoomState func() []store.Usage
 	Load      func() Load
-	// MovedRooms counts the rooms that left this node because it was overloaded.
-	MovedRooms func() uint64
 	// APIFields counts the requests with unknown or unimplemented fields, by action.
 	APIFields func() map[string]uint64
 	// Panics counts recovered panics, by kind of unit.
@@ -47,17 +41,7 @@ type Sources struct {
 	// ClientFallbacks is udp.Port.Fallbacks for the media port.
 	ClientFallbacks func() map[string]error
 	// Guards counts rejected client packets, messages and requests, by reason.
-	Guards   func() map[string]uint64
-	Webhooks func() webhook.Stats
-	Audit    func() (written, dropped uint64) // audit log lines
-	// TURN is nil if the node has no TURN server.
-	TURN func() turn.Stats
-	// Certificates is nil if the node has no HTTPS port.
-	Certificates func() map[string]https.Validity
-	// Ingress counts the streams of ingresses by protocol.
-	Ingress func() map[string]int
-	// Phone is nil if the node does not handle phone calls.
-	Phone func() sip.Stats
+	Guards func() map[string]uint64
 	// Traces counts join spans by export outcome. It is nil if no collector is configured.
 	Traces func() map[string]uint64
 }
