@@ -137,6 +137,16 @@ var rules = []rule{
 		why:    "a feature uses the node only through feature.Deps, so that it can be tested on the fake cluster",
 	},
 	{
+		from: []string{"maille/node/egress/lifecycle"},
+		only: []string{"maille/proto/livekit"},
+		why:  "a recording's state machine only decides, so that all of its states can be tested without a recorder or a store",
+	},
+	{
+		from:   []string{"maille/node/egress/plan", "maille/node/egress/lifecycle"},
+		forbid: []string{"context", "net", "net/http", "os/...", "maille/node/cluster", "maille/node/feature", "maille/node/ffmpeg", "maille/node/store"},
+		why:    "a recording's plan and state machine must be pure; package egress does the I/O and passes them the results",
+	},
+	{
 		from:   []string{"maille/node/room/..."},
 		except: []string{"maille/node/room", "maille/node/room/exchange", "maille/node/room/media", "maille/node/room/data"},
 		only:   []string{"maille/proto/...", "maille/relay", "maille/node/room/..."},
