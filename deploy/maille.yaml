@@ -33,15 +33,15 @@ certs_dir: /etc/maille/certs
 # signal_bind: 127.0.0.1
 
 # IP address or host name at which other nodes and clients reach this node. With a host
-# name, the node waits until it resolves, and gives clients its addresses. It is required,
-# except on a single server or with an enrolment credential, where it defaults to bind or
-# the address of the default route. If that is private, a single server uses https.domain,
-# provided that the name has a public address.
+# name, the node waits until it resolves, and gives clients its addresses. Without
+# advertise_stun it is required, except on a single server or with an enrolment credential,
+# where it defaults to bind or the address of the default route. If that is private, a
+# single server uses https.domain, provided that the name has a public address.
 # advertise: 192.0.2.10
 
 # Further IP addresses at which clients reach this node's media ports, such as an IPv6 or
-# intranet address. Other nodes do not use them. If a single server chooses advertise itself,
-# this defaults to an address of the other IP family.
+# intranet address. Other nodes do not use them. If a single server chooses advertise itself
+# and bind is empty, this defaults to an address of the other IP family.
 # advertise_extra: 2001:db8::10
 
 # STUN servers that the node asks for its public address when it starts, if advertise is
@@ -96,7 +96,7 @@ https:
   # system's trust store, or in the file that SSL_CERT_FILE names.
   # acme_url: https://acme.example.org/directory
 
-# Built-in TURN server for clients behind strict firewalls. It only relays to this node.
+# Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.
 turn:
   # Port for TURN over UDP. 0 disables it.
   udp_port: 0
@@ -126,7 +126,7 @@ admin: 127.0.0.1:6789
 # metrics: 10.0.0.5:6790
 
 # API keys and the secrets that sign their access tokens, identical on all nodes. Each
-# secret must be at least 32 bytes long.
+# secret must be at least 32 bytes long; a node that binds to a private address only warns.
 # keys:
 #   APIq8mD2: a-secret-of-at-least-32-characters
 
@@ -146,13 +146,13 @@ dev: false
 # gossip_keys:
 #   - the output of: head -c 32 /dev/urandom | base64
 
-# Number of nodes that bootstrap a new cluster, identical on each of them. With 0, a node of
-# a mesh only joins an existing cluster. A single server does not need it.
+# Number of nodes that bootstrap a new cluster, at most 5, identical on each of them. With
+# 0, a node of a mesh only joins an existing cluster. A single server does not need it.
 bootstrap_expect: 0
 
-# How to handle new rooms while the cluster has no leader because a majority of the nodes
-# is down or unreachable. serve: the node opens the room, and rooms with the same name are
-# merged when the nodes reconnect. refuse: clients are asked to retry.
+# How to handle joins to new rooms while the cluster has no leader because a majority of the
+# voters is down or unreachable. serve: the node opens the room, and rooms with the same
+# name are merged when the nodes reconnect. refuse: clients are asked to retry.
 without_quorum: serve
 
 # Drain timeout in seconds: how long a stopping node may take to migrate its clients to
@@ -163,10 +163,10 @@ drain_s: 25
 # once every node has run for this many seconds. From then on it cannot be downgraded.
 rollback_window_s: 3600
 
-# Network capacity of this node in Mbit/s, in each direction. At about 85% of its
-# bandwidth or CPU capacity, new participants are placed on another node. 0 means the link
-# speed of the network interface. Virtual machines often report none, in which case only
-# CPU load counts. A node that sends more than 95% of its bandwidth sheds video.
+# Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or
+# CPU capacity, it is the last choice for new participants. 0 means the link speed of the
+# network interface. Virtual machines often report none, in which case only CPU load counts.
+# A node that sends more than 95% of its bandwidth sheds video.
 bandwidth_mbit: 0
 
 # Client networks of each region. The longest prefix wins. For clients outside all
@@ -192,8 +192,9 @@ region_learning: move
 # them.
 # trusted_proxies: 10.0.0.5, 10.8.0.0/24
 
-# Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), by the
-# name of their setting. Other hosts connect without one. See docs/mesh.md.
+# Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), out of
+# ports.signal, https.port, turn.tcp_port, turn.tls_port and ingress.rtmp_port. Other hosts
+# connect without one. See docs/mesh.md.
 # proxy_protocol: turn.tls_port, https.port
 
 # Confines API keys to the rooms of one application, with its own webhooks and quotas. A
@@ -205,14 +206,14 @@ region_learning: move
 #     webhook: {urls: ["https://meet.example.org/webhooks/"]}
 #     max_rooms: 5000
 
-# Name patterns of the API keys that are meant to have no scope. Any other key without a
-# scope is an error, or a warning while this list is empty.
+# Name patterns of the API keys that are meant to have no scope. If there are scopes, any
+# other key without a scope is an error, or a warning while this list is empty.
 # unscoped_keys: operator-*
 
 # Where API requests may make this node connect. Host names are checked after resolution.
 destinations:
   # Addresses or networks to which API requests may send recordings, streams, webhooks and
-  # calls. Empty means all addresses except those of cloud metadata services.
+  # calls. Empty means all addresses except those of well-known cloud metadata services.
   # allow: 0.0.0.0/0, ::/0, 10.4.0.9
   # Forbidden addresses or networks. If both lists match an address, the longer prefix wins.
   # deny: 127.0.0.0/8, ::1, 10.0.0.0/8
@@ -257,7 +258,8 @@ room:
   # means no limit.
   max_participants: 0
   # Number of microphones that each subscriber hears at a time, at most 32. The loudest are
-  # selected continuously by audio level. 0 forwards every microphone to every subscriber.
+  # selected continuously by audio level. Agents receive all of them. 0 forwards every
+  # microphone to every subscriber.
   loudest: 3
   # Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer
   # delay makes playback smoother. If both limits are 0, it adapts to packet loss.
@@ -273,7 +275,7 @@ room:
   node_attribute: false
   # Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first
   # participant's token. A preset has the fields of a token's roomConfig, and values in the
-  # request take precedence. Must be identical on all nodes.
+  # request take precedence, but can only narrow its regions. Must be identical on all nodes.
   # room_configurations:
   #   webinar:
   #     max_participants: 500
@@ -420,8 +422,9 @@ transcribe:
   diarize: false
   # Maximum number of concurrent requests from this node to a speech server. 0 means 16.
   concurrency: 0
-  # Agent name whose dispatches start a transcription, instead of going to a worker. The
-  # default is the one that La Suite Meet dispatches. Empty means "multi-user-transcriber".
+  # Agent name whose dispatches start a transcription, instead of going to a worker, if a
+  # speech server is set. The default is the one that La Suite Meet dispatches. Empty means
+  # "multi-user-transcriber".
   # agent_name: subtitles
 
   # The language model that summarises transcripts.
@@ -515,8 +518,8 @@ sip:
   language: en
   # Directory with custom voice prompts: code.wav, early.wav and so on; see docs/phones.md.
   # sentences: /etc/maille/sentences
-  # Seconds for which a caller who dials in early is held until the meeting starts. With 0,
-  # the PIN of a meeting that has not started is rejected as incorrect.
+  # Seconds for which a caller who dials in early is held until a dispatch rule has its PIN.
+  # With 0, an unknown PIN is rejected as incorrect.
   wait_s: 900
   # Seconds without audio packets after which a call ends, unless it is on hold. With 0, a
   # silent call continues for as long as its trunk responds to SIP requests.

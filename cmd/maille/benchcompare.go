@@ -68,7 +68,8 @@ func benchVersusCommand() *cobra.Command {
 		Use:   "versus URL1 URL2",
 		Short: "Benchmark two running servers alternately under the same load",
 		Long: `Benchmark two running servers alternately (A B A B) under the same load, so that changing machine
-conditions affect both. A URL may include the API key and secret: ws://key:secret@host:7880`,
+conditions affect both. The flags --slo, --wan and --older have no effect here.
+A URL may include the API key and secret: ws://key:secret@host:7880`,
 		Example: `  maille bench versus ws://127.0.0.1:7880 ws://key:secret@192.0.2.10:7880
   maille bench versus ws://127.0.0.1:7880 ws://127.0.0.1:7980 --scenario cost --metrics 127.0.0.1:6789,127.0.0.1:7989    # packets per CPU second`,
 		Args: exactArgs(2, "two URLs"),

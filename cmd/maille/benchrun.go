@@ -100,7 +100,7 @@ func benchRunCommand() *cobra.Command {
 		Use:   "run SCENARIO|FILE",
 		Short: "Run a scenario and report whether its goals were met",
 		Long: `Run a built-in scenario (see maille bench list) or a scenario file (see maille bench sample).
-Without root, the run creates a user namespace.
+Without root or --target, the run creates a user namespace.
 
 Exit codes:
   0  the goals were met

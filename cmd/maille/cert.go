@@ -14,7 +14,7 @@ func certCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cert",
 		Short: "Create the certificates with which nodes authenticate each other",
-		Long: `All connections between nodes use TLS with certificates from the cluster's own certificate
+		Long: `Except for gossip, nodes authenticate each other by TLS certificates from the cluster's certificate
 authority (CA). A single server creates its own. In a mesh, do not store the CA directory on any node.`,
 		Example: `  maille cert ca --cluster maille --dir ca
   maille cert node --ca ca --name paris-1 --region paris --dir paris-1/certs`,

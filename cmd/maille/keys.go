@@ -20,7 +20,7 @@ func keysCommand() *cobra.Command {
 		Use:   "keys",
 		Short: "Manage API keys, gossip keys and certificates without a restart",
 		Long: `Change keys on all nodes without interrupting meetings. Changes made with these commands take
-precedence over node.yaml. Each command can be run again if it was interrupted.`,
+precedence over node.yaml. Each command except add can be run again if it was interrupted.`,
 	}
 	cmd.AddCommand(keysListCommand(), keysAddCommand(), keysWithdrawCommand(), keysRotateCommand())
 	return cmd

@@ -20,8 +20,8 @@ func rotateCertificatesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "certificates",
 		Short: "Rotate the certificate and private key of every node",
-		Long: `Issue every node a new certificate, valid for one year. Each node generates a new private key, which
-never leaves it. Links and meetings are not interrupted.
+		Long: `Issue every running node a new certificate, valid for one year, unless it uses an enrolment credential.
+Each node generates a new private key, which never leaves it. Links and meetings are not interrupted.
 
 This command needs the mesh's CA directory and access to any node's admin port. A single server has
 both, and also renews its certificate by itself. In a mesh, forward that port to the CA machine:

@@ -52,7 +52,7 @@ terms of service. The setting flags of maille serve, such as --advertise, are sa
 	}
 	configFlags(cmd.Flags())
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
-	cmd.Flags().StringVarP(&file, "config", "c", installedConfig, "configuration file to write")
+	cmd.Flags().StringVarP(&file, "config", "c", installedConfig, "configuration file to write; only the default one starts the service")
 	return cmd
 }
 

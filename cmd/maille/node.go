@@ -34,7 +34,8 @@ func drainCommand() *cobra.Command {
 		Use:   "drain [NODE]",
 		Short: "Move a node's clients to other nodes and stop accepting new ones",
 		Long: `Move a node's clients to other nodes, a few at a time, without interrupting their meetings. The node
-accepts no new clients until it is undrained or restarted. NODE defaults to the node at --admin.`,
+accepts no new clients until it is undrained or restarted. NODE defaults to the node at --admin,
+which needs an operator certificate to drain another.`,
 		Example: "  maille node drain paris-1 --wait",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,7 +75,7 @@ accepts no new clients until it is undrained or restarted. NODE defaults to the 
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node, or fail if some cannot move")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
 }

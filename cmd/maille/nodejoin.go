@@ -31,8 +31,9 @@ func nodeJoinCommand() *cobra.Command {
 		Use:   "join",
 		Short: "Enrol this machine as a node, using a token from maille node token",
 		Long: `Write a new node's certificate and configuration, using the token printed by maille node token.
-Existing settings are kept, except those that must be identical on all nodes. Additional flags are
-saved in the configuration. The private key is generated on this machine and never leaves it.
+Existing settings are kept, except for the name, region, cluster, seeds, bootstrap_expect, keys, scopes,
+webhooks and room_regions. Additional flags are saved in the configuration.
+The private key is generated on this machine and never leaves it.
 
 If this machine is already a node, the command renews its certificate.
 

@@ -46,7 +46,7 @@ func nodeTokenCommand() *cobra.Command {
 		Short: "Issue join tokens for new nodes and wait for them to enrol",
 		Long: `Print the command that enrols each new machine as a node, and wait until it has been run there. The
 machine receives a certificate for its name, and the mesh-wide settings. These come from the node
-that runs on this machine, or from --config, which can be the configuration of any node in the mesh.
+that runs on this machine, or from --config, which can be any node's file with keys and gossip_keys.
 
 Run this on the machine that holds the CA: a server that started on its own, until you run maille cert
 export, or else a machine that is not a node. The new machines must be able to reach its port
@@ -68,7 +68,7 @@ export, or else a machine that is not a node. The new machines must be able to r
 	fs.StringVar(&f.admin, "admin", defaultAdmin, "admin address of the running node that provides the settings, if there is no --config")
 	fs.StringVar(&f.region, "region", "", "region of the new nodes; defaults to the node name without its number (lyon for lyon-2)")
 	fs.DurationVar(&f.ttl, "ttl", tokenTTL, "how long the tokens are valid")
-	fs.BoolVar(&f.first, "first", false, "bootstrap a new mesh, which starts once all of these nodes are running")
+	fs.BoolVar(&f.first, "first", false, "bootstrap a new mesh, which starts once all of these nodes, or five of them, are running")
 	fs.BoolVar(&f.asJSON, "json", false, "print only the tokens, as one JSON object per line")
 	fs.StringVar(&f.listen, "listen", ":"+issuerPort, "address to listen on")
 	fs.StringVar(&f.address, "address", "", "IP address or host name at which the new machines can reach this one")

@@ -25,7 +25,7 @@ func reloadCommand() *cobra.Command {
 		Use:   "reload",
 		Short: "Apply the edited configuration file of the node on this machine",
 		Long: `Make the node read its configuration again, as SIGHUP does, and print the outcome. Keys, scopes,
-webhooks, limits, CIDRs and the log level apply immediately. An invalid file changes nothing.`,
+webhooks, limits, CIDRs and the log level apply without a restart. An invalid file changes nothing.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file != "" {

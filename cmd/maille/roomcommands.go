@@ -122,7 +122,7 @@ utilization, and LOAD is derived from the higher of the two.`,
 		return printCosts(w, s)
 	})
 	explain.Flags().StringVar(&address, "address", "", "the participant's IP address; also shows the RTTs measured from its network")
-	explain.Flags().StringVar(&region, "region", "", "the participant's region; defaults to the region of the node at --admin")
+	explain.Flags().StringVar(&region, "region", "", "the participant's region; defaults to the region of --address, or else of the node at --admin")
 	cmd := &cobra.Command{Use: "place", Short: "Inspect how participants are placed on nodes"}
 	cmd.AddCommand(explain)
 	return cmd

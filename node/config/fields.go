@@ -75,11 +75,11 @@ var nodeFields = []Field{
 	},
 	{
 		Key: "advertise", Example: "192.0.2.10", ptr: func(c *Config) any { return &c.Advertise },
-		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients its addresses. It is required,\nexcept on a single server or with an enrolment credential, where it defaults to bind or\nthe address of the default route. If that is private, a single server uses https.domain,\nprovided that the name has a public address.",
+		Doc: "IP address or host name at which other nodes and clients reach this node. With a host\nname, the node waits until it resolves, and gives clients its addresses. Without\nadvertise_stun it is required, except on a single server or with an enrolment credential,\nwhere it defaults to bind or the address of the default route. If that is private, a\nsingle server uses https.domain, provided that the name has a public address.",
 	},
 	{
 		Key: "advertise_extra", Example: "2001:db8::10", ptr: func(c *Config) any { return &c.AdvertiseExtra },
-		Doc: "Further IP addresses at which clients reach this node's media ports, such as an IPv6 or\nintranet address. Other nodes do not use them. If a single server chooses advertise itself,\nthis defaults to an address of the other IP family.",
+		Doc: "Further IP addresses at which clients reach this node's media ports, such as an IPv6 or\nintranet address. Other nodes do not use them. If a single server chooses advertise itself\nand bind is empty, this defaults to an address of the other IP family.",
 	},
 	{
 		Key: "advertise_stun", Example: "stun.example.org:3478", ptr: func(c *Config) any { return &c.AdvertiseSTUN },
@@ -159,7 +159,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "keys", Secret: true, Example: "keys:\n  APIq8mD2: " + sampleSecret, ptr: func(c *Config) any { return &c.Keys },
-		Doc: "API keys and the secrets that sign their access tokens, identical on all nodes. Each\nsecret must be at least 32 bytes long.",
+		Doc: "API keys and the secrets that sign their access tokens, identical on all nodes. Each\nsecret must be at least 32 bytes long; a node that binds to a private address only warns.",
 	},
 	{
 		Key: "dev", Example: "true", ptr: func(c *Config) any { return &c.Dev },
@@ -175,11 +175,11 @@ var meshFields = []Field{
 	},
 	{
 		Key: "bootstrap_expect", Example: "3", ptr: func(c *Config) any { return &c.BootstrapExpect },
-		Doc: "Number of nodes that bootstrap a new cluster, identical on each of them. With 0, a node of\na mesh only joins an existing cluster. A single server does not need it.",
+		Doc: "Number of nodes that bootstrap a new cluster, at most 5, identical on each of them. With\n0, a node of a mesh only joins an existing cluster. A single server does not need it.",
 	},
 	{
 		Key: "without_quorum", Example: "serve", ptr: func(c *Config) any { return &c.WithoutQuorum },
-		Doc: "How to handle new rooms while the cluster has no leader because a majority of the nodes\nis down or unreachable. serve: the node opens the room, and rooms with the same name are\nmerged when the nodes reconnect. refuse: clients are asked to retry.",
+		Doc: "How to handle joins to new rooms while the cluster has no leader because a majority of the\nvoters is down or unreachable. serve: the node opens the room, and rooms with the same\nname are merged when the nodes reconnect. refuse: clients are asked to retry.",
 	},
 	{
 		Key: "drain_s", Example: "25", ptr: func(c *Config) any { return &c.DrainS },
@@ -191,7 +191,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },
-		Doc: "Network capacity of this node in Mbit/s, in each direction. At about 85% of its\nbandwidth or CPU capacity, new participants are placed on another node. 0 means the link\nspeed of the network interface. Virtual machines often report none, in which case only\nCPU load counts. A node that sends more than 95% of its bandwidth sheds video.",
+		Doc: "Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or\nCPU capacity, it is the last choice for new participants. 0 means the link speed of the\nnetwork interface. Virtual machines often report none, in which case only CPU load counts.\nA node that sends more than 95% of its bandwidth sheds video.",
 	},
 	{
 		Key: "region_cidrs", Example: "region_cidrs:\n  paris: [10.1.0.0/16, 2001:db8:1::/48]\n  lyon: [10.2.0.0/16]", ptr: func(c *Config) any { return &c.RegionCIDRs },
@@ -211,7 +211,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "proxy_protocol", Example: "turn.tls_port, https.port", ptr: func(c *Config) any { return &c.ProxyProtocol },
-		Doc: "Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), by the\nname of their setting. Other hosts connect without one. See docs/mesh.md.",
+		Doc: "Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), out of\nports.signal, https.port, turn.tcp_port, turn.tls_port and ingress.rtmp_port. Other hosts\nconnect without one. See docs/mesh.md.",
 	},
 	{
 		Key: "scopes", Secret: true, ptr: func(c *Config) any { return &c.Scopes },
@@ -220,11 +220,11 @@ var meshFields = []Field{
 	},
 	{
 		Key: "unscoped_keys", Example: "operator-*", ptr: func(c *Config) any { return &c.UnscopedKeys },
-		Doc: "Name patterns of the API keys that are meant to have no scope. Any other key without a\nscope is an error, or a warning while this list is empty.",
+		Doc: "Name patterns of the API keys that are meant to have no scope. If there are scopes, any\nother key without a scope is an error, or a warning while this list is empty.",
 	},
 	{
 		Key: "destinations.allow", Example: "0.0.0.0/0, ::/0, 10.4.0.9", ptr: func(c *Config) any { return &c.Destinations.Allow },
-		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except those of cloud metadata services.",
+		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except those of well-known cloud metadata services.",
 	},
 	{
 		Key: "destinations.deny", Example: "127.0.0.0/8, ::1, 10.0.0.0/8", ptr: func(c *Config) any { return &c.Destinations.Deny },
@@ -311,7 +311,7 @@ var sipAndLogFields = []Field{
 	},
 	{
 		Key: "sip.wait_s", Example: "900", ptr: func(c *Config) any { return &c.SIP.WaitS },
-		Doc: "Seconds for which a caller who dials in early is held until the meeting starts. With 0,\nthe PIN of a meeting that has not started is rejected as incorrect.",
+		Doc: "Seconds for which a caller who dials in early is held until a dispatch rule has its PIN.\nWith 0, an unknown PIN is rejected as incorrect.",
 	},
 	{
 		Key: "sip.media_timeout_s", Example: "60", ptr: func(c *Config) any { return &c.SIP.MediaTimeoutS },
@@ -330,7 +330,7 @@ var sections = map[string]string{
 	"audio":         "Active speaker detection.",
 	"limit":         "Limits for applications.",
 	"ingress":       "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
-	"turn":          "Built-in TURN server for clients behind strict firewalls. It only relays to this node.",
+	"turn":          "Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.",
 	"destinations":  "Where API requests may make this node connect. Host names are checked after resolution.",
 	"capacity":      "Limits on the work that this node accepts.",
 	"links":         "Links to the other nodes.",

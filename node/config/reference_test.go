@@ -41,9 +41,9 @@ A node reads its settings from four sources. Each overrides the ones before it:
 
 1. The defaults.
 2. The YAML file passed with ´-c´, which can also be [LiveKit's](migrate.md).
-   A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. Unknown keys, YAML anchors
-   and aliases are rejected. Relative paths are resolved against the directory of the file, unless they only exist relative to the working
-   directory.
+   A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. In maille's own format, unknown keys, YAML anchors
+   and aliases are rejected, and relative paths are resolved against the directory of the file, unless they only exist relative to the
+   working directory.
 3. Environment variables. Lists of strings are comma-separated. Maps and lists of maps are inline YAML, as in
    ´MAILLE_KEYS="{APIq8mD2: SECRET}"´. An empty variable counts as unset, and an unknown ´MAILLE_*´ variable is an error.
 4. Flags. A flag is named after its key, with dashes for dots and underscores: ´--ports-ice-tcp´ sets ´ports.ice_tcp´. Settings marked

@@ -54,7 +54,7 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.loudest", Example: "3", ptr: func(c *Config) any { return &c.Room.Loudest },
-		Doc: "Number of microphones that each subscriber hears at a time, at most 32. The loudest are\nselected continuously by audio level. 0 forwards every microphone to every subscriber.",
+		Doc: "Number of microphones that each subscriber hears at a time, at most 32. The loudest are\nselected continuously by audio level. Agents receive all of them. 0 forwards every\nmicrophone to every subscriber.",
 	},
 	{
 		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
@@ -75,7 +75,7 @@ var roomFields = []Field{
 	{
 		Key: "room.room_configurations", Secret: true, ptr: func(c *Config) any { return &c.Room.Presets },
 		Example: "room_configurations:\n  webinar:\n    max_participants: 500\n    empty_timeout: 3600\n    metadata: '{\"kind\": \"webinar\"}'\n    agents: [{agent_name: subtitles}]\n    egress: {room: {file_outputs: [{filepath: \"{room_name}-{time}.mp4\"}]}}\n    tags: {maille.regions: \"paris,lyon\"} # the only regions that may serve the room",
-		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the fields of a token's roomConfig, and values in the\nrequest take precedence. Must be identical on all nodes.",
+		Doc:     "Named room presets, selected by room_preset in CreateRoom or by roomPreset in the first\nparticipant's token. A preset has the fields of a token's roomConfig, and values in the\nrequest take precedence, but can only narrow its regions. Must be identical on all nodes.",
 	},
 }
 

@@ -95,7 +95,7 @@ var transcribeFields = []Field{
 	},
 	{
 		Key: "transcribe.agent_name", Example: "subtitles", ptr: func(c *Config) any { return &c.Transcribe.AgentName },
-		Doc: "Agent name whose dispatches start a transcription, instead of going to a worker. The\ndefault is the one that La Suite Meet dispatches. Empty means \"multi-user-transcriber\".",
+		Doc: "Agent name whose dispatches start a transcription, instead of going to a worker, if a\nspeech server is set. The default is the one that La Suite Meet dispatches. Empty means\n\"multi-user-transcriber\".",
 	},
 	{
 		Key: "transcribe.minutes.url", Example: "http://127.0.0.1:8081/v1", ptr: func(c *Config) any { return &c.Transcribe.Minutes.URL },
