@@ -90,7 +90,7 @@ var roomRules = []rule{
 	sameNumbers(in("limit", `num_tracks bytes_per_sec subscription_limit_video subscription_limit_audio max_metadata_size
 		max_attributes_size max_room_name_length max_participant_identity_length max_participant_name_length
 		max_data_blob_key_length max_data_blobs_size max_data_track_custom_encoding_length`),
-		0, "the same keys. Where LiveKit has no limit, the [built-in limit](limits.md) applies."),
+		0, "the same keys. Where LiveKit has no limit or a higher one, the [built-in limit](limits.md) applies."),
 	{
 		in("room", "max_metadata_size max_room_name_length max_participant_identity_length"), Translated,
 		"the same keys in `limit`", (*translation).deprecatedLimits,

@@ -51,7 +51,7 @@ var sip = newTable("SIP", serviceRules, []rule{
 		"outbound_route_headers[] add_record_route? audio_dtmf? tcp[] tls.key_log tls.alpn[] jaeger_url", Unsupported,
 		"there is no equivalent", nil,
 	},
-	{"hide_inbound_port?", Unnecessary, "calls from unknown sources never get a response", nil},
+	{"hide_inbound_port?", Unnecessary, "sources that no trunk allows get no response; a trunk with only a password allows all over TCP and TLS", nil},
 	{
 		`pprof_port sip_ringing_interval max_cpu_utilization udp_max_payload symmetric_rtp?
 		rtp_draining_idle_timeout rtp_draining_duration ignore_local_addr_in_sdp? disable_rejected_invite_cache?

@@ -19,7 +19,7 @@ var storageRules = []rule{
 	{inStorage("generate_presigned_url?"), Unsupported, "locations are plain object URLs", nil},
 	{inStorage("azure[] gcp[] alioss[]"), Unsupported, "use the provider's S3-compatible endpoint in `record.s3`, or else files are written to `record.dir`", nil},
 	{inStorage(in("s3", "max_retries max_retry_delay min_retry_delay aws_log_level")), Unnecessary, tuningText, nil},
-	{"disallow_local_storage?", Unnecessary, "with `record.s3.bucket`, no file is stored locally; without a bucket, this key is refused", (*translation).localStorage},
+	{"disallow_local_storage?", Unnecessary, "with `record.s3.bucket`, files stay on disk only until they are uploaded; without a bucket, this key is refused", (*translation).localStorage},
 }
 
 func inStorage(keys string) string { return in("storage", keys) + keys + " " }

@@ -102,7 +102,7 @@ func (r emitter) tables(usage []store.Usage) {
 		ratio := max(float64(u.Entries)/float64(u.MaxEntries), float64(u.Bytes)/float64(u.MaxBytes))
 		r.Gauge("store_entries", float64(u.Entries), "Entries in a table of the replicated store.", table...)
 		r.Gauge("store_bytes", float64(u.Bytes), "Size of the entries in a table of the replicated store.", table...)
-		r.Gauge("store_quota_ratio", ratio, "Fraction of a table's entry quota or byte quota in use, whichever is larger; new entries are rejected at 1.", table...)
+		r.Gauge("store_quota_ratio", ratio, "Fraction of a table's entry quota or byte quota in use, whichever is larger; new entries are rejected at 1, or earlier if the table keeps a reserve.", table...)
 	}
 }
 
@@ -114,7 +114,7 @@ func (r emitter) link(name string, st *link.Stats) {
 		return
 	}
 	r.Gauge("link_rtt_seconds", st.RTT.Seconds(), "Smoothed round-trip time, measured by the link's own probes.", peer...)
-	r.Gauge("link_loss_ratio", st.Loss, "Fraction of recently sent datagrams that were lost, not counting retransmissions.", peer...)
+	r.Gauge("link_loss_ratio", st.Loss, "Fraction of recently sent datagrams that were lost, before any recovery.", peer...)
 	r.Gauge("link_queue_delay_seconds", st.Queue.Seconds(), "Standing queuing delay on the network path to the peer.", peer...)
 	if st.Cap > 0 {
 		r.Gauge("link_estimate_bytes_per_second", st.Cap, "Estimated bandwidth to the peer; absent if no limit has been detected.", peer...)
@@ -122,7 +122,7 @@ func (r emitter) link(name string, st *link.Stats) {
 	if st.Demand > 0 {
 		r.Gauge("link_demand_bytes_per_second", st.Demand, "Bandwidth demand on the link; absent if unknown.", peer...)
 	}
-	r.Gauge("link_lanes", float64(st.Lanes), "1 if media is sent inside QUIC because the network path drops other datagrams, 0 otherwise.", peer...)
+	r.Gauge("link_lanes", float64(st.Lanes), "1 if media is sent inside QUIC, because of links.media or because the network path drops other datagrams, 0 otherwise.", peer...)
 	sent := 0
 	for _, t := range st.Streams {
 		if t.Outgoing {

@@ -74,7 +74,7 @@ const referenceIntro = `# Metrics reference
 Every node serves Prometheus metrics at ´/metrics´ on its ´admin´ address, which is ´127.0.0.1:6789´ by default. [Install](mesh.md) shows
 how to scrape them, and [Alerts](operate.md#alerts) explains what to do when one of the supplied alert rules fires.
 
-No label identifies a room, a participant, a track or an IP address, so the number of series depends only on the number of nodes. A series
+No label identifies a room, a participant, a track or an IP address, so the number of series does not grow with traffic. A series
 may be absent until its first event. The standard ´go_*´ and ´process_*´ metrics of the Prometheus Go client are also exported.
 `
 
