@@ -34,6 +34,7 @@ type Journal struct {
 	savedHeader  *transcribepb.Header
 	savedEntries int
 	savedBytes   int64
+	loaded       bool // false while the file cannot be read
 
 	mu      sync.Mutex // guards the fields below
 	header  *transcribepb.Header
@@ -43,20 +44,31 @@ type Journal struct {
 }
 
 // Open reads the journal at path, up to any record that a crash has left incomplete. The file need not exist. With an
-// error, the journal is empty but usable.
+// error, the journal is empty but usable, and Save retries the read.
 func Open(path string) (*Journal, error) {
 	j := &Journal{path: path, latest: make(map[string]*transcribepb.Utterance)}
-	data, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return j, err
+	err := j.load()
+	j.savedHeader, j.savedEntries = j.header, len(j.entries)
+	return j, err
+}
+
+// load adds the file's records, unless it has done so before.
+func (j *Journal) load() error {
+	if j.loaded {
+		return nil
 	}
+	data, err := os.ReadFile(j.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	j.loaded = true
 	for r := bytes.NewReader(data); ; {
 		batch := new(transcribepb.Batch)
 		if protodelim.UnmarshalFrom(r, batch) != nil {
-			return j, nil
+			return nil
 		}
 		j.Add(batch)
-		j.savedHeader, j.savedEntries, j.savedBytes = j.header, len(j.entries), int64(len(data)-r.Len())
+		j.savedBytes = int64(len(data) - r.Len())
 	}
 }
 
@@ -122,6 +134,9 @@ func (j *Journal) Utterances() []*transcribepb.Utterance {
 
 // Save writes what is new to disk. After an error, the next call writes it again.
 func (j *Journal) Save() error {
+	if err := j.load(); err != nil { // append would truncate what has not been read
+		return err
+	}
 	for {
 		b := j.Page(j.savedEntries)
 		header := b.Header

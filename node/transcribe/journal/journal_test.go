@@ -66,3 +66,22 @@ func TestSizeLimits(t *testing.T) {
 		t.Error("an utterance that had started did not get its text")
 	}
 }
+
+func TestUnreadableFileIsMergedLater(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "TX_1")
+	j := open(t, path+".away")
+	j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	check(t, j.Save())
+	check(t, os.Mkdir(path, 0o700))
+	j, err := Open(path)
+	if err == nil {
+		t.Fatal("read a directory")
+	}
+	j.Add(batch("b", transcribepb.Utterance_TRANSCRIBED, ""))
+	check(t, os.Remove(path))
+	check(t, os.Rename(path+".away", path))
+	check(t, j.Save())
+	if inMemory, onDisk := j.Len(), open(t, path).Len(); inMemory != 2 || onDisk != 2 {
+		t.Errorf("%d utterances in memory and %d on disk, want 2", inMemory, onDisk)
+	}
+}
