@@ -15,6 +15,7 @@ import (
 	"maille/node/destination"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/pause"
 	"maille/node/room"
 	"maille/node/signal"
 	"maille/node/store"
@@ -116,12 +117,12 @@ func (s *Service) Start() {
 		s.deps.Faults.Loop(s.ctx, &s.workers, "speech requests", r.run)
 	}
 	s.deps.Faults.Loop(s.listening, &s.listeners, "subtitles", func() {
-		for sleep(s.listening, reconcileInterval) {
+		for pause.For(s.listening, reconcileInterval) {
 			s.reconcile()
 		}
 	})
 	s.deps.Faults.Loop(s.listening, &s.listeners, "minutes", func() {
-		for sleep(s.listening, jobInterval) {
+		for pause.For(s.listening, jobInterval) {
 			s.startMinutes()
 		}
 	})
@@ -132,7 +133,7 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for !s.settled() {
-		if !sleep(ctx, reconcileInterval) {
+		if !pause.For(ctx, reconcileInterval) {
 			return
 		}
 	}
@@ -170,16 +171,6 @@ func (s *Service) Close() error {
 		r.client.Close()
 	}
 	return nil
-}
-
-// sleep returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }
 
 // wakeUp wakes the receiver of a channel with capacity 1.

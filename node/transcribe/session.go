@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/pause"
 	"maille/node/room"
 	"maille/node/transcribe/segment"
 	"maille/relay"
@@ -58,7 +59,7 @@ func (s *Service) startSession(r *room.Room, a assignment) {
 		_ = n.unit.Do(n.close)
 		if n.unit.Failed() {
 			n.announce(notice{State: stateDown, Options: n.notice.Options})
-			sleep(s.listening, panicBackoff)
+			pause.For(s.listening, panicBackoff)
 			n.announce(notice{State: stateStopped})
 		}
 	})

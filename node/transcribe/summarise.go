@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/pause"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
@@ -112,7 +113,7 @@ func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.Fi
 		if err == nil {
 			results, err = s.writeFiles(h, filespb.Kind_MINUTES, doc, formats...)
 		}
-		if err == nil || errors.Is(err, endpoint.ErrRejected) || attempt == len(minutesRetryDelays) || !sleep(ctx, minutesRetryDelays[attempt]) {
+		if err == nil || errors.Is(err, endpoint.ErrRejected) || attempt == len(minutesRetryDelays) || !pause.For(ctx, minutesRetryDelays[attempt]) {
 			return results, err
 		}
 	}

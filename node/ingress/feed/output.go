@@ -12,6 +12,7 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
+	"maille/node/pause"
 	"maille/node/room/sid"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -162,7 +163,7 @@ type sender struct {
 
 func (w *sender) run(ctx context.Context, queue <-chan av.Frame) {
 	if w.holdsStart { // the playout clock is not enough, because it jumps if the input starts with a burst
-		sleep(ctx, subscribeDelay)
+		pause.For(ctx, subscribeDelay)
 	}
 	for first := time.Duration(0); ; {
 		select {
@@ -173,7 +174,7 @@ func (w *sender) run(ctx context.Context, queue <-chan av.Frame) {
 				first = cmp.Or(first, f.PTS)
 				f.PTS = max(f.PTS, first+subscribeDelay+(f.PTS-first)/2)
 			}
-			if !ok || !sleep(ctx, w.clock.wait(f.PTS)) {
+			if !ok || !pause.For(ctx, w.clock.wait(f.PTS)) {
 				return
 			}
 			w.send(f)

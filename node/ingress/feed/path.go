@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
+	"maille/node/pause"
 )
 
 // minResetInterval limits how often an input can change its format. Each change can start ffmpeg, and is announced to
@@ -27,7 +28,7 @@ type path struct {
 
 // reset prepares the path for another format or route.
 func (p *path) reset(f av.Frame) {
-	sleep(p.ctx, time.Until(p.resetAt.Add(minResetInterval)))
+	pause.For(p.ctx, time.Until(p.resetAt.Add(minResetInterval)))
 	p.resetAt = time.Now()
 	if p.transcoder != nil {
 		p.transcoder.stop()

@@ -14,6 +14,7 @@ import (
 	"maille/node/guard"
 	"maille/node/ingress/av"
 	"maille/node/ingress/rtmp"
+	"maille/node/pause"
 	"maille/node/redact"
 	"maille/relay/fault"
 )
@@ -30,7 +31,7 @@ func ListenRTMP(env Env, addr string, handle Handler) (*Listener, error) {
 		for {
 			if conn, err := guarded.Accept(); err == nil {
 				l.serve(env, func() { serveRTMP(l.ctx, env, guarded, conn, handle) })
-			} else if !sleep(l.ctx, acceptRetryInterval) {
+			} else if !pause.For(l.ctx, acceptRetryInterval) {
 				return
 			}
 		}

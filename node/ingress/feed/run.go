@@ -12,6 +12,7 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
+	"maille/node/pause"
 	"maille/relay/fault"
 )
 
@@ -139,7 +140,7 @@ func (s *session) run(source Source) error {
 
 // advanceTo moves the position to a timestamp that is due after wait.
 func (s *session) advanceTo(dts, wait time.Duration) error {
-	for due := time.Now().Add(wait); sleep(s.ctx, min(time.Until(due), stillInterval)); {
+	for due := time.Now().Add(wait); pause.For(s.ctx, min(time.Until(due), stillInterval)); {
 		left := max(time.Until(due), 0)
 		if s.position = max(s.position, dts-left); left == 0 {
 			return nil
@@ -189,15 +190,4 @@ func (s *session) reportState() {
 	if s.published() {
 		s.events.State(s.audio.state(), s.video.state())
 	}
-}
-
-// sleep returns false if ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(d):
-		}
-	}
-	return ctx.Err() == nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"maille/node/guard"
 	"maille/node/ingress/av"
+	"maille/node/pause"
 	"maille/node/redact"
 	"maille/node/srtdial"
 	"maille/relay/fault"
@@ -170,7 +171,7 @@ func (s srtSource) read(ctx context.Context, env Env, unit *fault.Unit, emit fun
 	defer watching.Wait()
 	defer cancel(nil)
 	unit.Go(&watching, func() {
-		for stats := new(gosrt.Statistics); sleep(ctx, srtCheckInterval); {
+		for stats := new(gosrt.Statistics); pause.For(ctx, srtCheckInterval); {
 			if s.conn.Stats(stats); stats.Instantaneous.PktRecvBuf > maxSRTBufferPackets {
 				cancel(errors.New("the SRT receive buffer is full: lower the encoder's latency or bitrate"))
 			}

@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"maille/node/pause"
 )
 
 const (
@@ -63,7 +65,7 @@ func (r *Rendition) fetchPlaylist(ctx context.Context) (*playlist, error) {
 func (r *Rendition) request(ctx context.Context, u *url.URL, byteRange string, resumeTimeout time.Duration) (*http.Response, error) {
 	for attempt := 1; ; attempt++ {
 		response, err := r.get(ctx, u, byteRange, resumeTimeout)
-		if err == nil || attempt == maxAttempts || sleep(ctx, retryInterval) != nil {
+		if err == nil || attempt == maxAttempts || !pause.For(ctx, retryInterval) {
 			return response, err
 		}
 	}
@@ -168,13 +170,4 @@ func decrypt(key cipher.Block, iv, data []byte) ([]byte, error) {
 		return nil, errDecrypt
 	}
 	return data[:len(data)-padding], nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"maille/node/pause"
 )
 
 const (
@@ -169,8 +171,8 @@ func (r *Rendition) await(ctx context.Context) (segment, error) {
 			return segment{}, io.EOF
 		}
 		if reloaded {
-			if err := sleep(ctx, min(max(r.list.targetDuration/2, minReloadInterval), maxReloadInterval)); err != nil {
-				return segment{}, err
+			if !pause.For(ctx, min(max(r.list.targetDuration/2, minReloadInterval), maxReloadInterval)) {
+				return segment{}, ctx.Err()
 			}
 		}
 		if list, err := r.fetchPlaylist(ctx); err == nil {

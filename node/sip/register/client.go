@@ -13,6 +13,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/config"
+	"maille/node/pause"
 	"maille/node/sip/siptext"
 )
 
@@ -82,7 +83,7 @@ func (c *client) status() Status {
 
 // run keeps the line registered until ctx is done, and then unregisters it. A backoff carries over to the next run.
 func (c *client) run(ctx context.Context) {
-	for sleep(ctx, time.Until(c.status().RetryAt)) {
+	for pause.For(ctx, time.Until(c.status().RetryAt)) {
 		granted, failure := c.register(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -183,7 +184,7 @@ func (c *client) failed(f *Failure) {
 // stopped responding, or sees this node at a new address. Unlike CRLF keep-alives, OPTIONS reveals both.
 func (c *client) keepAlive(ctx context.Context, refreshAt time.Time) {
 	for time.Until(refreshAt) > keepAliveInterval+keepAliveTimeout {
-		if !sleep(ctx, keepAliveInterval) {
+		if !pause.For(ctx, keepAliveInterval) {
 			return
 		}
 		limited, cancel := context.WithTimeout(ctx, keepAliveTimeout)
@@ -198,7 +199,7 @@ func (c *client) keepAlive(ctx context.Context, refreshAt time.Time) {
 			return
 		}
 	}
-	sleep(ctx, time.Until(refreshAt))
+	pause.For(ctx, time.Until(refreshAt))
 }
 
 func (c *client) send(ctx context.Context, expiry time.Duration) (*sip.Response, error) {
@@ -244,13 +245,4 @@ func (c *client) uriOf(address string) sip.Uri {
 		uri.UriParams.Add("transport", c.account.Transport)
 	}
 	return uri
-}
-
-// sleep waits for d, and returns false if ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }

@@ -18,6 +18,7 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/pause"
 	"maille/node/store"
 	"maille/relay/fault"
 )
@@ -103,7 +104,7 @@ func (l *Line) IsAccount(uri sip.Uri) bool {
 // Run takes part in the line's election until ctx is done. It then unregisters, and releases the line to the other nodes.
 func (l *Line) Run(ctx context.Context) {
 	for start := time.Now(); !l.cfg.Quorum() && time.Since(start) < startTimeout; {
-		if !sleep(ctx, electionInterval) {
+		if !pause.For(ctx, electionInterval) {
 			return
 		}
 	}
@@ -122,7 +123,7 @@ func (l *Line) Run(ctx context.Context) {
 		}
 	}
 	defer act(decision{release: true})
-	for sleep(ctx, electionInterval) {
+	for pause.For(ctx, electionInterval) {
 		s := l.situation()
 		l.standby.Store(s.holder != "" && s.holder != e.self)
 		d := e.decide(s, time.Now())
@@ -132,7 +133,7 @@ func (l *Line) Run(ctx context.Context) {
 		}
 		if err := l.cfg.Claims.Put(l.key, wrapperspb.String(e.self)); err != nil {
 			l.cfg.Log.Error("cannot claim SIP line; see `maille status` for the store's quotas", "err", err)
-			sleep(ctx, renewInterval)
+			pause.For(ctx, renewInterval)
 		}
 	}
 }

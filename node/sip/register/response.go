@@ -11,6 +11,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/sip/siptext"
+	"maille/relay/backoff"
 )
 
 const (
@@ -72,14 +73,11 @@ func failureOf(res *sip.Response) *Failure {
 
 // retryDelay returns the time to wait after f. earlier counts the similar failures that directly preceded it.
 func (f *Failure) retryDelay(earlier int) time.Duration {
-	delay, limit := firstRetryDelay, maxRetryDelay
+	retry := backoff.Exponential{Initial: firstRetryDelay, Max: maxRetryDelay}
 	if f.Cause == Rejected {
-		delay, limit = firstRejectedDelay, maxRejectedDelay
+		retry = backoff.Exponential{Initial: firstRejectedDelay, Max: maxRejectedDelay}
 	}
-	for ; earlier > 0 && delay < limit; earlier-- {
-		delay *= 2
-	}
-	return max(min(delay, limit), min(f.retryAfter, maxRejectedDelay))
+	return max(retry.Delay(earlier), min(f.retryAfter, maxRejectedDelay))
 }
 
 // refreshDelay returns the time after which to refresh a binding.
