@@ -47,8 +47,8 @@ var (
 type Registry struct {
 	store    *store.Store
 	rules    *store.Table[*livekit.SIPDispatchRuleInfo] // labelled by PIN and by room
-	inbound  *store.Table[*livekit.SIPInboundTrunkInfo]
-	outbound *store.Table[*livekit.SIPOutboundTrunkInfo]
+	inbound  *trunkTable[*livekit.SIPInboundTrunkInfo, livekit.SIPInboundTrunkUpdate]
+	outbound *trunkTable[*livekit.SIPOutboundTrunkInfo, livekit.SIPOutboundTrunkUpdate]
 	lengths  *pinLengths
 	usage    *scopeUsage
 
@@ -61,13 +61,13 @@ type Registry struct {
 // New returns a Registry whose tables are kept in s.
 func New(s *store.Store, c config.Config, destinations destination.Policy, log *slog.Logger) *Registry {
 	r := &Registry{
-		store:    s,
-		rules:    store.NewTable(s, ruleKind, ruleLabels),
-		inbound:  store.NewTable[*livekit.SIPInboundTrunkInfo](s, inboundKind, nil),
-		outbound: store.NewTable[*livekit.SIPOutboundTrunkInfo](s, outboundKind, nil),
+		store: s,
+		rules: store.NewTable(s, ruleKind, ruleLabels),
 
 		config: c, configured: c.SIP.Trunks, destinations: destinations, log: log,
 	}
+	r.inbound = newTrunkTable(r, inboundKind, inboundFields, r.checkInbound, updatedInbound)
+	r.outbound = newTrunkTable(r, outboundKind, outboundFields, r.checkOutbound, updatedOutbound)
 	r.lengths, r.usage = newPINLengths(r), newScopeUsage(r)
 	return r
 }

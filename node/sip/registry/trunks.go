@@ -5,10 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/config"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -18,22 +14,6 @@ import (
 func (r *Registry) WatchTrunks(fn func()) {
 	r.inbound.Watch(func(string) { fn() })
 	r.outbound.Watch(func(string) { fn() })
-}
-
-// anyTrunk is an inbound or outbound trunk.
-type anyTrunk interface {
-	proto.Message
-	GetSipTrunkId() string
-	GetName() string
-}
-
-// trunk reads a trunk that scope can use, including its password, which must never appear in a response.
-func trunk[T anyTrunk](table *store.Table[T], scope *config.Scope, id string) (none T, _ error) {
-	t, ok := table.Get(id)
-	if !ok || !scope.AllowsTrunk(id, t.GetName()) {
-		return none, status.Errorf(codes.NotFound, "requested sip trunk does not exist: %.64q", id)
-	}
-	return t, nil
 }
 
 // listAllTrunks serves older clients that do not distinguish inbound from outbound trunks.
@@ -61,7 +41,7 @@ func (r *Registry) deleteTrunk(ctx context.Context, d *livekit.DeleteSIPTrunkReq
 		if out, ok := r.outbound.Get(d.SipTrunkId); ok {
 			return outboundInfo(out), r.outbound.CommitDeleteIn(ctx, tx, d.SipTrunkId)
 		}
-		in, err := trunk(r.inbound, nil, d.SipTrunkId)
+		in, err := r.inbound.usable(nil, d.SipTrunkId)
 		if err != nil {
 			return nil, err
 		}
@@ -83,21 +63,14 @@ func outboundInfo(t *livekit.SIPOutboundTrunkInfo) *livekit.SIPTrunkInfo {
 	}
 }
 
-// updatedPassword returns a trunk's password after an update. Responses omit the password, so a client that sends back
-// a trunk it received must not erase it.
-func updatedPassword(old, t interface {
-	GetAuthUsername() string
-	GetAuthPassword() string
-},
-) string {
-	if t.GetAuthPassword() == "" && t.GetAuthUsername() == old.GetAuthUsername() {
-		return old.GetAuthPassword()
-	}
-	return t.GetAuthPassword()
+// listedTrunk is a trunk in any of the API's formats.
+type listedTrunk interface {
+	GetSipTrunkId() string
+	GetName() string
 }
 
 // filterTrunks returns the trunks that scope can use and that match a list request. A trunk without numbers matches every number.
-func filterTrunks[T anyTrunk](all []T, scope *config.Scope, ids, numbers []string, page *livekit.Pagination) (out []T) {
+func filterTrunks[T listedTrunk](all []T, scope *config.Scope, ids, numbers []string, page *livekit.Pagination) (out []T) {
 	for _, t := range all {
 		own, ok := any(t).(interface{ GetNumbers() []string })
 		if len(ids) > 0 && !slices.Contains(ids, t.GetSipTrunkId()) || ok && len(numbers) > 0 && !overlap(numbers, own.GetNumbers()) ||

@@ -18,12 +18,8 @@ func updatedRule(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUp
 	if u.Rule != nil {
 		rule.Rule = u.Rule
 	}
-	if u.Name != nil {
-		rule.Name = *u.Name
-	}
-	if u.Metadata != nil {
-		rule.Metadata = *u.Metadata
-	}
+	updateField(&rule.Name, u.Name)
+	updateField(&rule.Metadata, u.Metadata)
 	if len(u.Attributes) > 0 {
 		if rule.Attributes == nil {
 			rule.Attributes = make(map[string]string)
@@ -33,6 +29,13 @@ func updatedRule(rule *livekit.SIPDispatchRuleInfo, u *livekit.SIPDispatchRuleUp
 	}
 	updateMedia(&rule.Media, &rule.MediaEncryption, u.Media, u.MediaEncryption) //nolint:staticcheck // deprecated, but backends still send it
 	return rule, nil
+}
+
+// updateField applies an optional field of an update.
+func updateField[T any](field, value *T) {
+	if value != nil {
+		*field = *value
+	}
 }
 
 // updateMedia applies an update to the media settings of a trunk or rule. media.encryption overrides the deprecated
