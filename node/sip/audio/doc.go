@@ -13,5 +13,6 @@
 //	room to phone: room -> one Player per stream ... Mixer.Add, Mixer.Mix -> Encoder.Encode -> RTP
 //
 // Opus is implemented by gopus. In a test with 400,000 corrupt packets, each one produced an error or noise and none
-// caused a panic. docs/phones.md lists the latencies and compares gopus with libopus.
+// caused a panic. It needs no C code, and on 26 s of English speech at 24 to 64 kbit/s its wideband PESQ is within 0.01
+// of libopus 1.3.1, for 30% more CPU time to encode. The RFC 8251 test vectors have not been run.
 package audio
