@@ -45,6 +45,7 @@ var away = flag.Duration("away", 0, "how long the S3 server of TestRealStoreDies
 // The S3 server and the uploading node are killed together at each stage of an upload. In the end every file must be
 // complete and stored once, with nothing else left in the bucket.
 func TestRealStoreDies(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name   string
 		ending bool // the request is made after the recording has stopped
@@ -58,6 +59,7 @@ func TestRealStoreDies(t *testing.T) {
 		{"completion", true, func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
 			s := startWeed(t)
 			m := s.mesh("lyon", "paris")
 			id := m.record("lyon", "cleo", "talk", m.upload)
@@ -125,6 +127,7 @@ func TestRealStoreDies(t *testing.T) {
 // Recording works with a write-only key, with a bucket that has Object Lock enabled, and with virtual-hosted-style
 // bucket addressing.
 func TestRealStoreAccess(t *testing.T) {
+	t.Parallel()
 	s := startWeed(t)
 	s.make("locked", minio.MakeBucketOptions{ObjectLocking: true})
 	s.make("kept", minio.MakeBucketOptions{ObjectLocking: true})

@@ -3,6 +3,7 @@ package egress
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -11,8 +12,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +30,7 @@ type weed struct {
 	t     *testing.T
 	dir   string
 	ip    string
+	port  int // of the S3 API; the master, the volume server and the filer use the next three
 	proxy *httptest.Server
 	admin *minio.Client
 
@@ -42,19 +46,23 @@ const identities = `{"identities": [
 	{"name": "writer", "credentials": [{"accessKey": "writer", "secretKey": "secret"}], "actions": ["Write"]}
 ]}`
 
+// weedsStarted gives each server its own ports, because the tests mostly wait for them, and run in parallel.
+var weedsStarted atomic.Int32
+
 // startWeed starts a server with an empty bucket.
 func startWeed(t *testing.T) *weed {
 	program := os.Getenv("WEED")
 	if program == "" {
 		t.Skip("needs a real S3 server: install SeaweedFS and set WEED to its binary, such as /usr/bin/weed")
 	}
-	const ip = "127.0.3.1" // the default ports are free on this address
-	s := &weed{t: t, dir: t.TempDir(), ip: ip}
+	const ip = "127.0.3.1" // the ports are free on this address
+	s := &weed{t: t, dir: t.TempDir(), ip: ip, port: 8400 + 4*int(weedsStarted.Add(1))}
+	address := net.JoinHostPort(ip, strconv.Itoa(s.port))
 	if err := os.WriteFile(filepath.Join(s.dir, "s3.json"), []byte(identities), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	to := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(&url.URL{Scheme: "http", Host: ip + ":8333"})
+		r.SetURL(&url.URL{Scheme: "http", Host: address})
 		r.Out.Host = r.In.Host // the Host header is signed
 	}, ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }}
 	s.proxy = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -72,7 +80,7 @@ func startWeed(t *testing.T) *weed {
 	}))
 	t.Cleanup(s.proxy.Close)
 	var err error
-	if s.admin, err = minio.New(ip+":8333", &minio.Options{Creds: credentials.NewStaticV4("all", "secret", ""), Region: "eu"}); err != nil {
+	if s.admin, err = minio.New(address, &minio.Options{Creds: credentials.NewStaticV4("all", "secret", ""), Region: "eu"}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.stop)
@@ -85,6 +93,9 @@ func (s *weed) start() {
 	s.mu.Lock()
 	s.cmd = exec.Command(os.Getenv("WEED"), "server", "-dir=.", "-ip="+s.ip, "-ip.bind="+s.ip, "-master.volumeSizeLimitMB=64", "-volume.max=30",
 		"-s3", "-s3.config=s3.json", "-s3.domainName=s3.test", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock")
+	for i, part := range []string{"s3", "master", "volume", "filer"} {
+		s.cmd.Args = append(s.cmd.Args, fmt.Sprintf("-%s.port=%d", part, s.port+i))
+	}
 	s.cmd.Dir = s.dir
 	if os.Getenv("SCENARIO_LOG") != "" {
 		s.cmd.Stderr = os.Stderr
