@@ -2,6 +2,7 @@ package link
 
 import (
 	"encoding/binary"
+	"flag"
 	"fmt"
 	"slices"
 	"sync"
@@ -237,6 +238,8 @@ func (x *experiment) log(t testing.TB) {
 		float64(x.pathBytes)*8/x.seconds/1e6, x.a.Lost, x.a.Drops, x.b.Asked, repaired, lost, dup, x.a.Doubled)
 }
 
+var allBaselines = flag.Bool("all-baselines", false, "compare every case of TestDeliveryUnderLoss with UDP and QUIC")
+
 // TestDeliveryUnderLoss sends 24 Mbit/s over a lossy path with a 100 ms RTT. `make bench-link` prints its measurements.
 func TestDeliveryUnderLoss(t *testing.T) {
 	if testing.Short() {
@@ -284,7 +287,7 @@ func TestDeliveryUnderLoss(t *testing.T) {
 			if slices.Sort(p95); len(p95) == c.runs && p95[c.runs/2] > c.audioP95Within {
 				t.Errorf("audio p95 %v", p95)
 			}
-			if !raceEnabled {
+			if !raceEnabled && (c.within == 0 || *allBaselines) { // no baseline exceeds a limit that is set
 				x.compare(t, path)
 			}
 		})
