@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
-	"golang.org/x/time/rate"
+	"maille/relay/leaky"
 )
 
 // Rate limit (lines per second) and burst size for memberlist's log output. Without the limit, anyone sending garbage
@@ -39,12 +40,12 @@ func hasAnyPrefix(text string, list []string) bool {
 
 // memberlistLogger returns a logger for memberlist that writes to l.
 func memberlistLogger(l *slog.Logger) *log.Logger {
-	return log.New(&logWriter{log: l, limit: rate.NewLimiter(logRate, logBurst)}, "", 0)
+	return log.New(&logWriter{log: l, limit: leaky.Limiter{Rate: logRate, Burst: logBurst}}, "", 0)
 }
 
 type logWriter struct {
 	log     *slog.Logger
-	limit   *rate.Limiter
+	limit   leaky.Limiter
 	skipped atomic.Uint64
 }
 
@@ -68,7 +69,7 @@ func (w *logWriter) Write(b []byte) (int, error) {
 	if !w.log.Enabled(ctx, level) {
 		return len(b), nil
 	}
-	if !w.limit.Allow() {
+	if !w.limit.Take(time.Now()) {
 		w.skipped.Add(1)
 		return len(b), nil
 	}

@@ -12,11 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"maille/mesh/identity"
 	"maille/relay/backoff"
 	"maille/relay/fault"
+	"maille/relay/leaky"
 )
 
 // certWarnInterval is the minimum interval between warnings that peers reject this node's certificate.
@@ -42,7 +41,7 @@ type Mux struct {
 
 	refused     atomic.Uint64
 	dropped     atomic.Uint64
-	certWarning rate.Sometimes // rate-limits the warning that peers reject this node's certificate
+	certWarning leaky.Limiter // rate-limits the warning that peers reject this node's certificate
 }
 
 // MuxStats counts connections that were closed before being handed to gRPC or Raft.
@@ -58,7 +57,7 @@ func Listen(ln net.Listener, id *identity.Identity, log *slog.Logger) *Mux {
 		ln: ln, id: id, log: log,
 		grpc: newConnQueue(ln.Addr()), raft: newConnQueue(ln.Addr()),
 		ctx: ctx, cancel: cancel,
-		host: map[string]int{}, certWarning: rate.Sometimes{Interval: certWarnInterval},
+		host: map[string]int{}, certWarning: leaky.Every(certWarnInterval),
 	}
 	fault.Critical(&m.done, m.accept)
 	return m
@@ -169,10 +168,10 @@ func (m *Mux) refuse(c net.Conn, err error) {
 	m.refused.Add(1)
 	// crypto/tls reports an alert from the peer as a "remote error" operation.
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
-		m.certWarning.Do(func() {
+		if m.certWarning.Take(time.Now()) {
 			m.log.Warn("another node rejected this node's certificate; both nodes need certificates from the same CA, see: maille cert node --help",
 				"remote", c.RemoteAddr().String(), "err", err)
-		})
+		}
 	}
 	m.log.Debug("cluster port: connection refused", "remote", c.RemoteAddr().String(), "err", err)
 }

@@ -59,7 +59,8 @@ type Service struct {
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
 
-	nodeWrites, networkWrites, nodeMoves, clientMoves leaky.Keyed
+	nodeWrites, nodeMoves      leaky.Limiter
+	networkWrites, clientMoves leaky.Keyed
 
 	mu    sync.Mutex // guards joins, and makes each read and write of the table atomic on this node
 	joins uint64     // those that could have been trials
@@ -70,9 +71,9 @@ func New(d feature.Deps, mesh *cluster.Mesh, findRoom func(name string) *room.Ro
 	s := &Service{
 		deps: d, mesh: mesh, findRoom: findRoom, metrics: NewMetrics(), work: make(chan func(), queueSize),
 		table:         store.NewTable[*meshpb.RegionEvidence](d.Store, kind, nil),
-		nodeWrites:    leaky.Keyed{Rate: nodeWriteRate, Burst: nodeWriteBurst, MaxKeys: 1},
+		nodeWrites:    leaky.Limiter{Rate: nodeWriteRate, Burst: nodeWriteBurst},
 		networkWrites: leaky.Keyed{Rate: networkWriteRate, Burst: networkWriteBurst, MaxKeys: limiterSize},
-		nodeMoves:     leaky.Keyed{Rate: moveRate, Burst: moveRate, MaxKeys: 1},
+		nodeMoves:     leaky.Limiter{Rate: moveRate, Burst: moveRate},
 		clientMoves:   leaky.Keyed{Rate: 1 / moveInterval.Seconds(), Burst: 1, MaxKeys: limiterSize},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -176,7 +177,7 @@ func (s *Service) write(network netip.Prefix, region string, e *meshpb.RegionEvi
 	switch {
 	case s.deps.Store.Format() < 2 || !s.deps.Raft.Quorum(): // a backlog would delay rooms once the quorum returns
 		s.metrics.count(droppedNoQuorum)
-	case !s.networkWrites.Take(network.String(), now) || !s.nodeWrites.Take("", now):
+	case !s.networkWrites.Take(network.String(), now) || !s.nodeWrites.Take(now):
 		s.metrics.count(droppedRate)
 	case !exists && s.table.Len() >= entryLimit || s.table.Put(id, e) != nil:
 		s.metrics.count(droppedFull)

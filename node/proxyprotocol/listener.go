@@ -7,10 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"maille/node/guard"
 	"maille/relay/fault"
+	"maille/relay/leaky"
 )
 
 const (
@@ -29,7 +28,7 @@ type listener struct {
 	net.Listener
 	net      *Net
 	accepted chan accepted // unbuffered, so that the caller of Accept sets the pace after an error
-	warning  rate.Sometimes
+	warning  leaky.Limiter
 	once     sync.Once
 	closed   chan struct{}
 	wg       sync.WaitGroup
@@ -50,7 +49,7 @@ type pending struct {
 }
 
 func newListener(ln net.Listener, n *Net) *listener {
-	l := &listener{Listener: ln, net: n, accepted: make(chan accepted), warning: rate.Sometimes{Interval: warningInterval}, closed: make(chan struct{})}
+	l := &listener{Listener: ln, net: n, accepted: make(chan accepted), warning: leaky.Every(warningInterval), closed: make(chan struct{})}
 	fault.Critical(&l.wg, l.acceptLoop)
 	return l
 }
@@ -89,10 +88,10 @@ func (l *listener) admit(p *pending) {
 	}
 	if !errors.Is(err, errNoData) && !errors.Is(err, net.ErrClosed) {
 		l.net.Refused.Add(guard.Connection)
-		l.warning.Do(func() {
+		if l.warning.Take(time.Now()) {
 			l.net.Log.Warn("a trusted proxy sent no valid PROXY protocol header; enable the protocol in the proxy, or remove the port from proxy_protocol",
 				"proxy", p.RemoteAddr(), "listener", l.Addr(), "err", err)
-		})
+		}
 	}
 	_ = p.Close()
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
@@ -105,7 +104,7 @@ type Participant struct {
 	clientView view.Client
 	listing    view.Listing
 
-	sdpLimiter    *rate.Limiter // limits SDP bytes
+	sdpLimiter    leaky.Limiter // limits SDP bytes
 	updateLimiter leaky.Bucket  // limits bytes of participant updates
 	updatePending bool          // an update is delayed by updateLimiter
 	tokenTracks   []string      // track sids in the latest token
@@ -129,7 +128,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	p := &Participant{
 		localMember: localMember{room: r, joinedNS: now.UnixNano()}, identity: j.Identity, join: j, claims: j.Claims.Clone(), quirks: quirks.Of(j.Client, j.SinglePC),
 		session: session.Session{Began: now},
-		work:    rtc.NewCalls(), sdpLimiter: rate.NewLimiter(describeRate, describeBurst),
+		work:    rtc.NewCalls(), sdpLimiter: leaky.Limiter{Rate: describeRate, Burst: describeBurst},
 	}
 	p.unit = r.env.Faults().Unit(fault.Session, r.noteFault, "room", r.name, "identity", j.Identity)
 	p.work.Unit = p.unit

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/guard"
 	"maille/node/limit"
+	"maille/node/pause"
 	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/signal"
@@ -35,11 +36,16 @@ const maxWaiting = 64
 // pace blocks until the rate limit allows the client's SDP. It returns false if the socket has closed.
 func (p *Participant) pace(ctx context.Context, sdp string) bool {
 	n := min(max(len(sdp), minSDPCost), describeBurst)
-	if p.sdpLimiter.AllowN(p.room.env.Now(), n) {
+	delay := p.sdpLimiter.Reserve(n, p.room.env.Now())
+	if delay == 0 {
 		return true
 	}
 	p.room.env.Refuse(guard.Backlog)
-	return p.sdpLimiter.WaitN(ctx, n) == nil
+	if !pause.For(ctx, delay) {
+		p.sdpLimiter.Cancel(n) // the session can resume on another socket
+		return false
+	}
+	return true
 }
 
 // handle processes one request. It blocks while too many calls are queued, which applies backpressure to the socket.

@@ -72,7 +72,7 @@ func (m apiMesh) SetMetadata(ctx context.Context, record *meshpb.Room, metadata 
 	}
 	settings := proto.CloneOf(record.Settings)
 	setMetadata(settings, metadata)
-	if err := m.s.updates.take(record.Name, proto.Size(settings), time.Now()); err != nil {
+	if err := m.s.chargeUpdate(record.Name, proto.Size(settings), time.Now()); err != nil {
 		return nil, err
 	}
 	res, err := m.s.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{

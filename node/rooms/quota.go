@@ -2,7 +2,6 @@ package rooms
 
 import (
 	"fmt"
-	"maps"
 	"sync"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"maille/placement/state"
 	adminpb "maille/proto/admin"
 	meshpb "maille/proto/mesh"
-	"maille/relay/leaky"
 )
 
 // StateUsage returns how much of the Raft state's budget is used by all rooms, and by the large ones among them.
@@ -58,33 +56,13 @@ const (
 	updateBurst = 4 << 20
 	// minUpdateCost is the minimum charge for an update, because even a small one costs a disk sync on every node.
 	minUpdateCost = 8 << 10
-	// updateSweepInterval is how often idle rooms are forgotten. A full bucket drains in that time.
-	updateSweepInterval = updateBurst / updateRate * time.Second
 )
 
-// updateLimiter limits the rate of metadata updates. It is safe for concurrent use.
-type updateLimiter struct {
-	mu      sync.Mutex              // guards the fields below
-	buckets map[string]leaky.Bucket // by room
-	swept   time.Time
-}
-
-// take charges an update of size bytes to a room, or returns a ResourceExhausted error.
-func (l *updateLimiter) take(room string, size int, now time.Time) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.buckets == nil {
-		l.buckets = make(map[string]leaky.Bucket)
-	}
-	if now.Sub(l.swept) > updateSweepInterval {
-		l.swept = now
-		maps.DeleteFunc(l.buckets, func(_ string, b leaky.Bucket) bool { return b.Level(now.UnixNano(), updateRate) == 0 })
-	}
-	b := l.buckets[room]
-	if !b.Take(float64(max(size, minUpdateCost)), now.UnixNano(), updateRate, updateBurst) {
+// chargeUpdate charges a metadata update of size bytes to a room, or returns a ResourceExhausted error.
+func (s *Service) chargeUpdate(room string, size int, now time.Time) error {
+	if !s.updates.TakeN(room, max(size, minUpdateCost), now) {
 		return status.Errorf(codes.ResourceExhausted, "the metadata of room %q is updated too often; retry in a few seconds", room)
 	}
-	l.buckets[room] = b
 	return nil
 }
 

@@ -58,7 +58,7 @@ type Service struct {
 	deleted  *store.Table[*meshpb.Room] // labelled by room name
 	changes  *store.Table[*roompb.Tombstone]
 	members  atomic.Pointer[view.Snapshot] // see env.members
-	updates  updateLimiter
+	updates  leaky.Keyed                   // bytes of metadata updates, by room name
 	opening  *openings
 	searches leaky.Keyed // by room name
 	unwatch  func()
@@ -78,6 +78,7 @@ func New(cfg Config) *Service {
 		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
 		deleted:  store.NewTable(cfg.Store, deletedKind, func(r *meshpb.Room) []string { return []string{r.Name} }),
 		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched},
+		updates:  leaky.Keyed{Rate: updateRate, Burst: updateBurst, MaxKeys: state.MaxRooms},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/cluster"
@@ -32,14 +31,14 @@ const (
 // refusals limits and queues refused joins.
 type refusals struct {
 	each    leaky.Keyed
-	all     *rate.Limiter
+	all     leaky.Limiter
 	foreign chan *pb.Session // those that this node must not store; the newest is dropped
 }
 
 func newRefusals() *refusals {
 	return &refusals{
 		each: leaky.Keyed{Rate: participantRefusalRate, Burst: participantRefusalBurst, MaxKeys: refusalBurst},
-		all:  rate.NewLimiter(refusalRate, refusalBurst), foreign: make(chan *pb.Session, refusalBurst),
+		all:  leaky.Limiter{Rate: refusalRate, Burst: refusalBurst}, foreign: make(chan *pb.Session, refusalBurst),
 	}
 }
 
@@ -52,7 +51,7 @@ func (s *Service) Refuse(p *pb.Session) {
 	now := time.Now()
 	p.Sid, p.StartMs, p.EntryNode = part.RefusedPrefix+rand.Text()[:12], now.UnixMilli(), s.deps.Config.Name
 	part.Sanitize(p)
-	if !s.refusals.each.Take(p.Room+"\x00"+p.Identity, now) || !s.refusals.all.AllowN(now, 1) {
+	if !s.refusals.each.Take(p.Room+"\x00"+p.Identity, now) || !s.refusals.all.Take(now) {
 		s.metrics.drop(droppedFlood, 1)
 		return
 	}

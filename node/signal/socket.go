@@ -14,10 +14,11 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
-	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/pause"
 	"maille/relay/fault"
+	"maille/relay/leaky"
 )
 
 // Socket is a client's WebSocket. It limits what the client may send and leave unread. It runs two goroutines: one
@@ -26,8 +27,8 @@ type Socket struct {
 	ws       *websocket.Conn
 	conn     io.Closer // the TCP or TLS connection underlying ws
 	unit     *fault.Unit
-	messages *rate.Limiter
-	bytes    *rate.Limiter
+	messages leaky.Limiter
+	bytes    leaky.Limiter
 
 	// text is true if the client's last frame was JSON. Responses use the same format.
 	text atomic.Bool
@@ -63,8 +64,8 @@ type frame struct {
 // in one of the socket's goroutines closes the socket, and is counted under kind.
 func Accept(w http.ResponseWriter, r *http.Request, faults *fault.Monitor, kind fault.Kind) (*Socket, error) {
 	s := &Socket{
-		messages: rate.NewLimiter(messageRate, messageBurst),
-		bytes:    rate.NewLimiter(byteRate, byteBurst),
+		messages: leaky.Limiter{Rate: messageRate, Burst: messageBurst},
+		bytes:    leaky.Limiter{Rate: byteRate, Burst: byteBurst},
 		wake:     make(chan struct{}, 1),
 	}
 	ws, err := websocket.Accept(hijacker{w, s}, r, &websocket.AcceptOptions{
@@ -155,8 +156,8 @@ func (s *Socket) Receive(ctx context.Context, m proto.Message) error {
 	}
 	b, text := buffer.Bytes(), kind == websocket.MessageText
 	s.text.Store(text)
-	if err := errors.Join(s.messages.Wait(ctx), s.bytes.WaitN(ctx, len(b))); err != nil {
-		return err
+	if now := time.Now(); !pause.For(ctx, max(s.messages.Reserve(1, now), s.bytes.Reserve(len(b), now))) {
+		return ctx.Err()
 	}
 	if err := decode(text, b, m); err != nil {
 		s.Close(CloseBadMessage, "frame is not a valid "+string(m.ProtoReflect().Descriptor().Name()))

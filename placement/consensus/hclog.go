@@ -8,11 +8,12 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"maille/relay/leaky"
 )
 
 // slogAdapter forwards Raft's log messages to slog, adjusting them to be useful to operators:
@@ -24,11 +25,11 @@ type slogAdapter struct {
 	log     *slog.Logger
 	name    string
 	args    []any
-	limiter *warnLimiter
+	limiter *leaky.Keyed // warnings, by unreachable peer
 }
 
 func raftLogger(l *slog.Logger) hclog.Logger {
-	return &slogAdapter{log: l, limiter: &warnLimiter{lastWarning: make(map[string]time.Time)}}
+	return &slogAdapter{log: l, limiter: &leaky.Keyed{Rate: 1 / unreachableWarnInterval.Seconds(), Burst: 1, MaxKeys: maxWarnedPeers}}
 }
 
 // debugPrefixes lists the prefixes of routine startup, election and replication messages.
@@ -52,27 +53,8 @@ var unreachablePrefixes = []string{
 // unreachableWarnInterval is the minimum interval between warnings about the same peer.
 const unreachableWarnInterval = 30 * time.Second
 
-// maxWarnedPeers limits the number of peers that warnLimiter tracks. It exceeds the size of any cluster.
+// maxWarnedPeers limits the number of peers whose warnings are tracked. It exceeds the size of any cluster.
 const maxWarnedPeers = 256
-
-// warnLimiter rate-limits warnings about each unreachable peer.
-type warnLimiter struct {
-	mu          sync.Mutex // guards lastWarning
-	lastWarning map[string]time.Time
-}
-
-func (t *warnLimiter) allow(peer string, now time.Time) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if last, ok := t.lastWarning[peer]; ok && now.Sub(last) < unreachableWarnInterval {
-		return false
-	}
-	if len(t.lastWarning) >= maxWarnedPeers {
-		clear(t.lastWarning)
-	}
-	t.lastWarning[peer] = now
-	return true
-}
 
 func hasAnyPrefix(msg string, list []string) bool {
 	return slices.ContainsFunc(list, func(prefix string) bool { return strings.HasPrefix(msg, prefix) })
@@ -87,7 +69,7 @@ func (b *slogAdapter) level(l hclog.Level, msg string, args []any) slog.Level {
 		return slog.LevelWarn
 	case hasAnyPrefix(msg, unreachablePrefixes):
 		for i := 0; i+1 < len(args); i += 2 {
-			if peer, ok := nodeOf(args[i], args[i+1]); ok && !b.limiter.allow(peer, time.Now()) {
+			if peer, ok := nodeOf(args[i], args[i+1]); ok && !b.limiter.Take(peer, time.Now()) {
 				return slog.LevelDebug
 			}
 		}

@@ -68,14 +68,3 @@ func TestRaftLinesGetOperatorLevels(t *testing.T) {
 		}
 	}
 }
-
-func TestWarnLimiterIsBounded(t *testing.T) {
-	tr := &warnLimiter{lastWarning: make(map[string]time.Time)}
-	now := time.Now()
-	for i := range 10 * maxWarnedPeers {
-		tr.allow(string(rune('a'+i%1000)), now.Add(time.Duration(i)*time.Minute))
-	}
-	if len(tr.lastWarning) > maxWarnedPeers {
-		t.Errorf("%d peers remembered", len(tr.lastWarning))
-	}
-}

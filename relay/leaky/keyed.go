@@ -33,7 +33,10 @@ func (k *Keyed) Exhausted(key string, now time.Time) bool {
 }
 
 // Take reports whether the key is within its limit, and counts the event if so.
-func (k *Keyed) Take(key string, now time.Time) bool {
+func (k *Keyed) Take(key string, now time.Time) bool { return k.TakeN(key, 1, now) }
+
+// TakeN is like Take for n events or bytes. It counts all of them or none.
+func (k *Keyed) TakeN(key string, n int, now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.buckets == nil {
@@ -41,7 +44,7 @@ func (k *Keyed) Take(key string, now time.Time) bool {
 	}
 	at := int64(now.Sub(k.epoch))
 	b, known := k.buckets[key]
-	if !b.Take(1, at, k.Rate, k.Burst) {
+	if !b.Take(float64(n), at, k.Rate, k.Burst) {
 		return false
 	}
 	if !known && len(k.buckets) >= k.MaxKeys && at-k.swept >= sweepInterval {

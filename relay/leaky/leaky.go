@@ -1,4 +1,5 @@
-// Package leaky implements a leaky bucket rate limiter for packets, bytes or requests.
+// Package leaky implements a leaky bucket rate limiter for packets, bytes or requests. Bucket is for code that has a
+// single owner, such as the packet path. Limiter adds a lock, and Keyed keeps one bucket per client.
 package leaky
 
 import "time"

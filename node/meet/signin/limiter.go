@@ -23,14 +23,15 @@ const (
 
 // limiter keeps anonymous clients from flooding the provider or the log through this node.
 type limiter struct {
-	addresses, logged *leaky.Keyed
-	redeeming         *semaphore.Weighted
+	addresses *leaky.Keyed
+	logged    *leaky.Limiter
+	redeeming *semaphore.Weighted
 }
 
 func newLimiter() limiter {
 	return limiter{
 		addresses: &leaky.Keyed{Rate: redeemRate, Burst: redeemBurst, MaxKeys: trackedAddresses},
-		logged:    &leaky.Keyed{Rate: logRate, Burst: logBurst, MaxKeys: 1},
+		logged:    &leaky.Limiter{Rate: logRate, Burst: logBurst},
 		redeeming: semaphore.NewWeighted(redeemLimit),
 	}
 }
@@ -45,4 +46,4 @@ func (l limiter) acquire(address string, now time.Time) bool {
 
 func (l limiter) release() { l.redeeming.Release(1) }
 
-func (l limiter) mayLog(now time.Time) bool { return l.logged.Take("", now) }
+func (l limiter) mayLog(now time.Time) bool { return l.logged.Take(now) }

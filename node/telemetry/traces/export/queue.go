@@ -7,7 +7,8 @@ import (
 	"time"
 
 	sdk "go.opentelemetry.io/otel/sdk/trace"
-	"golang.org/x/time/rate"
+
+	"maille/relay/leaky"
 )
 
 const (
@@ -27,13 +28,13 @@ type queue struct {
 	ctx     context.Context // cancelled to abort exports in progress
 	abandon context.CancelFunc
 	log     *slog.Logger
-	warning rate.Sometimes
+	warning leaky.Limiter
 
 	queued, exported, failed, dropped atomic.Int64
 }
 
 func newQueue(to sdk.SpanExporter, log *slog.Logger) *queue {
-	q := &queue{log: log, warning: rate.Sometimes{Interval: warnInterval}}
+	q := &queue{log: log, warning: leaky.Every(warnInterval)}
 	q.ctx, q.abandon = context.WithCancel(context.Background())
 	q.SpanProcessor = sdk.NewBatchSpanProcessor(&exporter{to, q}, sdk.WithMaxQueueSize(maxQueued), sdk.WithExportTimeout(exportTimeout))
 	return q
@@ -75,8 +76,8 @@ func (e *exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 		return nil
 	}
 	e.q.failed.Add(n)
-	e.q.warning.Do(func() {
+	if e.q.warning.Take(time.Now()) {
 		e.q.log.Warn("failed to export spans to the trace collector; check OTEL_EXPORTER_OTLP_ENDPOINT", "spans", n, "err", err)
-	})
+	}
 	return nil
 }
