@@ -40,6 +40,7 @@ const connectTimeout = 20 * time.Second
 // the host or belongs to a 1:1 NAT. The test needs real sockets, because the kernel chooses the
 // source address of the node's packets.
 func TestClientReachesAdvertisedAddress(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -16,6 +16,7 @@ import (
 
 // TestAdminCredential runs commands as root and as nobody against a node that has a short API secret.
 func TestAdminCredential(t *testing.T) {
+	t.Parallel()
 	if testing.Short() || os.Geteuid() != 0 {
 		t.Skip("starts processes as another user, which needs root")
 	}

@@ -17,6 +17,7 @@ import (
 
 // The checks hold at any speed of the machine. Package capacity tests the verdicts.
 func TestBenchCapacity(t *testing.T) {
+	t.Parallel()
 	all := newServers(t, 1)
 	node := all.add("paris")
 	node.environ = []string{"MAILLE_KEYS=" + processKey + ": " + processSecret, "MAILLE_ADVERTISE=127.0.0.1"}

@@ -65,6 +65,7 @@ func TestClusterCommands(t *testing.T) {
 
 // Two of three nodes lose their disks. The commands from docs/operate.md recover the cluster, and its room survives.
 func TestTwoOfThreeDisksLost(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

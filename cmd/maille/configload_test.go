@@ -157,6 +157,7 @@ func TestAdvertiseBySTUN(t *testing.T) {
 
 // A node starts with the command line of LiveKit's container, and logs the report.
 func TestServeLiveKitFile(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a process")
 	}

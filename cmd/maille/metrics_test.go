@@ -14,6 +14,7 @@ import (
 // A node with one accepted and one refused join reports both in its metrics. Its log is JSON,
 // because standard error is not a terminal.
 func TestMetricsAndLogs(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -26,6 +26,7 @@ func joinCommand(log *safeBuffer, name string) string {
 
 // One node bootstraps a mesh and another joins it, each with a single command and without copying files.
 func TestNodesJoinWithOneCommand(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

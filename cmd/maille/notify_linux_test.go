@@ -15,6 +15,7 @@ import (
 // The test stands in for systemd. A node reports when it is ready and when it has joined its cluster. After SIGTERM it
 // reports that it is draining and how long that may take.
 func TestSystemdNotifications(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -68,12 +68,13 @@ const insideEnv = "MAILLE_TEST_PAGES"
 // The commands in the manual succeed against maille dev when run in the order in which they appear. The nodes use fixed
 // ports, so the test needs a network namespace.
 func TestCommandsInPages(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	if os.Getenv(insideEnv) == "" {
-		if os.Geteuid() != 0 {
-			t.Skip("needs root to make a network namespace")
+		if os.Geteuid() != 0 || os.Getenv(isolationEnv) != isolated {
+			t.Skip("needs root to make mount and network namespaces")
 		}
 		ns := newNamespace(t)
 		ns.run(t, "ip", "link", "set", "lo", "up")

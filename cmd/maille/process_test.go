@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -30,7 +31,8 @@ func TestMain(m *testing.M) {
 		main()
 		os.Exit(0)
 	}
-	goleak.VerifyTestMain(m)
+	exitOn(protectInstalledNode())
+	goleak.VerifyTestMain(withStateHome{m})
 }
 
 // stepTimeout limits one step of a test with real processes. It is generous because the machine may be busy; timing is
@@ -59,14 +61,19 @@ func output(t *testing.T, args ...string) string {
 // the start of the process that uses them.
 const lowestPort, highestPort = 20_000, 32_000
 
+// portsTried counts the candidates of freePorts, so that parallel tests get different ports.
+var portsTried atomic.Int32
+
 // freePorts returns n ports that are free for both TCP and UDP.
 func freePorts(t *testing.T, n int) []int {
 	t.Helper()
 	var out []int
-	for port := lowestPort + os.Getpid()%((highestPort-lowestPort)/2); len(out) < n; port++ {
-		if port > highestPort {
+	const span = highestPort - lowestPort
+	for tries := 0; len(out) < n; tries++ {
+		if tries == span {
 			t.Fatalf("%d of %d ports are free", len(out), n)
 		}
+		port := lowestPort + (os.Getpid()+int(portsTried.Add(1)))%span
 		addr := fmt.Sprintf("127.0.0.1:%d", port)
 		tcp, err := net.Listen("tcp", addr)
 		if err != nil {
@@ -215,6 +222,7 @@ func join(ctx context.Context, t *testing.T, url, room, identity string) (*clien
 
 // Three processes form a cluster. After the leader is killed, the others can open a new room.
 func TestLeaderKilled(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow")
 	}

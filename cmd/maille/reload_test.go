@@ -13,6 +13,7 @@ import (
 
 // bench/integration tests what each setting does after a reload.
 func TestReloadOneServer(t *testing.T) {
+	t.Parallel()
 	all := newServers(t, 1)
 	s := all.add("paris")
 	edit := func(key, more string) {

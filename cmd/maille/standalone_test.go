@@ -86,6 +86,7 @@ func (s *server) output(t *testing.T, line string) string {
 // The service of the Compose file for one server needs only KEYS. It keeps its identity, rooms and keys across a restart,
 // enrols a second node during a meeting, and gives up its CA key. bench/integration tests the slow parts of growth.
 func TestOneServer(t *testing.T) {
+	t.Parallel()
 	all := newServers(t, 2)
 	service, paris := readCompose(t, "one-server.yaml").Services["maille"], all.add("paris")
 	if !slices.Equal(service.Volumes, []string{"data:" + config.Default().DataDir}) {
