@@ -7,7 +7,7 @@
 // --only runs the cases and acts whose name holds TEXT (and what they need), --keep
 // leaves everything running at the end until Ctrl-C. --timings runs the acts in
 // lib/timings.mjs, and checks their measurements against its limits. Acts marked
-// as benchmarks run only then.
+// as benchmarks run only then, and some others watch for longer.
 import { access, mkdir, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -91,7 +91,7 @@ const acts = [
   { name: "newcomers", cases: joins, benchmark: true },
   { name: "live", cases: live },
   { name: "sharp", cases: sharp },
-  { name: "sharp-busy", cases: busy },
+  { name: "sharp-busy", cases: busy, benchmark: true },
   { name: "demo", cases: demo }, // stops a node, so it comes last
 ];
 
@@ -136,7 +136,7 @@ const out = path.resolve(opt.out);
 const binary = path.resolve(opt.maille);
 const report = new Report();
 const cluster = new Cluster(binary, path.join(out, "maille.log"));
-const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, people: {}, guests: [], browser: null, site: null };
+const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, timings: opt.timings, people: {}, guests: [], browser: null, site: null };
 let stopping = false;
 
 const selected = (list) => list.filter((act) => asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));

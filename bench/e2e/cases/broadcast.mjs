@@ -17,8 +17,8 @@ const servers = {
   rtmp: { url: "rtmp://127.0.0.1:11935/live/key", listen: ["-listen", 1] },
   srt: { url: "srt://127.0.0.1:19000", listen: ["-mode", "listener"] },
 };
-const WATCH_S = 60;
-const KILL_AT_S = 20;
+const watchSeconds = (ctx) => (ctx.timings ? 60 : 30);
+const KILL_AT_S = 8;
 const GAP_MS = 100;
 // ffmpeg holds the first packets back while it looks at the stream.
 const SETTLE_S = 5;
@@ -84,7 +84,7 @@ async function withoutGap(ctx) {
   standing.allow({ reconnects: ["lise"] });
   await ctx.served.crash("lyon");
   await ctx.egress.updateLayout(ctx.egressId, "single-speaker");
-  for (const r of ctx.receivers) await r.has(WATCH_S + SETTLE_S);
+  for (const r of ctx.receivers) await r.has(watchSeconds(ctx) + SETTLE_S);
   for (const { protocol, tracks, file } of ctx.receivers) {
     const watched = tracks.map((t) => t.packets.filter((p) => p.at > SETTLE_S * 1000));
     const gap = (field) => Math.max(...watched.map((packets) => longestStep(packets.map((p) => p[field]))));
@@ -95,7 +95,7 @@ async function withoutGap(ctx) {
     assert(Number(stderr.match(/mean_volume: (\S+)/)[1]) > -30, `the chair is not heard in the ${protocol} stream`);
     const silences = [...stderr.matchAll(/silence_duration: (\S+)/g)].map((m) => m[1] * 1000);
     const silent = silences.reduce((sum, ms) => sum + ms, 0);
-    assert(silent < (WATCH_S * 1000) / 2, `the chair is silent for ${silent} ms of the ${protocol} stream`);
+    assert(silent < (watchSeconds(ctx) * 1000) / 2, `the chair is silent for ${silent} ms of the ${protocol} stream`);
     ctx.report.measure(`${protocol}: longest silence of the speaker`, Math.max(0, ...silences), "ms");
   }
 }
@@ -103,9 +103,9 @@ async function withoutGap(ctx) {
 async function stored(ctx) {
   const dir = path.join(ctx.stored, "paris");
   const segments = (await readdir(path.join(dir, "tv"))).filter((f) => f.endsWith(".ts"));
-  assert(segments.length >= 14, `a minute has the segments ${segments}`);
+  assert(segments.length >= Math.floor(watchSeconds(ctx) / 4) - 1, `${watchSeconds(ctx)} s have the segments ${segments}`);
   const images = (await readdir(path.join(dir, "stills"))).filter((f) => f.endsWith(".jpeg"));
-  assert(images.length >= 6, `a minute has the images ${images}`);
+  assert(images.length >= watchSeconds(ctx) / 10, `${watchSeconds(ctx)} s have the images ${images}`);
   // The mean colour of the newest picture is the speaker's, since UpdateLayout.
   await until("the live playlist shows the speaker alone", 10, async () => {
     const mean = ["-frames:v", "1", "-vf", "scale=1:1:flags=area", "-pix_fmt", "rgb24", "-f", "rawvideo", "-"];
@@ -134,7 +134,7 @@ async function continued(ctx) {
 
 export default [
   { name: "a meeting of three regions goes live", seconds: 60, vital: true, run: begin },
-  { name: "RTMP and SRT servers get a minute without a gap while a node is killed", seconds: 90, vital: true, run: withoutGap },
+  { name: "RTMP and SRT servers get a stream without a gap while a node is killed", seconds: 90, vital: true, run: withoutGap },
   { name: "HLS and images are stored meanwhile, in the newest layout", seconds: 20, run: stored },
   { name: "another node continues the streams of one that is killed", seconds: 60, run: continued },
 ];

@@ -16,13 +16,13 @@ async function samples(file) {
 /** The highest normalised cross-correlation of a piece with any place of a recording. */
 function correlation({ wave, energy }, heard) {
   let best = 0;
+  let its = heard.subarray(0, PIECE - 1).reduce((sum, v) => sum + v * v, 1e-6);
   for (let at = 0; at + PIECE <= heard.length; at++) {
-    let [both, its] = [0, 1e-6];
-    for (let i = 0; i < PIECE; i++) {
-      both += wave[i] * heard[at + i];
-      its += heard[at + i] * heard[at + i];
-    }
+    its += heard[at + PIECE - 1] ** 2;
+    let both = 0;
+    for (let i = 0; i < PIECE; i++) both += wave[i] * heard[at + i];
     best = Math.max(best, both / Math.sqrt(its * energy));
+    its -= heard[at] ** 2;
   }
   return best;
 }
