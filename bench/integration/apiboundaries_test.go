@@ -24,9 +24,6 @@ import (
 	"maille/proto/livekit"
 )
 
-// exhaustive selects every value of every field of each method, instead of a fixed sample.
-var exhaustive = os.Getenv("EXHAUSTIVE") != ""
-
 // clearRefusals are the Twirp codes that tell a caller what is wrong with a request.
 var clearRefusals = []string{
 	"invalid_argument", "malformed", "out_of_range", "not_found", "already_exists", "failed_precondition",

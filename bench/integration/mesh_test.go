@@ -1,21 +1,10 @@
 package integration
 
 import (
-	"flag"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"go.uber.org/goleak"
 )
-
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if testing.Short() {
-		return // every test here runs complete nodes
-	}
-	goleak.VerifyTestMain(m)
-}
 
 // Three participants in three regions, 20 ms apart, receive each other's audio and video.
 func TestThreeRegionsOneMeeting(t *testing.T) {
@@ -111,10 +100,11 @@ func TestRoomPlacedOnce(t *testing.T) {
 	})
 }
 
-// If the same identity joins on another node, only its earlier session is closed.
+// If the same identity joins on another node, only its earlier session is closed. bench/robustness covers clients
+// with one peer connection.
 func TestDuplicateIdentityAcrossNodes(t *testing.T) {
-	inBothModes(t, func(t *testing.T, start starter) {
-		c := start(6, 20*time.Millisecond, "paris", "lyon")
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 6, 20*time.Millisecond, "paris", "lyon")
 		first := c.Join("paris", "standup", "ann")
 		second := c.Join("lyon", "standup", "ann")
 		first.Ends("DUPLICATE_IDENTITY DISCONNECT")

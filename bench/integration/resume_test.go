@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maille/bench/load/client"
@@ -106,10 +107,11 @@ func TestResumeAfterICEFailure(t *testing.T) {
 	})
 }
 
-// A client that resumes repeatedly loses no messages in either direction.
+// A client that resumes repeatedly loses no messages in either direction. bench/robustness covers clients with one
+// peer connection.
 func TestRepeatedResumesLoseNoData(t *testing.T) {
-	inBothModes(t, func(t *testing.T, start starter) {
-		c := start(42, 20*time.Millisecond, "paris", "lyon")
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 42, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
 		bob := c.Join("lyon", "standup", "bob")
 		clients := []*Client{ann, bob}

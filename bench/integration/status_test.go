@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -42,12 +41,10 @@ func TestStatusOfRoomsElsewhere(t *testing.T) {
 	})
 }
 
-var statusSummary = flag.Bool("status-summary", false, "run TestStatusSummary, whose 21 nodes take 10 s of CPU time")
-
 // The smallest cluster that gets a summary. A missing node is still counted in its region.
 func TestStatusSummary(t *testing.T) {
-	if !*statusSummary {
-		t.Skip("needs -status-summary")
+	if !exhaustive {
+		t.Skip("21 nodes take 10 s of CPU time; run make exhaustive")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		var names []string
