@@ -4,16 +4,11 @@
 package registry
 
 import (
-	"context"
 	"log/slog"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/api"
-	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/destination"
 	"maille/node/store"
@@ -72,35 +67,27 @@ func New(s *store.Store, c config.Config, destinations destination.Policy, log *
 	return r
 }
 
-var sipAdmin = api.Needs(func(g *auth.Grants) bool { return g.SIPAdmin }, "sip.admin")
-
 // Methods returns the methods of the livekit.SIP service that manage trunks and dispatch rules.
 func (r *Registry) Methods() map[string]api.Method {
 	return map[string]api.Method{
-		"SIP/CreateSIPDispatchRule": api.NewMethod(sipAdmin, r.createRule),
-		"SIP/UpdateSIPDispatchRule": api.NewMethod(sipAdmin, r.updateRule),
-		"SIP/ListSIPDispatchRule":   api.NewMethod(sipAdmin, r.listRules),
-		"SIP/DeleteSIPDispatchRule": api.NewMethod(sipAdmin, r.deleteRule),
+		"SIP/CreateSIPDispatchRule": api.NewMethod(api.SIPAdmin, r.createRule),
+		"SIP/UpdateSIPDispatchRule": api.NewMethod(api.SIPAdmin, r.updateRule),
+		"SIP/ListSIPDispatchRule":   api.NewMethod(api.SIPAdmin, r.listRules),
+		"SIP/DeleteSIPDispatchRule": api.NewMethod(api.SIPAdmin, r.deleteRule),
 
-		"SIP/CreateSIPInboundTrunk": api.NewMethod(sipAdmin, r.createInbound),
-		"SIP/UpdateSIPInboundTrunk": api.NewMethod(sipAdmin, r.updateInbound),
-		"SIP/GetSIPInboundTrunk":    api.NewMethod(sipAdmin, r.getInbound),
-		"SIP/ListSIPInboundTrunk":   api.NewMethod(sipAdmin, r.listInbound),
+		"SIP/CreateSIPInboundTrunk": api.NewMethod(api.SIPAdmin, r.createInbound),
+		"SIP/UpdateSIPInboundTrunk": api.NewMethod(api.SIPAdmin, r.updateInbound),
+		"SIP/GetSIPInboundTrunk":    api.NewMethod(api.SIPAdmin, r.getInbound),
+		"SIP/ListSIPInboundTrunk":   api.NewMethod(api.SIPAdmin, r.listInbound),
 
-		"SIP/CreateSIPOutboundTrunk": api.NewMethod(sipAdmin, r.createOutbound),
-		"SIP/UpdateSIPOutboundTrunk": api.NewMethod(sipAdmin, r.updateOutbound),
-		"SIP/GetSIPOutboundTrunk":    api.NewMethod(sipAdmin, r.getOutbound),
-		"SIP/ListSIPOutboundTrunk":   api.NewMethod(sipAdmin, r.listOutbound),
+		"SIP/CreateSIPOutboundTrunk": api.NewMethod(api.SIPAdmin, r.createOutbound),
+		"SIP/UpdateSIPOutboundTrunk": api.NewMethod(api.SIPAdmin, r.updateOutbound),
+		"SIP/GetSIPOutboundTrunk":    api.NewMethod(api.SIPAdmin, r.getOutbound),
+		"SIP/ListSIPOutboundTrunk":   api.NewMethod(api.SIPAdmin, r.listOutbound),
 
-		"SIP/CreateSIPTrunk": api.NewMethod(sipAdmin, rejectLegacyTrunk),
-		"SIP/ListSIPTrunk":   api.NewMethod(sipAdmin, r.listAllTrunks),
-		"SIP/DeleteSIPTrunk": api.NewMethod(sipAdmin, r.deleteTrunk),
+		"SIP/ListSIPTrunk":   api.NewMethod(api.SIPAdmin, r.listAllTrunks),
+		"SIP/DeleteSIPTrunk": api.NewMethod(api.SIPAdmin, r.deleteTrunk),
 	}
-}
-
-// rejectLegacyTrunk rejects CreateSIPTrunk, which LiveKit's server has also removed.
-func rejectLegacyTrunk(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
-	return nil, status.Error(codes.Unimplemented, "CreateSIPTrunk is not supported: use CreateSIPInboundTrunk or CreateSIPOutboundTrunk")
 }
 
 func values[M proto.Message](rows []store.Row[M]) []M {
