@@ -1,7 +1,7 @@
 # Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package release release-test platforms vulnerabilities test race race-short steady robustness fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
+.PHONY: all build profile package release release-test platforms vulnerabilities test race race-short steady robustness exhaustive fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-recording bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -61,9 +61,13 @@ SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
+exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, a two-hour meeting, 21 nodes and a long webhook outage
+	EXHAUSTIVE=1 go test -count=1 -timeout 3h ./bench/integration -slide-interval 3m -meeting-seeds 10 -transcript-seeds 10
+	go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
+
 AWAY ?= 0
 store-test: ## record to a real S3 server that is killed during uploads; WEED=/path/to/weed is the SeaweedFS binary, AWAY=10m sets the downtime
-	go test -count=1 -v -timeout 1h -run '^TestRealStore' ./node/egress -away $(AWAY)
+	go test -count=1 -v -timeout 1h -parallel 5 -run '^TestRealStore' ./node/egress -away $(AWAY)
 
 FUZZTIME ?= 1m
 fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders
@@ -106,7 +110,10 @@ $(VENV)/ready: bench/e2e/sdk/requirements.txt
 	touch $@
 
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
-	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10
+	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
+
+bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
+	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost
 
 bench-forward: ## measure the time, allocations and instruction count (if the machine has counters) of forwarding a packet to subscribers in one process
 	go test -run '^$$' -bench Forward -count 3 ./node/rtc
