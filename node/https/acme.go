@@ -67,7 +67,7 @@ func (c *acmeClient) order(ctx context.Context, name string, replaces *x509.Cert
 	}
 	if account, err = c.register(ctx, client, account); err != nil {
 		f := c.explain(name, err)
-		f.retryAfter = t.retryAfter
+		f.retryAfter, f.ownAccount = t.retryAfter, true
 		return nil, f
 	}
 	chainAndKey, err := c.obtain(ctx, client, account, name, replaces)

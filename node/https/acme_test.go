@@ -149,7 +149,7 @@ func TestPebble(t *testing.T) {
 	// The CA cannot validate a name while the port is closed.
 	check(t, s.Close())
 	_, f := s.ca.order(t.Context(), "closed.example.org", nil)
-	if f == nil || !f.counted || !strings.Contains(f.next, "every A and AAAA record of closed.example.org") {
+	if f == nil || !f.counted || f.ownAccount || !strings.Contains(f.next, "every A and AAAA record of closed.example.org") {
 		t.Errorf("with a closed port: %+v", f)
 	}
 }
@@ -177,7 +177,7 @@ func TestBadResponses(t *testing.T) {
 		_, f := newACMEClient(d).order(t.Context(), domain, nil)
 		return f
 	}
-	if f := order("/limited"); !f.counted || time.Until(f.retryAfter) < time.Hour || !strings.Contains(f.next, "rate limit") {
+	if f := order("/limited"); !f.counted || !f.ownAccount || time.Until(f.retryAfter) < time.Hour || !strings.Contains(f.next, "rate limit") {
 		t.Errorf("rate limit: %+v", f)
 	}
 	if f := order("/huge"); !strings.Contains(f.reason, "too large") {

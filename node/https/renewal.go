@@ -29,6 +29,8 @@ const (
 	maxCADelay = 24 * time.Hour
 	// renewalInfoInterval is how often the CA is asked when to renew (ARI, RFC 9773), unless it names an interval.
 	renewalInfoInterval = 6 * time.Hour
+	// minRenewalInfoInterval overrides a shorter interval from the CA, because maintain can run every second.
+	minRenewalInfoInterval = time.Minute
 	// maxOrderSpacing is the minimum time between two successful orders, or a third of the lifetime if that is less. It
 	// prevents a loop if a wrong clock or the CA makes a new certificate due immediately.
 	maxOrderSpacing = 24 * time.Hour
@@ -54,6 +56,7 @@ type issuer interface {
 type failure struct {
 	reason, next string
 	counted      bool      // the CA may count the attempt against a rate limit
+	ownAccount   bool      // this node could not register its account, so no order for the name was placed
 	retryAfter   time.Time // zero unless the CA asked for a delay
 }
 
@@ -122,7 +125,9 @@ func (r *renewal) maintain(ctx context.Context) {
 		if c := r.get(); c != nil && !time.Now().Before(r.askAt) {
 			r.ask(ctx, c.Leaf)
 		}
-		if r.untilOrder() <= 0 && r.shared.acquire(ctx) {
+		if r.untilOrder() > 0 {
+			r.shared.stopWaiting()
+		} else if r.shared.acquire(ctx) {
 			if r.reconcile(); r.untilOrder() <= 0 {
 				r.order(ctx)
 			} else {
@@ -188,7 +193,7 @@ func (r *renewal) ask(ctx context.Context, leaf *x509.Certificate) {
 		return
 	}
 	if info.RetryAfter != nil {
-		r.askAt = time.Now().Add(min(time.Until(*info.RetryAfter), maxCADelay))
+		r.askAt = time.Now().Add(min(max(time.Until(*info.RetryAfter), minRenewalInfoInterval), maxCADelay))
 	}
 	if info.SameWindow(r.info) {
 		return // SelectedTime is drawn anew for every response
@@ -239,10 +244,10 @@ func (r *renewal) fail(f *failure) {
 	}
 	delay = max(delay, min(time.Until(f.retryAfter), maxCADelay))
 	r.earliest = time.Now().Add(delay)
-	if f.counted || !f.retryAfter.IsZero() {
+	if f.counted && !f.ownAccount || !f.retryAfter.IsZero() {
 		r.shared.hold(delay + leaseSlack)
 	} else {
-		r.shared.release() // another node may be able to reach the CA
+		r.shared.release() // another node may reach the CA, or have an account that it accepts
 	}
 	r.log.Warn("failed to obtain a TLS certificate", "err", f.reason, "next", f.next, "retry_in", delay.Round(time.Second))
 	r.failed.Store(&failure{reason: "the last order failed (next attempt at " + r.earliest.UTC().Format("15:04 MST") + "): " + f.reason, next: f.next})

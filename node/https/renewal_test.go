@@ -113,6 +113,24 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
+// impatientCA sends renewal information with Retry-After: 0.
+type impatientCA struct{ issuer }
+
+func (impatientCA) renewalInfo(context.Context, *x509.Certificate) (acme.RenewalInfo, error) {
+	return acme.RenewalInfo{RetryAfter: new(time.Now())}, nil
+}
+
+// A node that waits for the lease wakes every second, and must not ask the CA each time.
+func TestRenewalInfoIsPaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &renewal{ca: impatientCA{}}
+		r.ask(t.Context(), new(x509.Certificate))
+		if wait := time.Until(r.askAt); wait < time.Minute {
+			t.Errorf("the next request is due in %v", wait)
+		}
+	})
+}
+
 func TestStorageFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, dir := &fakeCA{t: t}, t.TempDir()

@@ -118,6 +118,9 @@ func (s *shared) acquire(ctx context.Context) bool {
 	return true
 }
 
+// stopWaiting ends a series of calls to acquire, so that its wait for a quorum does not count towards the next renewal's.
+func (s *shared) stopWaiting() { s.leaderless = time.Time{} }
+
 // hold makes this node's lease end after d.
 func (s *shared) hold(d time.Duration) {
 	_ = s.leases.PutFor(s.id, wrapperspb.String(s.cluster.Self()), d) // a full table must not prevent a renewal

@@ -144,6 +144,19 @@ func TestSharedName(t *testing.T) {
 			m.SetQuorum(false)
 			m.start(nil, "a", "b", "c")
 			m.expect(time.Minute, 1)
+			m.expect(testLifetime, 2)
+		},
+		"the CA refuses one node's account": func(m *sharingMesh) {
+			m.fail = func(node string) *failure {
+				if node == "a" {
+					return &failure{counted: true, ownAccount: true}
+				}
+				return nil
+			}
+			m.start(nil, "a")
+			time.Sleep(45 * time.Second)
+			m.start(nil, "b")
+			m.expect(5*time.Second, 2)
 		},
 		"refusals are not multiplied, and the lease ends with its holder": func(m *sharingMesh) {
 			m.fail = func(string) *failure { return &failure{counted: true} }
