@@ -334,6 +334,15 @@ func TestChartWithTURN(t *testing.T) {
 	}
 }
 
+// If a load balancer terminates TLS, there is no certificate secret, and a pod that mounted one would never start.
+func TestChartWithExternalTURNTLS(t *testing.T) {
+	objects := mustRender(t, "paris", "{turnDomain: $(HOST_NAME).example.org, config: {turn: {tls_port: 5349, external_tls: true}}}")
+	got, files := configOf(t, objects).TURN, mounted(objects["StatefulSet paris"].Spec.Template.Spec)
+	if got.Domain != "host-1.example.org" || got.Cert != "" || slices.Contains(files, "/etc/maille/turn") {
+		t.Errorf("%+v, with %s", got, files)
+	}
+}
+
 // MetalLB also uses the default gossip port, so a new release in the same cluster must choose another one.
 func TestChartWithMetalLB(t *testing.T) {
 	in := apis{"metallb.io/v1beta1"}

@@ -36,6 +36,7 @@ certsSecret: maille-certs
 
 # Required with config.turn.tls_port: the host name at which clients reach each node's TURN server, such as
 # $(HOST_NAME).nodes.example.org, and a secret of type kubernetes.io/tls with a certificate for these names.
+# Both are optional with config.https.domain, and config.turn.external_tls needs no secret.
 turnDomain: ""
 turnSecret: maille-turn
 

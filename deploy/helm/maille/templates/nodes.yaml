@@ -10,7 +10,8 @@
 {{- $metrics := and (.Values.podMonitor).enabled (.Values.podMonitor.port | default 6790) }}
 {{- $turnOnHTTPS := eq (int $https) (int $turn.tls_port) }}
 {{- /* With built-in HTTPS, TURN needs its own name and certificate only if turnDomain asks for them. */}}
-{{- $turnFiles := and $turn.tls_port (or .Values.turnDomain (not $https)) }}
+{{- $turnName := and $turn.tls_port (or .Values.turnDomain (not $https)) }}
+{{- $turnFiles := and $turnName (not $turn.external_tls) }}
 {{- $tcp := dict "signal" $ports.signal "ice-tcp" $ports.ice_tcp "cluster" $ports.cluster "gossip" $gossip "https" $https
   "turn-tcp" $turn.tcp_port "turn-tls" (and (not $turnOnHTTPS) $turn.tls_port) "rtmp" ($config.ingress).rtmp_port
   "sip" ($config.sip).port "sip-tls" ($config.sip).tls_port "metrics" $metrics }}
@@ -96,8 +97,10 @@ spec:
               value: {{ .Release.Name }}-nodes:{{ $gossip }}{{ range .Values.seeds }},{{ . }}{{ end }}
             - {name: MAILLE_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: keys}}}
             - {name: MAILLE_GOSSIP_KEYS, valueFrom: {secretKeyRef: {name: {{ .Values.settingsSecret }}, key: gossip_keys}}}
-{{- if $turnFiles }}
+{{- if $turnName }}
             - {name: MAILLE_TURN_DOMAIN, value: {{ required "turnDomain is required for TURN over TLS. Set it to the host name of each node, for example:  --set 'turnDomain=$(HOST_NAME).nodes.example.org'" .Values.turnDomain | quote }}}
+{{- end }}
+{{- if $turnFiles }}
             - {name: MAILLE_TURN_CERT, value: /etc/maille/turn/tls.crt}
             - {name: MAILLE_TURN_KEY, value: /etc/maille/turn/tls.key}
 {{- end }}
