@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -52,23 +53,29 @@ both, and also renews its certificate by itself. In a mesh, forward that port to
 					return err
 				}
 			}
-			out := cmd.OutOrStdout()
-			if a.asJSON {
-				return errors.Join(printJSON(out, res), notRenewedError(skipped))
-			}
-			for _, n := range res.Nodes {
-				if n.Error != "" {
-					skipped = append(skipped, n.Node+" "+n.Error)
-				} else if len(issued) > 0 {
-					fmt.Fprintf(out, "%s has a new certificate, valid until %s\n", n.Node, time.UnixMilli(n.ExpiresMs).Format(time.DateOnly))
-				}
-			}
-			return notRenewedError(skipped)
+			return a.reportRenewals(cmd.OutOrStdout(), res, len(issued) > 0, skipped)
 		},
 	}
 	a.register(cmd)
 	cmd.Flags().StringVar(&dir, "ca", defaultCADir, "CA directory")
 	return cmd
+}
+
+// reportRenewals prints the nodes' responses, and returns an error if any node has failed or was skipped.
+func (a *adminFlags) reportRenewals(out io.Writer, res *adminpb.CertificatesResponse, issued bool, skipped []string) error {
+	for _, n := range res.Nodes {
+		switch {
+		case !issued: // res holds the requests, whose errors are already in skipped
+		case n.Error != "":
+			skipped = append(skipped, n.Node+" "+n.Error)
+		case !a.asJSON:
+			fmt.Fprintf(out, "%s has a new certificate, valid until %s\n", n.Node, time.UnixMilli(n.ExpiresMs).Format(time.DateOnly))
+		}
+	}
+	if a.asJSON {
+		return errors.Join(printJSON(out, res), notRenewedError(skipped))
+	}
+	return notRenewedError(skipped)
 }
 
 func (a *adminFlags) certificates(ctx context.Context, issued []*adminpb.Issued) (out *adminpb.CertificatesResponse, err error) {
