@@ -522,7 +522,7 @@ sip:
   # With 0, an unknown PIN is rejected as incorrect.
   wait_s: 900
   # Seconds without audio packets after which a call ends, unless it is on hold. With 0, a
-  # silent call continues for as long as its trunk responds to SIP requests.
+  # silent call continues while its trunk responds. The first packet is allowed at least 30 s.
   media_timeout_s: 0
 
 # Minimum log level: debug, info, warn or error.

@@ -315,7 +315,7 @@ var sipAndLogFields = []Field{
 	},
 	{
 		Key: "sip.media_timeout_s", Example: "60", ptr: func(c *Config) any { return &c.SIP.MediaTimeoutS },
-		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues for as long as its trunk responds to SIP requests.",
+		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues while its trunk responds. The first packet is allowed at least 30 s.",
 	},
 	{
 		Key: "log_level", Example: "info", ptr: func(c *Config) any { return &c.LogLevel },
