@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -67,6 +68,9 @@ func (a *adminFlags) call(ctx context.Context, f func(context.Context, meshrpc.A
 	case codes.OK:
 		return nil
 	case codes.Unavailable, codes.DeadlineExceeded:
+		if status.Code(err) == codes.Unavailable && conn.GetState() == connectivity.Ready {
+			break // the node's own answer, for example without a quorum
+		}
 		return fmt.Errorf("no node is responding on %s; is one running on this machine? Start one with `maille dev`, or specify a node's admin port with --admin HOST:PORT", a.addr)
 	case codes.NotFound:
 		return fmt.Errorf("%s; `maille status` lists the nodes and rooms", message)
