@@ -139,7 +139,12 @@ func inline(p any) string {
 	case SIPTrunks:
 		var list []map[string]any
 		for _, t := range v {
-			entry := map[string]any{"name": t.Name, "addresses": t.Addresses, "numbers": t.Numbers, "username": t.Username, "password": t.Password}
+			entry := map[string]any{"name": t.Name, "username": t.Username, "password": t.Password}
+			for key, values := range map[string][]string{"addresses": t.Addresses, "numbers": t.Numbers} {
+				if values != nil { // Parse rejects null
+					entry[key] = values
+				}
+			}
 			if t.Register != nil { // older releases reject this key
 				entry["register"] = t.Register
 			}

@@ -56,6 +56,19 @@ func everySetting(t *testing.T) Config {
 	return c
 }
 
+func TestTextWithOmittedLists(t *testing.T) {
+	c := Default()
+	c.SIP.Trunks = SIPTrunks{
+		{Name: "a", Addresses: []string{"192.0.2.1"}},
+		{Name: "b", Numbers: []string{"+33"}, Register: &SIPRegistration{Registrar: "r", Username: "u"}},
+	}
+	c.Scopes = Scopes{{Name: "a", Keys: []string{"k"}, Rooms: []string{"r"}}}
+	got, err := parseText("node.yaml", string(c.Text()))
+	if err != nil || !reflect.DeepEqual(got.SIP.Trunks, c.SIP.Trunks) || string(got.Text()) != string(c.Text()) {
+		t.Errorf("%v: wrote\n%s\nand read\n%s", err, c.Text(), got.Text())
+	}
+}
+
 func TestTextRoundTrip(t *testing.T) {
 	c := everySetting(t)
 	got, err := Parse("node.yaml", c.Text())
