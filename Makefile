@@ -61,8 +61,8 @@ SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
-exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, a two-hour meeting, 21 nodes and a long webhook outage
-	EXHAUSTIVE=1 go test -count=1 -timeout 3h ./bench/integration -slide-interval 3m -meeting-seeds 10 -transcript-seeds 10
+exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, 21 nodes and a long webhook outage
+	EXHAUSTIVE=1 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
 	go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
 
 AWAY ?= 0

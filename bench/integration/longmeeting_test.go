@@ -3,6 +3,7 @@ package integration
 import (
 	"flag"
 	"net/netip"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,7 +19,7 @@ import (
 	"maille/proto/livekit"
 )
 
-var slideInterval = flag.Duration("slide-interval", 15*time.Second, "how long TestLongMeeting shows each slide; 3m makes a meeting of two hours")
+var slideInterval = flag.Duration("slide-interval", 3*time.Minute, "how long TestMeetingLastsForHours shows each slide")
 
 const (
 	// A frame is one packet, so the packet rate of moving video needs a high frame rate.
@@ -76,7 +77,7 @@ func (m *longMeeting) loseBurst(hop int) {
 	m.c.Net.Drop(nil)
 }
 
-// present shows a slide every slideInterval until the given number of packets has been sent. Each change of slide suffers
+// present shows a slide every few minutes until the given number of packets has been sent. Each change of slide suffers
 // a burst loss, which must be repaired without a keyframe.
 func (m *longMeeting) present(packets uint64) {
 	m.c.t.Helper()
@@ -130,7 +131,11 @@ func (m *longMeeting) interrupt(track *client.Published, rate time.Duration, set
 }
 
 // Sequence numbers, picture IDs and transport-cc numbers wrap on every hop, with no keyframe for a whole cycle.
-func TestLongMeeting(t *testing.T) {
+func TestMeetingLastsForHours(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates more than two hours")
+	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // waking other threads for each timer costs a third of the CPU time
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 431, 20*time.Millisecond, "paris", "lyon")
 		c.Single = true

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -209,7 +208,6 @@ func startSlow(t *testing.T) (c *Cluster, cost *atomic.Int64) {
 
 // Three viewers need 390 packets per second, and the node can send 333.
 func TestShedWhenPacketsWait(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // a node with one shard sheds too late for these limits
 	synctest.Test(t, func(t *testing.T) {
 		c, cost := startSlow(t)
 		p := newPanel(c)
