@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"net"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -77,7 +78,8 @@ func (p *panel) expect(when, want string) {
 	}
 }
 
-// recovers checks that the quality is full within 5 s, and that nothing was lost since the start.
+// recovers checks that the quality is full within 5 s, and that nothing that a decoder needs was lost since the start.
+// The pacer discards queued video when a track is paused or gets a keyframe.
 func (p *panel) recovers() {
 	p.c.t.Helper()
 	time.Sleep(4 * time.Second)
@@ -86,8 +88,9 @@ func (p *panel) recovers() {
 		p.c.t.Errorf("audio stopped for %v", gap)
 	}
 	for _, sid := range []string{p.audio, p.main, p.thumbnail} {
-		if r := p.viewer.Track(sid); r.Gaps.Load()+r.Disorder.Load() > 0 {
-			p.c.t.Errorf("%s: %d gaps, %d wrong picture IDs", r.Mime, r.Gaps.Load(), r.Disorder.Load())
+		r := p.viewer.Track(sid)
+		if gaps := r.Gaps.Load() - r.GapsBeforeKeyframe.Load(); gaps+r.Disorder.Load() > 0 {
+			p.c.t.Errorf("%s: %d gaps, %d wrong picture IDs", r.Mime, gaps, r.Disorder.Load())
 		}
 	}
 	p.viewer.Stays()
@@ -208,6 +211,13 @@ func startSlow(t *testing.T) (c *Cluster, cost *atomic.Int64) {
 
 // Three viewers need 390 packets per second, and the node can send 333.
 func TestShedWhenPacketsWait(t *testing.T) {
+	t.Run("two shards", func(t *testing.T) { shedWhenPacketsWait(t, 2, 300*time.Millisecond) })
+	// One shard's slow writes can look like congestion to the estimator. Video then waits up to 700 ms more in the pacer.
+	t.Run("one shard", func(t *testing.T) { shedWhenPacketsWait(t, 1, time.Second) })
+}
+
+func shedWhenPacketsWait(t *testing.T, shards int, videoLatency time.Duration) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(shards))
 	synctest.Test(t, func(t *testing.T) {
 		c, cost := startSlow(t)
 		p := newPanel(c)
@@ -215,8 +225,8 @@ func TestShedWhenPacketsWait(t *testing.T) {
 		c.Join("paris", "panel", "third")
 		cost.Store(int64(3 * time.Millisecond))
 		time.Sleep(10 * time.Second)
-		for _, sid := range []string{p.audio, p.main} {
-			if latency := time.Duration(p.viewer.Track(sid).LastDelay.Load()); latency > 300*time.Millisecond {
+		for sid, limit := range map[string]time.Duration{p.audio: 300 * time.Millisecond, p.main: videoLatency} {
+			if latency := time.Duration(p.viewer.Track(sid).LastDelay.Load()); latency > limit {
 				t.Errorf("%s has a latency of %v", p.viewer.Track(sid).Mime, latency)
 			}
 		}

@@ -16,8 +16,11 @@ import (
 const (
 	// paceTick is the interval at which the pacer sends queued packets.
 	paceTick = 5 * time.Millisecond
-	// paceBurst is the burst allowed after an idle period. It is two ticks, so that a late tick loses no throughput.
+	// paceBurst is the burst allowed after an idle period.
 	paceBurst = 2 * paceTick
+	// A late tick may send for the whole time since the previous one, up to paceLateBurst. Otherwise the video of a node
+	// that is short of CPU would queue up here, where overload detection does not see it. It sees longer delays itself.
+	paceLateBurst = 50 * time.Millisecond
 	// paceMaxDelay is the longest that a packet stays queued. A keyframe that arrives later than this is useless.
 	paceMaxDelay = 700 * time.Millisecond
 	// paceQueueLimit limits the queued packets, which are held in memory. It fits two 1080p keyframes.
@@ -39,6 +42,9 @@ type pacer struct {
 	bytes   int     // total size of both queues
 	minRate float64 // rate needed to drain the queues within paceMaxDelay
 	closed  bool
+
+	tickAt    int64         // the latest tick, or when the queue became non-empty
+	tickBurst time.Duration // allowed at that tick
 }
 
 type paced struct {
@@ -70,8 +76,11 @@ func (q *pacer) enqueue(w *paced) bool {
 	if q.closed {
 		return false
 	}
-	if !q.busy.Load() && q.admits(w, w.s.peer.engine.now()) {
-		return false
+	if !q.busy.Load() {
+		q.tickAt, q.tickBurst = w.s.peer.engine.now(), paceBurst
+		if q.admits(w, q.tickAt) {
+			return false
+		}
 	}
 	if w.key {
 		q.drop(w.s)
@@ -129,6 +138,9 @@ func (q *pacer) next(now int64) (w paced, ok bool) {
 		q.busy.Store(false)
 		return paced{}, false
 	}
+	if now > q.tickAt {
+		q.tickAt, q.tickBurst = now, min(max(time.Duration(now-q.tickAt), paceBurst), paceLateBurst)
+	}
 	if !q.admits(from.At(0), now) {
 		return paced{}, false
 	}
@@ -144,7 +156,7 @@ func (q *pacer) admits(w *paced, now int64) bool {
 		rate = math.MaxUint32
 	}
 	rate = max(rate, q.minRate)
-	if !q.closed && q.sent.Level(now, rate) >= max(rate*paceBurst.Seconds(), relay.BufferSize) {
+	if !q.closed && q.sent.Level(now, rate) >= max(rate*q.tickBurst.Seconds(), relay.BufferSize) {
 		return false
 	}
 	q.sent.Add(float64(w.size), now, rate)

@@ -259,6 +259,8 @@ type Received struct {
 	// Gaps counts the sequence numbers that were missing when a later packet arrived.
 	Gaps      atomic.Uint64
 	Keyframes atomic.Uint64
+	// GapsBeforeKeyframe counts the Gaps that a VP8 keyframe follows directly, so that no decoder needs them.
+	GapsBeforeKeyframe atomic.Uint64
 	// Missing is the number of sequence numbers that were skipped and have not arrived since.
 	Missing atomic.Int64
 	// Keyed is set if the first VP8 packet was a keyframe.
@@ -325,8 +327,10 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 		if len(p.Payload) == 0 {
 			continue
 		}
+		var gap uint64
 		if !first && p.SequenceNumber-last < 1<<15 && p.SequenceNumber != last {
-			r.Gaps.Add(uint64(p.SequenceNumber - last - 1))
+			gap = uint64(p.SequenceNumber - last - 1)
+			r.Gaps.Add(gap)
 		}
 		if first || p.SequenceNumber-last < 1<<15 {
 			last = p.SequenceNumber
@@ -345,6 +349,7 @@ func (r *Received) read(t *webrtc.TrackRemote) {
 			var key bool
 			if id, key, body = parseFrame(p.Payload); key {
 				r.Keyframes.Add(1)
+				r.GapsBeforeKeyframe.Add(gap)
 			}
 			if !seen {
 				r.Keyed.Store(key)
