@@ -2,6 +2,7 @@
 // included, is subject to the delay, jitter and loss of their path. Needs root, iproute2, nftables and conntrack.
 import { execFile, spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
+import { getPriority } from "node:os";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
@@ -52,8 +53,8 @@ export class Site {
    * @returns {Promise<string>} script
    */
   async launcher(script, program) {
-    // As root, a browser would raise the priority of its threads and starve the nodes.
-    const command = this.command("setpriv", "--bounding-set=-sys_nice", `'${program}'`);
+    // As root, a browser would raise the priority of its threads and starve the nodes. Nor may it inherit a raised one.
+    const command = this.command("nice", "-n", String(Math.max(0, -getPriority())), "setpriv", "--bounding-set=-sys_nice", `'${program}'`);
     await writeFile(script, `#!/bin/sh\nexec ${command.join(" ")} "$@"\n`, { mode: 0o755 });
     return script;
   }

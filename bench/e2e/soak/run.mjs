@@ -2,6 +2,7 @@
 //
 //   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60] [--page]
 import { mkdir, rm } from "node:fs/promises";
+import os from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { playOnce } from "../lib/act.mjs";
@@ -30,6 +31,10 @@ const out = path.resolve(options.out);
 await rm(out, { recursive: true, force: true });
 await mkdir(out, { recursive: true });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
+
+// Real networks and servers do not wait for their clients' CPUs. Without priority, the browsers' many threads delay the
+// emulator and the nodes at the start of each screen share, and the nodes shed video.
+if (process.getuid() === 0) os.setPriority(os.constants.priority.PRIORITY_HIGH);
 
 const report = new Report();
 const ctx = { binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() };
