@@ -37,7 +37,7 @@ var networkRules = []rule{
 	{"rtc.advertise_internal_ip?", Unsupported, "to give clients the internal address too, add it to `advertise_extra`", nil},
 	{
 		"bind_addresses[] development?", Translated,
-		"`signal_bind`, and `dev` if there are no keys. See [Development mode](#development-mode).", (*translation).signalAddresses,
+		"`signal_bind`, and the development key if `development` is set without keys. See [Development mode](#development-mode).", (*translation).signalAddresses,
 	},
 	{"rtc.force_tcp?", refused, "the node always offers UDP; block `ports.media_udp` in the firewall instead", nil},
 	{in("rtc", "use_mdns? use_stun_port_as_ice?"), Unsupported, "clients get the node's IP address and one UDP port", nil},
@@ -70,7 +70,7 @@ var turnRules = []rule{
 	},
 	{
 		in("turn", "relay_range_start relay_range_end allow_restricted_peer_cidrs[] deny_peer_cidrs[] ttl_seconds"), Unnecessary,
-		"the TURN server relays only to this node's media port, in memory, so it needs no relay ports and reaches no other peer", nil,
+		"the TURN server relays only to the media ports of this node and of nodes with the same `https.domain`, so it needs no relay port range", nil,
 	},
 }
 

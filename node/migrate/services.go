@@ -21,7 +21,7 @@ var egress = newTable("egress", serviceRules, storageRules, []rule{
 		Translated, "`record.longest_s`: the shortest of them, for every kind of output", (*translation).recordingDuration,
 	},
 	{"session_limits.file_output_max_size", refused, "recordings are limited by duration, with `record.longest_s`", nil},
-	{"backup[] backup_storage[]", Unsupported, "a failed upload is retried for 7 days, and the recording stays on disk meanwhile", nil},
+	{"backup[] backup_storage[]", Unsupported, "during a storage outage, an upload is retried for 7 days, and the recording stays on disk meanwhile", nil},
 	{"template_base", Unsupported, "layouts are composed without a browser, so web templates do not work", nil},
 	{"cpu_cost[]", Unnecessary, "the node measures its load; see `capacity.encoders` and `capacity.memory_mb`", nil},
 	{"insecure? enable_chrome_sandbox? chrome_flags[] template_port pulse_sink_reap_grace_sec", Unnecessary, "recordings use no browser", nil},
