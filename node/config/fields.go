@@ -163,7 +163,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "dev", Example: "true", ptr: func(c *Config) any { return &c.Dev },
-		Doc: "Also accept the development API key devkey with the secret \"secret\", so that keys can be\nomitted. Requires bind to be a loopback address.",
+		Doc: "Also accept the development API key devkey with the secret \"secret\", so that keys can be\nomitted. Requires bind to be a loopback address; media then listens on all addresses.",
 	},
 	{
 		Key: "seeds", Example: "seeds:\n  - 192.0.2.20:7946\n  - lyon-1.example.org:7946", ptr: func(c *Config) any { return &c.Seeds },
@@ -191,7 +191,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "bandwidth_mbit", Example: "1000", ptr: func(c *Config) any { return &c.BandwidthMbit },
-		Doc: "Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or\nCPU capacity, it is the last choice for new participants. 0 means the link speed of the\nnetwork interface. Virtual machines often report none, in which case only CPU load counts.\nA node that sends more than 95% of its bandwidth sheds video.",
+		Doc: "Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or\nCPU capacity, it is the last choice for new participants. 0 means the link speed of the\nnetwork interface. Virtual machines often report none, in which case only CPU and memory\ncount. A node that sends more than 95% of its bandwidth sheds video.",
 	},
 	{
 		Key: "region_cidrs", Example: "region_cidrs:\n  paris: [10.1.0.0/16, 2001:db8:1::/48]\n  lyon: [10.2.0.0/16]", ptr: func(c *Config) any { return &c.RegionCIDRs },
@@ -199,7 +199,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "region_learning", Example: "move", ptr: func(c *Config) any { return &c.RegionLearning },
-		Doc: "With join, nodes measure the RTT from each client network to the regions, and new\nparticipants get the nearest one. With move, a connected participant also migrates if that\nsaves at least 60 ms. With off, a client gets the region of the node that it connects to.",
+		Doc: "With join, nodes measure the RTT from each client network to the regions, and new\nparticipants get the nearest one. With move, a connected participant can also migrate if\nthat saves at least 60 ms. With off, a client gets the region of the node that it connects\nto.",
 	},
 	{
 		Key: "room_regions", Example: "room_regions:\n  \"cabinet-*\": [paris]\n  \"*\": [paris, lyon, marseille]", ptr: func(c *Config) any { return &c.RoomRegions },
@@ -224,7 +224,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "destinations.allow", Example: "0.0.0.0/0, ::/0, 10.4.0.9", ptr: func(c *Config) any { return &c.Destinations.Allow },
-		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except those of well-known cloud metadata services.",
+		Doc: "Addresses or networks to which API requests may send recordings, streams, webhooks and\ncalls. Empty means all addresses except the admin port and well-known cloud metadata\nservices.",
 	},
 	{
 		Key: "destinations.deny", Example: "127.0.0.0/8, ::1, 10.0.0.0/8", ptr: func(c *Config) any { return &c.Destinations.Deny },
@@ -232,7 +232,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "capacity.overload", Example: "refuse", ptr: func(c *Config) any { return &c.Capacity.Overload },
-		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants, and moves meetings to other nodes. serve: it\nrefuses and moves nothing, as load tests need.",
+		Doc: "What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,\nthen new rooms, then new participants, and, if it keeps shedding video, moves meetings to\nother nodes. serve: it does neither, as load tests need.",
 	},
 	{
 		Key: "capacity.memory_mb", Example: "0", ptr: func(c *Config) any { return &c.Capacity.MemoryMB },
@@ -240,7 +240,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "capacity.encoders", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Encoders },
-		Doc: "Maximum number of video encoders that run on this node at the same time. 0 means 2 per\ncore, and at least 8.",
+		Doc: "Maximum number of video encoders that run on this node at the same time. Recordings taken\nover from another node can exceed it. 0 means 2 per core, and at least 8.",
 	},
 	{
 		Key: "capacity.calls", Example: "0", ptr: func(c *Config) any { return &c.Capacity.Calls },
@@ -299,7 +299,7 @@ var sipAndLogFields = []Field{
 	{
 		Key: "sip.trunks", Secret: true, ptr: func(c *Config) any { return &c.SIP.Trunks },
 		Example: "trunks:\n  - name: operator\n    addresses: [198.51.100.0/28]  # source addresses of its calls\n    numbers: [\"+33123456789\"]      # numbers that it may call; empty means all\n  - name: asterisk\n    username: maille              # in addition to addresses, or alone over TCP or TLS\n    password: a-long-password\n  - name: line\n    register:                     # one node of the cluster sends REGISTER\n      registrar: sip.example.org  # host or host:port\n      username: \"0123456789\"\n      password: the-line-password\n      auth_username: customer-42  # if it differs from username\n      proxy: edge.example.org     # outbound proxy, if the provider has one\n      transport: udp              # or tcp or tls\n      expires_s: 300              # the registrar may grant another expiry",
-		Doc:     "Inbound trunks that may call. Calls from other sources get no response. The server API\ncan add more trunks (CreateSIPInboundTrunk).",
+		Doc:     "Inbound trunks that may call. Calls from other addresses get no response, unless a trunk\nlists no addresses. The server API can add more trunks (CreateSIPInboundTrunk).",
 	},
 	{
 		Key: "sip.language", Example: "en", ptr: func(c *Config) any { return &c.SIP.Language },
@@ -315,7 +315,7 @@ var sipAndLogFields = []Field{
 	},
 	{
 		Key: "sip.media_timeout_s", Example: "60", ptr: func(c *Config) any { return &c.SIP.MediaTimeoutS },
-		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues while its trunk responds. The first packet is allowed at least 30 s.",
+		Doc: "Seconds without audio packets after which a call ends, unless it is on hold. With 0, a\nsilent call continues while its trunk responds. The first packet is allowed at least 30 s.\nA trunk, dispatch rule or request can override it.",
 	},
 	{
 		Key: "log_level", Example: "info", ptr: func(c *Config) any { return &c.LogLevel },

@@ -25,7 +25,7 @@ var ingressFields = []Field{
 	},
 	{
 		Key: "ingress.rtmp_base_url", Example: "rtmp://meet.example.org/live", ptr: func(c *Config) any { return &c.Ingress.RTMPBaseURL },
-		Doc: "URL that CreateIngress returns for RTMP, such as that of a load balancer. Empty means the address of this node.",
+		Doc: "URL that CreateIngress returns for RTMP, such as that of a load balancer. Empty means the\naddress of a node with an RTMP or SRT port.",
 	},
 	{
 		Key: "ingress.whip_base_url", Example: "https://meet.example.org/w", ptr: func(c *Config) any { return &c.Ingress.WHIPBaseURL },

@@ -62,7 +62,7 @@ var meetingsFields = []Field{
 	},
 	{
 		Key: "meetings.dial_in_number", Example: `"+33 1 99 00 12 34"`, ptr: func(c *Config) any { return &c.Meetings.DialInNumber },
-		Doc: "Phone number of an inbound SIP trunk, in international format. Callers to this number\njoin a meeting with its PIN. Empty disables dial-in.",
+		Doc: "Phone number of an inbound SIP trunk, in international format. Callers to this number join\na meeting with its PIN, unless it requires sign-in. Empty disables dial-in.",
 	},
 	{
 		Key: "meetings.per_user", Example: "50", ptr: func(c *Config) any { return &c.Meetings.PerUser },
@@ -70,7 +70,7 @@ var meetingsFields = []Field{
 	},
 	{
 		Key: "meetings.expiry_days", Example: "400", ptr: func(c *Config) any { return &c.Meetings.ExpiryDays },
-		Doc: "Days without use after which a meeting and its links are deleted.",
+		Doc: "Days without use after which a meeting and its links are deleted, with up to a day of\ngrace.",
 	},
 	{
 		Key: "meetings.recording_retention_days", Example: "30", ptr: func(c *Config) any { return &c.Meetings.RecordingRetentionDays },

@@ -37,7 +37,7 @@ var recordFields = []Field{
 	},
 	{
 		Key: "record.longest_s", Example: "0", ptr: func(c *Config) any { return &c.Record.LongestS },
-		Doc: "Maximum duration of a recording in seconds. 0 means no limit.",
+		Doc: "Maximum duration of a recording in seconds. It restarts if a failover starts a new file. 0\nmeans no limit.",
 	},
 	{
 		Key: "record.s3.bucket", Example: "meetings", ptr: func(c *Config) any { return &c.Record.S3.Bucket },

@@ -47,7 +47,7 @@ A node reads its settings from four sources. Each overrides the ones before it:
 3. Environment variables. Lists of strings are comma-separated. Maps and lists of maps are inline YAML, as in
    ´MAILLE_KEYS="{APIq8mD2: SECRET}"´. An empty variable counts as unset, and an unknown ´MAILLE_*´ variable is an error.
 4. Flags. A flag is named after its key, with dashes for dots and underscores: ´--ports-ice-tcp´ sets ´ports.ice_tcp´. Settings marked
-   *secret* have no flag, because process arguments are visible to every user of a machine.
+   *secret* have no flag (except LiveKit's ´--keys´), because process arguments are visible to every user of a machine.
 
 ## Changes without a restart
 

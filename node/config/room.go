@@ -34,7 +34,7 @@ func (o OnByDefault) MarshalJSON() ([]byte, error) { return strconv.AppendBool(n
 var roomFields = []Field{
 	{
 		Key: "room.auto_create", Example: "false", ptr: func(c *Config) any { return &c.Room.AutoCreate },
-		Doc: "Whether joining creates a room that does not exist. With false, only CreateRoom and\ntokens with the roomCreate grant do, and other joins get a 404. Must be identical on\nall nodes.",
+		Doc: "Whether joining creates a room that does not exist. With false, only CreateRoom and tokens\nwith the roomCreate grant do, and other joins get a 404. A scope can override it. Must be\nidentical on all nodes.",
 	},
 	{
 		Key: "room.enabled_codecs", Example: "audio/opus, audio/red, video/vp8", ptr: func(c *Config) any { return &c.Room.EnabledCodecs },
@@ -42,11 +42,11 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.empty_timeout_s", Example: "300", ptr: func(c *Config) any { return &c.Room.EmptyTimeoutS },
-		Doc: "Seconds after which a room is closed if no participant has joined it.",
+		Doc: "Seconds after which a room is closed if no participant has joined it, but no sooner than\n30 s after its creation.",
 	},
 	{
 		Key: "room.departure_timeout_s", Example: "20", ptr: func(c *Config) any { return &c.Room.DepartureTimeoutS },
-		Doc: "Seconds after which a room is closed once its last participant has left.",
+		Doc: "Seconds after which a room is closed once its last participant has left. A recent join can\ndelay this by up to 30 s.",
 	},
 	{
 		Key: "room.max_participants", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxParticipants },
@@ -54,11 +54,11 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.loudest", Example: "3", ptr: func(c *Config) any { return &c.Room.Loudest },
-		Doc: "Number of microphones that each subscriber hears at a time, at most 32. The loudest are\nselected continuously by audio level. Agents receive all of them. 0 forwards every\nmicrophone to every subscriber.",
+		Doc: "Number of microphones that each subscriber hears at a time, at most 32. The loudest are\nselected continuously by audio level. Agents and recorder clients receive all of them. 0\nforwards every microphone to every subscriber.",
 	},
 	{
 		Key: "room.min_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MinPlayoutDelayMS },
-		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer\ndelay makes playback smoother. If both limits are 0, it adapts to packet loss.",
+		Doc: "Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer delay\nmakes playback smoother. If both limits are 0, it adapts to packet loss in libwebrtc\nclients.",
 	},
 	{
 		Key: "room.max_playout_delay_ms", Example: "0", ptr: func(c *Config) any { return &c.Room.MaxPlayoutDelayMS },
@@ -66,7 +66,7 @@ var roomFields = []Field{
 	},
 	{
 		Key: "room.remote_unmute", Example: "false", ptr: func(c *Config) any { return &c.Room.RemoteUnmute },
-		Doc: "Whether the server API may unmute a microphone or camera that its owner muted.",
+		Doc: "Whether the server API may unmute a track, whoever muted it.",
 	},
 	{
 		Key: "room.node_attribute", Example: "false", ptr: func(c *Config) any { return &c.Room.NodeAttribute },

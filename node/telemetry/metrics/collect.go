@@ -39,7 +39,7 @@ func (c Sources) collect(out scrape.Emitter) {
 	r.Gauge("utilisation_ratio", load.Utilisation, "Highest of the node's CPU, memory and bandwidth utilisation, as placement sees it. Scale a region on its average.")
 	r.Gauge("media_shard_busy_ratio", load.Shard, "Fraction of the time in which the busiest media shard is working. Placement uses it if it exceeds the CPU usage.")
 	r.Gauge("media_loops", float64(load.Loops), "Goroutines that run the media shards; at most one per core.")
-	r.Gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3.")
+	r.Gauge("overload_level", float64(load.Level), "0 if the node is not overloaded; it refuses new recordings from 1, new rooms from 2, and new participants at 3, unless capacity.overload is serve.")
 	r.Counters("overload_refused_total", load.Refused, "Work refused because the node is overloaded, by kind.", "work")
 	r.Gauge("packet_wait_seconds", load.Shed.Wait.Seconds(), "Standing queueing delay of packets that wait for the CPU. The node sheds load if it stays above 0.05.")
 	r.Gauge("shed_level", float64(load.Shed.Level), "What the node sheds: 0 nothing, 1 padding and repairs, 2 to 4 thumbnail quality, 5 thumbnails, 6 speaker and screen resolution, 7 all video.")
@@ -76,8 +76,8 @@ func (c Sources) collect(out scrape.Emitter) {
 
 func (r emitter) rooms(v Rooms) {
 	r.Gauge("rooms_active", float64(v.Rooms), "Rooms this node serves.")
-	r.Gauge("participants_active", float64(v.Participants), "Participants connected to this node.")
-	const tracks = "Tracks on this node, either published by its clients or relayed from other nodes."
+	r.Gauge("participants_active", float64(v.Participants), "WebRTC participants connected to this node.")
+	const tracks = "Tracks on this node, either published by its WebRTC clients or relayed from other nodes."
 	r.gaugesByKind("tracks_active", v.Published, tracks, "origin", "client")
 	r.gaugesByKind("tracks_active", v.Relayed, tracks, "origin", "link")
 	r.gaugesByKind("subscriptions_active", v.Subscribed, "Tracks that this node sends to its clients.")
@@ -140,16 +140,16 @@ func (r emitter) link(name string, st *link.Stats) {
 	r.Counter("link_repairs_asked_total", st.Asked, "Missing packets that this node asked the peer to retransmit.", peer...)
 	r.Counter("link_repairs_unfilled_total", st.RepairMisses, "Packets that the peer asked to have retransmitted but that were no longer buffered.", peer...)
 	r.Counter("link_repairs_late_total", st.RepairsLate, "Missing packets that arrived after they had been declared lost.", peer...)
-	r.Counter("link_repairs_excess_total", st.Excess, "Packets that the peer asked to have retransmitted in excess of the per-peer limit.", peer...)
+	r.Counter("link_repairs_excess_total", st.Excess, "Packets that the peer asked to have retransmitted, and keyframe replays, in excess of the per-peer limit.", peer...)
 	r.Counter("link_tracks_refused_total", st.RefusedPulls, "Track requests from the peer that were rejected.", peer...)
 	r.Counter("link_fec_bytes_total", st.ParityBytes, "Parity bytes sent for forward error correction. They are included in maille_link_bytes_total.", peer...)
 	r.Counter("link_fec_recovered_total", st.Recovered, "Lost datagrams from the peer that forward error correction recovered.", peer...)
-	r.Counter("link_audio_doubled_total", st.Doubled, "Audio packets sent twice as a precaution against packet loss.", peer...)
+	r.Counter("link_audio_doubled_total", st.Doubled, "Extra copies of audio packets, sent as a precaution against packet loss.", peer...)
 }
 
 func (r emitter) totals(all map[Key]Counts) {
 	const (
-		packets = "Media packets received from and sent to clients, excluding retransmissions."
+		packets = "Media packets received from and sent to clients, excluding duplicates (in) and retransmissions (out)."
 		bytes   = "Media payload bytes received from and sent to clients."
 		asked   = "Packets requested in NACKs sent to clients (out) and received from clients (in)."
 	)
@@ -161,7 +161,7 @@ func (r emitter) totals(all map[Key]Counts) {
 		case Publication:
 			r.Counter("client_packets_total", c.Packets, packets, in...)
 			r.Counter("client_bytes_total", c.Bytes, bytes, in...)
-			r.Counter("client_packets_lost_total", c.Lost, "Packets from clients that never arrived.", kind...)
+			r.Counter("client_packets_lost_total", c.Lost, "Packets from clients that never arrived, and some that were recovered later.", kind...)
 			r.Counter("client_nacks_total", c.Asked, asked, out...)
 		case Subscription:
 			r.Counter("client_packets_total", c.Packets, packets, out...)

@@ -38,7 +38,7 @@ func New(cfg Config) *Metrics {
 	m := &Metrics{
 		registry: cmp.Or(cfg.Sources.Features, prometheus.NewRegistry()),
 		joins: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: namespace, Name: "signal_joins_total", Help: "Join requests on signalling connections, by outcome.",
+			Namespace: namespace, Name: "signal_joins_total", Help: "Join requests over signalling, WHIP and WHEP, by outcome.",
 		}, []string{"outcome"}),
 		joinTime: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "signal_join_duration_seconds",
