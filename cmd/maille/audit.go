@@ -25,7 +25,7 @@ func auditVerifyCommand() *cobra.Command {
 		Use:   "verify DIR",
 		Short: "Detect modified, deleted or inserted lines in an audit log",
 		Long: `Each line of an audit log contains the hash of the previous line. This command checks
-all files in a directory (a node's audit.dir, or a copy of it) and reports the first
+the log files in a directory (a node's audit.dir, or a copy of it) and reports the first
 line that breaks the hash chain.
 
 It cannot detect that lines were removed from the end, or that all hashes were

@@ -39,8 +39,9 @@ func benchCapacityCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "capacity [SCENARIO|FILE]",
 		Short: "Find how many participants a running server carries at full quality",
-		Long: `Add meetings to a running server until a goal is missed, video is shed or connections fail. Report
-the last good size and what gave way. Any server that speaks the LiveKit protocol can be tested.
+		Long: `Add meetings to a running server until a goal is missed, video is shed, connections fail, or --max or
+the load generator's limit is reached. Report the last good size and what gave way. Any server that
+speaks the LiveKit protocol can be tested.
 The search overloads it, so do not use one that has real meetings.
 
 Each meeting is one room of the scenario. The default is office: four participants with a camera
@@ -77,7 +78,7 @@ Exit codes:
 	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
 	fs.IntVar(&f.meetingSize, "meeting-size", 0, "participants per meeting, each with a camera and a microphone, instead of the scenario's")
 	fs.IntVar(&f.start, "start", 0, "number of participants to continue with after the first meeting")
-	fs.IntVar(&f.step, "step", 0, "participants to add at each step, instead of doubling their number")
+	fs.IntVar(&f.step, "step", 0, "participants to add at each step, in whole meetings, instead of doubling their number")
 	fs.IntVar(&f.max, "max", load.MaxParticipants, "number of participants at which to stop")
 	fs.DurationVar(&f.ramp, "ramp", 2*time.Second, "minimum time over which the participants of a step join")
 	fs.Float64Var(&f.perSecond, "num-per-second", 20, "maximum number of participants that join per second")

@@ -18,8 +18,9 @@ func certCredentialCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "credential",
 		Short: "Create a credential with which any number of machines enrol in one region",
-		Long: `Create an enrolment credential. A machine that has it in its certs_dir names itself, signs its own
-certificate and joins the region. The credential grants no operator rights and no other node's name.
+		Long: `Create an enrolment credential. A machine that has it in its certs_dir, and no node.crt, names
+itself, signs its own certificate and joins the region. The credential grants no operator rights and
+no other node's name.
 
 The nodes' certificates expire with the credential. To renew them, run this command again and replace
 the file on the machines; they need no restart.`,

@@ -148,7 +148,7 @@ func snapshotSaveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "save FILE",
 		Short:   "Save a snapshot of the cluster state from a running node",
-		Long:    "Save a snapshot of the cluster state from a running node. It contains API secrets and the\npasswords of SIP trunks, so keep it private.",
+		Long:    "Save a snapshot of the cluster state from a running node. It can contain API secrets and the\npasswords of SIP trunks, so keep it private. It does not back up node.yaml.",
 		Example: "  maille cluster snapshot save cluster.snapshot",
 		Args:    oneArg("an output file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -220,8 +220,8 @@ func snapshotRestoreCommand() *cobra.Command {
 		Long: `Replace a stopped node's store with a snapshot, and make that node the only voter. When it
 restarts, it becomes the leader and adds the other nodes as they start.
 
-Stop all nodes first, and empty data_dir on the others. This node's previous store is kept in
-the "damaged" subdirectory of its data_dir.`,
+Stop all nodes first, and empty data_dir on the others, except for identity and certificate.pem.
+This node's previous store is kept in the "damaged" subdirectory of its data_dir.`,
 		Example: "  " + example + " --yes",
 		Args:    oneArg("a snapshot file"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

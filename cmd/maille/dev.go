@@ -46,7 +46,7 @@ func devCommand() *cobra.Command {
 		Use:   "dev",
 		Short: "Run a local mesh with one node per region and development keys",
 		Long: `Run a complete mesh on this machine, with one node per region. It accepts the API key "devkey"
-with the secret "secret".
+with the default secret "secret".
 
 A configuration file can contain the settings that all nodes share: webhook, room, keys, record,
 turn, audit and so on (see maille config sample). Environment variables such as

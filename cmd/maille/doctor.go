@@ -54,7 +54,7 @@ if a check fails.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (default $"+config.FileEnv+", or "+installedConfig+", if it exists)")
+	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (default $"+config.FileEnv+" as for maille serve, or "+installedConfig+", if it exists)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	configFlags(cmd.Flags())
 	liveKitFlags(cmd.Flags())

@@ -39,6 +39,7 @@ func meetingCreateCommand() *cobra.Command {
 	cmd := adminCommand(&cobra.Command{
 		Use:     "create [TITLE]",
 		Short:   "Create a meeting, and print its host link and guest link",
+		Long:    "Create a meeting, and print its host link and guest link. The node must run the meeting service.",
 		Example: "  maille meeting create \"Town council\"\n  maille meeting create --access link",
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.Meeting, error) {
 		return c.CreateMeeting(ctx, &adminpb.CreateMeetingRequest{Title: strings.Join(args, " "), Access: access})
@@ -58,7 +59,7 @@ func meetingListCommand() *cobra.Command {
 		return c.ListMeetings(ctx, req)
 	}, printMeetings)
 	cmd.Flags().StringVar(&req.Find, "find", "", "list only the meetings whose title contains this text, in any case, or that have this owner")
-	cmd.Flags().Uint32Var(&req.Limit, "limit", 100, "list at most this many meetings")
+	cmd.Flags().Uint32Var(&req.Limit, "limit", 100, "list at most this many meetings; 0 means 100,000")
 	return cmd
 }
 

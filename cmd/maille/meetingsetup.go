@@ -25,8 +25,9 @@ func meetingSetupCommand() *cobra.Command {
 		Use:   "setup DOMAIN",
 		Short: "Configure a new server for meetings over HTTPS, and start it",
 		Long: `Write the configuration of a single server with the meeting service, HTTPS and a new API key, and start
-the package's systemd service. The server obtains its certificate by ACME, and thereby accepts the CA's
-terms of service. The setting flags of maille serve, such as --advertise, are saved in the configuration.`,
+the package's systemd service. Without --https-cert, the server obtains its certificate by ACME, and
+thereby accepts the CA's terms of service. The setting flags of maille serve, such as --advertise, are
+saved in the configuration.`,
 		Example: "  maille meeting setup meet.example.org",
 		Args:    oneArg("the server's host name"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -33,9 +33,11 @@ func drainCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drain [NODE]",
 		Short: "Move a node's clients to other nodes and stop accepting new ones",
-		Long: `Move a node's clients to other nodes, a few at a time, without interrupting their meetings. The node
-accepts no new clients until it is undrained or restarted. NODE defaults to the node at --admin,
-which needs an operator certificate to drain another.`,
+		Long: `Move a node's clients to other nodes, a few at a time, while their meetings continue. Some, such
+as outbound calls, cannot move.
+
+The node accepts no new clients until it is undrained or restarted. NODE defaults to the node at
+--admin, which needs an operator certificate to drain another.`,
 		Example: "  maille node drain paris-1 --wait",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -75,7 +77,7 @@ which needs an operator certificate to drain another.`,
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node, or fail if some cannot move")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node or the rest cannot move, which is an error without --json")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
 }
@@ -134,8 +136,8 @@ func removeCommand() *cobra.Command {
 		Use:   "remove NODE",
 		Short: "Remove a permanently lost node from the cluster",
 		Long: `Remove a permanently lost node, so that it no longer counts towards the quorum. Nodes that are stopped
-cleanly leave on their own unless fewer than three voters would remain. Any other node is removed
-automatically after a day offline.`,
+cleanly leave on their own, but a voter only if three would remain. Any other node is removed
+automatically after a day offline, if there is a quorum.`,
 		Example: "  maille node remove paris-1",
 		Args:    oneArg("the name of a node"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.RemoveResponse, error) {

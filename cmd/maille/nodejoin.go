@@ -31,11 +31,12 @@ func nodeJoinCommand() *cobra.Command {
 		Use:   "join",
 		Short: "Enrol this machine as a node, using a token from maille node token",
 		Long: `Write a new node's certificate and configuration, using the token printed by maille node token.
-Existing settings are kept, except for the name, region, cluster, seeds, bootstrap_expect, keys, scopes,
-webhooks and room_regions. Additional flags are saved in the configuration.
+Existing non-default settings are kept, except for the name, region, cluster, seeds, bootstrap_expect,
+keys, scopes, webhooks and room_regions. Setting flags other than --name and --region are saved in
+the configuration.
 The private key is generated on this machine and never leaves it.
 
-If this machine is already a node, the command renews its certificate.
+If this machine has already joined, the command renews its certificate, unless you add --serve.
 
 The token is passed in the ` + config.JoinEnv + ` environment variable, because process arguments are
 visible to all users of a machine.`,

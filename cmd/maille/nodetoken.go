@@ -64,11 +64,11 @@ export, or else a machine that is not a node. The new machines must be able to r
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.ca, "ca", defaultCADir, "CA directory; a server that started on its own has one")
-	fs.StringVarP(&f.file, "config", "c", "", "configuration file of any node in the mesh")
+	fs.StringVarP(&f.file, "config", "c", "", "configuration file with the mesh's keys and gossip_keys")
 	fs.StringVar(&f.admin, "admin", defaultAdmin, "admin address of the running node that provides the settings, if there is no --config")
 	fs.StringVar(&f.region, "region", "", "region of the new nodes; defaults to the node name without its number (lyon for lyon-2)")
 	fs.DurationVar(&f.ttl, "ttl", tokenTTL, "how long the tokens are valid")
-	fs.BoolVar(&f.first, "first", false, "bootstrap a new mesh, which starts once all of these nodes, or five of them, are running")
+	fs.BoolVar(&f.first, "first", false, "bootstrap a new mesh, which starts once all of these nodes, or five of them, are running; with one NAME, the file's bootstrap_expect applies")
 	fs.BoolVar(&f.asJSON, "json", false, "print only the tokens, as one JSON object per line")
 	fs.StringVar(&f.listen, "listen", ":"+issuerPort, "address to listen on")
 	fs.StringVar(&f.address, "address", "", "IP address or host name at which the new machines can reach this one")

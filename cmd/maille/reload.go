@@ -24,8 +24,9 @@ func reloadCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reload",
 		Short: "Apply the edited configuration file of the node on this machine",
-		Long: `Make the node read its configuration again, as SIGHUP does, and print the outcome. Keys, scopes,
-webhooks, limits, CIDRs and the log level apply without a restart. An invalid file changes nothing.`,
+		Long: `Make the node read its configuration again, as SIGHUP does, and print the outcome. API keys, scopes,
+webhooks, the limit section, region_cidrs, trusted_proxies and the log level are among the settings
+that apply without a restart. An invalid file changes nothing.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file != "" {

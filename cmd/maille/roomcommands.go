@@ -107,8 +107,8 @@ func placeCommand() *cobra.Command {
 		Use:   "explain ROOM",
 		Short: "Show each node's placement cost for a new participant in a room",
 		Long: `Show each node's placement cost for a participant who joins a room now, in milliseconds of latency or
-an equivalent penalty. The first node listed is chosen. CPU and NETWORK are the node's CPU and bandwidth
-utilization, and LOAD is derived from the higher of the two.`,
+an equivalent penalty. The first eligible node is chosen. CPU and NETWORK are the node's CPU and bandwidth
+utilization, and LOAD is derived from them, memory use, the participant count and shedding.`,
 		Example: "  maille place explain standup --region lyon\n  maille place explain standup --address 203.0.113.7",
 		Args:    oneArg("the name of a room"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.ExplainResponse, error) {

@@ -33,7 +33,8 @@ func serveCommand() *cobra.Command {
 		Short: "Run one node",
 		Long: `Run one node. With only API keys, it creates its own certificates and starts a cluster of one, which
 other nodes can join later. MAILLE_* environment variables override the configuration file, and flags
-override both. SIGHUP reloads the configuration, and SIGTERM drains the node and stops it.`,
+override both. SIGHUP reloads the configuration, and SIGTERM drains the node for up to drain_s
+seconds and stops it.`,
 		Example: "  maille serve -c node.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return cobra.NoArgs(cmd, takeDevValue(cmd.Flags(), args))
@@ -51,7 +52,7 @@ override both. SIGHUP reloads the configuration, and SIGTERM drains the node and
 			return serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
 		},
 	}
-	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv)
+	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv+", unless variables and flags are a complete mesh configuration")
 	configFlags(cmd.Flags())
 	liveKitFlags(cmd.Flags())
 	return cmd

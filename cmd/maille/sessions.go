@@ -26,8 +26,9 @@ func sessionsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sessions",
 		Short: "Find past and running sessions, and see why a call was poor",
-		Long: `Lists sessions from all nodes, newest first, each with a verdict on its quality. A session is one
-participant's stay in a room, or one failed attempt to join. For the manual, run:  maille help history`,
+		Long: `Lists sessions from all nodes, newest first, each with a verdict on its quality, and names the nodes
+and regions that are missing. A session is one participant's stay in a room, or one failed attempt to join.
+For the manual, run:  maille help history`,
 		Example: "  maille sessions --identity ada --since 7d\n  maille sessions --room standup --since yesterday --poor",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {

@@ -37,7 +37,7 @@ func tokenCreateCommand() *cobra.Command {
 		Short: "Sign a token that lets one identity join one room",
 		Example: `  maille token create --room standup --identity ann                  # for maille dev
   maille token create -c node.yaml --room standup --identity ann     # with a key from that file
-On a node, the key defaults to the one in the node's configuration.`,
+If /etc/maille/node.yaml contains keys, the default is the first in alphabetical order.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if room == "" || identity == "" {
@@ -79,7 +79,7 @@ On a node, the key defaults to the one in the node's configuration.`,
 	f := cmd.Flags()
 	f.StringVarP(&file, "config", "c", "", "node configuration file that contains the signing key")
 	f.StringVar(&key, "key", auth.DevKey, "API key to sign with; with --config or on an installed node, the default is a configured key")
-	f.StringVar(&secret, "secret", auth.DevSecret, "API secret")
+	f.StringVar(&secret, "secret", auth.DevSecret, "API secret; ignored with --config")
 	f.StringVar(&room, "room", "", "room the token is for")
 	f.StringVar(&identity, "identity", "", "participant identity, unique in the room")
 	f.StringVar(&name, "name", "", "display name")
