@@ -57,7 +57,9 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 					return err
 				}
 				if a.asJSON && (res.Ended || !wait) {
-					return printJSON(cmd.OutOrStdout(), res)
+					if err := printJSON(cmd.OutOrStdout(), res); err != nil || !wait {
+						return err
+					}
 				}
 				if !a.asJSON && (res.Participants != before || res.Ended || !wait) {
 					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d participants remaining\n", res.Node, res.Participants)
@@ -70,14 +72,14 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 				}
 				select {
 				case <-cmd.Context().Done():
-					return nil
+					return fmt.Errorf("interrupted; %s continues to drain", res.Node)
 				case <-time.After(progressInterval):
 				}
 			}
 		},
 	}
 	a.register(cmd)
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node or the rest cannot move, which is an error without --json")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node, or fail if some cannot move")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"net"
 	"strings"
 	"testing"
 
@@ -34,5 +35,37 @@ func TestDrainLastNodeWarns(t *testing.T) {
 		if err != nil || strings.Contains(out.String(), "paris is the last node") != tt.warned {
 			t.Errorf("lyon is %s: %v, %s", tt.lyon, err, &out)
 		}
+	}
+}
+
+// strandedNode has ended its drain with two participants left.
+type strandedNode struct {
+	meshrpc.UnimplementedAdminServer
+}
+
+func (strandedNode) Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {
+	return new(adminpb.StatusResponse), nil
+}
+
+func (strandedNode) Drain(context.Context, *adminpb.DrainRequest) (*adminpb.DrainResponse, error) {
+	return &adminpb.DrainResponse{Node: "paris", Participants: 2, Ended: true}, nil
+}
+
+func TestDrainFailsWithJSONIfParticipantsRemain(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	defer server.Stop()
+	meshrpc.RegisterAdminServer(server, strandedNode{})
+	go func() { _ = server.Serve(l) }()
+	var out bytes.Buffer
+	cmd := drainCommand()
+	cmd.SilenceErrors, cmd.SilenceUsage = true, true
+	cmd.SetOut(&out)
+	cmd.SetArgs([]string{"--admin", l.Addr().String(), "--yes", "--wait", "--json"})
+	if err := cmd.ExecuteContext(t.Context()); err == nil || !strings.Contains(err.Error(), "2 participants remain") || !strings.Contains(out.String(), `"paris"`) {
+		t.Errorf("printed %s and returned %v", &out, err)
 	}
 }
