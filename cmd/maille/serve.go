@@ -179,7 +179,7 @@ func explain(err error, cfg config.Config) error {
 	case errors.As(err, &denied):
 		return fmt.Errorf("%w\nports below 1024 require a capability that the Debian package and the container image grant; otherwise run as root:  setcap cap_net_bind_service=p /usr/bin/maille  and, in a container, allow NET_BIND_SERVICE and privilege escalation", err)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return fmt.Errorf("%w\nthis machine does not have the address %s; list its addresses with:  ip -brief address  and set bind to one of them, or leave it empty to listen on all", err, cfg.Bind)
+		return fmt.Errorf("%w\nthis machine does not have that address; list its addresses with:  ip -brief address  and correct bind, signal_bind, admin or metrics", err)
 	case errors.Is(err, syscall.ENOSPC):
 		return fmt.Errorf("%w\nthe disk that holds %s is full; check it with:  df -h %s  or specify another directory with --data-dir", err, cfg.DataDir, cfg.DataDir)
 	case errors.Is(err, fs.ErrPermission):
