@@ -59,7 +59,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is short of CPU or memory"
+          summary: "{{ $labels.instance }} is short of CPU or memory, or has reached a configured limit"
           description: Meetings continue, and new work goes to other nodes. Add a node to the region.
 
       - alert: MailleSheddingVideo
@@ -166,7 +166,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} drops {{ $value | humanize }} packets per second at {{ $labels.where }}: {{ $labels.reason }}"
-          description: The reasons "shed" and "late" mean that the network path or the client is too slow. "queue_full" and "send" mean that this host is too slow.
+          description: The reasons "shed" and "late" mean that the network path or the client is too slow. "send" means that this host is too slow, and "queue_full" can mean either.
 
       - alert: MailleWebhooksDropped
         expr: sum by (instance, reason) (increase(maille_webhooks_dropped_total[10m])) > 0
