@@ -131,7 +131,7 @@ admin: 127.0.0.1:6789
 #   APIq8mD2: a-secret-of-at-least-32-characters
 
 # Also accept the development API key devkey with the secret "secret", so that keys can be
-# omitted. Requires bind to be a loopback address.
+# omitted. Requires bind to be a loopback address; media then listens on all addresses.
 dev: false
 
 # Gossip addresses of some other nodes, which this node uses to discover the cluster. List
@@ -165,8 +165,8 @@ rollback_window_s: 3600
 
 # Network capacity of this node in Mbit/s, in each direction. Above 85% of its bandwidth or
 # CPU capacity, it is the last choice for new participants. 0 means the link speed of the
-# network interface. Virtual machines often report none, in which case only CPU load counts.
-# A node that sends more than 95% of its bandwidth sheds video.
+# network interface. Virtual machines often report none, in which case only CPU and memory
+# count. A node that sends more than 95% of its bandwidth sheds video.
 bandwidth_mbit: 0
 
 # Client networks of each region. The longest prefix wins. For clients outside all
@@ -176,8 +176,9 @@ bandwidth_mbit: 0
 #   lyon: [10.2.0.0/16]
 
 # With join, nodes measure the RTT from each client network to the regions, and new
-# participants get the nearest one. With move, a connected participant also migrates if that
-# saves at least 60 ms. With off, a client gets the region of the node that it connects to.
+# participants get the nearest one. With move, a connected participant can also migrate if
+# that saves at least 60 ms. With off, a client gets the region of the node that it connects
+# to.
 region_learning: move
 
 # Restricts rooms to regions, by room name pattern (* matches any text). If several
@@ -213,7 +214,8 @@ region_learning: move
 # Where API requests may make this node connect. Host names are checked after resolution.
 destinations:
   # Addresses or networks to which API requests may send recordings, streams, webhooks and
-  # calls. Empty means all addresses except those of well-known cloud metadata services.
+  # calls. Empty means all addresses except the admin port and well-known cloud metadata
+  # services.
   # allow: 0.0.0.0/0, ::/0, 10.4.0.9
   # Forbidden addresses or networks. If both lists match an address, the longer prefix wins.
   # deny: 127.0.0.0/8, ::1, 10.0.0.0/8
@@ -221,14 +223,14 @@ destinations:
 # Limits on the work that this node accepts.
 capacity:
   # What a node does when it runs out of CPU or memory. refuse: it refuses new recordings,
-  # then new rooms, then new participants, and moves meetings to other nodes. serve: it
-  # refuses and moves nothing, as load tests need.
+  # then new rooms, then new participants, and, if it keeps shedding video, moves meetings to
+  # other nodes. serve: it does neither, as load tests need.
   overload: refuse
   # Memory available to this node and its ffmpeg processes, in MiB. 0 means the limit of its
   # cgroup, or else the memory of the machine.
   memory_mb: 0
-  # Maximum number of video encoders that run on this node at the same time. 0 means 2 per
-  # core, and at least 8.
+  # Maximum number of video encoders that run on this node at the same time. Recordings taken
+  # over from another node can exceed it. 0 means 2 per core, and at least 8.
   encoders: 0
   # Maximum number of phone calls on this node. 0 means 250 per core, up to 2000.
   calls: 0
@@ -242,32 +244,35 @@ links:
 
 # Room settings. A room can have its own timeouts, max_participants and playout delays.
 room:
-  # Whether joining creates a room that does not exist. With false, only CreateRoom and
-  # tokens with the roomCreate grant do, and other joins get a 404. Must be identical on
-  # all nodes.
+  # Whether joining creates a room that does not exist. With false, only CreateRoom and tokens
+  # with the roomCreate grant do, and other joins get a 404. A scope can override it. Must be
+  # identical on all nodes.
   auto_create: true
   # MIME types that participants may publish in new rooms. Empty means all supported
   # codecs. Unsupported types, and format parameters after a ";", are ignored. Must be
   # identical on all nodes.
   # enabled_codecs: audio/opus, audio/red, video/vp8
-  # Seconds after which a room is closed if no participant has joined it.
+  # Seconds after which a room is closed if no participant has joined it, but no sooner than
+  # 30 s after its creation.
   empty_timeout_s: 300
-  # Seconds after which a room is closed once its last participant has left.
+  # Seconds after which a room is closed once its last participant has left. A recent join can
+  # delay this by up to 30 s.
   departure_timeout_s: 20
   # Maximum number of standard and SIP participants in a room, not counting hidden ones. 0
   # means no limit.
   max_participants: 0
   # Number of microphones that each subscriber hears at a time, at most 32. The loudest are
-  # selected continuously by audio level. Agents receive all of them. 0 forwards every
-  # microphone to every subscriber.
+  # selected continuously by audio level. Agents and recorder clients receive all of them. 0
+  # forwards every microphone to every subscriber.
   loudest: 3
-  # Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer
-  # delay makes playback smoother. If both limits are 0, it adapts to packet loss.
+  # Minimum playout delay for video on clients, in milliseconds, at most 40950. A longer delay
+  # makes playback smoother. If both limits are 0, it adapts to packet loss in libwebrtc
+  # clients.
   min_playout_delay_ms: 0
   # Maximum playout delay for video on clients, in milliseconds, at most 40950. 0 means no
   # limit.
   max_playout_delay_ms: 0
-  # Whether the server API may unmute a microphone or camera that its owner muted.
+  # Whether the server API may unmute a track, whoever muted it.
   remote_unmute: false
   # Whether to set the participant attribute maille.node to the name of the participant's
   # node, as older versions did, for programs that read it. It is visible in apps that list
@@ -338,7 +343,8 @@ ingress:
   rtmp_port: 0
   # UDP port for SRT encoders, which use the stream key of an RTMP ingress as their stream ID. 0 disables it.
   srt_port: 0
-  # URL that CreateIngress returns for RTMP, such as that of a load balancer. Empty means the address of this node.
+  # URL that CreateIngress returns for RTMP, such as that of a load balancer. Empty means the
+  # address of a node with an RTMP or SRT port.
   # rtmp_base_url: rtmp://meet.example.org/live
   # URL that CreateIngress returns for WHIP. Empty means /w at the signalling URL of this node.
   # whip_base_url: https://meet.example.org/w
@@ -378,7 +384,8 @@ record:
   # Directory for recordings that are not uploaded to S3. Empty means the recordings
   # subdirectory of data_dir. A recording in progress needs twice its size in disk space.
   # dir: /var/lib/maille/recordings
-  # Maximum duration of a recording in seconds. 0 means no limit.
+  # Maximum duration of a recording in seconds. It restarts if a failover starts a new file. 0
+  # means no limit.
   longest_s: 0
 
   # Default storage. Its bucket, prefix and endpoint must be identical on all nodes.
@@ -448,12 +455,13 @@ meetings:
   # Address at which users reach the service, for the links that maille meeting prints.
   # Empty means the signalling URL of this node.
   # url: https://meet.example.org
-  # Phone number of an inbound SIP trunk, in international format. Callers to this number
-  # join a meeting with its PIN. Empty disables dial-in.
+  # Phone number of an inbound SIP trunk, in international format. Callers to this number join
+  # a meeting with its PIN, unless it requires sign-in. Empty disables dial-in.
   # dial_in_number: "+33 1 99 00 12 34"
   # Number of meetings that one user can own, at most 200.
   per_user: 50
-  # Days without use after which a meeting and its links are deleted.
+  # Days without use after which a meeting and its links are deleted, with up to a day of
+  # grace.
   expiry_days: 400
   # Days after which a meeting's recordings, transcripts and minutes are deleted.
   recording_retention_days: 30
@@ -496,8 +504,8 @@ sip:
   # key: /etc/maille/sip.key
   # UDP port range for the RTP audio of phone calls. Each call uses one even port.
   media_ports: 10000-19999
-  # Inbound trunks that may call. Calls from other sources get no response. The server API
-  # can add more trunks (CreateSIPInboundTrunk).
+  # Inbound trunks that may call. Calls from other addresses get no response, unless a trunk
+  # lists no addresses. The server API can add more trunks (CreateSIPInboundTrunk).
   # trunks:
   #   - name: operator
   #     addresses: [198.51.100.0/28]  # source addresses of its calls
@@ -523,6 +531,7 @@ sip:
   wait_s: 900
   # Seconds without audio packets after which a call ends, unless it is on hold. With 0, a
   # silent call continues while its trunk responds. The first packet is allowed at least 30 s.
+  # A trunk, dispatch rule or request can override it.
   media_timeout_s: 0
 
 # Minimum log level: debug, info, warn or error.
