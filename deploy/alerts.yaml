@@ -110,7 +110,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value | humanizePercentage }} of joins fail at {{ $labels.instance }}"
-          description: The outcome "failed" means an error on the node; see its log. "unavailable" means that no node was available, there was no quorum, or the node was full.
+          description: The outcome "failed" means an error on the node; see its log. "unavailable" means a timeout, no quorum, a rate limit or quota, or no available node.
 
       - alert: MailleJoinSlow
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(maille_signal_join_duration_seconds_bucket[5m]))) > 2
