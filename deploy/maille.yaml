@@ -504,8 +504,8 @@ sip:
   # key: /etc/maille/sip.key
   # UDP port range for the RTP audio of phone calls. Each call uses one even port.
   media_ports: 10000-19999
-  # Inbound trunks that may call. Calls from other addresses get no response, unless a trunk
-  # lists no addresses. The server API can add more trunks (CreateSIPInboundTrunk).
+  # Inbound trunks that may call. Other addresses get no response, except over TCP or TLS
+  # with a password-only trunk. The server API can add more (CreateSIPInboundTrunk).
   # trunks:
   #   - name: operator
   #     addresses: [198.51.100.0/28]  # source addresses of its calls

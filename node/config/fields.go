@@ -299,7 +299,7 @@ var sipAndLogFields = []Field{
 	{
 		Key: "sip.trunks", Secret: true, ptr: func(c *Config) any { return &c.SIP.Trunks },
 		Example: "trunks:\n  - name: operator\n    addresses: [198.51.100.0/28]  # source addresses of its calls\n    numbers: [\"+33123456789\"]      # numbers that it may call; empty means all\n  - name: asterisk\n    username: maille              # in addition to addresses, or alone over TCP or TLS\n    password: a-long-password\n  - name: line\n    register:                     # one node of the cluster sends REGISTER\n      registrar: sip.example.org  # host or host:port\n      username: \"0123456789\"\n      password: the-line-password\n      auth_username: customer-42  # if it differs from username\n      proxy: edge.example.org     # outbound proxy, if the provider has one\n      transport: udp              # or tcp or tls\n      expires_s: 300              # the registrar may grant another expiry",
-		Doc:     "Inbound trunks that may call. Calls from other addresses get no response, unless a trunk\nlists no addresses. The server API can add more trunks (CreateSIPInboundTrunk).",
+		Doc:     "Inbound trunks that may call. Other addresses get no response, except over TCP or TLS\nwith a password-only trunk. The server API can add more (CreateSIPInboundTrunk).",
 	},
 	{
 		Key: "sip.language", Example: "en", ptr: func(c *Config) any { return &c.SIP.Language },
