@@ -211,13 +211,9 @@ func startSlow(t *testing.T) (c *Cluster, cost *atomic.Int64) {
 
 // Three viewers need 390 packets per second, and the node can send 333.
 func TestShedWhenPacketsWait(t *testing.T) {
-	t.Run("two shards", func(t *testing.T) { shedWhenPacketsWait(t, 2, 300*time.Millisecond) })
-	// One shard's slow writes can look like congestion to the estimator. Video then waits up to 700 ms more in the pacer.
-	t.Run("one shard", func(t *testing.T) { shedWhenPacketsWait(t, 1, time.Second) })
-}
-
-func shedWhenPacketsWait(t *testing.T, shards int, videoLatency time.Duration) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(shards))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a second shard would double the capacity, and nothing would be shed
+	// Slow writes can look like congestion to the estimator. Video then waits up to 700 ms more in the pacer.
+	const audioLatency, videoLatency = 300 * time.Millisecond, time.Second
 	synctest.Test(t, func(t *testing.T) {
 		c, cost := startSlow(t)
 		p := newPanel(c)
@@ -225,10 +221,13 @@ func shedWhenPacketsWait(t *testing.T, shards int, videoLatency time.Duration) {
 		c.Join("paris", "panel", "third")
 		cost.Store(int64(3 * time.Millisecond))
 		time.Sleep(10 * time.Second)
-		for sid, limit := range map[string]time.Duration{p.audio: 300 * time.Millisecond, p.main: videoLatency} {
+		for sid, limit := range map[string]time.Duration{p.audio: audioLatency, p.main: videoLatency} {
 			if latency := time.Duration(p.viewer.Track(sid).LastDelay.Load()); latency > limit {
 				t.Errorf("%s has a latency of %v", p.viewer.Track(sid).Mime, latency)
 			}
+		}
+		if c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`] == 0 {
+			t.Error("no video was shed")
 		}
 		cost.Store(0)
 		p.recovers()
