@@ -48,6 +48,11 @@ func TestValues(t *testing.T) {
 		{read[any], "a: [&x]\nb: &y", `{"a":[null],"b":null}`},
 		{read[any], "a: !secret\nb: 1", `{"a":"","b":1}`},
 		{read[any], "a: x\ty\nb: \"x\ty\"\nc: 1", `{"a":"x\ty","b":"x\ty","c":1}`},
+		{read[any], `{a: [redis:6379, b:c:d], e:1, "f":2}`, `{"a":["redis:6379","b:c:d"],"e:1":null,"f":2}`},
+		{read[any], "a<<: b<<:c", `{"a\u003c\u003c":"b\u003c\u003c:c"}`},
+		{read[any], "a: &x b\n*x: c\n&y: d", `{"a":"b","b":"c"}`},
+		{read[server], "other: {{x}}\nttl: 1", `{"TTL":1,"File":""}`},
+		{read[server], "secret_file: {{x}}", ""},
 		{read[any], "# c\r\n# d\r\na: *hunter2\r\n", "line 3: unknown anchor"},
 		{read[any], "a: 1\nb: |hunter2\n", "line 2: invalid header option"},
 	} {
