@@ -19,7 +19,8 @@ const (
 	// paceBurst is the burst allowed after an idle period.
 	paceBurst = 2 * paceTick
 	// A late tick may send for the whole time since the previous one, up to paceLateBurst. Otherwise the video of a node
-	// that is short of CPU would queue up here, where overload detection does not see it. It sees longer delays itself.
+	// that is short of CPU would queue up here, where overload detection does not see it.
+	// A tick that is later than this already triggers shedding.
 	paceLateBurst = 50 * time.Millisecond
 	// paceMaxDelay is the longest that a packet stays queued. A keyframe that arrives later than this is useless.
 	paceMaxDelay = 700 * time.Millisecond
