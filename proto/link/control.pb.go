@@ -30,7 +30,7 @@ type Hello_Kind int32
 const (
 	Hello_KIND_UNSPECIFIED Hello_Kind = 0
 	Hello_KIND_CONTROL     Hello_Kind = 1 // the control stream; one per session
-	Hello_KIND_LANE        Hello_Kind = 2 // a separate media connection, used by older nodes
+	Hello_KIND_LANE        Hello_Kind = 2 // a separate connection for video inside QUIC
 	Hello_KIND_CHANNEL     Hello_Kind = 3 // an ordered channel whose messages are opaque to the link
 )
 
@@ -92,11 +92,13 @@ type Hello struct {
 	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
 	// With KIND_CONTROL: the sender can receive media in plain UDP datagrams instead of QUIC.
 	Direct bool `protobuf:"varint,7,opt,name=direct,proto3" json:"direct,omitempty"`
-	// The sender needs no separate media connections. Any media that it does not send as plain UDP
-	// datagrams goes in DATAGRAM frames on this connection.
+	// The sender does not depend on a connection of KIND_LANE. Without one, any video that it does not
+	// send as plain UDP datagrams goes in DATAGRAM frames on this connection.
 	OneConnection bool `protobuf:"varint,8,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
 	// The sender decodes forward error correction in plain UDP datagrams.
-	Fec           bool `protobuf:"varint,9,opt,name=fec,proto3" json:"fec,omitempty"`
+	Fec bool `protobuf:"varint,9,opt,name=fec,proto3" json:"fec,omitempty"`
+	// The sender also decodes it in DATAGRAM frames.
+	FecInQuic     bool `protobuf:"varint,10,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +196,13 @@ func (x *Hello) GetFec() bool {
 	return false
 }
 
+func (x *Hello) GetFecInQuic() bool {
+	if x != nil {
+		return x.FecInQuic
+	}
+	return false
+}
+
 // The response to a Hello of KIND_CONTROL or KIND_LANE.
 type Welcome struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -207,7 +216,9 @@ type Welcome struct {
 	// Same meaning as Hello.one_connection.
 	OneConnection bool `protobuf:"varint,6,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
 	// Same meaning as Hello.fec.
-	Fec           bool `protobuf:"varint,7,opt,name=fec,proto3" json:"fec,omitempty"`
+	Fec bool `protobuf:"varint,7,opt,name=fec,proto3" json:"fec,omitempty"`
+	// Same meaning as Hello.fec_in_quic.
+	FecInQuic     bool `protobuf:"varint,8,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -287,6 +298,13 @@ func (x *Welcome) GetOneConnection() bool {
 func (x *Welcome) GetFec() bool {
 	if x != nil {
 		return x.Fec
+	}
+	return false
+}
+
+func (x *Welcome) GetFecInQuic() bool {
+	if x != nil {
+		return x.FecInQuic
 	}
 	return false
 }
@@ -1197,7 +1215,7 @@ var File_link_control_proto protoreflect.FileDescriptor
 
 const file_link_control_proto_rawDesc = "" +
 	"\n" +
-	"\x12link/control.proto\x12\vmaille.link\"\xe0\x02\n" +
+	"\x12link/control.proto\x12\vmaille.link\"\x80\x03\n" +
 	"\x05Hello\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.link.Hello.KindR\x04kind\x12\x1f\n" +
 	"\vversion_min\x18\x02 \x01(\rR\n" +
@@ -1209,12 +1227,14 @@ const file_link_control_proto_rawDesc = "" +
 	"\achannel\x18\x06 \x01(\tR\achannel\x12\x16\n" +
 	"\x06direct\x18\a \x01(\bR\x06direct\x12%\n" +
 	"\x0eone_connection\x18\b \x01(\bR\roneConnection\x12\x10\n" +
-	"\x03fec\x18\t \x01(\bR\x03fec\"O\n" +
+	"\x03fec\x18\t \x01(\bR\x03fec\x12\x1e\n" +
+	"\vfec_in_quic\x18\n" +
+	" \x01(\bR\tfecInQuic\"O\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_CONTROL\x10\x01\x12\r\n" +
 	"\tKIND_LANE\x10\x02\x12\x10\n" +
-	"\fKIND_CHANNEL\x10\x03\"\xbc\x01\n" +
+	"\fKIND_CHANNEL\x10\x03\"\xdc\x01\n" +
 	"\aWelcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x18\n" +
@@ -1222,7 +1242,8 @@ const file_link_control_proto_rawDesc = "" +
 	"\arefused\x18\x04 \x01(\tR\arefused\x12\x16\n" +
 	"\x06direct\x18\x05 \x01(\bR\x06direct\x12%\n" +
 	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\x12\x10\n" +
-	"\x03fec\x18\a \x01(\bR\x03fec\"\x9b\x04\n" +
+	"\x03fec\x18\a \x01(\bR\x03fec\x12\x1e\n" +
+	"\vfec_in_quic\x18\b \x01(\bR\tfecInQuic\"\x9b\x04\n" +
 	"\aControl\x12-\n" +
 	"\x06demand\x18\x01 \x01(\v2\x13.maille.link.DemandH\x00R\x06demand\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.link.OpenedH\x00R\x06opened\x120\n" +

@@ -49,9 +49,9 @@ func (d *audioCopies) add(e entry, prev uint16, hasPrev bool, now int64) {
 	if d.perPacket == 0 {
 		return
 	}
-	// RED already repeats the previous packet. Inside QUIC, copying it would take as much of a small congestion window as
-	// the lowest video layer needs.
-	if !e.out.s.isDirect() && strings.EqualFold(e.out.track.Mime(), "audio/red") {
+	// RED already repeats the previous packet. In a congestion window that it shares with video, copying it would take as
+	// much as the lowest layer needs.
+	if s := e.out.s; !s.isDirect() && s.videoFrames() == &s.frames && strings.EqualFold(e.out.track.Mime(), "audio/red") {
 		return
 	}
 	e.p.Retain()

@@ -66,7 +66,7 @@ func (s *Session) bundle() {
 const idleWait = time.Hour
 
 const (
-	// blockedWait is the retry interval for audio that QUIC cannot accept yet.
+	// blockedWait is the retry interval for audio or parity that QUIC cannot accept yet.
 	blockedWait = 2 * time.Millisecond
 	// Audio that has waited for maxAudioWait is dropped: it would miss the playout buffer of
 	// any client.
@@ -95,7 +95,7 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	case audio.p == nil && held > 0:
 		return max(time.Duration(held), time.Millisecond), false
 	}
-	limit, withParity := b.maxDatagram(direct, now), direct && s.parity.ratio() > 0
+	limit, withParity := b.maxDatagram(direct, now), s.parity.active(direct)
 	if withParity {
 		limit -= fec.Overhead
 	}
@@ -107,11 +107,13 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 			break
 		}
 	}
-	if b.copies.beforeVideo(now, bundle.Frames() > 0) {
+	// Audio and video share datagrams, unless they use different connections.
+	shared := direct || s.videoFrames() == &s.frames
+	if (shared || s.frames.hasRoom(now)) && b.copies.beforeVideo(now, bundle.Frames() > 0) {
 		b.addAudioCopies(&bundle, now)
 	}
 	audioFrames := bundle.Frames()
-	if held == 0 {
+	if held == 0 && (shared || audioFrames == 0) {
 		b.fill(&bundle, now)
 	}
 	audioOnly := bundle.Frames() == audioFrames
@@ -119,7 +121,9 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 		freeDatagram(bundle.Seal(0))
 		return idleWait, false
 	}
-	b.addAudioCopies(&bundle, now)
+	if shared {
+		b.addAudioCopies(&bundle, now)
+	}
 	b.copies.datagrams++
 	if withParity {
 		s.parity.protect(&bundle, !audioOnly, now)
@@ -127,8 +131,19 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 		bundle.Pad(b.lastSize)
 	}
 	b.lastSize = bundle.Len()
-	b.send(&bundle, direct, now)
+	b.send(&bundle, s.route(direct, audioOnly), now)
 	return 0, true
+}
+
+// route returns the connection for a bundle, or nil for a direct datagram.
+func (s *Session) route(direct, audioOnly bool) *datagramFrames {
+	switch {
+	case direct:
+		return nil
+	case audioOnly:
+		return &s.frames
+	}
+	return s.videoFrames()
 }
 
 // maxDatagram returns the size of the largest datagram that may be sent.
@@ -292,7 +307,7 @@ func (b *bundler) heldFor(pending, direct bool, now int64) int64 {
 		}
 		held = b.pace.Wait(now)
 	}
-	full := held == 0 && pending && !direct && !b.s.frames.hasRoom(now)
+	full := held == 0 && pending && !direct && !b.s.videoFrames().hasRoom(now)
 	if b.heldSince != 0 {
 		b.s.shedding.heldByQUIC.Add(now - b.heldSince)
 	}
@@ -321,26 +336,26 @@ func (b *bundler) limitWait(now int64) int64 {
 // minBurst is the minimum burst size in bytes, regardless of the rate limit.
 const minBurst = 4 * wire.MaxDatagram
 
-// send sends the bundle.
-func (b *bundler) send(bundle *wire.Bundle, direct bool, now int64) {
+// send sends the bundle on a connection, or as a direct datagram if via is nil.
+func (b *bundler) send(bundle *wire.Bundle, via *datagramFrames, now int64) {
 	s := b.s
 	size := bundle.Len() + path.Overhead
 	s.delay.measureWithMedia(size, now)
-	d := bundle.Seal(s.sent.NoteSent(size, !direct && s.frames.holds(), now))
+	d := bundle.Seal(s.sent.NoteSent(size, via != nil && via.holds(), now))
 	s.counters.sent.packets.Add(uint64(bundle.Frames()))
-	b.transmit(d, direct, now)
+	b.transmit(d, via, now)
 }
 
 // transmit sends a datagram allocated by newDatagram, and charges it to the rate limit and the pacer.
-func (b *bundler) transmit(d []byte, direct bool, now int64) {
+func (b *bundler) transmit(d []byte, via *datagramFrames, now int64) {
 	s, size := b.s, len(d)+path.Overhead
 	if b.limiter.Limits() {
 		b.limiter.Take(size, now)
 	}
 	s.counters.sent.datagrams.Add(1)
 	s.counters.sent.bytes.Add(uint64(len(d)))
-	if !direct {
-		if !s.frames.trySend(d) {
+	if via != nil {
+		if !via.trySend(d) {
 			s.counters.drops.Add(relay.DropSend)
 		}
 		return

@@ -86,7 +86,7 @@ func (s *Session) handleControl(m *linkpb.Control) error {
 		}
 	case *linkpb.Control_Lanes:
 		if b.Lanes.Want > 0 {
-			s.media.dial()
+			s.video.dial()
 		}
 	}
 	return nil

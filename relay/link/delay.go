@@ -32,7 +32,7 @@ const (
 
 // measure sends a measurement.
 func (d *delay) measure() {
-	if d.s.isDirect() && !d.s.media.needed {
+	if d.s.isDirect() && !d.s.legacy {
 		now := relay.Now()
 		d.lastSent.Store(now)
 		d.s.direct.send(wire.AppendTime(newDatagram(), now, d.transit.Swap(0)))

@@ -103,6 +103,15 @@ func (d *direct) stop(now int64) {
 // isDirect reports whether media is being sent as direct datagrams.
 func (s *Session) isDirect() bool { return s.direct != nil && s.direct.inUse.Load() }
 
+// settledOnQUIC reports whether either node sends its media inside QUIC, other than during the initial checks.
+func (s *Session) settledOnQUIC(now int64) bool {
+	if s.direct == nil {
+		return true
+	}
+	started := s.direct.check.startedAt
+	return started != 0 && now-started >= directTimeout && (!s.isDirect() || s.mediaInQUIC.Load())
+}
+
 // send sends a feedback datagram, bypassing the media queue. A peer that receives no reports falls back to QUIC for its
 // media. In that case feedback is sent over QUIC too, because the path to the peer may be dropping direct datagrams.
 func (s *Session) send(b []byte) {

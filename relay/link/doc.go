@@ -6,8 +6,9 @@
 // are opaque to this package.
 //
 // Media is normally sent in direct datagrams, which bypass QUIC but share its UDP socket. If the path drops them (see
-// directcheck.go), media falls back to QUIC DATAGRAM frames and is subject to QUIC's congestion control. The
-// link then sheds to the rate that the congestion window sustains (shedquic.go, windowprobe.go).
+// directcheck.go), media falls back to QUIC DATAGRAM frames and is subject to QUIC's congestion control. Video
+// then gets a connection of its own (videoconnection.go), and is shed to the rate that its congestion window sustains
+// (shedquic.go, windowprobe.go).
 //
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).
@@ -33,8 +34,8 @@
 //
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
-// opened, the helpers of a busy link (helper.go), and one for the media connection of a legacy peer. All of them exit
-// before Handler.Down is called.
+// opened, the helpers of a busy link (helper.go), and two for the video connection. All of them exit before
+// Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
 // that message, and one in Handler.Serve refuses that track.

@@ -14,8 +14,8 @@ import (
 	"maille/relay/wire"
 )
 
-// datagramFrames sends datagrams as DATAGRAM frames on the session's QUIC connection. It always carries probes, and
-// also carries media and feedback when direct datagrams are unavailable.
+// datagramFrames sends datagrams as DATAGRAM frames on a QUIC connection. The control connection always carries
+// probes, and also audio and feedback when direct datagrams are unavailable. For video, see videoConnection.
 type datagramFrames struct {
 	s     *Session
 	conn  *quic.Conn
@@ -125,9 +125,9 @@ func windowOf(st *quic.ConnectionStats) path.WindowSample {
 
 // boundQueue keeps the bandwidth estimator from mistaking a wait for the congestion window for a queue on the path.
 // QUIC's RTT does not include that wait.
-func (f *datagramFrames) boundQueue(now int64) {
-	st := f.conn.ConnectionStats()
-	f.s.sent.NoteQueueBound(now, st.LatestRTT-st.MinRTT)
+func (s *Session) boundQueue(now int64) {
+	control, video := s.conn.ConnectionStats(), s.videoFrames().conn.ConnectionStats()
+	s.sent.NoteQueueBound(now, max(control.LatestRTT-control.MinRTT, video.LatestRTT-video.MinRTT))
 }
 
 // acceptsAudio reports whether an audio packet can be sent now. Audio is not subject to hasRoom, but part of the queue
@@ -165,7 +165,8 @@ func (g *backlog) poll(accepted, sent, now int64) {
 // drains quic-go's queue into its own after processing each datagram.
 
 // read processes DATAGRAM frames until the connection closes, and returns the close error.
-func (f *datagramFrames) read(conn *quic.Conn) error {
+func (f *datagramFrames) read() error {
+	conn := f.conn
 	var waiting fifo.Queue[[]byte]
 	var once noWait
 	for {
@@ -176,7 +177,7 @@ func (f *datagramFrames) read(conn *quic.Conn) error {
 		for b != nil {
 			now := relay.Now()
 			if wire.TypeOf(b) == wire.TypeReport && !f.s.isDirect() {
-				f.boundQueue(now)
+				f.s.boundQueue(now)
 			}
 			f.s.receive(b, now, now, false)
 			for waiting.Len() < f.s.unprocessedLimit() {
@@ -217,4 +218,4 @@ func (a *noWait) Err() error {
 }
 
 // receive processes DATAGRAM frames on the session's connection and ends the session when the connection closes.
-func (f *datagramFrames) receive() { f.s.fail(f.read(f.s.conn)) }
+func (f *datagramFrames) receive() { f.s.fail(f.read()) }

@@ -112,7 +112,7 @@ func FuzzReceive(f *testing.F) {
 			origin.Push(fill(seq, 100))
 			bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, wire.MaxDatagram)
 			bn.fill(&bundle, relay.Now())
-			bn.send(&bundle, false, relay.Now())
+			bn.send(&bundle, &bn.s.frames, relay.Now())
 		}
 		for i := range 3 {
 			s.receive(b, relay.Now(), relay.Now()+int64(i), i > 0 && wire.TypeOf(b) >= wire.TypeProtected)

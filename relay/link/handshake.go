@@ -31,8 +31,8 @@ const (
 	refusedName      refusal = "name"      // the name in the hello differs from the certificate's
 	refusedVersion   refusal = "version"
 	refusedDirection refusal = "direction" // the node with the higher name dialed
-	refusedSession   refusal = "session"   // a media connection for a session that does not exist
-	refusedLanes     refusal = "lanes"     // the session already has a media connection
+	refusedSession   refusal = "session"   // a video connection for a session that does not exist
+	refusedLanes     refusal = "lanes"     // the session already has a video connection
 )
 
 type handshakeKey struct{}
@@ -79,7 +79,7 @@ func (e *Endpoint) refuse(conn *quic.Conn, why refusal) {
 }
 
 // handshake reads the hello from an accepted connection, then uses the connection either for a new session or as the
-// media connection of an existing one.
+// video connection of an existing one.
 func (e *Endpoint) handshake(conn *quic.Conn) {
 	stream, hello, why := e.readHello(conn)
 	if why != "" {
@@ -88,19 +88,19 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 	}
 	answer := func(direct bool) error {
 		return writeMessage(stream, &linkpb.Welcome{
-			Name: e.cfg.Self, Version: version, Session: hello.Session, Direct: direct, OneConnection: true, Fec: direct,
+			Name: e.cfg.Self, Version: version, Session: hello.Session, Direct: direct, OneConnection: true, Fec: direct, FecInQuic: true,
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
 		// Refuse the connection before sending the welcome, so that the peer backs off before it retries.
 		if s := e.Session(hello.Name); s == nil || s.id != hello.Session {
 			e.refuse(conn, refusedSession)
-		} else if !s.media.accept(conn, func() error { return answer(false) }) {
+		} else if !s.video.accept(conn, func() error { return answer(false) }) {
 			e.refuse(conn, refusedLanes)
 		}
 		return
 	}
-	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Direct, hello.OneConnection, hello.Fec}, false)
+	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Direct, hello.OneConnection, hello.Fec, hello.FecInQuic}, false)
 	switch err := e.admit(s); {
 	case errors.Is(err, errBusy):
 		e.refuse(conn, refusedBusy)
@@ -157,9 +157,10 @@ type peerConn struct {
 	conn   *quic.Conn
 	stream *quic.Stream
 	direct bool // the peer accepts direct datagrams
-	// oneConnection is set if the peer does not need a separate media connection (see legacypeers.go).
+	// oneConnection is set unless the peer runs one of the first two releases.
 	oneConnection bool
-	fec           bool // the peer accepts parity
+	fec           bool // the peer accepts parity in direct datagrams
+	fecInQUIC     bool // and in DATAGRAM frames
 }
 
 // dial opens one connection and exchanges hello and welcome on it.
@@ -179,7 +180,7 @@ func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hell
 		_ = conn.CloseWithError(codeRefused, "")
 		return peerConn{}, fmt.Errorf("link: handshake with %s: %w", peer, err)
 	}
-	return peerConn{conn, stream, answer.Direct, answer.OneConnection, answer.Fec}, nil
+	return peerConn{conn, stream, answer.Direct, answer.OneConnection, answer.Fec, answer.FecInQuic}, nil
 }
 
 func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, kind linkpb.Hello_Kind, session uint64) (*quic.Stream, *linkpb.Welcome, error) {
@@ -193,7 +194,7 @@ func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, 
 	}
 	hello := &linkpb.Hello{
 		Kind: kind, VersionMin: version, VersionMax: version, Name: e.cfg.Self, Session: session,
-		Direct: kind == linkpb.Hello_KIND_CONTROL && e.supportsDirect(), OneConnection: true, Fec: e.supportsDirect(),
+		Direct: kind == linkpb.Hello_KIND_CONTROL && e.supportsDirect(), OneConnection: true, Fec: e.supportsDirect(), FecInQuic: true,
 	}
 	if err := writeMessage(stream, hello); err != nil {
 		return nil, nil, err

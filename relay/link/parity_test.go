@@ -51,7 +51,8 @@ func bareParityLink(t *testing.T) (from, to *Session, o *outStream, got *sink) {
 	from, to = bareSession(t), bareSession(t)
 	from.direct = &direct{s: from}
 	from.direct.inUse.Store(true)
-	from.media.needed = true // no delay measurements, which would need a socket
+	from.legacy = true // no delay measurements, which would need a socket
+	from.parity.accepted = true
 	from.parity.ratioBits.Store(math.Float64bits(1000))
 	here, got := track.New("TR_v", relay.Video, ""), new(sink)
 	here.Attach(got, relay.AllLayers)

@@ -142,7 +142,7 @@ func TestPushAllocatesNothing(t *testing.T) {
 			t.Fatal("audio did not fit")
 		}
 		b.fill(&bundle, relay.Now())
-		b.send(&bundle, false, 1)
+		b.send(&bundle, &s.frames, 1)
 		freeDatagram(<-s.frames.queue)
 	}); n != 0 {
 		t.Errorf("%v allocations per packet pair", n)

@@ -13,9 +13,7 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 	case wire.TypeMedia, wire.TypePadded:
 		err = s.receiveBundle(b, at, now, direct)
 	case wire.TypeProtected, wire.TypeParity:
-		if err = wire.ErrInvalid; direct {
-			err = s.receiveCoded(b, at, now)
-		}
+		err = s.receiveCoded(b, at, now, direct)
 	case wire.TypeTails:
 		if err = wire.ErrInvalid; direct {
 			err = s.handleTailProbe(b, now)
@@ -68,10 +66,7 @@ func (s *Session) receiveBundle(b []byte, at, now int64, direct bool) error {
 		return err
 	}
 	s.noteArrival(seq, len(b), at, now, direct)
-	if direct {
-		return s.receiveFrames(rest, fromDirect, now)
-	}
-	return s.receiveFrames(rest, fromQUIC, now)
+	return s.receiveFrames(rest, bundleOrigin{direct: direct}, now)
 }
 
 // noteArrival counts a bundle or parity datagram, and includes it in the next report.
@@ -87,13 +82,10 @@ func (s *Session) noteArrival(seq uint16, size int, at, now int64, direct bool) 
 }
 
 // bundleOrigin is how a bundle reached this node.
-type bundleOrigin uint8
-
-const (
-	fromQUIC bundleOrigin = iota
-	fromDirect
-	fromParity
-)
+type bundleOrigin struct {
+	direct    bool // otherwise inside QUIC
+	recovered bool // from parity
+}
 
 // receiveFrames passes the frames of a bundle to their streams.
 func (s *Session) receiveFrames(rest []byte, origin bundleOrigin, now int64) (err error) {
@@ -102,17 +94,17 @@ func (s *Session) receiveFrames(rest []byte, origin bundleOrigin, now int64) (er
 		if rest, err = f.Next(rest); err != nil {
 			return err
 		}
+		f.Recovered = origin.recovered
 		s.counters.received.packets.Add(1)
 		switch u := s.incoming.get(uint32(f.Handle)); {
 		case u == nil:
 			s.counters.drops.Add(relay.DropUnknown)
-		case origin == fromParity:
-			f.Recovered = true
-			s.receivers.addCopy(u, &f, now)
-		case origin == fromDirect:
-			s.receivers.add(u, &f, now)
-		default:
+		case !origin.direct:
 			u.receiveFrame(&f, now)
+		case origin.recovered:
+			s.receivers.addCopy(u, &f, now)
+		default:
+			s.receivers.add(u, &f, now)
 		}
 	}
 	return nil

@@ -100,7 +100,7 @@ func (s *Session) spendReplay(n int, now int64) bool {
 	burst := rate / 2
 	limit := s.sent.RateCap()
 	if limit == 0 && s.shedding.lossyWindow.Load() {
-		limit = s.frames.window().Rate()
+		limit = s.videoFrames().window().Rate()
 	}
 	if limit > 0 {
 		rate, burst = replayShare*limit, min(limit*replayBurstTime.Seconds(), burst)

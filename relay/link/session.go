@@ -22,6 +22,7 @@ type Session struct {
 	peer     string
 	id       uint64
 	dialer   bool // this node dialed, because its name sorts first
+	legacy   bool // the peer runs one of the first two releases
 	remote   net.Addr
 
 	conn    *quic.Conn // the control connection
@@ -39,7 +40,7 @@ type Session struct {
 
 	liveness liveness
 	delay    delay
-	media    mediaConnection
+	video    videoConnection
 	repairs  repairRequests
 	parity   parity
 	shedding shedding
@@ -79,21 +80,22 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	if g.direct {
 		s.direct = newDirect(s)
 	}
-	s.media.needed = !g.oneConnection
-	s.parity.accepted = g.fec
+	s.legacy = !g.oneConnection
+	s.parity.accepted, s.parity.acceptedInQUIC = g.fec, g.fecInQUIC
 	return s
 }
 
 // init initializes the session's components.
 func (s *Session) init() {
 	s.frames.init(s, s.conn)
+	s.video.accepted = make(chan *quic.Conn)
 	s.control.init()
 	s.queue.init()
 	s.liveness.early.changed = make(chan struct{}, 1)
 	s.channels.s, s.channels.out, s.channels.in = s, make(map[string]*channel), make(map[string]chan struct{})
 	s.outgoing.init(s)
 	s.incoming.byHandle = make(map[uint16]*Upstream)
-	s.liveness.s, s.delay.s, s.media.s, s.repairs.s, s.shedding.s, s.receivers.s = s, s, s, s, s, s
+	s.liveness.s, s.delay.s, s.video.s, s.repairs.s, s.shedding.s, s.receivers.s = s, s, s, s, s, s
 }
 
 // Peer returns the name of the peer node.
@@ -129,8 +131,9 @@ func (s *Session) run() {
 	if s.direct != nil {
 		defer s.endpoint.unregisterDirect(s)
 		s.unit.Go(&s.wg, s.direct.in.run)
-	} else if s.media.needed {
-		s.media.dial()
+	}
+	if !s.dialer {
+		s.unit.Go(&s.wg, s.video.serve)
 	}
 	<-s.ctx.Done()
 	err := context.Cause(s.ctx)
@@ -228,6 +231,9 @@ func (s *Session) maintain() {
 			s.measureRates(now)
 			s.shedding.tuneSize()
 			s.tuneDirect(now)
+			if s.settledOnQUIC(now) {
+				s.video.dial()
+			}
 			s.shedding.tune(now)
 			s.tuneParity(now)
 		}

@@ -21,6 +21,7 @@ type shedding struct {
 
 	// The fields below are accessed only by the maintain goroutine.
 	shedder      path.Shedder
+	frames       *datagramFrames // the connection that window and probe describe
 	window       path.Window
 	probe        windowProbe
 	layerLoads   []path.Layer
@@ -71,7 +72,7 @@ func (d *shedding) tune(now int64) {
 	}
 	overloaded = overloaded && !d.s.liveness.outagePossible(now) && !d.s.trial.Running()
 	inQUIC := !d.s.isDirect()
-	d.s.queue.windowLimited.Store(inQUIC && d.s.sent.RateCap() == 0 && !d.s.frames.window().Queueing())
+	d.s.queue.windowLimited.Store(inQUIC && d.s.sent.RateCap() == 0 && !d.s.videoFrames().window().Queueing())
 	d.lossyWindow.Store(inQUIC && d.window.Lossy())
 	if inQUIC {
 		d.fitWindow(now, overloaded, audio, streams)
@@ -94,7 +95,7 @@ func (d *shedding) tune(now int64) {
 // windowGrows reports whether QUIC's congestion window is still growing, which means that throughput will soon
 // increase.
 func (d *shedding) windowGrows(now int64) bool {
-	window := d.s.frames.window().Rate()
+	window := d.s.videoFrames().window().Rate()
 	if window > d.lastWindow*windowGrowth {
 		d.windowGrewAt, d.lastWindow = now, window
 	}

@@ -21,7 +21,13 @@ const (
 
 // fitWindow sheds and restores layers while media travels inside QUIC. audio is in bytes per second.
 func (d *shedding) fitWindow(now int64, overloaded bool, audio float64, streams []*outStream) {
-	sample := d.s.frames.window()
+	if f := d.s.videoFrames(); f != d.frames {
+		d.frames, d.window, d.probe = f, path.Window{}, windowProbe{}
+	}
+	if d.frames != &d.s.frames {
+		audio = 0 // it has a window of its own
+	}
+	sample := d.frames.window()
 	d.window.Update(now, sample)
 	d.layerLoads = d.layerLoads[:0]
 	for _, o := range streams {

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	stallGap      = 200 * ms
-	frameInterval = 50 * ms
-	meanFrameSize = 5000 // bytes; 800 kbit/s is livekit-client's bitrate for 540p
-	fullPayload   = 1170
+	stallGap           = 200 * ms
+	frameInterval      = 50 * ms
+	meanFrameSize      = 5000 // bytes; 800 kbit/s is livekit-client's bitrate for 540p
+	thumbnailFrameSize = 1000 // 160 kbit/s, for 180p
+	fullPayload        = 1170
 )
 
 // viewing is one camera and a viewer without a jitter buffer. Each frame depends on the previous one.
@@ -31,7 +32,7 @@ type viewing struct {
 	corrupt    int
 }
 
-func (v *viewing) publish(origin *track.Track, rng *rand.Rand, frames int) {
+func (v *viewing) publish(origin *track.Track, rng *rand.Rand, frames int, frameSize float64) {
 	noise := make([]byte, 16*fullPayload)
 	for i := range noise {
 		noise[i] = byte(rng.Uint32())
@@ -39,7 +40,7 @@ func (v *viewing) publish(origin *track.Track, rng *rand.Rand, frames int) {
 	time.Sleep(time.Duration(rng.Int64N(int64(frameInterval))))
 	seq := uint16(1<<16 - 100)
 	for frame := range frames {
-		size := int(meanFrameSize * (.6 + .8*rng.Float64()))
+		size := int(frameSize * (.6 + .8*rng.Float64()))
 		count := (size + fullPayload - 1) / fullPayload
 		locked(&v.mu, func() { v.missing, v.completeAt = append(v.missing, count), append(v.completeAt, time.Time{}) })
 		for i := range count {
@@ -86,8 +87,8 @@ type call struct {
 	path    conditions
 	cameras int
 	seconds int
-	oldPeer bool // the receiver has not announced forward error correction
-	inQUIC  bool
+	oldPeer bool // the receiver has not announced forward error correction for this transport
+	inQUIC  bool // with thumbnails, because more does not fit
 }
 
 type callResult struct {
@@ -99,12 +100,15 @@ type callResult struct {
 func (c call) run(t *testing.T) (r callResult) {
 	const perSecond = int(time.Second / frameInterval)
 	first, last := 2*perSecond, (2+c.seconds)*perSecond
-	frames := last + perSecond/2
+	frames, frameSize := last+perSecond/2, float64(meanFrameSize)
+	if c.inQUIC {
+		frameSize = thumbnailFrameSize
+	}
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, conditions{Delay: c.path.Delay}, func(cfg *Config) { cfg.QUICOnly = c.inQUIC })
 		defer p.stop()
 		if c.oldPeer {
-			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.accepted = false } })
+			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.accepted, s.parity.acceptedInQUIC = c.inQUIC, false } })
 		}
 		a, b := p.sessions(t)
 		var wg sync.WaitGroup
@@ -120,7 +124,7 @@ func (c call) run(t *testing.T) (r callResult) {
 			v := &viewings[i]
 			v.payloads = make(map[uint16][]byte)
 			start("TR_v"+strconv.Itoa(i), relay.Video, v.receive, func(origin *track.Track) {
-				v.publish(origin, rand.New(rand.NewPCG(1, uint64(i))), frames)
+				v.publish(origin, rand.New(rand.NewPCG(1, uint64(i))), frames, frameSize)
 			})
 		}
 		start("TR_a", relay.Audio, func(*relay.Packet) {}, func(origin *track.Track) {
@@ -167,6 +171,7 @@ func TestParityPreventsStalls(t *testing.T) {
 	}{
 		"thin, 1%": {call{path: overseasLossy, cameras: 1, seconds: 30}, 8, .3},
 		"thin, 5%": {call{path: overseasBursty, cameras: 1, seconds: 60}, 60, .3},
+		"QUIC, 1%": {call{path: overseasLossy, cameras: 1, seconds: 120, inQUIC: true}, 8, .35},
 		"busy, 1%": {call{path: overseasLossy, cameras: 20, seconds: 3}, 4, .2},
 		"busy, 5%": {call{path: overseasBursty, cameras: 20, seconds: 3}, 10, .3},
 	} {
@@ -183,11 +188,11 @@ func TestParityIsSentOnlyWhereItHelps(t *testing.T) {
 		call
 		want bool
 	}{
-		"long lossy path": {call{path: overseasBursty}, true},
-		"clean path":      {call{path: overseas}, false},
-		"short path":      {call{path: conditions{Delay: 5 * ms, Loss: .05}}, false},
-		"old peer":        {call{path: overseasBursty, oldPeer: true}, false},
-		"in QUIC":         {call{path: overseasBursty, inQUIC: true}, false},
+		"long lossy path":  {call{path: overseasBursty}, true},
+		"clean path":       {call{path: overseas}, false},
+		"short path":       {call{path: conditions{Delay: 5 * ms, Loss: .05}}, false},
+		"old peer":         {call{path: overseasBursty, oldPeer: true}, false},
+		"old peer in QUIC": {call{path: overseasBursty, oldPeer: true, inQUIC: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.cameras, c.seconds = 2, 1

@@ -15,7 +15,8 @@ const (
 
 // tailProbes announces the last packet of each video frame, like TCP's tail loss probe (RFC 8985). Otherwise the peer
 // notices its loss only with the stream's next frame, and the retransmission is a frame interval later. Probes accompany
-// parity, for the bursts that a thin link's parity cannot cover in time.
+// parity, for the bursts that a thin link's parity cannot cover in time. Inside QUIC, each lost probe would
+// shrink the congestion window, so none are sent.
 type tailProbes struct {
 	tails     [wire.MaxTails]wire.Tail
 	count     int
@@ -26,7 +27,7 @@ type tailProbes struct {
 // noteTail schedules probes if the frame ends a video frame.
 func (b *bundler) noteTail(f *wire.Frame) {
 	p := &b.tails
-	if !f.Marker || b.s.parity.ratio() == 0 || p.count == len(p.tails) {
+	if !f.Marker || b.s.parity.ratio() == 0 || !b.s.isDirect() || p.count == len(p.tails) {
 		return
 	}
 	if p.count == 0 {

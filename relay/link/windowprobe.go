@@ -26,18 +26,18 @@ const (
 
 // probeWindow sends padding if nothing else is waiting. It returns the time at which it should be called again.
 func (s *Session) probeWindow(now int64) (next int64) {
-	p := &s.shedding.probe
+	p, frames := &s.shedding.probe, s.shedding.frames
 	if !p.active {
 		return relay.Never
 	}
-	window := s.frames.poll(&p.backlog, now)
+	window := frames.poll(&p.backlog, now)
 	if p.backlog.waiting == 0 && !s.queue.waiting() {
-		for range min(1+int(window.Rate()*paddingInterval.Seconds()/smallPacket), maxPaddingBurst-len(s.frames.queue)) {
+		for range min(1+int(window.Rate()*paddingInterval.Seconds()/smallPacket), maxPaddingBurst-len(frames.queue)) {
 			bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, smallDatagram)
 			bundle.Pad(smallDatagram)
 			s.counters.sent.datagrams.Add(1)
 			s.counters.sent.bytes.Add(smallDatagram)
-			s.frames.trySend(bundle.Seal(s.sent.NoteSent(smallDatagram+path.Overhead, false, now)))
+			frames.trySend(bundle.Seal(s.sent.NoteSent(smallDatagram+path.Overhead, false, now)))
 		}
 	}
 	return now + int64(paddingInterval)
