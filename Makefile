@@ -67,7 +67,7 @@ exhaustive: ## run at full size what go test only samples: every API boundary, m
 
 AWAY ?= 0
 store-test: ## record to a real S3 server that is killed during uploads; WEED=/path/to/weed is the SeaweedFS binary, AWAY=10m sets the downtime
-	go test -count=1 -v -timeout 1h -parallel 5 -run '^TestRealStore' ./node/egress -away $(AWAY)
+	go test -count=1 -v -timeout 1h -parallel 5 $(ARGS) -run '^TestRealStore' ./node/egress -away $(AWAY)
 
 FUZZTIME ?= 1m
 fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders

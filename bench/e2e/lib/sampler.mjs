@@ -7,6 +7,8 @@ import { parentPort } from "node:worker_threads";
 const SAMPLE_INTERVAL_MS = 500;
 // The process flag of kernel threads, which mostly handle the tests' packets and files.
 const PF_KTHREAD = 0x200000;
+// Processes with this scheduling policy only get CPU time that would otherwise be idle.
+const SCHED_IDLE = 5;
 
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
 
@@ -31,13 +33,13 @@ function throttledMs() {
 /** Returns the time that this thread has spent on a CPU or waiting for one, which the tests' own load prolongs. */
 const runnableMs = () => sum(read("/proc/thread-self/schedstat").split(" ", 2).map(Number)) / 1e6;
 
-/** Returns the user processes by PID. A descendant of this process remains its own after it is orphaned. */
+/** Returns the user processes that compete for CPU time, by PID. A descendant of this process remains its own after it is orphaned. */
 function processes(previous) {
   const all = new Map();
   for (const pid of readdirSync("/proc").map(Number).filter(Boolean)) {
     const stat = read(`/proc/${pid}/stat`);
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ").map(Number);
-    if (stat && !(fields[6] & PF_KTHREAD)) all.set(pid, { parent: fields[1], ticks: fields[11] + fields[12] });
+    if (stat && !(fields[6] & PF_KTHREAD) && fields[38] !== SCHED_IDLE) all.set(pid, { parent: fields[1], ticks: fields[11] + fields[12] });
   }
   const isOwn = (pid) => pid === process.pid || previous?.get(pid)?.own || (all.has(pid) && isOwn(all.get(pid).parent));
   for (const [pid, entry] of all) entry.own = isOwn(pid);
