@@ -90,8 +90,13 @@ func (r *Recorder) cut(now int64, final bool) {
 	var later []pending            // for the next chunk
 	deferred := make(map[int]bool) // tracks that have a sample in later
 	for _, p := range r.pending {
-		// Decoders need a track's frames in order, even after its clock has been corrected.
-		switch at := max(time.Duration(p.time()-r.origin), latest[p.track]); {
+		// Decoders need a track's frames in order, even after its clock has been corrected. Muxers also reject video
+		// frames with equal timestamps, which Matroska stores in milliseconds.
+		earliest, follows := latest[p.track]
+		if follows && r.video(p.track) {
+			earliest += time.Millisecond
+		}
+		switch at := max(time.Duration(p.time()-r.origin), earliest); {
 		case !final || at <= chunk.End && !deferred[p.track]:
 			latest[p.track] = at
 			chunk.Samples = append(chunk.Samples, file.Sample{Track: p.track, Time: at, Key: p.key, Data: p.data})

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,11 +11,19 @@ import (
 	"maille/node/egress/file"
 	"maille/node/egress/storage"
 	"maille/relay"
+	"maille/relay/codec"
 	"maille/relay/track"
 )
 
 // stored returns the data of all samples in the first n chunks.
 func stored(t *testing.T, store storage.Store, n int) (out []string) {
+	for _, s := range storedSamples(t, store, n) {
+		out = append(out, string(s.Data))
+	}
+	return out
+}
+
+func storedSamples(t *testing.T, store storage.Store, n int) (out []file.Sample) {
 	for i := range n {
 		r, err := store.Get(t.Context(), chunkName(0, i))
 		if err != nil {
@@ -24,9 +33,7 @@ func stored(t *testing.T, store storage.Store, n int) (out []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range chunk.Samples {
-			out = append(out, string(s.Data))
-		}
+		out = append(out, chunk.Samples...)
 	}
 	return out
 }
@@ -44,6 +51,37 @@ func TestSampleAfterTheCutGoesToTheNextChunk(t *testing.T) {
 	r.writer.close(t.Context())
 	if got := strings.Join(stored(t, cfg.Store, 2), " "); got != "a b" {
 		t.Errorf("stored %q", got)
+	}
+}
+
+func TestVideoTimestampsIncreaseAfterClockCorrection(t *testing.T) {
+	for name, c := range map[string]struct {
+		chunks [][]float64 // capture times in ms; each chunk lasts 1 s
+		want   []int64
+	}{
+		"before the start":       {[][]float64{{-70, -35, 0, 35}}, []int64{0, 1, 2, 35}},
+		"between chunks":         {[][]float64{{950, 990}, {900, 960, 1020}}, []int64{950, 990, 991, 992, 1020}},
+		"within one millisecond": {[][]float64{{10.1, 10.9, 50}}, []int64{10, 11, 50}},
+		"at the end of a chunk":  {[][]float64{{1000, 980}, {1020}}, []int64{1000, 1001, 1020}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := Config{Store: new(storage.Memory), Log: slog.New(slog.DiscardHandler)}
+			r := &Recorder{cfg: cfg, writer: newChunkWriter(cfg), latest: make(map[int]time.Duration), tracks: []file.Track{{Number: 1, Codec: codec.VP8}}}
+			for i, times := range c.chunks {
+				for _, ms := range times {
+					r.pending = append(r.pending, pending{track: 1, at: int64(ms * 1e6), data: []byte("frame")})
+				}
+				r.cut(int64(i+1)*1e9, true)
+			}
+			r.writer.close(t.Context())
+			var got []int64
+			for _, s := range storedSamples(t, cfg.Store, len(c.chunks)) {
+				got = append(got, s.Time.Milliseconds())
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("frames at %v ms, want %v", got, c.want)
+			}
+		})
 	}
 }
 
