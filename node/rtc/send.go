@@ -5,6 +5,7 @@ import (
 
 	"maille/node/rtc/srtp"
 	"maille/relay"
+	"maille/relay/layer"
 	"maille/relay/packet"
 	"maille/relay/rewrite"
 	"maille/relay/track"
@@ -234,11 +235,20 @@ var _ track.StallSink = (*Subscriber)(nil)
 
 // Stalled is called by the track while the subscriber's layer is silent; see track.StallSink.
 func (s *Subscriber) Stalled(running relay.LayerSet, now int64) {
+	s.fallBack(running, now, (*layer.Selector).Stalled)
+}
+
+// Withdrawn is called by the track before the subscriber's layer stops; see track.StallSink.
+func (s *Subscriber) Withdrawn(remaining relay.LayerSet, now int64) {
+	s.fallBack(remaining, now, (*layer.Selector).Withdrawn)
+}
+
+func (s *Subscriber) fallBack(running relay.LayerSet, now int64, notify func(*layer.Selector, relay.LayerSet, int64)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.wake(now)
 	if s.out.selector != nil {
-		s.out.selector.Stalled(running, now)
+		notify(s.out.selector, running, now)
 	}
 	s.tick(now)
 }

@@ -954,9 +954,11 @@ func (x *Clock) GetRtp() uint32 {
 // Sent by the sender when the publisher has stopped a simulcast layer that the receiver demands.
 // Older releases ignore it.
 type Stalled struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Handle        uint32                 `protobuf:"varint,1,opt,name=handle,proto3" json:"handle,omitempty"`
-	Running       uint32                 `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"` // a relay.LayerSet: the layers that the publisher still sends
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Handle  uint32                 `protobuf:"varint,1,opt,name=handle,proto3" json:"handle,omitempty"`
+	Running uint32                 `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"` // a relay.LayerSet: the layers that the publisher still sends
+	// A link is shedding the other layers. They may still arrive until the keyframe of a running one.
+	Withdrawn     bool `protobuf:"varint,3,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1003,6 +1005,13 @@ func (x *Stalled) GetRunning() uint32 {
 		return x.Running
 	}
 	return 0
+}
+
+func (x *Stalled) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
 }
 
 // Sent by the receiver to cancel the subscription.
@@ -1283,10 +1292,11 @@ const file_link_control_proto_rawDesc = "" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12\x18\n" +
 	"\aspatial\x18\x02 \x01(\rR\aspatial\x12\x10\n" +
 	"\x03ntp\x18\x03 \x01(\x06R\x03ntp\x12\x10\n" +
-	"\x03rtp\x18\x04 \x01(\aR\x03rtp\";\n" +
+	"\x03rtp\x18\x04 \x01(\aR\x03rtp\"Y\n" +
 	"\aStalled\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\x12\x18\n" +
-	"\arunning\x18\x02 \x01(\rR\arunning\" \n" +
+	"\arunning\x18\x02 \x01(\rR\arunning\x12\x1c\n" +
+	"\twithdrawn\x18\x03 \x01(\bR\twithdrawn\" \n" +
 	"\x06Closed\x12\x16\n" +
 	"\x06handle\x18\x01 \x01(\rR\x06handle\"\x1f\n" +
 	"\x05Ended\x12\x16\n" +

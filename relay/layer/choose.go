@@ -18,8 +18,9 @@ const (
 // distinguish a stopped layer from a source that has slowed down, such as a screen that no longer changes. Neither does
 // one frame of a lower layer, because lower layers are encoded and sent first.
 type silence struct {
-	firstFrame [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
-	stopped    bool                    // a lower layer has sent a second frame
+	firstFrame     [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
+	stopped        bool                    // a lower layer has sent a second frame
+	withdrawnUntil int64                   // until then, the layer's packets do not show that it is running
 }
 
 // recordSilence records a frame of p's layer for each higher layer that has timed out.
@@ -44,6 +45,19 @@ func (s *Selector) Stalled(running relay.LayerSet, now int64) {
 	}
 }
 
+// Withdrawn declares that all layers but the remaining ones are about to stop. The selector falls back immediately, and
+// forwards the current layer until it can switch. The notice expires after inactiveTimeout.
+func (s *Selector) Withdrawn(remaining relay.LayerSet, now int64) {
+	for spatial := range uint8(relay.MaxSpatial) {
+		if !remaining.HasSpatial(spatial) {
+			s.silence[spatial] = silence{stopped: true, withdrawnUntil: now + inactiveTimeout}
+		}
+	}
+	s.Live(remaining, now)
+}
+
+func (s *Selector) withdrawn(spatial int8) bool { return s.now < s.silence[spatial].withdrawnUntil }
+
 // running reports whether a simulcast layer has arrived and is not known to have stopped.
 func (s *Selector) running(spatial int8) bool {
 	return !s.svc && s.seen[spatial] != 0 && !s.silence[spatial].stopped
@@ -51,6 +65,9 @@ func (s *Selector) running(spatial int8) bool {
 
 // recordArrival records the arrival time of each layer's packets and the gaps between its frames.
 func (s *Selector) recordArrival(p *relay.Packet) {
+	if s.withdrawn(int8(p.Spatial)) {
+		return
+	}
 	seen, quiet := &s.seen[p.Spatial], &s.frameGap[p.Spatial]
 	spatial, trusted := int8(p.Spatial), &s.probationEnd[p.Spatial]
 	switch {
@@ -73,6 +90,9 @@ func (s *Selector) recordArrival(p *relay.Packet) {
 
 // sent reports whether the publisher is currently sending the spatial layer.
 func (s *Selector) sent(spatial int8) bool {
+	if s.withdrawn(spatial) {
+		return false
+	}
 	at := s.seen[spatial]
 	if s.svc {
 		return at != 0 && spatial < s.layered.active && (s.layered.absent[spatial] < absentLimit || s.now-at < inactiveTimeout)

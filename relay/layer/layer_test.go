@@ -141,6 +141,26 @@ func TestFallbackAndRecovery(t *testing.T) {
 	equal(t, "needs", sim.s.Needs(), relay.Spatial(2))
 }
 
+func TestWithdrawnLayerPlaysUntilTheSwitch(t *testing.T) {
+	for _, mode := range []string{"simulcast", "SVC", "K-SVC"} {
+		t.Run(mode, func(t *testing.T) {
+			sim := newSimulation(mode != "simulcast", top, 0, 1, 2)
+			sim.keyOnly, sim.path = mode == "K-SVC", 100
+			sim.run(3000)
+			for sim.now < 3400 {
+				sim.s.Withdrawn(relay.Spatial(0)|relay.Spatial(1), sim.now*ms)
+				before := sim.forwarded
+				if sim.run(sim.now + 50); sim.forwarded == before {
+					t.Fatalf("no frame in the 50 ms before %d", sim.now)
+				}
+			}
+			sim.showing(t, 1)
+			sim.run(8000)
+			sim.showing(t, 2)
+		})
+	}
+}
+
 func TestFlappingLayerIsAvoided(t *testing.T) {
 	sim := newSimulation(false, top, 0, 1, 2)
 	sim.run(3000)

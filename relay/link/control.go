@@ -73,7 +73,9 @@ func (s *Session) handleControl(m *linkpb.Control) error {
 			})
 		}
 	case *linkpb.Control_Stalled:
-		if u := s.incoming.get(b.Stalled.Handle); u != nil {
+		if u := s.incoming.get(b.Stalled.Handle); u != nil && b.Stalled.Withdrawn {
+			u.track.Withdrawn(relay.LayerSet(b.Stalled.Running), relay.Now())
+		} else if u != nil {
 			u.track.Stalled(relay.LayerSet(b.Stalled.Running), relay.Now())
 		}
 	case *linkpb.Control_Closed:

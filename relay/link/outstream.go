@@ -42,8 +42,8 @@ type outStream struct {
 	layerBytes [relay.MaxSpatial * relay.MaxTemporal]atomic.Uint64
 	shedLayers atomic.Uint32
 	// layerRates is the average of layerBytes per second. It is accessed only by the maintain goroutine.
-	layerRates  [relay.MaxSpatial][relay.MaxTemporal]float64
-	noticeUntil atomic.Int64 // see noticeFallback
+	layerRates [relay.MaxSpatial][relay.MaxTemporal]float64
+	withdrawal withdrawal
 
 	packets atomic.Uint64
 	bytes   atomic.Uint64
@@ -60,14 +60,14 @@ func (o *outStream) Push(p *relay.Packet) {
 		o.layerBytes[layer].Add(uint64(len(p.Payload)) + path.Overhead)
 	}
 	shed := o.shedLayers.Load()
-	if shed != 0 && p.FrameStart && p.Spatial == 0 {
-		o.noticeFallback(relay.Now())
+	if shed != 0 && p.FrameStart {
+		o.advanceWithdrawal(p, relay.LayerSet(shed), relay.Now())
 	}
 	if relay.LayerSet(o.layers.Load())>>layer&1 == 0 {
 		o.noteOmitted(p)
 		return
 	}
-	if shed>>layer&1 != 0 {
+	if (shed&^o.withdrawal.layers.Load())>>layer&1 != 0 {
 		o.dropped.Add(1)
 		o.s.counters.drops.Add(relay.DropShed)
 		o.noteOmitted(p)
@@ -86,11 +86,16 @@ func (o *outStream) Clock(c relay.Clock) {
 var _ track.StallSink = (*outStream)(nil)
 
 // Stalled implements track.StallSink.
-func (o *outStream) Stalled(running relay.LayerSet, _ int64) {
+func (o *outStream) Stalled(running relay.LayerSet, _ int64) { o.sendStalled(running, false) }
+
+// Withdrawn implements track.StallSink.
+func (o *outStream) Withdrawn(remaining relay.LayerSet, _ int64) { o.sendStalled(remaining, true) }
+
+func (o *outStream) sendStalled(running relay.LayerSet, withdrawn bool) {
 	running &^= relay.LayerSet(o.shedLayers.Load())
 	if relay.LayerSet(o.layers.Load())&^running != 0 {
 		o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Stalled{Stalled: &linkpb.Stalled{
-			Handle: uint32(o.handle), Running: uint32(running),
+			Handle: uint32(o.handle), Running: uint32(running), Withdrawn: withdrawn,
 		}}})
 	}
 }

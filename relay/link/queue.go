@@ -189,16 +189,15 @@ func (q *queue) take(o *outStream) entry {
 	return e
 }
 
-// removeLayer removes and returns the queued packets of a shed layer, oldest first. Sending them would delay the other
-// layers.
-func (q *queue) removeLayer(o *outStream, spatial, temporal uint8) (removed []entry) {
+// removeLayers removes and returns a stream's pending packets of the given layers.
+func (q *queue) removeLayers(o *outStream, layers relay.LayerSet) (removed []entry) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if o.pending.Len() == 0 || q.closed {
 		return nil
 	}
 	o.pending.Filter(func(e *entry) bool {
-		if e.p.Spatial != spatial || e.p.Temporal != temporal {
+		if !layers.Has(e.p.Spatial, e.p.Temporal) {
 			return true
 		}
 		removed = append(removed, *e)

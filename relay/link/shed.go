@@ -144,15 +144,20 @@ func (o *outStream) isShed(spatial uint8) bool {
 func (o *outStream) shedLayer(spatial, temporal uint8, shed bool) {
 	bit := uint32(relay.Layer(spatial, temporal))
 	if shed {
-		for _, e := range o.s.queue.removeLayer(o, spatial, temporal) {
-			o.noteOmitted(e.p)
-			o.drop(e, relay.DropShed)
-		}
+		o.dropQueued(relay.LayerSet(bit))
 		o.shedLayers.Or(bit)
 		return
 	}
 	if o.shedLayers.And(^bit)&bit != 0 && temporal == 0 && relay.LayerSet(o.layers.Load()).HasSpatial(spatial) {
 		o.keyframe(spatial)
+	}
+}
+
+// dropQueued drops the queued packets of shed layers.
+func (o *outStream) dropQueued(layers relay.LayerSet) {
+	for _, e := range o.s.queue.removeLayers(o, layers) {
+		o.noteOmitted(e.p)
+		o.drop(e, relay.DropShed)
 	}
 }
 

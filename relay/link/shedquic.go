@@ -1,8 +1,6 @@
 package link
 
 import (
-	"time"
-
 	"maille/relay"
 	"maille/relay/link/path"
 )
@@ -15,8 +13,6 @@ const (
 	rateGain = 0.2
 	// A layer below minLayerRate bytes per second has stopped.
 	minLayerRate = 100
-	// fallbackNoticeTime is how long the peer is notified of a shed spatial layer; see track.StallSink.
-	fallbackNoticeTime = int64(time.Second)
 )
 
 // fitWindow sheds and restores layers while media travels inside QUIC. audio is in bytes per second.
@@ -122,21 +118,14 @@ func (o *outStream) setShed(shed relay.LayerSet, now int64) {
 		return
 	}
 	for sp := range uint8(relay.MaxSpatial) {
+		if (changed&shed).Has(sp, 0) && o.track.Live()&^shed != relay.NoLayers {
+			o.withdraw(changed&relay.Spatial(sp), now)
+			continue
+		}
 		for te := range uint8(relay.MaxTemporal) {
 			if changed.Has(sp, te) {
 				o.shedLayer(sp, te, shed.Has(sp, te))
 			}
 		}
-		if (changed & shed).Has(sp, 0) {
-			o.noticeUntil.Store(now + fallbackNoticeTime)
-		}
-	}
-}
-
-// noticeFallback notifies the peer of the spatial layers that remain after one was shed, which saves its subscribers the
-// search for them. It is called for each frame of the lowest encoding.
-func (o *outStream) noticeFallback(now int64) {
-	if now < o.noticeUntil.Load() {
-		o.Stalled(o.track.Live(), now)
 	}
 }

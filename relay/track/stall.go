@@ -16,6 +16,8 @@ type StallSink interface {
 	// Stalled is called for each frame of the lowest encoding while an encoding that the sink receives is stalled, for
 	// up to one second. running holds the spatial layers that are still being sent.
 	Stalled(running relay.LayerSet, now int64)
+	// Withdrawn is called repeatedly when a link is about to stop all layers but the remaining ones, and briefly afterwards.
+	Withdrawn(remaining relay.LayerSet, now int64)
 }
 
 // detectStall is called when a frame of the lowest encoding starts.
@@ -43,10 +45,19 @@ func (t *Track) detectStall(now int64) {
 // Stalled notifies the sinks that receive a spatial layer outside running. A link calls it with what the upstream node
 // has detected, because a relayed track may not receive the lowest encoding.
 func (t *Track) Stalled(running relay.LayerSet, now int64) {
+	t.startFallback(running, now, StallSink.Stalled)
+}
+
+// Withdrawn is like Stalled, for layers that an upstream link is about to stop.
+func (t *Track) Withdrawn(remaining relay.LayerSet, now int64) {
+	t.startFallback(remaining, now, StallSink.Withdrawn)
+}
+
+func (t *Track) startFallback(running relay.LayerSet, now int64, notify func(StallSink, relay.LayerSet, int64)) {
 	t.fallbackEnd.Store(now + fallbackTime)
 	t.each(*t.taps.Load(), func(tap *Tap) {
 		if sink, ok := tap.sink.(StallSink); ok && relay.LayerSet(tap.gets.Load())&^running != 0 {
-			sink.Stalled(running, now)
+			notify(sink, running, now)
 		}
 	})
 }

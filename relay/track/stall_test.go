@@ -16,6 +16,8 @@ func (s *stallSink) Stalled(running relay.LayerSet, now int64) {
 	s.calls, s.running = append(s.calls, now/ms), running
 }
 
+func (*stallSink) Withdrawn(relay.LayerSet, int64) {}
+
 func TestSinkOfStoppedEncodingIsNotified(t *testing.T) {
 	track := newTrack(t)
 	var middle, top stallSink
