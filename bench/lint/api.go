@@ -12,7 +12,10 @@ import (
 )
 
 // stablePackages are the packages whose exported API is covered by the compatibility promise in docs/compat.md.
-var stablePackages = []string{Module + "/node", Module + "/node/config"}
+var stablePackages = []string{Module + "/node", Module + "/node/config", Module + "/node/standalone"}
+
+// wiringType appears in the API by name only. It refers to every part of a node, and only package node can build one.
+const wiringType = Module + "/node/feature.Deps"
 
 // API lists the exported API of the stable packages, one sorted line per symbol. It includes the fields and methods of
 // this module's types that the API refers to, transitively. Generated protobuf types appear by name only.
@@ -84,6 +87,9 @@ func (w *apiWriter) declare(obj *types.TypeName) {
 	}
 	w.seen[obj] = true
 	name, receiver := obj.Pkg().Path()+"."+obj.Name(), types.Type(types.NewPointer(obj.Type()))
+	if name == wiringType {
+		return
+	}
 	switch t := obj.Type().Underlying().(type) {
 	case *types.Struct:
 		w.add("%s type struct", name)
