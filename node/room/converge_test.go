@@ -253,12 +253,13 @@ func (l *testCluster) settle() {
 	}
 }
 
-// expireMigrations ends the wait for the new nodes of migrated members, as two ticks a few seconds apart do.
+// expireMigrations ends the wait for the new nodes of migrated and absent members, as later ticks do.
 func (l *testCluster) expireMigrations() {
 	for _, r := range l.rooms {
 		_ = r.call(func() {
 			r.apply(r.roster.Expire(r.env.Now()))
 			r.apply(r.roster.Expire(r.env.Now().Add(takeoverTimeout)))
+			r.sendUpdates(r.participantView.Overdue(l.network.future()))
 		})
 	}
 	l.settle()

@@ -45,6 +45,9 @@ func (p *Participant) sendUnlisted() {
 func (r *Room) sendChanges(list []view.Update) {
 	for _, p := range r.local {
 		p.sendUnlisted()
+		for _, u := range list {
+			p.sub.Dropped(u.AddedTracks)
+		}
 	}
 	r.sendUpdates(list)
 	listed := r.participantView.Listed()

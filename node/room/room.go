@@ -247,6 +247,7 @@ func (r *Room) tick() {
 	r.data.Tick()
 	r.tracks.Route()
 	r.expire()
+	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
 	r.sendUpdates(r.participantView.Due(r.env.Now()))
 	r.sendMissedDepartures()

@@ -1,12 +1,16 @@
 package rtc
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/node/rtc/sdp"
 	"maille/relay"
 )
 
@@ -97,5 +101,32 @@ func TestDuplexRequestLostWithTheSocket(t *testing.T) {
 		if n := len(d.carried()); n != 4 {
 			t.Errorf("%d tracks, want 4: asked %v", n, d.requests())
 		}
+	})
+}
+
+// After a takeover, a track continues in its section only if the client still has it.
+func TestDroppedTrackIsNegotiatedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		d := w.duplex(func(o *Options) { o.Resumed = true })
+		defer d.pc.GracefulClose()
+		offer, err := d.pc.CreateOffer(nil)
+		w.check(err)
+		video := slices.DeleteFunc(sdp.Parse(offer.SDP).Sections, func(s *sdp.Section) bool { return s.Kind != "video" })
+		former := "v=0\r\n"
+		d.peer.Dropped([]string{"TR_dropped"})
+		for i, sid := range []relay.TrackID{"TR_kept", "TR_dropped"} {
+			former += fmt.Sprintf("m=video 9 UDP/TLS/RTP/SAVPF 96\r\na=mid:%s\r\na=sendonly\r\na=msid:PA_x|%s %[2]s\r\n", video[i].Mid, sid)
+			d.subscribe(sid, relay.Video, webrtc.MimeTypeVP8)
+		}
+		w.check(d.peer.Resume(Former{Ours: former}))
+		d.negotiate()
+		locked(&d.nego, func() {
+			if got, want := d.carried(), map[string]string{video[0].Mid: "TR_kept"}; !maps.Equal(got, want) {
+				t.Errorf("the first answer carries %v, want %v", got, want)
+			}
+		})
+		d.settle("both tracks", 2)
 	})
 }

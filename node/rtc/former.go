@@ -59,6 +59,22 @@ func (p *Peer) Resume(f Former) (err error) {
 	return nil
 }
 
+// Dropped records that a resumed client has discarded some tracks, if it had them. They do not continue in their former
+// sections, because a browser only reports a track to the SDK when its section changes. Call it before Subscribe.
+func (p *Peer) Dropped(sids []string) {
+	if !p.options.Resumed || len(sids) == 0 {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.down.dropped == nil {
+		return
+	}
+	for _, sid := range sids {
+		p.down.dropped[relay.TrackID(sid)] = true
+	}
+}
+
 // anticipate lets the DTLS handshake of a resumed Downlink start before the client's answer arrives, because Chromium
 // keeps the certificate and the role of its previous answer. If the answer is lost with the WebSocket, livekit-client
 // would otherwise wait 17 s for the handshake before it reconnects.

@@ -54,12 +54,13 @@ type downlink struct {
 	answeredAt time.Time     // when the last exchange completed
 
 	former   map[string]relay.TrackID // tracks by mid on the previous node; nil after the first exchange
+	dropped  map[relay.TrackID]bool   // see Peer.Dropped; nil after the first exchange
 	offers   offers
 	requests sectionRequests
 }
 
 func (d *downlink) init() {
-	d.subs = make(map[relay.TrackID]*Subscriber)
+	d.subs, d.dropped = make(map[relay.TrackID]*Subscriber), make(map[relay.TrackID]bool)
 	d.changed, d.answered, d.offers.urgent = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
 	d.offers.ids = make(extensionIDs)
 }
@@ -208,7 +209,7 @@ func (p *Peer) assignSections() {
 		return s.kind != "application" && s.sub == nil && !s.resting && !p.retired(s) && takes
 	}
 	for _, s := range p.sections {
-		if sub := d.subs[d.former[s.mid]]; sub != nil && free(s) {
+		if sub := d.subs[d.former[s.mid]]; sub != nil && free(s) && !d.dropped[sub.down.Sid] {
 			p.assign(sub, s)
 		} else if d.former != nil {
 			s.resting = true
@@ -216,7 +217,7 @@ func (p *Peer) assignSections() {
 		}
 	}
 	first := d.former != nil
-	if d.former = nil; first && p.role == Downlink {
+	if d.former, d.dropped = nil, nil; first && p.role == Downlink {
 		return // the client may have sections that this node does not know yet; see catchUp
 	}
 	var vacant [2][]*section // by relay.Kind

@@ -32,13 +32,16 @@ func entry(info *livekit.ParticipantInfo) string {
 
 // Listed returns the entries for the sessions that clients list or are about to, or nil if there are too many.
 func (p *Participants) Listed() (out []string) {
-	if len(p.roster.Members()) > maxListed {
+	if len(p.roster.Members())+len(p.absent) > maxListed {
 		return nil
 	}
 	for _, m := range p.roster.Members() {
 		if !m.Hidden {
 			out = append(out, entry(m.Info))
 		}
+	}
+	for _, a := range p.absent {
+		out = append(out, entry(a.member.Info))
 	}
 	for _, u := range p.waiting {
 		if !u.hidden && u.info.State == livekit.ParticipantInfo_DISCONNECTED && len(out) < maxListed {
@@ -81,7 +84,7 @@ func (l *Listing) Departures(p *Participants, now time.Time) (out []Update) {
 	var sids map[string]string // by identity hash
 	l.unknown = slices.DeleteFunc(l.unknown, func(e string) bool {
 		sid, hash, _ := strings.Cut(e, ".")
-		if m := p.roster.BySid(sid); m != nil && !m.Hidden {
+		if m := p.roster.BySid(sid); m != nil && !m.Hidden || p.isAbsent(sid) {
 			return true
 		}
 		if sids == nil {

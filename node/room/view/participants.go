@@ -34,18 +34,22 @@ type Update struct {
 	before    *livekit.ParticipantInfo // final state of the session that info replaces; nil if none
 	vanished  *livekit.ParticipantInfo // sent to the others when a participant becomes hidden
 	selfKnows bool                     // already sent to the participant itself
+	// AddedTracks has the sids of the tracks that this node's previous update about the identity lacked. A client that had
+	// one of them has dropped it.
+	AddedTracks []string
 }
 
 func (u Update) Identity() string { return u.info.Identity }
 
 type Participants struct {
-	roster      *roster.Roster
-	waiting     map[string]Update        // updates for the next batch, by identity
-	lastBatchAt time.Time                // when the last batch was sent
-	left        map[string]left          // by identity
-	versions    map[string]sentVersion   // by participant sid
-	newest      map[string]newestSession // by identity
-	absentSince map[string]time.Time     // by sid; see Missed
+	roster        *roster.Roster
+	waiting       map[string]Update        // updates for the next batch, by identity
+	lastBatchAt   time.Time                // when the last batch was sent
+	left          map[string]left          // by identity
+	versions      map[string]sentVersion   // by participant sid
+	newest        map[string]newestSession // by identity
+	unlistedSince map[string]time.Time     // by sid; see Missed
+	absent        map[string]absentee      // by identity
 }
 
 type left struct {
@@ -63,7 +67,7 @@ type sentVersion struct {
 func NewParticipants(r *roster.Roster) *Participants {
 	return &Participants{
 		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]sentVersion),
-		newest: make(map[string]newestSession), absentSince: make(map[string]time.Time),
+		newest: make(map[string]newestSession), unlistedSince: make(map[string]time.Time), absent: make(map[string]absentee),
 	}
 }
 
@@ -71,7 +75,7 @@ func NewParticipants(r *roster.Roster) *Participants {
 // be sent to the affected participant now, and reach the other clients in a later batch.
 func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own []Update) {
 	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= QuietInterval
-	for _, c := range changes {
+	for _, c := range p.withholdDepartures(changes, now) {
 		u := p.update(c, now)
 		identity := u.info.Identity
 		if w, waits := p.waiting[identity]; waits && u.hidden && (!w.hidden || w.vanished != nil) {
@@ -119,7 +123,7 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 		p.left[identity] = left{u.info, visible, now}
 		return u
 	}
-	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden}
+	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden, AddedTracks: p.addedTracks(c)}
 	p.versions[u.info.Sid] = sentVersion{u.info.Version, now}
 	if c.Old != nil && c.Old.Info.Sid != c.New.Info.Sid {
 		u.before = ended(c.Old, livekit.DisconnectReason_DUPLICATE_IDENTITY)
@@ -158,7 +162,7 @@ func (p *Participants) Expire(now time.Time) {
 		return now.Sub(v.at) > leftRetention && p.roster.BySid(sid) == nil && p.roster.Tombstone(sid) == nil
 	})
 	maps.DeleteFunc(p.newest, func(identity string, n newestSession) bool {
-		return now.Sub(n.at) > leftRetention && p.roster.Get(identity) == nil
+		return now.Sub(n.at) > leftRetention && p.roster.Get(identity) == nil && p.absent[identity].member == nil
 	})
 }
 
@@ -186,11 +190,17 @@ func (p *Participants) Introduce(identity string) []Update {
 // Left returns the final info of a participant that left recently, or nil.
 func (p *Participants) Left(identity string) *livekit.ParticipantInfo { return p.left[identity].last }
 
-// Everything returns the updates for a resuming client: the recently departed participants and the current ones.
+// Everything returns the updates for a resuming client: the recently departed participants and the current ones,
+// including those that may still resume.
 func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []Update) {
 	for identity, l := range p.left {
 		if l.visible != nil && identity != self.Identity { // a participant that became hidden must not see itself leave
 			gone = append(gone, Update{info: l.visible})
+		}
+	}
+	for identity, a := range p.absent {
+		if identity != self.Identity {
+			here = append(here, Update{info: p.withValidJoinTime(p.withValidVersion(a.member.Info))})
 		}
 	}
 	for _, info := range append(p.Others(self.Identity), p.withValidVersion(self)) {

@@ -9,10 +9,6 @@ import (
 	"maille/proto/livekit"
 )
 
-// AbsenceTimeout is how long a session that this node has never listed may take to resume, before clients that know it
-// from another node are told that it has left. Clients detect a failed node and resume within 6 s.
-const AbsenceTimeout = 10 * time.Second
-
 // newestSession is the session of an identity that clients take for the newest.
 type newestSession struct {
 	sid      string
@@ -53,17 +49,20 @@ func (p *Participants) asNewest(info *livekit.ParticipantInfo, now time.Time) *l
 // Missed returns the updates that remove sessions which this node knows only from their tombstones. They are for the
 // clients that came from other nodes. Call it periodically.
 func (p *Participants) Missed(now time.Time) (out []Update) {
-	maps.DeleteFunc(p.absentSince, func(sid string, _ time.Time) bool { return p.roster.Tombstone(sid) == nil })
+	maps.DeleteFunc(p.unlistedSince, func(sid string, _ time.Time) bool { return p.roster.Tombstone(sid) == nil })
 	for t := range p.roster.Tombstones() {
 		info := t.Member.Info
 		if _, listed := p.versions[info.Sid]; listed || t.Member.Hidden {
 			continue
 		}
-		if _, waits := p.absentSince[info.Sid]; !waits {
-			p.absentSince[info.Sid] = now
+		if _, waits := p.unlistedSince[info.Sid]; !waits {
+			p.unlistedSince[info.Sid] = now
 		}
-		if !t.Ended && now.Sub(p.absentSince[info.Sid]) < AbsenceTimeout {
+		if !t.Ended && now.Sub(p.unlistedSince[info.Sid]) < AbsenceTimeout {
 			continue
+		}
+		if _, absent := p.absent[info.Identity]; absent {
+			continue // clients remove whichever session has the identity
 		}
 		p.versions[info.Sid] = sentVersion{info.Version, now}
 		if m := p.roster.Get(info.Identity); m != nil && !m.Hidden {

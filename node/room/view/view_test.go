@@ -47,7 +47,7 @@ func (c *client) receive(messages []*livekit.SignalResponse) {
 	}
 }
 
-// Participants change, migrate between nodes and resume in random order. Once all batched updates have been sent, every
+// Participants change, migrate, lose their nodes and resume in random order. Once all batched updates have been sent, every
 // client's view must match the roster.
 func TestClientsKnowTheRoster(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -78,7 +78,7 @@ func TestClientsKnowTheRoster(t *testing.T) {
 			node, who := rapid.SampledFrom([]string{"lyon", "paris"}).Draw(t, "node"), rapid.SampledFrom([]string{"ann", "bob", "eve"}).Draw(t, "who")
 			versions[node]++
 			delta := &roompb.Roster{Version: versions[node]}
-			switch rapid.SampledFrom([]string{"says", "says", "says", "goes", "resumes", "time"}).Draw(t, "what") {
+			switch rapid.SampledFrom([]string{"says", "says", "says", "goes", "fails", "resumes", "time"}).Draw(t, "what") {
 			case "says":
 				info := &livekit.ParticipantInfo{
 					Identity: who, Sid: rapid.SampledFrom([]string{"PA_1", "PA_2"}).Draw(t, "session") + who,
@@ -90,6 +90,16 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				}
 				delta.Members = []*roompb.Member{{Info: info, Version: uint64(info.Version), JoinedNs: int64(rapid.IntRange(1, 3).Draw(t, "joined"))}}
 				delta.Members[0].Hidden = rapid.IntRange(0, 3).Draw(t, "hidden") == 3
+				if rapid.Bool().Draw(t, "resumable") {
+					delta.Members[0].History = new(roompb.History)
+				}
+			case "fails":
+				all, _ := participants.Change(members.Forget(node), now)
+				broadcast(all)
+				if _, err := members.Snapshot(node, delta); err != nil {
+					t.Fatal(err)
+				}
+				continue
 			case "goes":
 				delta.Gone = []string{who}
 			case "resumes":
@@ -103,6 +113,7 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				c.receive(Messages(here, c.Viewer))
 				continue
 			case "time":
+				broadcast(participants.Overdue(now))
 				broadcast(participants.Due(now))
 				continue
 			}
@@ -120,7 +131,8 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				}
 			}
 		}
-		broadcast(participants.Due(now.Add(QuietInterval)))
+		broadcast(participants.Overdue(now.Add(AbsenceTimeout)))
+		broadcast(participants.Due(now.Add(AbsenceTimeout)))
 		for _, c := range clients {
 			for _, m := range members.Members() {
 				got := c.known[m.Info.Identity]
