@@ -21,7 +21,7 @@ import (
 	"maille/node/reload"
 	"maille/node/rooms"
 	"maille/node/telemetry"
-	"maille/node/version"
+	"maille/node/util/version"
 	"maille/relay/fault"
 )
 

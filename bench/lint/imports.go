@@ -143,7 +143,7 @@ var rules = []rule{
 	},
 	{
 		from:   []string{"maille/node/egress/plan", "maille/node/egress/lifecycle"},
-		forbid: []string{"context", "net", "net/http", "os/...", "maille/node/cluster", "maille/node/feature", "maille/node/ffmpeg", "maille/node/store"},
+		forbid: []string{"context", "net", "net/http", "os/...", "maille/node/cluster", "maille/node/feature", "maille/node/util/ffmpeg", "maille/node/store"},
 		why:    "a recording's plan and state machine must be pure; package egress does the I/O and passes them the results",
 	},
 	{

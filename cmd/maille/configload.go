@@ -18,8 +18,8 @@ import (
 
 	"maille/node/config"
 	"maille/node/migrate"
-	"maille/node/publicip"
 	"maille/node/standalone"
+	"maille/node/util/publicip"
 )
 
 // settings is a configuration as the operator wrote it, in either format. It has not been completed or validated.

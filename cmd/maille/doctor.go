@@ -20,7 +20,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/egress/compose"
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 )
 
 func doctorCommand() *cobra.Command {

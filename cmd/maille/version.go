@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/node/version"
+	"maille/node/util/version"
 )
 
 func versionCommand() *cobra.Command {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"maille/node/version"
+	"maille/node/util/version"
 )
 
 func TestVersion(t *testing.T) {

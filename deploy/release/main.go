@@ -28,7 +28,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"maille/node/version"
+	"maille/node/util/version"
 )
 
 func main() {

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"maille/node/version"
+	"maille/node/util/version"
 )
 
 const mainPackage = "maille/cmd/maille"
@@ -63,7 +63,7 @@ func (p platform) compile(b version.Build) (file, error) {
 	case "windows":
 		name += ".exe"
 	}
-	link := fmt.Sprintf("-s -X maille/node/version.linkedVersion=%s -X maille/node/version.linkedCommit=%s", b.Version, b.Commit)
+	link := fmt.Sprintf("-s -X maille/node/util/version.linkedVersion=%s -X maille/node/util/version.linkedCommit=%s", b.Version, b.Commit)
 	if _, err := p.goCommand("build", "-trimpath", "-pgo="+profile, "-ldflags="+link, "-o", path, mainPackage); err != nil {
 		return file{}, err
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"maille/bench/lint"
-	"maille/node/version"
+	"maille/node/util/version"
 )
 
 const root = "../.."

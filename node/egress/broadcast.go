@@ -14,7 +14,7 @@ import (
 	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 )
 

@@ -1,7 +1,7 @@
 package egress
 
 import (
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )

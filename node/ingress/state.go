@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/redact"
 	"maille/node/room/events"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )

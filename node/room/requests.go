@@ -13,10 +13,10 @@ import (
 
 	"maille/node/guard"
 	"maille/node/limit"
-	"maille/node/pause"
 	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/signal"
+	"maille/node/util/pause"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/pause"
+	"maille/node/util/pause"
 	"maille/relay/fault"
 	"maille/relay/leaky"
 )

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/destination"
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 )
 

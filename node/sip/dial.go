@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/destination"
-	"maille/node/redact"
 	"maille/node/sip/siptext"
+	"maille/node/util/redact"
 )
 
 // maxIntervalRetries limits how often an INVITE is repeated with a longer session interval. Each proxy on the path can

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/cluster"
-	"maille/node/redact"
 	"maille/node/room/sid"
 	"maille/node/sip/registry"
 	"maille/node/sip/siptext"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/redact"
 	"maille/node/transcribe/asr"
+	"maille/node/util/redact"
 	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
 )

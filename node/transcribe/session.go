@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/pause"
 	"maille/node/room"
 	"maille/node/transcribe/segment"
+	"maille/node/util/pause"
 	"maille/relay"
 	"maille/relay/fault"
 	"maille/relay/track"

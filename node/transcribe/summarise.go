@@ -9,10 +9,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/pause"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
+	"maille/node/util/pause"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )

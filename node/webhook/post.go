@@ -16,7 +16,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/destination"
-	"maille/node/redact"
+	"maille/node/util/redact"
 	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"
 	"maille/relay/fault"

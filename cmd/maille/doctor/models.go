@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"maille/node/redact"
 	"maille/node/transcribe"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/minutes"
+	"maille/node/util/redact"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	gosrt "github.com/datarhei/gosrt"
 
-	"maille/node/srtdial"
+	"maille/node/util/srtdial"
 )
 
 // srt is a sink that sends MPEG-TS to an SRT server.

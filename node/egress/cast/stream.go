@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/destination"
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/proto/livekit"
 	"maille/relay/backoff"
 	"maille/relay/fault"

@@ -10,8 +10,8 @@ import (
 	"unicode"
 
 	"maille/node/destination"
-	"maille/node/redact"
-	"maille/node/rtmpurl"
+	"maille/node/util/redact"
+	"maille/node/util/rtmpurl"
 )
 
 // services maps LiveKit's shorthand URL schemes to their servers. In a shorthand URL, the host is the stream key.

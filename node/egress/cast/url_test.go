@@ -17,7 +17,7 @@ import (
 	gosrt "github.com/datarhei/gosrt"
 
 	"maille/node/destination"
-	"maille/node/redact"
+	"maille/node/util/redact"
 )
 
 func TestRemove(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 )
 
 // Outputs describes what a recording asks ffmpeg to produce.

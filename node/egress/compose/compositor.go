@@ -15,7 +15,7 @@ import (
 	"maille/node/egress/file"
 	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

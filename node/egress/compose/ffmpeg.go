@@ -7,7 +7,7 @@ import (
 	"os"
 	"os/exec"
 
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 )
 
 // ErrMissing is returned if ffmpeg is not installed.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"maille/node/egress/graphics"
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 	"maille/relay/codec"
 )
 

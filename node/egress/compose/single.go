@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 	"maille/relay/codec"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"github.com/minio/minio-go/v7/pkg/signer"
 
-	"maille/node/redact"
+	"maille/node/util/redact"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"maille/node/redact"
+	"maille/node/util/redact"
 	"maille/relay/backoff"
 )
 

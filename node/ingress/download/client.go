@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"time"
 
-	"maille/node/redact"
+	"maille/node/util/redact"
 )
 
 // Client makes the requests of one input. It is safe for concurrent use.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
+	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 )
 

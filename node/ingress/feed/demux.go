@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"slices"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

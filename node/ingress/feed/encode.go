@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

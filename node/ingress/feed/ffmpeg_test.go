@@ -18,7 +18,7 @@ import (
 
 	"maille/mesh"
 	"maille/node/destination"
-	"maille/node/ffmpeg"
+	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
-	"maille/node/pause"
 	"maille/node/room/sid"
+	"maille/node/util/pause"
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/codec"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
-	"maille/node/pause"
+	"maille/node/util/pause"
 )
 
 // minResetInterval limits how often an input can change its format. Each change can start ffmpeg, and is announced to

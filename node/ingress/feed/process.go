@@ -10,10 +10,10 @@ import (
 	"sync"
 	"syscall"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/nut"
 	"maille/node/ingress/pace"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

@@ -14,8 +14,8 @@ import (
 	"maille/node/guard"
 	"maille/node/ingress/av"
 	"maille/node/ingress/rtmp"
-	"maille/node/pause"
-	"maille/node/redact"
+	"maille/node/util/pause"
+	"maille/node/util/redact"
 	"maille/relay/fault"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
-	"maille/node/pause"
+	"maille/node/util/pause"
 	"maille/relay/fault"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/overload"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

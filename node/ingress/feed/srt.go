@@ -17,9 +17,9 @@ import (
 
 	"maille/node/guard"
 	"maille/node/ingress/av"
-	"maille/node/pause"
-	"maille/node/redact"
-	"maille/node/srtdial"
+	"maille/node/util/pause"
+	"maille/node/util/redact"
+	"maille/node/util/srtdial"
 	"maille/relay/fault"
 )
 

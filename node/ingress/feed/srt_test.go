@@ -10,7 +10,7 @@ import (
 	gosrt "github.com/datarhei/gosrt"
 
 	"maille/mesh"
-	"maille/node/srtdial"
+	"maille/node/util/srtdial"
 )
 
 func FuzzStreamID(f *testing.F) {

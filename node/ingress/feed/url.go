@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"strings"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
+	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )
 

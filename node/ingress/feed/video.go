@@ -7,10 +7,10 @@ import (
 	"math"
 	"time"
 
-	"maille/node/ffmpeg"
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
 	"maille/node/overload"
+	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 )
 

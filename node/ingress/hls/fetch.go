@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"time"
 
-	"maille/node/pause"
+	"maille/node/util/pause"
 )
 
 const (

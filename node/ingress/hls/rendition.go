@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/pause"
+	"maille/node/util/pause"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"github.com/emiago/sipgo/sip"
 
 	"maille/node/config"
-	"maille/node/pause"
 	"maille/node/sip/siptext"
+	"maille/node/util/pause"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/pause"
 	"maille/node/store"
+	"maille/node/util/pause"
 	"maille/relay/fault"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/coder/websocket"
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
-	"maille/node/redact"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
+	"maille/node/util/redact"
 )
 
 // The protocol is defined by rust/moshi-server/src/{asr,batched_asr}.rs in github.com/kyutai-labs/moshi (e6a55d2).

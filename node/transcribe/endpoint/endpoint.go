@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/redact"
+	"maille/node/util/redact"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/rtmpurl"
+	"maille/node/util/rtmpurl"
 )
 
 const (
