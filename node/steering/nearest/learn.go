@@ -6,8 +6,8 @@ import (
 
 	"maille/node/clientaddr"
 	"maille/node/monitor"
-	"maille/node/nearest/estimate"
 	"maille/node/rtc"
+	"maille/node/steering/nearest/estimate"
 	meshpb "maille/proto/mesh"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"maille/node/clientaddr"
-	"maille/node/nearest/estimate"
 	"maille/node/signal"
+	"maille/node/steering/nearest/estimate"
 	"maille/placement"
 	adminpb "maille/proto/admin"
 )

@@ -7,8 +7,8 @@ import (
 
 	"maille/node/config"
 	"maille/node/monitor"
-	"maille/node/nearest/estimate"
 	"maille/node/signal"
+	"maille/node/steering/nearest/estimate"
 	"maille/placement"
 )
 
