@@ -29,15 +29,15 @@ import (
 	"maille/node/legacy"
 	"maille/node/lifecycle"
 	"maille/node/meet"
-	"maille/node/monitor"
 	"maille/node/overload"
 	"maille/node/proxyprotocol"
 	"maille/node/quality"
+	"maille/node/quality/connevent"
+	"maille/node/quality/sessions"
 	"maille/node/reload"
 	"maille/node/room"
 	"maille/node/rooms"
 	"maille/node/rtc"
-	"maille/node/sessions"
 	"maille/node/signal"
 	"maille/node/sip"
 	"maille/node/standalone"
@@ -333,7 +333,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		auditLog.Denied(denial)
 		if j := denial.Join; j != nil && !j.Reconnect {
 			regions := rooms.Settings(d.Config.Current().Room, rooms.TokenConfiguration(j.Claims)).AllowedRegions
-			d.Events.PublishConnection(monitor.Event{Kind: monitor.Refused, At: time.Now(), Join: j, Regions: regions, Reason: denial.Reason})
+			d.Events.PublishConnection(connevent.Event{Kind: connevent.Refused, At: time.Now(), Join: j, Regions: regions, Reason: denial.Reason})
 		}
 	}
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients

@@ -35,8 +35,8 @@ var (
 	// featurePackages use the node only through feature.Deps.
 	featurePackages = []string{
 		"maille/node/agent/...", "maille/node/audit/...", "maille/node/egress/...", "maille/node/sip/...", "maille/node/turn/...",
-		"maille/node/https/...", "maille/node/webhook/...", "maille/node/whip/...", "maille/node/sessions/...",
-		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality/...", "maille/node/transcribe/...",
+		"maille/node/https/...", "maille/node/webhook/...", "maille/node/whip/...", "maille/node/quality/sessions/...",
+		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality", "maille/node/transcribe/...",
 	}
 	// corePackages depend on the real mesh, so they cannot run on the fake cluster.
 	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/keys", "maille/node/rooms", "maille/node/telemetry"}

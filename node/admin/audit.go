@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/audit"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/part"
 	adminpb "maille/proto/admin"
 	sessionspb "maille/proto/sessions"
 )

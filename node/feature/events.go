@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -20,7 +20,7 @@ type Events struct {
 	repeat      func(*livekit.WebhookEvent)
 	witness     func(*livekit.WebhookEvent, string)
 	refusals    []func(RefusedCall)
-	connections []func(monitor.Event)
+	connections []func(connevent.Event)
 	calls       sync.Map // netip.Addr by call ID
 }
 
@@ -99,13 +99,13 @@ func (es *Events) PublishRefusedCall(c RefusedCall) {
 
 // SubscribeConnections is like Subscribe, for the connections of this node's clients. Different rooms call fn
 // concurrently.
-func (es *Events) SubscribeConnections(fn func(monitor.Event)) {
+func (es *Events) SubscribeConnections(fn func(connevent.Event)) {
 	u := es.Faults.Unit(fault.Service, nil)
-	es.connections = append(es.connections, func(e monitor.Event) { _ = u.Do(func() { fn(e) }) })
+	es.connections = append(es.connections, func(e connevent.Event) { _ = u.Do(func() { fn(e) }) })
 }
 
 // PublishConnection passes an event about a client's connection to all subscribers.
-func (es *Events) PublishConnection(e monitor.Event) {
+func (es *Events) PublishConnection(e connevent.Event) {
 	for _, fn := range es.connections {
 		fn(e)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	sessionspb "maille/proto/sessions"
 )
 
@@ -17,13 +17,13 @@ const (
 )
 
 // joinOutcome returns "" unless the event concludes a join. A takeover from another node is not a join.
-func joinOutcome(e monitor.Event) string {
+func joinOutcome(e connevent.Event) string {
 	switch {
 	case e.Join.Reconnect:
 		return ""
-	case e.Kind == monitor.Connected:
+	case e.Kind == connevent.Connected:
 		return connected
-	case e.Kind != monitor.Ended || e.Connected:
+	case e.Kind != connevent.Ended || e.Connected:
 		return ""
 	case e.Stalled:
 		return failed

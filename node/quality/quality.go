@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maille/node/feature"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	adminpb "maille/proto/admin"
 )
 
@@ -25,8 +25,8 @@ func New(d feature.Deps) (*Service, error) {
 	return s, nil
 }
 
-func (s *Service) observe(e monitor.Event) {
-	if e.Kind == monitor.Sampled {
+func (s *Service) observe(e connevent.Event) {
+	if e.Kind == connevent.Sampled {
 		s.metrics.addSample(e.Sample)
 		s.recent.add(e.At, e.Sample)
 	} else if outcome := joinOutcome(e); outcome != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/signal"
 	sessionspb "maille/proto/sessions"
 )
@@ -25,18 +25,18 @@ var (
 func TestMetrics(t *testing.T) {
 	s := &Service{metrics: NewMetrics()}
 	join, takeover := new(signal.Join), &signal.Join{Reconnect: true}
-	for _, e := range []monitor.Event{
-		{Kind: monitor.Joined, Join: join},
-		{Kind: monitor.Refused, Join: join},
-		{Kind: monitor.Connected, Join: join},
-		{Kind: monitor.Connected, Join: takeover},
-		{Kind: monitor.Sampled, Join: join, Sample: good},
-		{Kind: monitor.Sampled, Join: takeover, Sample: poor},
-		{Kind: monitor.Sampled, Join: join, Sample: &sessionspb.Sample{DurationMs: 1500, Quality: sessionspb.Quality_FAIR, Cause: sessionspb.Cause_UPLINK}},
-		{Kind: monitor.Ended, Join: join, Stalled: true, Connected: true},
-		{Kind: monitor.Ended, Join: join, Negotiated: true, Stalled: true},
-		{Kind: monitor.Ended, Join: join},
-		{Kind: monitor.Ended, Join: join, Negotiated: true},
+	for _, e := range []connevent.Event{
+		{Kind: connevent.Joined, Join: join},
+		{Kind: connevent.Refused, Join: join},
+		{Kind: connevent.Connected, Join: join},
+		{Kind: connevent.Connected, Join: takeover},
+		{Kind: connevent.Sampled, Join: join, Sample: good},
+		{Kind: connevent.Sampled, Join: takeover, Sample: poor},
+		{Kind: connevent.Sampled, Join: join, Sample: &sessionspb.Sample{DurationMs: 1500, Quality: sessionspb.Quality_FAIR, Cause: sessionspb.Cause_UPLINK}},
+		{Kind: connevent.Ended, Join: join, Stalled: true, Connected: true},
+		{Kind: connevent.Ended, Join: join, Negotiated: true, Stalled: true},
+		{Kind: connevent.Ended, Join: join},
+		{Kind: connevent.Ended, Join: join, Negotiated: true},
 	} {
 		s.observe(e)
 	}

@@ -1,7 +1,7 @@
 package room
 
 import (
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/proto/livekit"
 )
 
@@ -11,10 +11,10 @@ func (p *Participant) checkAttempt() {
 	connecting, connected := p.sub.Progress()
 	switch changed := p.attempt.Update(p.room.env.Now(), connecting && p.session.Socket, connected); {
 	case changed && connected:
-		p.observe(monitor.Recovered, "", nil)
+		p.observe(connevent.Recovered, "", nil)
 	case changed:
 		p.room.log.Info("media is not connecting", "identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
-		p.observe(monitor.Unreachable, "", nil)
+		p.observe(connevent.Unreachable, "", nil)
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/rtc"
@@ -131,7 +131,7 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		if !p.session.Active {
 			p.session.Active, p.info.State = true, livekit.ParticipantInfo_ACTIVE
 			p.observation.sampledAt = time.Now()
-			p.observe(monitor.Connected, "", nil)
+			p.observe(connevent.Connected, "", nil)
 			p.room.announce(p)
 			p.room.log.Info("participant active", "identity", p.identity, "trace_id", p.join.TraceID)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"maille/node/guard"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room/session"
 	"maille/proto/livekit"
 )
@@ -112,7 +112,7 @@ func (p *Participant) abandon(reason livekit.DisconnectReason, action livekit.Le
 			p.conn = nil
 		}
 	}
-	report := func() { p.observe(monitor.Ended, reason.String(), nil) }
+	report := func() { p.observe(connevent.Ended, reason.String(), nil) }
 	for _, step := range []func(){disconnect, report, p.endForwards, p.subscriber.Close, p.publisher.Close, p.data.Close} {
 		_ = p.room.unit.Do(step)
 	}

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/guard"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room/history"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
@@ -252,7 +252,7 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 		p.data.Notify(r.transcriber.Notice)
 	}
 	p.observation.complete(&p.observation.steps.Admitted)
-	p.observe(monitor.Joined, "", nil)
+	p.observe(connevent.Joined, "", nil)
 }
 
 // negotiate sends the first offer or, in single peer connection mode, answers the offer in the join request.
@@ -332,7 +332,7 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	}
 	p.session.State = session.Over
 	defer p.release(reason)
-	p.observe(monitor.Ended, reason.String(), nil)
+	p.observe(connevent.Ended, reason.String(), nil)
 	last := p.tombstone(reason)
 	if len(last) > 0 && history.Expelled(last[0]) {
 		r.share(last[0])

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/rtc"
 	"maille/node/signal"
 	sessionspb "maille/proto/sessions"
@@ -22,7 +22,7 @@ type observation struct {
 	sampledAt time.Time // or when media connected
 
 	mu    sync.Mutex // guards steps
-	steps monitor.Steps
+	steps connevent.Steps
 }
 
 // reached implements rtc.Options.Reached.
@@ -51,21 +51,21 @@ func (o *observation) complete(step *time.Time) {
 	}
 }
 
-func (o *observation) completed() monitor.Steps {
+func (o *observation) completed() connevent.Steps {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.steps
 }
 
 // observe publishes an event about the client's connection.
-func (p *Participant) observe(kind monitor.Kind, reason string, sample *sessionspb.Sample) {
+func (p *Participant) observe(kind connevent.Kind, reason string, sample *sessionspb.Sample) {
 	o, r := &p.observation, p.room
-	if !o.open && kind != monitor.Joined {
+	if !o.open && kind != connevent.Joined {
 		return
 	}
-	o.open = kind != monitor.Ended
+	o.open = kind != connevent.Ended
 	steps := o.completed()
-	r.env.Observe(monitor.Event{
+	r.env.Observe(connevent.Event{
 		Kind: kind, At: time.Now(), Started: steps.Placed, Join: o.join, Sid: p.info.Sid, RoomSid: r.Sid(), Regions: r.regions(),
 		Negotiated: p.sub.Negotiated(), Connected: p.session.Active, Stalled: p.attempt.Stalled,
 		Path: p.sub.Path(), Steps: steps, Sample: sample, Reason: reason,

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room/quirks"
 	"maille/node/room/session"
 	"maille/node/rtc"
@@ -53,7 +53,7 @@ func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	p.Do(func() { p.heldOffer = nil }) // the client sends a new one
 	p.conn, p.join = c, j
 	p.session.Resumed(r.env.Now())
-	p.observe(monitor.Resumed, j.ReconnectReason.String(), nil)
+	p.observe(connevent.Resumed, j.ReconnectReason.String(), nil)
 	if p.interrupted(beforeMessages) {
 		return p
 	}

@@ -14,8 +14,8 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/limit"
-	"maille/node/monitor"
 	"maille/node/overload"
+	"maille/node/quality/connevent"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
@@ -57,7 +57,7 @@ type Env interface {
 	// Events returns the node's event log.
 	Events() *events.Log
 	// Observe publishes an event about a client's connection. It must not block.
-	Observe(monitor.Event)
+	Observe(connevent.Event)
 	Overload() *overload.Gate
 	// CPU returns the node's CPU utilisation, from 0 to 1. LinkRTT returns 0 if there is no link to the node.
 	CPU() float64

@@ -15,8 +15,8 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/limit"
-	"maille/node/monitor"
 	"maille/node/overload"
+	"maille/node/quality/connevent"
 	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -94,7 +94,7 @@ func (a *loneNode) Now() time.Time {
 }
 
 func (a *loneNode) Isolated() bool                                   { return false }
-func (a *loneNode) Observe(monitor.Event)                            {}
+func (a *loneNode) Observe(connevent.Event)                          {}
 func (a *loneNode) Overload() *overload.Gate                         { return nil }
 func (a *loneNode) CPU() float64                                     { return 0 }
 func (a *loneNode) LinkRTT(string) time.Duration                     { return 0 }

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
+	"maille/node/quality/sessions/verdict"
 	"maille/node/room/media"
 	"maille/node/room/session"
 	"maille/node/rtc"
-	"maille/node/sessions/verdict"
 	roompb "maille/proto/room"
 	sessionspb "maille/proto/sessions"
 )
@@ -152,7 +152,7 @@ func (p *Participant) publishSample(s *sessionspb.Sample) {
 		}
 	}
 	verdict.Rate(s, up)
-	p.observe(monitor.Sampled, "", s)
+	p.observe(connevent.Sampled, "", s)
 }
 
 // trace adds the uplink, the links and the nodes that one track passes through.

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/node/quality/sessions/verdict"
 	"maille/node/room/media"
-	"maille/node/sessions/verdict"
 	roompb "maille/proto/room"
 )
 

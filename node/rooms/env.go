@@ -8,8 +8,8 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/limit"
-	"maille/node/monitor"
 	"maille/node/overload"
+	"maille/node/quality/connevent"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/node/rtc"
@@ -42,7 +42,7 @@ func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
 func (e env) Overload() *overload.Gate         { return e.s.cfg.Overload }
-func (e env) Observe(event monitor.Event)      { e.s.cfg.Observe(event) }
+func (e env) Observe(event connevent.Event)    { e.s.cfg.Observe(event) }
 
 func (e env) CPU() float64 {
 	self, _ := e.s.mesh.Members().Node(e.Self())

@@ -15,8 +15,8 @@ import (
 	"maille/node/config"
 	"maille/node/guard"
 	"maille/node/keys"
-	"maille/node/monitor"
 	"maille/node/overload"
+	"maille/node/quality/connevent"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/node/rtc"
@@ -41,7 +41,7 @@ type Config struct {
 	Keyring     *keys.Keyring
 	Revocations *keys.Revocations
 	Events      *events.Log
-	Observe     func(monitor.Event)
+	Observe     func(connevent.Event)
 	Refused     *guard.Counts
 	Log         *slog.Logger
 	Faults      *fault.Monitor

@@ -12,7 +12,7 @@ import (
 	"maille/mesh/view"
 	"maille/node/clientaddr"
 	"maille/node/cluster"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room/quirks"
 	"maille/node/signal"
 	"maille/node/store"
@@ -57,7 +57,7 @@ func (s *Service) share(j *signal.Join, f *meshpb.MediaFailure) {
 	}
 }
 
-func (s *Service) stalled(e monitor.Event) {
+func (s *Service) stalled(e connevent.Event) {
 	j := e.Join
 	// A client that is merely slow gets its full timeout on the second node. A reconnecting one would wait for it anyway.
 	first := len(s.Failed(j)) == 0 && !j.Reconnect && !j.Claims.Returning(e.At)
@@ -69,7 +69,7 @@ func (s *Service) stalled(e monitor.Event) {
 }
 
 // restartJoin sends a client to another node before its application sees an error.
-func (s *Service) restartJoin(e monitor.Event) {
+func (s *Service) restartJoin(e connevent.Event) {
 	select {
 	case <-s.ctx.Done():
 		return
@@ -84,7 +84,7 @@ func (s *Service) restartJoin(e monitor.Event) {
 	}
 }
 
-func (s *Service) connected(e monitor.Event) {
+func (s *Service) connected(e connevent.Event) {
 	s.reached()
 	for _, node := range s.Failed(e.Join) {
 		if node == s.self {

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"maille/node/feature"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/room"
 	"maille/node/store"
 	"maille/placement/policy"
@@ -40,11 +40,11 @@ func New(d feature.Deps, find func(name string) *room.Room) *Service {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	reportMethod.Serve(d.Cluster, s.confirm)
 	d.Problems(s.problems)
-	d.Events.SubscribeConnections(func(e monitor.Event) {
+	d.Events.SubscribeConnections(func(e connevent.Event) {
 		switch e.Kind {
-		case monitor.Unreachable:
+		case connevent.Unreachable:
 			s.stalled(e)
-		case monitor.Connected, monitor.Recovered:
+		case connevent.Connected, connevent.Recovered:
 			s.connected(e)
 		}
 	})

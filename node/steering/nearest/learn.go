@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"maille/node/clientaddr"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/rtc"
 	"maille/node/steering/nearest/estimate"
 	meshpb "maille/proto/mesh"
@@ -26,8 +26,8 @@ type session struct {
 }
 
 // observe runs on a room's loop.
-func (s *Service) observe(e monitor.Event) {
-	if e.Kind == monitor.Joined {
+func (s *Service) observe(e connevent.Event) {
+	if e.Kind == connevent.Joined {
 		if network := s.networkOf(e.Join.RemoteAddr); network.IsValid() {
 			s.sessions.Store(e.Join, &session{network: network})
 		}
@@ -37,7 +37,7 @@ func (s *Service) observe(e monitor.Event) {
 	if !ok {
 		return
 	}
-	if e.Kind == monitor.Ended {
+	if e.Kind == connevent.Ended {
 		s.sessions.Delete(e.Join)
 	}
 	state := value.(*session)
@@ -58,14 +58,14 @@ func (s *Service) observe(e monitor.Event) {
 
 // sampleOf returns what an event says about the network of the client's signalling address, or nil. A client can forge
 // that address, so either its media or a trusted proxy must confirm it.
-func (s *Service) sampleOf(e monitor.Event, network netip.Prefix) *meshpb.RTTSample {
-	if e.Kind == monitor.Unreachable && !e.Connected && e.Join.AddrVerified {
+func (s *Service) sampleOf(e connevent.Event, network netip.Prefix) *meshpb.RTTSample {
+	if e.Kind == connevent.Unreachable && !e.Connected && e.Join.AddrVerified {
 		return &meshpb.RTTSample{Kind: meshpb.RTTSample_FAILED}
 	}
 	media := e.Path.Remote.Unmap()
 	direct := (e.Path.Transport == rtc.UDP || e.Path.Transport == rtc.TCP) && !s.isInfrastructure(media)
 	switch {
-	case e.Kind != monitor.Sampled && e.Kind != monitor.Ended, e.Path.RTTSamples == 0, !direct:
+	case e.Kind != connevent.Sampled && e.Kind != connevent.Ended, e.Path.RTTSamples == 0, !direct:
 		return nil
 	case clientaddr.Network(media) == network:
 	case !e.Join.AddrVerified:

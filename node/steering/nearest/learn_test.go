@@ -11,7 +11,7 @@ import (
 
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/node/store/storetest"
@@ -46,9 +46,9 @@ func TestWhichSessionsAreSampled(t *testing.T) {
 		"no media":                      {"192.0.2.9", "", true, rtc.NoTransport, "FAILED"},
 		"no media, unconfirmed header":  {"192.0.2.9", "", false, rtc.NoTransport, ""},
 	} {
-		e := monitor.Event{Kind: monitor.Unreachable, Join: &signal.Join{AddrVerified: c.verified}}
+		e := connevent.Event{Kind: connevent.Unreachable, Join: &signal.Join{AddrVerified: c.verified}}
 		if c.media != "" {
-			e.Kind = monitor.Sampled
+			e.Kind = connevent.Sampled
 			e.Path = rtc.Path{Transport: c.transport, Remote: netip.MustParseAddr(c.media), MinRTT: time.Millisecond, RTTSamples: 1}
 		}
 		got, network := "", s.networkOf(c.signalling)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
 	"maille/node/signal"
 	"maille/node/steering/nearest/estimate"
 	"maille/placement"
@@ -23,10 +23,10 @@ const (
 )
 
 // mayMove excludes sessions whose region was requested, configured, or forced by a failure or an operator.
-func (s *Service) mayMove(e monitor.Event) bool {
+func (s *Service) mayMove(e connevent.Event) bool {
 	switch e.Join.Placement {
 	case signal.PlacedByEntry, signal.PlacedByMeasurement, signal.PlacedByExploration:
-		return e.Kind == monitor.Sampled && e.Path.MinRTT >= estimate.MoveGain && s.deps.Config.RegionLearning != config.LearnForJoins
+		return e.Kind == connevent.Sampled && e.Path.MinRTT >= estimate.MoveGain && s.deps.Config.RegionLearning != config.LearnForJoins
 	}
 	return false
 }

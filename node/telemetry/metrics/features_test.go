@@ -10,7 +10,7 @@ import (
 	"maille/node/ingress"
 	"maille/node/meet"
 	"maille/node/quality"
-	"maille/node/sessions"
+	"maille/node/quality/sessions"
 	"maille/node/sip"
 	"maille/node/steering/nearest"
 	"maille/node/steering/rebalance"

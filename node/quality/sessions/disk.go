@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/sessions/archive"
+	"maille/node/quality/sessions/archive"
 	"maille/relay/fault"
 )
 

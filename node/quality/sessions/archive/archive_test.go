@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/part"
 	pb "maille/proto/sessions"
 	"maille/relay/fault"
 )

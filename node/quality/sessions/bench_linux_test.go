@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"maille/node/config"
-	"maille/node/sessions/archive"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/archive"
+	"maille/node/quality/sessions/part"
 	"maille/node/store/storetest"
 	pb "maille/proto/sessions"
 )

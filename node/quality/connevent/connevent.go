@@ -1,6 +1,6 @@
-// Package monitor defines the events through which features follow the connections of a node's clients, including WHIP
+// Package connevent defines the events through which features follow the connections of a node's clients, including WHIP
 // and WHEP clients. Subscribe with feature.Events.SubscribeConnections.
-package monitor
+package connevent
 
 import (
 	"time"

@@ -14,7 +14,7 @@ import (
 
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/sessions/archive"
+	"maille/node/quality/sessions/archive"
 	"maille/node/store"
 	"maille/proto/livekit"
 	pb "maille/proto/sessions"

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/monitor"
+	"maille/node/quality/connevent"
+	"maille/node/quality/sessions/verdict"
 	"maille/node/room/quirks"
 	"maille/node/rtc"
-	"maille/node/sessions/verdict"
 	"maille/node/signal"
 	pb "maille/proto/sessions"
 )
@@ -24,16 +24,16 @@ type connections struct {
 type connection struct {
 	recorder *Recorder
 	path     rtc.Path // as last recorded, without the RTT
-	steps    monitor.Steps
+	steps    connevent.Steps
 }
 
-func (cs *connections) observe(e monitor.Event) {
+func (cs *connections) observe(e connevent.Event) {
 	switch e.Kind {
-	case monitor.Refused:
+	case connevent.Refused:
 		p := describe(e)
 		p.JoinFailure = e.Reason
 		cs.service.Refuse(p)
-	case monitor.Joined:
+	case connevent.Joined:
 		p := describe(e)
 		p.EntryNode = cmp.Or(e.Join.Entry, cs.service.deps.Config.Name)
 		if e.Join.Reconnect {
@@ -44,7 +44,7 @@ func (cs *connections) observe(e monitor.Event) {
 			cs.open.Store(e.Join, &connection{recorder: r})
 		}
 	default:
-		if e.Kind == monitor.Ended {
+		if e.Kind == connevent.Ended {
 			defer cs.open.Delete(e.Join)
 		}
 		if c, ok := cs.open.Load(e.Join); ok {
@@ -53,9 +53,9 @@ func (cs *connections) observe(e monitor.Event) {
 	}
 }
 
-func (c *connection) record(e monitor.Event) {
+func (c *connection) record(e connevent.Event) {
 	path := rtc.Path{Transport: e.Path.Transport, Remote: e.Path.Remote}
-	if e.Kind != monitor.Sampled || path != c.path || e.Steps != c.steps {
+	if e.Kind != connevent.Sampled || path != c.path || e.Steps != c.steps {
 		c.recorder.Update(func(p *pb.Session) {
 			if path != c.path && c.path.Transport != rtc.NoTransport {
 				addEvent(p, e, "path_changed", c.path.Transport.String()+" to "+path.Transport.String())
@@ -65,15 +65,15 @@ func (c *connection) record(e monitor.Event) {
 		c.path, c.steps = path, e.Steps
 	}
 	switch e.Kind {
-	case monitor.Sampled:
+	case connevent.Sampled:
 		c.recorder.Sample(e.Sample)
-	case monitor.Ended:
+	case connevent.Ended:
 		c.recorder.End(e.Reason)
 	}
 }
 
 // describe returns what is known about a session before its media connects.
-func describe(e monitor.Event) *pb.Session {
+func describe(e connevent.Event) *pb.Session {
 	j, c := e.Join, e.Join.Client
 	return &pb.Session{
 		Sid: e.Sid, Identity: j.Identity, Room: j.Room, RoomSid: e.RoomSid, AllowedRegions: e.Regions,
@@ -96,30 +96,30 @@ func sdk(j *signal.Join) string {
 	return "whep"
 }
 
-func applyEvent(p *pb.Session, e monitor.Event) {
+func applyEvent(p *pb.Session, e connevent.Event) {
 	p.RoomSid, p.AllowedRegions, p.Transport, p.JoinSteps = e.RoomSid, e.Regions, e.Path.Transport.String(), joinSteps(e)
 	if e.Path.Remote.IsValid() { // the signalling address may be a proxy's, or forged
 		p.Prefix = e.Path.Remote.String()
 	}
 	switch {
-	case e.Kind == monitor.Resumed:
+	case e.Kind == connevent.Resumed:
 		p.Resumes++
 		addEvent(p, e, "resume", e.Reason)
-	case e.Kind == monitor.Unreachable:
+	case e.Kind == connevent.Unreachable:
 		addEvent(p, e, "media_unreachable", "")
-	case e.Kind == monitor.Recovered:
+	case e.Kind == connevent.Recovered:
 		addEvent(p, e, "media_recovered", "")
-	case e.Kind == monitor.Ended && !e.Connected:
+	case e.Kind == connevent.Ended && !e.Connected:
 		p.JoinFailure = joinFailure(e)
 	}
 }
 
-func addEvent(p *pb.Session, e monitor.Event, name, detail string) {
+func addEvent(p *pb.Session, e connevent.Event, name, detail string) {
 	p.Events = append(p.Events, &pb.Event{TimeMs: e.At.UnixMilli(), Name: name, Detail: detail})
 }
 
 // joinSteps returns the durations of the completed steps.
-func joinSteps(e monitor.Event) (out []*pb.JoinStep) {
+func joinSteps(e connevent.Event) (out []*pb.JoinStep) {
 	add := func(name string, from, to time.Time) {
 		if !to.IsZero() {
 			out = append(out, &pb.JoinStep{Name: name, DurationMs: uint32(max(to.Sub(cmp.Or(from, to)).Milliseconds(), 0))})
@@ -135,7 +135,7 @@ func joinSteps(e monitor.Event) (out []*pb.JoinStep) {
 	return out
 }
 
-func joinFailure(e monitor.Event) string {
+func joinFailure(e connevent.Event) string {
 	switch {
 	case !e.Negotiated:
 		return verdict.NoSDP

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/sessions/part"
-	"maille/node/sessions/verdict"
+	"maille/node/quality/sessions/part"
+	"maille/node/quality/sessions/verdict"
 	pb "maille/proto/sessions"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/sessions/archive"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/archive"
+	"maille/node/quality/sessions/part"
 	"maille/node/store"
 	pb "maille/proto/sessions"
 )

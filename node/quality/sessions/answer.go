@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
-	"maille/node/sessions/archive"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/archive"
+	"maille/node/quality/sessions/part"
 	pb "maille/proto/sessions"
 )
 

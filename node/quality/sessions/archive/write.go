@@ -12,7 +12,7 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/part"
 	pb "maille/proto/sessions"
 )
 

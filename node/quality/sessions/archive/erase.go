@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/part"
 	pb "maille/proto/sessions"
 )
 

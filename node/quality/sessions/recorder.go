@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/sessions/archive"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/archive"
+	"maille/node/quality/sessions/part"
 	pb "maille/proto/sessions"
 )
 

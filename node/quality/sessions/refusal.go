@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/node/cluster"
-	"maille/node/sessions/part"
+	"maille/node/quality/sessions/part"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	pb "maille/proto/sessions"
