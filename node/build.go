@@ -17,19 +17,19 @@ import (
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/cluster"
-	"maille/node/destination"
 	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/files"
-	"maille/node/guard"
 	"maille/node/https"
 	"maille/node/ingress"
 	"maille/node/join"
 	"maille/node/keys"
 	"maille/node/legacy"
 	"maille/node/lifecycle"
+	"maille/node/limits/destination"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/meet"
-	"maille/node/overload"
 	"maille/node/proxyprotocol"
 	"maille/node/quality"
 	"maille/node/quality/connevent"
@@ -166,7 +166,7 @@ func add[F feature.Feature](b *builder, build func(feature.Deps) (F, error)) (f 
 
 // buildCore builds the core parts, which features access through feature.Deps.
 func (b *builder) buildCore() (err error) {
-	o, cfg, refused, events := b.opts, b.opts.Config, new(guard.Counts), &feature.Events{Faults: b.faults}
+	o, cfg, refused, events := b.opts, b.opts.Config, new(rejection.Counts), &feature.Events{Faults: b.faults}
 	b.sources.Guards, b.sources.Features = refused.Snapshot, prometheus.NewRegistry()
 
 	b.tracer, err = export.New(export.Config{Node: cfg.Name, Region: cfg.Region, Version: Version(), Exporter: o.Spans, Log: b.log})

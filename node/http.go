@@ -15,8 +15,8 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/feature"
-	"maille/node/guard"
 	"maille/node/https"
+	"maille/node/limits/rejection"
 	"maille/node/meet"
 	"maille/node/room/sid"
 	"maille/node/signal"
@@ -54,7 +54,7 @@ func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service
 	if err != nil {
 		return nil, err
 	}
-	p.listeners[0] = guard.Paced(guard.Listen(p.listeners[0], signal.MaxConnections, 0, d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
+	p.listeners[0] = rejection.Paced(rejection.Listen(p.listeners[0], signal.MaxConnections, 0, d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
 	if secure != nil {
 		p.listeners = append(p.listeners, secure.HTTP())
 	}
@@ -79,7 +79,7 @@ func listenMetrics(d feature.Deps, metrics http.Handler) (*httpPort, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.listeners[0] = guard.Listen(p.listeners[0], maxScrapers, 0, d.Refused)
+	p.listeners[0] = rejection.Listen(p.listeners[0], maxScrapers, 0, d.Refused)
 	return p, nil
 }
 

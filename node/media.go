@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/guard"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/rtc"
 	"maille/relay/fault"
 )
@@ -34,7 +34,7 @@ type mediaPorts struct {
 	wg         sync.WaitGroup
 }
 
-func openMediaPorts(o Options, advertised []netip.Addr, refused *guard.Counts, faults *fault.Monitor, gate *overload.Gate, log *slog.Logger) (*mediaPorts, error) {
+func openMediaPorts(o Options, advertised []netip.Addr, refused *rejection.Counts, faults *fault.Monitor, gate *overload.Gate, log *slog.Logger) (*mediaPorts, error) {
 	cfg := o.Config
 	addr := cfg.BindAddr
 	if cfg.Dev { // listen on all addresses, because some browsers gather no ICE candidates on loopback

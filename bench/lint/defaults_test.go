@@ -13,7 +13,7 @@ var defaultSources = map[string]string{
 	"audio.smooth_intervals":                "relay/audio: Smoothing",
 	"audio.update_interval":                 "node/room: tickInterval/time.Millisecond",
 	"capacity.calls":                        "node/sip: callsPerCore, maxCalls",
-	"capacity.encoders":                     "node/overload: encodersPerCore, minEncoders",
+	"capacity.encoders":                     "node/limits/overload: encodersPerCore, minEncoders",
 	"limit.max_attributes_size":             "node/signal: MaxAttributes",
 	"limit.max_data_blobs_size":             "node/room/data: defaultBlobBytes",
 	"limit.max_metadata_size":               "node/signal: MaxMetadata",

@@ -160,12 +160,12 @@ var rules = []rule{
 	},
 	{
 		from: []string{"maille/node/rtc/icelite"},
-		only: []string{"maille/relay", "maille/relay/fault", "maille/node/guard"},
+		only: []string{"maille/relay", "maille/relay/fault", "maille/node/limits/rejection"},
 		why:  "icelite decides which addresses belong to a client, and must not depend on what is sent to them",
 	},
 	{
 		from: []string{"maille/node/rtc/rtpio"},
-		only: []string{"maille/relay/...", "maille/node/guard", "maille/node/rtc/srtp"},
+		only: []string{"maille/relay/...", "maille/node/limits/rejection", "maille/node/rtc/srtp"},
 		why:  "rtpio moves packets between sockets and tracks, and must not depend on signalling, rooms or a peer connection",
 	},
 	{

@@ -14,7 +14,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/keys"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/rooms"
 	"maille/node/store"
 	"maille/node/telemetry"

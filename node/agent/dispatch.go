@@ -12,7 +12,7 @@ import (
 
 	"maille/node/agent/plan"
 	"maille/node/api"
-	"maille/node/limit"
+	"maille/node/limits/sizelimit"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/placement/state"
@@ -33,7 +33,7 @@ func (s *Service) methods() map[string]api.Method {
 
 // create also creates the room if it does not exist and room.auto_create is on, as LiveKit's server does.
 func (s *Service) create(ctx context.Context, c *livekit.CreateAgentDispatchRequest) (*livekit.AgentDispatch, error) {
-	attributes, limits := limit.AttributesSize(c.Attributes), limit.Set(s.deps.Config.Current().Limit)
+	attributes, limits := sizelimit.AttributesSize(c.Attributes), sizelimit.Set(s.deps.Config.Current().Limit)
 	switch {
 	case c.Room == "" || len(c.Room) > state.MaxName:
 		return nil, status.Errorf(codes.InvalidArgument, "room must be 1 to %d bytes long", state.MaxName)

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/cluster"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"

@@ -11,7 +11,7 @@ import (
 	"maille/bench/encoded"
 	"maille/mesh/view"
 	"maille/node/feature"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/placement/state"
 	"maille/proto/livekit"
 )

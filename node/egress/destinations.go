@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/destination"
 	"maille/node/egress/cast"
+	"maille/node/limits/destination"
 )
 
 // checkStreamDestinations refuses stream URLs that are known to lead to a forbidden address.

@@ -18,7 +18,7 @@ import (
 	"maille/node/egress/lifecycle"
 	"maille/node/egress/storage"
 	"maille/node/feature"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/room/media"
 	"maille/placement/state"
 	"maille/proto/livekit"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"

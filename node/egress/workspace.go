@@ -14,10 +14,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/destination"
 	"maille/node/egress/compose"
 	"maille/node/egress/plan"
 	"maille/node/egress/storage"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )

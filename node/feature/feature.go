@@ -18,9 +18,9 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/destination"
-	"maille/node/guard"
-	"maille/node/overload"
+	"maille/node/limits/destination"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/room"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
@@ -65,7 +65,7 @@ type Deps struct {
 	// ServerInfo describes this node to clients.
 	ServerInfo *livekit.ServerInfo
 	// Refused counts rejected input.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults starts the feature's goroutines, and recovers their panics.
 	Faults *fault.Monitor
 	// Overload decides whether the node accepts new work.

@@ -15,9 +15,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/destination"
 	"maille/node/egress/storage"
 	"maille/node/feature"
+	"maille/node/limits/destination"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	filespb "maille/proto/files"

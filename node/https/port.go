@@ -13,7 +13,7 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"maille/node/feature"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/signal"
 	"maille/relay/fault"
 )
@@ -37,7 +37,7 @@ type port struct {
 	deps       feature.Deps
 	tcp        net.Listener
 	tls        *tls.Config
-	handshakes guard.Handshakes
+	handshakes rejection.Handshakes
 	anonymous  anonymous
 	http, turn *listener
 	wg         sync.WaitGroup
@@ -49,7 +49,7 @@ func openPort(d feature.Deps, certificate func(*tls.ClientHelloInfo) (*tls.Certi
 		return nil, err
 	}
 	p := &port{
-		deps: d, tcp: guard.Listen(ln, signal.MaxConnections, 0, d.Refused), tls: tlsConfig(certificate), handshakes: guard.NewHandshakes(),
+		deps: d, tcp: rejection.Listen(ln, signal.MaxConnections, 0, d.Refused), tls: tlsConfig(certificate), handshakes: rejection.NewHandshakes(),
 		anonymous: anonymous{byPrefix: make(map[netip.Prefix]*source)}, http: newListener(ln.Addr()), turn: newListener(ln.Addr()),
 	}
 	fault.Critical(&p.wg, p.accept)
@@ -87,7 +87,7 @@ func (p *port) accept() {
 		}
 		s := &socket{Conn: c, anonymous: &p.anonymous, prefix: prefixOf(c.RemoteAddr()), closed: make(chan struct{})}
 		if evicted := p.anonymous.add(s); evicted != nil {
-			p.deps.Refused.Add(guard.Connection)
+			p.deps.Refused.Add(rejection.Connection)
 			_ = evicted.Close()
 		}
 		unit := p.deps.Faults.Unit(fault.Session, func(error) { _ = s.Close() }, "remote", c.RemoteAddr())
@@ -121,7 +121,7 @@ func (p *port) route(s *socket, unit *fault.Unit) bool {
 	if c.first[0] <= maxSTUNByte {
 		return p.turn.deliver(c) // TURN carries media, and has higher rate limits of its own
 	}
-	transport.Conn = guard.PacedConn(s, signal.ConnectionRate, signal.ConnectionBurst)
+	transport.Conn = rejection.PacedConn(s, signal.ConnectionRate, signal.ConnectionBurst)
 	return p.http.deliver(c)
 }
 

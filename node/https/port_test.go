@@ -23,7 +23,7 @@ import (
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/signal"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
@@ -61,7 +61,7 @@ func nodeDeps(t *testing.T, network *clustertest.Network, name string, cfg confi
 	t.Cleanup(closeStore)
 	n.Start()
 	return feature.Deps{
-		Config: cfg, Log: discard, Refused: new(guard.Counts), Faults: fault.NewMonitor(discard), Problems: func(func() []*adminpb.Problem) {},
+		Config: cfg, Log: discard, Refused: new(rejection.Counts), Faults: fault.NewMonitor(discard), Problems: func(func() []*adminpb.Problem) {},
 		Cluster: n.Cluster, Raft: n, Store: entries, Metrics: func(...prometheus.Collector) {},
 	}, closeStore
 }
@@ -181,7 +181,7 @@ func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 			f.dial(f.client)
 		}
 		time.Sleep(time.Second)
-		if n := f.deps.Refused.Of(guard.Connection); n != 10 {
+		if n := f.deps.Refused.Of(rejection.Connection); n != 10 {
 			t.Errorf("%d connections were evicted, want 10", n)
 		}
 		f.pass(slow, "GET", f.HTTP())

@@ -13,7 +13,7 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"maille/node/feature"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 )
 
 // Service is the HTTPS port and its certificates.
@@ -116,7 +116,7 @@ func (s *Service) HTTP() net.Listener { return s.port.http }
 func (s *Service) TURN() net.Listener { return s.port.turn }
 
 // Handshakes returns the port's limit on TLS handshakes, for turn.tls_port to share.
-func (s *Service) Handshakes() guard.Handshakes { return s.port.handshakes }
+func (s *Service) Handshakes() rejection.Handshakes { return s.port.handshakes }
 
 // TURNCertificate returns the certificate for a handshake on turn.tls_port.
 func (s *Service) TURNCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/room/sid"
 	"maille/placement/state"
 	"maille/proto/livekit"

@@ -20,9 +20,9 @@ import (
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/guard"
 	"maille/node/ingress/feed"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/room"
 	"maille/node/store/storetest"
 	"maille/proto/livekit"
@@ -105,7 +105,7 @@ func (f *fixture) start(name string, changes ...func(*config.Config)) *testNode 
 	d := feature.Deps{
 		Config: config.Config{Bind: ip, Advertise: ip, Ports: config.Ports{Signal: 7880}, Ingress: config.Ingress{RTMP: 1935}},
 		Log:    slog.New(slog.NewTextHandler(f, nil)), Net: f.sockets.Host(fmt.Sprint(name, f.nodes), "here", ip),
-		Refused: new(guard.Counts), Overload: new(overload.Gate), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n,
+		Refused: new(rejection.Counts), Overload: new(overload.Gate), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n,
 		Events: new(feature.Events), API: func(map[string]api.Method) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	for _, change := range changes {

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 
 	"maille/node/feature"
-	"maille/node/guard"
 	"maille/node/ingress/feed"
+	"maille/node/limits/rejection"
 	meshpb "maille/proto/mesh"
 )
 
@@ -27,9 +27,9 @@ func (s *Service) open(p protocol, key string, from netip.Addr) (st *stream, in 
 	}
 	switch {
 	case errors.Is(err, errUnknownKey): // anyone can cause this, so it is only counted
-		s.deps.Refused.Add(guard.Token)
+		s.deps.Refused.Add(rejection.Token)
 	case errors.Is(err, errTooOften):
-		s.deps.Refused.Add(guard.Session)
+		s.deps.Refused.Add(rejection.Session)
 	case err != nil:
 		s.deps.Log.Info("encoder refused", "ingress", in.Info.IngressId, "protocol", string(p), "err", errorText(err))
 	}

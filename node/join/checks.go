@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"maille/node/auth"
-	"maille/node/guard"
-	"maille/node/limit"
+	"maille/node/limits/rejection"
+	"maille/node/limits/sizelimit"
 	"maille/node/signal"
 )
 
@@ -47,7 +47,7 @@ func (s *Service) checkScope(j *signal.Join) error {
 	if scopes.Allows(j.Claims.Key, j.Room) {
 		return nil
 	}
-	s.cfg.Refused.Add(guard.Token)
+	s.cfg.Refused.Add(rejection.Token)
 	return &signal.Error{
 		Status: http.StatusForbidden,
 		Text:   fmt.Sprintf("room %q is outside scope %q, to which the token's API key is limited", j.Room, scopes.OfKey(j.Claims.Key).Name),
@@ -61,7 +61,7 @@ func (s *Service) checkLimits(j *signal.Join) error {
 	if c.Session != nil && j.Request.GetMetadata() == "" && len(j.Request.GetParticipantAttributes()) == 0 {
 		return nil
 	}
-	if err := limit.Set(s.cfg.Config.Current().Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
+	if err := sizelimit.Set(s.cfg.Config.Current().Limit).CheckJoin(j.Room, j.Identity, c.Metadata, c.Attributes); err != nil {
 		return &signal.Error{Status: http.StatusBadRequest, Text: err.Error()}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/config"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rooms"
 	"maille/node/signal"
 	"maille/node/telemetry/traces"
@@ -35,7 +35,7 @@ func (s *Service) join(ctx context.Context, j *signal.Join) (signal.Session, err
 		return nil, err
 	}
 	if !s.limiter.Take(j.Room+"\x00"+j.Identity, time.Now()) {
-		s.cfg.Refused.Add(guard.Session)
+		s.cfg.Refused.Add(rejection.Session)
 		return nil, &signal.Error{Status: http.StatusTooManyRequests, Text: "this participant is joining too often; retry in a few seconds"}
 	}
 	if err := s.rooms.CheckSettings(j.Room, rooms.TokenConfiguration(j.Claims)); err != nil {

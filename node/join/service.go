@@ -9,9 +9,9 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/guard"
 	"maille/node/keys"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/rooms"
 	"maille/node/signal"
 	"maille/node/telemetry/traces/export"
@@ -42,7 +42,7 @@ type Config struct {
 	// HTTP serves the signalling port.
 	HTTP    *http.ServeMux
 	Tracer  *export.Tracer
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Answered, Rejected and Joined are passed to signal.Config as its Answered, Refused and Joined callbacks.
 	Answered func(first *livekit.SignalResponse, took time.Duration)
 	Rejected func(status int)

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/auth"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/store"
 	linkpb "maille/proto/link"
 )
@@ -37,12 +37,12 @@ type Revocations struct {
 	merged   auth.Revoked
 	overflow auth.Revoked // revocations beyond their room's quota; separate, so that they cannot evict others
 	watchers []func(*linkpb.Revocation)
-	refused  *guard.Counts
+	refused  *rejection.Counts
 	log      *slog.Logger
 }
 
 // NewRevocations loads the stored revocations. Tokens that Check rejects are counted in refused.
-func NewRevocations(s *store.Store, refused *guard.Counts, log *slog.Logger) *Revocations {
+func NewRevocations(s *store.Store, refused *rejection.Counts, log *slog.Logger) *Revocations {
 	byRoom := func(v *linkpb.Revocation) []string { return []string{v.Room} }
 	r := &Revocations{store: s, table: store.NewTable(s, revocationsKind, byRoom), refused: refused, log: log}
 	r.table.Watch(func(id string) {
@@ -148,7 +148,7 @@ func (r *Revocations) Check(c *auth.Claims) error {
 	if !r.Covers(c) {
 		return nil
 	}
-	r.refused.Add(guard.Token)
+	r.refused.Add(rejection.Token)
 	return &auth.Error{Kind: auth.Withdrawn}
 }
 

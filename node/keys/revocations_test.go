@@ -10,7 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/node/auth"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/store/storetest"
 	linkpb "maille/proto/link"
 )
@@ -22,7 +22,7 @@ func openRevocations(t *testing.T) *Revocations {
 	s := storetest.Open(t, node, t.TempDir())
 	node.Start()
 	t.Cleanup(func() { _ = s.Close() })
-	return NewRevocations(s, new(guard.Counts), slog.New(slog.DiscardHandler))
+	return NewRevocations(s, new(rejection.Counts), slog.New(slog.DiscardHandler))
 }
 
 func claims(identity string) *auth.Claims {

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
-	"maille/node/guard"
 	"maille/node/keys"
+	"maille/node/limits/rejection"
 	linkpb "maille/proto/link"
 )
 
@@ -21,7 +21,7 @@ func TestRevocationsCrossReleases(t *testing.T) {
 			return &linkpb.Revocation{Room: "room", Identity: identity, IssuedUntilMs: now.UnixMilli(), ExpiresUntilMs: now.Add(time.Hour).UnixMilli()}
 		}
 		a := f.open("a")
-		list := keys.NewRevocations(a.store, new(guard.Counts), slog.New(slog.DiscardHandler))
+		list := keys.NewRevocations(a.store, new(rejection.Counts), slog.New(slog.DiscardHandler))
 		a.bridge.ShareRevocations(list)
 		a.bridge.Start()
 		a.Start()

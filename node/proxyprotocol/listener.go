@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay/fault"
 	"maille/relay/leaky"
 )
@@ -65,7 +65,7 @@ func (l *listener) acceptLoop() {
 			continue
 		}
 		if l.evict(pendingLimit - 1) {
-			l.net.Refused.Add(guard.Connection)
+			l.net.Refused.Add(rejection.Connection)
 		}
 		p := &pending{Conn: c, evicted: make(chan struct{})}
 		l.mu.Lock()
@@ -87,7 +87,7 @@ func (l *listener) admit(p *pending) {
 		return
 	}
 	if !errors.Is(err, errNoData) && !errors.Is(err, net.ErrClosed) {
-		l.net.Refused.Add(guard.Connection)
+		l.net.Refused.Add(rejection.Connection)
 		if l.warning.Take(time.Now()) {
 			l.net.Log.Warn("a trusted proxy sent no valid PROXY protocol header; enable the protocol in the proxy, or remove the port from proxy_protocol",
 				"proxy", p.RemoteAddr(), "listener", l.Addr(), "err", err)

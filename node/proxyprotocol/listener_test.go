@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/sim"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -34,7 +34,7 @@ type fixture struct {
 	net.Listener
 	t       *testing.T
 	hosts   map[string]*sim.Host
-	refused guard.Counts
+	refused rejection.Counts
 	log     bytes.Buffer
 }
 
@@ -122,9 +122,9 @@ func TestProxyMustSendValidHeader(t *testing.T) {
 			{v2Signature + "\x21\x11\xff\xff", 0, 1},
 			{v2[:20], headerTimeout, 1},
 		} {
-			before := f.refused.Of(guard.Connection)
+			before := f.refused.Of(rejection.Connection)
 			after := closedAfter(f.send(proxyIP, c.data))
-			if refused := f.refused.Of(guard.Connection) - before; after != c.after || refused != c.refused {
+			if refused := f.refused.Of(rejection.Connection) - before; after != c.after || refused != c.refused {
 				t.Errorf("%q: closed after %v and counted %d times, want %v and %d", c.data, after, refused, c.after, c.refused)
 			}
 		}
@@ -146,7 +146,7 @@ func TestSilentConnectionsBlockNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		closedAfter(silent[0])
-		if n := f.refused.Of(guard.Connection); n != 1 {
+		if n := f.refused.Of(rejection.Connection); n != 1 {
 			t.Errorf("%d evictions, want 1", n)
 		}
 		unaccepted := []net.Conn{silent[1], f.send(proxyIP, v2), f.send(otherIP, "")}

@@ -15,7 +15,7 @@ import (
 	"slices"
 
 	"maille/mesh"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay/fault"
 )
 
@@ -26,7 +26,7 @@ type Net struct {
 	Ports   []int
 	Trusted func(netip.Addr) bool
 	// Refused counts the connections that are closed for lack of a valid header. It may be nil.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults recovers panics. It may be nil.
 	Faults *fault.Monitor
 	Log    *slog.Logger

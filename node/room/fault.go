@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
 	"maille/node/room/session"
 	"maille/proto/livekit"
@@ -16,7 +16,7 @@ import (
 
 // noteFault wakes the loop after one of the room's units has panicked, on any goroutine.
 func (r *Room) noteFault(error) {
-	r.env.Refuse(guard.Fault)
+	r.env.Refuse(rejection.Fault)
 	r.notify(func(e *pendingEvents) { e.fault = true })
 }
 

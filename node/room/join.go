@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
 	"maille/node/room/history"
 	"maille/node/room/quirks"
@@ -175,7 +175,7 @@ func playout(s *meshpb.RoomSettings) rtc.Playout {
 // if the participant's token has been revoked in the meantime.
 func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	if r.env.Voided(p.claims) {
-		r.env.Refuse(guard.Token)
+		r.env.Refuse(rejection.Token)
 		return false
 	}
 	if t := r.expulsion(p.join); t != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"maille/node/auth"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/session"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -187,7 +187,7 @@ func TestDataTrackChurnIsRateLimited(t *testing.T) {
 			p.data.UnpublishTrack(&livekit.UnpublishDataTrackRequest{PubHandle: 1})
 		}
 	})
-	if s.faults.Of(guard.Update) == 0 {
+	if s.faults.Of(rejection.Update) == 0 {
 		t.Error("the updates were not rate-limited")
 	}
 }

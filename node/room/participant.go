@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/data"
 	"maille/node/room/history"
 	"maille/node/room/media"
@@ -208,7 +208,7 @@ func (p *Participant) Changed() {
 	} else if !p.updateLimiter.Take(size, now, changeRate, changeBurst) {
 		p.updatePending = true
 		p.room.notifyTranscriber(p.identity) // a mute must not wait
-		p.room.env.Refuse(guard.Update)
+		p.room.env.Refuse(rejection.Update)
 		return
 	}
 	p.updatePending = false

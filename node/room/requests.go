@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/guard"
-	"maille/node/limit"
+	"maille/node/limits/rejection"
+	"maille/node/limits/sizelimit"
 	"maille/node/room/history"
 	"maille/node/room/media"
 	"maille/node/signal"
@@ -40,7 +40,7 @@ func (p *Participant) pace(ctx context.Context, sdp string) bool {
 	if delay == 0 {
 		return true
 	}
-	p.room.env.Refuse(guard.Backlog)
+	p.room.env.Refuse(rejection.Backlog)
 	if !pause.For(ctx, delay) {
 		p.sdpLimiter.Cancel(n) // the session can resume on another socket
 		return false
@@ -52,11 +52,11 @@ func (p *Participant) pace(ctx context.Context, sdp string) bool {
 func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.SignalRequest) (done bool) {
 	r := p.room
 	if !complete(req) {
-		r.env.Refuse(guard.Message)
+		r.env.Refuse(rejection.Message)
 		return false
 	}
 	if p.work.Below(maxWaiting) {
-		r.env.Refuse(guard.Backlog)
+		r.env.Refuse(rejection.Backlog)
 	}
 	switch m := req.Message.(type) {
 	case *livekit.SignalRequest_Offer:
@@ -148,7 +148,7 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 		return
 	}
 	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
-		p.room.env.Refuse(guard.Name)
+		p.room.env.Refuse(rejection.Name)
 		p.Answer(u, livekit.RequestResponse_LIMIT_EXCEEDED, status.Convert(err).Message())
 		return
 	}
@@ -177,7 +177,7 @@ const (
 // spaceFor reports whether a participant's name, metadata and attributes fit within the room's limits.
 func (r *Room) spaceFor(identity, name, metadata string, attributes map[string]string) bool {
 	size := len(name) + len(metadata)
-	total := size + limit.AttributesSize(attributes)
+	total := size + sizelimit.AttributesSize(attributes)
 	if total <= minimalDescription {
 		return true
 	}
@@ -185,7 +185,7 @@ func (r *Room) spaceFor(identity, name, metadata string, attributes map[string]s
 	for _, m := range r.roster.Members() {
 		if m.Info.Identity != identity {
 			all += len(m.Info.Name) + len(m.Info.Metadata)
-			total += len(m.Info.Name) + len(m.Info.Metadata) + limit.AttributesSize(m.Info.Attributes)
+			total += len(m.Info.Name) + len(m.Info.Metadata) + sizelimit.AttributesSize(m.Info.Attributes)
 		}
 	}
 	return total <= maxRosterSize && (size <= shortDescription || max(len(name), len(metadata)) <= signal.MaxMetadata && all <= maxDescriptions)
@@ -219,14 +219,14 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 // exempt from the configured limits, because a name from the token may be longer, the participant may have joined under
 // higher limits, and clients send back their name and metadata as is.
 func (r *Room) checkUpdate(old *livekit.ParticipantInfo, name, metadata string, attributes map[string]string) error {
-	limits, size := r.env.Limits(), limit.AttributesSize(attributes)
+	limits, size := r.env.Limits(), sizelimit.AttributesSize(attributes)
 	if longest := cmp.Or(limits.MaxParticipantNameLength, media.MaxName); int64(len(name)) > int64(longest) && name != old.Name {
 		return fmt.Errorf("name length exceeds limits: max length %d", longest)
 	}
 	if err := limits.CheckMetadata(metadata); err != nil && metadata != old.Metadata {
 		return err
 	}
-	if err := limits.CheckAttributes(attributes); err != nil && size > limit.AttributesSize(old.Attributes) {
+	if err := limits.CheckAttributes(attributes); err != nil && size > sizelimit.AttributesSize(old.Attributes) {
 		return err
 	}
 	if size > signal.MaxAttributes || !r.spaceFor(old.Identity, name, metadata, attributes) {

@@ -13,8 +13,8 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/limit"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
 	"maille/node/room/data"
 	"maille/node/room/events"
@@ -50,7 +50,7 @@ type Env interface {
 	Idle(r *Room)
 	RemoteUnmute() bool
 	// Limits and Audio return those sections of the configuration.
-	Limits() limit.Set
+	Limits() sizelimit.Set
 	Audio() config.Audio
 	// NodeAttribute reports whether the maille.node attribute should be set on participants.
 	NodeAttribute() bool

@@ -13,9 +13,9 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/guard"
-	"maille/node/limit"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
+	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
 	"maille/node/room/events"
 	"maille/node/rtc"
@@ -51,7 +51,7 @@ func (eventSink) Save(string, *livekit.WebhookEvent)    {}
 // loneNode is a node without links.
 type loneNode struct {
 	engine  *rtc.Engine
-	refused *guard.Counts
+	refused *rejection.Counts
 	// stopped holds the frozen time, or nil if the clock is running.
 	stopped *atomic.Pointer[time.Time]
 }
@@ -72,7 +72,7 @@ func (a *loneNode) Engine() *rtc.Engine                          { return a.engi
 func (a *loneNode) Token(*auth.Claims) string                    { return "token" }
 func (a *loneNode) Left(*livekit.ParticipantInfo)                {}
 func (a *loneNode) RemoteUnmute() bool                           { return false }
-func (a *loneNode) Limits() limit.Set                            { return limit.Set{} }
+func (a *loneNode) Limits() sizelimit.Set                        { return sizelimit.Set{} }
 func (a *loneNode) Audio() config.Audio                          { return config.Audio{} }
 func (a *loneNode) NodeAttribute() bool                          { return false }
 func (a *loneNode) Events() *events.Log                          { return events.New(eventSink{a, func() {}}) }
@@ -85,7 +85,7 @@ func (a *loneNode) Forward(*Room, string, string, func())        {}
 func (a *loneNode) Allows(string, string) bool                   { return true }
 func (a *loneNode) Faults() *fault.Monitor                       { return nil }
 func (a *loneNode) Crashed(*Room)                                {}
-func (a *loneNode) Refuse(why guard.Reason)                      { a.refused.Add(why) }
+func (a *loneNode) Refuse(why rejection.Reason)                  { a.refused.Add(why) }
 func (a *loneNode) Now() time.Time {
 	if a.stopped != nil && a.stopped.Load() != nil {
 		return *a.stopped.Load()
@@ -216,7 +216,7 @@ type testRoom struct {
 	room *Room
 	wg   sync.WaitGroup
 	// faults counts rejections by reason, including recovered panics.
-	faults guard.Counts
+	faults rejection.Counts
 	clock  atomic.Pointer[time.Time]
 }
 
@@ -435,7 +435,7 @@ func FuzzRequests(f *testing.F) {
 		if !s.room.holds("other") {
 			t.Fatal("the other participant is gone")
 		}
-		if s.faults.Of(guard.Fault) > 0 {
+		if s.faults.Of(rejection.Fault) > 0 {
 			t.Fatal("a fault while serving a client")
 		}
 		d.Close(0, "")
@@ -514,7 +514,7 @@ func TestEmptyRequests(t *testing.T) {
 	}
 	other.Close(0, "")
 	s.wg.Wait() // every request has been read
-	if n := s.faults.Of(guard.Fault); n > 0 {
+	if n := s.faults.Of(rejection.Fault); n > 0 {
 		t.Errorf("%d faults of this node", n)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -68,7 +68,7 @@ func (v *gossipNode) sentMessages() []string {
 // gossip discovers later is asked for a snapshot at that point, and a former peer is always accepted again.
 func TestNodesThatMayNotServeARoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := &gossipNode{loneNode: loneNode{refused: new(guard.Counts)}, regions: map[string]string{"far": "ohio", "near": "lyon"}}
+		env := &gossipNode{loneNode: loneNode{refused: new(rejection.Counts)}, regions: map[string]string{"far": "ohio", "near": "lyon"}}
 		r := New(env, &meshpb.Room{
 			Name: "standup", Sid: "RM_1", Epoch: 1, Settings: &meshpb.RoomSettings{AllowedRegions: []string{"paris", "lyon"}},
 		}, slog.New(slog.DiscardHandler))
@@ -95,7 +95,7 @@ func TestNodesThatMayNotServeARoom(t *testing.T) {
 		if got := env.sentMessages(); !slices.Equal(got, []string{"snapshot to near"}) {
 			t.Errorf("sent %v", got)
 		}
-		if n := env.refused.Of(guard.Node); n != 2 {
+		if n := env.refused.Of(rejection.Node); n != 2 {
 			t.Errorf("%d refused, want 2", n)
 		}
 		env.setRegion("eve", "lyon")

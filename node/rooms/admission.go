@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/mesh/view"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/placement"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/guard"
-	"maille/node/limit"
+	"maille/node/limits/rejection"
+	"maille/node/limits/sizelimit"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/proto/livekit"
@@ -24,16 +24,16 @@ type crashingEnv struct {
 	monitor *fault.Monitor
 }
 
-func (e *crashingEnv) Self() string           { return "paris" }
-func (e *crashingEnv) Region() string         { return "paris" }
-func (e *crashingEnv) Limits() limit.Set      { return limit.Set{} }
-func (e *crashingEnv) Audio() config.Audio    { return config.Audio{} }
-func (e *crashingEnv) Now() time.Time         { return time.Now() }
-func (e *crashingEnv) Refuse(guard.Reason)    {}
-func (e *crashingEnv) Faults() *fault.Monitor { return e.monitor }
-func (e *crashingEnv) Events() *events.Log    { return events.New(nil) }
-func (e *crashingEnv) Crashed(r *room.Room)   { e.rooms.crashed(r) }
-func (e *crashingEnv) Linked(string) bool     { panic("a bug") }
+func (e *crashingEnv) Self() string            { return "paris" }
+func (e *crashingEnv) Region() string          { return "paris" }
+func (e *crashingEnv) Limits() sizelimit.Set   { return sizelimit.Set{} }
+func (e *crashingEnv) Audio() config.Audio     { return config.Audio{} }
+func (e *crashingEnv) Now() time.Time          { return time.Now() }
+func (e *crashingEnv) Refuse(rejection.Reason) {}
+func (e *crashingEnv) Faults() *fault.Monitor  { return e.monitor }
+func (e *crashingEnv) Events() *events.Log     { return events.New(nil) }
+func (e *crashingEnv) Crashed(r *room.Room)    { e.rooms.crashed(r) }
+func (e *crashingEnv) Linked(string) bool      { panic("a bug") }
 
 func TestRoomThatKeepsPanickingBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/guard"
-	"maille/node/limit"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
+	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
 	"maille/node/room"
 	"maille/node/room/events"
@@ -31,10 +31,10 @@ func (e env) Version() string                  { return e.s.cfg.Version }
 func (e env) Now() time.Time                   { return e.s.mesh.Cluster().Now() }
 func (e env) RemoteUnmute() bool               { return e.s.cfg.Config.Current().Room.RemoteUnmute }
 func (e env) NodeAttribute() bool              { return e.s.cfg.Config.Current().Room.NodeAttribute }
-func (e env) Limits() limit.Set                { return e.s.limits() }
+func (e env) Limits() sizelimit.Set            { return e.s.limits() }
 func (e env) Audio() config.Audio              { return e.s.cfg.Config.Audio }
 func (e env) Events() *events.Log              { return e.s.cfg.Events }
-func (e env) Refuse(why guard.Reason)          { e.s.cfg.Refused.Add(why) }
+func (e env) Refuse(why rejection.Reason)      { e.s.cfg.Refused.Add(why) }
 func (e env) Linked(node string) bool          { return e.s.mesh.Linked(node) }
 func (e env) Gateways(nodes []string) []string { return policy.Gateways(e.s.mesh.Members(), nodes) }
 func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Current().Scopes.Allows(key, room) }

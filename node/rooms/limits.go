@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"maille/node/config"
-	"maille/node/limit"
+	"maille/node/limits/sizelimit"
 	"maille/node/room/data"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -12,7 +12,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-func (s *Service) limits() limit.Set { return limit.Set(s.cfg.Config.Current().Limit) }
+func (s *Service) limits() sizelimit.Set { return sizelimit.Set(s.cfg.Config.Current().Limit) }
 
 // excessiveLimits reports the configured limits that exceed what the node supports. The node still starts with them,
 // because LiveKit's server accepts any value, and most applications stay far below the limit that they configure.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/config"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/room"
 	"maille/placement"
 	"maille/placement/state"

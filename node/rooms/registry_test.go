@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maille/node/config"
-	"maille/node/limit"
+	"maille/node/limits/sizelimit"
 	"maille/node/room"
 	"maille/node/room/events"
 	"maille/proto/livekit"
@@ -23,7 +23,7 @@ type blockingEnv struct {
 }
 
 func (s *blockingEnv) Region() string         { return "paris" }
-func (s *blockingEnv) Limits() limit.Set      { return limit.Set{} }
+func (s *blockingEnv) Limits() sizelimit.Set  { return sizelimit.Set{} }
 func (s *blockingEnv) Audio() config.Audio    { return config.Audio{} }
 func (s *blockingEnv) Now() time.Time         { return time.Now() }
 func (s *blockingEnv) Faults() *fault.Monitor { return nil }

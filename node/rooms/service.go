@@ -13,9 +13,9 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/guard"
 	"maille/node/keys"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
 	"maille/node/room"
 	"maille/node/room/events"
@@ -42,7 +42,7 @@ type Config struct {
 	Revocations *keys.Revocations
 	Events      *events.Log
 	Observe     func(connevent.Event)
-	Refused     *guard.Counts
+	Refused     *rejection.Counts
 	Log         *slog.Logger
 	Faults      *fault.Monitor
 	Overload    *overload.Gate

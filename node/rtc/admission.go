@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay/fault"
 )
 
@@ -24,7 +24,7 @@ const (
 // admission limits concurrent handshakes, so that a join storm does not take the CPU from running meetings. Waiting
 // clients are admitted in order of arrival. Their number is limited by the node's limits on sessions.
 type admission struct {
-	refused *guard.Counts
+	refused *rejection.Counts
 	closed  chan struct{} // closed with the engine
 
 	mu      sync.Mutex // guards the fields below
@@ -36,14 +36,14 @@ type admission struct {
 // even beyond the limit. The error is ErrBusy or ErrClosed.
 func (a *admission) enter(unit *fault.Unit, resumed bool) (leave func(), err error) {
 	if admitted := a.enqueue(resumed); admitted != nil {
-		a.refused.Add(guard.Backlog)
+		a.refused.Add(rejection.Backlog)
 		select {
 		case <-admitted:
 		case <-a.closed:
 			return nil, ErrClosed
 		case <-time.After(handshakeWaitTimeout):
 			if a.dequeue(admitted) {
-				a.refused.Add(guard.Session)
+				a.refused.Add(rejection.Session)
 				return nil, ErrBusy
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/sdp"
 )
 
@@ -21,7 +21,7 @@ const (
 func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	in, err := sdp.Check(text, p.offerBounds())
 	if err != nil {
-		p.refuse(guard.Description)
+		p.refuse(rejection.Description)
 		return "", err
 	}
 	p.exchange.Lock()
@@ -165,7 +165,7 @@ func (p *Peer) countRestart() error {
 	now := p.engine.now()
 	if len(p.restarts) == maxRestarts {
 		if now-p.restarts[0] < restartWindow {
-			p.refuse(guard.Restart)
+			p.refuse(rejection.Restart)
 			return limit("ICE restarts a minute", maxRestarts+1, maxRestarts)
 		}
 		p.restarts = p.restarts[1:]

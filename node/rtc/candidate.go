@@ -3,7 +3,7 @@ package rtc
 import (
 	"errors"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/sdp"
 )
 
@@ -19,7 +19,7 @@ const (
 func (p *Peer) AddCandidate(initJSON string) (err error) {
 	defer func() {
 		if errors.Is(err, ErrLimit) || errors.Is(err, ErrRefused) {
-			p.refuse(guard.Candidate)
+			p.refuse(rejection.Candidate)
 		}
 	}()
 	if len(initJSON) > maxCandidateBytes {

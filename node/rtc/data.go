@@ -13,7 +13,7 @@ import (
 
 	"github.com/pion/datachannel"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/rtpio"
 	"maille/relay/fifo"
 	"maille/relay/leaky"
@@ -181,7 +181,7 @@ func (p *Peer) sendData(ch Channel, b []byte) error {
 	w := &d.waiting[ch]
 	switch {
 	case ch == Reliable && w.bytes+len(b)+d.buffered(ch) > maxReliableBacklog:
-		p.refuse(guard.Reader)
+		p.refuse(rejection.Reader)
 		p.startClose(ErrSlowReader)
 		return ErrSlowReader
 	case w.queue.Len() == 0 && d.hasRoom(ch):
@@ -334,13 +334,13 @@ func (p *Peer) admit(ch Channel, n int) bool {
 	switch {
 	case over || n > maxMessage:
 		d.refused.Add(1)
-		p.refuse(guard.Data)
+		p.refuse(rejection.Data)
 		return false
 	case ch != Reliable || wait == 0:
 		return true
 	}
 	d.slowed.Add(1)
-	p.refuse(guard.Backlog)
+	p.refuse(rejection.Backlog)
 	return await(p, time.After(wait))
 }
 

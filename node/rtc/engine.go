@@ -12,8 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"maille/node/guard"
-	"maille/node/overload"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
@@ -38,7 +38,7 @@ type Config struct {
 	Now func() int64
 	Log *slog.Logger
 	// Refused counts rejected client input by reason. It may be nil.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults recovers the panics of peers. It may be nil.
 	Faults *fault.Monitor
 	// Overload says what the node sheds. It may be nil.
@@ -53,7 +53,7 @@ type Engine struct {
 	hosts     atomic.Pointer[[]net.IP] // the addresses for the node's candidates, in order of preference
 	now       func() int64
 	log       *slog.Logger
-	refused   *guard.Counts
+	refused   *rejection.Counts
 	faults    *fault.Monitor
 	overload  *overload.Gate
 	admission admission

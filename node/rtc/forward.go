@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math/rand/v2"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/audio"

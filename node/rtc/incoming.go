@@ -1,7 +1,7 @@
 package rtc
 
 import (
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
 	"maille/relay"
@@ -15,11 +15,11 @@ const maxStreams = 4 * sdp.MaxOfferSections * relay.MaxSpatial
 // fromClient implements rtpio.Handler for the client's packets. Its Control method is in rtcp.go.
 type fromClient struct{ *Peer }
 
-func (p fromClient) Refused(why guard.Reason) { p.refuse(why) }
+func (p fromClient) Refused(why rejection.Reason) { p.refuse(why) }
 
 // Flooded closes the peer of a client that sends too many streams.
 func (p fromClient) Flooded(streams, maxAllowed int) {
-	p.refuse(guard.Stream)
+	p.refuse(rejection.Stream)
 	p.startClose(limit("streams", streams, maxAllowed))
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/sdp"
 	"maille/relay"
 )
@@ -199,7 +199,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	}
 	in, err := sdp.Check(text, sdp.AnswerBounds)
 	if err != nil {
-		p.refuse(guard.Description)
+		p.refuse(rejection.Description)
 		return err
 	}
 	p.exchange.Lock()
@@ -218,7 +218,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 		return nil
 	}
 	if len(in.Sections) != sections { // RFC 3264 section 6
-		p.refuse(guard.Description)
+		p.refuse(rejection.Description)
 		return refuse("answer has %d m-lines, but the offer has %d", len(in.Sections), sections)
 	}
 	remote, err := in.Transport()

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
@@ -101,7 +101,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 }
 
 // refuse counts rejected input from the client.
-func (p *Peer) refuse(why guard.Reason) { p.engine.refused.Add(why) }
+func (p *Peer) refuse(why rejection.Reason) { p.engine.refused.Add(why) }
 
 // State returns the current transport state, which the handler may not have received yet.
 func (p *Peer) State() State {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pion/transport/v5/packetio"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/budget"
 	"maille/node/rtc/rtpio"
 )
@@ -47,21 +47,21 @@ func newRecordConn(write func(b []byte)) *recordConn {
 }
 
 // put queues a datagram from the client, or returns why it is dropped. secured is true once the handshake is complete.
-func (c *recordConn) put(b []byte, secured bool, now int64) (why guard.Reason, ok bool) {
+func (c *recordConn) put(b []byte, secured bool, now int64) (why rejection.Reason, ok bool) {
 	for rest := b; len(rest) > 0; {
 		var rec []byte
 		if rec, rest, ok = split(rest); !ok || !plausible(rec, secured) {
-			return guard.Packet, false
+			return rejection.Packet, false
 		}
 		if rec[0] != typeData {
 			locked(&c.mu, func() { ok = c.handshakes.Take(rec[0] == typeAlert, now) })
 		}
 		if !ok {
-			return guard.Record, false
+			return rejection.Record, false
 		}
 	}
 	_, err := c.queue.Write(b, nil)
-	return guard.Chunk, err == nil
+	return rejection.Chunk, err == nil
 }
 
 // plausible reports whether a record can occur at this stage. Anyone can forge a plaintext record, so after the

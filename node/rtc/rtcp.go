@@ -9,7 +9,7 @@ import (
 
 	"github.com/pion/rtcp"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
 	"maille/relay"
@@ -80,7 +80,7 @@ func (p fromClient) Control(b []byte, at int64) {
 		if s := p.bySSRC.get(f.streams[i].ssrc); s != nil {
 			s.feedback(&f.streams[i])
 		} else if !f.unknown.Take(1, at, unknownReportRate, 4*unknownReportRate) {
-			p.refuse(guard.Stream)
+			p.refuse(rejection.Stream)
 			p.startClose(fmt.Errorf("%w: too many RTCP reports about unknown streams", ErrLimit))
 			return
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/pion/datachannel"
 	"github.com/pion/sctp"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/budget"
 )
 
@@ -71,7 +71,7 @@ func (c *sctpConn) inspect(b []byte) bool {
 	if v == budget.Pass {
 		return true
 	}
-	p.refuse(guard.Chunk)
+	p.refuse(rejection.Chunk)
 	if v == budget.End {
 		p.startClose(errChunks)
 	}

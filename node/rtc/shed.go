@@ -1,7 +1,7 @@
 package rtc
 
 import (
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/leaky"

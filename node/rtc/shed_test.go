@@ -5,7 +5,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/relay"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/icelite"
 	"maille/node/rtc/rtpio"
 	"maille/node/rtc/sdp"
@@ -245,7 +245,7 @@ func (t *transport) Receive(b []byte, on icelite.Path) {
 	case isDTLS(b):
 		t.receiveDTLS(b, on, now)
 	case !rtpio.IsMedia(b):
-		t.peer.refuse(guard.Packet)
+		t.peer.refuse(rejection.Packet)
 	case !t.holdEarly(b):
 		t.receiveMedia(b, on, now)
 	}
@@ -270,7 +270,7 @@ func (t *transport) queueDTLS(b []byte, secured bool, now int64) {
 func (t *transport) receiveMedia(b []byte, on icelite.Path, now int64) {
 	switch own, fresh := t.peer.media.Take(b, now); {
 	case !own:
-		t.peer.refuse(guard.Packet)
+		t.peer.refuse(rejection.Packet)
 	case fresh:
 		if t.ice.Used(on, now); on.TCP == nil {
 			t.peer.media.Heard(on.Remote)
@@ -304,7 +304,7 @@ func (t *transport) releaseEarly() {
 			if isDTLS(b) {
 				t.queueDTLS(b, true, p.engine.now())
 			} else if own, _ := p.media.Take(b, p.engine.now()); !own {
-				p.refuse(guard.Packet)
+				p.refuse(rejection.Packet)
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"runtime"
 
 	"maille/node/config"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"maille/mesh/view"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 )
 
 // twoTrunks has the trunks a and b, which take the calls to the numbers 1 and 2.

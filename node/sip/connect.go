@@ -12,7 +12,7 @@ import (
 
 	"github.com/emiago/sipgo/sip"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 )
 
 // connectTimeout limits a TCP connection attempt, including its TLS handshake. It allows for three lost SYN segments.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/redact"
 	"maille/proto/livekit"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"maille/node/destination"
 	"maille/node/feature"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 )
 

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 )
 
 const (
@@ -53,7 +53,7 @@ func (k *knownPackets) ReadFrom(b []byte) (int, net.Addr, error) {
 // guardListener wraps l to close connections that come from unknown addresses or exceed the connection limits.
 func (v *server) guardListener(l net.Listener) net.Listener {
 	s := v.service
-	return guard.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.deps.Refused)
+	return rejection.Listen(&knownListener{l, s.allowsAddr}, maxConnections, trunkConnections, s.deps.Refused)
 }
 
 type knownListener struct {

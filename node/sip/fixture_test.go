@@ -26,7 +26,7 @@ import (
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room"
 	"maille/node/store/storetest"
 	"maille/placement/state"
@@ -89,7 +89,7 @@ func (f *fixture) start(name string, c config.SIP, changes ...func(*feature.Deps
 	log, entries := slog.New(slog.NewTextHandler(n, nil)), storetest.Open(f.t, node, f.t.TempDir())
 	d := feature.Deps{
 		Config: config.Config{SIP: c}, Log: log, Net: f.sockets.Host(name, "here", ip), Addresses: []netip.Addr{netip.MustParseAddr(ip)},
-		Refused: new(guard.Counts), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n, Events: new(feature.Events),
+		Refused: new(rejection.Counts), Cluster: node.Cluster, Raft: node, Store: entries, Rooms: n, Events: new(feature.Events),
 		Metrics: func(...prometheus.Collector) {},
 		API: func(methods map[string]api.Method) {
 			n.handler = api.New(api.Config{Verify: n.keys.Verify, Log: log, Services: []map[string]api.Method{methods}})

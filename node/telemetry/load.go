@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"maille/mesh/view"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/telemetry/metrics"
 	"maille/placement/policy"
 	"maille/relay/fault"

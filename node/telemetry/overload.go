@@ -9,7 +9,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/config"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/telemetry/machine"
 	"maille/node/telemetry/metrics"
 	adminpb "maille/proto/admin"

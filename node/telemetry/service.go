@@ -13,7 +13,7 @@ import (
 	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/room"
 	"maille/node/rtc/rtpio"
 	"maille/node/telemetry/metrics"

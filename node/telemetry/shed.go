@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/telemetry/metrics"
 	adminpb "maille/proto/admin"
 	"maille/relay/link"

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"maille/mesh"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/fault"
@@ -34,7 +34,7 @@ type Config struct {
 	// sharedConn. It may be nil.
 	Shared net.Listener
 	// Handshakes limits the TLS handshakes. If it is nil, the server has a limit of its own.
-	Handshakes guard.Handshakes
+	Handshakes rejection.Handshakes
 	// Certificate returns the TLS certificate. If it is nil, a load balancer has already terminated TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 	// Password returns the password for a username, or "" if there is none, and whether it has expired. See
@@ -49,7 +49,7 @@ type Config struct {
 	Net mesh.Net
 	Log *slog.Logger
 	// Refused counts connections rejected for exceeding the limits. It may be nil.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults recovers the panics of clients. It may be nil.
 	Faults *fault.Monitor
 }
@@ -61,7 +61,7 @@ type Server struct {
 	count       counters
 	remotePaths atomic.Int32
 	ports       []*port
-	handshakes  guard.Handshakes
+	handshakes  rejection.Handshakes
 	wg          sync.WaitGroup // all readers, and pion's goroutines for ports and allocations
 }
 
@@ -72,7 +72,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, handshakes: cfg.Handshakes}
 	if s.handshakes == nil {
-		s.handshakes = guard.NewHandshakes()
+		s.handshakes = rejection.NewHandshakes()
 	}
 	var err error
 	if cfg.UDP != nil {
@@ -106,7 +106,7 @@ func (s *Server) limited(ln net.Listener) net.Listener {
 	if ln == nil {
 		return nil
 	}
-	return guard.Listen(ln, maxConnections, maxConnectionsPerIP, s.cfg.Refused)
+	return rejection.Listen(ln, maxConnections, maxConnectionsPerIP, s.cfg.Refused)
 }
 
 func (s *Server) Close() error {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay/fault"
 )
 
@@ -77,7 +77,7 @@ func (p *port) serve(c *client, conn net.Conn, ln net.Listener, secure *tls.Conf
 	if shared, ok := conn.(sharedConn); ok {
 		st.raw, st.authenticated = shared.NetConn(), func(string) { shared.Authenticated() }
 	} else {
-		st.authenticated = func(username string) { ln.(*guard.Listener).Authenticated(addrPort(conn.RemoteAddr()), username) }
+		st.authenticated = func(username string) { ln.(*rejection.Listener).Authenticated(addrPort(conn.RemoteAddr()), username) }
 	}
 	handshake := func() error { return nil }
 	if secure != nil {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"maille/node/auth"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/redact"
 	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"

@@ -15,7 +15,7 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/thesyncim/gopus"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 )
 
 // socket sends the audio of one track over a WebSocket in the same format as LiveKit Egress. Binary messages carry

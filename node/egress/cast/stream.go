@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/redact"
 	"maille/proto/livekit"
 	"maille/relay/backoff"

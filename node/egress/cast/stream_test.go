@@ -23,7 +23,7 @@ import (
 	gosrt "github.com/datarhei/gosrt"
 
 	"maille/bench/sim"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )

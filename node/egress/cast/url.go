@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/redact"
 	"maille/node/util/rtmpurl"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 	gosrt "github.com/datarhei/gosrt"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/redact"
 )
 

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )

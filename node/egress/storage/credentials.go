@@ -11,7 +11,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"maille/node/config"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 )
 
 // credentialsTimeout limits one request for the credentials of a role. All uploads wait for it.

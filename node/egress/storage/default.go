@@ -12,7 +12,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"maille/node/config"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 )
 

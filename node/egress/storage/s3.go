@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )

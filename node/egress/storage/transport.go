@@ -11,7 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/relay/fault"
 )
 

@@ -12,10 +12,10 @@ import (
 	"net"
 
 	"maille/mesh"
-	"maille/node/destination"
-	"maille/node/guard"
 	"maille/node/ingress/av"
-	"maille/node/overload"
+	"maille/node/limits/destination"
+	"maille/node/limits/overload"
+	"maille/node/limits/rejection"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 	"maille/relay/track"
@@ -26,7 +26,7 @@ type Env struct {
 	Net          mesh.Net
 	Log          *slog.Logger
 	Faults       *fault.Monitor
-	Refused      *guard.Counts
+	Refused      *rejection.Counts
 	Overload     *overload.Gate
 	Encoders     *overload.Slots
 	Destinations destination.Policy

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"maille/mesh"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 )

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/mesh"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/codec"
@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 }
 
 func testEnv(n mesh.Net) Env {
-	return Env{Net: n, Log: slog.New(slog.DiscardHandler), Refused: new(guard.Counts)}
+	return Env{Net: n, Log: slog.New(slog.DiscardHandler), Refused: new(rejection.Counts)}
 }
 
 // received is a frame as a subscriber sees it.

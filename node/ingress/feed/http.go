@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/destination"
 	"maille/node/ingress/av"
 	"maille/node/ingress/download"
 	"maille/node/ingress/hls"
+	"maille/node/limits/destination"
 	"maille/relay/fault"
 )
 

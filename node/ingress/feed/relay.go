@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"maille/mesh"
-	"maille/node/guard"
 	"maille/node/ingress/download"
+	"maille/node/limits/rejection"
 )
 
 // maxRelayConnections limits the connections to the relay of an MP4 file. ffmpeg needs two per input while it seeks.
@@ -37,7 +37,7 @@ func (p *puller) withRelay(ctx context.Context, use func(ctx context.Context, ad
 		})
 	})}
 	var serving sync.WaitGroup
-	p.unit.Go(&serving, func() { _ = server.Serve(guard.Listen(socket, maxRelayConnections, 0, nil)) })
+	p.unit.Go(&serving, func() { _ = server.Serve(rejection.Listen(socket, maxRelayConnections, 0, nil)) })
 	defer serving.Wait()
 	defer server.Close()
 	defer cancel(nil)

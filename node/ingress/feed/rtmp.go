@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"maille/node/guard"
 	"maille/node/ingress/av"
 	"maille/node/ingress/rtmp"
+	"maille/node/limits/rejection"
 	"maille/node/util/pause"
 	"maille/node/util/redact"
 	"maille/relay/fault"
@@ -25,7 +25,7 @@ func ListenRTMP(env Env, addr string, handle Handler) (*Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	guarded := guard.Listen(socket, maxConnections, maxPendingPerAddr, env.Refused)
+	guarded := rejection.Listen(socket, maxConnections, maxPendingPerAddr, env.Refused)
 	l := newListener(socket.Addr(), func() { _ = socket.Close() })
 	env.Faults.Loop(l.ctx, &l.workers, "RTMP listener", func() {
 		for {
@@ -39,7 +39,7 @@ func ListenRTMP(env Env, addr string, handle Handler) (*Listener, error) {
 	return l, nil
 }
 
-func serveRTMP(ctx context.Context, env Env, guarded *guard.Listener, conn net.Conn, handle Handler) {
+func serveRTMP(ctx context.Context, env Env, guarded *rejection.Listener, conn net.Conn, handle Handler) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(setupTimeout))

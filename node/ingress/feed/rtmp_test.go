@@ -18,7 +18,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"maille/bench/sim"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay"
 	"maille/relay/fault"
 )
@@ -171,7 +171,7 @@ func TestPendingConnectionsAreLimited(t *testing.T) {
 		for _, conn := range conns {
 			_, _ = io.Copy(io.Discard, conn)
 		}
-		if refused := r.env.Refused.Of(guard.Connection); refused != 1 || time.Since(start).Round(time.Second) != setupTimeout {
+		if refused := r.env.Refused.Of(rejection.Connection); refused != 1 || time.Since(start).Round(time.Second) != setupTimeout {
 			r.Errorf("%d connections were refused, and the others closed after %v", refused, time.Since(start))
 		}
 	})

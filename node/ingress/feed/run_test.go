@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/util/ffmpeg"
 	"maille/relay/fault"
 )

@@ -15,8 +15,8 @@ import (
 
 	gosrt "github.com/datarhei/gosrt"
 
-	"maille/node/guard"
 	"maille/node/ingress/av"
+	"maille/node/limits/rejection"
 	"maille/node/util/pause"
 	"maille/node/util/redact"
 	"maille/node/util/srtdial"
@@ -65,7 +65,7 @@ func ListenSRT(env Env, addr string, handle Handler) (*Listener, error) {
 				}
 				return
 			case !slots.take(addrPortOf(request.RemoteAddr()).Addr()):
-				env.Refused.Add(guard.Connection)
+				env.Refused.Add(rejection.Connection)
 				request.Reject(gosrt.REJX_OVERLOAD)
 			default:
 				l.serve(env, func() { serveSRT(l.ctx, slots, request, handle) })

@@ -9,7 +9,7 @@ import (
 
 	"maille/node/ingress/av"
 	"maille/node/ingress/pace"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/util/ffmpeg"
 	"maille/proto/livekit"
 )

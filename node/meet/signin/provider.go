@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"maille/node/config"
-	"maille/node/destination"
 	"maille/node/feature"
+	"maille/node/limits/destination"
 	adminpb "maille/proto/admin"
 	"maille/relay/fault"
 )

@@ -17,7 +17,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/delivery"
 	"maille/node/room/exchange"
 	"maille/node/room/media"
@@ -126,7 +126,7 @@ func (c *Client) Publish(reliable bool, raw []byte) {
 	switch d, err := c.accept(reliable, raw); {
 	case err != nil:
 		c.rejected = c.rejected || reliable
-		c.hub.node.Refuse(guard.Data)
+		c.hub.node.Refuse(rejection.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
 	case d.Sequence == 0:
 		c.publish(d)

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/sid"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -135,7 +135,7 @@ func (c *Client) TrackPacket(b []byte) {
 	head, ok := readHeader(b)
 	t := (*c.byHandle.Load())[head.Handle]
 	if !ok || t == nil {
-		c.hub.node.Refuse(guard.Data)
+		c.hub.node.Refuse(rejection.Data)
 		return
 	}
 	c.charge(rtc.DataTrack, t.push(head, b), len(b))

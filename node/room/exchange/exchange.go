@@ -17,7 +17,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/roster"
 	meshpb "maille/proto/mesh"
 	"maille/proto/oneof"
@@ -42,7 +42,7 @@ type Node interface {
 	RegionOf(node string) string
 	// Gateways sorts the nodes of a region by preference. The first reachable node is the region's gateway.
 	Gateways(nodes []string) []string
-	Refuse(why guard.Reason)
+	Refuse(why rejection.Reason)
 	Now() time.Time
 }
 

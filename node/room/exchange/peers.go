@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
@@ -72,7 +72,7 @@ func (e *Exchange) admit(node string) *peer {
 	if e.peers[node] != nil || e.mayServe(node) {
 		return e.add(node)
 	}
-	e.node.Refuse(guard.Node)
+	e.node.Refuse(rejection.Node)
 	e.log.Debug("node may not serve the room", "peer", node)
 	if len(e.unknown) < maxUnknown {
 		e.unknown[node] = true

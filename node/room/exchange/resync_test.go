@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -49,7 +49,7 @@ func (s *side) Draining(string) bool              { return false }
 func (s *side) Standbys(*meshpb.Room) []string    { return nil }
 func (s *side) Hears(node string) bool            { return s.Linked(node) }
 func (s *side) Gateways(nodes []string) []string  { return nodes }
-func (s *side) Refuse(guard.Reason)               {}
+func (s *side) Refuse(rejection.Reason)           {}
 func (s *side) Now() time.Time                    { return *s.now }
 func (s *side) Members() []*roompb.Member         { return s.members }
 func (s *side) Changed(string, []roster.Change)   {}

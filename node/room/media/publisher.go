@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
 	"maille/node/room/sid"
@@ -53,7 +53,7 @@ func (t *Tracks) NewPublisher(p Participant, peer *rtc.Peer) *Publisher {
 // Add handles an AddTrackRequest. The track itself arrives in one of the client's next offers.
 func (p *Publisher) Add(req *livekit.AddTrackRequest) {
 	if proto.Size(req) > maxTrackBytes {
-		p.tracks.node.Refuse(guard.Track)
+		p.tracks.node.Refuse(rejection.Track)
 		p.p.Answer(nil, livekit.RequestResponse_LIMIT_EXCEEDED, "the track's description is too long")
 		return
 	}
@@ -79,7 +79,7 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 	case p.uses(req.Cid):
 		return p.queue(req)
 	case len(p.pending) >= maxPending || len(p.published) >= maxTracks:
-		p.tracks.node.Refuse(guard.Track)
+		p.tracks.node.Refuse(rejection.Track)
 		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many tracks"
 	default:
 		info := newTrackInfo(sid.Track(req.Type, req.Source), req, p.Publishable())
@@ -261,7 +261,7 @@ func (p *Publisher) Permit(s *livekit.SubscriptionPermission) {
 		n += len(t.GetTrackSids())
 	}
 	if n > maxPermissions || proto.Size(s) > maxPermissionBytes {
-		p.tracks.node.Refuse(guard.Name)
+		p.tracks.node.Refuse(rejection.Name)
 		p.tracks.log.Debug("subscription permission rejected: too large", "identity", p.p.Info().Identity, "entries", n)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"maille/bench/sim"
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/exchange"
 	"maille/node/room/roster"
 	"maille/node/rtc"
@@ -56,7 +56,7 @@ func (l *fakeNode) Standbys(*meshpb.Room) []string     { return nil }
 func (l *fakeNode) Hears(node string) bool             { return l.Linked(node) }
 func (l *fakeNode) Gateways(nodes []string) []string   { return nodes }
 func (l *fakeNode) Now() time.Time                     { return time.Now() }
-func (l *fakeNode) Refuse(guard.Reason)                {}
+func (l *fakeNode) Refuse(rejection.Reason)            {}
 func (l *fakeNode) Revoke(string, relay.TrackID)       {}
 func (l *fakeNode) Send(string, string, []byte) error  { return nil }
 func (l *fakeNode) Offer(string, string, []byte) error { return nil }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/room/exchange"
 	"maille/node/room/quality"
 	"maille/node/room/quirks"
@@ -81,7 +81,7 @@ func MayChoose[V any](node exchange.Node, choices map[string]V, sid string) bool
 	_, known := choices[sid]
 	allowed := known || len(sid) <= maxSid && len(choices) < maxChoices
 	if !allowed {
-		node.Refuse(guard.Name)
+		node.Refuse(rejection.Name)
 	}
 	return allowed
 }

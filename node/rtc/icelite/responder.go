@@ -9,7 +9,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay"
 	"maille/relay/fault"
 )
@@ -23,7 +23,7 @@ type Config struct {
 	// AllowLoopback accepts clients that connect from a loopback address.
 	AllowLoopback bool
 	// Refused counts rejected datagrams. It may be nil.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults recovers panics. It may be nil.
 	Faults *fault.Monitor
 }
@@ -65,9 +65,9 @@ func (r *Responder) Take(b []byte, on Path) {
 	_ = r.unit.Do(func() {
 		switch {
 		case len(b) > relay.BufferSize:
-			r.cfg.Refused.Add(guard.Packet)
+			r.cfg.Refused.Add(rejection.Packet)
 		case !r.take(b, on):
-			r.cfg.Refused.Add(guard.Address)
+			r.cfg.Refused.Add(rejection.Address)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/pion/stun/v4"
 	"go.uber.org/goleak"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -21,7 +21,7 @@ type fixture struct {
 	*Responder
 	session *Session
 	now     int64
-	refused guard.Counts
+	refused rejection.Counts
 
 	mu       sync.Mutex // guards the fields below
 	sent     []sent

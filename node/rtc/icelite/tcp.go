@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay"
 	"maille/relay/fault"
 )
@@ -42,7 +42,7 @@ const (
 // address it arrived at: behind a 1:1 NAT, that is never the advertised one.
 type Listener struct {
 	responder *Responder
-	limited   *guard.Listener
+	limited   *rejection.Listener
 	stop      context.CancelFunc
 	accepting sync.WaitGroup
 	serving   sync.WaitGroup
@@ -55,7 +55,7 @@ type Listener struct {
 // Listen serves the connections of ln until Close.
 func (r *Responder) Listen(ln net.Listener) *Listener {
 	ctx, stop := context.WithCancel(context.Background())
-	l := &Listener{responder: r, limited: guard.Listen(ln, maxTCP, maxTCPPerIP, r.cfg.Refused), stop: stop, conns: make(map[*Conn]struct{})}
+	l := &Listener{responder: r, limited: rejection.Listen(ln, maxTCP, maxTCPPerIP, r.cfg.Refused), stop: stop, conns: make(map[*Conn]struct{})}
 	r.cfg.Faults.Loop(ctx, &l.accepting, "ICE-TCP listener", func() { l.accept(ctx) })
 	return l
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/srtp"
 	"maille/relay"
 	"maille/relay/fault"
@@ -25,7 +25,7 @@ type Handler interface {
 	// Control handles a compound RTCP packet that arrived at the given time. It must not retain b.
 	Control(b []byte, at int64)
 	// Refused counts a rejected packet.
-	Refused(why guard.Reason)
+	Refused(why rejection.Reason)
 	// Flooded reports that the connection has exceeded its stream limit.
 	Flooded(streams, limit int)
 }
@@ -161,7 +161,7 @@ func (c *Client) take(b []byte, at int64) (own, fresh bool) {
 	case errors.Is(err, srtp.ErrForged):
 		return false, false
 	}
-	c.handler.Refused(guard.Packet)
+	c.handler.Refused(rejection.Packet)
 	return true, false // the packet is from this client, but unusable
 }
 

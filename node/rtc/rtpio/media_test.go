@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/srtp"
 	"maille/relay"
 	"maille/relay/packet"
@@ -38,7 +38,7 @@ type call struct {
 
 	mu      sync.Mutex // guards the fields below
 	takers  map[uint32]*taker
-	refused map[guard.Reason]int
+	refused map[rejection.Reason]int
 	reports [][]byte
 	flooded int
 	// change makes Assign call Reassign before it returns the Taker.
@@ -112,18 +112,18 @@ func (c *call) Assign(s *Stream, _ *relay.Packet, _ int) Taker {
 	return nil
 }
 
-func (c *call) Control(b []byte, _ int64) { c.reports = append(c.reports, slices.Clone(b)) }
-func (c *call) Refused(why guard.Reason)  { c.mu.Lock(); defer c.mu.Unlock(); c.refused[why]++ }
-func (c *call) Flooded(_, _ int)          { c.mu.Lock(); defer c.mu.Unlock(); c.flooded++ }
+func (c *call) Control(b []byte, _ int64)    { c.reports = append(c.reports, slices.Clone(b)) }
+func (c *call) Refused(why rejection.Reason) { c.mu.Lock(); defer c.mu.Unlock(); c.refused[why]++ }
+func (c *call) Flooded(_, _ int)             { c.mu.Lock(); defer c.mu.Unlock(); c.flooded++ }
 
 func newCall(t *testing.T) *call {
 	t.Helper()
 	c := &call{
 		t: t, wire: &wire{in: make(chan []byte), done: make(chan struct{})},
-		keys: make(map[uint32]*srtp.Outgoing), takers: make(map[uint32]*taker), refused: make(map[guard.Reason]int),
+		keys: make(map[uint32]*srtp.Outgoing), takers: make(map[uint32]*taker), refused: make(map[rejection.Reason]int),
 	}
 	c.other = make(chan udp.Datagram, 1)
-	c.server = NewServer(Config{UDP: c.wire, Now: relay.Now, Refused: new(guard.Counts), Other: func(d *udp.Datagram) {
+	c.server = NewServer(Config{UDP: c.wire, Now: relay.Now, Refused: new(rejection.Counts), Other: func(d *udp.Datagram) {
 		select {
 		case c.other <- udp.Datagram{B: slices.Clone(d.B), From: d.From}:
 		default:
@@ -250,7 +250,7 @@ func TestPacketsBufferedUntilAssigned(t *testing.T) {
 		for seq := range uint16(maxWaitingStream + 10) {
 			c.send(c.packet(8, seq))
 		}
-		if n := c.refused[guard.Stream]; n != 10 {
+		if n := c.refused[rejection.Stream]; n != 10 {
 			t.Errorf("%d packets refused, want 10", n)
 		}
 	})
@@ -294,7 +294,7 @@ func TestForgedAndReplayedPackets(t *testing.T) {
 		c.send(forged)
 		c.send(b)
 		c.send(b)
-		if got := c.takers[1].seqs; len(got) != 1 || c.refused[guard.Packet] != 1 {
+		if got := c.takers[1].seqs; len(got) != 1 || c.refused[rejection.Packet] != 1 {
 			t.Errorf("took %v, refused %v", got, c.refused)
 		}
 		// A packet that fails authentication goes to ICE, because it may belong to another client.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/relay/fault"
 	"maille/relay/udp"
 )
@@ -26,7 +26,7 @@ type Config struct {
 	// Now returns the current time in nanoseconds. All timestamps use this clock.
 	Now func() int64
 	// Refused counts rejected client traffic. It may be nil.
-	Refused *guard.Counts
+	Refused *rejection.Counts
 	// Faults recovers panics in socket writes, which belong to no single client. It may be nil.
 	Faults *fault.Monitor
 	// Shards is the number of shards. The default is one per core.
@@ -43,7 +43,7 @@ const maxShards = 64
 type Server struct {
 	now     func() int64
 	started int64
-	refused *guard.Counts
+	refused *rejection.Counts
 	writes  *fault.Unit // a panic loses one batch
 	port    *udp.Port
 	other   func(d *udp.Datagram)

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/guard"
+	"maille/node/limits/rejection"
 	"maille/node/rtc/srtp"
 	"maille/relay"
 	"maille/relay/packet"
@@ -117,7 +117,7 @@ func (c *Client) deliver(s *Stream, p *relay.Packet, n int) {
 	if t == nil {
 		if c.waiting == maxWaiting || len(s.waiting) == maxWaitingStream {
 			p.Release()
-			c.handler.Refused(guard.Stream)
+			c.handler.Refused(rejection.Stream)
 			return
 		}
 		s.waiting, s.sizes = append(s.waiting, p), append(s.sizes, n)

@@ -10,7 +10,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/config"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/store"
 	"maille/proto/livekit"
 )

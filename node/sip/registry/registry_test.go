@@ -16,7 +16,7 @@ import (
 
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/node/store"
 	"maille/node/store/storetest"
 	"maille/proto/livekit"

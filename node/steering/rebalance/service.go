@@ -16,7 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/room"
 	"maille/placement/policy"
 	adminpb "maille/proto/admin"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 )
 
 // ticksPerSecond is USER_HZ, the unit of CPU times in /proc. It is 100 on all platforms.

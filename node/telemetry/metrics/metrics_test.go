@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.uber.org/goleak"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	"maille/node/sip"
 	"maille/node/store"
 	"maille/node/turn"

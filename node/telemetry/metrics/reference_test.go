@@ -15,8 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"maille/mesh/view"
-	"maille/node/guard"
 	"maille/node/ingress"
+	"maille/node/limits/rejection"
 	"maille/node/sip"
 	"maille/node/sip/register"
 	"maille/node/turn"
@@ -210,7 +210,7 @@ func everyLabelValue(t *testing.T) sample {
 	s.Totals, s.Gossip, s.turn = returning(totals), returning(gossip), relayed
 	phone := new(sip.Service).Stats()
 	phone.Lines["line"] = register.Status{}
-	s.Guards, s.phone = new(guard.Counts).Snapshot, phone
+	s.Guards, s.phone = new(rejection.Counts).Snapshot, phone
 	s.ingress = new(ingress.Service).Stats()
 	s.Refused = returning(namesIn(t, "relay/link/handshake.go", `refusal = .*`, quotedName))
 	clientUnsent := namesIn(t, "relay/udp/unsent.go", `(?s)var unsentNames.*?}`, quotedName)

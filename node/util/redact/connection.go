@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"syscall"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/relay/fault"
 )
 

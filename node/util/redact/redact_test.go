@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"maille/node/destination"
+	"maille/node/limits/destination"
 	"maille/proto/livekit"
 )
 

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"maille/node/overload"
+	"maille/node/limits/overload"
 	roompb "maille/proto/room"
 	sessionspb "maille/proto/sessions"
 )

@@ -1,7 +1,7 @@
-// Package guard counts rejected client traffic by reason. Most limits are defined next to the code that they protect;
+// Package rejection counts rejected client traffic by reason. Most limits are defined next to the code that they protect;
 // the counters here show operators which limits are being hit, and how often. A reason never identifies a client, a
 // room or an address.
-package guard
+package rejection
 
 import "sync/atomic"
 

@@ -1,6 +1,6 @@
-// Package limit applies the size limits in the limit section of the configuration. They come on top of the built-in
+// Package sizelimit applies the size limits in the limit section of the configuration. They come on top of the built-in
 // limits, which the parsers enforce. Errors start with the words of LiveKit's server, and are fit for clients.
-package limit
+package sizelimit
 
 import (
 	"cmp"
