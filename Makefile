@@ -47,10 +47,10 @@ race: ## run all Go tests with the race detector
 
 # The packages in which several goroutines share state.
 CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./node/egress ./node/egress/cast ./node/egress/storage \
-	./node/join ./node/keys ./node/legacy ./node/lifecycle ./node/room ./node/room/media ./node/rooms ./node/rtc ./node/rtc/icelite ./node/rtc/rtpio ./node/signal ./node/sip \
+	./node/join ./node/auth/keys ./node/store/legacy ./node/rooms/lifecycle ./node/room ./node/room/media ./node/rooms ./node/rtc ./node/rtc/icelite ./node/rtc/rtpio ./node/signal ./node/sip \
 	./node/store ./node/telemetry ./node/turn ./node/webhook ./node/whip ./mesh/enroll ./mesh/gossip ./mesh/rpc ./placement \
 	./node/files ./node/meet/... ./node/transcribe \
-	./node/api ./node/https ./node/proxyprotocol ./node/ingress ./node/ingress/feed ./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
+	./node/api ./node/https ./node/clientaddr/proxyprotocol ./node/ingress ./node/ingress/feed ./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
 race-short: ## run the quick tests of the concurrent packages with the race detector (2 min)
 	go test $(RACE) -short $(ARGS) $(CONCURRENT)
 
@@ -222,7 +222,7 @@ protocol-test: $(NODE_MODULES) ## compare proto/livekit and the API's methods wi
 	node bench/e2e/protocol/check.mjs
 
 docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
-	go test ./node/api ./node/config ./node/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
+	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
 
 generate: ## regenerate every .pb.go from its .proto (requires protoc)
 	sh proto/generate.sh

@@ -20,7 +20,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// oldData describes a data directory in node/legacy/testdata, whose README says how it was made. The values are those
+// oldData describes a data directory in node/store/legacy/testdata, whose README says how it was made. The values are those
 // that the release's API returned.
 type oldData struct {
 	release                        string
@@ -50,7 +50,7 @@ func TestDataOfOlderReleases(t *testing.T) {
 		t.Run(old.release, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(time.Date(2026, 12, 26, 8, 19, 15, 0, time.UTC)))
-				archive, err := zip.OpenReader(filepath.Join("../../node/legacy/testdata", old.release+".zip"))
+				archive, err := zip.OpenReader(filepath.Join("../../node/store/legacy/testdata", old.release+".zip"))
 				check(t, err)
 				defer archive.Close()
 				c := StartWith(t, 230, 0, func(cfg *config.Config) {

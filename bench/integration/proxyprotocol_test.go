@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/certificate/certtest"
 	"maille/node/config"
+	"maille/node/https/certificate/certtest"
 )
 
 // Behind a layer-4 proxy, the audit log has the address from the PROXY protocol header, and ignores X-Forwarded-For,

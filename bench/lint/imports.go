@@ -39,7 +39,7 @@ var (
 		"maille/node/files/...", "maille/node/ingress/...", "maille/node/meet/...", "maille/node/quality", "maille/node/transcribe/...",
 	}
 	// corePackages depend on the real mesh, so they cannot run on the fake cluster.
-	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/keys", "maille/node/rooms", "maille/node/telemetry"}
+	corePackages = []string{"maille/node/admin", "maille/node/join", "maille/node/auth/keys", "maille/node/rooms", "maille/node/telemetry"}
 )
 
 // rules allow imports in one direction only: cmd -> bench/load -> node -> {relay, placement, mesh, proto}.
@@ -121,6 +121,7 @@ var rules = []rule{
 	},
 	{
 		from:   []string{"maille/node/cluster/...", "maille/node/store/...", "maille/node/api"},
+		except: []string{"maille/node/store/legacy"}, // it translates the features' state for older releases
 		forbid: append([]string{"maille/node/feature"}, featurePackages...),
 		deep:   true,
 		why:    "the cluster layer, the store and the API transport are below the features, which register with them",

@@ -13,7 +13,7 @@ var startupValue = regexp.MustCompile(`\.Config\.(Keys|APIKeys|Scopes|UnscopedKe
 func ReloadableSettings(files []Source) (out []string) {
 	for _, f := range files {
 		dir := path.Dir(f.Path)
-		if path.Ext(f.Path) != ".go" || strings.HasSuffix(f.Path, "_test.go") || !matchAny([]string{"node/..."}, dir) || dir == "node/migrate" {
+		if path.Ext(f.Path) != ".go" || strings.HasSuffix(f.Path, "_test.go") || !matchAny([]string{"node/..."}, dir) || dir == "node/config/migrate" {
 			continue
 		}
 		for _, m := range startupValue.FindAllStringSubmatch(f.Text, -1) {

@@ -13,7 +13,7 @@ import (
 	"maille/bench/robustness/schedule"
 	"maille/node/admin"
 	"maille/node/auth"
-	"maille/node/legacy"
+	"maille/node/store/legacy"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	sessionspb "maille/proto/sessions"

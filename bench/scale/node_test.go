@@ -66,7 +66,7 @@ func (n *node) DialContext(ctx context.Context, network, addr string) (net.Conn,
 }
 
 // startNode builds and starts the parts of a node in the order of node/build.go. All nodes run the current release,
-// so node/legacy is left out.
+// so node/store/legacy is left out.
 func (c *testCluster) startNode(m *machine) *node {
 	n, cfg, log := &node{Host: m.host}, m.config, slog.New(slog.DiscardHandler)
 	if os.Getenv("SCENARIO_LOG") != "" {

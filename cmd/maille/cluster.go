@@ -16,8 +16,8 @@ import (
 	"maille/mesh/identity"
 	"maille/node/admin"
 	"maille/node/config"
-	"maille/node/legacy"
 	"maille/node/standalone"
+	"maille/node/store/legacy"
 	"maille/placement/consensus"
 	"maille/placement/state"
 )

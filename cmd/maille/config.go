@@ -14,9 +14,9 @@ import (
 
 	"maille/mesh/identity"
 	"maille/node"
+	"maille/node/auth/keys"
 	"maille/node/config"
-	"maille/node/keys"
-	"maille/node/migrate"
+	"maille/node/config/migrate"
 	"maille/node/sip/prompts"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"maille/node/config"
-	"maille/node/migrate"
+	"maille/node/config/migrate"
 )
 
 // configFlags adds a flag for every setting that is not a secret.

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"maille/node/config"
-	"maille/node/migrate"
+	"maille/node/config/migrate"
 )
 
 // commentWidth is the column at which the comments of an imported configuration wrap.

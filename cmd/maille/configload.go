@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"maille/node/config"
-	"maille/node/migrate"
+	"maille/node/config/migrate"
 	"maille/node/standalone"
 	"maille/node/util/publicip"
 )

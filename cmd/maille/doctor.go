@@ -16,10 +16,10 @@ import (
 
 	"maille/cmd/maille/doctor"
 	"maille/mesh"
-	"maille/node/certificate"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/egress/compose"
+	"maille/node/https/certificate"
 	"maille/node/util/ffmpeg"
 )
 

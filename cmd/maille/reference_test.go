@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"maille/node/config"
-	"maille/node/migrate"
+	"maille/node/config/migrate"
 )
 
 var write = flag.Bool("write", false, "regenerate docs/cli.md")

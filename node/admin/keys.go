@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/keys"
+	"maille/node/auth/keys"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"maille/mesh"
-	"maille/node/certificate/certtest"
 	"maille/node/config"
+	"maille/node/https/certificate/certtest"
 )
 
 // caPEM is the TLS certificate of the ACME servers. There is one per process, because crypto/x509 reads SSL_CERT_FILE

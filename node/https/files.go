@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"maille/node/certificate"
+	"maille/node/https/certificate"
 )
 
 // fileCheckInterval is how often certificate files are checked while no client connects, so that the metrics and the log

@@ -19,10 +19,10 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/sim"
-	"maille/node/certificate/certtest"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
+	"maille/node/https/certificate/certtest"
 	"maille/node/limits/rejection"
 	"maille/node/signal"
 	"maille/node/store/storetest"

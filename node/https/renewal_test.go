@@ -13,8 +13,8 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 
-	"maille/node/certificate/certtest"
 	"maille/node/feature"
+	"maille/node/https/certificate/certtest"
 	"maille/node/store"
 	"maille/node/store/storetest"
 )

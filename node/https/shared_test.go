@@ -14,9 +14,9 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"maille/mesh/view"
-	"maille/node/certificate/certtest"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
+	"maille/node/https/certificate/certtest"
 	"maille/node/store/storetest"
 )
 

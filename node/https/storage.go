@@ -16,7 +16,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"maille/node/certificate"
+	"maille/node/https/certificate"
 )
 
 // storage is the directory that holds the account key and the certificates from one CA. Only the node's user can read

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"maille/node/auth"
+	"maille/node/auth/keys"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/keys"
 	"maille/node/limits/overload"
 	"maille/node/limits/rejection"
 	"maille/node/rooms"

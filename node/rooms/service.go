@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/mesh/view"
+	"maille/node/auth/keys"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/keys"
 	"maille/node/limits/overload"
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"

@@ -14,9 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/certificate"
 	"maille/node/config"
 	"maille/node/feature"
+	"maille/node/https/certificate"
 	"maille/node/sip/audio"
 	"maille/node/sip/prompts"
 	"maille/node/sip/register"

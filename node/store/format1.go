@@ -7,7 +7,7 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Raft cannot hold entries while the cluster uses store format 1. Package node/legacy replicates them instead, through
+// Raft cannot hold entries while the cluster uses store format 1. Package node/store/legacy replicates them instead, through
 // the methods in this file. Delete this file when that package is deleted.
 
 // Divert registers fn to intercept writes. If fn returns true, it must have passed the entry to Learn, and the Store

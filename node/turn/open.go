@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net"
 
-	"maille/node/certificate"
 	"maille/node/feature"
 	"maille/node/https"
+	"maille/node/https/certificate"
 	"maille/node/rtc"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/pion/turn/v5"
 
-	"maille/node/certificate"
-	"maille/node/certificate/certtest"
+	"maille/node/https/certificate"
+	"maille/node/https/certificate/certtest"
 )
 
 func selfSigned(t *testing.T) func(*tls.ClientHelloInfo) (*tls.Certificate, error) {

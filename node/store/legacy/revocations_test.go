@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/auth/keys"
 	"maille/node/cluster"
-	"maille/node/keys"
 	"maille/node/limits/rejection"
 	linkpb "maille/proto/link"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/migrate/yamltree"
+	"maille/node/config/migrate/yamltree"
 )
 
 // The methods in this file return the zero value for a key that is not set. They record an error for an invalid value,

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"maille/node/config"
-	"maille/node/migrate/yamltree"
+	"maille/node/config/migrate/yamltree"
 )
 
 // File is a configuration file and its content.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"maille/node/config"
-	"maille/node/migrate/yamltree"
+	"maille/node/config/migrate/yamltree"
 )
 
 func (t *translation) keys() {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/migrate/yamltree"
+	"maille/node/config/migrate/yamltree"
 )
 
 // Flags and variables of LiveKit's server that are not settings.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/certificate/certtest"
+	"maille/node/https/certificate/certtest"
 )
 
 // A renewed certificate is used without a restart, and an unreadable one is ignored.
