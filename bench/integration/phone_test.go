@@ -20,7 +20,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 )
 
@@ -43,7 +43,7 @@ type telephone struct {
 	stop          chan struct{}
 	digits        atomic.Pointer[string] // DTMF digits received
 
-	clip atomic.Pointer[audio.Clip] // sent once, instead of the tone
+	clip atomic.Pointer[dsp.Clip] // sent once, instead of the tone
 }
 
 // tones lists the frequencies of the test tones, in Hz.
@@ -104,11 +104,11 @@ func (p *telephone) send(payloadType uint8, timestamp uint32, payload []byte) {
 }
 
 func (p *telephone) speak() {
-	encoder, err := audio.NewEncoder(audio.PCMU)
+	encoder, err := dsp.NewEncoder(dsp.PCMU)
 	check(p.c.t, err)
-	tick := time.NewTicker(audio.FrameTime)
+	tick := time.NewTicker(dsp.FrameTime)
 	defer tick.Stop()
-	for at, played := 0, 0; ; at += audio.FrameSize {
+	for at, played := 0, 0; ; at += dsp.FrameSize {
 		select {
 		case <-p.stop:
 			return
@@ -125,11 +125,11 @@ func (p *telephone) speak() {
 	}
 }
 
-func sine(hz int64, at int) (f audio.Frame) {
+func sine(hz int64, at int) (f dsp.Frame) {
 	for i := range f {
 		if hz > 0 { // modulate the amplitude to resemble speech rather than a constant tone
-			loud := 0.3 + 0.2*math.Sin(2*math.Pi*3*float64(at+i)/audio.Rate)
-			f[i] = float32(loud * math.Sin(2*math.Pi*float64(hz)*float64(at+i)/audio.Rate))
+			loud := 0.3 + 0.2*math.Sin(2*math.Pi*3*float64(at+i)/dsp.Rate)
+			f[i] = float32(loud * math.Sin(2*math.Pi*float64(hz)*float64(at+i)/dsp.Rate))
 		}
 	}
 	return f
@@ -137,7 +137,7 @@ func sine(hz int64, at int) (f audio.Frame) {
 
 // listen receives audio and measures the amplitude of each test tone.
 func (p *telephone) listen() {
-	player, err := audio.NewPlayer(audio.PCMU)
+	player, err := dsp.NewPlayer(dsp.PCMU)
 	check(p.c.t, err)
 	buf := make([]byte, 1500)
 	var second []float32
@@ -156,16 +156,16 @@ func (p *telephone) listen() {
 		}
 		p.loud.Store(slices.ContainsFunc(in.Payload, func(b byte) bool { return b&0x7f < 0x40 })) // above -24 dB in mu-law
 		now := time.Now().UnixNano()
-		player.Push(audio.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
-		var f audio.Frame
+		player.Push(dsp.Packet{Seq: in.SequenceNumber, Timestamp: in.Timestamp, Payload: in.Payload, Arrived: now})
+		var f dsp.Frame
 		player.Play(now, &f)
-		if second = append(second, f[:]...); len(second) < audio.Rate {
+		if second = append(second, f[:]...); len(second) < dsp.Rate {
 			continue
 		}
 		for i, hz := range tones {
 			var re, im float64
 			for k, v := range second {
-				angle := 2 * math.Pi * float64(hz) * float64(k) / audio.Rate
+				angle := 2 * math.Pi * float64(hz) * float64(k) / dsp.Rate
 				re, im = re+float64(v)*math.Cos(angle), im+float64(v)*math.Sin(angle)
 			}
 			p.heard[i].Store(int64(1000 * math.Hypot(re, im) / float64(len(second))))
@@ -351,20 +351,20 @@ func TestInboundCall(t *testing.T) {
 
 // sendTone sends a tone in Opus until stop is called.
 func sendTone(t *testing.T, to *webrtc.TrackLocalStaticRTP, hz int64) (stop func()) {
-	encoder, err := audio.NewEncoder(audio.Opus)
+	encoder, err := dsp.NewEncoder(dsp.Opus)
 	check(t, err)
 	end, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
 		for i := range uint16(math.MaxUint16) {
-			f := sine(hz, int(i)*audio.FrameSize)
+			f := sine(hz, int(i)*dsp.FrameSize)
 			payload, err := encoder.Encode(nil, &f)
 			check(t, err)
-			_ = to.WriteRTP(&rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: i, Timestamp: uint32(i) * audio.FrameSize}, Payload: payload})
+			_ = to.WriteRTP(&rtp.Packet{Header: rtp.Header{Version: 2, SequenceNumber: i, Timestamp: uint32(i) * dsp.FrameSize}, Payload: payload})
 			select {
 			case <-end:
 				return
-			case <-time.After(audio.FrameTime):
+			case <-time.After(dsp.FrameTime):
 			}
 		}
 	}()

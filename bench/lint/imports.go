@@ -138,12 +138,12 @@ var rules = []rule{
 		why:    "a feature uses the node only through feature.Deps, so that it can be tested on the fake cluster",
 	},
 	{
-		from: []string{"maille/node/egress/lifecycle"},
+		from: []string{"maille/node/egress/statemachine"},
 		only: []string{"maille/proto/livekit"},
 		why:  "a recording's state machine only decides, so that all of its states can be tested without a recorder or a store",
 	},
 	{
-		from:   []string{"maille/node/egress/plan", "maille/node/egress/lifecycle"},
+		from:   []string{"maille/node/egress/plan", "maille/node/egress/statemachine"},
 		forbid: []string{"context", "net", "net/http", "os/...", "maille/node/cluster", "maille/node/feature", "maille/node/util/ffmpeg", "maille/node/store"},
 		why:    "a recording's plan and state machine must be pure; package egress does the I/O and passes them the results",
 	},

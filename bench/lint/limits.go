@@ -31,7 +31,7 @@ var unitScales = map[string]string{
 //
 // A row ends with a comment that has one Go expression for each number in its Value cell, grouped by directory:
 //
-//	| Prompt file | 40 MiB, 3 min | Rejected. <!-- node/sip/prompts: maxFile; node/sip/audio: maxClip/Rate*time.Second --> |
+//	| Prompt file | 40 MiB, 3 min | Rejected. <!-- node/sip/prompts: maxFile; node/sip/dsp: maxClip/Rate*time.Second --> |
 //
 // Two special forms refer to unnamed values. Kind["egress/"].MaxBytes is a field of the store.Kind literal with that
 // prefix, and rateOf[3] is the fourth number in the body of func rateOf.

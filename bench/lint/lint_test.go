@@ -117,7 +117,7 @@ func TestImportViolations(t *testing.T) {
 		"a feature imports rooms":      {pkgs: []Package{{"maille/node/sip", []string{"maille/node/rooms"}}}, want: []string{"only through feature.Deps"}},
 		"cluster imports a feature":    {pkgs: []Package{{"maille/node/cluster", []string{"maille/node/egress"}}}, want: []string{"below the features"}},
 		"plan runs a program":          {pkgs: []Package{{"maille/node/egress/plan", []string{"os/exec"}}}, want: []string{"egress does the I/O"}},
-		"lifecycle stores chunks":      {pkgs: []Package{{"maille/node/egress/lifecycle", []string{"maille/node/egress/storage"}}}, want: []string{"only decides"}},
+		"lifecycle stores chunks":      {pkgs: []Package{{"maille/node/egress/statemachine", []string{"maille/node/egress/storage"}}}, want: []string{"only decides"}},
 		"roster imports rtc":           {pkgs: []Package{{"maille/node/room/roster", []string{"maille/node/rtc"}}}, want: []string{"without an event loop"}},
 		"sdp imports ICE":              {pkgs: []Package{{"maille/node/rtc/sdp", []string{"github.com/pion/sdp/v3", "github.com/pion/ice/v4"}}}, want: []string{"pion/ice/v4: code that runs before or after"}},
 		"bench imports the command":    {pkgs: []Package{{"maille/bench/x", []string{"maille/cmd/maille"}}}, want: []string{"command packages must not be imported"}},

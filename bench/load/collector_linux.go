@@ -12,10 +12,10 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/bench/load/clip"
+	"maille/bench/load/mediaio"
 	"maille/bench/load/receive"
 	"maille/bench/load/result"
 	"maille/bench/load/stamp"
-	"maille/bench/load/wire"
 )
 
 const (
@@ -32,13 +32,13 @@ const (
 // receiver receives the media of one participant.
 type receiver struct {
 	collector    *collector
-	keys         *wire.Keys
-	format       atomic.Pointer[wire.Format] // from the server's latest SDP
+	keys         *mediaio.Keys
+	format       atomic.Pointer[mediaio.Format] // from the server's latest SDP
 	pc           atomic.Pointer[webrtc.PeerConnection]
 	lastPacketAt atomic.Int64 // arrival time of the latest packet, in Unix µs
 
 	// The remaining fields are guarded by collector.mu.
-	sockets      []*wire.Socket
+	sockets      []*mediaio.Socket
 	stats        *receive.Subscriber
 	ssrc         uint32
 	recorder     *twcc.Recorder
@@ -57,7 +57,7 @@ type collector struct {
 	totals      *receive.Totals
 	longestWait time.Duration // longest interval between two reads
 	overflowed  int           // datagrams that the released sockets dropped
-	batch       *wire.Batch
+	batch       *mediaio.Batch
 	// Scratch space for one packet.
 	plain  []byte
 	header rtp.Header
@@ -65,7 +65,7 @@ type collector struct {
 }
 
 func newCollector(regions int, epoch epoch) *collector {
-	return &collector{epoch: epoch, totals: receive.NewTotals(regions), batch: wire.NewBatch(), plain: make([]byte, 1<<11)}
+	return &collector{epoch: epoch, totals: receive.NewTotals(regions), batch: mediaio.NewBatch(), plain: make([]byte, 1<<11)}
 }
 
 func (h *collector) add(region int, ssrc uint32) *receiver {
@@ -85,9 +85,9 @@ func (l *receiver) reset() {
 		l.collector.overflowed += s.Overflows()
 		s.Release()
 	}
-	l.sockets, l.keys, l.recorder = nil, new(wire.Keys), twcc.NewRecorder(l.ssrc)
+	l.sockets, l.keys, l.recorder = nil, new(mediaio.Keys), twcc.NewRecorder(l.ssrc)
 	l.pc.Store(nil)
-	l.format.Store(new(wire.Format))
+	l.format.Store(new(mediaio.Format))
 	l.stats.Disconnected()
 }
 
@@ -99,7 +99,7 @@ func (l *receiver) leave() {
 }
 
 // addSocket registers a socket that pion opened.
-func (l *receiver) addSocket(s *wire.Socket) {
+func (l *receiver) addSocket(s *mediaio.Socket) {
 	l.collector.mu.Lock()
 	defer l.collector.mu.Unlock()
 	l.sockets = append(l.sockets, s)
@@ -144,7 +144,7 @@ func (h *collector) run(done <-chan struct{}) {
 	}
 }
 
-func (h *collector) read(l *receiver, s *wire.Socket) {
+func (h *collector) read(l *receiver, s *mediaio.Socket) {
 	f := l.format.Load()
 	for {
 		n := h.batch.Read(s)
@@ -157,20 +157,20 @@ func (h *collector) read(l *receiver, s *wire.Socket) {
 					packet = b[:min(size, len(b))]
 				}
 				b = b[len(packet):]
-				if wire.IsMedia(packet) {
+				if mediaio.IsMedia(packet) {
 					h.handleRTP(l, f, packet, arrivedAt)
 					continue
 				}
 				// pion needs only the NACKs and PLIs for its senders, so other RTCP is not passed on. A report about an
 				// unknown SSRC can deadlock pion if it arrives while the peer connection is closing.
-				if wire.IsRTCP(packet) && !h.handleRTCP(l, packet, arrivedAt) {
+				if mediaio.IsRTCP(packet) && !h.handleRTCP(l, packet, arrivedAt) {
 					continue
 				}
 				l.keys.Hello(packet)
 				h.batch.Pass(s, i, packet)
 			}
 		}
-		if n < wire.ReadBatch {
+		if n < mediaio.ReadBatch {
 			return
 		}
 	}
@@ -180,9 +180,9 @@ func (h *collector) read(l *receiver, s *wire.Socket) {
 const rtpHeaderSize = 12
 
 // handleRTP decrypts an RTP packet and adds it to the statistics. arrivedAt is in Unix µs.
-func (h *collector) handleRTP(l *receiver, f *wire.Format, packet []byte, arrivedAt int64) {
+func (h *collector) handleRTP(l *receiver, f *mediaio.Format, packet []byte, arrivedAt int64) {
 	ssrc := binary.BigEndian.Uint32(packet[8:])
-	if seq, ok := wire.Extension(packet, f.Transport); ok {
+	if seq, ok := mediaio.Extension(packet, f.Transport); ok {
 		l.recorder.Record(ssrc, seq, arrivedAt)
 	}
 	kind := packet[1] & 0x7f
@@ -208,7 +208,7 @@ func (h *collector) handleRTP(l *receiver, f *wire.Format, packet []byte, arrive
 // requests a retransmission or a keyframe.
 func (h *collector) handleRTCP(l *receiver, packet []byte, arrivedAt int64) (requests bool) {
 	plain, err := l.keys.OpenRTCP(h.plain, packet)
-	return err == nil && wire.ReadRTCP(plain, func(ssrc, sent uint32) { l.stats.SenderReport(ssrc, sent, arrivedAt*1000) })
+	return err == nil && mediaio.ReadRTCP(plain, func(ssrc, sent uint32) { l.stats.SenderReport(ssrc, sent, arrivedAt*1000) })
 }
 
 // sendFeedback sends any RTCP feedback that is due.

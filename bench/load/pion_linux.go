@@ -12,7 +12,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/bench/load/client"
-	"maille/bench/load/wire"
+	"maille/bench/load/mediaio"
 )
 
 const levelURI = "urn:ietf:params:rtp-hdrext:ssrc-audio-level"
@@ -114,7 +114,7 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 		s.SetIPFilter(from.Equal) // limits each connection to one socket
 	}
 	s.DisableCloseByDTLS(true) // avoids a 200 ms wait under a mutex; see client.newAPI
-	// wire.Keys can decrypt media only if this side is the DTLS client. This call sets the role for answers, and
+	// mediaio.Keys can decrypt media only if this side is the DTLS client. This call sets the role for answers, and
 	// client.Options.DTLSClient sets it for offers.
 	if err := s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient); err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.SetNet(wire.Network{Net: n, Coalesced: !p.run.unbatched, Opened: p.receiver.addSocket})
+	s.SetNet(mediaio.Network{Net: n, Coalesced: !p.run.unbatched, Opened: p.receiver.addSocket})
 	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/bench/load/wire"
+	"maille/bench/load/mediaio"
 	"maille/proto/livekit"
 )
 
@@ -14,11 +14,11 @@ func (p *participant) signal(m *livekit.SignalResponse) {
 	switch m := m.Message.(type) {
 	case *livekit.SignalResponse_Offer:
 		p.detectMigration(&p.offers, m.Offer.Sdp)
-		p.receiver.format.Store(wire.ParseFormat(m.Offer.Sdp))
+		p.receiver.format.Store(mediaio.ParseFormat(m.Offer.Sdp))
 	case *livekit.SignalResponse_Answer:
 		p.detectMigration(&p.answers, m.Answer.Sdp)
 		if p.single {
-			p.receiver.format.Store(wire.ParseFormat(m.Answer.Sdp))
+			p.receiver.format.Store(mediaio.ParseFormat(m.Answer.Sdp))
 		}
 	case *livekit.SignalResponse_Reconnect:
 		notify(p.resumed)

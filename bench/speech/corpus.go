@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // Asterisk's prompts, recorded by Allison Smith (English) and June Wallack (French), are licensed under CC BY-SA 3.0.
@@ -76,13 +76,13 @@ func render(rate int, input ...string) ([]int16, error) {
 
 // encode returns the packets of an ffmpeg input.
 func encode(input ...string) (packets []packet, err error) {
-	pcm, err := render(audio.Rate, input...)
+	pcm, err := render(dsp.Rate, input...)
 	if err != nil {
 		return nil, err
 	}
-	encoder, err := audio.NewEncoder(audio.Opus)
-	var detector audio.Detector
-	for frame := new(audio.Frame); err == nil && audio.Clip(pcm).Frame(len(packets), frame); {
+	encoder, err := dsp.NewEncoder(dsp.Opus)
+	var detector dsp.Detector
+	for frame := new(dsp.Frame); err == nil && dsp.Clip(pcm).Frame(len(packets), frame); {
 		var p packet
 		p.level, _ = detector.Measure(frame)
 		p.payload, err = encoder.Encode(nil, frame)

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 const (
@@ -79,7 +79,7 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 	if err != nil {
 		return err
 	}
-	length := time.Duration(len(speech)) * audio.FrameTime
+	length := time.Duration(len(speech)) * dsp.FrameTime
 	rate := float64(r.meter.usage().audio-before) / float64(length)
 	fmt.Printf("== %d open microphones for %v: %.2f s of audio sent per second, %d subtitles for %d sentences\n",
 		microphones, length, rate, len(all[microphones-1].newSubtitles()), crowdSentences)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maille/bench/load/client"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 )
 
@@ -39,7 +39,7 @@ func join(ctx context.Context, room string, i int) (p *participant, err error) {
 }
 
 func (p *participant) send(next packet) error {
-	if p.microphone.Advance(audio.FrameSize); len(next.payload) == 0 {
+	if p.microphone.Advance(dsp.FrameSize); len(next.payload) == 0 {
 		return nil
 	}
 	return errors.Join(p.microphone.SetLevel(next.level), p.microphone.Write(next.payload, false))
@@ -59,7 +59,7 @@ func (p *participant) newSubtitles() (texts []string) {
 // pace calls frame every 20 ms, without skipping any, until it is done or fails.
 func pace(ctx context.Context, frame func(i int) (done bool, err error)) error {
 	for i, start := 0, time.Now(); ctx.Err() == nil; i++ {
-		time.Sleep(time.Until(start.Add(time.Duration(i) * audio.FrameTime)))
+		time.Sleep(time.Until(start.Add(time.Duration(i) * dsp.FrameTime)))
 		if done, err := frame(i); done || err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func pace(ctx context.Context, frame func(i int) (done bool, err error)) error {
 func (r *rig) say(ctx context.Context, speaker, listener *participant, s sentence) (text string, added time.Duration, err error) {
 	var ended, busy time.Time
 	err = pace(ctx, func(i int) (bool, error) {
-		now, next := time.Now(), packet{level: audio.Silence}
+		now, next := time.Now(), packet{level: dsp.Silence}
 		if i < len(s.packets) {
 			next, busy = s.packets[i], now
 		}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 	"maille/bench/load/scenarios"
 	"maille/bench/load/wan"
 )
@@ -96,7 +96,7 @@ must have the same secret in MAILLE_BENCH_SECRET.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if listen == "" {
-				return plan.Agent(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
+				return loadtest.Agent(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
 			}
 			binary, err := os.Executable()
 			if err != nil {
@@ -108,7 +108,7 @@ must have the same secret in MAILLE_BENCH_SECRET.`,
 			}
 			defer l.Close()
 			fmt.Fprintf(cmd.OutOrStdout(), "waiting for runs on %s\n", l.Addr())
-			return plan.Listen(cmd.Context(), l, binary, os.Getenv(plan.SecretVariable))
+			return loadtest.Listen(cmd.Context(), l, binary, os.Getenv(loadtest.SecretVariable))
 		},
 	}
 	cmd.Flags().StringVar(&listen, "listen", "", "address on which to accept runs")
@@ -133,7 +133,7 @@ func unknownScenario(name string) error {
 	return fmt.Errorf("unknown scenario %q; use one of %s, or specify a .yaml file", name, strings.Join(scenarios.Names(), ", "))
 }
 
-func loadScenario(name string) (*plan.Scenario, error) {
+func loadScenario(name string) (*loadtest.Scenario, error) {
 	b, shipped := scenarios.Read(name)
 	file := name + ".yaml"
 	if !shipped {
@@ -152,7 +152,7 @@ func loadScenario(name string) (*plan.Scenario, error) {
 			return nil, err
 		}
 	}
-	s, err := plan.Parse(file, b)
+	s, err := loadtest.Parse(file, b)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 
 	"maille/bench/load"
 	"maille/bench/load/capacity"
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 	"maille/bench/load/report"
 	"maille/node/auth"
 )
@@ -90,7 +90,7 @@ Exit codes:
 }
 
 // scenario checks the flags and returns the scenario of one meeting.
-func (f *capacityFlags) scenario(name string) (*plan.Scenario, error) {
+func (f *capacityFlags) scenario(name string) (*loadtest.Scenario, error) {
 	switch {
 	case len(f.targets) == 0:
 		return nil, errors.New("specify the server to test; for maille dev, try:  maille bench capacity --target ws://127.0.0.1:7880")
@@ -111,7 +111,7 @@ func (f *capacityFlags) scenario(name string) (*plan.Scenario, error) {
 	if f.meetingSize > 0 {
 		for i, r := range s.Regions {
 			n := (f.meetingSize + len(s.Regions) - 1 - i) / len(s.Regions)
-			s.Regions[i] = plan.Region{Name: r.Name, People: n, Cameras: n, Microphones: n}
+			s.Regions[i] = loadtest.Region{Name: r.Name, People: n, Cameras: n, Microphones: n}
 		}
 	}
 	if err := s.Check(); err != nil {
@@ -123,7 +123,7 @@ func (f *capacityFlags) scenario(name string) (*plan.Scenario, error) {
 	return s, nil
 }
 
-func (f *capacityFlags) run(cmd *cobra.Command, s *plan.Scenario) error {
+func (f *capacityFlags) run(cmd *cobra.Command, s *loadtest.Scenario) error {
 	goals, err := s.ParsedGoals()
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (f *capacityFlags) run(cmd *cobra.Command, s *plan.Scenario) error {
 	if err != nil {
 		return err
 	}
-	meetings, err := plan.NewResizable(cmd.Context(), *s, targets, time.Duration(float64(time.Second)/f.perSecond))
+	meetings, err := loadtest.NewResizable(cmd.Context(), *s, targets, time.Duration(float64(time.Second)/f.perSecond))
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"maille/bench/load"
 	"maille/bench/load/capacity"
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 	adminpb "maille/proto/admin"
 )
 
@@ -31,8 +31,8 @@ func TestBenchCapacity(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		target := plan.Target{URL: node.url, Key: load.Key{ID: processKey, Secret: processSecret}, Metrics: node.admin}
-		meetings, err := plan.NewResizable(t.Context(), *s, []plan.Target{target}, 0)
+		target := loadtest.Target{URL: node.url, Key: load.Key{ID: processKey, Secret: processSecret}, Metrics: node.admin}
+		meetings, err := loadtest.NewResizable(t.Context(), *s, []loadtest.Target{target}, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"maille/bench/load"
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 	"maille/bench/load/report"
 	"maille/bench/load/result"
 	"maille/bench/load/wan"
@@ -63,7 +63,7 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	fs.Uint64Var(&f.seed, "seed", 0, "random seed, for repeatable runs")
 }
 
-func (f *benchFlags) apply(cmd *cobra.Command, s *plan.Scenario) error {
+func (f *benchFlags) apply(cmd *cobra.Command, s *loadtest.Scenario) error {
 	given := cmd.Flags().Changed
 	for name, set := range map[string]func(){
 		"wan": func() { s.WAN = f.wan }, "layout": func() { s.Layout = f.layout }, "video-codec": func() { s.Codec = f.codec },
@@ -154,12 +154,12 @@ func unavailable(cmd *cobra.Command, err error) error {
 	return err
 }
 
-func parseTargets(urls []string, f benchFlags) (out []plan.Target, err error) {
+func parseTargets(urls []string, f benchFlags) (out []loadtest.Target, err error) {
 	if n := len(f.metrics); n > 0 && n != len(urls) {
 		return nil, fmt.Errorf("--metrics has %d addresses for %d running servers; specify one for each server, for example 127.0.0.1:6789", n, len(urls))
 	}
 	for i, u := range urls {
-		t, err := plan.ParseTarget(u, load.Key{ID: f.key, Secret: f.secret})
+		t, err := loadtest.ParseTarget(u, load.Key{ID: f.key, Secret: f.secret})
 		if err != nil {
 			return nil, err
 		}
@@ -172,14 +172,14 @@ func parseTargets(urls []string, f benchFlags) (out []plan.Target, err error) {
 }
 
 // runScenario runs a scenario using this binary. Logs are written under out, which may be empty.
-func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags benchFlags, out string) (*result.Result, error) {
+func runScenario(cmd *cobra.Command, s *loadtest.Scenario, to []loadtest.Target, flags benchFlags, out string) (*result.Result, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	o := plan.Options{
+	o := loadtest.Options{
 		Scenario: s, Binary: binary, Targets: to, Live: cmd.OutOrStdout(), Command: commandLine(os.Args[1:]),
-		Agents: flags.agents, Older: flags.older, Secret: os.Getenv(plan.SecretVariable),
+		Agents: flags.agents, Older: flags.older, Secret: os.Getenv(loadtest.SecretVariable),
 	}
 	if out != "" {
 		o.Logs = out + "/logs"
@@ -188,7 +188,7 @@ func runScenario(cmd *cobra.Command, s *plan.Scenario, to []plan.Target, flags b
 	if have := runtime.NumCPU(); len(to) == 0 && s.Cores > have {
 		fmt.Fprintf(cmd.OutOrStdout(), "machine  %d cores, but this scenario needs about %d; use --fit to reduce the number of participants\n", have, s.Cores)
 	}
-	r, err := plan.Run(cmd.Context(), o)
+	r, err := loadtest.Run(cmd.Context(), o)
 	if errors.Is(err, context.Canceled) && r != nil {
 		r.Tainted = append(r.Tainted, "the run was interrupted")
 		err = nil
@@ -227,7 +227,7 @@ func commandLine(args []string) string {
 }
 
 // reportResult writes the report, prints the measurements and the verdict, and returns the matching exit code.
-func reportResult(cmd *cobra.Command, s *plan.Scenario, r *result.Result, out string) error {
+func reportResult(cmd *cobra.Command, s *loadtest.Scenario, r *result.Result, out string) error {
 	goals, err := s.ParsedGoals()
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 	"maille/bench/load/result"
 )
 
@@ -20,7 +20,7 @@ func TestTaintedRunPrintsResults(t *testing.T) {
 	var out strings.Builder
 	cmd := new(cobra.Command)
 	cmd.SetOut(&out)
-	if err := reportResult(cmd, new(plan.Scenario), r, ""); !errors.Is(err, exitTainted) {
+	if err := reportResult(cmd, new(loadtest.Scenario), r, ""); !errors.Is(err, exitTainted) {
 		t.Errorf("exit code %v, want %d", err, exitTainted)
 	}
 	for _, want := range []string{`join +80 ms`, `joined +2 of 3`, `TAINTED +the machine was full`} {

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
@@ -24,7 +24,7 @@ const (
 	offerTimeout = availabilityTimeout + 2*time.Second
 )
 
-func (s *Service) startAssignment(step plan.Step) {
+func (s *Service) startAssignment(step jobplan.Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, ok := s.asked[step.Key]; ok || s.closed || len(s.asked) >= maxConcurrentOffers {
@@ -33,7 +33,7 @@ func (s *Service) startAssignment(step plan.Step) {
 	s.asked[step.Key] = step.Ask[0].Id
 	job := step.Run.Job
 	unit := s.deps.Faults.Unit(fault.AgentJob, func(err error) {
-		s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.Fail(run, err.Error(), time.Now()) })
+		s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { jobplan.Fail(run, err.Error(), time.Now()) })
 	}, "job", job.Id, "room", job.Room.GetName())
 	unit.Go(&s.running, func() {
 		defer func() {
@@ -52,7 +52,7 @@ func (s *Service) startAssignment(step plan.Step) {
 	})
 }
 
-func (s *Service) offerInTurn(step plan.Step) {
+func (s *Service) offerInTurn(step jobplan.Step) {
 	job := step.Run.Job
 	for _, w := range step.Ask {
 		s.mu.Lock()
@@ -70,7 +70,7 @@ func (s *Service) offerInTurn(step plan.Step) {
 			return
 		case a.GetTerminate():
 			log.Info("agent worker terminated the offered job")
-			s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { plan.End(run, livekit.JobStatus_JS_SUCCESS, time.Now()) })
+			s.updateRun(step.Key, job.Id, func(run *meshpb.AgentRun) { jobplan.End(run, livekit.JobStatus_JS_SUCCESS, time.Now()) })
 			return
 		}
 		log.Info("agent worker did not accept the job", "err", err)
@@ -80,7 +80,7 @@ func (s *Service) offerInTurn(step plan.Step) {
 }
 
 // stopAsking lets another run start. A run whose asker disappears without calling it counts as a death of its node.
-func (s *Service) stopAsking(step plan.Step) {
+func (s *Service) stopAsking(step jobplan.Step) {
 	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) { run.Asker = "" })
 }
 
@@ -99,7 +99,7 @@ func (s *Service) offerTo(node string, o *meshpb.AgentOffer) (*meshpb.AgentAnswe
 
 // markAssigned records which worker runs the job. If the worker has already reported that the job ended, that status is
 // kept.
-func (s *Service) markAssigned(step plan.Step, w plan.Worker, a *meshpb.AgentAnswer) {
+func (s *Service) markAssigned(step jobplan.Step, w jobplan.Worker, a *meshpb.AgentAnswer) {
 	s.updateRun(step.Key, step.Run.Job.Id, func(run *meshpb.AgentRun) {
 		if state := run.Job.State; state.Status == livekit.JobStatus_JS_PENDING {
 			now := time.Now().UnixNano()

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -37,7 +37,7 @@ func (b *Builtin) Dispatches(record *meshpb.Room) []*livekit.AgentDispatch {
 			stored = append(stored, row.Value)
 		}
 	}
-	out := plan.Dispatches(plan.Configured(record), stored)
+	out := jobplan.Dispatches(jobplan.Configured(record), stored)
 	out = slices.DeleteFunc(out, func(d *livekit.AgentDispatch) bool { return d.AgentName != b.name })
 	slices.SortStableFunc(out, func(x, y *livekit.AgentDispatch) int {
 		return cmp.Compare(x.State.GetCreatedAt(), y.State.GetCreatedAt())

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/node/api"
 	"maille/node/limits/sizelimit"
 	"maille/node/room/sid"
@@ -116,7 +116,7 @@ func (s *Service) removeDispatch(ctx context.Context, record *meshpb.Room, d *li
 	deleted := proto.CloneOf(d)
 	deleted.State.Jobs, deleted.Metadata, deleted.Attributes = nil, "", nil
 	same := func(other *livekit.AgentDispatch) bool { return other.Id == d.Id }
-	if s.builtin.answers(d.AgentName) && !slices.ContainsFunc(plan.Configured(record), same) {
+	if s.builtin.answers(d.AgentName) && !slices.ContainsFunc(jobplan.Configured(record), same) {
 		s.dispatches.Delete(dispatchID(record, d))
 	} else if err := s.dispatches.Put(dispatchID(record, d), deleted); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (s *Service) describe(record *meshpb.Room) (out []*livekit.AgentDispatch) {
 		return nil
 	}
 	runs := s.runs.List(record.Sid + "/")
-	for _, d := range plan.Dispatches(plan.Configured(record), s.dispatchesOf(record.Sid)) {
+	for _, d := range jobplan.Dispatches(jobplan.Configured(record), s.dispatchesOf(record.Sid)) {
 		for _, row := range runs {
 			if run := row.Value; validRun(run) && run.Job.DispatchId == d.Id && !run.Stopped {
 				d.State.Jobs = append(d.State.Jobs, run.Job)

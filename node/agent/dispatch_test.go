@@ -202,7 +202,7 @@ func TestManyRooms(t *testing.T) {
 	})
 }
 
-// reassignDelay is longer than the time that package plan waits for a disconnected worker to return.
+// reassignDelay is longer than the time that package jobplan waits for a disconnected worker to return.
 const reassignDelay = 10 * time.Second
 
 // A job whose worker fails is restarted, unless the dispatch's restart policy forbids it.

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/node/auth"
 	"maille/node/room/events"
 	"maille/node/store"
@@ -100,7 +100,7 @@ func (s *Service) RoomOf(c *auth.Claims) (sid string, ok bool) {
 	if c.Session != nil {
 		return c.Session.Room, true
 	}
-	return roomOf(c.Job.Key), !plan.Late(s.run(c.Job.Key), c.Job.Run)
+	return roomOf(c.Job.Key), !jobplan.Late(s.run(c.Job.Key), c.Job.Run)
 }
 
 // write stores a run under key unless it is unchanged, and reports any job that started or ended as a result. It returns
@@ -118,7 +118,7 @@ func (s *Service) write(key string, run *meshpb.AgentRun) bool {
 		s.warnNotStored(run.Job, err)
 		return false
 	}
-	started, ended := plan.Reported(before, run, time.Now())
+	started, ended := jobplan.Reported(before, run, time.Now())
 	s.report("agent_job_ended", ended)
 	s.report("agent_job_started", started)
 	return true
@@ -160,7 +160,7 @@ func (s *Service) dispatchesOf(sid string) (out []*livekit.AgentDispatch) {
 func (s *Service) cleanUpRoom(sid string, runs map[string]*meshpb.AgentRun, dispatches []*livekit.AgentDispatch) {
 	for key, run := range runs {
 		if !run.Stopped {
-			s.write(key, plan.Stop(run))
+			s.write(key, jobplan.Stop(run))
 		}
 	}
 	for _, d := range dispatches {

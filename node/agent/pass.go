@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/node/room"
 	"maille/node/room/sid"
 	"maille/placement/state"
@@ -39,11 +39,11 @@ type pass struct {
 	asked      map[string]string
 	runs       allRuns
 	dispatches map[string][]*livekit.AgentDispatch
-	workers    []plan.Worker
+	workers    []jobplan.Worker
 	before     map[string]observation // from the previous pass
 	// runUsage and roomUsage include the runs that this pass has admitted. roomUsage is filled on demand, by room SID.
-	runUsage  plan.Usage
-	roomUsage map[string]plan.Usage
+	runUsage  jobplan.Usage
+	roomUsage map[string]jobplan.Usage
 }
 
 // reconcile runs one reconciliation pass.
@@ -55,9 +55,9 @@ func (s *Service) reconcile() {
 	s.mu.Unlock()
 	p := pass{
 		Service: s, now: time.Now(), asked: asked, runs: s.loadRuns(), dispatches: s.loadDispatches(), workers: s.allWorkers(), before: s.observed,
-		runUsage: s.tableUsage(runKind), roomUsage: make(map[string]plan.Usage),
+		runUsage: s.tableUsage(runKind), roomUsage: make(map[string]jobplan.Usage),
 	}
-	p.workers = slices.DeleteFunc(p.workers, func(w plan.Worker) bool { return s.builtin.answers(w.AgentName) })
+	p.workers = slices.DeleteFunc(p.workers, func(w jobplan.Worker) bool { return s.builtin.answers(w.AgentName) })
 	maps.DeleteFunc(s.suspended, func(_ string, since time.Time) bool { return p.now.Sub(since) >= panicBackoff })
 	configured := s.configured
 	s.observed, s.configured = make(map[string]observation), make(map[*meshpb.Room][]*livekit.AgentDispatch)
@@ -77,7 +77,7 @@ func (s *Service) reconcile() {
 		}
 		err := s.deps.Faults.Unit(fault.AgentJob, nil, "room", record.Name).Do(func() {
 			if s.configured[record] = configured[record]; s.configured[record] == nil { // safe to cache: records are immutable
-				s.configured[record] = plan.Configured(record)
+				s.configured[record] = jobplan.Configured(record)
 			}
 			p.reconcileRoom(record)
 		})
@@ -95,11 +95,11 @@ func (s *Service) assigner(record *meshpb.Room) string {
 
 func (p *pass) reconcileRoom(record *meshpb.Room) {
 	runs := p.runs[record.Sid]
-	r := plan.Room{
+	r := jobplan.Room{
 		Record: record, Info: room.Describe(record), Configured: p.configured[record], Dispatches: p.dispatches[record.Sid], Workers: p.workers,
-		Runs: make(map[string]plan.Sight), Now: p.now, NewID: sid.New, Scope: scopeName(p.deps.Config.Current().Scopes.OfRoom(record.Name)),
+		Runs: make(map[string]jobplan.Sight), Now: p.now, NewID: sid.New, Scope: scopeName(p.deps.Config.Current().Scopes.OfRoom(record.Name)),
 	}
-	perParticipant := func(w plan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
+	perParticipant := func(w jobplan.Worker) bool { return w.Type != livekit.JobType_JT_ROOM }
 	if len(runs) > 0 || slices.ContainsFunc(p.workers, perParticipant) {
 		var err error
 		if r.Participants, err = p.deps.Rooms.Participants(record); err != nil {
@@ -110,19 +110,19 @@ func (p *pass) reconcileRoom(record *meshpb.Room) {
 		}
 	}
 	for key, run := range runs {
-		r.Runs[key] = p.observe(key, run, plan.AgentOf(run, runs, r.Participants))
+		r.Runs[key] = p.observe(key, run, jobplan.AgentOf(run, runs, r.Participants))
 	}
-	for _, step := range plan.Steps(r, p.deps.Cluster.Self()) {
+	for _, step := range jobplan.Steps(r, p.deps.Cluster.Self()) {
 		p.applyStep(record, step)
 	}
 }
 
-func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.ParticipantInfo) plan.Sight {
+func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.ParticipantInfo) jobplan.Sight {
 	state, asking := run.Job.State, p.asked[key] != ""
-	out := plan.Sight{
+	out := jobplan.Sight{
 		Run: run, Agent: agent, Refused: p.refusals(key),
 		Asker:  asking || run.Asker != p.deps.Cluster.Self() && p.deps.Cluster.Alive(run.Asker),
-		Worker: slices.ContainsFunc(p.workers, func(w plan.Worker) bool { return w.Id == state.WorkerId }),
+		Worker: slices.ContainsFunc(p.workers, func(w jobplan.Worker) bool { return w.Id == state.WorkerId }),
 	}
 	now := observation{fmt.Sprint(run.Number, run.Job.Id, state.Status, state.AgentId, run.Left, run.Stopped, out.Asker, out.Worker, agent.GetSid()), p.now}
 	if last := p.before[key]; last.state == now.state {
@@ -135,7 +135,7 @@ func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.Particip
 	return out
 }
 
-func (p *pass) applyStep(record *meshpb.Room, step plan.Step) {
+func (p *pass) applyStep(record *meshpb.Room, step jobplan.Step) {
 	switch {
 	case step.Remove != "":
 		p.deps.Log.Info("agent removed from room: its job ended or is being reassigned", "room", record.Name, "identity", step.Remove)

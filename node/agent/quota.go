@@ -3,7 +3,7 @@ package agent
 import (
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/node/store"
 	meshpb "maille/proto/mesh"
 )
@@ -23,27 +23,29 @@ const (
 	ordinaryRuns, ordinaryRunsSize             = 32, 64 << 10
 )
 
-func quotaOf(kind store.Kind, room, ordinary plan.Usage) plan.Quota {
-	return plan.Quota{Name: kind.Name, Table: plan.Usage{Entries: kind.MaxEntries, Bytes: kind.MaxBytes}, Room: room, Ordinary: ordinary}
+func quotaOf(kind store.Kind, room, ordinary jobplan.Usage) jobplan.Quota {
+	return jobplan.Quota{Name: kind.Name, Table: jobplan.Usage{Entries: kind.MaxEntries, Bytes: kind.MaxBytes}, Room: room, Ordinary: ordinary}
 }
 
-func dispatchQuota() plan.Quota {
-	return quotaOf(dispatchKind, plan.Usage{Entries: maxDispatches, Bytes: maxRoomDispatchesSize}, plan.Usage{Entries: ordinaryDispatches, Bytes: ordinaryDispatchesSize})
+func dispatchQuota() jobplan.Quota {
+	return quotaOf(dispatchKind, jobplan.Usage{Entries: maxDispatches, Bytes: maxRoomDispatchesSize}, jobplan.Usage{Entries: ordinaryDispatches, Bytes: ordinaryDispatchesSize})
 }
 
-func runQuota() plan.Quota {
-	return quotaOf(runKind, plan.Usage{Entries: maxRoomRuns, Bytes: maxRoomRunsSize}, plan.Usage{Entries: ordinaryRuns, Bytes: ordinaryRunsSize})
+func runQuota() jobplan.Quota {
+	return quotaOf(runKind, jobplan.Usage{Entries: maxRoomRuns, Bytes: maxRoomRunsSize}, jobplan.Usage{Entries: ordinaryRuns, Bytes: ordinaryRunsSize})
 }
 
-func usageOf(entry proto.Message) plan.Usage { return plan.Usage{Entries: 1, Bytes: proto.Size(entry)} }
+func usageOf(entry proto.Message) jobplan.Usage {
+	return jobplan.Usage{Entries: 1, Bytes: proto.Size(entry)}
+}
 
-func (s *Service) tableUsage(kind store.Kind) plan.Usage {
+func (s *Service) tableUsage(kind store.Kind) jobplan.Usage {
 	for _, u := range s.deps.Store.Usage() {
 		if u.Prefix == kind.Prefix {
-			return plan.Usage{Entries: u.Entries, Bytes: u.Bytes}
+			return jobplan.Usage{Entries: u.Entries, Bytes: u.Bytes}
 		}
 	}
-	return plan.Usage{}
+	return jobplan.Usage{}
 }
 
 // admitRun reports whether a new run fits in the quota, and counts it for the rest of the pass if it does. Changes to a
@@ -59,7 +61,7 @@ func (p *pass) admitRun(key string, run *meshpb.AgentRun) bool {
 	}
 	growth := usageOf(run)
 	if last := p.runs.get(key); last != nil {
-		if growth = (plan.Usage{Bytes: growth.Bytes - proto.Size(last)}); growth.Bytes <= 0 {
+		if growth = (jobplan.Usage{Bytes: growth.Bytes - proto.Size(last)}); growth.Bytes <= 0 {
 			return true
 		}
 	}

@@ -50,7 +50,7 @@ type Service struct {
 	suspended         map[string]time.Time   // when each room last caused a panic, by SID
 	decodedRuns       decodeCache[*meshpb.AgentRun]
 	decodedDispatches decodeCache[*livekit.AgentDispatch]
-	configured        map[*meshpb.Room][]*livekit.AgentDispatch // results of plan.Configured in the last pass
+	configured        map[*meshpb.Room][]*livekit.AgentDispatch // results of jobplan.Configured in the last pass
 }
 
 var _ interface {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/node/room/sid"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -43,7 +43,7 @@ type worker struct {
 
 	// Service.mu guards the fields below.
 	info        *meshpb.AgentWorker                             // the ID and name are immutable
-	held        map[string]*plan.Held                           // running jobs, by job key
+	held        map[string]*jobplan.Held                        // running jobs, by job key
 	answers     map[string]chan<- *livekit.AvailabilityResponse // pending offers, by job ID
 	terminating map[string]time.Time                            // when termination was first requested, by job ID
 }
@@ -106,7 +106,7 @@ func (s *Service) register(c conn, apiKey string, r *livekit.RegisterWorkerReque
 	}
 	w := &worker{
 		service: s, conn: c, apiKey: apiKey, permission: r.AllowedPermissions, gone: make(chan struct{}),
-		held: make(map[string]*plan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
+		held: make(map[string]*jobplan.Held), answers: make(map[string]chan<- *livekit.AvailabilityResponse), terminating: make(map[string]time.Time),
 		info: &meshpb.AgentWorker{
 			Id: sid.New("AW_"), AgentName: r.AgentName, Deployment: r.Deployment, Namespace: r.GetNamespace(), Type: r.Type,
 			Scope: scopeName(s.deps.Config.Current().Scopes.OfKey(apiKey)),
@@ -198,7 +198,7 @@ func (w *worker) update(u *livekit.UpdateJobStatus) {
 }
 
 // heldJob returns the worker's run of the given job, or nil. The caller must hold Service.mu.
-func (w *worker) heldJob(job string) *plan.Held {
+func (w *worker) heldJob(job string) *jobplan.Held {
 	for _, h := range w.held {
 		if h.Run.Job.Id == job {
 			return h
@@ -219,7 +219,7 @@ func (w *worker) claim(jobs []string) {
 			w.sendTermination(job)
 			continue
 		}
-		w.held[found[0].ID] = &plan.Held{Worker: w.info.Id, Node: w.service.deps.Cluster.Self(), Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
+		w.held[found[0].ID] = &jobplan.Held{Worker: w.info.Id, Node: w.service.deps.Cluster.Self(), Run: found[0].Value, Status: livekit.JobStatus_JS_RUNNING, Claimed: true}
 	}
 	w.service.schedulePass()
 }
@@ -235,7 +235,7 @@ func (w *worker) hold(key string, run *meshpb.AgentRun) bool {
 	if h := w.held[key]; h != nil {
 		w.terminate(h.Run.Job.Id)
 	}
-	w.held[key] = &plan.Held{Worker: w.info.Id, Node: s.deps.Cluster.Self(), Run: run, Status: livekit.JobStatus_JS_RUNNING}
+	w.held[key] = &jobplan.Held{Worker: w.info.Id, Node: s.deps.Cluster.Self(), Run: run, Status: livekit.JobStatus_JS_RUNNING}
 	return true
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -14,8 +14,8 @@ import (
 // Values reported by a worker are sanitized so that they can be stored and compared.
 func TestWorkerMessages(t *testing.T) {
 	withFixture(t, func(t *testing.T, _ *fixture, m *member) {
-		h := &plan.Held{Run: &meshpb.AgentRun{Job: &livekit.Job{Id: "AJ_1"}}}
-		w := &worker{service: m.agents, info: new(meshpb.AgentWorker), held: map[string]*plan.Held{"key": h}}
+		h := &jobplan.Held{Run: &meshpb.AgentRun{Job: &livekit.Job{Id: "AJ_1"}}}
+		w := &worker{service: m.agents, info: new(meshpb.AgentWorker), held: map[string]*jobplan.Held{"key": h}}
 		w.handle(&livekit.WorkerMessage{Message: &livekit.WorkerMessage_UpdateJob{UpdateJob: &livekit.UpdateJobStatus{
 			JobId: "AJ_1", Status: livekit.JobStatus_JS_FAILED, Error: "x" + strings.Repeat("é", maxError),
 		}}})

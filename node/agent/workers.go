@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/agent/plan"
+	"maille/node/agent/jobplan"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -68,7 +68,7 @@ func (s *Service) receiveWorkers(peer string, msg []byte) {
 }
 
 // allWorkers lists the workers of all live nodes.
-func (s *Service) allWorkers() (out []plan.Worker) {
+func (s *Service) allWorkers() (out []jobplan.Worker) {
 	c, own, asked := s.deps.Cluster, s.localWorkers(), make(map[string]int)
 	s.mu.Lock()
 	lists := maps.Clone(s.lists)
@@ -83,7 +83,7 @@ func (s *Service) allWorkers() (out []plan.Worker) {
 		}
 		unlinked := !c.Linked(node)
 		for _, w := range list {
-			out = append(out, plan.Worker{AgentWorker: w, Node: node, Unlinked: unlinked, Asked: asked[w.Id]})
+			out = append(out, jobplan.Worker{AgentWorker: w, Node: node, Unlinked: unlinked, Asked: asked[w.Id]})
 		}
 	}
 	return out
@@ -105,7 +105,7 @@ func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
 	for _, w := range s.workers {
 		w.resendTerminations(s.lastSync, now)
 		for key, h := range w.held {
-			o := plan.Settle(*h, runs.get(key), now)
+			o := jobplan.Settle(*h, runs.get(key), now)
 			if o.Terminate {
 				w.terminate(h.Run.Job.Id)
 			}
@@ -123,7 +123,7 @@ func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
 			if w != nil && w.held[key] == nil && state.Status == livekit.JobStatus_JS_RUNNING && !run.Stopped {
 				// Two nodes assigned the job concurrently, and this run was terminated prematurely.
 				run = proto.CloneOf(run)
-				plan.End(run, livekit.JobStatus_JS_FAILED, now)
+				jobplan.End(run, livekit.JobStatus_JS_FAILED, now)
 				write[key] = run
 			}
 		}

@@ -60,7 +60,7 @@ type Session struct {
 	Version uint32 `json:"version"`
 	// Joined is when the participant joined, in Unix milliseconds.
 	Joined int64 `json:"joined"`
-	// Fence, Origin and History are from the session's record: see roompb.Member.JoinedNs and history.ForToken. Older
+	// Fence, Origin and History are from the session's record: see roompb.Member.JoinedNs and changelog.ForToken. Older
 	// releases omit them. Fence is encoded as a string, because it does not fit in a float64.
 	Fence   int64  `json:"fence,omitempty,string"`
 	Origin  string `json:"origin,omitempty"`
@@ -73,7 +73,7 @@ type Session struct {
 	// Layout describes the node's latest offer (see rtc.Peer.Layout), for clients that may need an offer from their next
 	// node before they send their state.
 	Layout string `json:"layout,omitempty"`
-	// Listed identifies the other sessions that the client knows, in a small room (see view.Listing).
+	// Listed identifies the other sessions that the client knows, in a small room (see clientview.Listing).
 	Listed []string `json:"listed,omitempty"`
 	// Omitted is true if the metadata or attributes were left out of the token because they are too long.
 	Omitted bool `json:"omitted,omitempty"`

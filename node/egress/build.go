@@ -10,8 +10,8 @@ import (
 
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/recorder"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 )
 
@@ -57,8 +57,8 @@ func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
 }
 
 // collect returns the result of a build that has ended, and adds its file to j.info.
-func (j *job) collect(b *build, ended time.Time) lifecycle.Result {
-	r := lifecycle.Result{Err: b.err, WhyEmpty: j.roomState.whyEmpty(), Incomplete: j.live.incomplete()}
+func (j *job) collect(b *build, ended time.Time) statemachine.Result {
+	r := statemachine.Result{Err: b.err, WhyEmpty: j.roomState.whyEmpty(), Incomplete: j.live.incomplete()}
 	if !j.plan.File {
 		r.Err = b.liveErr
 	} else if b.liveErr != nil && !b.skipped {

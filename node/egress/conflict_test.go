@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 )
 
@@ -170,7 +170,7 @@ func TestCutOffNodeDoesNotEndRecording(t *testing.T) {
 		heal := m.isolate("paris")
 		time.Sleep(3 * time.Second)
 		m.node("paris").recorder.Load().Changed(nil, nil)
-		time.Sleep(lifecycle.RejoinTimeout + 5*time.Second)
+		time.Sleep(statemachine.RejoinTimeout + 5*time.Second)
 		if got := m.get("paris", id); !ended(got) {
 			t.Fatalf("on the node that is cut off: %v", got)
 		}

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
+	"maille/node/egress/statemachine"
 	"maille/node/store"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -57,7 +57,7 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 		}
 		return public(rec, info), nil
 	}
-	info.EndedAt, info.Details = c.topology.lastAlive(rec, time.Now()).UnixNano(), lifecycle.ReasonStopped.Details()
+	info.EndedAt, info.Details = c.topology.lastAlive(rec, time.Now()).UnixNano(), statemachine.ReasonStopped.Details()
 	var err error
 	if rec.Info, err = proto.Marshal(info); err == nil {
 		err = c.registry.put(rec, info)

@@ -6,7 +6,7 @@
 //     it to the nodes that serve the room.
 //  2. admission.go: admission.begin creates a job, which joins the room as a hidden participant and passes the requested
 //     tracks to package recorder. Live outputs are encoded in real time and sent by package cast (broadcast.go).
-//  3. run.go: job.run is the job's event loop. Package lifecycle defines its states and transitions.
+//  3. run.go: job.run is the job's event loop. Package statemachine defines its states and transitions.
 //  4. publish.go: job.publish writes the recording's record to the store, so that any node can answer ListEgress.
 //  5. control.go: controller.sendCommand stops or changes the recording from any node, also through the store.
 //  6. build.go: job.startBuild joins the chunks into one file, by remuxing (package recorder) or with ffmpeg (package

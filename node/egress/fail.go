@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 )
 
 // abandon fails a job whose run method has panicked. The job's state may be corrupt, so the final record is derived from
@@ -21,9 +21,9 @@ func (j *job) abandon(ctx context.Context) {
 	switch {
 	case info == nil || ended(info) || claimOf(rec, info).beats(claim{term: j.record.Term, node: j.env.cluster.Self()}):
 	case rec.Term == j.record.Term:
-		j.registry.fail(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+		j.registry.fail(rec, statemachine.ReasonPanic, string(statemachine.ReasonPanic))
 	default: // the job had not written its record yet
-		j.registry.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+		j.registry.failOrphan(rec, statemachine.ReasonPanic, string(statemachine.ReasonPanic))
 	}
 }
 

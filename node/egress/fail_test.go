@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/bench/encoded"
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/node/limits/overload"
@@ -76,7 +76,7 @@ func spoil(t *testing.T, n *member, id string) {
 func (m *virtual) wantPanicked(b *bomb, id string) *livekit.EgressInfo {
 	m.t.Helper()
 	info := m.get("paris", id)
-	if info.Status != livekit.EgressStatus_EGRESS_FAILED || info.Error != string(lifecycle.ReasonPanic) {
+	if info.Status != livekit.EgressStatus_EGRESS_FAILED || info.Error != string(statemachine.ReasonPanic) {
 		m.t.Errorf("after the panic: %v", info)
 	}
 	if n := b.monitor.Counts()["recording"]; n != 1 {

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
+	"maille/node/egress/statemachine"
 	meshpb "maille/proto/mesh"
 )
 
@@ -27,13 +27,13 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	log := s.log.With("room", info.RoomName, "egress", info.EgressId)
 	if !s.topology.mayProcess(rec, info, s.cluster.Self()) {
 		if s.topology.lost(rec) {
-			s.registry.failOrphan(rec, lifecycle.ReasonFailed, "no node came back in the regions that the room allows")
+			s.registry.failOrphan(rec, statemachine.ReasonFailed, "no node came back in the regions that the room allows")
 		}
 		return
 	}
 	own := s.withCrashes(rec, info.EgressId)
 	if tooManyCrashes(own) {
-		s.registry.failOrphan(own, lifecycle.ReasonCrashes, crashesError(own, info))
+		s.registry.failOrphan(own, statemachine.ReasonCrashes, crashesError(own, info))
 		return
 	}
 	p, err := s.workspace.plan(info)
@@ -63,7 +63,7 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	if separateFile && room == nil {
 		if s.topology.lost(rec) {
-			s.registry.failOrphan(rec, lifecycle.ReasonFailed, "node "+only+", which has the recording on its disk, did not come back")
+			s.registry.failOrphan(rec, statemachine.ReasonFailed, "node "+only+", which has the recording on its disk, did not come back")
 		}
 		return
 	}
@@ -73,7 +73,7 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	s.noteAttempt(ctx, rec, info.EgressId)
 	if err = j.launch(ctx, room); errors.Is(err, errPanic) {
-		s.registry.failOrphan(rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+		s.registry.failOrphan(rec, statemachine.ReasonPanic, string(statemachine.ReasonPanic))
 		return
 	}
 	if err == nil {

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/cast"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
+	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -53,7 +53,7 @@ type job struct {
 	live          *broadcast   // nil if there are no live outputs
 	leave         func()
 	started       chan time.Time // this and the next three channels have capacity 1
-	stop          chan lifecycle.Reason
+	stop          chan statemachine.Reason
 	failed        chan error
 	recordChanged chan struct{}
 
@@ -66,7 +66,7 @@ type job struct {
 }
 
 // end stops the recording. Only the first reason takes effect.
-func (j *job) end(why lifecycle.Reason) {
+func (j *job) end(why statemachine.Reason) {
 	select {
 	case j.stop <- why:
 	default:

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 )
 
@@ -100,7 +100,7 @@ func (j *job) write() (owner bool, err error) {
 // outlasts reports whether another node ended the recording because it saw no participants or took this node for dead,
 // while this job is still recording them. That node was cut off from the meeting, so its decision must not end the recording.
 func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
-	mistaken := theirs.Details == lifecycle.ReasonEmpty.Details() || theirs.Details == lifecycle.ReasonCrashes.Details()
+	mistaken := theirs.Details == statemachine.ReasonEmpty.Details() || theirs.Details == statemachine.ReasonCrashes.Details()
 	return mistaken && j.info.Status < livekit.EgressStatus_EGRESS_ENDING && j.roomState.occupied()
 }
 

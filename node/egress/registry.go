@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/node/room/events"
 	"maille/node/util/redact"
 	"maille/proto/livekit"
@@ -61,7 +61,7 @@ func (r *registry) checkOrphaned(rec *meshpb.Recording, id string) error {
 }
 
 // failOrphan fails a recording that runs on no node, without reading its media.
-func (r *registry) failOrphan(rec *meshpb.Recording, why lifecycle.Reason, message string) {
+func (r *registry) failOrphan(rec *meshpb.Recording, why statemachine.Reason, message string) {
 	if r.checkOrphaned(rec, infoOf(rec).GetEgressId()) != nil {
 		return
 	}
@@ -71,7 +71,7 @@ func (r *registry) failOrphan(rec *meshpb.Recording, why lifecycle.Reason, messa
 }
 
 // fail stores and announces the end of a recording that has no working job. Its chunks are kept for chunkRetention.
-func (r *registry) fail(rec *meshpb.Recording, why lifecycle.Reason, message string) {
+func (r *registry) fail(rec *meshpb.Recording, why statemachine.Reason, message string) {
 	info, now := r.describe(rec), time.Now().UnixNano()
 	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
 	if info.EndedAt == 0 {

@@ -7,9 +7,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/compose"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
+	"maille/node/egress/statemachine"
 	"maille/node/egress/stream"
 	"maille/node/room"
 	"maille/node/room/media"
@@ -18,12 +18,14 @@ import (
 	"maille/relay/codec"
 )
 
-func refused(why lifecycle.Reason) error { return status.Error(codes.FailedPrecondition, string(why)) }
+func refused(why statemachine.Reason) error {
+	return status.Error(codes.FailedPrecondition, string(why))
+}
 
 // enter joins the room as a recorder. The room calls back on its own loop, which a panic in the job must not reach.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
 	return j.env.deps.Rooms.AddRecorder(record, room.Recorder{
-		Identity: j.info.EgressId, Ended: func() { j.end(lifecycle.ReasonRoom) },
+		Identity: j.info.EgressId, Ended: func() { j.end(statemachine.ReasonRoom) },
 		Want: func(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) (want bool) {
 			_ = j.unit.Do(func() { want = j.roomState.want(owner, t) })
 			return want
@@ -40,7 +42,7 @@ func (j *job) changed(tracks []media.Recordable, participants []*livekit.Partici
 	tracks = slices.DeleteFunc(slices.Clone(tracks), func(t media.Recordable) bool {
 		readable := stream.Readable(codec.Of(t.Track.Mime()))
 		if !readable {
-			j.roomState.skip(t.Owner, lifecycle.ReasonCodec)
+			j.roomState.skip(t.Owner, statemachine.ReasonCodec)
 		}
 		return !readable
 	})

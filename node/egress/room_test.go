@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/bench/encoded"
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -30,9 +30,9 @@ func vp8(d time.Duration) (out []encoded.Packet) {
 // A track that cannot be recorded is skipped. Only a request that selects nothing else is refused.
 func TestUnrecordableTracks(t *testing.T) {
 	encoded.Need(t)
-	for why, spoil := range map[lifecycle.Reason]func(*media.Recordable){
-		lifecycle.ReasonEncrypted: func(r *media.Recordable) { r.Info.Encryption = livekit.Encryption_GCM },
-		lifecycle.ReasonCodec: func(r *media.Recordable) {
+	for why, spoil := range map[statemachine.Reason]func(*media.Recordable){
+		statemachine.ReasonEncrypted: func(r *media.Recordable) { r.Info.Encryption = livekit.Encryption_GCM },
+		statemachine.ReasonCodec: func(r *media.Recordable) {
 			r.Track.Close()
 			r.Track = track.New(relay.TrackID(r.Info.Sid), relay.Audio, "audio/PCMU")
 		},

@@ -10,9 +10,9 @@ import (
 
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
+	"maille/node/egress/statemachine"
 	"maille/node/room/media"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -29,9 +29,9 @@ type roomState struct {
 	seen    bool // present was true at some point
 	left    time.Time
 	// skipping collects the publishers of the tracks that want rejects, until the room calls changed.
-	skipping map[string]lifecycle.Reason
+	skipping map[string]statemachine.Reason
 	// skipped is why a requested track was last left out. unrecordable is set while that leaves nothing to record.
-	skipped, unrecordable lifecycle.Reason
+	skipped, unrecordable statemachine.Reason
 	wasUnrecordable       bool // unrecordable was set at some point
 	muted                 bool // whether the first track is muted
 	first                 *plan.FirstTrack
@@ -45,18 +45,18 @@ func (r *roomState) want(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) b
 		return false
 	}
 	if t.Encryption != livekit.Encryption_NONE {
-		r.skip(owner, lifecycle.ReasonEncrypted)
+		r.skip(owner, statemachine.ReasonEncrypted)
 		return false
 	}
 	return true
 }
 
 // skip notes that one of a participant's tracks is requested but cannot be recorded.
-func (r *roomState) skip(owner *livekit.ParticipantInfo, why lifecycle.Reason) {
+func (r *roomState) skip(owner *livekit.ParticipantInfo, why statemachine.Reason) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.skipping == nil {
-		r.skipping = make(map[string]lifecycle.Reason)
+		r.skipping = make(map[string]statemachine.Reason)
 	}
 	if r.skipped != why {
 		r.log.Warn("skipping a track", "participant", owner.Identity, "why", why)
@@ -65,7 +65,7 @@ func (r *roomState) skip(owner *livekit.ParticipantInfo, why lifecycle.Reason) {
 }
 
 // whyUnrecordable returns why nothing that the request selects can be recorded, or "".
-func (r *roomState) whyUnrecordable() lifecycle.Reason {
+func (r *roomState) whyUnrecordable() statemachine.Reason {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.unrecordable

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 )
 
@@ -15,16 +15,16 @@ import (
 // node.
 const announceDelay = 1500 * time.Millisecond
 
-// loop drives a job through the state machine of package lifecycle. It turns what happens into events, and performs the
+// loop drives a job through the states of package statemachine. It turns what happens into events, and performs the
 // resulting actions.
 type loop struct {
 	job         *job
-	state       lifecycle.State
+	state       statemachine.State
 	ticks       <-chan time.Time
-	announceDue <-chan struct{}  // closed after announceDelay
-	queued      *lifecycle.Event // the next event, or nil
-	build       *build           // nil before StartBuild
-	result      lifecycle.Result
+	announceDue <-chan struct{}     // closed after announceDelay
+	queued      *statemachine.Event // the next event, or nil
+	build       *build              // nil before StartBuild
+	result      statemachine.Result
 }
 
 // run records until the recording ends, then builds the file.
@@ -39,17 +39,17 @@ func (j *job) run(ctx context.Context) {
 			l.build.stop()
 		}
 	}()
-	for l.state.Phase != lifecycle.Done {
-		if l.state.Phase != lifecycle.Recording {
+	for l.state.Phase != statemachine.Done {
+		if l.state.Phase != statemachine.Recording {
 			l.step(ctx)
 		} else if j.unit.Do(func() { l.step(ctx) }) != nil { // the media so far can still become a file
-			l.queued = &lifecycle.Event{Kind: lifecycle.Stop, At: time.Now(), Reason: lifecycle.ReasonPanic}
+			l.queued = &statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonPanic}
 		}
 	}
 }
 
-func (j *job) initialState() lifecycle.State {
-	s := lifecycle.State{
+func (j *job) initialState() statemachine.State {
+	s := statemachine.State{
 		Takeover: j.term > 0, LaterFile: j.file > 0, MaxDuration: time.Duration(j.env.deps.Config.Record.LongestS) * time.Second,
 		Started: j.info.Status != livekit.EgressStatus_EGRESS_STARTING, Unannounced: j.record.Unannounced, End: j.ended,
 	}
@@ -60,7 +60,7 @@ func (j *job) initialState() lifecycle.State {
 }
 
 func (l *loop) step(ctx context.Context) {
-	var actions []lifecycle.Action
+	var actions []statemachine.Action
 	l.state, actions = l.state.Step(l.next(ctx))
 	for _, a := range actions {
 		l.perform(ctx, a)
@@ -68,114 +68,114 @@ func (l *loop) step(ctx context.Context) {
 }
 
 // next returns the job's next event.
-func (l *loop) next(ctx context.Context) lifecycle.Event {
+func (l *loop) next(ctx context.Context) statemachine.Event {
 	j := l.job
 	switch queued := l.queued; {
 	case queued != nil:
 		l.queued = nil
 		return *queued
 	case j.superseded:
-		return lifecycle.Event{Kind: lifecycle.Superseded, At: time.Now()}
+		return statemachine.Event{Kind: statemachine.Superseded, At: time.Now()}
 	case l.state.Phase.Waits():
 		return l.wait(ctx)
 	}
-	e := lifecycle.Event{Kind: lifecycle.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.env.watching.Err() != nil, Result: l.result}
+	e := statemachine.Event{Kind: statemachine.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.env.watching.Err() != nil, Result: l.result}
 	e.HasSuccessor = e.ShuttingDown && len(j.topology.inRegion(j.record, j.info, j.env.cluster.Peers())) > 0
 	return e
 }
 
 // wait blocks until something happens. A channel that stays closed is only read in the phase that waits for it.
-func (l *loop) wait(ctx context.Context) lifecycle.Event {
+func (l *loop) wait(ctx context.Context) statemachine.Event {
 	j := l.job
 	var announceDue, canceled, outputsChanged, built <-chan struct{}
 	if l.state.AwaitsAnnouncement() {
 		announceDue = l.announceDue
 	}
 	switch l.state.Phase {
-	case lifecycle.Recording:
+	case statemachine.Recording:
 		if canceled = ctx.Done(); j.live != nil {
 			outputsChanged = j.live.Changed()
 		}
-	case lifecycle.Building:
+	case statemachine.Building:
 		built = l.build.done
 	}
 	select {
 	case at := <-j.started:
-		return lifecycle.Event{Kind: lifecycle.MediaStarted, At: at}
+		return statemachine.Event{Kind: statemachine.MediaStarted, At: at}
 	case <-announceDue:
-		return lifecycle.Event{Kind: lifecycle.AnnounceDue}
+		return statemachine.Event{Kind: statemachine.AnnounceDue}
 	case <-outputsChanged:
-		return lifecycle.Event{Kind: lifecycle.OutputsChanged}
+		return statemachine.Event{Kind: statemachine.OutputsChanged}
 	case <-j.recordChanged:
-		return lifecycle.Event{Kind: lifecycle.RecordChanged}
+		return statemachine.Event{Kind: statemachine.RecordChanged}
 	case <-l.ticks:
-		return lifecycle.Event{Kind: lifecycle.Tick, At: time.Now(), EmptySince: j.roomState.emptySince()}
+		return statemachine.Event{Kind: statemachine.Tick, At: time.Now(), EmptySince: j.roomState.emptySince()}
 	case why := <-j.stop:
-		stop := lifecycle.Event{Kind: lifecycle.Stop, At: time.Now(), Reason: why, EmptySince: j.roomState.emptySince()}
+		stop := statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: why, EmptySince: j.roomState.emptySince()}
 		if len(j.started) == 0 {
 			return stop
 		}
 		l.queued = &stop // select chooses at random
-		return lifecycle.Event{Kind: lifecycle.MediaStarted, At: <-j.started}
+		return statemachine.Event{Kind: statemachine.MediaStarted, At: <-j.started}
 	case err := <-j.failed:
 		j.log.Warn("failed to store recording", "err", err)
-		return lifecycle.Event{Kind: lifecycle.Stop, At: time.Now(), Reason: lifecycle.ReasonStorage}
+		return statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonStorage}
 	case <-canceled:
-		return lifecycle.Event{Kind: lifecycle.Stop, At: time.Now(), Reason: lifecycle.ReasonShutdown}
+		return statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonShutdown}
 	case <-built:
-		return lifecycle.Event{Kind: lifecycle.BuildEnded}
+		return statemachine.Event{Kind: statemachine.BuildEnded}
 	}
 }
 
-func (l *loop) perform(ctx context.Context, a lifecycle.Action) {
+func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	switch j, s := l.job, l.state; a {
-	case lifecycle.Publish:
+	case statemachine.Publish:
 		j.publish()
-	case lifecycle.ReportStarted:
+	case statemachine.ReportStarted:
 		j.registry.emit("egress_started", j.record, j.info)
-	case lifecycle.Activate:
+	case statemachine.Activate:
 		j.record.OriginNs, j.record.Unannounced = s.Origin.UnixNano(), s.Unannounced
 		j.info.Status, j.info.StartedAt = livekit.EgressStatus_EGRESS_ACTIVE, cmp.Or(j.info.StartedAt, j.record.OriginNs)
 		if j.plan.File {
 			j.info.FileResults = append(j.info.FileResults, &livekit.FileInfo{StartedAt: j.record.OriginNs})
 		}
 		j.publish()
-	case lifecycle.ReportActive:
+	case statemachine.ReportActive:
 		j.record.Unannounced = false
 		j.notify("egress_updated")
-	case lifecycle.LeaveRoom:
+	case statemachine.LeaveRoom:
 		j.leave()
 		j.log.Info("stopping recording", "why", s.Reason)
-	case lifecycle.ReportEnding:
+	case statemachine.ReportEnding:
 		j.info.Status, j.info.EndedAt = livekit.EgressStatus_EGRESS_ENDING, s.End.UnixNano()
 		j.info.Details = cmp.Or(j.info.Details, s.Reason.Details()) // already set if it ended before a failover
 		j.notify("egress_updated")
-	case lifecycle.StopRecorder:
+	case statemachine.StopRecorder:
 		j.stopRecorder(ctx, s.End)
-	case lifecycle.StartBuild:
+	case statemachine.StartBuild:
 		l.build = j.startBuild(ctx, s.End)
-	case lifecycle.CollectBuild:
+	case statemachine.CollectBuild:
 		l.result = j.collect(l.build, s.End)
-	case lifecycle.CloseBuild:
+	case statemachine.CloseBuild:
 		l.build.stop()
 		j.composition.close()
-	case lifecycle.WriteManifest:
+	case statemachine.WriteManifest:
 		j.writeManifest(ctx)
-	case lifecycle.ReportEnded:
+	case statemachine.ReportEnded:
 		j.info.Status, j.info.Error = s.Outcome.Status, s.Outcome.Error
 		j.log.Info("recording ended", "status", j.info.Status, "err", j.info.Error)
 		j.notify("egress_ended")
-	case lifecycle.KeepChunks:
+	case statemachine.KeepChunks:
 		j.keepChunks(ctx)
-	case lifecycle.DeleteChunks:
+	case statemachine.DeleteChunks:
 		j.deleteChunks(ctx)
-	case lifecycle.Release:
+	case statemachine.Release:
 		j.release(ctx)
-	case lifecycle.HandOver:
+	case statemachine.HandOver:
 		j.handOver(ctx, s.End)
-	case lifecycle.Yield:
+	case statemachine.Yield:
 		j.yield(ctx, s.End)
-	case lifecycle.Close:
+	case statemachine.Close:
 		_ = j.store.Close()
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
-	"maille/node/egress/lifecycle"
 	"maille/node/egress/plan"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	"maille/relay/fault"
@@ -35,12 +35,12 @@ func (r *runner) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Reco
 		env: r.env, topology: r.topology, registry: r.registry, workspace: r.workspace,
 		file: currentFile(rec, info), plan: p, info: info, record: rec, term: int(rec.Term),
 		log: r.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
-		started: make(chan time.Time, 1), stop: make(chan lifecycle.Reason, 1), failed: make(chan error, 1), leave: func() {},
+		started: make(chan time.Time, 1), stop: make(chan statemachine.Reason, 1), failed: make(chan error, 1), leave: func() {},
 		healthySince: time.Now(),
 	}
 	j.roomState.plan, j.roomState.log = p, j.log
 	rec.DefaultStorage = p.DefaultStorage
-	j.unit = r.deps.Faults.Unit(fault.Recording, func(error) { j.end(lifecycle.ReasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
+	j.unit = r.deps.Faults.Unit(fault.Recording, func(error) { j.end(statemachine.ReasonPanic) }, "room", info.RoomName, "egress", info.EgressId)
 	if j.parser = j.unit; p.Composite() {
 		j.parser = r.deps.Faults.Unit(fault.Recording, nil, "room", info.RoomName, "egress", info.EgressId)
 	}
@@ -94,7 +94,7 @@ func (r *runner) onCommand(id string) {
 		}
 	})
 	if o.Stop {
-		j.end(lifecycle.ReasonStopped)
+		j.end(statemachine.ReasonStopped)
 	}
 }
 
@@ -103,7 +103,7 @@ func (r *runner) answerStop(_ context.Context, _ cluster.Scope, q *livekit.Egres
 	if j == nil {
 		return nil, cluster.ErrAbsent
 	}
-	j.end(lifecycle.ReasonStopped)
+	j.end(statemachine.ReasonStopped)
 	return q, nil
 }
 
@@ -123,6 +123,6 @@ func (r *runner) shutDown() {
 	r.closed = true
 	r.unwatch()
 	for _, j := range r.jobs {
-		j.end(lifecycle.ReasonShutdown)
+		j.end(statemachine.ReasonShutdown)
 	}
 }

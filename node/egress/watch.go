@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/egress/lifecycle"
+	"maille/node/egress/statemachine"
 	"maille/placement/state"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -135,7 +135,7 @@ func (w *watcher) run(ctx context.Context) {
 						return
 					}
 					if w.deps.Faults.Unit(fault.Recording, nil, "egress", o.info.EgressId).Do(func() { w.successor.takeOver(ctx, o.rec) }) != nil {
-						w.registry.failOrphan(o.rec, lifecycle.ReasonPanic, string(lifecycle.ReasonPanic))
+						w.registry.failOrphan(o.rec, statemachine.ReasonPanic, string(statemachine.ReasonPanic))
 					}
 				})
 			case due.Before(next):

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	meetpb "maille/proto/meet"
 )
 
@@ -38,12 +38,12 @@ const (
 // pass stands in for the link and the cookies, which a browser does not send to another node's origin. It is signed with
 // the meeting's secret, so revoking the link revokes it. It holds no right that a host can take away.
 type pass struct {
-	Attendee policy.Attendee `json:"attendee"`
-	Name     string          `json:"name,omitempty"`
-	Verified bool            `json:"verified,omitempty"` // Name is from the identity provider
-	Language string          `json:"language,omitempty"`
-	Tab      string          `json:"tab,omitempty"`
-	ExpiresS int64           `json:"expires"`
+	Attendee admission.Attendee `json:"attendee"`
+	Name     string             `json:"name,omitempty"`
+	Verified bool               `json:"verified,omitempty"` // Name is from the identity provider
+	Language string             `json:"language,omitempty"`
+	Tab      string             `json:"tab,omitempty"`
+	ExpiresS int64              `json:"expires"`
 	// WaitingMs and AdmittedMs are when the holder started to wait and was admitted in Round, or 0.
 	Round      uint32 `json:"round,omitempty"`
 	WaitingMs  int64  `json:"waiting,omitempty"`
@@ -74,15 +74,15 @@ func (p pass) identity(m *meetpb.Meeting) string {
 }
 
 // newAttendee derives a pseudonym that differs between meetings.
-func newAttendee(m *meetpb.Meeting, kind policy.Role, subject string) policy.Attendee {
-	return policy.Attendee(string(kind) + "-" + directory.Derive(m, "attendee", subject)[:pseudonymSize])
+func newAttendee(m *meetpb.Meeting, kind admission.Role, subject string) admission.Attendee {
+	return admission.Attendee(string(kind) + "-" + directory.Derive(m, "attendee", subject)[:pseudonymSize])
 }
 
 var attendeePattern = regexp.MustCompile(fmt.Sprintf(`^(host|user|guest|phone)-[a-z2-7]{%d}`, pseudonymSize))
 
 // parseAttendee returns the attendee with which a browser's identity starts, or "".
-func parseAttendee(identity string) policy.Attendee {
-	return policy.Attendee(attendeePattern.FindString(identity))
+func parseAttendee(identity string) admission.Attendee {
+	return admission.Attendee(attendeePattern.FindString(identity))
 }
 
 func bearer(r *http.Request) (string, bool) {
@@ -108,16 +108,16 @@ func (s *Service) identify(c *call) (pass, error) {
 		s.rememberHost(c, m)
 	}
 
-	p, kind, subject, life := pass{Round: m.Round}, policy.Guest, "", passLife
+	p, kind, subject, life := pass{Round: m.Round}, admission.Guest, "", passLife
 	if u := s.user(c.r); u != nil {
-		kind, subject, life = policy.User, "user "+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
+		kind, subject, life = admission.User, "user "+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
 		p.Name = truncate(oneLine(cmp.Or(u.Name, u.Email)), nameLimit)
 		p.Verified = p.Name != ""
 	} else {
 		subject = "browser " + s.browser(c)
 	}
 	if isHost {
-		kind = policy.Host
+		kind = admission.Host
 	}
 	p.Attendee, p.ExpiresS = newAttendee(m, kind, subject), s.now().Add(life).Unix()
 	return p, nil
@@ -189,7 +189,7 @@ func (s *Service) publicURL() string {
 
 // source names what the caller cannot multiply at will: an account, or else an address.
 func (c *call) source() string {
-	if c.pass.Attendee.Kind() == policy.User {
+	if c.pass.Attendee.Kind() == admission.User {
 		return string(c.pass.Attendee)
 	}
 	if addr, _ := netip.ParseAddr(c.address); addr.Is6() {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	"maille/node/store"
 	meetpb "maille/proto/meet"
 )
@@ -69,8 +69,8 @@ func (ds *decisions) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
 	return d
 }
 
-func (ds *decisions) controls(m *meetpb.Meeting) policy.Controls {
-	c := policy.Controls{
+func (ds *decisions) controls(m *meetpb.Meeting) admission.Controls {
+	c := admission.Controls{
 		Meeting: m, Lock: ds.get(m, aboutLock), Screening: ds.get(m, aboutScreening), Screen: ds.get(m, aboutScreens),
 		Reopened: ds.get(m, aboutReopening) != nil,
 	}
@@ -80,24 +80,24 @@ func (ds *decisions) controls(m *meetpb.Meeting) policy.Controls {
 	return c
 }
 
-func (ds *decisions) admission(m *meetpb.Meeting, a policy.Attendee) *meetpb.Decision {
+func (ds *decisions) admission(m *meetpb.Meeting, a admission.Attendee) *meetpb.Decision {
 	d, _ := ds.admissions.Get(roundKey(m, a))
 	return d
 }
 
-func (ds *decisions) standing(m *meetpb.Meeting, a policy.Attendee) policy.Standing {
-	return policy.Standing{
+func (ds *decisions) standing(m *meetpb.Meeting, a admission.Attendee) admission.Standing {
+	return admission.Standing{
 		Attendee: a, Admission: ds.admission(m, a),
 		Removal: ds.get(m, aboutRemoval+string(a)), Cohost: ds.get(m, aboutCohost+string(a)), Screen: ds.get(m, aboutScreen+string(a)),
 	}
 }
 
 // stamp returns the current time, or else a time after the decisions in c, which another node's clock may have dated.
-func (ds *decisions) stamp(c policy.Controls) int64 {
+func (ds *decisions) stamp(c admission.Controls) int64 {
 	return max(ds.now().UnixMilli(), c.FinishedMs+1, c.Screening.GetMadeMs()+1, c.Screen.GetMadeMs()+1)
 }
 
-func (ds *decisions) put(c policy.Controls, subject string, on bool, present ...string) error {
+func (ds *decisions) put(c admission.Controls, subject string, on bool, present ...string) error {
 	m := c.Meeting
 	if ds.get(m, subject) == nil && len(ds.table.List(directory.ShardOf(m.Id))) >= shardDecisionLimit {
 		return errStorageFull
@@ -106,7 +106,7 @@ func (ds *decisions) put(c policy.Controls, subject string, on bool, present ...
 }
 
 // keep is like put, but returns only when the decision would survive this node.
-func (ds *decisions) keep(ctx context.Context, c policy.Controls, subject string, on bool, present ...string) error {
+func (ds *decisions) keep(ctx context.Context, c admission.Controls, subject string, on bool, present ...string) error {
 	if err := ds.put(c, subject, on, present...); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (ds *decisions) keep(ctx context.Context, c policy.Controls, subject string
 	return nil
 }
 
-func (ds *decisions) admit(ctx context.Context, c policy.Controls, attendees []policy.Attendee) error {
+func (ds *decisions) admit(ctx context.Context, c admission.Controls, attendees []admission.Attendee) error {
 	if len(ds.admissions.List(directory.ShardOf(c.Meeting.Id)))+len(attendees) > shardAdmissionLimit {
 		return errStorageFull
 	}

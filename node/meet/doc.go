@@ -8,8 +8,8 @@
 // A guest's path:
 //
 //  1. routes.go and credentials.go turn a link and cookies into a signed pass, which every node accepts.
-//  2. join.go asks package policy, and returns a token or a place in the waiting room (waiting.go).
-//  3. gate.go asks package policy again whenever a token is used, because tokens outlive decisions. phone.go does the
+//  2. join.go asks package admission, and returns a token or a place in the waiting room (waiting.go).
+//  3. gate.go asks package admission again whenever a token is used, because tokens outlive decisions. phone.go does the
 //     same for callers.
 //
 // A host's action (moderate.go) stores a decision (decisions.go) and applies it to the room (enforce.go). Each node also

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"maille/node/api"
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/node/room/events"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -95,8 +95,8 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 			return nil
 		}
 		standing := s.decisions.standing(m, seat.attendee)
-		proof := policy.Proof{AdmittedMs: seat.admittedMs, JoinedMs: p.JoinedAtMs, SeenMs: math.MaxInt64}
-		if outdated(m, p) || controls.Decide(standing, proof, s.now()) != policy.Admitted {
+		proof := admission.Proof{AdmittedMs: seat.admittedMs, JoinedMs: p.JoinedAtMs, SeenMs: math.MaxInt64}
+		if outdated(m, p) || controls.Decide(standing, proof, s.now()) != admission.Admitted {
 			return s.disconnect(ctx, m.Id, p.Identity)
 		}
 		role, allowed := string(controls.Role(standing)), sources(controls, standing)

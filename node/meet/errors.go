@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 )
 
 // failure is an error response. The page translates the code.
@@ -38,12 +38,12 @@ var (
 )
 
 // refusals holds the error for every verdict except Admitted.
-var refusals = map[policy.Verdict]*failure{
-	policy.NeedsApproval:  {http.StatusForbidden, "forbidden", "a host must admit you first; open the meeting's link"},
-	policy.Ended:          {http.StatusForbidden, "ended", "a host has ended this meeting"},
-	policy.Locked:         {http.StatusForbidden, "locked", "this meeting is locked; ask a host to unlock it"},
-	policy.Removed:        {http.StatusForbidden, "removed", "a host has removed you from this meeting"},
-	policy.SignInRequired: errSignIn,
+var refusals = map[admission.Verdict]*failure{
+	admission.NeedsApproval:  {http.StatusForbidden, "forbidden", "a host must admit you first; open the meeting's link"},
+	admission.Ended:          {http.StatusForbidden, "ended", "a host has ended this meeting"},
+	admission.Locked:         {http.StatusForbidden, "locked", "this meeting is locked; ask a host to unlock it"},
+	admission.Removed:        {http.StatusForbidden, "removed", "a host has removed you from this meeting"},
+	admission.SignInRequired: errSignIn,
 }
 
 func invalid(format string, a ...any) error {

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/node/signal"
 	"maille/proto/livekit"
 )
@@ -29,16 +29,16 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	case m == nil && s.directory.Deleted(id):
 		return refuse(errNotFound)
 	case seat.round < m.GetRound():
-		return refuse(refusals[policy.Ended])
+		return refuse(refusals[admission.Ended])
 	case m == nil || seat.round > m.Round:
 		return signal.Unavailable("this node has not received the meeting's latest state; retry", nil)
 	}
-	proof := policy.Proof{AdmittedMs: seat.admittedMs}
+	proof := admission.Proof{AdmittedMs: seat.admittedMs}
 	if session := j.Claims.Session; session != nil {
 		proof.JoinedMs, proof.SeenMs, proof.Resuming = session.Joined, j.Claims.NotBefore.UnixMilli(), j.Reconnect
 	}
 	controls, standing := s.decisions.controls(m), s.decisions.standing(m, seat.attendee)
-	if verdict := controls.Decide(standing, proof, s.now()); verdict != policy.Admitted {
+	if verdict := controls.Decide(standing, proof, s.now()); verdict != admission.Admitted {
 		return refuse(refusals[verdict])
 	}
 	j.Claims = j.Claims.Clone()

@@ -9,7 +9,7 @@ import (
 	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/config"
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/proto/livekit"
 )
 
@@ -29,13 +29,13 @@ func (s *Service) open(c *call) (any, error) {
 }
 
 type joinResponse struct {
-	State    string      `json:"state"`
-	Reason   string      `json:"reason,omitempty"`
-	Token    string      `json:"token,omitempty"`
-	Room     string      `json:"room,omitempty"`
-	Identity string      `json:"identity,omitempty"`
-	Role     policy.Role `json:"role,omitempty"`
-	Pass     string      `json:"pass"`
+	State    string         `json:"state"`
+	Reason   string         `json:"reason,omitempty"`
+	Token    string         `json:"token,omitempty"`
+	Room     string         `json:"room,omitempty"`
+	Identity string         `json:"identity,omitempty"`
+	Role     admission.Role `json:"role,omitempty"`
+	Pass     string         `json:"pass"`
 }
 
 // join returns a token, or says why the caller must wait and ask again.
@@ -44,14 +44,14 @@ func (s *Service) join(c *call) (any, error) {
 		return nil, err
 	}
 	p, queue := &c.pass, s.queue(c.controls)
-	verdict := c.controls.Decide(c.standing, policy.Proof{AdmittedMs: p.AdmittedMs}, s.now())
+	verdict := c.controls.Decide(c.standing, admission.Proof{AdmittedMs: p.AdmittedMs}, s.now())
 	reason := string(verdict)
 	switch verdict {
-	case policy.Admitted:
+	case admission.Admitted:
 		queue.leave(p.Attendee)
 		return s.enter(c)
-	case policy.Ended:
-	case policy.NeedsApproval:
+	case admission.Ended:
+	case admission.NeedsApproval:
 		if queue.refused(p.Attendee) {
 			return nil, errRefused
 		}
@@ -104,7 +104,7 @@ func (s *Service) enter(c *call) (any, error) {
 		Video: &auth.Grants{RoomJoin: true, Room: c.room()},
 	}
 	claims.Attributes[nameAttribute] = p.Name
-	if p.Attendee.Kind() == policy.Guest {
+	if p.Attendee.Kind() == admission.Guest {
 		claims.Name = markGuest(p.Name, p.Language)
 	}
 	grant(claims, c.controls, c.standing)
@@ -118,7 +118,7 @@ func (s *Service) enter(c *call) (any, error) {
 
 // prepareRoom reopens an ended meeting for its host, and creates the room where a join cannot.
 func (s *Service) prepareRoom(c *call) error {
-	if c.role() == policy.Host && c.controls.Closed(s.now()) {
+	if c.role() == admission.Host && c.controls.Closed(s.now()) {
 		if err := s.decisions.keep(c.ctx, c.controls, aboutReopening, true); err != nil {
 			return err
 		}
@@ -159,6 +159,6 @@ func (s *Service) state(c *call) (any, error) {
 		waiting = s.queue(c.controls).list()
 	}
 	return map[string]any{
-		"meeting": s.view(c.meeting, c.role()), "locked": locked, "screen_share": c.controls.MayShare(policy.Standing{}), "waiting": waiting,
+		"meeting": s.view(c.meeting, c.role()), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting,
 	}, nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"maille/node/api"
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -45,7 +45,7 @@ func (c *call) toggle() (identity string, on bool, err error) {
 }
 
 // waitingIDs reads a selection from the waiting room.
-func (c *call) waitingIDs() (out []policy.Attendee, err error) {
+func (c *call) waitingIDs() (out []admission.Attendee, err error) {
 	var q struct{ IDs []string }
 	if err := c.decode(&q); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s *Service) forTargets(c *call, fn func(p *livekit.ParticipantInfo, all bo
 
 func (s *Service) mute(c *call) (any, error) {
 	return nil, s.forTargets(c, func(p *livekit.ParticipantInfo, all bool) (failed error) {
-		if all && policy.Role(p.Attributes[roleAttribute]).Moderates() {
+		if all && admission.Role(p.Attributes[roleAttribute]).Moderates() {
 			return nil
 		}
 		for _, t := range p.Tracks {
@@ -196,7 +196,7 @@ func (s *Service) expel(c *call) (any, error) {
 		}
 		a = seat.attendee
 	}
-	if role := c.controls.Role(s.decisions.standing(c.meeting, a)); role == policy.Host || role == c.role() {
+	if role := c.controls.Role(s.decisions.standing(c.meeting, a)); role == admission.Host || role == c.role() {
 		return nil, errForbidden
 	}
 	if c.meeting.Access == meetpb.Access_LINK && !c.controls.InForce(c.controls.Screening) {
@@ -218,7 +218,7 @@ func (s *Service) lock(c *call) (any, error) {
 // decideAbout is like decide, for a guest or user who has joined with a browser.
 func (s *Service) decideAbout(c *call, subject, identity string, on bool) error {
 	a := parseAttendee(identity)
-	if a.Kind() != policy.Guest && a.Kind() != policy.User {
+	if a.Kind() != admission.Guest && a.Kind() != admission.User {
 		return invalid("this applies only to guests and signed-in users")
 	}
 	return s.decide(c, subject+string(a), on)

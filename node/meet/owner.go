@@ -4,23 +4,23 @@ import (
 	"cmp"
 	"time"
 
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	meetpb "maille/proto/meet"
 )
 
 // meetingView is a meeting as the page receives it.
 type meetingView struct {
-	ID       string      `json:"id"`
-	Title    string      `json:"title"`
-	Access   string      `json:"access"`
-	Path     string      `json:"path"`
-	Created  time.Time   `json:"created"`
-	Expires  time.Time   `json:"expires"`
-	DialIn   *dialInView `json:"dial_in"`
-	Role     policy.Role `json:"role"`
-	HostPath string      `json:"host_path,omitempty"`
-	Pass     string      `json:"pass,omitempty"`
+	ID       string         `json:"id"`
+	Title    string         `json:"title"`
+	Access   string         `json:"access"`
+	Path     string         `json:"path"`
+	Created  time.Time      `json:"created"`
+	Expires  time.Time      `json:"expires"`
+	DialIn   *dialInView    `json:"dial_in"`
+	Role     admission.Role `json:"role"`
+	HostPath string         `json:"host_path,omitempty"`
+	Pass     string         `json:"pass,omitempty"`
 }
 
 type dialInView struct {
@@ -28,7 +28,7 @@ type dialInView struct {
 	PIN    string `json:"pin"`
 }
 
-func (s *Service) view(m *meetpb.Meeting, role policy.Role) *meetingView {
+func (s *Service) view(m *meetpb.Meeting, role admission.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: accessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(m.ExpiresS, 0).UTC(),
@@ -66,7 +66,7 @@ func (s *Service) listOwn(c *call) (any, error) {
 	}
 	views := []*meetingView{}
 	for _, m := range s.directory.OwnedBy(owner) {
-		views = append(views, s.view(m, policy.Host))
+		views = append(views, s.view(m, admission.Host))
 	}
 	return map[string]any{"meetings": views, "limit": s.cfg.PerUser}, nil
 }
@@ -96,9 +96,9 @@ func (s *Service) createOwn(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.meeting, c.pass.Attendee = m, policy.Attendee(owner)
+	c.meeting, c.pass.Attendee = m, admission.Attendee(owner)
 	s.audit(c, "POST", nil)
-	return s.view(m, policy.Host), nil
+	return s.view(m, admission.Host), nil
 }
 
 func (s *Service) updateOwn(c *call) (_ any, err error) {
@@ -134,7 +134,7 @@ func (s *Service) updateOwn(c *call) (_ any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.view(m, policy.Host), nil
+	return s.view(m, admission.Host), nil
 }
 
 func (s *Service) revokeOwn(c *call) (any, error) {
@@ -145,7 +145,7 @@ func (s *Service) revokeOwn(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := s.view(m, policy.Host)
+	v := s.view(m, admission.Host)
 	v.Pass = c.pass.sign(m)
 	if m.Owner == "" {
 		v.HostPath = hostPath(m)

@@ -1,8 +1,8 @@
 package meet
 
 import (
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -26,14 +26,14 @@ func (s *Service) AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispat
 	if m == nil || !s.takesCalls(m) {
 		return nil, false, false
 	}
-	a, controls := newAttendee(m, policy.Phone, "call "+callID), s.decisions.controls(m)
+	a, controls := newAttendee(m, admission.Phone, "call "+callID), s.decisions.controls(m)
 	queue := s.queue(controls)
-	switch verdict := controls.Decide(s.decisions.standing(m, a), policy.Proof{}, s.now()); {
-	case verdict == policy.NeedsApproval && !queue.refused(a):
+	switch verdict := controls.Decide(s.decisions.standing(m, a), admission.Proof{}, s.now()); {
+	case verdict == admission.NeedsApproval && !queue.refused(a):
 		queue.knock(a, name, name, s.now().UnixMilli())
 		return nil, true, true
-	case verdict != policy.Admitted:
-		return nil, verdict == policy.Ended, true
+	case verdict != admission.Admitted:
+		return nil, verdict == admission.Ended, true
 	}
 	queue.leave(a)
 	direct := &livekit.SIPDispatchRuleDirect{RoomName: roomName(m.Id), Pin: pin}

@@ -9,7 +9,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/clientaddr"
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/node/signal"
 	meetpb "maille/proto/meet"
 )
@@ -77,15 +77,15 @@ type call struct {
 
 	// These fields are set for the routes of a meeting.
 	meeting  *meetpb.Meeting
-	controls policy.Controls
+	controls admission.Controls
 	pass     pass
-	standing policy.Standing
+	standing admission.Standing
 	// target and setting describe a host's action in the audit log.
 	target, setting string
 }
 
-func (c *call) room() string      { return roomName(c.meeting.Id) }
-func (c *call) role() policy.Role { return c.controls.Role(c.standing) }
+func (c *call) room() string         { return roomName(c.meeting.Id) }
+func (c *call) role() admission.Role { return c.controls.Role(c.standing) }
 
 // decode treats an empty body as an empty object.
 func (c *call) decode(request any) error {
@@ -184,16 +184,16 @@ func (s *Service) authorize(c *call, who audience) (err error) {
 	}
 	c.controls, c.standing = s.decisions.controls(c.meeting), s.decisions.standing(c.meeting, c.pass.Attendee)
 	switch role := c.role(); {
-	case who == invitees || role == policy.Host:
+	case who == invitees || role == admission.Host:
 		return nil
 	case c.pass.AdmittedMs == 0:
 		return errForbidden
 	case c.pass.Round != c.meeting.Round:
-		return refusals[policy.Ended]
-	case who == hosts || who == moderators && role != policy.Cohost:
+		return refusals[admission.Ended]
+	case who == hosts || who == moderators && role != admission.Cohost:
 		return errForbidden
 	}
-	if verdict := c.controls.Decide(c.standing, policy.Proof{AdmittedMs: c.pass.AdmittedMs}, s.now()); verdict != policy.Admitted {
+	if verdict := c.controls.Decide(c.standing, admission.Proof{AdmittedMs: c.pass.AdmittedMs}, s.now()); verdict != admission.Admitted {
 		return refusals[verdict]
 	}
 	return nil

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"maille/node/auth"
-	"maille/node/meet/policy"
+	"maille/node/meet/admission"
 	"maille/proto/livekit"
 )
 
@@ -20,7 +20,7 @@ const (
 // seat records a participant's admission. It is an attribute, so it follows the participant through refreshed tokens,
 // failovers and call transfers. Participants without one, such as agents, were sent by a holder of an API key.
 type seat struct {
-	attendee   policy.Attendee
+	attendee   admission.Attendee
 	round      uint32
 	admittedMs int64
 }
@@ -30,7 +30,7 @@ const seatFormat = "%s %d %d"
 func (s seat) attributes() map[string]string {
 	kind := s.attendee.Kind()
 	out := map[string]string{seatAttribute: fmt.Sprintf(seatFormat, s.attendee, s.round, s.admittedMs), roleAttribute: string(kind)}
-	if kind == policy.Guest || kind == policy.Phone {
+	if kind == admission.Guest || kind == admission.Phone {
 		out[guestAttribute] = "true"
 	}
 	return out
@@ -42,7 +42,7 @@ func seatOf(attributes map[string]string) (s seat, ok bool) {
 }
 
 // sources returns what an attendee may publish. The empty list allows everything.
-func sources(c policy.Controls, s policy.Standing) []livekit.TrackSource {
+func sources(c admission.Controls, s admission.Standing) []livekit.TrackSource {
 	if c.MayShare(s) {
 		return nil
 	}
@@ -50,7 +50,7 @@ func sources(c policy.Controls, s policy.Standing) []livekit.TrackSource {
 }
 
 // grant gives claims an attendee's current role and permissions.
-func grant(claims *auth.Claims, c policy.Controls, s policy.Standing) {
+func grant(claims *auth.Claims, c admission.Controls, s admission.Standing) {
 	permission := claims.Video.Permission()
 	permission.CanPublishSources = sources(c, s)
 	claims.Video.SetPermission(permission)

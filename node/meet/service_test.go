@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/config"
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -40,7 +40,7 @@ func TestSignedInUsers(t *testing.T) {
 		bob := f.expect("", "user=bob", join, joinBody(m))
 		again := f.expect("", "Bearer "+bob.Pass, join, `{"name":"ann","tab":"2"}`)
 		claims, err := f.deps.Keys.Verify(again.Token)
-		if err != nil || claims.Name != "bob" || claims.Attributes[guestAttribute] != "" || again.Role != policy.User || again.Identity == bob.Identity {
+		if err != nil || claims.Name != "bob" || claims.Attributes[guestAttribute] != "" || again.Role != admission.User || again.Identity == bob.Identity {
 			t.Errorf("a user's second tab: %+v, %v", claims, err)
 		}
 
@@ -60,7 +60,7 @@ func TestBrowsersOwnMeetingsInDevelopment(t *testing.T) {
 		if !c.Secure || !c.HttpOnly || !strings.HasPrefix(c.Name, "__Host-") {
 			t.Errorf("the cookie is %s", c)
 		}
-		for cookies, want := range map[string]policy.Role{c.Name + "=" + c.Value: policy.Host, "": policy.Guest} {
+		for cookies, want := range map[string]admission.Role{c.Name + "=" + c.Value: admission.Host, "": admission.Guest} {
 			if got := f.expect("", cookies, "POST /"+m.ID+"/open", joinBody(m)).Role; got != want {
 				t.Errorf("with the cookies %q: %s", cookies, got)
 			}

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/meet/admission"
 	"maille/node/meet/directory"
-	"maille/node/meet/policy"
 	"maille/node/store"
 	meetpb "maille/proto/meet"
 	"maille/relay/leaky"
@@ -53,16 +53,16 @@ func openWaitingRooms(s *store.Store) *waitingRooms {
 type queue struct {
 	*waitingRooms
 	meeting  *meetpb.Meeting
-	admitted func(policy.Attendee) bool
+	admitted func(admission.Attendee) bool
 	now      time.Time
 }
 
-func (s *Service) queue(c policy.Controls) queue {
-	return queue{s.waiting, c.Meeting, func(a policy.Attendee) bool { return c.InForce(s.decisions.admission(c.Meeting, a)) }, s.now()}
+func (s *Service) queue(c admission.Controls) queue {
+	return queue{s.waiting, c.Meeting, func(a admission.Attendee) bool { return c.InForce(s.decisions.admission(c.Meeting, a)) }, s.now()}
 }
 
 // knock takes or keeps a place, and reports whether the attendee has one.
-func (q queue) knock(a policy.Attendee, name, source string, sinceMs int64) bool {
+func (q queue) knock(a admission.Attendee, name, source string, sinceMs int64) bool {
 	key := roundKey(q.meeting, a)
 	k, known := q.knocks.Get(key)
 	switch {
@@ -86,10 +86,10 @@ func (q queue) knock(a policy.Attendee, name, source string, sinceMs int64) bool
 
 // hasPlace counts those who have left, or else leaving and returning would fill the table. A refusal frees a place, but
 // not for the same source.
-func (q queue) hasPlace(newcomer policy.Attendee, source []byte) bool {
+func (q queue) hasPlace(newcomer admission.Attendee, source []byte) bool {
 	taken, bySource := 0, 0
 	for _, row := range q.knocks.List(roundKey(q.meeting, "")) {
-		a := policy.Attendee(path.Base(row.ID))
+		a := admission.Attendee(path.Base(row.ID))
 		if q.admitted(a) {
 			continue
 		}
@@ -100,42 +100,42 @@ func (q queue) hasPlace(newcomer policy.Attendee, source []byte) bool {
 			bySource++
 		}
 	}
-	return policy.HasPlace(newcomer.Kind(), taken, bySource) && len(q.knocks.List(directory.ShardOf(q.meeting.Id))) < shardKnockLimit
+	return admission.HasPlace(newcomer.Kind(), taken, bySource) && len(q.knocks.List(directory.ShardOf(q.meeting.Id))) < shardKnockLimit
 }
 
-func (q queue) leave(a policy.Attendee) {
+func (q queue) leave(a admission.Attendee) {
 	if k, ok := q.knocks.Get(roundKey(q.meeting, a)); ok && !k.Left && !q.admitted(a) {
 		k.Left = true
 		_ = q.knocks.Share(roundKey(q.meeting, a), k) // otherwise the knock expires
 	}
 }
 
-func (q queue) refuse(a policy.Attendee) error {
+func (q queue) refuse(a admission.Attendee) error {
 	if _, ok := q.knocks.Get(roundKey(q.meeting, a)); !ok || q.refused(a) {
 		return nil
 	}
 	return q.refusals.Share(roundKey(q.meeting, a), new(meetpb.Knock))
 }
 
-func (q queue) refused(a policy.Attendee) bool {
+func (q queue) refused(a admission.Attendee) bool {
 	_, ok := q.refusals.Get(roundKey(q.meeting, a))
 	return ok
 }
 
 // waitingView is an entry of the list that hosts see.
 type waitingView struct {
-	ID    policy.Attendee `json:"id"`
-	Name  string          `json:"name"`
-	Role  policy.Role     `json:"role"`
-	Since time.Time       `json:"since"`
+	ID    admission.Attendee `json:"id"`
+	Name  string             `json:"name"`
+	Role  admission.Role     `json:"role"`
+	Since time.Time          `json:"since"`
 }
 
 // list returns those who wait for an answer, in order of arrival.
 func (q queue) list() []waitingView {
 	out := []waitingView{}
 	for _, row := range q.knocks.List(roundKey(q.meeting, "")) {
-		a, k := policy.Attendee(path.Base(row.ID)), row.Value
-		gone := k.Left || a.Kind() == policy.Phone && q.now.Sub(time.UnixMilli(k.RenewedMs)) > hangUpTimeout
+		a, k := admission.Attendee(path.Base(row.ID)), row.Value
+		gone := k.Left || a.Kind() == admission.Phone && q.now.Sub(time.UnixMilli(k.RenewedMs)) > hangUpTimeout
 		if !gone && !q.admitted(a) && !q.refused(a) {
 			out = append(out, waitingView{a, k.Name, a.Kind(), time.UnixMilli(k.SinceMs).UTC()})
 		}

@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
-	"maille/node/room/history"
+	"maille/node/room/changelog"
+	"maille/node/room/liveness"
 	"maille/node/room/media"
-	"maille/node/room/session"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
@@ -196,7 +196,7 @@ func onParticipant[In any, Request interface {
 			answer, err := f.handleRequest(request)
 			return answer, "", err
 		}
-		if p == nil || p.session.State >= session.Moving {
+		if p == nil || p.session.State >= liveness.Moving {
 			return nil, "", errMigrating(request.GetIdentity())
 		}
 		r.written = p.newWrite()
@@ -259,7 +259,7 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (proto.Message
 	if err := p.describe(u.Name, u.Metadata, u.Attributes); err != nil {
 		return nil, err
 	}
-	changes := history.Described(u.Name, u.Metadata, u.Attributes)
+	changes := changelog.Described(u.Name, u.Metadata, u.Attributes)
 	if u.Permission != nil {
 		p.info.Permission = changedPermission(p.info.Permission, u.Permission)
 		p.applyPermission()

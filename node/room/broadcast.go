@@ -8,12 +8,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/clientview"
+	"maille/node/room/liveness"
 	"maille/node/room/media"
-	"maille/node/room/quality"
 	"maille/node/room/quirks"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
-	"maille/node/room/session"
-	"maille/node/room/view"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -38,7 +38,7 @@ func (r *Room) apply(changes []roster.Change) {
 	r.sendChanges(all)
 	for _, u := range own {
 		if p := r.local[u.Identity()]; p != nil {
-			p.sendUpdates([]view.Update{u})
+			p.sendUpdates([]clientview.Update{u})
 		}
 	}
 	r.tracks.Follow(changes)
@@ -73,7 +73,7 @@ func (r *Room) evict(c roster.Change) {
 	}
 }
 
-func (r *Room) sendUpdates(list []view.Update) {
+func (r *Room) sendUpdates(list []clientview.Update) {
 	if len(list) == 0 {
 		return
 	}
@@ -81,26 +81,26 @@ func (r *Room) sendUpdates(list []view.Update) {
 	for _, p := range r.local {
 		switch {
 		case p.conn == nil:
-		case p.quietUntil.IsZero() && view.Shared(list, p.viewer()):
+		case p.quietUntil.IsZero() && clientview.Shared(list, p.viewer()):
 			ordinary = append(ordinary, p.conn)
 		default:
 			p.sendUpdates(list)
 		}
 	}
-	for _, m := range view.Messages(list, view.Viewer{}) {
+	for _, m := range clientview.Messages(list, clientview.Viewer{}) {
 		signal.WriteAll(m, ordinary)
 	}
 }
 
-func (p *Participant) viewer() view.Viewer {
-	return view.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids)}
+func (p *Participant) viewer() clientview.Viewer {
+	return clientview.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids)}
 }
 
-func (p *Participant) sendUpdates(list []view.Update) {
+func (p *Participant) sendUpdates(list []clientview.Update) {
 	if !p.quietUntil.IsZero() {
-		list = slices.DeleteFunc(slices.Clone(list), func(u view.Update) bool { return u.Identity() != p.identity })
+		list = slices.DeleteFunc(slices.Clone(list), func(u clientview.Update) bool { return u.Identity() != p.identity })
 	}
-	for _, m := range view.Messages(list, p.viewer()) {
+	for _, m := range clientview.Messages(list, p.viewer()) {
 		p.write(m)
 	}
 }
@@ -256,8 +256,8 @@ func (r *Room) receiveQualities(node string, report *roompb.Qualities) {
 	}
 }
 
-func (p *Participant) stats() quality.Stats {
-	s := quality.Stats{Disconnected: !p.session.Connected || p.session.State == session.Failing}
+func (p *Participant) stats() rating.Stats {
+	s := rating.Stats{Disconnected: !p.session.Connected || p.session.State == liveness.Failing}
 	p.publisher.AddStats(&s)
 	p.subscriber.AddStats(&s)
 	return s

@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/session"
-	"maille/node/room/view"
+	"maille/node/room/clientview"
+	"maille/node/room/liveness"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -119,11 +119,11 @@ func TestOfferWithoutAnswer(t *testing.T) {
 			s.room.expire()
 		})
 	}
-	later(session.AnswerWithin - time.Second)
+	later(liveness.AnswerWithin - time.Second)
 	if !s.room.holds("ann") {
 		t.Fatal("removed before the answer timeout")
 	}
-	later(session.AnswerWithin + time.Second)
+	later(liveness.AnswerWithin + time.Second)
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }
 
@@ -237,7 +237,7 @@ func TestListenerJoinsAreBatched(t *testing.T) {
 		t.Errorf("%d updates about the publisher, want 1", n)
 	}
 	_ = s.room.call(func() {
-		s.advance(view.QuietInterval)
+		s.advance(clientview.QuietInterval)
 		s.room.tick()
 	})
 	known := ann.view()
@@ -267,7 +267,7 @@ func TestLongUpdatesAreSplit(t *testing.T) {
 	back.mu.Lock()
 	defer back.mu.Unlock()
 	for _, m := range back.received {
-		if n := proto.Size(m); m.GetUpdate() != nil && n > view.MaxUpdateBytes {
+		if n := proto.Size(m); m.GetUpdate() != nil && n > clientview.MaxUpdateBytes {
 			t.Errorf("an update of %d bytes", n)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
@@ -19,7 +19,7 @@ import (
 // Record implements media.Participant. It adds changes to the history and replicates them, regardless of the client's
 // rate limit.
 func (p *Participant) Record(changes ...*roompb.Change) {
-	history.Add(p.history, p.room.env.Now(), changes...)
+	changelog.Add(p.history, p.room.env.Now(), changes...)
 	p.room.share(p.member().AsTombstone())
 	p.room.announce(p)
 }
@@ -31,13 +31,13 @@ func (p *Participant) History() *roompb.History { return p.history }
 // room that is restricted to some regions stay in those regions.
 func (r *Room) share(t *roompb.Tombstone) {
 	if len(r.regions()) == 0 {
-		r.env.ShareChanges(r.name, &roompb.Tombstone{Member: history.Excerpt(t.Member), Reason: t.Reason, MoveToken: t.MoveToken})
+		r.env.ShareChanges(r.name, &roompb.Tombstone{Member: changelog.Excerpt(t.Member), Reason: t.Reason, MoveToken: t.MoveToken})
 	}
 }
 
 // renewShared keeps the changes that are not in the client's token from expiring.
 func (p *Participant) renewShared() {
-	if slices.ContainsFunc(p.history.Changes, func(c *roompb.Change) bool { return !history.InToken(c) && !c.Released }) {
+	if slices.ContainsFunc(p.history.Changes, func(c *roompb.Change) bool { return !changelog.InToken(c) && !c.Released }) {
 		p.room.share(p.member().AsTombstone())
 	}
 }
@@ -84,7 +84,7 @@ func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
 	if urgent && !p.single() {
 		p.negotiate()
 	}
-	if released := history.Overriding(p.history, subscriptionChanges(u, true)); len(released) > 0 {
+	if released := changelog.Overriding(p.history, subscriptionChanges(u, true)); len(released) > 0 {
 		p.Record(released...)
 	}
 }
@@ -114,7 +114,7 @@ func (w write) acknowledge(ctx context.Context) error {
 	}
 	return r.callErr(func() error {
 		t := r.roster.Tombstone(p.info.Sid)
-		expelled := history.Expelled(t)
+		expelled := changelog.Expelled(t)
 		switch {
 		case p.peerToken, t.GetMoveToken() != "" && t.MoveToken != p.moveToken: // another owner has moved the participant
 			return errMigrating(p.identity)

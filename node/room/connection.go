@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"maille/node/quality/connevent"
+	"maille/node/room/liveness"
 	"maille/node/room/quirks"
-	"maille/node/room/session"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -139,18 +139,18 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		// The client will restart ICE over a new socket. Its other peer connection may still be working.
 		p.room.log.Info("media transport lost", "identity", p.identity, "target", target, "err", why, "trace_id", p.join.TraceID)
 		p.session.Connected = p.session.Connected && !primary
-		if p.session.State == session.Present {
-			p.session.State = session.Failing
+		if p.session.State == liveness.Present {
+			p.session.State = liveness.Failing
 		}
 		p.askToResume(livekit.DisconnectReason_CONNECTION_TIMEOUT)
 	case rtc.Closed:
 		switch {
 		case why == nil:
-		case p.session.State >= session.Moving:
+		case p.session.State >= liveness.Moving:
 			// A migrating client closes its connections to this node as soon as it receives the new node's certificate.
 			// That can happen before the new node reports the participant, so keep the participant in the roster until
 			// then.
-			p.session.State, p.session.Connected = session.Moved, false
+			p.session.State, p.session.Connected = liveness.Moved, false
 		default:
 			p.room.log.Info("peer connection ended", "identity", p.identity, "err", why)
 			if p.conn != nil && errors.Is(why, rtc.ErrLost) {

@@ -16,8 +16,8 @@ import (
 
 	_ "maille/bench/fixedseed"
 	"maille/node/auth"
+	"maille/node/room/liveness"
 	"maille/node/room/roster"
-	"maille/node/room/session"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -462,7 +462,7 @@ func TestSessionsConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := newTestCluster(t, engine)
 		defer l.close()
-		left := session.AnswerWithin - takeoverTimeout - time.Second
+		left := liveness.AnswerWithin - takeoverTimeout - time.Second
 		for i := range rapid.IntRange(1, 12).Draw(t, "steps") {
 			node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 			who := rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "who")

@@ -6,7 +6,7 @@
 // publisher's relay track to the track's sinks, which are clients and links.
 //
 // This package contains the loop and sequences events. Its subpackages implement everything else, and each owns its
-// state: roster (the participants on all nodes), view (the updates sent to clients), session (session timeouts),
+// state: roster (the participants on all nodes), clientview (the updates sent to clients), liveness (session timeouts),
 // exchange (the protocol between nodes), media (tracks), data (packets, blobs and data tracks) and quirks
 // (client-specific workarounds).
 //

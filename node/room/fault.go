@@ -6,7 +6,7 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
-	"maille/node/room/session"
+	"maille/node/room/liveness"
 	"maille/proto/livekit"
 )
 
@@ -105,7 +105,7 @@ func (r *Room) shutDown() {
 
 // abandon disconnects a client and releases its resources without updating the roster.
 func (p *Participant) abandon(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
-	p.session.State = session.Over
+	p.session.State = liveness.Over
 	disconnect := func() {
 		if p.conn != nil {
 			refuse(p.conn, reason, action)

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
@@ -148,7 +148,7 @@ func (p *Participant) restoreForwards(to []string) {
 	}
 	for _, name := range to {
 		f, started := p.forwards[name]
-		if c := history.Find(p.history, roompb.Change_FORWARD, name); c != nil && !c.On {
+		if c := changelog.Find(p.history, roompb.Change_FORWARD, name); c != nil && !c.On {
 			if delete(p.forwards, name); f != nil {
 				f.end()
 			}

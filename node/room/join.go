@@ -11,10 +11,10 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
-	"maille/node/room/history"
+	"maille/node/room/changelog"
+	"maille/node/room/clientview"
+	"maille/node/room/liveness"
 	"maille/node/room/quirks"
-	"maille/node/room/session"
-	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -283,7 +283,7 @@ func (p *Participant) sendJoinResponse() {
 	p.Tell(response)
 	for len(others) > 0 {
 		update := new(livekit.ParticipantUpdate)
-		update.Participants, others = takeUpTo(others, view.MaxUpdateBytes)
+		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes)
 		p.Tell(update)
 	}
 }
@@ -330,11 +330,11 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	if !p.unit.Failed() && reason != livekit.DisconnectReason_MIGRATION {
 		_ = p.unit.Do(func() { p.publishSample(p.measure()) })
 	}
-	p.session.State = session.Over
+	p.session.State = liveness.Over
 	defer p.release(reason)
 	p.observe(connevent.Ended, reason.String(), nil)
 	last := p.tombstone(reason)
-	if len(last) > 0 && history.Expelled(last[0]) {
+	if len(last) > 0 && changelog.Expelled(last[0]) {
 		r.share(last[0])
 	}
 	r.env.Left(p.info)

@@ -6,7 +6,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/limits/rejection"
-	"maille/node/room/session"
+	"maille/node/room/liveness"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -133,7 +133,7 @@ func TestPublisherConnectionFails(t *testing.T) {
 	s.cut("ann", d)
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
-		p.session.LostAt = p.session.LostAt.Add(-session.ResumeWithin - time.Second)
+		p.session.LostAt = p.session.LostAt.Add(-liveness.ResumeWithin - time.Second)
 		s.room.expire()
 		if p.ended() {
 			t.Error("removed although its media is still connected")
@@ -217,7 +217,7 @@ func TestOfferLostWithTheSocket(t *testing.T) {
 	s.cut("ann", d)
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
-		p.session.Connected, p.session.OfferedAt = true, p.session.OfferedAt.Add(-2*session.AnswerWithin)
+		p.session.Connected, p.session.OfferedAt = true, p.session.OfferedAt.Add(-2*liveness.AnswerWithin)
 		j := *p.join
 		j.Reconnect, j.ParticipantSid = true, sid
 		s.room.resume(&j, silentSocket())

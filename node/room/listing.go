@@ -3,8 +3,8 @@ package room
 import (
 	"slices"
 
+	"maille/node/room/clientview"
 	"maille/node/room/quirks"
-	"maille/node/room/view"
 )
 
 // A client keeps its list of participants when it resumes, and removes one only when it is told to. This file removes
@@ -29,7 +29,7 @@ func (r *Room) sendMissedDepartures() {
 	missed := r.participantView.Missed(r.env.Now())
 	for _, p := range r.local {
 		if len(missed) > 0 && p.join.Reconnect {
-			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u view.Update) bool { return u.Identity() == p.identity }))
+			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool { return u.Identity() == p.identity }))
 		}
 		p.sendUnlisted()
 	}
@@ -42,7 +42,7 @@ func (p *Participant) sendUnlisted() {
 }
 
 // sendChanges sends roster changes to all clients, and keeps the listings in their tokens current.
-func (r *Room) sendChanges(list []view.Update) {
+func (r *Room) sendChanges(list []clientview.Update) {
 	for _, p := range r.local {
 		p.sendUnlisted()
 		for _, u := range list {

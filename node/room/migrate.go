@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"maille/node/room/liveness"
 	"maille/node/room/quirks"
-	"maille/node/room/session"
 	"maille/proto/livekit"
 )
 
@@ -26,7 +26,7 @@ func (r *Room) migrationOrder() []*Participant {
 func (r *Room) MoveSome(limit int, round int64) (asked int) {
 	_ = r.call(func() {
 		for _, p := range r.migrationOrder() {
-			if asked < limit && p.moveRound != round && p.session.State == session.Present {
+			if asked < limit && p.moveRound != round && p.session.State == liveness.Present {
 				p.moveRound = round
 				r.migrate(p)
 				asked++
@@ -78,6 +78,6 @@ func (r *Room) MoveClient(identity string) (asked bool) {
 // movable reports whether a client is connected and will return after a migration. Of the clients that must rejoin,
 // only a browser is sure to: a WHIP session ends, and a program may exit or lose its place in a file.
 func (p *Participant) movable() bool {
-	connected := p.session.State == session.Present && p.session.Socket && p.session.Connected && p.takeover == nil
+	connected := p.session.State == liveness.Present && p.session.Socket && p.session.Connected && p.takeover == nil
 	return connected && (!p.quirks.Has(quirks.FixedCertificate) || p.join.Client.GetSdk() == livekit.ClientInfo_JS)
 }

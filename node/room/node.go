@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/liveness"
 	"maille/node/room/media"
 	"maille/node/room/roster"
-	"maille/node/room/session"
 	"maille/node/rtc"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
@@ -38,7 +38,7 @@ func (r *Room) Report() *meshpb.RoomReport {
 func (r *Room) Seat(identity, sid string) (node string, moving bool) {
 	_ = r.call(func() {
 		if p := r.local[identity]; p != nil {
-			node, moving = r.env.Self(), p.session.State >= session.Moving || p.attempt.Stalled
+			node, moving = r.env.Self(), p.session.State >= liveness.Moving || p.attempt.Stalled
 			return
 		}
 		m := r.roster.Get(identity)

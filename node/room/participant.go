@@ -11,14 +11,14 @@ import (
 
 	"maille/node/auth"
 	"maille/node/limits/rejection"
+	"maille/node/room/changelog"
+	"maille/node/room/clientview"
 	"maille/node/room/data"
-	"maille/node/room/history"
+	"maille/node/room/liveness"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
-	"maille/node/room/session"
 	"maille/node/room/sid"
-	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -85,8 +85,8 @@ type Participant struct {
 	history   *roompb.History
 	moveToken string // set when MoveParticipant ends the session
 	peerToken bool   // moveToken is from another owner, so it lacks this node's changes
-	session   session.Session
-	attempt   session.Attempt
+	session   liveness.Session
+	attempt   liveness.Attempt
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
 	forwards  map[string]*forwarding // by destination room; nil until that room is open
@@ -101,8 +101,8 @@ type Participant struct {
 
 	subscriber *media.Subscriber
 	data       *data.Client
-	clientView view.Client
-	listing    view.Listing
+	clientView clientview.Client
+	listing    clientview.Listing
 
 	sdpLimiter    leaky.Limiter // limits SDP bytes
 	updateLimiter leaky.Bucket  // limits bytes of participant updates
@@ -127,7 +127,7 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	now := r.env.Now()
 	p := &Participant{
 		localMember: localMember{room: r, joinedNS: now.UnixNano()}, identity: j.Identity, join: j, claims: j.Claims.Clone(), quirks: quirks.Of(j.Client, j.SinglePC),
-		session: session.Session{Began: now},
+		session: liveness.Session{Began: now},
 		work:    rtc.NewCalls(), sdpLimiter: leaky.Limiter{Rate: describeRate, Burst: describeBurst},
 	}
 	p.unit = r.env.Faults().Unit(fault.Session, r.noteFault, "room", r.name, "identity", j.Identity)
@@ -146,12 +146,12 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 	livekit.SetNode(p.info, r.env.Self())
 	p.history = &roompb.History{Origin: p.info.Sid}
 	if len(j.Claims.Muted) > 0 {
-		history.Add(p.history, now, media.MutesOf(j.Claims.Muted)...)
+		changelog.Add(p.history, now, media.MutesOf(j.Claims.Muted)...)
 	}
 	return p
 }
 
-func (p *Participant) ended() bool  { return p.session.State == session.Over }
+func (p *Participant) ended() bool  { return p.session.State == liveness.Over }
 func (p *Participant) single() bool { return p.pub == p.sub }
 
 // Info, Join, Quirks, Do, Tell, Answer and Changed implement media.Participant.
@@ -270,7 +270,7 @@ func (p *Participant) Current() *auth.Claims {
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
-	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, history.ForToken(p.history)
+	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, changelog.ForToken(p.history)
 	c.Session.Layout, c.Session.Listed = p.tokenLayout, p.listing.Entries
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
 	c.Video, c.Moved, c.Muted = c.Video.WithinRoom(), false, nil

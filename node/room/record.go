@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/node/room/roster"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -77,7 +77,7 @@ func (r *Room) recordsOf(j *signal.Join) []*roompb.Tombstone {
 	origin, s := originOf(j), j.Claims.Session
 	return slices.DeleteFunc(r.records(j.Identity), func(t *roompb.Tombstone) bool {
 		sid := t.Member.Info.Sid
-		return history.Origin(t.Member) != origin && (s == nil || sid != s.Sid) && (!j.Reconnect || sid != j.ParticipantSid)
+		return changelog.Origin(t.Member) != origin && (s == nil || sid != s.Sid) && (!j.Reconnect || sid != j.ParticipantSid)
 	})
 }
 
@@ -94,7 +94,7 @@ func (r *Room) expulsion(j *signal.Join) *roompb.Tombstone {
 	if origin == "" {
 		return nil
 	}
-	if t := latest(append(r.recordsOf(j), r.env.SharedChanges(r.name, j.Identity, origin)...)); history.Expelled(t) {
+	if t := latest(append(r.recordsOf(j), r.env.SharedChanges(r.name, j.Identity, origin)...)); changelog.Expelled(t) {
 		return t
 	}
 	return nil
@@ -151,7 +151,7 @@ func (p *Participant) inherit() {
 		}
 	}
 	for _, t := range append(records, r.env.SharedChanges(r.name, p.identity, p.history.Origin)...) {
-		history.Merge(p.history, p.info, t.Member)
+		changelog.Merge(p.history, p.info, t.Member)
 	}
 	if p.join.Amend != nil {
 		p.join.Amend(p.info)
@@ -196,7 +196,7 @@ func (p *Participant) reclaim() bool {
 	if own := p.member(); !c.Session.Omitted {
 		p.setDescription(&livekit.ParticipantInfo{Name: c.Name, Metadata: c.Metadata, Attributes: c.Attributes, Permission: c.Permission()})
 		p.history = tokenHistory(c, p.history.Origin)
-		history.Merge(p.history, p.info, own.Member)
+		changelog.Merge(p.history, p.info, own.Member)
 		p.room.setNodeAttribute(p.info.Attributes)
 	}
 	p.version = max(p.version, uint64(c.Session.Version))
@@ -222,7 +222,7 @@ func (p *Participant) tombstone(reason livekit.DisconnectReason) []*roompb.Tombs
 	if p.takeover == nil {
 		return []*roompb.Tombstone{t}
 	}
-	if reason != livekit.DisconnectReason_CLIENT_INITIATED && !history.Expelled(t) {
+	if reason != livekit.DisconnectReason_CLIENT_INITIATED && !changelog.Expelled(t) {
 		return nil
 	}
 	if prior := p.takeover.prior; prior.JoinedNs != 0 { // the other nodes never saw this node's record
@@ -290,15 +290,15 @@ func (p *Participant) merge(records []*roompb.Tombstone) {
 	var added []*roompb.Change
 	for _, t := range records {
 		switch {
-		case history.Origin(t.Member) != p.history.Origin && t.Member.Info.Sid != p.info.Sid:
+		case changelog.Origin(t.Member) != p.history.Origin && t.Member.Info.Sid != p.info.Sid:
 		case t.MoveToken != "":
 			p.followMove(t)
 			return
-		case history.Expelled(t):
+		case changelog.Expelled(t):
 			p.room.remove(p, t.Reason, livekit.LeaveRequest_DISCONNECT)
 			return
 		default:
-			added = append(added, history.Merge(p.history, p.info, t.Member)...)
+			added = append(added, changelog.Merge(p.history, p.info, t.Member)...)
 		}
 	}
 	if len(added) > 0 {
@@ -315,7 +315,7 @@ func (p *Participant) followMove(t *roompb.Tombstone) {
 		p.move(t.MoveToken)
 		return
 	}
-	history.Merge(p.history, p.info, t.Member)
+	changelog.Merge(p.history, p.info, t.Member)
 	if !proto.Equal(p.info.Permission, p.claims.Permission()) {
 		p.claims.Video.SetPermission(p.info.Permission)
 	}

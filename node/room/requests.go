@@ -13,7 +13,7 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/limits/sizelimit"
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/node/room/media"
 	"maille/node/signal"
 	"maille/node/util/pause"
@@ -152,7 +152,7 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 		p.Answer(u, livekit.RequestResponse_LIMIT_EXCEEDED, status.Convert(err).Message())
 		return
 	}
-	history.Add(p.history, p.room.env.Now(), history.Overriding(p.history, history.Described(u.Name, u.Metadata, u.Attributes))...)
+	changelog.Add(p.history, p.room.env.Now(), changelog.Overriding(p.history, changelog.Described(u.Name, u.Metadata, u.Attributes))...)
 	p.Changed()
 	p.Answer(u, livekit.RequestResponse_OK, "")
 	p.refreshToken()

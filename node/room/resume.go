@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/quality/connevent"
+	"maille/node/room/liveness"
 	"maille/node/room/quirks"
-	"maille/node/room/session"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -39,7 +39,7 @@ func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 // participant is not on this node.
 func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
 	p := r.local[j.Identity]
-	if p == nil || p.session.State == session.Moved || !p.session.ClosedAt.IsZero() {
+	if p == nil || p.session.State == liveness.Moved || !p.session.ClosedAt.IsZero() {
 		return nil
 	}
 	if p.single() != j.SinglePC || j.ParticipantSid != "" && j.ParticipantSid != p.info.Sid {
@@ -449,7 +449,7 @@ func (r *Room) migrate(p *Participant) {
 	if p.moveDeferred = p.data.ResendDue(); p.moveDeferred {
 		return
 	}
-	p.session.State = session.Moving
+	p.session.State = liveness.Moving
 	p.data.Pause()
 	p.askToResume(livekit.DisconnectReason_MIGRATION)
 }

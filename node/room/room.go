@@ -16,14 +16,14 @@ import (
 	"maille/node/limits/overload"
 	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
+	"maille/node/room/clientview"
 	"maille/node/room/data"
 	"maille/node/room/events"
 	"maille/node/room/exchange"
+	"maille/node/room/liveness"
 	"maille/node/room/media"
-	"maille/node/room/quality"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
-	"maille/node/room/session"
-	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -120,12 +120,12 @@ type Room struct {
 	exchange        *exchange.Exchange
 	tracks          *media.Tracks
 	data            *data.Hub
-	participantView *view.Participants
+	participantView *clientview.Participants
 	activity        *events.Room
-	speakers        *view.Speakers
+	speakers        *clientview.Speakers
 	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
 	hadSpeakers     bool                            // the last report to other nodes listed active speakers
-	qualities       *quality.Reports
+	qualities       *rating.Reports
 	health          health
 
 	local      map[string]*Participant   // by identity
@@ -135,7 +135,7 @@ type Room struct {
 	switched   map[string]protocolSwitch // clients that should use a protocol other than UDP
 	emptySince time.Time                 // when the last local participant left, ignoring agents and egress; zero if occupied
 	visited    bool                      // a participant other than an agent or egress has joined here
-	closing    *session.End              // leave reason sent to clients; nil until Close
+	closing    *liveness.End             // leave reason sent to clients; nil until Close
 	ended      []*Participant            // participants removed by Close
 	waiters    waiters
 	departed   departures
@@ -157,7 +157,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
 		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}),
-		roster: roster.New(), speakers: view.NewSpeakers(speakersTTL(env.Audio())), qualities: quality.NewReports(),
+		roster: roster.New(), speakers: clientview.NewSpeakers(speakersTTL(env.Audio())), qualities: rating.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded), departed: make(departures), waiters: make(waiters),
@@ -171,7 +171,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, r.introduce, r.log)
 	r.applySettings()
-	r.participantView = view.NewParticipants(r.roster)
+	r.participantView = clientview.NewParticipants(r.roster)
 	r.activity = env.Events().Room(r.roster)
 	r.lastInfo = r.info()
 	r.place(record)
@@ -191,7 +191,7 @@ func (r *Room) run() {
 	defer close(r.done)
 	if r.unit.Do(r.loop); r.crashed() {
 		if r.closing == nil {
-			r.closing = &session.End{Reason: livekit.DisconnectReason_STATE_MISMATCH, Action: livekit.LeaveRequest_RECONNECT}
+			r.closing = &liveness.End{Reason: livekit.DisconnectReason_STATE_MISMATCH, Action: livekit.LeaveRequest_RECONNECT}
 		}
 		r.env.Crashed(r)
 	}
@@ -262,7 +262,7 @@ func (p *Participant) tick() {
 	p.endQuiet()
 	p.checkAttempt()
 	p.sendInitialPing()
-	if p.moveDeferred && p.session.State == session.Present {
+	if p.moveDeferred && p.session.State == liveness.Present {
 		p.room.migrate(p)
 	}
 	p.subscriber.AdmitWaiting()
@@ -329,7 +329,7 @@ func (r *Room) callErr(f func() error) (err error) {
 
 // Close closes the room on this node. It returns once all of the room's work has stopped.
 func (r *Room) Close(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
-	_ = r.call(func() { r.closing = &session.End{Reason: reason, Action: action} })
+	_ = r.call(func() { r.closing = &liveness.End{Reason: reason, Action: action} })
 	<-r.done
 	for _, p := range r.ended {
 		p.work.Wait()

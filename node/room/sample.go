@@ -6,8 +6,8 @@ import (
 
 	"maille/node/quality/connevent"
 	"maille/node/quality/sessions/verdict"
+	"maille/node/room/liveness"
 	"maille/node/room/media"
-	"maille/node/room/session"
 	"maille/node/rtc"
 	roompb "maille/proto/room"
 	sessionspb "maille/proto/sessions"
@@ -110,7 +110,7 @@ func (r *Room) readLinks() (impaired []*roompb.LinkHealth) {
 func (p *Participant) measure() *sessionspb.Sample {
 	now, h := time.Now(), &p.room.health
 	elapsed := now.Sub(p.observation.sampledAt)
-	if !p.session.Active || p.session.State >= session.Moving || elapsed < minSampleDuration {
+	if !p.session.Active || p.session.State >= liveness.Moving || elapsed < minSampleDuration {
 		return nil
 	}
 	p.observation.sampledAt = now

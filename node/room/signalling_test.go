@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/testing/protocmp"
 
-	"maille/node/room/session"
+	"maille/node/room/liveness"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -200,7 +200,7 @@ func TestParticipantThatNeverBecomesActive(t *testing.T) {
 	d := s.join("ann")
 	sidAt(t, d)
 	_ = s.room.call(func() {
-		s.room.local["ann"].session.Began = time.Now().Add(-session.ActiveWithin)
+		s.room.local["ann"].session.Began = time.Now().Add(-liveness.ActiveWithin)
 		s.room.expire()
 	})
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT))
@@ -217,7 +217,7 @@ func TestTransportFailure(t *testing.T) {
 		t.Fatal("the participant was removed immediately")
 	}
 	_ = s.room.call(func() {
-		s.room.local["ann"].session.LostAt = time.Now().Add(-session.FailedWithin - 1)
+		s.room.local["ann"].session.LostAt = time.Now().Add(-liveness.FailedWithin - 1)
 		s.room.expire()
 	})
 	if s.room.holds("ann") {
@@ -287,7 +287,7 @@ func TestLeaveRequestTrailsThePeerConnection(t *testing.T) {
 			t.Errorf("ann left with reason %v", reason)
 		}
 	})
-	s.advance(session.LeaveTimeout + 1)
+	s.advance(liveness.LeaveTimeout + 1)
 	_ = s.room.call(s.room.expire)
 	bob.await(t, "a request to rejoin", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/node/store"
 	roompb "maille/proto/room"
 )
@@ -23,7 +23,7 @@ func roomOfChanges(id string) string {
 }
 
 func (e env) ShareChanges(room string, t *roompb.Tombstone) {
-	if err := e.s.changes.Share(history.Origin(t.Member)+"/"+e.Self()+"/"+room, t); err != nil {
+	if err := e.s.changes.Share(changelog.Origin(t.Member)+"/"+e.Self()+"/"+room, t); err != nil {
 		e.s.log.Debug("a participant's changes are only on the room's nodes", "room", room, "err", err) // status reports a full quota
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/emiago/sipgo/sip"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -210,7 +210,7 @@ func (c *call) mediaLoop() {
 		}
 		c.processFrame(next, frames)
 		// If the process was paused, skip the missed frames instead of catching up.
-		next = max(next+int64(audio.FrameTime), relay.Now()-int64(maxBehind))
+		next = max(next+int64(dsp.FrameTime), relay.Now()-int64(maxBehind))
 		timer.Reset(time.Duration(next - relay.Now()))
 	}
 }
@@ -219,11 +219,11 @@ func (c *call) mediaLoop() {
 const housekeepingFrames = 25
 
 // maxBehind is how late a frame may be and still be sent.
-const maxBehind = 5 * audio.FrameTime
+const maxBehind = 5 * dsp.FrameTime
 
 // processFrame receives and sends the 20 ms of audio that are now due.
 func (c *call) processFrame(now int64, frames int) {
-	var in, out audio.Frame
+	var in, out dsp.Frame
 	heard := c.media.play(now, &in)
 	if v := c.membership; v != nil {
 		v.speak(&in, heard, time.Now(), now)
@@ -234,7 +234,7 @@ func (c *call) processFrame(now int64, frames int) {
 		c.cancel(errOver)
 	}
 	if c.transferring.Load() {
-		out = audio.Frame{}
+		out = dsp.Frame{}
 		ringback(frames, &out)
 	}
 	if !c.media.sendDTMF(&c.dtmf, &out) {

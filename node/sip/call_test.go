@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"maille/node/room/media"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 )
 
@@ -20,9 +20,9 @@ var random = rand.New(rand.NewPCG(1, 2))
 
 // noise generates a signal that costs codecs as much work as speech. It includes pauses, because steady noise would be
 // classified as background and not be encoded.
-func noise(f *audio.Frame, frame int) {
+func noise(f *dsp.Frame, frame int) {
 	if frame%10 >= 8 {
-		*f = audio.Frame{}
+		*f = dsp.Frame{}
 		return
 	}
 	last := float32(0)
@@ -54,12 +54,12 @@ func BenchmarkCall(b *testing.B) {
 	}
 	var e mix
 	e.setTracks(heard)
-	phone, _ := audio.NewEncoder(audio.PCMA)
+	phone, _ := dsp.NewEncoder(dsp.PCMA)
 	b.ReportAllocs()
 	for i := range b.N {
-		at := int64(i) * int64(audio.FrameTime)
+		at := int64(i) * int64(dsp.FrameTime)
 		b.StopTimer()
-		var f, out audio.Frame
+		var f, out dsp.Frame
 		for _, o := range others {
 			noise(&f, i)
 			o.speak(&f, true, time.Unix(0, at), at)
@@ -67,11 +67,11 @@ func BenchmarkCall(b *testing.B) {
 		noise(&f, i)
 		payload, _ := phone.Encode(nil, &f)
 		b.StartTimer()
-		l.player.Push(audio.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
+		l.player.Push(dsp.Packet{Seq: uint16(i), Timestamp: uint32(i * 160), Payload: payload, Arrived: at})
 		said := l.play(at, &f)
 		m.speak(&f, said, time.Unix(0, at), at)
 		e.render(at, &out)
 		l.send(&out)
 	}
-	b.ReportMetric(float64(audio.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
+	b.ReportMetric(float64(dsp.FrameTime)/(float64(b.Elapsed())/float64(b.N)), "calls/core")
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pion/rtp"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 func TestDTMFReceiver(t *testing.T) {
@@ -38,16 +38,16 @@ func eventsOf(digits string, rate int, press time.Duration) (out [][]eventPacket
 	ticks := func(d time.Duration) int { return int(d.Milliseconds()) * rate / 1000 }
 	for _, digit := range []byte(digits) {
 		var event []eventPacket
-		for elapsed := audio.FrameTime; elapsed <= press+2*audio.FrameTime; elapsed += audio.FrameTime {
+		for elapsed := dsp.FrameTime; elapsed <= press+2*dsp.FrameTime; elapsed += dsp.FrameTime {
 			seq++
 			duration := ticks(min(elapsed, press))
 			segments := duration / 0xffff * 0xffff
 			event = append(event, eventPacket{
 				ssrc: 7, seq: seq, timestamp: uint32(3e8 + ticks(at) + segments), code: byte(strings.IndexByte(dtmfDigits, digit)),
-				marker: elapsed == audio.FrameTime, end: elapsed >= press, duration: duration - segments, arrived: int64(at + elapsed),
+				marker: elapsed == dsp.FrameTime, end: elapsed >= press, duration: duration - segments, arrived: int64(at + elapsed),
 			})
 		}
-		out, at = append(out, event), at+press+3*audio.FrameTime
+		out, at = append(out, event), at+press+3*dsp.FrameTime
 	}
 	return out
 }
@@ -157,9 +157,9 @@ func TestTonesInACall(t *testing.T) {
 	// dial sends pin as tones of 100 ms. It calls each before every frame, and returns the digits that the call receives.
 	dial := func(each func(digit byte, frame int)) (got string) {
 		const period = 15
-		peaks := s.stream(audio.PCMA, 8, period*len(pin), func(frame int, f *audio.Frame) {
+		peaks := s.stream(dsp.PCMA, 8, period*len(pin), func(frame int, f *dsp.Frame) {
 			if each(pin[frame/period], frame%period); frame%period < 5 {
-				audio.DTMFTone(pin[frame/period], frame, f)
+				dsp.DTMFTone(pin[frame/period], frame, f)
 			}
 			if digits := s.digits(); digits != "" {
 				got += strings.Repeat(" ", frame-len(got)) + digits
@@ -190,11 +190,11 @@ func TestTonesInACall(t *testing.T) {
 	expect("tones after a transfer", dial(nothing), pin)
 	var sending dtmfSender
 	sending.add(pin + pin)
-	expect("the echo of our own digits", dial(func(byte, int) { l.sendDTMF(&sending, new(audio.Frame)) }), "")
+	expect("the echo of our own digits", dial(func(byte, int) { l.sendDTMF(&sending, new(dsp.Frame)) }), "")
 	check(t, l.acceptOffer(phoneSDP(offer+"|a=sendonly")))
 	expect("tones on hold", dial(nothing), "")
 	check(t, l.acceptOffer(phoneSDP(offer)))
-	if !s.isHeard(audio.PCMA, 8) {
+	if !s.isHeard(dsp.PCMA, 8) {
 		t.Error("the caller is not heard after dialling")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // Duration of a DTMF digit and of the gap after it, in 20 ms frames. Phone systems need at least 40 ms for each.
@@ -57,7 +57,7 @@ func (s *dtmfSender) next() (digit byte, frame int, ok bool) {
 
 // sendDTMF sends 20 ms of the current digit and reports whether that replaces the audio frame. If the phone does not
 // support telephone events (RFC 4733), it writes in-band tones to f instead.
-func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
+func (l *rtpSession) sendDTMF(s *dtmfSender, f *dsp.Frame) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	digit, frame, ok := s.next()
@@ -69,7 +69,7 @@ func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
 	l.echo = echoFrames
 	e := l.params.dtmf
 	if !e.dtmf {
-		audio.DTMFTone(digit, frame, f)
+		dsp.DTMFTone(digit, frame, f)
 		return false
 	}
 	now := l.header.Timestamp
@@ -101,12 +101,12 @@ func (l *rtpSession) sendDTMF(s *dtmfSender, f *audio.Frame) bool {
 }
 
 // ringback fills f with 20 ms of ringback tone: 425 Hz, 1 s on and 4 s off (ETSI TR 101 041).
-func ringback(frame int, f *audio.Frame) (heard bool) {
+func ringback(frame int, f *dsp.Frame) (heard bool) {
 	if frame%250 >= 50 {
 		return false
 	}
 	for k := range f {
-		f[k] = 0.1 * float32(math.Sin(2*math.Pi*425*float64(frame*audio.FrameSize+k)/audio.Rate))
+		f[k] = 0.1 * float32(math.Sin(2*math.Pi*425*float64(frame*dsp.FrameSize+k)/dsp.Rate))
 	}
 	return true
 }

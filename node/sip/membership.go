@@ -14,7 +14,7 @@ import (
 	"maille/node/room"
 	"maille/node/room/media"
 	"maille/node/room/sid"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 	"maille/proto/livekit"
 )
@@ -256,9 +256,9 @@ func mutePrompt(muted bool) prompts.Name {
 	return prompts.Unmuted
 }
 
-func (v *membership) speak(f *audio.Frame, heard bool, wall time.Time, now int64) {
+func (v *membership) speak(f *dsp.Frame, heard bool, wall time.Time, now int64) {
 	if v.call.muted.Load() {
-		*f, heard = audio.Frame{}, false
+		*f, heard = dsp.Frame{}, false
 	}
 	v.microphone.speak(f, heard, wall, now)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maille/node/room/sid"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/track"
@@ -24,8 +24,8 @@ const (
 // microphone publishes a caller's audio to the room as an Opus track with audio levels.
 type microphone struct {
 	track    *track.Track
-	encoder  *audio.Encoder
-	detector audio.Detector
+	encoder  *dsp.Encoder
+	detector dsp.Detector
 	packet   struct {
 		seq       uint16
 		timestamp uint32
@@ -37,7 +37,7 @@ type microphone struct {
 }
 
 func newMicrophone() (*microphone, error) {
-	encoder, err := audio.NewEncoder(audio.Opus)
+	encoder, err := dsp.NewEncoder(dsp.Opus)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func newMicrophone() (*microphone, error) {
 
 // speak encodes and publishes 20 ms of audio, unless the caller is silent (DTX). Most callers only listen most of the
 // time, and encoding accounts for half of a call's CPU time.
-func (m *microphone) speak(f *audio.Frame, heard bool, now time.Time, at int64) {
+func (m *microphone) speak(f *dsp.Frame, heard bool, now time.Time, at int64) {
 	if m.frames%clockFrames == 0 {
 		ntp := uint64(now.Unix()+ntpEpoch)<<32 | uint64(now.Nanosecond())<<32/uint64(time.Second)
 		m.track.Clock(relay.Clock{NTP: ntp, RTP: m.packet.timestamp, Arrived: at})
@@ -59,7 +59,7 @@ func (m *microphone) speak(f *audio.Frame, heard bool, now time.Time, at int64) 
 	m.frames++
 	level, voice := m.detector.Measure(f)
 	speaks := heard && voice
-	defer func() { m.packet.timestamp += audio.FrameSize; m.silent = !speaks }()
+	defer func() { m.packet.timestamp += dsp.FrameSize; m.silent = !speaks }()
 	if !speaks && m.silent {
 		return
 	}

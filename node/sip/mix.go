@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maille/node/room/media"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/relay"
 	relayaudio "maille/relay/audio"
 	"maille/relay/codec"
@@ -28,7 +28,7 @@ type mix struct {
 	mu      sync.Mutex // guards closed and serializes setTracks
 	closed  bool
 	sources atomic.Pointer[map[*track.Track]*source] // replaced by the room's event loop
-	mixer   audio.Mixer                              // owned by the call's goroutine
+	mixer   dsp.Mixer                                // owned by the call's goroutine
 }
 
 // source is one audio track in the mix. It implements relay.Sink and queues packets for the call.
@@ -44,8 +44,8 @@ type source struct {
 	lastSeq  uint16 // of the last packet that passed the filter
 	detached bool
 
-	player *audio.Player // nil while the source is silent
-	last   int64         // when the last packet was received
+	player *dsp.Player // nil while the source is silent
+	last   int64       // when the last packet was received
 }
 
 // queuedPacket is a packet and the number of packets before it that were withheld from this caller.
@@ -139,17 +139,17 @@ func (v *source) pop() queuedPacket {
 }
 
 // play fills f with the next 20 ms of audio. It returns false if the source is silent.
-func (v *source) play(now int64, f *audio.Frame) bool {
+func (v *source) play(now int64, f *dsp.Frame) bool {
 	for p := v.pop(); p.Packet != nil; p = v.pop() {
 		payload, ok := p.Payload, true
 		if v.red && p.PayloadType == codec.REDPayloadType {
 			_, payload, ok = codec.Primary(p.Payload)
 		}
 		if v.player == nil {
-			v.player, _ = audio.NewPlayer(audio.Opus)
+			v.player, _ = dsp.NewPlayer(dsp.Opus)
 		}
 		if ok && v.player != nil {
-			v.player.Push(audio.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.omitted})
+			v.player.Push(dsp.Packet{Seq: p.Seq, Timestamp: p.Timestamp, Payload: payload, Arrived: p.Arrived, Omitted: p.omitted})
 			v.last = now
 		}
 		p.Release()
@@ -162,7 +162,7 @@ func (v *source) play(now int64, f *audio.Frame) bool {
 }
 
 // render fills f with the next 20 ms of the room's audio. It returns false if the room is silent.
-func (m *mix) render(now int64, f *audio.Frame) bool {
+func (m *mix) render(now int64, f *dsp.Frame) bool {
 	for _, v := range m.current() {
 		if v.play(now, f) {
 			m.mixer.Add(v.id, f)

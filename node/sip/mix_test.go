@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"maille/node/room/media"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 	"maille/relay"
 	relayaudio "maille/relay/audio"
@@ -26,7 +26,7 @@ func TestMixSelectsAmongItsTracks(t *testing.T) {
 	speak := func(seq uint16) {
 		for i, r := range tracks {
 			p := relay.NewPacket()
-			p.Seq, p.Arrived, p.HasLevel, p.Level = seq, 1e12+int64(seq)*int64(audio.FrameTime), true, uint8(20+10*i)
+			p.Seq, p.Arrived, p.HasLevel, p.Level = seq, 1e12+int64(seq)*int64(dsp.FrameTime), true, uint8(20+10*i)
 			r.Track.Push(p)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/srtp/v3"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // The methods in this file run the SDP offer/answer exchanges of a call (RFC 3264). They are safe to call from any
@@ -25,13 +25,13 @@ var (
 
 // mediaPolicy holds the media settings of a call's trunk, dispatch rule or API request.
 type mediaPolicy struct {
-	codecs    []audio.Codec // in order of preference; nil for all
-	offerSRTP bool          // the first offer has a key that the phone may ignore
+	codecs    []dsp.Codec // in order of preference; nil for all
+	offerSRTP bool        // the first offer has a key that the phone may ignore
 }
 
-func (p mediaPolicy) allowedCodecs() []audio.Codec {
+func (p mediaPolicy) allowedCodecs() []dsp.Codec {
 	if p.codecs == nil {
-		return audio.Codecs()
+		return dsp.Codecs()
 	}
 	return p.codecs
 }
@@ -208,7 +208,7 @@ func (l *rtpSession) configure(p *mediaParams) (err error) {
 	before := l.params
 	encoder, encrypt, decrypt := l.encoder, l.encrypt, l.decrypt
 	if before == nil || before.audio.codec != p.audio.codec {
-		if encoder, err = audio.NewEncoder(p.audio.codec); err != nil {
+		if encoder, err = dsp.NewEncoder(p.audio.codec); err != nil {
 			return err
 		}
 	}
@@ -218,7 +218,7 @@ func (l *rtpSession) configure(p *mediaParams) (err error) {
 		}
 	}
 	if before == nil {
-		if l.player, err = audio.NewPlayer(p.audio.codec); err != nil {
+		if l.player, err = dsp.NewPlayer(p.audio.codec); err != nil {
 			return err
 		}
 		l.player.DetectDTMF(l.receiveTone)

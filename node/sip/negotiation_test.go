@@ -15,7 +15,7 @@ import (
 	"github.com/emiago/sipgo/sip"
 	"github.com/pion/rtp"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // phoneMedia is the media address in the SDP of these tests.
@@ -60,18 +60,18 @@ func (s *sender) send(pt uint8, timestamp uint32, payload []byte) {
 }
 
 // stream sends the frames that fill generates, and returns the peak amplitude of each frame that the session plays.
-func (s *sender) stream(c audio.Codec, pt uint8, frames int, fill func(frame int, f *audio.Frame)) (peaks []float32) {
-	encoder, err := audio.NewEncoder(c)
+func (s *sender) stream(c dsp.Codec, pt uint8, frames int, fill func(frame int, f *dsp.Frame)) (peaks []float32) {
+	encoder, err := dsp.NewEncoder(c)
 	check(s.t, err)
 	for i := range frames {
-		var in, out audio.Frame
+		var in, out dsp.Frame
 		fill(i, &in)
 		payload, err := encoder.Encode(nil, &in)
 		check(s.t, err)
 		s.send(pt, s.header.Timestamp, payload)
 		s.to.play(s.now, &out)
 		s.header.Timestamp += c.FrameTicks()
-		s.now += int64(audio.FrameTime)
+		s.now += int64(dsp.FrameTime)
 		peak := float32(0)
 		for _, v := range out {
 			peak = max(peak, v)
@@ -82,11 +82,11 @@ func (s *sender) stream(c audio.Codec, pt uint8, frames int, fill func(frame int
 }
 
 // isHeard reports whether a tone that is sent with the given codec and payload type is played at its level.
-func (s *sender) isHeard(c audio.Codec, pt uint8) bool {
+func (s *sender) isHeard(c dsp.Codec, pt uint8) bool {
 	const frames, amplitude = 10, 0.2
-	peaks := s.stream(c, pt, frames, func(frame int, f *audio.Frame) {
+	peaks := s.stream(c, pt, frames, func(frame int, f *dsp.Frame) {
 		for i := range f {
-			f[i] = amplitude * float32(math.Sin(2*math.Pi*500*float64(frame*audio.FrameSize+i)/audio.Rate))
+			f[i] = amplitude * float32(math.Sin(2*math.Pi*500*float64(frame*dsp.FrameSize+i)/dsp.Rate))
 		}
 	})
 	return math.Abs(float64(peaks[frames-1])-amplitude) < amplitude/4
@@ -107,7 +107,7 @@ func TestOffer(t *testing.T) {
 		check(t, phone.acceptOffer(node.offer()))
 		check(t, node.acceptAnswer(phone.answer()))
 		for _, p := range []*mediaParams{node.params, phone.params} {
-			if p.audio.codec != audio.Opus || p.dtmf != (format{dtmfEncoding(48000), 102}) || p.remote != node.local || p.encrypted() != (tc.allow || tc.require) {
+			if p.audio.codec != dsp.Opus || p.dtmf != (format{dtmfEncoding(48000), 102}) || p.remote != node.local || p.encrypted() != (tc.allow || tc.require) {
 				t.Errorf("%s: negotiated %+v", name, p)
 			}
 		}
@@ -125,7 +125,7 @@ func TestOffer(t *testing.T) {
 
 func TestEveryNegotiatedPayloadTypeIsReceived(t *testing.T) {
 	type stream struct {
-		codec audio.Codec
+		codec dsp.Codec
 		pt    uint8
 	}
 	for name, tc := range map[string]struct {
@@ -136,21 +136,21 @@ func TestEveryNegotiatedPayloadTypeIsReceived(t *testing.T) {
 	}{
 		"answer with several codecs": {
 			answer: "8 0 9 101|a=rtpmap:101 telephone-event/8000", sends: 8,
-			streams: []stream{{audio.PCMA, 8}, {audio.G722, 9}, {audio.PCMU, 0}, {audio.PCMA, 8}}, events: []uint8{101},
+			streams: []stream{{dsp.PCMA, 8}, {dsp.G722, 9}, {dsp.PCMU, 0}, {dsp.PCMA, 8}}, events: []uint8{101},
 		},
 		"answer with its own numbering": {
 			answer: "96 0 97 98|a=rtpmap:96 OPUS/48000/2|a=rtpmap:97 telephone-event/48000|a=rtpmap:98 telephone-event/8000", sends: 96,
-			streams: []stream{{audio.Opus, 111}, {audio.PCMU, 0}, {audio.Opus, 96}}, events: []uint8{101, 102, 97, 98},
+			streams: []stream{{dsp.Opus, 111}, {dsp.PCMU, 0}, {dsp.Opus, 96}}, events: []uint8{101, 102, 97, 98},
 		},
 		"answer that swaps our numbers": {
 			answer: "102 111|a=rtpmap:102 opus/48000/2|a=rtpmap:111 telephone-event/48000", sends: 102,
-			streams: []stream{{audio.Opus, 111}}, events: []uint8{102},
+			streams: []stream{{dsp.Opus, 111}}, events: []uint8{102},
 		},
 		"answer that reuses the number of a format that it declines": {
-			answer: "101|a=rtpmap:101 opus/48000/2", sends: 101, streams: []stream{{audio.Opus, 101}},
+			answer: "101|a=rtpmap:101 opus/48000/2", sends: 101, streams: []stream{{dsp.Opus, 101}},
 		},
 		"offer whose sender ignores our choice": {
-			offer: "8 9 96|a=rtpmap:96 telephone-event/8000", sends: 9, streams: []stream{{audio.PCMA, 8}, {audio.G722, 9}}, events: []uint8{96},
+			offer: "8 9 96|a=rtpmap:96 telephone-event/8000", sends: 9, streams: []stream{{dsp.PCMA, 8}, {dsp.G722, 9}}, events: []uint8{96},
 		},
 	} {
 		l := newSession()
@@ -229,7 +229,7 @@ func TestOfferInAnEstablishedCall(t *testing.T) {
 		t.Errorf("offer:\n%s\nwant version 2 and %s", got, want)
 	}
 	check(t, l.acceptAnswer(phoneSDP("m=image 0 udptl t38|m=audio 4004 RTP/SAVP 9|a=crypto:5 AES_CM_128_HMAC_SHA1_32 inline:"+strings.Repeat("B", 40))))
-	if p := l.params; p.audio.codec != audio.G722 || p.held || p.remote.Port() != 4004 || l.encrypt != encrypt {
+	if p := l.params; p.audio.codec != dsp.G722 || p.held || p.remote.Port() != 4004 || l.encrypt != encrypt {
 		t.Errorf("after the answer: %+v, same SRTP context: %t", p, l.encrypt == encrypt)
 	}
 	before := l.params
@@ -270,16 +270,16 @@ func TestListedCodecs(t *testing.T) {
 func TestReceivingDoesNotAllocate(t *testing.T) {
 	l := newSession()
 	check(t, l.acceptOffer(phoneSDP("m=audio 4000 RTP/AVP 8 0 101|a=rtpmap:101 telephone-event/8000")))
-	var f audio.Frame
-	audio.DTMFTone('5', 0, &f)
-	encoder, err := audio.NewEncoder(audio.PCMA)
+	var f dsp.Frame
+	dsp.DTMFTone('5', 0, &f)
+	encoder, err := dsp.NewEncoder(dsp.PCMA)
 	check(t, err)
 	packet, err := encoder.Encode([]byte{0: 0x80, 11: 7}, &f)
 	check(t, err)
 	p, now := new(rtp.Packet), int64(0)
 	if n := testing.AllocsPerRun(10, func() {
 		for _, pt := range []byte{8, 8, 8, 101, 0, 0, 0} {
-			packet[1], packet[3], packet[6], now = pt, packet[3]+1, packet[6]+1, now+int64(audio.FrameTime)
+			packet[1], packet[3], packet[6], now = pt, packet[3]+1, packet[6]+1, now+int64(dsp.FrameTime)
 			l.handlePacket(packet, nil, p, phoneMedia, now)
 			l.play(now, &f)
 		}

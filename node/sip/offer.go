@@ -10,12 +10,12 @@ import (
 
 	"github.com/pion/sdp/v3"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // defaultTypes are the payload types that this node offers, unless the call already uses others.
 var defaultTypes = map[encoding]uint8{
-	audioEncoding(audio.Opus): opusType, audioEncoding(audio.G722): 9, audioEncoding(audio.PCMA): 8, audioEncoding(audio.PCMU): 0,
+	audioEncoding(dsp.Opus): opusType, audioEncoding(dsp.G722): 9, audioEncoding(dsp.PCMA): 8, audioEncoding(dsp.PCMU): 0,
 	dtmfEncoding(8000): 101, dtmfEncoding(48000): 102,
 }
 
@@ -47,13 +47,13 @@ func (t *payloadTypes) choose(e encoding) uint8 {
 
 // offerFormats returns a format for each codec, and a DTMF format for each of their clock rates. Those in previous keep
 // their payload types.
-func offerFormats(codecs []audio.Codec, previous []format, used payloadTypes) (out []format) {
+func offerFormats(codecs []dsp.Codec, previous []format, used payloadTypes) (out []format) {
 	var encodings []encoding
 	for _, c := range codecs {
 		encodings = append(encodings, audioEncoding(c))
 	}
 	for _, rate := range []uint32{8000, 48000} {
-		if slices.ContainsFunc(codecs, func(c audio.Codec) bool { return c.ClockRate() == rate }) {
+		if slices.ContainsFunc(codecs, func(c dsp.Codec) bool { return c.ClockRate() == rate }) {
 			encodings = append(encodings, dtmfEncoding(int(rate)))
 		}
 	}
@@ -91,7 +91,7 @@ var answerDirections = map[string]string{"sendrecv": "sendrecv", "sendonly": "re
 
 // answerTo returns the answer to an offer. It has a single codec, the first of codecs that was offered, because many
 // phones cannot send one codec while they receive another.
-func answerTo(offer *description, codecs []audio.Codec, at netip.AddrPort) *description {
+func answerTo(offer *description, codecs []dsp.Codec, at netip.AddrPort) *description {
 	d := &description{lines: offer.lines, audio: offer.audio, addr: at, direction: answerDirections[offer.direction]}
 	for _, c := range codecs {
 		if f, ok := findFormat(offer.formats, audioEncoding(c)); ok {
@@ -143,7 +143,7 @@ func (f format) describe(m *sdp.MediaDescription) {
 	case f.dtmf:
 		m.WithValueAttribute("rtpmap", fmt.Sprintf("%d telephone-event/%d", f.pt, f.rate))
 		m.WithValueAttribute("fmtp", fmt.Sprintf("%d 0-11", f.pt))
-	case f.codec == audio.Opus:
+	case f.codec == dsp.Opus:
 		m.WithValueAttribute("rtpmap", fmt.Sprintf("%d %s/%d/2", f.pt, f.codec, f.rate)) // RFC 7587 section 7
 	default:
 		m.WithValueAttribute("rtpmap", fmt.Sprintf("%d %s/%d", f.pt, f.codec, f.rate))

@@ -16,7 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/room/sid"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/registry"
 	"maille/node/sip/siptext"
 	"maille/proto/livekit"
@@ -260,7 +260,7 @@ func (c *call) ring() error {
 	ctx, cancel := context.WithTimeoutCause(c.ctx, timeout, status.Errorf(codes.Canceled, "the call was not answered within %v", timeout))
 	defer cancel()
 	invited := c.invite(ctx)
-	tick := time.NewTicker(audio.FrameTime)
+	tick := time.NewTicker(dsp.FrameTime)
 	defer tick.Stop()
 	tone := q.PlayDialtone || q.PlayRingtone || q.Dialtone != livekit.SIPDialtone_SIP_DIALTONE_DISABLED //nolint:staticcheck // deprecated, but backends still send them
 	for frames := 0; ; frames++ {
@@ -278,7 +278,7 @@ func (c *call) ring() error {
 		case <-ctx.Done():
 			return abortedError(context.Cause(ctx))
 		case <-tick.C:
-			var f audio.Frame
+			var f dsp.Frame
 			now := relay.Now()
 			heard := c.media.play(now, &f)
 			if tone && c.media.lastPacketAt.Load() == 0 { // until the trunk sends its own tone or announcement

@@ -26,7 +26,7 @@ import (
 	"maille/bench/sim"
 	"maille/node/config"
 	"maille/node/feature"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 	"maille/relay"
 )
@@ -136,7 +136,7 @@ func (s *stage) dialOut(address, transport string, changes ...func(*livekit.Crea
 			for c.ctx.Err() == nil { // the media loop without its audio, which would take most of a test's time
 				select {
 				case <-c.ctx.Done():
-				case <-time.After(housekeepingFrames * audio.FrameTime):
+				case <-time.After(housekeepingFrames * dsp.FrameTime):
 					c.checkLiveness(relay.Now())
 				}
 			}

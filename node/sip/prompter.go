@@ -1,13 +1,13 @@
 package sip
 
 import (
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 )
 
 // prompter plays voice prompts on top of the meeting's audio, and hold music while the caller waits.
 type prompter struct {
-	clips   map[prompts.Name]audio.Clip
+	clips   map[prompts.Name]dsp.Clip
 	current prompts.Name
 	frame   int // next frame of the current prompt
 	onHold  bool
@@ -27,8 +27,8 @@ func (s *prompter) idle() bool { return s.current == "" || s.current == prompts.
 const duckingGain = 0.3
 
 // mix adds 20 ms of the current prompt to f, and reports whether there is nothing left to play.
-func (s *prompter) mix(f *audio.Frame) (silent bool) {
-	var own audio.Frame
+func (s *prompter) mix(f *dsp.Frame) (silent bool) {
+	var own dsp.Frame
 	for !s.clips[s.current].Frame(s.frame, &own) {
 		again := s.onHold && (s.current != prompts.Melody || s.frame > 0)
 		if s.current, s.frame = "", 0; !again {

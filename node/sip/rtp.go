@@ -13,7 +13,7 @@ import (
 
 	"github.com/pion/rtp"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/relay"
 )
 
@@ -49,14 +49,14 @@ type rtpSession struct {
 	decrypt     srtpContext
 	from        netip.AddrPort // source address of the phone's media
 	ssrc        uint32         // of the phone's audio
-	player      *audio.Player
+	player      *dsp.Player
 	events      eventReceiver
 	digitFilter digitFilter
 	mutedUntil  int64 // see toneMuteTime
 	echo        int   // remaining echoFrames
 
 	// Sending.
-	encoder *audio.Encoder
+	encoder *dsp.Encoder
 	encrypt srtpContext
 	header  rtp.Header
 	packet  [relay.BufferSize]byte
@@ -139,7 +139,7 @@ func (l *rtpSession) handlePacket(b, clear []byte, p *rtp.Packet, from netip.Add
 			l.ssrc = p.SSRC
 			l.digitFilter.sourceChanged()
 		}
-		l.player.Push(audio.Packet{SSRC: p.SSRC, Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
+		l.player.Push(dsp.Packet{SSRC: p.SSRC, Seq: p.SequenceNumber, Timestamp: p.Timestamp, Payload: p.Payload, Arrived: now})
 	}
 	l.lastPacketAt.Store(now)
 	l.from = from
@@ -164,7 +164,7 @@ func (l *rtpSession) isPhone(from netip.AddrPort, now int64) bool {
 }
 
 // play fills f with the next 20 ms of the phone's audio. It returns false if the phone is silent.
-func (l *rtpSession) play(now int64, f *audio.Frame) bool {
+func (l *rtpSession) play(now int64, f *dsp.Frame) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.echo = max(l.echo-1, 0)
@@ -172,14 +172,14 @@ func (l *rtpSession) play(now int64, f *audio.Frame) bool {
 		return false
 	}
 	if l.params.held || now < l.mutedUntil { // keep hold music and DTMF tones out of the meeting
-		*f = audio.Frame{}
+		*f = dsp.Frame{}
 		return false
 	}
 	return true
 }
 
 // send sends 20 ms of audio to the phone's source address or, if that is not known yet, to the address in its SDP.
-func (l *rtpSession) send(f *audio.Frame) {
+func (l *rtpSession) send(f *dsp.Frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer func() { l.header.Timestamp += l.params.audio.codec.FrameTicks() }()

@@ -13,7 +13,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/srtp/v3"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // maxSDP limits the size of an offer or answer, in bytes. A phone's offer is about 1 kB.
@@ -28,12 +28,12 @@ var (
 // encoding.
 type encoding struct {
 	dtmf  bool
-	codec audio.Codec // unused for DTMF
-	rate  int         // RTP clock rate
+	codec dsp.Codec // unused for DTMF
+	rate  int       // RTP clock rate
 }
 
-func audioEncoding(c audio.Codec) encoding { return encoding{codec: c, rate: int(c.ClockRate())} }
-func dtmfEncoding(rate int) encoding       { return encoding{dtmf: true, rate: rate} }
+func audioEncoding(c dsp.Codec) encoding { return encoding{codec: c, rate: int(c.ClockRate())} }
+func dtmfEncoding(rate int) encoding     { return encoding{dtmf: true, rate: rate} }
 
 // format is an encoding with its payload type.
 type format struct {
@@ -102,7 +102,7 @@ func (d *description) dtmfFor(codec format) format {
 var profiles = []string{"RTP/AVP", "RTP/SAVP", "RTP/AVPF", "RTP/SAVPF"}
 
 // parseDescription parses a phone's SDP, and selects the first m-line that has one of the given codecs.
-func parseDescription(body []byte, codecs []audio.Codec) (*description, error) {
+func parseDescription(body []byte, codecs []dsp.Codec) (*description, error) {
 	if len(body) == 0 || len(body) > maxSDP {
 		return nil, fmt.Errorf("the SDP is %d bytes long; it must be 1 to %d bytes", len(body), maxSDP)
 	}
@@ -211,7 +211,7 @@ func (s *section) addAttribute(attribute string) {
 var staticTypes = map[uint8]string{0: "PCMU", 8: "PCMA", 9: "G722"}
 
 // formats returns the section's DTMF formats and those that have one of the given codecs.
-func (s *section) formats(codecs []audio.Codec) (out []format) {
+func (s *section) formats(codecs []dsp.Codec) (out []format) {
 	for _, f := range s.name.Formats {
 		pt, err := strconv.ParseUint(f, 10, 7)
 		if err != nil {
@@ -225,7 +225,7 @@ func (s *section) formats(codecs []audio.Codec) (out []format) {
 		}
 		if strings.EqualFold(name, "telephone-event") {
 			out = append(out, format{dtmfEncoding(int(rate)), uint8(pt)})
-		} else if c, ok := audio.FindCodec(name, uint32(rate)); ok && slices.Contains(codecs, c) {
+		} else if c, ok := dsp.FindCodec(name, uint32(rate)); ok && slices.Contains(codecs, c) {
 			out = append(out, format{audioEncoding(c), uint8(pt)})
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/https/certificate"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 	"maille/node/sip/register"
 	"maille/node/sip/registry"
@@ -38,7 +38,7 @@ type Service struct {
 	certificate   func(*tls.ClientHelloInfo) (*tls.Certificate, error) // nil without TLS
 	roots         *x509.CertPool                                       // verifies the certificates of trunks; nil for the system's CAs
 	resolver      resolver
-	clips         map[prompts.Name]audio.Clip
+	clips         map[prompts.Name]dsp.Clip
 	authenticator authenticator
 	pinLimiter    *pinLimiter
 	callLimit     int

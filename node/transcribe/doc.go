@@ -11,7 +11,7 @@
 //
 // # From subtitle to transcript
 //
-//  1. Each utterance is added to the node's journal (package journal) when it starts, when it ends, and with its text. One
+//  1. Each utterance is added to the node's journal (package draft) when it starts, when it ends, and with its text. One
 //     that never gets text, for whatever reason, thereby becomes a marked gap.
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"maille/bench/load/plan"
+	"maille/bench/load/loadtest"
 )
 
 // Every scenario is valid and has goals and a one-line description.
@@ -15,7 +15,7 @@ func TestScenarios(t *testing.T) {
 	}
 	for _, name := range Names() {
 		b, ok := Read(name)
-		s, err := plan.Parse(name+".yaml", b)
+		s, err := loadtest.Parse(name+".yaml", b)
 		if !ok || err != nil {
 			t.Error(err)
 			continue
@@ -23,12 +23,12 @@ func TestScenarios(t *testing.T) {
 		if s.About == "" || len(s.About) > 80 || len(s.Goals) == 0 {
 			t.Errorf("%s: want goals and an about line of at most 80 characters", name)
 		}
-		video := slices.ContainsFunc(s.Regions, func(r plan.Region) bool { return r.Cameras+r.Screens > 0 })
+		video := slices.ContainsFunc(s.Regions, func(r loadtest.Region) bool { return r.Cameras+r.Screens > 0 })
 		if video && !slices.ContainsFunc(s.Goals, func(goal string) bool { return strings.HasPrefix(goal, "frozen<") }) {
 			t.Errorf("%s: want a goal that limits frozen video", name)
 		}
 	}
-	if _, err := plan.Parse("sample.yaml", Sample()); err != nil {
+	if _, err := loadtest.Parse("sample.yaml", Sample()); err != nil {
 		t.Error(err)
 	}
 }

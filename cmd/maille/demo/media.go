@@ -8,7 +8,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/clip"
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/proto/livekit"
 )
 
@@ -34,18 +34,18 @@ type voice struct {
 // encodeTune encodes the tune. Each note decays like a bell but never falls silent, because Opus would not transmit
 // silence, and a listener could not distinguish it from an interrupted connection.
 func encodeTune() (*voice, error) {
-	e, err := audio.NewEncoder(audio.Opus)
+	e, err := dsp.NewEncoder(dsp.Opus)
 	if err != nil {
 		return nil, err
 	}
 	v := new(voice)
-	var meter audio.Detector
-	const note = tuneFrames * audio.FrameSize / len(tune) // samples
+	var meter dsp.Detector
+	const note = tuneFrames * dsp.FrameSize / len(tune) // samples
 	for i := range v.packets {
-		var f audio.Frame
+		var f dsp.Frame
 		for k := range f {
-			at := i*audio.FrameSize + k
-			t := float64(at%note) / audio.Rate
+			at := i*dsp.FrameSize + k
+			t := float64(at%note) / dsp.Rate
 			fade := math.Min(t*50, 1) * (.1 + .9*math.Exp(-4*t))
 			f[k] = float32(amplitude * fade * math.Sin(2*math.Pi*tune[at/note]*t))
 		}
@@ -74,7 +74,7 @@ func publish(ctx context.Context, c *client.Client, v *voice) error {
 	if err != nil {
 		return err
 	}
-	tick := time.NewTicker(audio.FrameTime)
+	tick := time.NewTicker(dsp.FrameTime)
 	defer tick.Stop()
 	buf := make([]byte, clip.MaxPayload)
 	var videoSent time.Duration // duration of the video sent so far
@@ -86,11 +86,11 @@ func publish(ctx context.Context, c *client.Client, v *voice) error {
 		case <-tick.C:
 		}
 		at := i % tuneFrames
-		microphone.Advance(audio.FrameSize)
+		microphone.Advance(dsp.FrameSize)
 		if err := errors.Join(microphone.SetLevel(v.levels[at]), microphone.Write(v.packets[at], false)); err != nil {
 			return err
 		}
-		for ; videoSent <= time.Duration(i)*audio.FrameTime; videoSent += frameInterval {
+		for ; videoSent <= time.Duration(i)*dsp.FrameTime; videoSent += frameInterval {
 			requests := video.Keyframes.Load()
 			camera.Next(number, requests != lastRequests, 0)
 			lastRequests = requests

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
@@ -43,7 +43,7 @@ func (p *Publisher) find(sid string) *publication {
 
 // remoteMute returns the remote mute or unmute that applies to a track, or nil.
 func (p *Publisher) remoteMute(pub *publication) *roompb.Change {
-	if c := history.Find(p.p.History(), roompb.Change_MUTE, pub.info.Sid); !c.GetReleased() {
+	if c := changelog.Find(p.p.History(), roompb.Change_MUTE, pub.info.Sid); !c.GetReleased() {
 		return c
 	}
 	return nil
@@ -131,14 +131,14 @@ func unconfirmed(c *roompb.Change) bool {
 func (p *Publisher) inheritMute(pub *publication) {
 	h := p.p.History()
 	for _, c := range h.GetChanges() {
-		if !unconfirmed(c) || c.Label != label(pub.info) || p.find(c.Key) != nil || history.Find(h, c.Field, pub.info.Sid) != nil {
+		if !unconfirmed(c) || c.Label != label(pub.info) || p.find(c.Key) != nil || changelog.Find(h, c.Field, pub.info.Sid) != nil {
 			continue
 		}
 		released := proto.CloneOf(c)
 		released.Released = true
 		switch {
 		case c.Session != p.p.Info().Sid:
-			history.Add(h, p.tracks.node.Now(), released, p.newMute(pub, true))
+			changelog.Add(h, p.tracks.node.Now(), released, p.newMute(pub, true))
 			p.requestMute(pub, true)
 			p.setMuted(pub, true, true)
 			p.p.Record()

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/clientview"
 	"maille/node/room/roster"
-	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -41,7 +41,7 @@ func newMeeting(t *testing.T) *meeting {
 		join: &signal.Join{AutoSubscribe: true},
 	}}
 	m.tracks = NewTracks(new(fakeNode), new(meshpb.Room), roster.New(), nil, nil, slog.New(slog.DiscardHandler))
-	m.Subscriber = m.tracks.NewSubscriber(offline{m.client}, nil, new(view.Client))
+	m.Subscriber = m.tracks.NewSubscriber(offline{m.client}, nil, new(clientview.Client))
 	return m
 }
 

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"maille/node/limits/rejection"
+	"maille/node/room/clientview"
 	"maille/node/room/exchange"
-	"maille/node/room/quality"
 	"maille/node/room/quirks"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
-	"maille/node/room/view"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -33,7 +33,7 @@ type Subscriber struct {
 	tracks     *Tracks
 	p          Participant
 	peer       *rtc.Peer
-	clientView *view.Client
+	clientView *clientview.Client
 
 	choices  map[string]bool // explicit subscribe (true) or unsubscribe (false) requests, by sid
 	settings map[string]*livekit.UpdateTrackSettings
@@ -50,7 +50,7 @@ type Subscriber struct {
 	tracksChanged bool
 }
 
-func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *view.Client) *Subscriber {
+func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *clientview.Client) *Subscriber {
 	return &Subscriber{
 		tracks: t, p: p, peer: peer, clientView: clientView, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
@@ -249,7 +249,7 @@ func (s *Subscriber) Hears(m *roster.Member) bool {
 }
 
 // AddStats adds the loss and RTT that the client has reported for the subscriptions that carry media.
-func (s *Subscriber) AddStats(to *quality.Stats) {
+func (s *Subscriber) AddStats(to *rating.Stats) {
 	for sid, sender := range s.peer.Awake {
 		sub := s.subs[sid]
 		if sub == nil || sub.sub != sender {

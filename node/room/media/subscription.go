@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/room/quality"
 	"maille/node/room/quirks"
+	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -23,7 +23,7 @@ type subscription struct {
 	sub        *rtc.Subscriber             // nil until added to the peer connection
 	paused     bool                        // paused for lack of bandwidth
 	audioLayer uint8                       // the highest audio layer requested from sub
-	counters   quality.Counters            // values at the last quality rating
+	counters   rating.Counters             // values at the last quality rating
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {

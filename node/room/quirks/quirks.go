@@ -73,7 +73,7 @@ const (
 	// takes a gap in the sequence numbers as a sign that the client is resuming.
 	ShortResend
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
-	// knows; see view.Listing.
+	// knows; see clientview.Listing.
 	DepartureBySid
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/history"
+	"maille/node/room/changelog"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
@@ -58,7 +58,7 @@ func compareBool(a, b bool) int {
 // Compare orders the records of a participant, oldest first.
 func Compare(a, b *roompb.Tombstone) int {
 	return cmp.Or(
-		compareBool(history.Expelled(a), history.Expelled(b)), cmp.Compare(a.Member.JoinedNs, b.Member.JoinedNs),
+		compareBool(changelog.Expelled(a), changelog.Expelled(b)), cmp.Compare(a.Member.JoinedNs, b.Member.JoinedNs),
 		compareBool(a.Ended, b.Ended), cmp.Compare(a.Member.Version, b.Member.Version),
 	)
 }
@@ -77,7 +77,7 @@ func (ts *tombstones) add(t *roompb.Tombstone) {
 		}
 		if next.Member.History != nil && len(other.Member.History.GetChanges()) > 0 {
 			next.Tombstone = proto.CloneOf(next.Tombstone)
-			history.Merge(next.Member.History, next.Member.Info, other.Member)
+			changelog.Merge(next.Member.History, next.Member.Info, other.Member)
 		}
 		identity = next.Member.Info.Identity
 		ts.remove(sid)
@@ -110,7 +110,9 @@ func (ts *tombstones) remove(sid string) {
 
 // byImportance puts the results of server API calls first, then the sessions that may resume, then the most recent.
 func (ts *tombstones) byImportance() []tombstone {
-	changed := func(t tombstone) bool { return history.Expelled(t.Tombstone) || len(t.Member.History.GetChanges()) > 0 }
+	changed := func(t tombstone) bool {
+		return changelog.Expelled(t.Tombstone) || len(t.Member.History.GetChanges()) > 0
+	}
 	return slices.SortedFunc(maps.Values(ts.bySid), func(a, b tombstone) int {
 		return cmp.Or(compareBool(changed(b), changed(a)), compareBool(a.Ended, b.Ended), cmp.Compare(b.created, a.created))
 	})
@@ -178,7 +180,7 @@ func (r *Roster) Stale(m *roompb.Member) bool {
 	if t == nil || m.History == nil {
 		return false
 	}
-	return history.Expelled(t) || t.Member.JoinedNs > m.JoinedNs || t.Ended && t.Member.JoinedNs == m.JoinedNs
+	return changelog.Expelled(t) || t.Member.JoinedNs > m.JoinedNs || t.Ended && t.Member.JoinedNs == m.JoinedNs
 }
 
 // Tombstone returns the tombstone of a session, or nil. A session that has resumed can be in the roster as well.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // maxFile is the maximum size of a custom prompt file in bytes, enough for 3 minutes of stereo audio.
@@ -18,11 +18,11 @@ const maxFile = 40 << 20
 
 // loadCustom reads the operator's prompts. An unreadable NAME.wav or NAME.opus is an error. Everything else that cannot
 // be used is a warning, because the directory may hold other files, and nodes must keep starting with it.
-func loadCustom(dir string) (clips map[Name]audio.Clip, warnings []string, err error) {
+func loadCustom(dir string) (clips map[Name]dsp.Clip, warnings []string, err error) {
 	if dir == "" {
 		return nil, nil, nil
 	}
-	clips = make(map[Name]audio.Clip)
+	clips = make(map[Name]dsp.Clip)
 	used := make(map[Name]string) // file names
 	for _, name := range Names {
 		for _, file := range []string{string(name) + ".wav", string(name) + ".opus"} {
@@ -68,7 +68,7 @@ func loadCustom(dir string) (clips map[Name]audio.Clip, warnings []string, err e
 	return clips, warnings, nil
 }
 
-func readClip(path string) (audio.Clip, error) {
+func readClip(path string) (dsp.Clip, error) {
 	// Opening a named pipe would block.
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: not a regular file", path)
@@ -85,7 +85,7 @@ func readClip(path string) (audio.Clip, error) {
 	if len(file) > maxFile {
 		return nil, fmt.Errorf("%s: larger than %d MB; use a shorter file", path, maxFile>>20)
 	}
-	clip, err := audio.ReadClip(file)
+	clip, err := dsp.ReadClip(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

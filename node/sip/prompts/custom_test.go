@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 func TestCustomFiles(t *testing.T) {
@@ -65,8 +65,8 @@ func TestCustomFiles(t *testing.T) {
 			if c.code == 0 {
 				c.code = defaults[Code].Duration()
 			}
-			if got := clips[Code]; got.Duration() != c.code || c.code == time.Second && (got[audio.Rate/2] < 8150 || got[audio.Rate/2] > 8230) {
-				t.Errorf("the prompt lasts %v and has the sample %d, want %v", got.Duration(), got[audio.Rate/2], c.code)
+			if got := clips[Code]; got.Duration() != c.code || c.code == time.Second && (got[dsp.Rate/2] < 8150 || got[dsp.Rate/2] > 8230) {
+				t.Errorf("the prompt lasts %v and has the sample %d, want %v", got.Duration(), got[dsp.Rate/2], c.code)
 			}
 		})
 	}

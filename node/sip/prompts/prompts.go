@@ -10,7 +10,7 @@ import (
 	"maps"
 	"sync"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // Name identifies a prompt and is the base name of its file.
@@ -41,7 +41,7 @@ var files embed.FS
 
 // Load returns all prompts in the given language, "en" or "fr". If dir is not empty, files in that directory override
 // the built-in prompts. The warnings name whatever in dir callers will not hear. The clips must not be modified.
-func Load(language, dir string) (clips map[Name]audio.Clip, warnings []string, err error) {
+func Load(language, dir string) (clips map[Name]dsp.Clip, warnings []string, err error) {
 	decode := builtin[language]
 	if decode == nil {
 		return nil, nil, fmt.Errorf("no voice prompts are available in language %q: use en or fr", language)
@@ -60,11 +60,11 @@ func Load(language, dir string) (clips map[Name]audio.Clip, warnings []string, e
 }
 
 // builtin returns the built-in prompts, by language. Decoding takes about 100 ms, so the nodes of a process share it.
-var builtin = map[string]func() (map[Name]audio.Clip, error){"en": decodeOnce("en"), "fr": decodeOnce("fr")}
+var builtin = map[string]func() (map[Name]dsp.Clip, error){"en": decodeOnce("en"), "fr": decodeOnce("fr")}
 
-func decodeOnce(language string) func() (map[Name]audio.Clip, error) {
-	return sync.OnceValues(func() (map[Name]audio.Clip, error) {
-		out := map[Name]audio.Clip{Melody: melody()}
+func decodeOnce(language string) func() (map[Name]dsp.Clip, error) {
+	return sync.OnceValues(func() (map[Name]dsp.Clip, error) {
+		out := map[Name]dsp.Clip{Melody: melody()}
 		for _, name := range Names {
 			if name == Melody {
 				continue
@@ -73,7 +73,7 @@ func decodeOnce(language string) func() (map[Name]audio.Clip, error) {
 			if err != nil {
 				return nil, err
 			}
-			if out[name], err = audio.ReadClip(file); err != nil {
+			if out[name], err = dsp.ReadClip(file); err != nil {
 				return nil, err
 			}
 		}

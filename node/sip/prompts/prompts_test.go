@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // level returns the average speech level of a clip, ignoring pauses.
-func level(c audio.Clip) (sum int) {
-	var f audio.Frame
+func level(c dsp.Clip) (sum int) {
+	var f dsp.Frame
 	frames := 0
 	for i := 0; c.Frame(i, &f); i++ {
-		if l, _ := new(audio.Detector).Measure(&f); l < 40 {
+		if l, _ := new(dsp.Detector).Measure(&f); l < 40 {
 			sum += int(l)
 			frames++
 		}

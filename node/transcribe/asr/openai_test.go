@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/transcribe/endpoint/endpointtest"
 	"maille/node/transcribe/plaintext"
 )
@@ -76,7 +76,7 @@ func TestOpenAI(t *testing.T) {
 					return
 				}
 				data, _ := io.ReadAll(file)
-				if clip, err := audio.ReadClip(data); err != nil || clip.Duration() != time.Second || (clip[9999]+50)/100 != 10 {
+				if clip, err := dsp.ReadClip(data); err != nil || clip.Duration() != time.Second || (clip[9999]+50)/100 != 10 {
 					t.Errorf("wrong audio of %v: %v", clip.Duration(), err)
 				}
 				io.WriteString(w, c.response)

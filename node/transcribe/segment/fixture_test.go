@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 	"maille/node/transcribe/segment/segmenttest"
 )
@@ -29,12 +29,12 @@ func must[T any](v T, err error) T {
 
 // encode returns a packet for each frame of a signal. With DTX, its payload is empty.
 func encode(d time.Duration, signal func(t float64) float64) (packets []Packet) {
-	encoder := must(audio.NewEncoder(audio.Opus))
-	var meter audio.Detector
+	encoder := must(dsp.NewEncoder(dsp.Opus))
+	var meter dsp.Detector
 	for i := range int(d / frameDuration) {
-		var frame audio.Frame
+		var frame dsp.Frame
 		for j := range frame {
-			frame[j] = float32(signal(float64(i*audio.FrameSize+j) / audio.Rate))
+			frame[j] = float32(signal(float64(i*dsp.FrameSize+j) / dsp.Rate))
 		}
 		level, _ := meter.Measure(&frame)
 		packets = append(packets, Packet{Level: level, HasLevel: true, Payload: must(encoder.Encode(nil, &frame))})
@@ -50,19 +50,19 @@ func voice(d time.Duration) (packets []Packet) {
 }
 
 func silence(d time.Duration) []Packet {
-	return slices.Repeat([]Packet{{Level: audio.Silence, HasLevel: true, Payload: []byte{0xf8, 0xff, 0xfe}}}, int(d/frameDuration))
+	return slices.Repeat([]Packet{{Level: dsp.Silence, HasLevel: true, Payload: []byte{0xf8, 0xff, 0xfe}}}, int(d/frameDuration))
 }
 
 func dtx(d time.Duration) []Packet { return make([]Packet, d/frameDuration) }
 
-var sentence = sync.OnceValue(func() audio.Clip {
+var sentence = sync.OnceValue(func() dsp.Clip {
 	clips, _, err := prompts.Load("en", "")
 	return must(clips, err)["code"]
 })
 
-func playClip(clip audio.Clip, from float64) func(float64) float64 {
+func playClip(clip dsp.Clip, from float64) func(float64) float64 {
 	return func(t float64) float64 {
-		if i := int(math.Round((t - from) * audio.Rate)); i >= 0 && i < len(clip) {
+		if i := int(math.Round((t - from) * dsp.Rate)); i >= 0 && i < len(clip) {
 			return float64(clip[i]) / math.MaxInt16
 		}
 		return 0
@@ -104,7 +104,7 @@ func typing() func(float64) float64 {
 func stream(parts ...[]Packet) []Packet {
 	packets, seq := slices.Concat(parts...), uint16(math.MaxUint16-60)
 	for i := range packets {
-		packets[i].Seq, packets[i].Timestamp = seq, uint32((i-70)*audio.FrameSize)
+		packets[i].Seq, packets[i].Timestamp = seq, uint32((i-70)*dsp.FrameSize)
 		if len(packets[i].Payload) > 0 {
 			seq++
 		}

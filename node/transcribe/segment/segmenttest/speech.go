@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/sip/audio"
+	"maille/node/sip/dsp"
 )
 
 // syllableFrames is the length of a syllable (240 ms).
@@ -15,7 +15,7 @@ const syllableFrames = 12
 // Speech returns the 20 ms Opus payloads of a synthetic voice that talks for d without a pause, at about -20 dBov. The
 // caller must not modify them.
 func Speech(d time.Duration) [][]byte {
-	payloads := make([][]byte, d/audio.FrameTime)
+	payloads := make([][]byte, d/dsp.FrameTime)
 	for i := range payloads {
 		payloads[i] = syllable()[i%syllableFrames]
 	}
@@ -24,16 +24,16 @@ func Speech(d time.Duration) [][]byte {
 
 // syllable is a vowel that swells and fades while its pitch falls.
 var syllable = sync.OnceValue(func() (payloads [syllableFrames][]byte) {
-	encoder, err := audio.NewEncoder(audio.Opus)
+	encoder, err := dsp.NewEncoder(dsp.Opus)
 	if err != nil {
 		panic(err)
 	}
 	var phase float64
 	for i := range payloads {
-		var frame audio.Frame
+		var frame dsp.Frame
 		for j := range frame {
-			progress := float64(i*audio.FrameSize+j) / (syllableFrames * audio.FrameSize)
-			phase += 2 * math.Pi * (170 - 40*progress) / audio.Rate
+			progress := float64(i*dsp.FrameSize+j) / (syllableFrames * dsp.FrameSize)
+			phase += 2 * math.Pi * (170 - 40*progress) / dsp.Rate
 			for harmonic := 1.0; harmonic <= 6; harmonic++ {
 				frame[j] += float32(0.16 * math.Sin(math.Pi*progress) * math.Sin(harmonic*phase) / harmonic)
 			}

@@ -1,0 +1,134 @@
+package loadtest
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+
+	"maille/bench/load"
+	"maille/bench/load/result"
+	"maille/bench/load/wan"
+)
+
+const (
+	// maxPlanSize is the size limit for the plan that an agent reads, in bytes. Most of a plan is one group per region.
+	maxPlanSize = 1 << 20
+	// maxOutputSize limits an agent's output, in bytes. A day of output at one line per second uses a tenth of this
+	// limit.
+	maxOutputSize = 4 << 30
+)
+
+// message is one line of an agent's output: a snapshot of the latest second or, at the end, the result or an error.
+type message struct {
+	Snapshot *result.Snapshot `json:"snapshot,omitempty"`
+	Result   *result.Result   `json:"result,omitempty"`
+	Error    string           `json:"error,omitempty"`
+}
+
+// Agent reads a load.Plan as JSON from in, runs it, and writes messages to out as JSON lines. If in is closed, it stops
+// early and still writes the result.
+func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
+	var p load.Plan
+	if err := json.NewDecoder(io.LimitReader(in, maxPlanSize)).Decode(&p); err != nil {
+		return fmt.Errorf("reading the plan from standard input: %w; this command is meant to be started by maille bench run", err)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() { // returns when in is closed, which happens on parent exit if not before
+		_, _ = io.Copy(io.Discard, in)
+		cancel()
+	}()
+	enc := json.NewEncoder(out)
+	r, err := load.Run(ctx, p, func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }) // if the parent has exited, in is closed too
+	if err != nil {
+		return enc.Encode(message{Error: err.Error()})
+	}
+	return enc.Encode(message{Result: r})
+}
+
+// agent is a local or remote process that simulates the participants of one region.
+type agent struct {
+	name string
+	log  string    // log file of a local agent
+	in   io.Closer // closing it makes the participants leave
+	out  io.Reader
+	kill func()
+	wait func() error
+}
+
+// startAgent starts a local agent, inside region r if r is not nil. processes is the number of agents that share this
+// machine.
+func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes int) (*agent, error) {
+	cmd := exec.Command(binary, "bench", "agent")
+	// When all cores are shared, extra threads cost more in wake-ups than they save, and frequent garbage collections
+	// also waste CPU. The inherited environment comes last, so it overrides these settings.
+	cmd.Env = append([]string{fmt.Sprintf("GOMAXPROCS=%d", max(1, runtime.NumCPU()/max(processes, 1))), "GOGC=200"}, os.Environ()...)
+	a := &agent{name: name, log: filepath.Join(logs, "people-"+name+".log"), kill: func() { _ = cmd.Process.Kill() }, wait: cmd.Wait}
+	log, err := os.Create(a.log)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close() // the child has its own descriptor
+	cmd.Stderr = log
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	if a.out, err = cmd.StdoutPipe(); err != nil {
+		return nil, err
+	}
+	a.in = in
+	setProcessGroup(cmd)
+	start := cmd.Start // outside a region, the agent exits when its standard input is closed
+	if r != nil {
+		start = func() error { return r.Start(cmd) }
+	}
+	if err := start(); err != nil {
+		return nil, fmt.Errorf("starting the load agent for %s: %w", name, err)
+	}
+	if err := json.NewEncoder(in).Encode(p); err != nil {
+		a.kill()
+		return nil, errors.Join(a.failure(err), a.wait())
+	}
+	return a, nil
+}
+
+// read calls snapshot for each second that the agent reports, waits for the agent to exit, and returns its result.
+func (a *agent) read(snapshot func(*result.Snapshot)) (*result.Result, error) {
+	defer func() {
+		_ = a.in.Close()
+		_ = a.wait() // the agent's output is more informative than its exit code
+	}()
+	dec := json.NewDecoder(io.LimitReader(a.out, maxOutputSize))
+	for {
+		var m message
+		if err := dec.Decode(&m); err != nil {
+			return nil, a.failure(err)
+		}
+		switch {
+		case m.Error != "":
+			return nil, fmt.Errorf("load agent for %s: %s", a.name, m.Error)
+		case m.Result != nil:
+			return m.Result, nil
+		case m.Snapshot != nil:
+			snapshot(m.Snapshot)
+		}
+	}
+}
+
+// failure returns the error for an agent that exited without a result.
+func (a *agent) failure(err error) error {
+	if a.log == "" {
+		return fmt.Errorf("the remote load agent for %s stopped without a result: %w", a.name, err)
+	}
+	if line := exitReason(a.log); line != "" {
+		return fmt.Errorf("the load agent for %s exited without a result: %s", a.name, line)
+	}
+	return fmt.Errorf("the load agent for %s exited without a result (%w); it may have run out of memory", a.name, err)
+}

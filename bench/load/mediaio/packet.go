@@ -1,0 +1,116 @@
+package mediaio
+
+import (
+	"encoding/binary"
+	"strconv"
+	"strings"
+
+	"github.com/pion/rtcp"
+	"github.com/pion/sdp/v3"
+)
+
+// IsMedia reports whether a packet on a media port is RTP, and not STUN, DTLS or RTCP (RFC 7983, RFC 5761).
+func IsMedia(b []byte) bool {
+	return len(b) >= 12 && b[0]>>6 == 2 && !IsRTCP(b)
+}
+
+// IsRTCP reports whether a packet on a media port is RTCP.
+func IsRTCP(b []byte) bool {
+	return len(b) >= 8 && b[0]>>6 == 2 && b[1]&0x7f >= 64 && b[1]&0x7f < 96
+}
+
+// ReadRTCP calls senderReport for each sender report in a decrypted RTCP packet, passing its SSRC and the middle 32
+// bits of its NTP timestamp, which receivers echo (RFC 3550 section 6.4). It reports whether the packet contains a NACK
+// or a PLI (RFC 4585).
+func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
+	for len(b) >= 4 {
+		size := 4 * (int(binary.BigEndian.Uint16(b[2:])) + 1)
+		if size > len(b) {
+			break
+		}
+		switch format := b[0] & 0x1f; rtcp.PacketType(b[1]) {
+		case rtcp.TypeSenderReport:
+			if size >= 16 {
+				senderReport(binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[10:]))
+			}
+		case rtcp.TypeTransportSpecificFeedback:
+			requests = requests || format == rtcp.FormatTLN
+		case rtcp.TypePayloadSpecificFeedback:
+			requests = requests || format == rtcp.FormatPLI
+		}
+		b = b[size:]
+	}
+	return requests
+}
+
+// Format holds the RTP parameters from the server's SDP.
+type Format struct {
+	RTX       [128]bool // by payload type
+	Audio     [128]bool
+	Transport uint8 // ID of the transport-wide sequence number extension, or 0
+	REMB      bool  // the server accepts REMB
+	// Repaired maps each RTX SSRC to its media SSRC.
+	Repaired map[uint32]uint32
+}
+
+// ParseFormat parses an SDP. It assumes that IDs are the same in all m-lines, which is how servers assign them.
+func ParseFormat(text string) *Format {
+	f := &Format{Repaired: make(map[uint32]uint32)}
+	for line := range strings.Lines(text) {
+		name, rest, _ := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
+		switch name {
+		case "a=rtpmap":
+			number, codec, _ := strings.Cut(rest, " ")
+			if n, err := strconv.ParseUint(number, 10, 7); err == nil {
+				codec, _, _ = strings.Cut(codec, "/")
+				f.RTX[n], f.Audio[n] = strings.EqualFold(codec, "rtx"), strings.Contains(rest, "/48000") // Opus, with or without RED
+			}
+		case "a=extmap":
+			number, uri, _ := strings.Cut(rest, " ")
+			number, _, _ = strings.Cut(number, "/")
+			if n, err := strconv.ParseUint(number, 10, 8); err == nil && uri == sdp.TransportCCURI {
+				f.Transport = uint8(n)
+			}
+		case "a=rtcp-fb":
+			f.REMB = f.REMB || strings.HasSuffix(rest, " goog-remb")
+		case "a=ssrc-group":
+			pair, ok := strings.CutPrefix(rest, "FID ")
+			first, second, _ := strings.Cut(pair, " ")
+			media, _ := strconv.ParseUint(first, 10, 32)
+			if repair, err := strconv.ParseUint(second, 10, 32); ok && err == nil {
+				f.Repaired[uint32(repair)] = uint32(media)
+			}
+		}
+	}
+	return f
+}
+
+// Extension returns the value of a header extension that is two bytes long, in either header format of RFC 8285. It
+// works on SRTP packets, because their headers are not encrypted.
+func Extension(b []byte, id uint8) (value uint16, ok bool) {
+	at := 12 + 4*int(b[0]&15)
+	if id == 0 || b[0]&0x10 == 0 || len(b) < at+4 {
+		return 0, false
+	}
+	profile, words := binary.BigEndian.Uint16(b[at:]), int(binary.BigEndian.Uint16(b[at+2:]))
+	b = b[at+4:]
+	b = b[:min(4*words, len(b))]
+	for len(b) > 1 {
+		found, size, head := b[0]>>4, int(b[0]&15)+1, 1
+		if profile != 0xbede {
+			found, size, head = b[0], int(b[1]), 2
+		}
+		if b[0] == 0 {
+			b = b[1:]
+			continue
+		}
+		if len(b) < head+size {
+			return 0, false
+		}
+		if found == id && size == 2 {
+			return binary.BigEndian.Uint16(b[head:]), true
+		}
+		b = b[head+size:]
+	}
+	return 0, false
+}

@@ -1,9 +1,0 @@
-//go:build !linux
-
-package plan
-
-import "errors"
-
-func shareCore(int, int) (release func(), err error) {
-	return nil, errors.New("starving a node requires Linux")
-}

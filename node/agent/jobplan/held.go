@@ -1,0 +1,61 @@
+package jobplan
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
+)
+
+// Held is a run that a worker has accepted, as seen by the worker's node.
+type Held struct {
+	Worker string // worker ID
+	Node   string // the node that the worker is connected to
+	Run    *meshpb.AgentRun
+	// Status is JS_RUNNING until the worker reports how the job ended. Error is the error that it reports.
+	Status livekit.JobStatus
+	Error  string
+	// Claimed is true if the worker started the job on an earlier connection and the stored entry does not refer to the
+	// new connection yet.
+	Claimed bool
+}
+
+// Outcome is the action that a worker's node must take for a run.
+type Outcome struct {
+	Write     *meshpb.AgentRun // new value of the stored entry; nil if it is up to date
+	Terminate bool             // ask the worker to end the job
+	Drop      bool             // stop tracking the run
+}
+
+// Settle reconciles a held run with its stored entry. entry is nil if it has not replicated yet.
+func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
+	if entry == nil || entry.Number < h.Run.Number {
+		return Outcome{}
+	}
+	ended := h.Status == livekit.JobStatus_JS_SUCCESS || h.Status == livekit.JobStatus_JS_FAILED
+	if entry.Number > h.Run.Number || entry.Job.Id != h.Run.Job.Id || entry.Stopped {
+		return Outcome{Terminate: !ended, Drop: true}
+	}
+	status := entry.Job.State.Status
+	over := status == livekit.JobStatus_JS_SUCCESS || status == livekit.JobStatus_JS_FAILED
+	switch {
+	case ended && status == h.Status:
+		return Outcome{Drop: true}
+	case ended:
+		run := proto.CloneOf(entry)
+		End(run, h.Status, now)
+		run.Job.State.Error = h.Error
+		return Outcome{Write: run}
+	case h.Claimed && (!over || entry.Deaths < maxDeaths):
+		run := proto.CloneOf(entry)
+		run.Owner = h.Node
+		state := run.Job.State
+		state.Status, state.WorkerId, state.EndedAt, state.UpdatedAt = livekit.JobStatus_JS_RUNNING, h.Worker, 0, now.UnixNano()
+		return Outcome{Write: run}
+	case over: // the agent left or never joined
+		return Outcome{Terminate: true, Drop: true}
+	}
+	return Outcome{}
+}

@@ -1,0 +1,137 @@
+// Package admission decides who may be in a meeting, and with which rights. It does no I/O.
+package admission
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	meetpb "maille/proto/meet"
+)
+
+// Role is what an attendee is in a meeting.
+type Role string
+
+const (
+	Host   Role = "host" // the owner, or a holder of the host link
+	Cohost Role = "cohost"
+	User   Role = "user" // signed in
+	Guest  Role = "guest"
+	Phone  Role = "phone"
+)
+
+// Moderates reports whether the role can use the host's controls.
+func (r Role) Moderates() bool { return r == Host || r == Cohost }
+
+// Attendee identifies a user, a browser or a phone call in one meeting, as "kind-pseudonym". It survives a reload.
+type Attendee string
+
+// Kind returns the role that the attendee has proved, which is never Cohost.
+func (a Attendee) Kind() Role {
+	kind, _, _ := strings.Cut(string(a), "-")
+	return Role(kind)
+}
+
+// Verdict is the answer to an attendee who wants to enter or stay.
+type Verdict string
+
+const (
+	Admitted       Verdict = "admitted"
+	NeedsApproval  Verdict = "approval"
+	Ended          Verdict = "ended"
+	Locked         Verdict = "locked"
+	Removed        Verdict = "removed"
+	SignInRequired Verdict = "sign_in_required"
+)
+
+const (
+	// closedPeriod is how long only a host can reopen a meeting that was ended. Afterwards the link works as usual, for the
+	// next meeting of a series.
+	closedPeriod = time.Hour
+	// resumePeriod is longer than a failover, during which a participant can be missing from the list of those present.
+	resumePeriod = time.Minute
+)
+
+// Controls holds the hosts' decisions about a meeting's current round. A decision that was not made is nil.
+type Controls struct {
+	Meeting *meetpb.Meeting
+	Lock    *meetpb.Decision
+	// Screening cancels the earlier tokens of those who are not present. If it is on, new guests also need approval.
+	Screening *meetpb.Decision
+	Screen    *meetpb.Decision // screen sharing
+	Reopened  bool             // a host has joined since the meeting was ended
+	// FinishedMs is when the room last closed. Earlier decisions and tokens have lapsed.
+	FinishedMs int64
+}
+
+// Standing holds the hosts' decisions about one attendee.
+type Standing struct {
+	Attendee                           Attendee
+	Admission, Removal, Cohost, Screen *meetpb.Decision
+}
+
+// Proof is what a token or a pass says about its holder's past. Times are Unix milliseconds, or 0.
+type Proof struct {
+	// AdmittedMs is when a node admitted the holder. It suffices on a node that has not received the host's approval yet.
+	AdmittedMs int64
+	// The holder's session lasted at least from JoinedMs to SeenMs.
+	JoinedMs, SeenMs int64
+	Resuming         bool
+}
+
+func (c Controls) valid(d *meetpb.Decision) bool { return d.GetMadeMs() > c.FinishedMs }
+
+// InForce reports whether a decision is on and has not lapsed.
+func (c Controls) InForce(d *meetpb.Decision) bool { return c.valid(d) && d.On }
+
+// Closed reports whether the meeting was ended, and waits for a host to reopen it.
+func (c Controls) Closed(now time.Time) bool {
+	return !c.Reopened && now.Before(time.Unix(c.Meeting.EndedS, 0).Add(closedPeriod))
+}
+
+// Role returns an attendee's current role.
+func (c Controls) Role(s Standing) Role {
+	if kind := s.Attendee.Kind(); kind != User && kind != Guest || !c.InForce(s.Cohost) || c.InForce(s.Removal) {
+		return kind
+	}
+	return Cohost
+}
+
+// MayShare reports whether an attendee may share a screen. Of a general and an individual decision, the later one counts.
+func (c Controls) MayShare(s Standing) bool {
+	d := c.Screen
+	if s.Screen.GetMadeMs() >= d.GetMadeMs() {
+		d = s.Screen
+	}
+	return c.Role(s).Moderates() || !c.valid(d) || d.On
+}
+
+// Decide returns whether an attendee may be in the meeting now.
+func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
+	wasPresent := func(d *meetpb.Decision) bool {
+		return c.valid(d) && (slices.Contains(d.Present, string(s.Attendee)) || p.spans(d.MadeMs, now))
+	}
+	signedIn, access := s.Attendee.Kind() == User, c.Meeting.Access
+	switch {
+	case c.Role(s).Moderates():
+		return Admitted
+	case c.InForce(s.Removal):
+		return Removed
+	case c.InForce(c.Lock) && !wasPresent(c.Lock):
+		return Locked
+	case p.AdmittedMs > max(c.FinishedMs, c.Screening.GetMadeMs()), wasPresent(c.Screening):
+		return Admitted
+	case access == meetpb.Access_SIGNED_IN && !signedIn:
+		return SignInRequired
+	case c.Closed(now):
+		return Ended
+	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)):
+		return Admitted
+	}
+	return NeedsApproval
+}
+
+// spans reports whether the holder's session was running at the given time.
+func (p Proof) spans(ms int64, now time.Time) bool {
+	return p.JoinedMs != 0 && p.JoinedMs < ms && (p.SeenMs >= ms || p.Resuming && now.Sub(time.UnixMilli(ms)) < resumePeriod)
+}

@@ -1,0 +1,79 @@
+package clientview
+
+import (
+	"slices"
+	"time"
+
+	"maille/node/room/roster"
+	"maille/proto/livekit"
+)
+
+// AbsenceTimeout is how long a session that no node reports may take to resume, before clients are notified that it has
+// left. Gossip drops a hung node after 2 to 3 s, but its clients take up to 6 s to notice and resume.
+const AbsenceTimeout = 10 * time.Second
+
+// absentee is a session that has left the roster with its node, and that clients still list.
+type absentee struct {
+	member *roster.Member
+	since  time.Time
+}
+
+// mayResume reports whether a change removes a session that its owner has not ended. Members without a history, such as
+// phone callers and recorders, end with their node.
+func mayResume(c roster.Change) bool {
+	return c.New == nil && c.Reason == livekit.DisconnectReason_UNKNOWN_REASON && c.Old.History != nil && !c.Old.Hidden
+}
+
+// withholdDepartures returns the changes as clients are to see them. It leaves out the departures of sessions that may
+// resume, and turns their return into an update.
+func (p *Participants) withholdDepartures(changes []roster.Change, now time.Time) (out []roster.Change) {
+	for _, c := range changes {
+		identity := c.Identity()
+		if a, ok := p.absent[identity]; ok {
+			c.Old = a.member
+			delete(p.absent, identity)
+		}
+		if mayResume(c) {
+			p.absent[identity] = absentee{c.Old, now}
+		} else {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// Overdue returns the withheld departures of the sessions that have ended or have not resumed in time. They must be sent to
+// every client. Call it periodically.
+func (p *Participants) Overdue(now time.Time) (out []Update) {
+	for identity, a := range p.absent {
+		if t := p.roster.Tombstone(a.member.Info.Sid); t.GetEnded() || now.Sub(a.since) >= AbsenceTimeout {
+			delete(p.absent, identity)
+			delete(p.waiting, identity)
+			out = append(out, p.update(roster.Change{Old: a.member, Reason: t.GetReason()}, now))
+		}
+	}
+	return out
+}
+
+// isAbsent reports whether the departure of a session is being withheld.
+func (p *Participants) isAbsent(sid string) bool {
+	a, ok := p.absent[p.roster.Tombstone(sid).GetMember().GetInfo().GetIdentity()]
+	return ok && a.member.Info.Sid == sid
+}
+
+// addedTracks returns the value of Update.AddedTracks for a change with a new state.
+func (p *Participants) addedTracks(c roster.Change) (sids []string) {
+	var listed []*livekit.TrackInfo
+	switch {
+	case c.Old != nil && !c.Old.Hidden:
+		listed = c.Old.Info.Tracks
+	case p.left[c.Identity()].visible == nil:
+		return nil // this node has sent nothing about the participant, so clients have kept what they had
+	}
+	for _, t := range c.New.Info.Tracks {
+		if !slices.ContainsFunc(listed, func(l *livekit.TrackInfo) bool { return l.Sid == t.Sid }) {
+			sids = append(sids, t.Sid)
+		}
+	}
+	return sids
+}

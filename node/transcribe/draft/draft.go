@@ -1,0 +1,176 @@
+// Package draft keeps one node's copy of an unfinished transcript, in memory and in an append-only file. Adding the same
+// entries in any order, any number of times, gives the same transcript, so nodes exchange them without coordination.
+package draft
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
+
+	transcribepb "maille/proto/transcribe"
+)
+
+const (
+	// maxSize limits a journal to about 40 hours of conversation, in bytes. Later utterances are dropped.
+	maxSize = 12 << 20
+	// pageSize keeps a Page well below the size limit of a call between nodes, in bytes.
+	pageSize = 128 << 10
+)
+
+// Journal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that it takes
+// and returns must not be modified.
+type Journal struct {
+	path string
+	// What the file contains.
+	savedHeader  *transcribepb.Header
+	savedEntries int
+	savedBytes   int64
+	loaded       bool // false while the file cannot be read
+
+	mu      sync.Mutex // guards the fields below
+	header  *transcribepb.Header
+	entries []*transcribepb.Utterance          // in order of arrival
+	latest  map[string]*transcribepb.Utterance // by ID
+	size    int
+}
+
+// Open reads the journal at path, up to any record that a crash has left incomplete. The file need not exist. With an
+// error, the journal is empty but usable, and Save retries the read.
+func Open(path string) (*Journal, error) {
+	j := &Journal{path: path, latest: make(map[string]*transcribepb.Utterance)}
+	err := j.load()
+	j.savedHeader, j.savedEntries = j.header, len(j.entries)
+	return j, err
+}
+
+// load adds the file's records, unless it has done so before.
+func (j *Journal) load() error {
+	if j.loaded {
+		return nil
+	}
+	data, err := os.ReadFile(j.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	j.loaded = true
+	for r := bytes.NewReader(data); ; {
+		batch := new(transcribepb.Batch)
+		if protodelim.UnmarshalFrom(r, batch) != nil {
+			return nil
+		}
+		j.Add(batch)
+		j.savedBytes = int64(len(data) - r.Len())
+	}
+}
+
+// Add merges a batch, whose header may be nil, and reports whether anything was new.
+func (j *Journal) Add(b *transcribepb.Batch) (changed bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if b.Header != nil && replaces(b.Header, j.header) {
+		j.header, changed = b.Header, true
+	}
+	for _, u := range b.Utterances {
+		if old := j.latest[u.Id]; old == nil && j.size < maxSize || old != nil && old.State < u.State {
+			j.entries, j.latest[u.Id], changed = append(j.entries, u), u, true
+			j.size += proto.Size(u)
+		}
+	}
+	return changed
+}
+
+func replaces(h, old *transcribepb.Header) bool {
+	return old == nil || h.UpdatedMs > old.UpdatedMs && (h.Language != old.Language || h.Minutes != old.Minutes || !slices.Equal(h.Regions, old.Regions))
+}
+
+// Header returns nil if no batch has had one.
+func (j *Journal) Header() *transcribepb.Header {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.header
+}
+
+// Len returns the number of entries, which is the offset after the last Page.
+func (j *Journal) Len() int {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return len(j.entries)
+}
+
+// Full reports whether the journal drops new utterances.
+func (j *Journal) Full() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.size >= maxSize
+}
+
+// Page returns the header and the next entries from an offset.
+func (j *Journal) Page(offset int) *transcribepb.Batch {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	b := &transcribepb.Batch{Header: j.header}
+	for i, size := offset, 0; i < len(j.entries) && size < pageSize; i++ {
+		b.Utterances = append(b.Utterances, j.entries[i])
+		size += proto.Size(j.entries[i])
+	}
+	return b
+}
+
+// Utterances returns the latest state of each utterance, in no particular order.
+func (j *Journal) Utterances() []*transcribepb.Utterance {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Collect(maps.Values(j.latest))
+}
+
+// Save writes what is new to disk. After an error, the next call writes it again.
+func (j *Journal) Save() error {
+	if err := j.load(); err != nil { // append would truncate what has not been read
+		return err
+	}
+	for {
+		b := j.Page(j.savedEntries)
+		header := b.Header
+		if header == j.savedHeader {
+			if b.Header = nil; len(b.Utterances) == 0 {
+				return nil
+			}
+		}
+		n, err := j.append(b)
+		if err != nil {
+			return err
+		}
+		j.savedHeader, j.savedEntries, j.savedBytes = header, j.savedEntries+len(b.Utterances), j.savedBytes+int64(n)
+	}
+}
+
+func (j *Journal) append(b *transcribepb.Batch) (n int, err error) {
+	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil {
+		return 0, err
+	}
+	f, err := os.OpenFile(j.path, os.O_WRONLY|os.O_CREATE, 0o600) // with O_APPEND, Windows would refuse Truncate
+	if err != nil {
+		return 0, err
+	}
+	if err = f.Truncate(j.savedBytes); err == nil { // drops an incomplete record
+		n, err = protodelim.MarshalTo(io.NewOffsetWriter(f, j.savedBytes), b)
+	}
+	return n, errors.Join(err, f.Sync(), f.Close())
+}
+
+// Remove deletes the file.
+func (j *Journal) Remove() error {
+	if err := os.Remove(j.path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,87 @@
+package draft
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	transcribepb "maille/proto/transcribe"
+)
+
+func open(t *testing.T, path string) *Journal {
+	t.Helper()
+	j, err := Open(path)
+	check(t, err)
+	return j
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func batch(id string, state transcribepb.Utterance_State, name string) *transcribepb.Batch {
+	return &transcribepb.Batch{Header: &transcribepb.Header{Id: "TX_1"}, Utterances: []*transcribepb.Utterance{{Id: id, State: state, Name: name}}}
+}
+
+func TestLaterStateWins(t *testing.T) {
+	j := open(t, filepath.Join(t.TempDir(), "TX_1"))
+	j.Add(batch("a", transcribepb.Utterance_STARTED, ""))
+	j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	changed := j.Add(batch("a", transcribepb.Utterance_ENDED, "")) || j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	if all := j.Utterances(); changed || len(all) != 1 || all[0].State != transcribepb.Utterance_TRANSCRIBED {
+		t.Errorf("changed %v: %v", changed, all)
+	}
+}
+
+func TestContinuesAfterIncompleteRecord(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "new", "TX_1")
+	save := func(id string) int64 {
+		j := open(t, path)
+		j.Add(batch(id, 0, "Ann"))
+		check(t, j.Save())
+		return j.savedBytes
+	}
+	save("a")
+	check(t, os.Truncate(path, save("b")-2))
+	save("c")
+	if got := open(t, path).Page(0); got.Header.GetId() != "TX_1" || len(got.Utterances) != 2 || got.Utterances[1].Id != "c" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestSizeLimits(t *testing.T) {
+	j, name := open(t, filepath.Join(t.TempDir(), "TX_1")), strings.Repeat("x", pageSize/2)
+	for i := range 1000 {
+		j.Add(batch(strconv.Itoa(i), 0, name))
+	}
+	if n := len(j.Page(0).Utterances); !j.Full() || j.Len() != maxSize/len(name) || n != 2 {
+		t.Errorf("%d entries, %d in a page", j.Len(), n)
+	}
+	if !j.Add(batch("0", transcribepb.Utterance_TRANSCRIBED, "")) {
+		t.Error("an utterance that had started did not get its text")
+	}
+}
+
+func TestUnreadableFileIsMergedLater(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "TX_1")
+	j := open(t, path+".away")
+	j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	check(t, j.Save())
+	check(t, os.Mkdir(path, 0o700))
+	j, err := Open(path)
+	if err == nil {
+		t.Fatal("read a directory")
+	}
+	j.Add(batch("b", transcribepb.Utterance_TRANSCRIBED, ""))
+	check(t, os.Remove(path))
+	check(t, os.Rename(path+".away", path))
+	check(t, j.Save())
+	if inMemory, onDisk := j.Len(), open(t, path).Len(); inMemory != 2 || onDisk != 2 {
+		t.Errorf("%d utterances in memory and %d on disk, want 2", inMemory, onDisk)
+	}
+}
