@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"maille/mesh/filesystem"
 	"maille/mesh/identity"
 	"maille/node/admin"
 	"maille/node/config"
@@ -156,13 +157,8 @@ func snapshotSaveCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			// Write to a temporary file first, so that an earlier snapshot stays intact if the disk is full.
-			tmp := args[0] + ".new"
-			if err = os.WriteFile(tmp, s.Encode(), 0o600); err == nil {
-				err = os.Rename(tmp, args[0])
-			}
-			if err != nil {
-				return errors.Join(fmt.Errorf("%w; specify a file in a writable directory with enough free space", err), ignoreMissing(os.Remove(tmp)))
+			if err := filesystem.WriteFile(args[0], s.Encode(), 0o600); err != nil {
+				return fmt.Errorf("%w; specify a file in a writable directory with enough free space", err)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "saved %d rooms in %s; restore with:  maille cluster snapshot restore -c node.yaml %s\n", s.NumRooms(), args[0], args[0])
 			return nil
@@ -170,13 +166,6 @@ func snapshotSaveCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&addr, "admin", defaultAdmin, "admin address of any running node")
 	return cmd
-}
-
-func ignoreMissing(err error) error {
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // fetchState downloads a snapshot, and writes a warning if it may be incomplete.

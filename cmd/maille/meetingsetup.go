@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"maille/mesh/filesystem"
 	"maille/node/config"
 )
 
@@ -77,16 +78,8 @@ func writePrivateConfig(file string, cfg config.Config) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
 		return err
 	}
-	out, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(out.Name())
-	_, err = fmt.Fprintf(out, "# For a description of every setting, run:  maille config sample\n%s", cfg.Text())
-	if err = errors.Join(err, out.Close()); err != nil {
-		return err
-	}
-	return os.Rename(out.Name(), file)
+	text := fmt.Appendf(nil, "# For a description of every setting, run:  maille config sample\n%s", cfg.Text())
+	return filesystem.WriteFile(file, text, 0o600)
 }
 
 // startService starts the package's service, or says how to run the node without it.

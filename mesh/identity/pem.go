@@ -4,11 +4,12 @@ import (
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"maille/mesh/filesystem"
 )
 
 // maxFileSize is the maximum size of a certificate or key file, in bytes.
@@ -98,26 +99,9 @@ func readFile(path string) ([]byte, error) {
 	return b, nil
 }
 
-// writeFile replaces a file atomically, so that a reader sees either the old or the new content. An existing file keeps
-// its owner and mode, so that a node running as a different user can read its new key.
+// writeFile keeps the owner and mode of an existing file, so that a node running as a different user can read its new key.
 func writeFile(path string, b []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return fmt.Errorf("identity: %w", err)
-	}
-	if old, err := os.Stat(path); err == nil {
-		mode = old.Mode().Perm()
-		if err := sameOwner(f, old); err != nil {
-			return errors.Join(fmt.Errorf("identity: %w", err), f.Close(), os.Remove(f.Name()))
-		}
-	}
-	_, err = f.Write(b)
-	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		os.Remove(f.Name())
+	if err := filesystem.UpdateFile(path, b, mode); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
 	return nil

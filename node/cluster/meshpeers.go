@@ -2,12 +2,12 @@ package cluster
 
 import (
 	"encoding/json"
-	"errors"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"maille/mesh/filesystem"
 	"maille/placement/consensus"
 )
 
@@ -58,13 +58,9 @@ func peersToRemember(saved, live map[string]string, servers []consensus.Server) 
 }
 
 func writePeers(dir string, peers map[string]string) error {
-	file := filepath.Join(dir, peersFile)
-	f, err := os.OpenFile(file+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	b, err := json.Marshal(peers)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(peers), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), file)
+	return filesystem.WriteFile(filepath.Join(dir, peersFile), append(b, '\n'), 0o600)
 }

@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"maille/mesh/filesystem"
 	"maille/node/https/certificate"
 )
 
@@ -97,16 +98,5 @@ func (s storage) write(file string, b []byte) error {
 	if err := os.MkdirAll(string(s), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(string(s), ".new-*") // mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), s.path(file))
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
+	return filesystem.WriteFile(s.path(file), b, 0o600)
 }

@@ -180,7 +180,7 @@ func TestRaftBoltDBCompatibility(t *testing.T) {
 	want[2].AppendedAt = time.Unix(1700000000, 5).UTC()
 	must(t, s.StoreLogs(want))
 	must(t, old.Close())
-	must(t, writeFile(dir, incarnationFile, "abc\n"))
+	must(t, os.WriteFile(filepath.Join(dir, incarnationFile), []byte("abc\n"), 0o600))
 
 	f, err := openFiles(Config{Name: "n1", Dir: dir})
 	must(t, err)

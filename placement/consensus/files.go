@@ -125,7 +125,7 @@ func createFiles(cfg Config) (*files, error) {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
 	// Raft starts only after this file is durable, so a store without it has never cast a vote.
-	if err := writeFile(cfg.Dir, incarnationFile, f.incarnation+"\n"); err != nil {
+	if err := filesystem.WriteFile(filepath.Join(cfg.Dir, incarnationFile), []byte(f.incarnation+"\n"), 0o600); err != nil {
 		f.close()
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
@@ -265,21 +265,4 @@ func openSnapshots(dir string, log *slog.Logger) (raft.SnapshotStore, error) {
 		return nil, fmt.Errorf("consensus: snapshots: %w", err)
 	}
 	return s, nil
-}
-
-// writeFile replaces a small file atomically and durably.
-func writeFile(dir, name, content string) error {
-	tmp, err := os.CreateTemp(dir, name+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.WriteString(content)
-	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp.Name(), filepath.Join(dir, name)); err != nil {
-		return err
-	}
-	return filesystem.SyncDir(dir)
 }

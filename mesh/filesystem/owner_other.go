@@ -1,6 +1,6 @@
 //go:build !unix
 
-package identity
+package filesystem
 
 import "os"
 
