@@ -17,6 +17,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"maille/node/feature"
+	"maille/node/util/httpclient"
 )
 
 const (
@@ -47,13 +48,13 @@ func newACMEClient(d feature.Deps) *acmeClient {
 
 // connect returns a client for one exchange with the CA. Close the transport afterwards.
 func (c *acmeClient) connect() (*acme.Client, *transport) {
-	t := &transport{Transport: http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: c.deps.Net.DialContext, TLSHandshakeTimeout: requestTimeout,
-	}}
-	return &acme.Client{
-		Directory: c.directory, UserAgent: "maille", PollInterval: pollInterval,
-		HTTPClient: &http.Client{Transport: t, Timeout: requestTimeout},
-	}, t
+	client := httpclient.New(httpclient.Options{
+		Dial: c.deps.Net.DialContext, Proxy: http.ProxyFromEnvironment, Redirects: httpclient.AnyOrigin,
+		Timeout: requestTimeout, HeaderLimit: httpclient.LenientHeaderLimit,
+	})
+	t := &transport{Transport: client.Transport.(*http.Transport)}
+	client.Transport = t
+	return &acme.Client{Directory: c.directory, UserAgent: "maille", PollInterval: pollInterval, HTTPClient: client}, t
 }
 
 func (c *acmeClient) order(ctx context.Context, name string, replaces *x509.Certificate) ([]byte, *failure) {
@@ -167,7 +168,7 @@ func (c *acmeClient) explain(name string, err error) *failure {
 // transport limits the size of responses, and records when an overloaded or rate-limiting CA wants to be asked again,
 // which acmez does not report. acmez sends one request at a time.
 type transport struct {
-	http.Transport
+	*http.Transport
 	retryAfter time.Time
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/limits/destination"
+	"maille/node/util/httpclient"
 	"maille/node/util/redact"
 	meshpb "maille/proto/mesh"
 	"maille/relay/backoff"
@@ -51,13 +52,9 @@ func newClient(faults *fault.Monitor, dial destination.Dial) *http.Client {
 		}
 		return conn, err
 	}
-	return &http.Client{
-		// Proxy is left nil, so proxy environment variables have no effect.
-		Transport: &http.Transport{DialContext: guarded, MaxIdleConnsPerHost: maxParallel, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error {
-			return http.ErrUseLastResponse
-		},
-	}
+	return httpclient.New(httpclient.Options{
+		Dial: guarded, HeaderLimit: httpclient.LenientHeaderLimit, IdleTimeout: time.Minute, IdleLimitPerHost: maxParallel,
+	})
 }
 
 // outcome classifies the result of an attempt.

@@ -14,6 +14,7 @@ import (
 	"github.com/thesyncim/gopus"
 
 	"maille/node/limits/destination"
+	"maille/node/util/httpclient"
 )
 
 // socket sends the audio of one track over a WebSocket in the same format as LiveKit Egress. Binary messages carry
@@ -32,8 +33,6 @@ const (
 	// silence.
 	maxPacketSamples = sampleRate * 120 / 1000
 	maxGap           = time.Second
-	// maxHeaderSize limits the headers of the server's handshake response, in bytes. Proxies allow less.
-	maxHeaderSize = 64 << 10
 )
 
 func openSocket(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
@@ -41,10 +40,10 @@ func openSocket(ctx context.Context, u *url.URL, cfg Config) (sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{DialContext: destination.InUnit(cfg.Unit, cfg.Dial), MaxResponseHeaderBytes: maxHeaderSize}
-	defer transport.CloseIdleConnections() // left by a redirect or a rejection
+	client := httpclient.New(httpclient.Options{Dial: destination.InUnit(cfg.Unit, cfg.Dial), Redirects: httpclient.AnyOrigin})
+	defer client.CloseIdleConnections() // left by a redirect or a rejection
 	conn, resp, err := websocket.Dial(ctx, u.String(), &websocket.DialOptions{
-		HTTPClient: &http.Client{Transport: transport}, HTTPHeader: http.Header{"Content-Type": {"audio/x-raw"}},
+		HTTPClient: client, HTTPHeader: http.Header{"Content-Type": {"audio/x-raw"}},
 	})
 	if err != nil && resp != nil && resp.StatusCode != http.StatusSwitchingProtocols {
 		return nil, publicError(fmt.Sprintf("the server answered the WebSocket handshake with status %d", resp.StatusCode))

@@ -12,6 +12,7 @@ import (
 
 	"maille/node/config"
 	"maille/node/limits/destination"
+	"maille/node/util/httpclient"
 )
 
 // credentialsTimeout limits one request for the credentials of a role. All uploads wait for it.
@@ -44,11 +45,9 @@ type role struct {
 
 // newRole gives the provider its own HTTP client, because that of an upload refuses metadata addresses.
 func newRole(region string, dial destination.Dial, log *slog.Logger) role {
-	iam := &credentials.IAM{Region: region, Client: &http.Client{
-		Timeout:       credentialsTimeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport:     &http.Transport{DialContext: dial, Proxy: proxyForSTS, DisableKeepAlives: true, MaxResponseHeaderBytes: maxHeaderSize},
-	}}
+	iam := &credentials.IAM{Region: region, Client: httpclient.New(httpclient.Options{
+		Dial: dial, Proxy: proxyForSTS, Timeout: credentialsTimeout, NoKeepAlive: true,
+	})}
 	switch { // minio-go does not read the variables with which the AWS SDKs override these endpoints
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		iam.Endpoint = os.Getenv("AWS_ENDPOINT_URL_STS")

@@ -16,8 +16,10 @@ import (
 // Client makes the requests of one input. It is safe for concurrent use.
 type Client struct{ http http.Client }
 
-func NewClient(transport http.RoundTripper) *Client {
-	return &Client{http.Client{Transport: transport, Jar: newJar()}}
+// NewClient adds a cookie jar to an HTTP client.
+func NewClient(c http.Client) *Client {
+	c.Jar = newJar()
+	return &Client{c}
 }
 
 // StatusError is an HTTP status other than 200 and 206.

@@ -83,7 +83,7 @@ func TestResume(t *testing.T) {
 		{"a replaced file", "", []answer{cut, {etag: "second"}}, "012", errChanged},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			response, err := NewClient(&server{answers: tt.answers}).Get(t.Context(), fileURL, tt.byteRange, 2*time.Second)
+			response, err := NewClient(http.Client{Transport: &server{answers: tt.answers}}).Get(t.Context(), fileURL, tt.byteRange, 2*time.Second)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"sync/atomic"
@@ -16,12 +15,11 @@ import (
 	"maille/node/ingress/download"
 	"maille/node/ingress/hls"
 	"maille/node/limits/destination"
+	"maille/node/util/httpclient"
 	"maille/relay/fault"
 )
 
 const (
-	// maxHeaderSize limits the headers of a response, in bytes. Proxies allow less.
-	maxHeaderSize = 64 << 10
 	// responseTimeout limits the wait for the headers of a response.
 	responseTimeout = 10 * time.Second
 	// maxIdleConnections covers the hosts of a playlist, its keys and its segments.
@@ -43,13 +41,12 @@ type puller struct {
 }
 
 func pullHTTP(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit func(av.Frame) error) error {
-	transport := &http.Transport{ // the policy checks every connection, also after a redirect
-		DialContext:            destination.InUnit(unit, env.Destinations.Dialer(env.Net)),
-		MaxResponseHeaderBytes: maxHeaderSize, MaxIdleConns: maxIdleConnections,
-		TLSHandshakeTimeout: responseTimeout, ResponseHeaderTimeout: responseTimeout,
-	}
-	defer transport.CloseIdleConnections()
-	p := &puller{demuxer{unit: unit, log: env.Log, emit: emit}, download.NewClient(transport), u}
+	client := httpclient.New(httpclient.Options{
+		Dial: destination.InUnit(unit, env.Destinations.Dialer(env.Net)), Redirects: httpclient.AnyOrigin,
+		ResponseTimeout: responseTimeout, IdleLimit: maxIdleConnections,
+	})
+	defer client.CloseIdleConnections()
+	p := &puller{demuxer{unit: unit, log: env.Log, emit: emit}, download.NewClient(*client), u}
 	return p.tryAudioModes(func() error { return p.play(ctx) })
 }
 

@@ -19,6 +19,7 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/limits/destination"
+	"maille/node/util/httpclient"
 	adminpb "maille/proto/admin"
 	"maille/relay/fault"
 )
@@ -70,19 +71,12 @@ func newProvider(d feature.Deps, cfg config.OIDC) *provider {
 	if !slices.Contains(cfg.Scopes, oidc.ScopeOpenID) {
 		cfg.Scopes = append([]string{oidc.ScopeOpenID}, cfg.Scopes...)
 	}
-	return &provider{cfg: cfg, node: d.Config.Name, client: &http.Client{
-		Timeout: requestTimeout,
-		CheckRedirect: func(r *http.Request, via []*http.Request) error { // the client secret and tokens stay with the provider
-			if len(via) > 1 || r.URL.Host != via[0].URL.Host || r.URL.Scheme != via[0].URL.Scheme {
-				return http.ErrUseLastResponse
-			}
-			return nil
-		},
-		Transport: transport{&http.Transport{ // without keep-alive, no goroutine outlives a request
-			DialContext: destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext), Proxy: http.ProxyFromEnvironment,
-			DisableKeepAlives: true, TLSHandshakeTimeout: requestTimeout, MaxResponseHeaderBytes: responseLimit,
-		}},
-	}}
+	client := httpclient.New(httpclient.Options{
+		Dial: destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext), Proxy: http.ProxyFromEnvironment,
+		Redirects: httpclient.SameOrigin, Timeout: requestTimeout, HeaderLimit: responseLimit, NoKeepAlive: true,
+	})
+	client.Transport = transport{client.Transport}
+	return &provider{cfg: cfg, node: d.Config.Name, client: client}
 }
 
 // transport limits the size of responses, and turns the statuses of an outage into errors.

@@ -17,13 +17,13 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/util/httpclient"
 	"maille/node/util/redact"
 )
 
 const (
 	// maxResponseSize is over ten times the most verbose transcription or completion that is requested, in bytes.
 	maxResponseSize = 1 << 20
-	maxHeaderSize   = 64 << 10
 	// idleTimeout is below the 5 s after which cpp-httplib and Uvicorn close a connection. A POST that races with that
 	// close would fail.
 	idleTimeout = 2 * time.Second
@@ -73,10 +73,7 @@ func New(rawURL, key string, dial Dialer, schemes ...string) (*Endpoint, error) 
 	if err != nil || u.Host == "" || !slices.Contains(schemes, u.Scheme) {
 		return nil, fmt.Errorf("the URL must start with %s:// and name a host", strings.Join(schemes, ":// or "))
 	}
-	return &Endpoint{URL: u, Key: key, HTTP: &http.Client{
-		Transport:     &http.Transport{DialContext: dial, IdleConnTimeout: idleTimeout, MaxResponseHeaderBytes: maxHeaderSize},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}, nil
+	return &Endpoint{URL: u, Key: key, HTTP: httpclient.New(httpclient.Options{Dial: dial, IdleTimeout: idleTimeout})}, nil
 }
 
 // Close closes the idle connections.
