@@ -1,16 +1,14 @@
 package rooms
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"slices"
 	"sync"
 
 	"maille/mesh/view"
 	"maille/node/room"
 	"maille/node/room/exchange"
+	"maille/node/util/rendezvous"
 	"maille/placement/consensus"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -30,12 +28,7 @@ const (
 // rankStandbys orders nodes by rendezvous hashing, which spreads rooms evenly and gives all nodes the same order. Nodes
 // in the given region come first, because they are close and would take over the clients. Draining nodes come last.
 func rankStandbys(name, region string, nodes []view.Node) []string {
-	weights := make(map[string]uint64)
-	for _, n := range nodes {
-		sum := sha256.Sum256([]byte(name + "\x00" + n.Name))
-		weights[n.Name] = binary.BigEndian.Uint64(sum[:])
-	}
-	slices.SortFunc(nodes, func(a, b view.Node) int { return cmp.Compare(weights[a.Name], weights[b.Name]) })
+	rendezvous.Sort(name+"\x00", nodes)
 	var near, others, draining []string
 	for _, n := range nodes {
 		switch {

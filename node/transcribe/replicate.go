@@ -3,8 +3,6 @@ package transcribe
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"slices"
 	"sync"
@@ -15,6 +13,7 @@ import (
 
 	"maille/mesh/view"
 	"maille/node/cluster"
+	"maille/node/util/rendezvous"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -45,16 +44,13 @@ type peer struct {
 // draining nodes last.
 func (s *Service) candidates(h *transcribepb.Header) []view.Node {
 	var nodes []view.Node
-	rank := make(map[string]uint64)
 	for _, n := range s.deps.Cluster.Members().Nodes {
 		if within(h.Regions, n.Region) && s.deps.Cluster.Alive(n.Name) {
-			sum := sha256.Sum256([]byte(h.Id + n.Name))
-			nodes, rank[n.Name] = append(nodes, n), binary.BigEndian.Uint64(sum[:])
+			nodes = append(nodes, n)
 		}
 	}
-	slices.SortFunc(nodes, func(a, b view.Node) int {
-		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(rank[a.Name], rank[b.Name]))
-	})
+	rendezvous.Sort(h.Id, nodes)
+	slices.SortStableFunc(nodes, func(a, b view.Node) int { return cmp.Compare(a.State, b.State) })
 	return nodes
 }
 

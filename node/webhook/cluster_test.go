@@ -28,6 +28,7 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/store/journal"
+	"maille/node/util/rendezvous"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 )
@@ -118,7 +119,7 @@ func (w *testCluster) startRanked(room string, count int, urls ...string) (names
 	}
 	time.Sleep(2 * moveHold)
 	slices.SortFunc(names, func(a, b string) int {
-		return cmp.Compare(score(hashName(room), hashName(b)), score(hashName(room), hashName(a)))
+		return cmp.Compare(score(rendezvous.Hash(room), rendezvous.Hash(b)), score(rendezvous.Hash(room), rendezvous.Hash(a)))
 	})
 	return names
 }

@@ -3,6 +3,7 @@ package webhook
 import (
 	"testing"
 
+	"maille/node/util/rendezvous"
 	"maille/proto/livekit"
 )
 
@@ -11,7 +12,7 @@ func TestKeyAndScoreAreStable(t *testing.T) {
 	if got := Key(&Event{At: 255, Target: targetID("http://meet"), Id: "EV_1"}); got != "00000000000000ff03c42d386742103cEV_1" {
 		t.Error(got)
 	}
-	if got := score(hashName("standup"), hashName("paris")); got != 10513903916414771066 {
+	if got := score(rendezvous.Hash("standup"), rendezvous.Hash("paris")); got != 10513903916414771066 {
 		t.Error(got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/util/rendezvous"
 	"maille/proto/livekit"
 )
 
@@ -119,7 +120,7 @@ type outbox struct {
 
 func newOutbox(self string, targets []string, do effects, now time.Time) *outbox {
 	return &outbox{
-		scheduler: newScheduler(targets), do: do, self: self, hash: hashName(self), run: now.UnixNano(), configured: targets,
+		scheduler: newScheduler(targets), do: do, self: self, hash: rendezvous.Hash(self), run: now.UnixNano(), configured: targets,
 		peers: make(map[string]*peer), vanished: make(map[*peer]time.Time), syncing: make(map[string]time.Time),
 		markers: make(map[string][]string), recent: [2]map[string]bool{{}, {}}, sweptAt: now,
 		clock: clock{now.UnixNano(), now}, witness: newWitness(),

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"maille/node/util/rendezvous"
 	meshpb "maille/proto/mesh"
 )
 
@@ -90,7 +91,7 @@ func (o *outbox) receiveHello(from string, m *meshpb.OutboxHello, now time.Time)
 		return
 	}
 	o.links++
-	o.peers[from] = &peer{name: from, hash: hashName(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
+	o.peers[from] = &peer{name: from, hash: rendezvous.Hash(from), run: m.Run, targets: m.Targets, link: o.links, since: now, unsynced: true, deduplicates: m.Deduplicates}
 	if m.Stopping {
 		o.peers[from].stoppedAt = now
 	}

@@ -1,18 +1,7 @@
 package webhook
 
-import (
-	"crypto/sha256"
-	"encoding/binary"
-)
-
-// hashName hashes a room or node name for use with score.
-func hashName(name string) uint64 {
-	sum := sha256.Sum256([]byte(name))
-	return binary.BigEndian.Uint64(sum[:])
-}
-
-// score ranks a node for a room; the highest score comes first. This is rendezvous hashing, so when a node joins or
-// leaves, only the rooms for which it ranks first change their sender. All releases must compute the same scores. The
+// score ranks a node for a room, given the rendezvous.Hash of both names; the highest score comes first. It combines cached
+// hashes, which is far cheaper than rendezvous.Sort, and gives another order. All releases must compute the same scores. The
 // constants come from SplitMix64.
 func score(room, node uint64) uint64 {
 	x := room ^ node

@@ -3,6 +3,8 @@ package webhook
 import (
 	"slices"
 	"time"
+
+	"maille/node/util/rendezvous"
 )
 
 // usage is a number of events and their total size.
@@ -118,7 +120,7 @@ func (p *scheduler) add(e *Event, heldUntil, now time.Time) *delivery {
 	k := queueKey{e.Target, e.Room}
 	q := p.queues[k]
 	if q == nil {
-		q = &queue{queueKey: k, to: t, hash: hashName(e.Room), moved: now}
+		q = &queue{queueKey: k, to: t, hash: rendezvous.Hash(e.Room), moved: now}
 		p.queues[k] = q
 	}
 	d := &delivery{Event: e, key: Key(e), queue: q, heldUntil: heldUntil, added: now}
