@@ -127,11 +127,11 @@ func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.A
 		if err != nil {
 			return nil, err
 		}
-		if token := r.Recall(ctx, j); token != "" && !j.Reconnect {
+		if token := r.Sessions.Recall(ctx, j); token != "" && !j.Reconnect {
 			return s.joinMoved(ctx, j, token)
 		}
 		if j.Reconnect && !takeOver {
-			if err := checkSeat(ctx, r, s.self, j); err != nil {
+			if err := checkSeat(ctx, r.Sessions, s.self, j); err != nil {
 				return nil, err
 			}
 		}

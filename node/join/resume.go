@@ -37,7 +37,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 	)
 	if r := s.rooms.Find(j.Room); r != nil {
 		next.Record = r.Record()
-		next.Node, _ = r.Seat(j.Identity, j.ParticipantSid)
+		next.Node, _ = r.Sessions.Seat(j.Identity, j.ParticipantSid)
 	}
 	for range maxResumeAttempts {
 		if next.Node == "" {

@@ -219,7 +219,7 @@ func (r *Room) removeParticipant(request []byte) (proto.Message, string, error) 
 		return nil, "", err
 	}
 	if r.roster.Get(q.Identity) == nil {
-		r.removeAbsent(q.Identity, before)
+		r.Sessions.removeAbsent(q.Identity, before)
 	}
 	return onParticipant(func(p *Participant, _ *livekit.RoomParticipantIdentity) (proto.Message, error) {
 		p.expel(before)

@@ -19,10 +19,10 @@ func (p *Participant) checkAttempt() {
 }
 
 // RestartJoin asks a client to join again, unless a connectivity check has arrived from it.
-func (r *Room) RestartJoin(identity, sid string) {
-	_ = r.call(func() {
-		if p := r.local[identity]; p != nil && p.info.Sid == sid && p.observation.completed().ICE.IsZero() {
-			r.remove(p, livekit.DisconnectReason_CONNECTION_TIMEOUT, livekit.LeaveRequest_RECONNECT)
+func (ss *Sessions) RestartJoin(identity, sid string) {
+	_ = ss.room.call(func() {
+		if p := ss.room.local[identity]; p != nil && p.info.Sid == sid && p.observation.completed().ICE.IsZero() {
+			ss.room.remove(p, livekit.DisconnectReason_CONNECTION_TIMEOUT, livekit.LeaveRequest_RECONNECT)
 		}
 	})
 }

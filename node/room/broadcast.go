@@ -28,11 +28,8 @@ func (r *Room) apply(changes []roster.Change) {
 	r.applying++ // not decremented by a defer, so that guard can tell that a panic interrupted this call
 	r.activity.Changes(changes, r.info(), r.env.Now())
 	for _, c := range changes {
-		r.evict(c)
+		r.Sessions.follow(c)
 		r.notifyTranscriber(c.Identity())
-		if c.New == nil && c.Old.Node != r.env.Self() {
-			r.departed.add(c.Identity(), departure{node: c.Old.Node, at: r.env.Now()})
-		}
 	}
 	all, own := r.participantView.Change(changes, r.env.Now())
 	r.sendChanges(all)
@@ -53,24 +50,6 @@ func (r *Room) apply(changes []roster.Change) {
 func (r *Room) connected(identity string) bool {
 	p := r.local[identity]
 	return p == nil || p.session.Socket && p.session.Connected
-}
-
-// evict removes a local participant whose identity or session now belongs to another node.
-func (r *Room) evict(c roster.Change) {
-	if c.New == nil || c.New.Node == r.env.Self() {
-		return
-	}
-	if f := r.forwarded[c.New.Info.Identity]; f != nil && f.member().LosesTo(c.New) {
-		r.endForwarded(f, livekit.DisconnectReason_DUPLICATE_IDENTITY)
-	}
-	p := r.local[c.New.Info.Identity]
-	switch {
-	case p == nil, c.New.LosesTo(p.member()): // the report predates this node's takeover
-	case c.New.Info.Sid == p.info.Sid:
-		p.yield()
-	default:
-		r.remove(p, livekit.DisconnectReason_DUPLICATE_IDENTITY, livekit.LeaveRequest_DISCONNECT)
-	}
 }
 
 func (r *Room) sendUpdates(list []clientview.Update) {

@@ -116,7 +116,7 @@ func TestOfferWithoutAnswer(t *testing.T) {
 	later := func(lost time.Duration) {
 		_ = s.room.call(func() {
 			s.room.local["ann"].session.OfferedAt = time.Now().Add(-lost)
-			s.room.expire()
+			s.room.Sessions.expire()
 		})
 	}
 	later(liveness.AnswerWithin - time.Second)
@@ -139,7 +139,7 @@ func TestQueuedOfferDoesNotTimeOut(t *testing.T) {
 			runtime.Gosched() // the offer event stays queued behind this call
 		}
 		p.session.Offer, p.session.OfferedAt = 0, s.room.env.Now().Add(-time.Hour)
-		s.room.expire()
+		s.room.Sessions.expire()
 		if p.ended() {
 			t.Error("removed for an offer that it could not know of")
 		}
@@ -156,7 +156,7 @@ func TestOfferWhileTheSocketIsLost(t *testing.T) {
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
 		p.session.Connected, p.session.OfferedAt = true, time.Now().Add(-time.Hour)
-		s.room.expire()
+		s.room.Sessions.expire()
 	})
 	if !s.room.holds("ann") {
 		t.Error("the participant was removed")

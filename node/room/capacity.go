@@ -18,9 +18,6 @@ import (
 // timeout, the node decides based on the roster it has.
 const peerSyncTimeout = time.Second
 
-// AwaitPeers waits until every reachable node has reported its participants, or for at most peerSyncTimeout.
-func (r *Room) AwaitPeers(ctx context.Context) { r.awaitPeers(ctx, r.env.Now().Add(peerSyncTimeout)) }
-
 func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
 	var silent []string
 	synced := func() bool {

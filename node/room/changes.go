@@ -3,6 +3,7 @@ package room
 import (
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -20,7 +21,7 @@ import (
 // rate limit.
 func (p *Participant) Record(changes ...*roompb.Change) {
 	changelog.Add(p.history, p.room.env.Now(), changes...)
-	p.room.share(p.member().AsTombstone())
+	p.room.Sessions.share(p.member().AsTombstone())
 	p.room.announce(p)
 }
 
@@ -29,16 +30,16 @@ func (p *Participant) History() *roompb.History { return p.history }
 
 // share sends the server API's changes to all nodes, in case the owner and the standby fail together. The records of a
 // room that is restricted to some regions stay in those regions.
-func (r *Room) share(t *roompb.Tombstone) {
-	if len(r.regions()) == 0 {
-		r.env.ShareChanges(r.name, &roompb.Tombstone{Member: changelog.Excerpt(t.Member), Reason: t.Reason, MoveToken: t.MoveToken})
+func (ss *Sessions) share(t *roompb.Tombstone) {
+	if len(ss.room.regions()) == 0 {
+		ss.env.ShareChanges(ss.room.name, &roompb.Tombstone{Member: changelog.Excerpt(t.Member), Reason: t.Reason, MoveToken: t.MoveToken})
 	}
 }
 
 // renewShared keeps the changes that are not in the client's token from expiring.
 func (p *Participant) renewShared() {
 	if slices.ContainsFunc(p.history.Changes, func(c *roompb.Change) bool { return !changelog.InToken(c) && !c.Released }) {
-		p.room.share(p.member().AsTombstone())
+		p.room.Sessions.share(p.member().AsTombstone())
 	}
 }
 
@@ -108,7 +109,7 @@ type write struct {
 // client that has stayed connected holds the second copy, so that hosts can moderate on a cluster's last node.
 func (w write) acknowledge(ctx context.Context) error {
 	r, p := w.room, w.target
-	copied := r.AwaitCopy(ctx)
+	copied := r.Sessions.AwaitCopy(ctx)
 	if p == nil {
 		return nil
 	}
@@ -134,4 +135,35 @@ func (p *Participant) newWrite() *write {
 
 func errMigrating(identity string) error {
 	return status.Errorf(codes.Unavailable, "participant %q is migrating to another node; retry", identity)
+}
+
+// copyTimeout limits the wait for other nodes to confirm a change. It allows for replacing a standby that has just
+// failed, and is shorter than the 2 s for which a node waits for a forwarded API call.
+const copyTimeout = 1500 * time.Millisecond
+
+// AwaitCopy waits until the room's responsive nodes hold everything that this node has reported. It returns false if no
+// node does within copyTimeout, unless the cluster has no node that could.
+func (ss *Sessions) AwaitCopy(ctx context.Context) (copied bool) {
+	var version uint64
+	if ss.room.call(func() { version = ss.exchange.Confirm() }) != nil {
+		return false
+	}
+	ss.room.await(ctx, copyTimeout, func() bool {
+		some, all := ss.exchange.Held(version)
+		copied = some || ss.roster.Empty() || ss.exchange.Alone() && !ss.env.Isolated()
+		return copied && all || ss.settledAlone()
+	})
+	return copied
+}
+
+// noteIsolation counts ticks rather than time, because a process that was suspended has not yet seen its sockets close.
+func (ss *Sessions) noteIsolation() {
+	if ss.isolatedTicks++; ss.roster.Empty() || !ss.env.Isolated() {
+		ss.isolatedTicks = 0
+	}
+}
+
+// settledAlone reports whether this node has been isolated for long enough to know which clients it still serves.
+func (ss *Sessions) settledAlone() bool {
+	return ss.isolatedTicks > int(copyTimeout/tickInterval) && ss.env.Isolated()
 }

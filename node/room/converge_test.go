@@ -233,7 +233,7 @@ func (l *testCluster) flush() {
 // settle delivers messages until all queues are empty, then sends clients all batched updates.
 func (l *testCluster) settle() {
 	for _, r := range l.rooms {
-		_ = r.call(r.expire)
+		_ = r.call(r.Sessions.expire)
 	}
 	for more := true; more; {
 		more = false

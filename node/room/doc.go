@@ -10,7 +10,7 @@
 // exchange (the protocol between nodes), media (tracks), data (packets, blobs and data tracks) and quirks
 // (client-specific workarounds).
 //
-// fault.go limits the damage of a panic, and revoke.go revokes the tokens of removed participants.
+// fault.go limits the damage of a panic.
 //
 // # Joining
 //
@@ -24,13 +24,6 @@
 //
 // # Resuming
 //
-// A client that has lost its socket or its media transport resumes its session by sid. Room.resume attaches the new
-// socket to the participant, and Participant.resendState resends the full state. If the session was on another node,
-// this node takes it over and keeps the same sids, so that other participants do not notice (resume.go).
-//
-// # Records
-//
-// Participant.inherit restores a session's record, and Room.reconcile fences a stale owner (record.go).
-// Participant.Record adds a server API call to the record (changes.go), and Room.AwaitCopy waits until another node holds
-// it (standby.go).
+// A client that has lost its socket or its media transport resumes its session by sid. If the session was on another node,
+// this node takes it over and keeps the same sids, so that other participants do not notice. See Sessions.
 package room

@@ -178,7 +178,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		r.env.Refuse(rejection.Token)
 		return false
 	}
-	if t := r.expulsion(p.join); t != nil {
+	if t := r.Sessions.expulsion(p.join); t != nil {
 		refuseExpelled(c, t)
 		return false
 	}
@@ -335,10 +335,10 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	p.observe(connevent.Ended, reason.String(), nil)
 	last := p.tombstone(reason)
 	if len(last) > 0 && changelog.Expelled(last[0]) {
-		r.share(last[0])
+		r.Sessions.share(last[0])
 	}
 	r.env.Left(p.info)
-	r.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
+	r.Sessions.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
 		p.Tell(leaveRequest(reason, action))
 	}
@@ -410,17 +410,4 @@ func refuse(c signal.Conn, reason livekit.DisconnectReason, action livekit.Leave
 
 func leaveRequest(reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) *livekit.LeaveRequest {
 	return &livekit.LeaveRequest{Reason: reason, Action: action, CanReconnect: action != livekit.LeaveRequest_DISCONNECT}
-}
-
-func (r *Room) expire() {
-	for _, p := range r.local {
-		p.finishTakeover()
-		unanswered := uint32(0)
-		if !p.single() {
-			unanswered = p.sub.Waiting()
-		}
-		if end := p.session.Check(r.env.Now(), unanswered); end != nil {
-			r.remove(p, end.Reason, end.Action)
-		}
-	}
 }

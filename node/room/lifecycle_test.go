@@ -54,7 +54,7 @@ type revokingEnv struct {
 	room *Room
 }
 
-func (v *revokingEnv) Void(*auth.Claims, time.Time) { v.room.Expel() }
+func (v *revokingEnv) Void(*auth.Claims, time.Time) { v.room.Sessions.Expel() }
 
 // A room that revokes a token is itself notified of the revocation. The notification must not deadlock when the room's
 // inbox is full.
@@ -134,7 +134,7 @@ func TestPublisherConnectionFails(t *testing.T) {
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
 		p.session.LostAt = p.session.LostAt.Add(-liveness.ResumeWithin - time.Second)
-		s.room.expire()
+		s.room.Sessions.expire()
 		if p.ended() {
 			t.Error("removed although its media is still connected")
 		}
@@ -220,8 +220,8 @@ func TestOfferLostWithTheSocket(t *testing.T) {
 		p.session.Connected, p.session.OfferedAt = true, p.session.OfferedAt.Add(-2*liveness.AnswerWithin)
 		j := *p.join
 		j.Reconnect, j.ParticipantSid = true, sid
-		s.room.resume(&j, silentSocket())
-		s.room.expire()
+		s.room.Sessions.resume(&j, silentSocket())
+		s.room.Sessions.expire()
 		if p.ended() {
 			t.Error("removed for an offer that it never got")
 		}

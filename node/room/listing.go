@@ -18,7 +18,7 @@ const takeoverVersionGap = 60_000
 // they joined on a node whose clock is ahead.
 func (p *Participant) orderAfterEarlierSessions() {
 	ms := p.room.participantView.JoinTime(p.info)
-	for _, t := range p.room.records(p.identity) {
+	for _, t := range p.room.Sessions.records(p.identity) {
 		ms = max(ms, t.Member.Info.JoinedAtMs+1)
 	}
 	p.info.JoinedAt, p.info.JoinedAtMs = ms/1000, ms

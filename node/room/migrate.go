@@ -16,19 +16,19 @@ const activeSubscriptions = 12
 
 // migrationOrder returns the local clients. Publishers go first, because a subscriber that migrated at the same time as
 // its publisher would lose media for twice as long.
-func (r *Room) migrationOrder() []*Participant {
-	return slices.SortedFunc(maps.Values(r.local), func(a, b *Participant) int {
+func (ss *Sessions) migrationOrder() []*Participant {
+	return slices.SortedFunc(maps.Values(ss.room.local), func(a, b *Participant) int {
 		return cmp.Or(-cmp.Compare(min(len(a.publisher.Sids()), 1), min(len(b.publisher.Sids()), 1)), cmp.Compare(a.joinedNS, b.joinedNS))
 	})
 }
 
 // MoveSome asks up to limit clients to migrate to another node. Each client is asked at most once per round.
-func (r *Room) MoveSome(limit int, round int64) (asked int) {
-	_ = r.call(func() {
-		for _, p := range r.migrationOrder() {
+func (ss *Sessions) MoveSome(limit int, round int64) (asked int) {
+	_ = ss.room.call(func() {
+		for _, p := range ss.migrationOrder() {
 			if asked < limit && p.moveRound != round && p.session.State == liveness.Present {
 				p.moveRound = round
-				r.migrate(p)
+				ss.migrate(p)
 				asked++
 			}
 		}
@@ -45,11 +45,11 @@ type Mobility struct {
 }
 
 // Mobility reports which local participants can move to another node. It returns the zero value if the room is closed.
-func (r *Room) Mobility() (m Mobility) {
-	_ = r.call(func() {
-		m.Fixed = len(r.forwarded) + len(r.recorders)
+func (ss *Sessions) Mobility() (m Mobility) {
+	_ = ss.room.call(func() {
+		m.Fixed = len(ss.room.forwarded) + len(ss.room.recorders)
 		m.Streams = m.Fixed
-		for _, p := range r.migrationOrder() {
+		for _, p := range ss.migrationOrder() {
 			m.Streams += len(p.publisher.Sids()) + min(p.subscriber.Count(), activeSubscriptions)
 			if !p.movable() {
 				m.Fixed++
@@ -65,11 +65,11 @@ func (r *Room) Mobility() (m Mobility) {
 }
 
 // MoveClient asks a client to migrate, unless it cannot do so safely. It reports whether it has asked.
-func (r *Room) MoveClient(identity string) (asked bool) {
-	_ = r.call(func() {
-		p := r.local[identity]
+func (ss *Sessions) MoveClient(identity string) (asked bool) {
+	_ = ss.room.call(func() {
+		p := ss.room.local[identity]
 		if asked = p != nil && p.movable(); asked {
-			r.migrate(p)
+			ss.migrate(p)
 		}
 	})
 	return asked
@@ -80,4 +80,17 @@ func (r *Room) MoveClient(identity string) (asked bool) {
 func (p *Participant) movable() bool {
 	connected := p.session.State == liveness.Present && p.session.Socket && p.session.Connected && p.takeover == nil
 	return connected && (!p.quirks.Has(quirks.FixedCertificate) || p.join.Client.GetSdk() == livekit.ClientInfo_JS)
+}
+
+func (ss *Sessions) migrate(p *Participant) {
+	if p.quirks.Has(quirks.FixedCertificate) {
+		ss.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
+		return
+	}
+	if p.moveDeferred = p.data.ResendDue(); p.moveDeferred {
+		return
+	}
+	p.session.State = liveness.Moving
+	p.data.Pause()
+	p.askToResume(livekit.DisconnectReason_MIGRATION)
 }

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/liveness"
 	"maille/node/room/media"
 	"maille/node/room/roster"
 	"maille/node/rtc"
@@ -31,36 +30,6 @@ func (r *Room) Report() *meshpb.RoomReport {
 		}
 	})
 	return out
-}
-
-// Seat returns the reachable node that currently hosts the session that a client wants to resume. An empty sid matches
-// any session. moving is true if this node has asked the participant to migrate, or if its media cannot reach this node.
-func (r *Room) Seat(identity, sid string) (node string, moving bool) {
-	_ = r.call(func() {
-		if p := r.local[identity]; p != nil {
-			node, moving = r.env.Self(), p.session.State >= liveness.Moving || p.attempt.Stalled
-			return
-		}
-		m := r.roster.Get(identity)
-		if m != nil && m.Node != r.env.Self() && (sid == "" || sid == m.Info.Sid) && r.env.Linked(m.Node) {
-			node = m.Node
-		}
-		// Recall can return the record of a healthy node that placement does not list yet.
-		t := r.roster.Tombstone(sid)
-		if m == nil && t != nil && t.Reason == livekit.DisconnectReason_UNKNOWN_REASON && !r.roster.Knows(t.Node) && r.env.Hears(t.Node) {
-			node = t.Node
-		}
-	})
-	return node, moving
-}
-
-// Knows reports whether this node has a record of the given session, even if the session has ended.
-func (r *Room) Knows(identity, sid string) (known bool) {
-	_ = r.call(func() {
-		m := r.roster.Get(identity)
-		known = m != nil && m.Info.Sid == sid || r.roster.Tombstone(sid) != nil
-	})
-	return known
 }
 
 func (r *Room) Record() (record *meshpb.Room) {
@@ -183,7 +152,7 @@ func (r peers) Members() (out []*roompb.Member) {
 
 func (r peers) Changed(node string, changes []roster.Change) {
 	r.apply(changes)
-	r.reconcile()
+	r.Sessions.reconcile()
 	r.evictLateJoiners(changes)
 	// If the other node had taken over one of this node's sessions, clients have seen that node's version numbers. The
 	// next version announced here must be higher.

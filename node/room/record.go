@@ -26,36 +26,36 @@ const recallTimeout = 500 * time.Millisecond
 
 // Recall fetches the record of a returning client if this node lacks it. If the participant was moved to another room
 // and missed the token for it, Recall returns that token.
-func (r *Room) Recall(ctx context.Context, j *signal.Join) (moveToken string) {
+func (ss *Sessions) Recall(ctx context.Context, j *signal.Join) (moveToken string) {
 	s := j.Claims.Session
 	if s == nil && !j.Reconnect {
-		r.post(func() {
-			if r.exchange.Unheard() {
-				r.exchange.Recall() // see supersede
+		ss.room.post(func() {
+			if ss.exchange.Unheard() {
+				ss.exchange.Recall() // see supersede
 			}
 		})
 		return ""
 	}
 	asked := false
-	r.await(ctx, recallTimeout, func() bool {
-		moveToken = r.expulsion(j).GetMoveToken()
-		last := latest(r.recordsOf(j))
+	ss.room.await(ctx, recallTimeout, func() bool {
+		moveToken = ss.expulsion(j).GetMoveToken()
+		last := latest(ss.recordsOf(j))
 		if moveToken != "" || last != nil && (s == nil || last.Member.JoinedNs >= s.Fence) {
 			return true
 		}
 		if !asked {
 			asked = true
-			r.exchange.Recall()
+			ss.exchange.Recall()
 		}
-		return !r.exchange.Recalling()
+		return !ss.exchange.Recalling()
 	})
 	return moveToken
 }
 
 // records returns the known records of an identity, from all of its recent sessions.
-func (r *Room) records(identity string) []*roompb.Tombstone {
-	list := r.roster.Records(identity, r.env.Self())
-	if p := r.local[identity]; p != nil {
+func (ss *Sessions) records(identity string) []*roompb.Tombstone {
+	list := ss.roster.Records(identity, ss.env.Self())
+	if p := ss.room.local[identity]; p != nil {
 		list = append(list, p.member().AsTombstone())
 	}
 	return list
@@ -73,9 +73,9 @@ func originOf(j *signal.Join) string {
 }
 
 // recordsOf returns the records of the sessions that a client continues.
-func (r *Room) recordsOf(j *signal.Join) []*roompb.Tombstone {
+func (ss *Sessions) recordsOf(j *signal.Join) []*roompb.Tombstone {
 	origin, s := originOf(j), j.Claims.Session
-	return slices.DeleteFunc(r.records(j.Identity), func(t *roompb.Tombstone) bool {
+	return slices.DeleteFunc(ss.records(j.Identity), func(t *roompb.Tombstone) bool {
 		sid := t.Member.Info.Sid
 		return changelog.Origin(t.Member) != origin && (s == nil || sid != s.Sid) && (!j.Reconnect || sid != j.ParticipantSid)
 	})
@@ -89,12 +89,12 @@ func latest(records []*roompb.Tombstone) *roompb.Tombstone {
 }
 
 // expulsion returns the tombstone of a returning client that the server API has removed or moved, or nil.
-func (r *Room) expulsion(j *signal.Join) *roompb.Tombstone {
+func (ss *Sessions) expulsion(j *signal.Join) *roompb.Tombstone {
 	origin := originOf(j)
 	if origin == "" {
 		return nil
 	}
-	if t := latest(append(r.recordsOf(j), r.env.SharedChanges(r.name, j.Identity, origin)...)); changelog.Expelled(t) {
+	if t := latest(append(ss.recordsOf(j), ss.env.SharedChanges(ss.room.name, j.Identity, origin)...)); changelog.Expelled(t) {
 		return t
 	}
 	return nil
@@ -114,7 +114,7 @@ func (p *Participant) raiseFence() {
 	if s := p.join.Claims.Session; s != nil {
 		p.joinedNS = max(p.joinedNS, s.Fence+1)
 	}
-	for _, t := range p.room.records(p.identity) {
+	for _, t := range p.room.Sessions.records(p.identity) {
 		p.joinedNS = max(p.joinedNS, t.Member.JoinedNs+1)
 	}
 	if m := p.room.roster.Get(p.identity); m != nil {
@@ -129,7 +129,7 @@ func (p *Participant) inherit() {
 	if origin == "" {
 		return
 	}
-	records, s := r.recordsOf(p.join), claims.Session
+	records, s := r.Sessions.recordsOf(p.join), claims.Session
 	p.history = tokenHistory(claims, origin)
 	clock := p.history.Clock
 	if last := latest(records).GetMember(); last != nil {
@@ -232,35 +232,35 @@ func (p *Participant) tombstone(reason livekit.DisconnectReason) []*roompb.Tombs
 }
 
 // ChangesShared notifies the room that Env.SharedChanges has a new result for an identity.
-func (r *Room) ChangesShared(identity string) {
-	r.notify(func(e *pendingEvents) { e.shared = addOnce(e.shared, identity) })
+func (ss *Sessions) ChangesShared(identity string) {
+	ss.room.notify(func(e *pendingEvents) { e.shared = addOnce(e.shared, identity) })
 }
 
-func (r *Room) mergeShared(identity string) {
-	if p := r.local[identity]; p != nil {
-		p.merge(r.env.SharedChanges(r.name, identity, p.history.Origin))
+func (ss *Sessions) mergeShared(identity string) {
+	if p := ss.room.local[identity]; p != nil {
+		p.merge(ss.env.SharedChanges(ss.room.name, identity, p.history.Origin))
 	}
 }
 
 // reconcile compares the local sessions with the records that have arrived from other nodes.
-func (r *Room) reconcile() {
-	for _, identity := range r.roster.Touched() {
-		p := r.local[identity]
+func (ss *Sessions) reconcile() {
+	for _, identity := range ss.roster.Touched() {
+		p := ss.room.local[identity]
 		if p == nil {
 			continue
 		}
-		records := r.roster.Records(identity, r.env.Self())
+		records := ss.roster.Records(identity, ss.env.Self())
 		p.merge(records)
-		switch t := r.roster.Tombstone(p.info.Sid); {
+		switch t := ss.roster.Tombstone(p.info.Sid); {
 		case p.ended():
-		case t == nil || !r.roster.Stale(p.member().Member):
+		case t == nil || !ss.roster.Stale(p.member().Member):
 			p.supersede(records)
 		case !t.Ended:
 			p.yield()
 		case t.Reason == livekit.DisconnectReason_DUPLICATE_IDENTITY:
-			r.remove(p, t.Reason, livekit.LeaveRequest_DISCONNECT)
+			ss.room.remove(p, t.Reason, livekit.LeaveRequest_DISCONNECT)
 		default:
-			r.remove(p, t.Reason, livekit.LeaveRequest_RECONNECT)
+			ss.room.remove(p, t.Reason, livekit.LeaveRequest_RECONNECT)
 		}
 	}
 }

@@ -258,6 +258,6 @@ func (r *Room) execute(o *roompb.Order) {
 		return
 	}
 	if o.Remove {
-		r.revoke(o.Identity, time.Time{})
+		r.Sessions.revoke(o.Identity, time.Time{})
 	}
 }

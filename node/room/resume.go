@@ -2,16 +2,12 @@ package room
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/quality/connevent"
 	"maille/node/room/liveness"
 	"maille/node/room/quirks"
-	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
@@ -20,14 +16,14 @@ import (
 // resume resumes a participant's session on a new socket, or tells the client to rejoin.
 func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 	var p *Participant
-	if s.room.call(func() { p = s.room.resume(s.join, c) }); p == nil {
+	if s.room.call(func() { p = s.room.Sessions.resume(s.join, c) }); p == nil {
 		p = s.takeOver(c)
 	}
 	if p != nil {
 		return s.read(ctx, p, c)
 	}
 	var t *roompb.Tombstone
-	if _ = s.room.call(func() { t = s.room.expulsion(s.join) }); t != nil {
+	if _ = s.room.call(func() { t = s.room.Sessions.expulsion(s.join) }); t != nil {
 		refuseExpelled(c, t)
 	} else {
 		refuse(c, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
@@ -37,27 +33,27 @@ func (s *Session) resume(ctx context.Context, c signal.Conn) error {
 
 // resume attaches a new socket to a participant and resends the state it may have missed. It returns nil if the
 // participant is not on this node.
-func (r *Room) resume(j *signal.Join, c signal.Conn) *Participant {
-	p := r.local[j.Identity]
+func (ss *Sessions) resume(j *signal.Join, c signal.Conn) *Participant {
+	p := ss.room.local[j.Identity]
 	if p == nil || p.session.State == liveness.Moved || !p.session.ClosedAt.IsZero() {
 		return nil
 	}
 	if p.single() != j.SinglePC || j.ParticipantSid != "" && j.ParticipantSid != p.info.Sid {
 		return nil
 	}
-	r.log.Info("participant resumed", "identity", p.identity, "sid", p.info.Sid, "reason", j.ReconnectReason)
+	ss.log.Info("participant resumed", "identity", p.identity, "sid", p.info.Sid, "reason", j.ReconnectReason)
 	if p.conn != nil {
 		p.conn.Close(signal.CloseSessionEnded, "resumed on another socket")
 	}
 	p.pub.SignallingLost()
 	p.Do(func() { p.heldOffer = nil }) // the client sends a new one
 	p.conn, p.join = c, j
-	p.session.Resumed(r.env.Now())
+	p.session.Resumed(ss.env.Now())
 	p.observe(connevent.Resumed, j.ReconnectReason.String(), nil)
 	if p.interrupted(beforeMessages) {
 		return p
 	}
-	_ = r.guard(p, func() {
+	_ = ss.room.guard(p, func() {
 		reclaimed := p.reclaim()
 		p.resendState()
 		if reclaimed {
@@ -181,13 +177,13 @@ func (p *Participant) askToResume(reason livekit.DisconnectReason) {
 
 // saveRejoinState saves the state that the participants of an unreachable node need in order to resume on another node,
 // which may never have served the room. A node that crashes cannot save this state itself.
-func (r *Room) saveRejoinState(node string) {
-	if r.env.Linked(node) {
+func (ss *Sessions) saveRejoinState(node string) {
+	if ss.env.Linked(node) {
 		return
 	}
-	for _, m := range r.roster.Members() {
+	for _, m := range ss.roster.Members() {
 		if m.Node == node {
-			r.env.Left(m.Info)
+			ss.env.Left(m.Info)
 		}
 	}
 }
@@ -201,255 +197,4 @@ func (p *Participant) socketLost(c signal.Conn) {
 		p.data.SignallingLost()
 		p.session.Lost(p.room.env.Now())
 	}
-}
-
-// A client can resume on another node if its own node has failed or asked it to migrate. The new node takes over the
-// participant using its record or, if there is none, the client's token. The client keeps its peer connections
-// and receives a new DTLS fingerprint. Its tracks keep their sids, so other participants only notice a short pause.
-//
-// The new node reports the participant once the client's tracks have arrived. Until then, the other nodes keep using
-// the old node's report. After that, the old node removes the participant.
-
-const (
-	// takeoverTimeout is how long to wait for the client's tracks (LiveKit's migration wait).
-	takeoverTimeout = 3 * time.Second
-	// syncTimeout is how long to wait for the sync_state of a client with quirks.SyncAfterConnect before sending it an
-	// offer. A client whose transport is still connected sends it within one RTT.
-	syncTimeout = 400 * time.Millisecond
-	// transportTimeout is how long such a client may then take to connect (the Swift SDK's own timeout).
-	transportTimeout = 10 * time.Second
-)
-
-type takeoverState struct {
-	prior *roompb.Member // see priorSession
-	// tracks holds the participant's published tracks by sid. The value is nil for tracks known only from the token.
-	tracks   map[string]*livekit.TrackInfo
-	codecs   []byte // from the token, see auth.Session
-	deadline time.Time
-	synced   bool // the client sent its sync_state
-	offered  bool // the node sent an offer without waiting for the sync_state
-}
-
-// priorSession returns the record of the session to resume, and its tracks in the form of takeoverState.tracks.
-// It returns nil if this node does not know the session or the session has ended. JoinedNs is 0 if the session is known
-// only from the token.
-func (r *Room) priorSession(j *signal.Join) (*roompb.Member, map[string]*livekit.TrackInfo) {
-	s := j.Claims.Session
-	if s != nil && (s.Room != r.Sid() || s.Sid == "" || j.ParticipantSid != "" && s.Sid != j.ParticipantSid) {
-		s = nil
-	}
-	if r.expulsion(j) != nil {
-		return nil, nil
-	}
-	prior := new(roompb.Member)
-	if m := r.roster.Get(j.Identity); m != nil {
-		if m.Node == r.env.Self() || j.ParticipantSid == "" || m.Info.Sid != j.ParticipantSid {
-			return nil, nil
-		}
-		prior = proto.CloneOf(m.Member)
-	} else {
-		// If this node ended the session, it also closed the peer connections, so the client cannot reuse them.
-		left := r.participantView.Left(j.Identity)
-		sid := j.ParticipantSid
-		if s != nil {
-			sid = s.Sid
-		}
-		t := r.roster.Tombstone(sid)
-		switch {
-		case left != nil && left.Sid == sid && livekit.NodeOf(left) == r.env.Self(), t.GetEnded():
-			return nil, nil
-		case t != nil && t.Member.Info.Identity == j.Identity:
-			prior = proto.CloneOf(t.Member)
-		case s == nil:
-			return nil, nil
-		default:
-			prior.Info = &livekit.ParticipantInfo{Sid: s.Sid, JoinedAt: s.Joined / 1000, JoinedAtMs: s.Joined}
-		}
-	}
-	tracks := make(map[string]*livekit.TrackInfo)
-	if s != nil && s.Sid == prior.Info.Sid {
-		prior.Version = max(prior.Version, uint64(s.Version))
-		for _, sid := range s.Tracks {
-			tracks[sid] = nil
-		}
-	}
-	for _, t := range prior.Info.Tracks {
-		tracks[t.Sid] = t
-	}
-	return prior, tracks
-}
-
-// takeOver takes over a participant from another node. It returns nil if that is not possible.
-func (s *Session) takeOver(c signal.Conn) *Participant {
-	r, known := s.room, false
-	_ = r.call(func() {
-		prior, _ := r.priorSession(s.join)
-		known = prior != nil
-	})
-	if !known || quirks.Of(s.join.Client, s.join.SinglePC).Has(quirks.FixedCertificate) {
-		return nil
-	}
-	p, err := r.connect(s.join, true)
-	if err != nil {
-		r.log.Warn("session takeover failed", "identity", s.join.Identity, "err", err)
-		return nil
-	}
-	taken := false
-	if r.call(func() { _ = r.guard(p, func() { taken = r.continueSession(p, c) }) }) != nil || !taken {
-		p.release(livekit.DisconnectReason_STATE_MISMATCH)
-		return nil
-	}
-	return p
-}
-
-// continueSession adds a participant who has migrated from another node, but does not announce the participant yet.
-func (r *Room) continueSession(p *Participant, c signal.Conn) bool {
-	prior, tracks := r.priorSession(p.join)
-	if prior == nil || r.local[p.identity] != nil || r.env.Voided(p.claims) {
-		return false
-	}
-	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = prior.Info.Sid, prior.Info.JoinedAt, prior.Info.JoinedAtMs
-	p.inherit()
-	p.publisher.Permission = prior.Permission
-	p.version = prior.Version
-	p.nextVersion()
-	p.version += takeoverVersionGap
-	p.nextVersion()
-	p.raiseFence()
-	p.present, p.takeover = true, &takeoverState{prior: prior, tracks: tracks, deadline: r.env.Now().Add(takeoverTimeout)}
-	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
-		p.takeover.codecs = s.Codecs
-		if p.quirks.Has(quirks.SyncAfterConnect) {
-			p.tokenLayout = s.Layout
-		}
-	}
-	p.Do(func() { p.holdsOffers = true })
-	r.enter(p, c)
-	p.resendState()
-	if p.join.SyncState != nil {
-		p.rebuild(p.join.SyncState)
-	}
-	r.log.Info("taking over participant from another node", "identity", p.identity, "sid", p.info.Sid, "reason", p.join.ReconnectReason)
-	return true
-}
-
-func (p *Participant) rebuild(s *livekit.SyncState) {
-	if p.takeover.synced {
-		return
-	}
-	p.takeover.synced = true
-	if p.takeover.offered {
-		p.takeover.deadline = p.room.env.Now().Add(takeoverTimeout)
-	}
-	for _, t := range s.GetPublishTracks() {
-		if known, own := p.takeover.tracks[t.GetTrack().GetSid()]; !own || !p.publisher.Continue(t, known, p.takeover.codecs) {
-			p.room.log.Info("client migrated with a track that it does not own", "identity", p.identity, "track", t.GetTrack().GetSid())
-			p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
-			return
-		}
-	}
-	p.resumePeers(s)
-	p.restore(s)
-	p.subscriber.Open()
-	p.finishTakeover()
-}
-
-// offerBeforeSync reconnects the subscriber transport of a client with quirks.SyncAfterConnect once syncTimeout has
-// expired. This is the second choice, because the client sees its subscribed tracks end and start again.
-func (p *Participant) offerBeforeSync() {
-	a, layout, now := p.takeover, p.tokenLayout, p.room.env.Now()
-	if a.synced || a.offered || layout == "" || now.Sub(p.session.Began) < syncTimeout {
-		return
-	}
-	a.offered, a.deadline = true, now.Add(transportTimeout)
-	p.Do(func() {
-		err := p.sub.ResumeLayout(layout)
-		if err == nil {
-			err = p.sub.Negotiate()
-		}
-		if err != nil {
-			p.negotiationFailed(fmt.Errorf("resume from the token's layout: %w", err))
-		}
-	})
-}
-
-// finishTakeover completes a takeover once the client's tracks have arrived or takeoverTimeout has expired.
-func (p *Participant) finishTakeover() {
-	a := p.takeover
-	if a == nil {
-		return
-	}
-	p.offerBeforeSync()
-	late := !p.room.env.Now().Before(a.deadline)
-	switch {
-	case !late && (!a.synced || p.publisher.Awaits()):
-		return
-	case !a.synced:
-		p.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
-		return
-	}
-	p.takeover = nil
-	p.restoreForwards(a.prior.Forwards)
-	p.renewShared()
-	p.room.announce(p)
-	p.sendSpeakers()
-	p.room.log.Info("participant takeover complete", "identity", p.identity, "sid", p.info.Sid, "tracks", len(p.publisher.Published()))
-}
-
-// resumePeers sets up the peer connections of a client that is migrating from another node.
-func (p *Participant) resumePeers(s *livekit.SyncState) {
-	up := rtc.Former{Channels: channelsOf(s, livekit.SignalTarget_PUBLISHER)}
-	down := rtc.Former{
-		Ours: s.GetOffer().GetSdp(), Theirs: s.GetAnswer().GetSdp(),
-		Channels: channelsOf(s, livekit.SignalTarget_SUBSCRIBER),
-	}
-	if p.single() {
-		up.Ours = s.GetAnswer().GetSdp()
-	}
-	offered := p.takeover.offered
-	p.Do(func() {
-		err := p.pub.Resume(up)
-		if err == nil && !p.single() && !offered {
-			if err = p.sub.Resume(down); err == nil {
-				err = p.sub.Negotiate()
-			}
-		}
-		if err != nil {
-			p.negotiationFailed(fmt.Errorf("resume on this node: %w", err))
-			return
-		}
-		held := p.heldOffer
-		p.holdsOffers, p.heldOffer = false, nil
-		if held != nil {
-			held()
-		}
-	})
-}
-
-// maxChannelID is the highest stream ID of an SCTP association (RFC 8831, 6.6).
-const maxChannelID = 65534
-
-func channelsOf(s *livekit.SyncState, target livekit.SignalTarget) map[rtc.Channel]uint16 {
-	out := make(map[rtc.Channel]uint16)
-	for _, c := range s.GetDataChannels() {
-		for _, ch := range []rtc.Channel{rtc.Reliable, rtc.Lossy, rtc.DataTrack} {
-			if c.Target == target && c.Label == ch.String() && c.Id <= maxChannelID {
-				out[ch] = uint16(c.Id)
-			}
-		}
-	}
-	return out
-}
-
-func (r *Room) migrate(p *Participant) {
-	if p.quirks.Has(quirks.FixedCertificate) {
-		r.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
-		return
-	}
-	if p.moveDeferred = p.data.ResendDue(); p.moveDeferred {
-		return
-	}
-	p.session.State = liveness.Moving
-	p.data.Pause()
-	p.askToResume(livekit.DisconnectReason_MIGRATION)
 }

@@ -37,61 +37,65 @@ func (ds departures) add(identity string, d departure) {
 
 // removeAbsent handles RemoveParticipant for an identity that is not in the roster. The participant may have left
 // moments ago in order to evade the removal, or may not have been announced yet.
-func (r *Room) removeAbsent(identity string, before time.Time) {
-	r.revoke(identity, before)
-	if r.coversNow(before) { // an order revokes all tokens issued until now
-		r.exchange.TellAll(&roompb.Order{Identity: identity, Remove: true})
+func (ss *Sessions) removeAbsent(identity string, before time.Time) {
+	ss.revoke(identity, before)
+	if ss.coversNow(before) { // an order revokes all tokens issued until now
+		ss.exchange.TellAll(&roompb.Order{Identity: identity, Remove: true})
 	}
 }
 
 // revoke revokes the tokens of a participant who is or was in the room, and removes the participant if it is on this
 // node. The node that served the participant knows when its token expires, so other nodes act only if that node is gone.
-func (r *Room) revoke(identity string, before time.Time) {
-	if p := r.local[identity]; p != nil {
+func (ss *Sessions) revoke(identity string, before time.Time) {
+	if p := ss.room.local[identity]; p != nil {
 		p.expel(before)
 		return
 	}
-	switch d, ok := r.departed[identity]; {
+	switch d, ok := ss.departed[identity]; {
 	case !ok:
 	case d.claims != nil:
-		r.env.Void(d.claims, before)
-		r.forgetDeparture(identity, before)
-	case !r.exchange.Serves(d.node) || !r.env.Linked(d.node):
-		r.env.Void(auth.Unseen(r.name, identity, r.env.Now()), before)
-		r.forgetDeparture(identity, before)
+		ss.env.Void(d.claims, before)
+		ss.forgetDeparture(identity, before)
+	case !ss.exchange.Serves(d.node) || !ss.env.Linked(d.node):
+		ss.env.Void(auth.Unseen(ss.room.name, identity, ss.env.Now()), before)
+		ss.forgetDeparture(identity, before)
 	}
 }
 
 // forgetDeparture is called when a participant's tokens have been revoked. Otherwise a repeated RemoveParticipant would
 // also revoke the token with which the backend has readmitted the participant in the meantime.
-func (r *Room) forgetDeparture(identity string, before time.Time) {
-	if r.coversNow(before) {
-		delete(r.departed, identity)
+func (ss *Sessions) forgetDeparture(identity string, before time.Time) {
+	if ss.coversNow(before) {
+		delete(ss.departed, identity)
 	}
 }
 
 // coversNow reports whether revoking the tokens issued before the given time revokes all existing tokens.
-func (r *Room) coversNow(before time.Time) bool { return before.IsZero() || before.After(r.env.Now()) }
+func (ss *Sessions) coversNow(before time.Time) bool {
+	return before.IsZero() || before.After(ss.env.Now())
+}
 
 // expel removes a participant and revokes its tokens issued before the given time. The zero time means now.
 func (p *Participant) expel(before time.Time) {
 	p.room.env.Void(p.claims, before)
 	p.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
-	p.room.forgetDeparture(p.identity, before)
+	p.room.Sessions.forgetDeparture(p.identity, before)
 }
 
 // Expel removes the participants whose tokens have been revoked. It does not wait, because it may be called from the
 // room's loop.
-func (r *Room) Expel() { r.notify(func(e *pendingEvents) { e.revoked = true }) }
+func (ss *Sessions) Expel() { ss.room.notify(func(e *pendingEvents) { e.revoked = true }) }
 
-func (r *Room) expel() {
-	for _, p := range r.local {
-		if r.env.Voided(p.claims) {
-			r.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
+func (ss *Sessions) expel() {
+	for _, p := range ss.room.local {
+		if ss.env.Voided(p.claims) {
+			ss.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
 		}
 	}
 }
 
 // KeysChanged removes the participants whose tokens have been revoked, and sends the others new tokens signed with the
 // current keys.
-func (r *Room) KeysChanged() { r.notify(func(e *pendingEvents) { e.revoked, e.keys = true, true }) }
+func (ss *Sessions) KeysChanged() {
+	ss.room.notify(func(e *pendingEvents) { e.revoked, e.keys = true, true })
+}

@@ -102,6 +102,8 @@ const (
 
 // Room is the part of a room that runs on this node. The fields from roster onward are owned by its loop.
 type Room struct {
+	Sessions *Sessions
+
 	env     Env
 	log     *slog.Logger
 	name    string
@@ -138,14 +140,12 @@ type Room struct {
 	closing    *liveness.End             // leave reason sent to clients; nil until Close
 	ended      []*Participant            // participants removed by Close
 	waiters    waiters
-	departed   departures
 	applying   int  // calls of apply that have not returned; see guard
 	broken     bool // a participant's panic has left the shared state inconsistent
 
 	transcriber Transcriber
 
-	written       *write // set by an apiCall whose answer must wait for other nodes
-	isolatedTicks int    // consecutive ticks at which Env.Isolated was true
+	written *write // set by an apiCall whose answer must wait for other nodes
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
@@ -160,13 +160,14 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 		roster: roster.New(), speakers: clientview.NewSpeakers(speakersTTL(env.Audio())), qualities: rating.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
-		forwarded: make(map[string]*forwarded), departed: make(departures), waiters: make(waiters),
+		forwarded: make(map[string]*forwarded), waiters: make(waiters),
 		health: health{links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)},
 	}
 	r.opened.Store(new(env.Now()))
 	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.exchange.SetStandby(standby)
+	r.Sessions = newSessions(r)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, r.introduce, r.log)
@@ -239,14 +240,14 @@ func (r *Room) tick() {
 	}
 	r.exchange.Tick()
 	r.apply(r.roster.Expire(r.env.Now()))
-	r.reconcile()
+	r.Sessions.reconcile()
 	r.exchange.Recruit()
 	r.exchange.GreetLateNodes()
-	r.noteIsolation()
+	r.Sessions.noteIsolation()
 	r.noteLoad()
 	r.data.Tick()
 	r.tracks.Route()
-	r.expire()
+	r.Sessions.expire()
 	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
 	r.sendUpdates(r.participantView.Due(r.env.Now()))
@@ -263,7 +264,7 @@ func (p *Participant) tick() {
 	p.checkAttempt()
 	p.sendInitialPing()
 	if p.moveDeferred && p.session.State == liveness.Present {
-		p.room.migrate(p)
+		p.room.Sessions.migrate(p)
 	}
 	p.subscriber.AdmitWaiting()
 	p.subscriber.SelectAudio()
@@ -401,7 +402,7 @@ func (r *Room) handleEvents() {
 		r.place(e.record)
 	}
 	for _, node := range slices.Concat(e.lost, e.links) {
-		r.saveRejoinState(node)
+		r.Sessions.saveRejoinState(node)
 	}
 	for _, node := range e.lost {
 		r.exchange.Lost(node)
@@ -417,7 +418,7 @@ func (r *Room) handleEvents() {
 		r.activated()
 	}
 	for _, identity := range e.shared {
-		r.mergeShared(identity)
+		r.Sessions.mergeShared(identity)
 	}
 	if e.forwards {
 		for _, f := range r.forwarded {
@@ -429,7 +430,7 @@ func (r *Room) handleEvents() {
 		r.removeFailed()
 	}
 	if e.revoked {
-		r.expel()
+		r.Sessions.expel()
 	}
 	if e.keys {
 		r.forEach((*Participant).refreshToken)

@@ -201,7 +201,7 @@ func TestParticipantThatNeverBecomesActive(t *testing.T) {
 	sidAt(t, d)
 	_ = s.room.call(func() {
 		s.room.local["ann"].session.Began = time.Now().Add(-liveness.ActiveWithin)
-		s.room.expire()
+		s.room.Sessions.expire()
 	})
 	d.await(t, "leave", isLeave(livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT))
 }
@@ -218,7 +218,7 @@ func TestTransportFailure(t *testing.T) {
 	}
 	_ = s.room.call(func() {
 		s.room.local["ann"].session.LostAt = time.Now().Add(-liveness.FailedWithin - 1)
-		s.room.expire()
+		s.room.Sessions.expire()
 	})
 	if s.room.holds("ann") {
 		t.Error("the participant is still present after the timeout")
@@ -288,6 +288,6 @@ func TestLeaveRequestTrailsThePeerConnection(t *testing.T) {
 		}
 	})
 	s.advance(liveness.LeaveTimeout + 1)
-	_ = s.room.call(s.room.expire)
+	_ = s.room.call(s.room.Sessions.expire)
 	bob.await(t, "a request to rejoin", isLeave(livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT))
 }

@@ -59,7 +59,7 @@ func (p *Participant) simulate(s *livekit.SimulateScenario) {
 	case *livekit.SimulateScenario_SubscriberBandwidth:
 		p.sub.Limit(uint64(max(v.SubscriberBandwidth, 0)) / 8)
 	case *livekit.SimulateScenario_Migration:
-		r.migrate(p)
+		r.Sessions.migrate(p)
 	case *livekit.SimulateScenario_ServerLeave:
 		r.remove(p, livekit.DisconnectReason_SERVER_SHUTDOWN, livekit.LeaveRequest_DISCONNECT)
 	case *livekit.SimulateScenario_NodeFailure:

@@ -50,7 +50,7 @@ func TestMigratingClientClosesOldConnections(t *testing.T) {
 	held := false
 	if err := s.room.call(func() {
 		ann := s.room.local["ann"]
-		s.room.migrate(ann)
+		s.room.Sessions.migrate(ann)
 		ann.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Closed, rtc.ErrLost)
 		held = s.room.local["ann"] == ann && s.room.roster.Get("ann") != nil
 	}); err != nil {

@@ -41,7 +41,7 @@ func (e env) SharedChanges(room, identity, origin string) (out []*roompb.Tombsto
 func (s *Service) changesShared(id string) {
 	if r := s.Find(roomOfChanges(id)); r != nil {
 		if t, ok := s.changes.Get(id); ok {
-			r.ChangesShared(t.GetMember().GetInfo().GetIdentity())
+			r.Sessions.ChangesShared(t.GetMember().GetInfo().GetIdentity())
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (s *Service) enforceDeletion(sid string) {
 		_ = s.deleted.Put(earlier.Sid, earlier) // if the table is full, the connected clients have still been told
 	}
 	if r := s.Find(tombstone.Name); r != nil {
-		s.spawn(r, func() {}, func() { r.EndSessionsFrom(sid) })
+		s.spawn(r, func() {}, func() { r.Sessions.EndSessionsFrom(sid) })
 	}
 }
 

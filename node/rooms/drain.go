@@ -51,7 +51,7 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 		}
 		n := 0
 		for _, r := range s.All() {
-			n += r.MoveSome(batch-n, round)
+			n += r.Sessions.MoveSome(batch-n, round)
 		}
 		asked += n
 		if n > 0 {
@@ -86,7 +86,7 @@ func (s *Service) Clients() (n int) {
 func (s *Service) MoveRoom(r *room.Room) {
 	round := time.Now().UnixNano()
 	s.spawn(r, func() {}, func() {
-		for r.MoveSome(moveBatchSize, round) > 0 {
+		for r.Sessions.MoveSome(moveBatchSize, round) > 0 {
 			select {
 			case <-s.ctx.Done():
 				return

@@ -37,7 +37,7 @@ func (s *Service) RestoreOmitted(ctx context.Context, r *room.Room, j *signal.Jo
 	if c.Session == nil || !c.Session.Omitted {
 		return
 	}
-	if r.Knows(j.Identity, c.Session.Sid) {
+	if r.Sessions.Knows(j.Identity, c.Session.Sid) {
 		return // the record has the metadata and attributes
 	}
 	ctx, cancel := context.WithTimeout(ctx, omittedTimeout)

@@ -94,12 +94,12 @@ func New(cfg Config) *Service {
 	cfg.Mesh.Rooms = s
 	cfg.Keyring.OnChange(func() {
 		for _, r := range s.All() {
-			r.KeysChanged()
+			r.Sessions.KeysChanged()
 		}
 	})
 	cfg.Revocations.Watch(func(v *linkpb.Revocation) {
 		if r := s.Find(v.Room); r != nil {
-			r.Expel()
+			r.Sessions.Expel()
 		}
 	})
 	return s

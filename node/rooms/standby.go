@@ -132,7 +132,7 @@ func (s *Service) standBy(peer, name string, msg []byte) *room.Room {
 func (s *Service) handOver(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, r := range s.open.all() {
-		s.cfg.Faults.Unit(fault.Room, nil, "room", r.Name()).Go(&wg, func() { r.AwaitCopy(ctx) })
+		s.cfg.Faults.Unit(fault.Room, nil, "room", r.Name()).Go(&wg, func() { r.Sessions.AwaitCopy(ctx) })
 	}
 	wg.Wait()
 }

@@ -80,7 +80,7 @@ func (s *Service) restartJoin(e connevent.Event) {
 			(len(e.Regions) == 0 || slices.Contains(e.Regions, n.Region))
 	}
 	if r := s.find(e.Join.Room); r != nil && slices.ContainsFunc(s.deps.Cluster.Members().Nodes, alternative) {
-		r.RestartJoin(e.Join.Identity, e.Sid)
+		r.Sessions.RestartJoin(e.Join.Identity, e.Sid)
 	}
 }
 

@@ -42,7 +42,7 @@ func (s *Service) move(j *signal.Join, network netip.Prefix, rtt time.Duration) 
 	if to == "" || !slices.Contains(s.openRegions(v, placement.Request{Room: j.Room, Region: to}), to) {
 		return
 	}
-	if r := s.findRoom(j.Room); r != nil && s.nodeMoves.Take(now) && r.MoveClient(j.Identity) {
+	if r := s.findRoom(j.Room); r != nil && s.nodeMoves.Take(now) && r.Sessions.MoveClient(j.Identity) {
 		s.clientMoves.Take(client, now)
 		s.metrics.count(moved)
 		s.deps.Log.Info("moving a participant to a nearer region", "room", j.Room, "identity", j.Identity, "rtt", rtt, "to", to)

@@ -41,7 +41,7 @@ func (s *Service) relieve() error {
 	var meetings []policy.Meeting
 	rooms := make(map[string]*room.Room)
 	for _, r := range s.rooms() {
-		m := r.Mobility()
+		m := r.Sessions.Mobility()
 		meeting := policy.Meeting{Movable: len(m.Movable), Rejoining: m.Rejoining, Fixed: m.Fixed, Streams: m.Streams}
 		if record := s.mesh.State().Room(r.Name()); record.GetEpoch() == r.Epoch() {
 			meeting.Record = record
@@ -144,8 +144,8 @@ func (s *Service) assign(m policy.Move) []*meshpb.OfferedRoom {
 
 // migrate asks each movable client once, even if it returns to this node.
 func (s *Service) migrate(r *room.Room, to string) (asked int) {
-	for _, identity := range r.Mobility().Movable {
-		if s.canSend(to) && r.MoveClient(identity) {
+	for _, identity := range r.Sessions.Mobility().Movable {
+		if s.canSend(to) && r.Sessions.MoveClient(identity) {
 			asked++
 			s.sleep(clientInterval)
 		}
