@@ -23,6 +23,25 @@ var (
 	out     = flag.String("out", "", "a directory that receives the log and the schedule of each failure")
 )
 
+// The percentage of each invariant's cases that the checker exempts; 0 if it is not listed. Lower a figure when the product
+// improves. Raising one weakens a guarantee.
+var (
+	exemptInSeeds     = map[history.Invariant]float64{history.Acknowledged: 1, history.Delivery: 7, history.Sessions: 21}
+	exemptInSchedules = map[history.Invariant]float64{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
+)
+
+// representativeSeeds is the size from which any range of seeds has about the shares in exemptInSeeds.
+const representativeSeeds = 200
+
+func checkExemptions(t *testing.T, counts history.Counts, runs int, accepted map[history.Invariant]float64) {
+	t.Helper()
+	for _, e := range counts.Exemptions() {
+		if e.Exceeds(accepted[e.Invariant], runs) {
+			t.Errorf("%v, up from %v%%: the nodes lose more, or the checker excuses more", e, accepted[e.Invariant])
+		}
+	}
+}
+
 // job is a schedule to run, and the arguments that select it.
 type job struct {
 	schedule.Schedule
@@ -41,6 +60,9 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	counts := runAll(t, jobs)
+	if len(jobs) >= representativeSeeds || *seeds == flag.Lookup("seeds").DefValue {
+		checkExemptions(t, counts, len(jobs), exemptInSeeds)
+	}
 	for _, name := range []string{"sessions: taken over", "delivery: checked", "acknowledged: checked", "webhooks: checked", "recovery: audio streams"} {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
@@ -58,7 +80,11 @@ func TestSchedules(t *testing.T) {
 	if len(jobs) == 0 {
 		t.Fatalf("no file matches %s", *files)
 	}
-	if counts := runAll(t, jobs); len(jobs) >= 10 && counts["faults: overload"] > 0 && counts["overload: sessions moved"] == 0 {
+	counts := runAll(t, jobs)
+	if *files == flag.Lookup("schedules").DefValue {
+		checkExemptions(t, counts, len(jobs), exemptInSchedules)
+	}
+	if len(jobs) >= 10 && counts["faults: overload"] > 0 && counts["overload: sessions moved"] == 0 {
 		t.Error("no overload moved a meeting")
 	}
 }
@@ -98,6 +124,9 @@ func runAll(t *testing.T, jobs []job) history.Counts {
 	}
 	wg.Wait()
 	t.Logf("%d of %d runs failed\n%v", failed, len(jobs)**repeat, counts)
+	for _, e := range counts.Exemptions() {
+		t.Log(e)
+	}
 	return counts
 }
 

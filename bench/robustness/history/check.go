@@ -83,17 +83,20 @@ func (c *checker) violated(i Invariant, format string, args ...any) {
 	c.Violations = append(c.Violations, Violation{i, fmt.Sprintf(format, args...)})
 }
 
+// These follow the invariant in the names of Counts.
+const exemptLabel, checkedLabel = ": exempt, ", ": checked"
+
 // applies counts one case of an invariant, and reports whether it must hold. exemption is empty if so.
 func (c *checker) applies(i Invariant, exemption string) bool {
 	if exemption != "" {
-		c.Counts[string(i)+": exempt, "+exemption]++
+		c.Counts[string(i)+exemptLabel+exemption]++
 		return false
 	}
 	c.checked(i)
 	return true
 }
 
-func (c *checker) checked(i Invariant) { c.Counts[string(i)+": checked"]++ }
+func (c *checker) checked(i Invariant) { c.Counts[string(i)+checkedLabel]++ }
 
 func (c *checker) has(k Kind, match func(Event) bool) bool {
 	return slices.ContainsFunc(c.events[k], match)
