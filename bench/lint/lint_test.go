@@ -142,6 +142,14 @@ func TestTopLevel(t *testing.T) {
 	expect(t, TopLevel([]string{"cmd", "pkg", "go.mod", "maille", "bin"}), "pkg: not a top-level", "maille: not a top-level")
 }
 
+func TestPackageNames(t *testing.T) {
+	pkgs, err := packages()
+	report(t, PackageNames(pkgs), err)
+
+	expect(t, PackageNames([]Package{{"path", nil}, {"maille/proto/path", nil}, {"maille/a/path", nil}, {"maille/b/path", nil}}),
+		"maille/b/path: same name as maille/a/path")
+}
+
 func TestPackageComments(t *testing.T) {
 	violations, err := Docs(tree(t))
 	report(t, violations, err)
