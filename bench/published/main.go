@@ -1,0 +1,58 @@
+// Command published compares load test results with the table of meeting scenarios in bench/RESULTS.md, and fails if they
+// are much worse. Its arguments are the --out directories of the runs. Run it with `make bench-results`.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"maille/bench/load/report"
+	"maille/bench/load/result"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(dirs []string) error {
+	page, err := os.ReadFile("bench/RESULTS.md")
+	if err != nil {
+		return err
+	}
+	var failures []error
+	for _, dir := range dirs {
+		r, err := report.Read(dir)
+		if err == nil {
+			err = compare(string(page), r.Name, figuresOf(r))
+		}
+		if err == nil {
+			fmt.Println(r.Name, "agrees with the published figures")
+		}
+		failures = append(failures, err)
+	}
+	return errors.Join(failures...)
+}
+
+func figuresOf(r *result.Result) figures {
+	times := r.Times()
+	ms := func(name string, percentile float64) float64 {
+		h := times[name]
+		return 1000 * h.At(percentile).Seconds()
+	}
+	var cores float64
+	for _, s := range r.Shares() {
+		for _, m := range r.Machines {
+			if s.Who == "servers" {
+				cores += s.Part * float64(m.Cores)
+			}
+		}
+	}
+	return figures{
+		joinColumn: {ms("join", 50), ms("join", 95)}, latencyColumn: {ms("e2e", 50), ms("e2e", 99)}, gapColumn: {ms("gap", 95)},
+		frozenColumn: {100 * r.Events.FrozenShare()}, coresColumn: {cores},
+	}
+}
