@@ -53,7 +53,7 @@ func openMediaPorts(o Options, advertised []netip.Addr, refused *rejection.Count
 	m := &mediaPorts{opts: o, log: log, faults: faults, advertised: advertised}
 	m.engine, err = rtc.NewEngine(rtc.Config{
 		UDP: udp, TCP: tcp, HostIPs: m.candidateIPs(), AllowLoopback: cfg.Dev || net.ParseIP(cfg.Bind).IsLoopback(),
-		Log: log, Refused: refused, Faults: faults, Overload: gate,
+		Log: log, Refused: refused, Faults: faults, Overload: gate, Shards: o.Shards,
 	})
 	if err != nil {
 		_ = udp.Close() // NewEngine may have closed the sockets already

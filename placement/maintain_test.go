@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	"maille/bench/fasttest"
 	_ "maille/bench/fixedseed"
 	"maille/mesh/view"
 	"maille/placement/consensus"
@@ -19,6 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

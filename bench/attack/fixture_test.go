@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/bench/integration"
 	"maille/bench/load/client"
 	"maille/bench/sim"
@@ -25,6 +26,8 @@ func TestMain(m *testing.M) {
 	if testing.Short() {
 		return // every test here runs complete nodes
 	}
+	fasttest.UseMemory()
+	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)
 }
 

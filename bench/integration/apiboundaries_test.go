@@ -220,7 +220,8 @@ func TestAPIBoundaries(t *testing.T) {
 }
 
 // The same for the recordings that need ffmpeg, with real media in real time. By default, it sets each number to 1.
-func TestAPIBoundariesWithFFmpeg(t *testing.T) {
+func TestLongAPIBoundariesWithFFmpeg(t *testing.T) {
+	onlyIfLong(t)
 	encoded.Need(t)
 	withoutDNS(t)
 	const composite, participant = "Egress/StartRoomCompositeEgress", "Egress/StartParticipantEgress"

@@ -143,6 +143,7 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	check(c.t, err)
 	o := node.Options{
 		Config: cfg, Identity: id, Net: process{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()}, Log: logger(),
+		Shards:     2, // on any machine, so that packets cross shards
 		CPU:        func() float64 { return float64(m.CPU.Load()) / 100 },
 		PacketWait: func() time.Duration { return time.Duration(m.PacketWait.Load()) },
 	}

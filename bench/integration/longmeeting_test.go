@@ -1,9 +1,7 @@
 package integration
 
 import (
-	"flag"
 	"net/netip"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -19,7 +17,13 @@ import (
 	"maille/proto/livekit"
 )
 
-var slideInterval = flag.Duration("slide-interval", 3*time.Minute, "how long TestMeetingLastsForHours shows each slide")
+// slideInterval returns how long each slide is shown. The counters wrap either way, but only with -long over two hours.
+func slideInterval() time.Duration {
+	if *long {
+		return 3 * time.Minute
+	}
+	return 10 * time.Second
+}
 
 const (
 	// A frame is one packet, so the packet rate of moving video needs a high frame rate.
@@ -77,7 +81,7 @@ func (m *longMeeting) loseBurst(hop int) {
 	m.c.Net.Drop(nil)
 }
 
-// present shows a slide every few minutes until the given number of packets has been sent. Each change of slide suffers
+// present shows one slide after another until the given number of packets has been sent. Each change of slide suffers
 // a burst loss, which must be repaired without a keyframe.
 func (m *longMeeting) present(packets uint64) {
 	m.c.t.Helper()
@@ -91,7 +95,7 @@ func (m *longMeeting) present(packets uint64) {
 		m.loseBurst(m.slides % 3)
 		time.Sleep(2 * time.Second)
 		m.screen.SetFrameRate(stillFPS)
-		time.Sleep(*slideInterval + time.Second/2)
+		time.Sleep(slideInterval() + time.Second/2)
 		unsent, requests := int64(sent.Load()-got.Packets.Load())-behind, m.screen.Keyframes.Load()-keyframes
 		if got.Missing.Load() != 0 || unsent > 1 || requests != 0 || got.Corrupt.Load()+got.Disorder.Load() != 0 {
 			m.logDrops()
@@ -131,11 +135,7 @@ func (m *longMeeting) interrupt(track *client.Published, rate time.Duration, set
 }
 
 // Sequence numbers, picture IDs and transport-cc numbers wrap on every hop, with no keyframe for a whole cycle.
-func TestMeetingLastsForHours(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates more than two hours")
-	}
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // waking other threads for each timer costs a third of the CPU time
+func TestLongMeetingWrapsCounters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 431, 20*time.Millisecond, "paris", "lyon")
 		c.Single = true

@@ -132,7 +132,8 @@ func TestRecordingOfRealMediaWithLoss(t *testing.T) {
 
 // Ann publishes VP9, bob publishes H.264 and cleo has no camera. The recording shows them side by side with their
 // names, and the file is ready soon after the recording is stopped.
-func TestRoomCompositeRecordingWithVideo(t *testing.T) {
+func TestLongRoomCompositeRecordingWithVideo(t *testing.T) {
+	onlyIfLong(t)
 	encoded.Need(t)
 	const length = 15 * time.Second
 	audio := encoded.Make(t, webrtc.MimeTypeOpus, length)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -206,12 +205,14 @@ func (c slowConn) WriteTo(b []byte, to net.Addr) (int, error) {
 // startSlow starts a node that measures how long its packets wait.
 func startSlow(t *testing.T) (c *Cluster, cost *atomic.Int64) {
 	cost = new(atomic.Int64)
-	return StartOn(t, sim.New(453), 0, func(o *node.Options) { o.Net, o.PacketWait = slowNet{o.Net, cost}, nil }, "paris"), cost
+	return StartOn(t, sim.New(453), 0, func(o *node.Options) {
+		o.Net, o.PacketWait = slowNet{o.Net, cost}, nil
+		o.Shards = 1 // a second one would double the capacity
+	}, "paris"), cost
 }
 
 // Three viewers need 390 packets per second, and the node can send 333.
 func TestShedWhenPacketsWait(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a second shard would double the capacity, and nothing would be shed
 	// Slow writes can look like congestion to the estimator. Video then waits up to 700 ms more in the pacer.
 	const audioLatency, videoLatency = 300 * time.Millisecond, time.Second
 	synctest.Test(t, func(t *testing.T) {

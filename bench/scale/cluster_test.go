@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/mesh/identity"
 	"maille/node/config"
@@ -28,6 +29,8 @@ func TestMain(m *testing.M) {
 		return // every test here takes more than a second
 	}
 	debug.SetGCPercent(400) // trades memory for CPU time
+	fasttest.UseMemory()
+	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)
 }
 

@@ -14,11 +14,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/mesh/view"
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
+	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)
 }
 

@@ -13,11 +13,13 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	"maille/bench/fasttest"
 	_ "maille/bench/fixedseed"
 	"maille/proto/livekit"
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -22,10 +22,12 @@ import (
 	"github.com/pion/webrtc/v4"
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/node/auth"
 	"maille/node/cluster/clustertest"
@@ -33,7 +34,10 @@ import (
 	"maille/proto/livekit"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	fasttest.UseMemory()
+	goleak.VerifyTestMain(m)
+}
 
 const secret = "a-secret-of-at-least-32-characters"
 

@@ -13,12 +13,14 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -17,11 +17,14 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 	"maille/relay/track"
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
+	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)
 }
 

@@ -38,11 +38,7 @@ func newAPI(o Options) (*webrtc.API, error) {
 		}
 	}
 	reg := new(interceptor.Registry)
-	interceptors := webrtc.RegisterDefaultInterceptors
-	if o.NoTransportCC {
-		interceptors = withoutTransportCC
-	}
-	if err := interceptors(m, reg); err != nil {
+	if err := configureInterceptors(m, reg, !o.NoTransportCC); err != nil {
 		return nil, err
 	}
 	var s webrtc.SettingEngine
@@ -61,9 +57,16 @@ func newAPI(o Options) (*webrtc.API, error) {
 	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
 }
 
-func withoutTransportCC(m *webrtc.MediaEngine, reg *interceptor.Registry) error {
-	m.RegisterFeedback(webrtc.RTCPFeedback{Type: webrtc.TypeRTCPFBGoogREMB}, webrtc.RTPCodecTypeVideo)
-	return errors.Join(webrtc.ConfigureNack(m, reg), webrtc.ConfigureRTCPReports(reg), webrtc.ConfigureSimulcastExtensionHeaders(m))
+// configureInterceptors adds pion's default interceptors, except for its statistics, which cost CPU time for every packet.
+func configureInterceptors(m *webrtc.MediaEngine, reg *interceptor.Registry, transportCC bool) error {
+	if !transportCC {
+		m.RegisterFeedback(webrtc.RTCPFeedback{Type: webrtc.TypeRTCPFBGoogREMB}, webrtc.RTPCodecTypeVideo)
+	}
+	err := errors.Join(webrtc.ConfigureNack(m, reg), webrtc.ConfigureRTCPReports(reg), webrtc.ConfigureSimulcastExtensionHeaders(m))
+	if err != nil || !transportCC {
+		return err
+	}
+	return webrtc.ConfigureTWCCSender(m, reg)
 }
 
 // descriptorSize is the size of the VP8 payload descriptor used here: X, a 15-bit picture ID,

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/egress/file"
 	"maille/node/egress/storage"
 	"maille/relay"
@@ -21,6 +22,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 
