@@ -29,6 +29,12 @@ const exempt = {
   ],
 };
 
+/** Scripts in bench/e2e that start nodes without network/deployment.mjs. Do not add to this list. */
+const ownLauncher = [
+  "cases/{hls,https,ingress,interop,kamailio,oldclient,screens,service,settings,subtitles,turnproxy}.mjs",
+  "large/meeting.mjs", "scaling/*.mjs", "test/standing.test.mjs", "verdicts/stage.mjs", "weak/nodes.mjs",
+];
+
 /** tsc checks only the scripts that ask for it, because they import older ones without types. */
 const typeChecked = {
   create: (context) => ({
@@ -57,6 +63,16 @@ export default [
     files: ["**/*.{js,mjs}"],
     ignores: ["**/page/**"],
     languageOptions: { globals: globals.nodeBuiltin },
+  },
+  {
+    files: ["bench/e2e/**/*.mjs"],
+    ignores: ["network/deployment.mjs", ...ownLauncher].map((name) => `bench/e2e/${name}`),
+    rules: {
+      "no-restricted-syntax": ["error", {
+        selector: "NewExpression[callee.name=/^(Cluster|Served|Datacentre)$/]",
+        message: "Start nodes with Deployment.start, from network/deployment.mjs.",
+      }],
+    },
   },
   {
     files: ["node/{meet,web}/page/*.js"],

@@ -2,12 +2,13 @@
 // with livekit-client and components-react as npm delivers them, and what the nodes say
 // about the rooms meanwhile.
 //
-//   node run.mjs --maille ../../bin/maille --out ../out/e2e [--only TEXT]... [--keep] [--timings]
+//   node run.mjs --maille ../../bin/maille --out ../out/e2e [--group NAME] [--only TEXT]... [--keep] [--timings]
 //
 // --only runs the cases and acts whose name holds TEXT (and what they need), --keep
 // leaves everything running at the end until Ctrl-C. --timings runs the acts in
 // lib/timings.mjs, and checks their measurements against its limits. Acts marked
 // as benchmarks run only then, and some others watch for longer.
+// --group runs the acts of a group in lib/groups.mjs, and fails if a case is skipped.
 import { access, mkdir, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -15,6 +16,7 @@ import { asked, play } from "./lib/act.mjs";
 import { launch } from "./lib/browser.mjs";
 import { Failure, Report, within } from "./lib/check.mjs";
 import { Cluster } from "./lib/cluster.mjs";
+import { groupOf } from "./lib/groups.mjs";
 import { site } from "./lib/site.mjs";
 import { standing } from "./lib/standing.mjs";
 import { StarvationMonitor } from "./lib/starvation.mjs";
@@ -32,6 +34,7 @@ import operator from "./cases/console.mjs";
 import haste from "./cases/haste.mjs";
 import hls from "./cases/hls.mjs";
 import https from "./cases/https.mjs";
+import hungNode from "./cases/hung-node.mjs";
 import demo from "./cases/demo.mjs";
 import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
@@ -116,6 +119,7 @@ const after = [
   ...service,
   ...proxies,
   ...failover,
+  hungNode,
   ...matrix,
   soak,
   { name: "alerts", cases: alerts },
@@ -126,6 +130,7 @@ const { values: opt } = parseArgs({
   options: {
     maille: { type: "string", default: "bin/maille" },
     out: { type: "string", default: "bench/out/e2e" },
+    group: { type: "string" },
     only: { type: "string", multiple: true },
     timings: { type: "boolean", default: false },
     keep: { type: "boolean", default: false },
@@ -139,7 +144,7 @@ const cluster = new Cluster(binary, path.join(out, "maille.log"));
 const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, timings: opt.timings, people: {}, guests: [], browser: null, site: null };
 let stopping = false;
 
-const selected = (list) => list.filter((act) => asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
+const selected = (list) => list.filter((act) => (!opt.group || groupOf(act.name) === opt.group) && asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
 
 async function main() {
   await rm(out, { recursive: true, force: true });
@@ -148,7 +153,7 @@ async function main() {
     throw new Failure(`${binary} does not exist: run make build`);
   });
   const all = selected([...acts, ...after]);
-  if (all.length === 0) throw new Failure(`no case matches --only ${opt.only}`);
+  if (all.length === 0) throw new Failure("no case matches --group and --only");
   if (!(await report.run("Chromium starts", 45, async () => {
     ctx.site = await site();
     ctx.browser = await launch();
@@ -221,4 +226,4 @@ try {
 }
 await close();
 await summary(fatal);
-process.exit(fatal || report.failed.length ? 1 : 0);
+process.exit(fatal || report.failed.length || (opt.group && report.skipped.length) ? 1 : 0);

@@ -11,9 +11,9 @@ import { Playback } from "../lib/playback.mjs";
 import { standing } from "../lib/standing.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 
-// The limits hold on a machine four times slower than usual; the report has the measured times.
-const STALL_LIMIT_MS = 10_000;
-const FAILOVER_STALL_LIMIT_MS = 30_000;
+// About twice the longest stalls on an idle machine; the report has the measured times.
+const STALL_LIMIT_MS = 2500;
+const FAILOVER_STALL_LIMIT_MS = 7000;
 
 const FPS = 20;
 // Chromium encodes three spatial layers from 960x540, and two from 640x360. With three and this much

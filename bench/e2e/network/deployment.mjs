@@ -1,4 +1,5 @@
 // Nodes, browsers and participants on the emulated network: each node in a site of its own, and each browser behind a NAT.
+// New cases start their nodes with this launcher.
 import { mkdir } from "node:fs/promises";
 import path from "node:path";
 import { launch, launchFirefox, open } from "../lib/browser.mjs";
@@ -22,6 +23,7 @@ const ADMIN_PORT = 6789;
  * @property {"1pc" | "2pc" | "page"} client livekit-client with one or two peer connections, or the built-in page
  * @property {string} region of the node that is to serve its media
  * @property {string} [entry] region of the node that it connects to, if that is another
+ * @property {string} [signalling] URL of a load balancer, to which livekit-client connects without naming a region
  * @property {boolean} [fallsBack] another region may serve its media
  * @property {object} [connect] options of livekit-client's Room.connect
  * @property {object} [room] options of livekit-client's Room
@@ -75,14 +77,14 @@ export class Deployment {
    * @param {Participant} participant
    * @returns {Promise<Person>}
    */
-  async enter({ name, browser, client, region, entry = region, fallsBack, connect, room, claims, prepare }) {
+  async enter({ name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare }) {
     const node = this.served.nodes[entry];
     const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
     const instance = await (browser === "firefox" ? this.launch(browser, name) : this.chromium());
     const view = await open(instance, name, url, this.out);
-    const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: `${node.ws}?region=${region}`, v0: client !== "1pc" });
+    const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: signalling ?? `${node.ws}?region=${region}`, v0: client !== "1pc" });
     this.ctx.people[name] = person;
     if (prepare) await person.do(5, prepare);
     const { server, peers } = await person.join(credential, { publish: false, connect, room });

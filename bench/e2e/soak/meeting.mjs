@@ -224,5 +224,5 @@ export function soak(minutes, limits, withPage = false) {
   };
 }
 
-/** The first two minutes, with limits that also hold on a machine four times slower than usual. */
-export default soak(2, { freezeMs: 10_000, rebindingMs: 15_000, lipSyncMs: 800, slowPresenter: true });
+/** The first two minutes, with limits that allow for nodes without CPU priority over the browsers. */
+export default soak(2, { freezeMs: 2500, rebindingMs: 8000, lipSyncMs: 800, slowPresenter: true });

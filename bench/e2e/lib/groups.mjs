@@ -1,0 +1,31 @@
+// Assigns each act to the gate (.ci/run) or to one acceptance group (.ci/acceptance).
+import { Failure } from "./check.mjs";
+import { limits } from "./timings.mjs";
+
+/**
+ * The names of each group's acts. A name that ends in a hyphen is a prefix, and the first group that matches has the act.
+ * @type {Record<string, string[]>}
+ */
+export const groups = {
+  gate: ["meeting", "demo", "firefox", "matrix-vp8-chromium-page", "hung-node", "service-failover"],
+  timings: Object.keys(limits),
+  clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
+  codecs: ["codecs", "matrix-"],
+  service: ["screens-", "service-", "subtitles"],
+  recording: ["record", "hls"],
+  ingress: ["whip", "interop", "ingress"],
+  phones: ["phones", "kamailio"],
+  network: ["turn", "turn-proxy-", "https", "soak"],
+  monitoring: ["console", "idle", "alerts"],
+};
+
+/**
+ * Returns the group of an act. It throws for an act that no job would run.
+ * @param {string} act
+ * @returns {string}
+ */
+export function groupOf(act) {
+  const group = Object.keys(groups).find((g) => groups[g].some((name) => (name.endsWith("-") ? act.startsWith(name) : act === name)));
+  if (!group) throw new Failure(`the act "${act}" is in no group: add it to bench/e2e/lib/groups.mjs`);
+  return group;
+}
