@@ -1,7 +1,8 @@
-# Build, test and benchmark targets. CI (.ci/run) includes `make lint lint-js lint-py test e2e`.
+# make help lists the targets that have a ## comment.
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-.PHONY: all build profile package release release-test platforms vulnerabilities test race race-short steady robustness exhaustive fuzz explore e2e soak bursts fallback verdicts picture store-test bench-link bench-recording bench-forward bench-serial bench-peer bench-capacity bench-timings bench-weak bench-connect bench-browser bench-page bench-joins bench-placement bench-nearest bench-scale bench-speech minutes-test bench-smoke bench-results chaos upgrade-test install-test chart-test lint lint-js lint-py protocol-test docs generate generated clean
+.DEFAULT_GOAL := build
+.PHONY: $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
 
 # Linters live in their own module file, so that they cannot force dependency upgrades in go.mod.
 TOOL := go tool -modfile=.ci/tools.mod
@@ -11,10 +12,190 @@ TOOL := go tool -modfile=.ci/tools.mod
 PROFILE := cmd/maille/node.pgo
 BUILDFLAGS ?= -trimpath -pgo=$(PROFILE)
 
-all: build
+NODE_MODULES := bench/e2e/node_modules/.package-lock.json
+$(NODE_MODULES): bench/e2e/package-lock.json
+	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
+node-modules: $(NODE_MODULES)
+
+VENV := bench/e2e/venv
+$(VENV)/ready: bench/e2e/sdk/requirements.txt
+	rm -rf $(VENV)
+	python3 -m venv $(VENV)
+	$(VENV)/bin/pip install -q $$(grep '^uv==' $<)
+	$(VENV)/bin/uv pip install -q --no-deps --python $(VENV)/bin/python -r $<
+	touch $@
+python-sdks: $(VENV)/ready
+
+help:
+	@awk -F ':.*## ' '/^##@/ { printf "\n%s\n", substr($$0, 5) } /^[a-z].*## / { printf "  %-17s%s\n", $$1, $$2 }' Makefile
+	@printf '\nAcceptance groups\n'
+	@.ci/acceptance --list | sed 's/^ *\([a-z]*\)/  \1     /'
+
+##@ Build and generate
 
 build: ## build bin/maille
 	go build -buildvcs=auto $(BUILDFLAGS) -o bin/maille ./cmd/maille
+
+generate: ## regenerate every .pb.go from its .proto (requires protoc)
+	sh proto/generate.sh
+
+docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
+	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
+
+picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
+	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg
+
+clean: ## delete what the other targets have built or installed in this directory
+	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv
+
+##@ Check a change (.ci/run runs all of these, with a part of e2e)
+
+lint: ## check formatting and go.mod, and run go vet and staticcheck
+	@out=$$($(TOOL) gofumpt -l $$(git ls-files -co --exclude-standard '*.go' ':!:*.pb.go')) || exit 1; \
+		if [ -n "$$out" ]; then printf 'run gofumpt -w on these files:\n%s\n' "$$out"; exit 1; fi
+	go mod tidy -diff
+	go vet ./...
+	$(TOOL) staticcheck ./...
+
+lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt, and tsc on the page scripts
+	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
+	bench/e2e/node_modules/.bin/tsc --project bench/e2e
+
+lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
+	@.ci/python/lint
+
+test: ## run all Go tests (no browser)
+	go test ./...
+
+test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of the browser test runner
+	node --test --test-reporter spec bench/e2e/test/*.test.mjs
+
+# With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
+# It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
+# A package is concurrent if it synchronises, or starts goroutines, which the server only does through relay/fault.
+CONCURRENT = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{join .Imports " "}}{{end}}' ./... | \
+	awk '/[ \/]sync|maille\/relay\/fault/ { print $$1 }')
+race: ## run the quick tests of every concurrent package with the race detector; ARGS='-short=false -timeout 2h' runs all tests
+	@GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -short $(ARGS) $(CONCURRENT)
+
+e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS='--only hung-node' selects some
+	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e $(ARGS)
+
+##@ Accept a feature
+
+acceptance: ## run the acceptance groups listed below, which install their tools (requires root); ONLY='phones upgrade' selects groups
+	@.ci/acceptance $(ONLY)
+
+bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
+	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --group timings --timings $(ARGS)
+
+bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
+	node bench/e2e/bursts/run.mjs --maille bin/maille --out bench/out/bursts $(ARGS)
+
+upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
+	@deploy/upgrade-test.sh
+
+install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
+	@deploy/install-test.sh
+
+# Steps of acceptance groups.
+generated: generate
+	@git diff --exit-code --stat -- proto || { echo 'generated code is stale: run make generate and commit'; exit 1; }
+	@out=$$(git ls-files --others --exclude-standard -- proto); \
+		if [ -n "$$out" ]; then printf 'generated but not committed:\n%s\n' "$$out"; exit 1; fi
+
+protocol-test: $(NODE_MODULES)
+	node bench/e2e/protocol/check.mjs
+
+minutes-test: build
+	go run ./bench/speech -speech "$$(bench/speech/install.sh whisper-tiny)" -chat "$$(bench/speech/install.sh smollm2)"
+
+##@ Search for rare bugs
+
+steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
+	.ci/steady.py $(ARGS)
+
+SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100
+robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
+	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
+
+exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, 21 nodes and a long webhook outage
+	EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
+	GOMAXPROCS=2 go test -count=1 ./bench/attack ./bench/scale ./mesh/gossip ./relay/link
+	go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
+
+FUZZTIME ?= 1m
+fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders
+	.ci/fuzz $(FUZZTIME) $(ARGS)
+
+CASES ?= 10000
+explore: ## run each property test on CASES new cases; a failure prints the seed that reproduces it
+	RAPID_SEED=0 RAPID_CHECKS=$(CASES) go test -count=1 -run "^($$(git grep -h -e '^func Test' -e 'rapid\.Check(' -- '*_test.go' | \
+		awk '/^func/ { sub(/\(.*/, ""); name = $$2; next } { print name }' | sort -u | paste -sd '|'))$$" \
+		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+
+soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
+	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
+
+##@ Measure (needs an idle machine)
+
+# $(call scenarios,NAMES,DIRECTORY,FLAGS) runs load tests, and sets status if one misses its goals. 4 means met, but tainted.
+scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --out $(2)/$$name || [ $$? = 4 ] || status=1; done
+
+RESULTS := visio-150 meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
+bench-results: build ## run the scenarios of bench/RESULTS.md, and compare them with its figures (15 min); RESULTS=drain selects scenarios
+	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
+		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(RESULTS:%=bench/out/results/%) && exit $$status
+
+CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart restart-spare
+chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
+	@$(call scenarios,$(CHAOS),bench/out/chaos); bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%) && exit $$status
+
+bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
+	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
+
+bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
+	node bench/e2e/large/builtin.mjs --maille bin/maille $(ARGS)
+
+bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (12 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
+	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
+
+bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
+	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
+
+bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
+	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
+
+bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
+	PEER='$(PEER)' bench/peer.sh $(ARGS)
+	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
+
+bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
+	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
+
+bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
+	bench/joins.sh
+
+bench-serial: ## measure the largest share of a 16-shard node's CPU time that one goroutine or one lock carries (2 min)
+	go test -v -run '^$$' -bench SerialFraction -benchtime 750x ./node/rtc
+
+SCALE_NODES := 10,100
+bench-scale: ## measure the control plane in virtual time with 80 rooms per node: a rush of joins, a node's death, and all rooms ending; SCALE_NODES=10,33 selects the cluster sizes
+	GOGC=100 GOMAXPROCS=2 go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
+
+bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
+	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
+
+bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get their nearest region behind one URL, also after the delays change (3 min, requires root)
+	node bench/e2e/nearest/run.mjs --maille bin/maille --out bench/out/nearest
+
+bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
+	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost
+
+bench-speech: build ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp; SPEECH_SERVER=/path/to/script selects another server
+	go run ./bench/speech -speech "$${SPEECH_SERVER:-$$(bench/speech/install.sh whisper-tiny)}" $(ARGS)
+
+##@ Release
 
 profile: build ## regenerate the PGO profile (2 min); commit it before a release
 	bench/profile.sh $(PROFILE)
@@ -30,207 +211,5 @@ release: ## build reproducible archives, packages and SHA256SUMS in bin/release;
 release-test: ## build the release of HEAD twice, inspect it, and hold a meeting on the package, a clone and an embedded node
 	@PLATFORMS='$(PLATFORMS)' deploy/release-test.sh
 
-platforms: ## type-check the code and check the third-party licences for every released platform
-	@go run ./deploy/release check $(PLATFORMS)
-
 vulnerabilities: ## report known vulnerabilities in the code that maille calls (requires access to the Go vulnerability database)
 	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 $(ARGS) ./cmd/maille
-
-test: ## run all Go tests (no browser)
-	go test ./...
-
-# With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
-# It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
-RACE := -race -cpu 1
-race: ## run all Go tests with the race detector
-	go test $(RACE) ./...
-
-# The packages in which several goroutines share state.
-CONCURRENT := ./node ./node/admin ./node/agent ./node/audit ./node/cluster ./node/egress ./node/egress/cast ./node/egress/storage \
-	./node/join ./node/auth/keys ./node/store/legacy ./node/rooms/lifecycle ./node/room ./node/room/media ./node/rooms ./node/rtc ./node/rtc/icelite ./node/rtc/rtpio ./node/signal ./node/sip \
-	./node/store ./node/telemetry ./node/turn ./node/webhook ./node/whip ./mesh/enroll ./mesh/gossip ./mesh/rpc ./placement \
-	./node/files ./node/meet/... ./node/transcribe \
-	./node/api ./node/https ./node/clientaddr/proxyprotocol ./node/ingress ./node/ingress/feed ./placement/consensus ./relay/link ./relay/ring ./relay/track ./relay/udp
-race-short: ## run the quick tests of the concurrent packages with the race detector (2 min)
-	go test $(RACE) -short $(ARGS) $(CONCURRENT)
-
-steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
-	.ci/steady.py $(ARGS)
-
-SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100
-robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
-	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
-
-exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, 21 nodes and a long webhook outage
-	EXHAUSTIVE=1 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
-	go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
-
-AWAY ?= 0
-store-test: ## record to a real S3 server that is killed during uploads; WEED=/path/to/weed is the SeaweedFS binary, AWAY=10m sets the downtime
-	go test -count=1 -v -timeout 1h -parallel 5 $(ARGS) -run '^TestRealStore' ./node/egress -away $(AWAY)
-
-FUZZTIME ?= 1m
-fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders
-	.ci/fuzz $(FUZZTIME) $(ARGS)
-
-CASES ?= 10000
-explore: ## run each property test on CASES new cases; a failure prints the seed that reproduces it
-	RAPID_SEED=0 RAPID_CHECKS=$(CASES) go test -count=1 -run "^($$(git grep -h -e '^func Test' -e 'rapid\.Check(' -- '*_test.go' | \
-		awk '/^func/ { sub(/\(.*/, ""); name = $$2; next } { print name }' | sort -u | paste -sd '|'))$$" \
-		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
-
-NODE_MODULES := bench/e2e/node_modules/.package-lock.json
-$(NODE_MODULES): bench/e2e/package-lock.json
-	cd bench/e2e && npm ci --no-audit --no-fund --loglevel=error
-
-e2e: build $(NODE_MODULES) ## test real Chromium and Firefox with the unmodified livekit-client against three nodes; as root, also on emulated networks
-	@if python3 -c 'import ensurepip, sys; assert sys.version_info >= (3, 11)' 2>/dev/null; then $(MAKE) --no-print-directory $(VENV)/ready; \
-		else echo 'skipping the Python SDK tests: they require Python 3.11 or later with ensurepip (Debian: python3-venv)'; fi
-	node --test --test-reporter spec bench/e2e/test/*.test.mjs
-	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e
-
-soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
-	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
-
-bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
-	node bench/e2e/bursts/run.mjs --maille bin/maille --out bench/out/bursts $(ARGS)
-
-fallback: build $(NODE_MODULES) ## block one region's media ports, and check that Chromium and Firefox get their video from another (90 s, requires root)
-	node bench/e2e/fallback/run.mjs --maille bin/maille --out bench/out/fallback
-
-picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
-	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg
-
-VENV := bench/e2e/venv
-$(VENV)/ready: bench/e2e/sdk/requirements.txt
-	rm -rf $(VENV)
-	python3 -m venv $(VENV)
-	$(VENV)/bin/pip install -q $$(grep '^uv==' $<)
-	$(VENV)/bin/uv pip install -q --no-deps --python $(VENV)/bin/python -r $<
-	touch $@
-
-bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
-	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
-
-bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
-	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost
-
-bench-forward: ## measure the time, allocations and instruction count (if the machine has counters) of forwarding a packet to subscribers in one process
-	go test -run '^$$' -bench Forward -count 3 ./node/rtc
-
-bench-serial: ## measure the largest share of a 16-shard node's CPU time that one goroutine or one lock carries (2 min)
-	go test -v -run '^$$' -bench SerialFraction -benchtime 750x ./node/rtc
-
-bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
-	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
-
-bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
-	PEER='$(PEER)' bench/peer.sh $(ARGS)
-	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
-
-bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
-	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --timings $(ARGS)
-
-verdicts: build $(NODE_MODULES) ## stage each cause of a bad call in Chromium and check the session verdicts (4 min, requires root); ARGS='healthy overload' selects cases
-	node bench/e2e/verdicts/run.mjs --maille bin/maille $(ARGS)
-
-bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (12 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
-	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
-
-bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get their nearest region behind one URL, also after the delays change (3 min, requires root)
-	node bench/e2e/nearest/run.mjs --maille bin/maille --out bench/out/nearest
-
-bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
-	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
-
-bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
-	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
-
-bench-speech: build ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp; SPEECH_SERVER=/path/to/script selects another server
-	go run ./bench/speech -speech "$${SPEECH_SERVER:-$$(bench/speech/install.sh whisper-tiny)}" $(ARGS)
-
-minutes-test: build ## write the minutes of a short meeting with whisper.cpp and llama.cpp (2 min)
-	go run ./bench/speech -speech "$$(bench/speech/install.sh whisper-tiny)" -chat "$$(bench/speech/install.sh smollm2)"
-
-bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
-	node bench/e2e/large/builtin.mjs --maille bin/maille $(ARGS)
-
-bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
-	bench/joins.sh
-
-bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
-	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
-
-SCALE_NODES := 10,100
-bench-scale: ## measure the control plane in virtual time with 80 rooms per node: a rush of joins, a node's death, and all rooms ending; SCALE_NODES=10,33 selects the cluster sizes
-	TMPDIR=$$(test -d /dev/shm && echo /dev/shm) go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
-
-bench-smoke: build ## run two load tests with 30 participants each (under 2 min); skipped if WAN emulation is not available
-	@for run in lossy-wan:auto kill-node:quic; do \
-		scenario=$${run%:*}; \
-		MAILLE_LINKS_MEDIA=$${run#*:} bin/maille bench run $$scenario --ramp 5s --duration 20s --slo '$(SMOKE)' --out bench/out/smoke/$$scenario; code=$$?; \
-		case $$code in \
-			0) ;; \
-			4) echo "$$scenario: all participants joined; the timings are unreliable because this machine is busy" ;; \
-			3) echo "bench-smoke: skipped"; exit 0 ;; \
-			*) exit $$code ;; \
-		esac; \
-	done
-# Relaxed goals that also hold on a busy machine. The scenarios' own goals assume an idle one.
-SMOKE := joined>=100%,join.p95<15s,gap.p50<15s,loss<20%
-
-RESULTS := visio-150 meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
-bench-results: build ## print the scenario table of bench/RESULTS.md (about 15 min, needs an idle machine); RESULTS=drain selects scenarios
-	@for scenario in $(RESULTS); do bin/maille bench run $$scenario --fit --out bench/out/results/$$scenario; done; \
-		bin/maille bench table $(RESULTS:%=bench/out/results/%)
-
-CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart restart-spare
-chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
-	@for scenario in $(CHAOS); do bin/maille bench run $$scenario --out bench/out/chaos/$$scenario; done; \
-		bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%)
-
-upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
-	@deploy/upgrade-test.sh
-
-install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
-	@deploy/install-test.sh
-
-SCALING := scaling-autoscale scaling-hostname scaling-chart
-.PHONY: $(SCALING)
-$(SCALING): scaling-%: build $(NODE_MODULES) ## test autoscaling, a shared host name or the chart's pods with real processes (requires root)
-	node bench/e2e/scaling/run.mjs --maille bin/maille $*
-
-chart-test: ## validate the rendered Helm chart against the Kubernetes schemas
-	@deploy/chart-test.sh
-
-lint: ## check formatting, and run go vet and staticcheck
-	@out=$$(gofmt -l $$(git ls-files -co --exclude-standard '*.go')); \
-		if [ -n "$$out" ]; then printf 'run gofmt -w on these files:\n%s\n' "$$out"; exit 1; fi
-	@out=$$($(TOOL) gofumpt -l $$(git ls-files -co --exclude-standard '*.go' ':!:*.pb.go')) || exit 1; \
-		if [ -n "$$out" ]; then printf 'run gofumpt -w on these files:\n%s\n' "$$out"; exit 1; fi
-	go vet ./...
-	$(TOOL) staticcheck ./...
-
-lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt, and tsc on the page scripts
-	bench/e2e/node_modules/.bin/eslint --config bench/e2e/eslint.config.mjs --max-warnings 0 .
-	bench/e2e/node_modules/.bin/tsc --project bench/e2e
-
-lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
-	@.ci/python/lint
-
-protocol-test: $(NODE_MODULES) ## compare proto/livekit and the API's methods with LiveKit's npm packages (requires protoc)
-	node bench/e2e/protocol/check.mjs
-
-docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
-	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
-
-generate: ## regenerate every .pb.go from its .proto (requires protoc)
-	sh proto/generate.sh
-
-generated: generate ## fail if a .pb.go is out of date with its .proto
-	@git diff --exit-code --stat -- proto || { echo 'generated code is stale: run make generate and commit'; exit 1; }
-	@out=$$(git ls-files --others --exclude-standard -- proto); \
-		if [ -n "$$out" ]; then printf 'generated but not committed:\n%s\n' "$$out"; exit 1; fi
-
-clean:
-	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv

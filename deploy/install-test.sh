@@ -12,8 +12,8 @@ debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then
 	if [ "$(id -u)" != 0 ] || [ "$(command -v dpkg ip openssl mmdebstrap systemd-nspawn chromium pebble | wc -l)" != 7 ]; then
-		echo "install-test: skipped; it needs root, and the packages mmdebstrap, systemd-container, iproute2, chromium and pebble"
-		exit 0
+		echo "install-test: needs root, and the packages mmdebstrap, systemd-container, iproute2, chromium and pebble"
+		exit 1
 	fi
 	dir=$(mktemp -d)
 	clean() {

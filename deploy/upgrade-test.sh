@@ -14,7 +14,7 @@ old=$(mktemp -d)
 trap 'rm -rf "$old"' EXIT
 trap 'exit 1' INT TERM
 git archive "$released" | tar -x -C "$old"
-(cd "$old" && go build -trimpath -o maille ./cmd/maille)
+(cd "$old" && go build -o maille ./cmd/maille)
 make --no-print-directory build
 
 go test ./bench/upgrade -count=1 -timeout=20m -v -older "$old/maille" -newer "$PWD/bin/maille"
@@ -23,7 +23,6 @@ code=0
 bin/maille bench run upgrade --older "$old/maille" --out bench/out/upgrade || code=$?
 case $code in
 0) ;;
-3) echo "upgrade-test: skipped the measurement of media gaps" ;;
 4) echo "upgrade-test: no participants or rooms were lost; the timings are unreliable because this machine is busy" ;;
 *) exit $code ;;
 esac

@@ -5,6 +5,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
+    - cron: "17 1 * * *"
     - cron: "17 2 * * 0"
   workflow_dispatch:
 
@@ -12,72 +13,72 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  gate:
+    if: github.event_name != 'schedule'
+    uses: ./.github/workflows/check.yml
+    with:
+      name: gate
+      command: .ci/run
+
+  groups:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
-    container:
-      image: golang:1.26-bookworm # .ci/run installs Debian's packages
-      options: --privileged --init --shm-size 10g # the tests create network namespaces
+    outputs:
+      names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 20
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - name: Prepare the container
-        run: |
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          apt-get update -q
-          apt-get install -qy --no-install-recommends python3-pip
-      - run: .ci/run
-      - uses: actions/upload-artifact@v5
-        if: failure()
-        with:
-          name: test
-          path: bench/out
+      - id: list
+        run: echo "names=$(.ci/acceptance --list | jq -Rnc '[inputs | split(" ")[0]]')" >>"$GITHUB_OUTPUT"
+
+  acceptance:
+    needs: groups
+    strategy:
+      fail-fast: false
+      matrix:
+        group: ${{ fromJSON(needs.groups.outputs.names) }}
+    uses: ./.github/workflows/check.yml
+    with:
+      name: ${{ matrix.group }}
+      command: make acceptance ONLY=${{ matrix.group }}
+
+  nightly:
+    if: github.event.schedule == '17 1 * * *' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - target: bench-results
+          - target: chaos
+          - target: bench-link
+          - target: bench-placement
+          - target: bench-nearest
+            packages: chromium firefox-esr iproute2 nftables conntrack
+    uses: ./.github/workflows/check.yml
+    with:
+      name: ${{ matrix.target }}
+      command: taskset -c 0,1 make ${{ matrix.target }} # the published figures are for 2 cores
+      packages: ${{ matrix.packages }}
 
   weekly:
-    name: make ${{ matrix.target }}
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event.schedule == '17 2 * * 0' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:
         include:
           - target: fuzz
+          - target: explore
           - target: robustness
+          - target: exhaustive
+            packages: ffmpeg
           - target: soak
             packages: chromium firefox-esr pulseaudio ffmpeg iproute2 nftables conntrack
           - target: vulnerabilities
           - target: release-test
             packages: rpm cpio jq unzip python3-venv
-    runs-on: ubuntu-24.04
-    timeout-minutes: 350
-    container:
-      image: golang:1.26-bookworm
-      options: --privileged --init --shm-size 10g
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 20
-      - name: Prepare the container
-        run: |
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          git config --global --add safe.directory "$GITHUB_WORKSPACE/.git"
-          apt-get update -q
-          DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends ${{ matrix.packages }}
-      - run: make ${{ matrix.target }}
-      - uses: actions/upload-artifact@v5
-        if: failure()
-        with:
-          name: ${{ matrix.target }}
-          path: |
-            bench/out
-            **/testdata/fuzz
+    uses: ./.github/workflows/check.yml
+    with:
+      name: ${{ matrix.target }}
+      command: make ${{ matrix.target }}
+      packages: ${{ matrix.packages }}
