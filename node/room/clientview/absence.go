@@ -4,13 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/room/events"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 )
 
 // AbsenceTimeout is how long a session that no node reports may take to resume, before clients are notified that it has
-// left. Gossip drops a hung node after 2 to 3 s, but its clients take up to 6 s to notice and resume.
-const AbsenceTimeout = 10 * time.Second
+// left, as the backend is. Gossip drops a hung node after 2 to 3 s, but its clients take up to 6 s to notice and resume.
+const AbsenceTimeout = events.ResumeTimeout
 
 // absentee is a session that has left the roster with its node, and that clients still list.
 type absentee struct {
