@@ -16,7 +16,7 @@ import { asked, play } from "./lib/act.mjs";
 import { launch } from "./lib/browser.mjs";
 import { Failure, Report, within } from "./lib/check.mjs";
 import { Cluster } from "./lib/cluster.mjs";
-import { groupOf } from "./lib/groups.mjs";
+import { actsOf } from "./lib/groups.mjs";
 import { site } from "./lib/site.mjs";
 import { standing } from "./lib/standing.mjs";
 import { StarvationMonitor } from "./lib/starvation.mjs";
@@ -144,7 +144,7 @@ const cluster = new Cluster(binary, path.join(out, "maille.log"));
 const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, timings: opt.timings, people: {}, guests: [], browser: null, site: null };
 let stopping = false;
 
-const selected = (list) => list.filter((act) => (!opt.group || groupOf(act.name) === opt.group) && asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
+const selected = (list) => actsOf(list, opt.group).filter((act) => asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
 
 async function main() {
   await rm(out, { recursive: true, force: true });

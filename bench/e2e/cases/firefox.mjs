@@ -175,5 +175,5 @@ export default [
   { name: "resume and reconnection", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
   { name: "AV1 from Chromium", seconds: 60, run: av1 },
   { name: "resume behind a new camera", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
-  { name: "a backup codec of its own", seconds: 70, run: ownBackup },
+  { name: "a backup codec of its own", seconds: 70, run: ownBackup, manual: true },
 ];

@@ -160,10 +160,10 @@ async function calls(ctx, language, command, script) {
 
 const javascript = (ctx) => calls(ctx, "javascript", process.execPath, "sdk/calls.mjs");
 
-/** make e2e installs the Python packages, where there is Python. */
+/** make python-sdks installs the Python packages, where there is Python. */
 async function installed() {
   await access(python).catch(() => {
-    const text = "Python's packages are not installed: install python3 and python3-venv, then run make e2e";
+    const text = "Python's packages are not installed: install python3 and python3-venv, then run make python-sdks";
     throw process.env.CI ? new Failure(text) : new Skip(text);
   });
 }

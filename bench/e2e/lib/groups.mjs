@@ -29,3 +29,16 @@ export function groupOf(act) {
   if (!group) throw new Failure(`the act "${act}" is in no group: add it to bench/e2e/lib/groups.mjs`);
   return group;
 }
+
+/**
+ * Returns the acts of a group. It leaves out the cases marked as manual, which need something that no package provides, such
+ * as the H.264 plugin that Firefox downloads.
+ * @template {{name: string, cases: {manual?: boolean}[]}} Act
+ * @param {Act[]} acts
+ * @param {string} [group] without one, nothing is left out
+ * @returns {Act[]}
+ */
+export function actsOf(acts, group) {
+  if (!group) return acts;
+  return acts.filter((act) => groupOf(act.name) === group).map((act) => ({ ...act, cases: act.cases.filter((c) => !c.manual) }));
+}
