@@ -67,17 +67,7 @@ func TestMigratingClientClosesOldConnections(t *testing.T) {
 // client's m-lines.
 func TestSecondResumeBeforeSyncState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network, log := sim.New(1), slog.New(slog.DiscardHandler)
-		defer network.Close()
-		udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
-		engine, err := rtc.NewEngine(rtc.Config{UDP: udp, Log: log})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer engine.Close()
-		s := &testRoom{t: t}
-		s.room = New(&loneNode{engine: engine, refused: &s.faults}, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}, log)
-		defer s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT)
+		s := newSimulatedRoom(t)
 		resume := func(j *signal.Join) {
 			j.Reconnect, j.ParticipantSid = true, "PA_ann"
 			j.Claims.Session = &auth.Session{Room: "RM_1", Sid: "PA_ann", Version: 1, Layout: "avdv"}
@@ -90,4 +80,20 @@ func TestSecondResumeBeforeSyncState(t *testing.T) {
 			t.Errorf("the offer has %d m-lines, want 4", n)
 		}
 	})
+}
+
+// newSimulatedRoom is newTestRoom for a synctest bubble.
+func newSimulatedRoom(t *testing.T) *testRoom {
+	network, log := sim.New(1), slog.New(slog.DiscardHandler)
+	t.Cleanup(func() { network.Close() })
+	udp, _ := network.Host("node", "", "10.0.0.1").ListenPacket("udp4", "10.0.0.1:7882")
+	engine, err := rtc.NewEngine(rtc.Config{UDP: udp, Log: log})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { engine.Close() })
+	s := &testRoom{t: t}
+	s.room = New(&loneNode{engine: engine, refused: &s.faults}, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Settings: new(meshpb.RoomSettings)}, log)
+	t.Cleanup(func() { s.room.Close(livekit.DisconnectReason_ROOM_CLOSED, livekit.LeaveRequest_DISCONNECT) })
+	return s
 }
