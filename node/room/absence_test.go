@@ -23,30 +23,32 @@ func audioSDP(kind string, attributes ...string) *livekit.SessionDescription {
 	return &livekit.SessionDescription{Type: kind, Sdp: strings.Join(append(lines, attributes...), "\r\n") + "\r\n"}
 }
 
+// reportSpeakers applies another node's roster, in which each participant has a microphone.
+func (s *testRoom) reportSpeakers(node string, fence int64, identities ...string) {
+	snapshot := &roompb.Roster{Version: 1}
+	for _, id := range identities {
+		track := &livekit.TrackInfo{Sid: "TR_" + id, Codecs: []*livekit.SimulcastCodecInfo{{MimeType: "audio/opus"}}}
+		snapshot.Members = append(snapshot.Members, &roompb.Member{
+			Info:   &livekit.ParticipantInfo{Identity: id, Sid: "PA_" + id, Tracks: []*livekit.TrackInfo{track}},
+			Tracks: []*roompb.TrackFacts{{Sid: track.Sid, Mime: "audio/opus"}}, JoinedNs: fence, History: new(roompb.History),
+		})
+	}
+	if err := s.room.callErr(func() error {
+		changes, err := s.room.roster.Snapshot(node, snapshot)
+		s.room.apply(changes)
+		return err
+	}); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
 // The node with the whole meeting hangs. Ann resumes on a node that knew the roster, and Bob elsewhere, just before her first
 // negotiation. Her SDK has dropped his track if it saw him leave, and then needs the m-line to change.
 func TestResumeAfterNodeIsDropped(t *testing.T) {
 	for delay, wantLeft := range map[time.Duration]bool{4 * time.Second: false, clientview.AbsenceTimeout + time.Second: true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSimulatedRoom(t)
-			report := func(node string, fence int64, identities ...string) {
-				snapshot := &roompb.Roster{Version: 1}
-				for _, id := range identities {
-					track := &livekit.TrackInfo{Sid: "TR_" + id, Codecs: []*livekit.SimulcastCodecInfo{{MimeType: "audio/opus"}}}
-					snapshot.Members = append(snapshot.Members, &roompb.Member{
-						Info:   &livekit.ParticipantInfo{Identity: id, Sid: "PA_" + id, Tracks: []*livekit.TrackInfo{track}},
-						Tracks: []*roompb.TrackFacts{{Sid: track.Sid, Mime: "audio/opus"}}, JoinedNs: fence, History: new(roompb.History),
-					})
-				}
-				if err := s.room.callErr(func() error {
-					changes, err := s.room.roster.Snapshot(node, snapshot)
-					s.room.apply(changes)
-					return err
-				}); err != nil {
-					t.Fatal(err)
-				}
-			}
-			report("lyon", 1, "ann", "bob")
+			s.reportSpeakers("lyon", 1, "ann", "bob")
 			s.room.NodeGone("lyon")
 			time.Sleep(delay)
 			ann := s.join("ann", func(j *signal.Join) {
@@ -55,7 +57,7 @@ func TestResumeAfterNodeIsDropped(t *testing.T) {
 				j.SyncState = &livekit.SyncState{Answer: audioSDP("answer", "a=sendonly", "a=msid:PA_bob|TR_bob TR_bob")}
 			})
 			synctest.Wait()
-			report("brest", 2, "bob")
+			s.reportSpeakers("brest", 2, "bob")
 			negotiate := func(id uint32) (carriesBob bool) {
 				offer := audioSDP("offer", "a=recvonly")
 				offer.Id = id
@@ -77,4 +79,24 @@ func TestResumeAfterNodeIsDropped(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A client's offer can overtake its sync_state. The answer must still keep the subscribed tracks in their m-lines.
+func TestFirstExchangeContinuesSubscriptions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimulatedRoom(t)
+		s.reportSpeakers("lyon", 1, "ann", "bob")
+		ann := s.join("ann", func(j *signal.Join) {
+			j.Reconnect, j.ParticipantSid, j.SinglePC = true, "PA_ann", true
+			j.Client = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome"}
+		})
+		ann.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{Offer: audioSDP("offer", "a=recvonly")}}
+		synctest.Wait()
+		state := &livekit.SyncState{Answer: audioSDP("answer", "a=sendonly", "a=msid:PA_bob|TR_bob TR_bob")}
+		ann.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: state}}
+		answer := ann.await(t, "answer", func(m *livekit.SignalResponse) bool { return m.GetAnswer() != nil }).GetAnswer().Sdp
+		if !strings.Contains(answer, "TR_bob") {
+			t.Errorf("the first answer lacks Bob's track:\n%s", answer)
+		}
+	})
 }

@@ -158,9 +158,11 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 			return
 		}
 	}
-	p.resumePeers(s)
 	p.restore(s)
 	p.subscriber.Open()
+	// A track that misses the first exchange loses its m-line. livekit-client would play it again only 2 s later, when it
+	// considers itself reconnected.
+	p.resumePeers(s)
 	p.finishTakeover()
 }
 

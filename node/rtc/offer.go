@@ -24,6 +24,7 @@ type offers struct {
 	id      uint32
 	pending string        // the SDP of the current offer, until it is answered
 	urgent  chan struct{} // signalled to send the next offer without waiting for more changes
+	start   chan struct{} // signalled by Negotiate
 	restart bool          // the next offer restarts ICE
 	// answeredKinds records the media kinds for which the client has answered an offer; see offerCodecs.
 	answeredKinds [2]bool
@@ -41,12 +42,14 @@ func signal(c chan struct{}) {
 }
 
 // Negotiate sends an offer without waiting for more changes. The first offer may contain only the data section.
+// A resumed peer sends no offer before this call, so that its first one can continue all the client's tracks.
 func (p *Peer) Negotiate() error {
 	if p.role != Downlink {
 		return ErrRole
 	}
 	p.schedule()
 	signal(p.down.offers.urgent)
+	signal(p.down.offers.start)
 	return nil
 }
 
@@ -79,6 +82,9 @@ func (p *Peer) Restart() error {
 
 // sendOffers sends an offer after each change, once the previous offer has been answered.
 func (p *Peer) sendOffers() {
+	if p.options.Resumed && !await(p, p.down.offers.start) {
+		return
+	}
 	wait := firstOfferDelay
 	for await(p, p.down.changed) && p.collectMuted() && p.collectChanges(p.batchDelay(wait)) {
 		wait = offerInterval

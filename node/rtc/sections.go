@@ -62,7 +62,7 @@ type downlink struct {
 func (d *downlink) init() {
 	d.subs, d.dropped = make(map[relay.TrackID]*Subscriber), make(map[relay.TrackID]bool)
 	d.changed, d.answered, d.offers.urgent = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
-	d.offers.ids = make(extensionIDs)
+	d.offers.ids, d.offers.start = make(extensionIDs), make(chan struct{}, 1)
 }
 
 // Subscribe starts sending a track after the next offer/answer exchange. It continues until Unsubscribe is called or
