@@ -239,5 +239,9 @@ func (p *Participant) stats() rating.Stats {
 	s := rating.Stats{Disconnected: !p.session.Connected || p.session.State == liveness.Failing}
 	p.publisher.AddStats(&s)
 	p.subscriber.AddStats(&s)
+	// The loss in receiver reports would include the packets that never reached this node.
+	if loss := p.observation.downLoss; loss.Part > 0 {
+		s.AddStream(uint64(max(loss.Total-loss.Part, 0)), uint64(loss.Part))
+	}
 	return s
 }

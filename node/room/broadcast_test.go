@@ -10,6 +10,7 @@ import (
 
 	"maille/node/room/clientview"
 	"maille/node/room/liveness"
+	"maille/node/room/quirks"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -167,18 +168,19 @@ func TestOfferWhileTheSocketIsLost(t *testing.T) {
 // stream ID.
 func TestSyncStreams(t *testing.T) {
 	for name, c := range map[string]struct {
-		protocol int32
-		sync     bool
-		want     string
+		protocol  int32
+		sync      bool
+		sdk, want string
 	}{
-		"together": {17, true, "camera"}, "apart": {17, false, "TR_1"}, "an old client": {9, true, "TR_1"},
+		"together": {17, true, "", "camera"}, "apart": {17, false, "", "TR_1"}, "an old client": {9, true, "", "TR_1"},
+		"the built-in page": {16, false, quirks.BuiltInPage, "camera"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newTestRoom(t)
 			_ = s.room.call(func() { s.room.tracks.Configure(&meshpb.RoomSettings{SyncStreams: c.sync}) })
 			bob := sidAt(t, s.join("bob"))
 			s.publish("bob", &livekit.TrackInfo{Sid: "TR_1", Type: livekit.TrackType_AUDIO, MimeType: "audio/opus", Stream: "camera"})
-			ann := s.join("ann", func(j *signal.Join) { j.Client = &livekit.ClientInfo{Protocol: c.protocol} })
+			ann := s.join("ann", func(j *signal.Join) { j.Client = &livekit.ClientInfo{Protocol: c.protocol, OtherSdks: c.sdk} })
 			offer := ann.await(t, "offer", func(m *livekit.SignalResponse) bool { return strings.Contains(m.GetOffer().GetSdp(), "m=audio") })
 			if want := "a=msid:" + bob + "|" + c.want + " TR_1\r\n"; !strings.Contains(offer.GetOffer().Sdp, want) {
 				t.Errorf("no %q in %s", want, offer.GetOffer().Sdp)

@@ -281,6 +281,7 @@ func (p *Participant) sendJoinResponse() {
 	others := response.OtherParticipants
 	response.OtherParticipants, others = takeUpTo(others, maxJoinRosterSize)
 	p.Tell(response)
+	p.data.SendReceipt()
 	for len(others) > 0 {
 		update := new(livekit.ParticipantUpdate)
 		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes)

@@ -20,6 +20,7 @@ type observation struct {
 	open      bool         // Joined has been published, and Ended has not
 	pings     int
 	sampledAt time.Time // or when media connected
+	downLoss  rtc.Ratio // in the last sample
 
 	mu    sync.Mutex // guards steps
 	steps connevent.Steps

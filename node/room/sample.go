@@ -115,6 +115,7 @@ func (p *Participant) measure() *sessionspb.Sample {
 	}
 	p.observation.sampledAt = now
 	up, down, state, ms := p.pub.ReadUplink(), p.sub.ReadDownlink(), p.sub.State(), uint64(elapsed.Milliseconds())
+	p.observation.downLoss = down.Loss
 	const bits = 8
 	return &sessionspb.Sample{
 		TimeMs: now.UnixMilli(), DurationMs: uint32(ms), RttMs: milliseconds(down.RTT),

@@ -36,6 +36,7 @@ func decodeQuery(q url.Values) (*livekit.JoinRequest, error) {
 			Browser:        q.Get("browser"),
 			BrowserVersion: q.Get("browser_version"),
 			Network:        q.Get("network"),
+			OtherSdks:      q.Get("other_sdks"),
 			Capabilities:   capabilities(q.Get("capabilities")),
 		},
 		ConnectionSettings: &livekit.ConnectionSettings{

@@ -61,6 +61,7 @@ type Client struct {
 
 	recipient
 	checkpoint checkpoint
+	receipt    receipt
 	reorder    delivery.Reorder
 	rejected   bool // the last reliable packet was rejected, which explains a gap
 

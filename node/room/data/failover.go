@@ -127,6 +127,7 @@ func (c *Client) checkAcknowledged(position delivery.Cursor) {
 // Resumed is called after the client has been sent a ReconnectResponse.
 func (c *Client) Resumed() {
 	c.reorder.Resumed(c.hub.node.Now())
+	c.SendReceipt()
 	if c.flow == leaving {
 		c.catchUp()
 	}
@@ -155,6 +156,9 @@ func (c *Client) Flush() {
 }
 
 func (c *Client) publishSequenced(d *roompb.Data) {
+	if c.p.Quirks().Has(quirks.DataReceipts) && !c.receipt.inSequence(d.Sequence, c.session.Sequence(), c.rejected) {
+		return
+	}
 	now := c.hub.node.Now()
 	if d.Sequence > c.session.Sequence()+1 && !c.rejected && c.p.Quirks().Has(quirks.ShortResend) {
 		c.reorder.Suspect(now)

@@ -87,6 +87,7 @@ func (h *Hub) Tick() {
 	for _, c := range h.clients {
 		h.packets.Session(c.p.Info().Sid, now) // keeps a session that is not in the roster yet
 		c.publishInOrder()
+		c.advanceReceipt()
 	}
 	h.deliverEntries(h.packets.Tick(now, func(sid string) bool { return h.roster.BySid(sid) != nil }))
 	h.report()

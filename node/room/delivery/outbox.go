@@ -32,6 +32,7 @@ const (
 type Outbox struct {
 	run       uint64
 	first     uint64 // parcel number of queue[0]
+	acked     uint64 // highest parcel number acknowledged
 	queue     []parcel
 	bytes     int
 	sent      int // number of queued parcels sent on the current route
@@ -77,8 +78,14 @@ func (o *Outbox) Next(now time.Time) *roompb.Parcel {
 
 func (o *Outbox) Ack(a *roompb.ParcelAck) {
 	for a.Run == o.run && len(o.queue) > 0 && o.first <= a.Number {
+		o.acked = o.first
 		o.shift()
 	}
+}
+
+// Progress returns the numbers of the last parcel that was pushed, and of the last that was acknowledged.
+func (o *Outbox) Progress() (pushed, acked uint64) {
+	return o.first + uint64(len(o.queue)) - 1, o.acked
 }
 
 // Sent returns the number of parcels that have been sent but not acknowledged.

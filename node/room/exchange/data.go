@@ -66,6 +66,34 @@ func (e *Exchange) Backlogged(node string) bool {
 	return p != nil && p.out != nil && p.out.Unsent() > 0
 }
 
+// Mark is a position in the reliable packets for each peer.
+type Mark map[*delivery.Outbox]uint64
+
+// Mark returns the position after the packets sent so far.
+func (e *Exchange) Mark() Mark {
+	m := make(Mark)
+	for _, p := range e.peers {
+		if p.out != nil {
+			m[p.out], _ = p.out.Progress()
+		}
+	}
+	return m
+}
+
+// Replicated reports whether another node has the packets before a mark, or no other node can take them or needs them.
+func (e *Exchange) Replicated(m Mark) bool {
+	awaited := false
+	for node, p := range e.peers {
+		if number, ok := m[p.out]; ok {
+			if _, acked := p.out.Progress(); acked >= number {
+				return true
+			}
+			awaited = awaited || e.node.Linked(node) || e.roster.Count(node) > 0
+		}
+	}
+	return !awaited
+}
+
 func (e *Exchange) flush(p *peer) {
 	if p.out == nil {
 		return

@@ -226,3 +226,19 @@ func TestStaleOwnerIsCorrectedByAnyPeer(t *testing.T) {
 		}
 	}
 }
+
+func TestDataIsReplicatedOnceAcknowledged(t *testing.T) {
+	n := newTwoNodes(t)
+	n.a.space = 0
+	n.a.sendData("b", 1)
+	mark := n.a.Mark()
+	if n.run(time.Minute); n.a.Replicated(mark) {
+		t.Error("a packet that expired in the outbox counts as replicated")
+	}
+	n.a.space = -1
+	n.a.sendData("b", 1)
+	mark = n.a.Mark()
+	if n.run(time.Minute); !n.a.Replicated(mark) {
+		t.Error("an acknowledged packet does not count as replicated")
+	}
+}

@@ -83,6 +83,9 @@ func (p *Publisher) add(req *livekit.AddTrackRequest) (livekit.RequestResponse_R
 		return livekit.RequestResponse_LIMIT_EXCEEDED, "too many tracks"
 	default:
 		info := newTrackInfo(sid.Track(req.Type, req.Source), req, p.Publishable())
+		if info.Source == livekit.TrackSource_SCREEN_SHARE { // tells late joiners which presenter is the newest
+			info.Version = &livekit.TimedVersion{UnixMicro: p.tracks.node.Now().UnixMicro()}
+		}
 		pub = &publication{info: info, cid: req.Cid}
 		e := expect(pub)
 		// RED cannot be split into its blocks when it is encrypted.

@@ -248,7 +248,7 @@ func (s *Subscriber) Hears(m *roster.Member) bool {
 	})
 }
 
-// AddStats adds the loss and RTT that the client has reported for the subscriptions that carry media.
+// AddStats adds the RTT that the client has reported for the subscriptions that carry media.
 func (s *Subscriber) AddStats(to *rating.Stats) {
 	for sid, sender := range s.peer.Awake {
 		sub := s.subs[sid]
@@ -256,14 +256,8 @@ func (s *Subscriber) AddStats(to *rating.Stats) {
 			continue
 		}
 		to.Paused = to.Paused || sub.paused
-		packets, report := sender.Report()
-		if report.At == 0 {
-			continue
-		}
+		_, report := sender.Report()
 		to.RTT = max(to.RTT, time.Duration(report.RTT))
-		sent, _ := sub.counters.Since(packets, 0)
-		lost := sent * uint64(report.Fraction) / 256
-		to.AddStream(sent-lost, lost)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"maille/node/room/quirks"
-	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -23,7 +22,6 @@ type subscription struct {
 	sub        *rtc.Subscriber             // nil until added to the peer connection
 	paused     bool                        // paused for lack of bandwidth
 	audioLayer uint8                       // the highest audio layer requested from sub
-	counters   rating.Counters             // values at the last quality rating
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
@@ -108,7 +106,7 @@ func (s *Subscriber) unsubscribe(sid relay.TrackID) {
 
 // streamID returns the media stream ID for a track. Browsers synchronize tracks that share a stream (sync_streams).
 func (s *Subscriber) streamID(m *roster.Member, info *livekit.TrackInfo) string {
-	if s.tracks.syncStreams && !s.p.Quirks().Has(quirks.StreamIsTrack) && info.Stream != "" {
+	if q := s.p.Quirks(); (s.tracks.syncStreams || q.Has(quirks.SyncStreams)) && !q.Has(quirks.StreamIsTrack) && info.Stream != "" {
 		return m.Info.Sid + "|" + info.Stream
 	}
 	return m.Info.Sid + "|" + info.Sid

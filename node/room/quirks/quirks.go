@@ -75,10 +75,17 @@ const (
 	// DepartureBySid: livekit-client accepts a departure that names only a sid. Its token therefore lists the sids that it
 	// knows; see clientview.Listing.
 	DepartureBySid
+	// SyncStreams: the built-in page finds tracks by their m-lines, so it gets lip sync whatever the room's sync_streams.
+	SyncStreams
+	// DataReceipts: the built-in page shows a chat message as sent only once the node has acknowledged it.
+	DataReceipts
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
 const ViaHTTP = "whip"
+
+// BuiltInPage is the value of ClientInfo.other_sdks for the page of package web.
+const BuiltInPage = "maille-page"
 
 var table = []struct {
 	quirk Quirk
@@ -95,7 +102,8 @@ var table = []struct {
 		return single && (c.GetSdk() == livekit.ClientInfo_JS || c.GetOtherSdks() == ViaHTTP)
 	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
-	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS }},
+	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
+	{SyncStreams | DataReceipts, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")
@@ -129,6 +137,8 @@ func Of(c *livekit.ClientInfo, singleConnection bool) (all Quirk) {
 
 func (q Quirk) Has(one Quirk) bool { return q&one != 0 }
 
+func isPage(c *livekit.ClientInfo) bool { return c.GetOtherSdks() == BuiltInPage }
+
 // isPion reports whether a client is built on pion, as the Go SDK is. A client that reports neither an SDK nor a
 // browser is assumed to use pion.
 func isPion(c *livekit.ClientInfo) bool {
@@ -161,7 +171,7 @@ func UsesLibwebrtc(c *livekit.ClientInfo) bool {
 		livekit.ClientInfo_RUST, livekit.ClientInfo_PYTHON, livekit.ClientInfo_NODE, livekit.ClientInfo_CPP, livekit.ClientInfo_UNITY:
 		return true
 	}
-	return false
+	return isPage(c)
 }
 
 // firstEagerChrome is a version from which Chrome has AES-GCM for SRTP, and takes a new DTLS role with a new certificate.

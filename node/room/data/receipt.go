@@ -1,0 +1,49 @@
+package data
+
+import (
+	"maille/node/room/exchange"
+	"maille/node/room/quirks"
+	"maille/proto/livekit"
+)
+
+// ReceiptMessage marks a RequestResponse whose request_id is the last of a client's reliable packets that would survive
+// the loss of this node. Only clients with quirks.DataReceipts receive one.
+const ReceiptMessage = "data"
+
+type receipt struct {
+	sent, next        uint32        // sequence numbers
+	mark              exchange.Mark // follows the packet next
+	arrived, accepted uint32        // the last packet that came from the client, and the last that passed inSequence
+}
+
+// inSequence reports whether a packet may be published without making a receipt cover a lost one. A browser loses what it
+// writes just before its SCTP association restarts. The client then starts again from its oldest packet without a
+// receipt, so nothing is missing before a packet whose number does not increase.
+func (r *receipt) inSequence(sequence, published uint32, afterRejection bool) bool {
+	ok := sequence <= max(published, r.accepted)+1 || sequence <= r.arrived || afterRejection
+	if r.arrived = sequence; ok {
+		r.accepted = sequence
+	}
+	return ok
+}
+
+// SendReceipt sends the current receipt. On a new signalling connection, it also announces that this node sends them.
+func (c *Client) SendReceipt() {
+	if c.p.Quirks().Has(quirks.DataReceipts) {
+		c.p.Tell(&livekit.RequestResponse{RequestId: c.receipt.sent, Message: ReceiptMessage})
+	}
+}
+
+func (c *Client) advanceReceipt() {
+	if !c.p.Quirks().Has(quirks.DataReceipts) {
+		return
+	}
+	r, x := &c.receipt, c.hub.exchange
+	if last := c.session.Sequence(); r.sent == r.next && last > r.sent {
+		r.next, r.mark = last, x.Mark()
+	}
+	if r.sent != r.next && x.Replicated(r.mark) {
+		r.sent, r.mark = r.next, nil
+		c.SendReceipt()
+	}
+}
