@@ -23,8 +23,8 @@ const exempt = {
   "node/admin/console/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
   "node/web/page": [
     "app.js", "chat.js", "chatpanel.js", "controls.js", "data.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
-    "lobby.js", "local.js", "media.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
-    "preview.js", "proto.js", "regions.js", "roster.js", "session.js", "socket.js", "sounds.js", "stage.js", "stats.js",
+    "lobby.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
+    "proto.js", "regions.js", "roster.js", "session.js", "socket.js", "stage.js", "stats.js",
     "strings.js", "tile.js", "weblinks.js",
   ],
 };
@@ -75,7 +75,7 @@ export default [
     },
   },
   {
-    files: ["node/{meet,web}/page/*.js"],
+    files: ["node/{meet,web}/page/**/*.js"],
     ignores: ["node/web/page/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },

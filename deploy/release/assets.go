@@ -51,6 +51,7 @@ var assets = []asset{
 var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
 	"maille/docs", "maille/node/admin/console/page", "maille/node/meet/page", "maille/node/web/page",
+	"maille/node/web/page/browser", "maille/node/web/page/model",
 }
 
 // embeddedAssets returns the assets in pkgs. It fails if this repository embeds a directory of unknown origin.

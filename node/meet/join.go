@@ -70,7 +70,10 @@ func (s *Service) join(c *call) (any, error) {
 // introduce updates the caller's pass from a join request.
 func (c *call) introduce() (err error) {
 	p := &c.pass
-	var q struct{ Name, Tab, Language string }
+	var q struct {
+		Name, Tab, Language string
+		Returning           bool // the page asks by itself, after an outage
+	}
 	if err := c.decode(&q); err != nil {
 		return err
 	}
@@ -86,6 +89,8 @@ func (c *call) introduce() (err error) {
 	switch {
 	case p.Round > c.meeting.Round: // this node is behind
 		return errUnavailable
+	case p.Round < c.meeting.Round && q.Returning:
+		return refusals[admission.Ended]
 	case p.Round < c.meeting.Round:
 		p.Round, p.WaitingMs, p.AdmittedMs = c.meeting.Round, 0, 0
 	}

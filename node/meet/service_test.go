@@ -53,6 +53,17 @@ func TestSignedInUsers(t *testing.T) {
 	})
 }
 
+func TestReturningPageDoesNotReopenAMeeting(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		at := "POST /" + f.expect("", "user=ann", "POST", "").ID
+		pass := "Bearer " + f.expect("", "user=ann", at+"/join", "").Pass
+		f.expect("", pass, at+"/join", `{"returning":true}`)
+		f.expect("", "user=ann", at+"/end", "")
+		f.expect("ended", pass, at+"/join", `{"returning":true}`)
+		f.expect("", pass, at+"/join", "")
+	})
+}
+
 func TestBrowsersOwnMeetingsInDevelopment(t *testing.T) {
 	run(t, func(cfg *config.Config) { cfg.Dev = true }, func(t *testing.T, f *fixture) {
 		m := f.expect("", "", "POST", "")

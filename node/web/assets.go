@@ -5,22 +5,26 @@ import (
 	"crypto/sha256"
 	"embed"
 	"fmt"
+	"io/fs"
 	"net/http"
+	"strings"
 	"time"
 )
 
 // indexName is the page itself, which must only be served with its security headers.
 const indexName = "index.html"
 
-// Assets serves the scripts, styles and images in the directory "page" of files. Its route must end in {name}.
+// Assets serves the scripts, styles and images in the directory "page" of files. Its route must end in the wildcard "name".
 func Assets(files embed.FS) http.Handler {
-	entries, err := files.ReadDir("page")
+	assets := make(map[string]asset)
+	err := fs.WalkDir(files, "page", func(path string, e fs.DirEntry, err error) error {
+		if name := strings.TrimPrefix(path, "page/"); err == nil && !e.IsDir() {
+			assets[name] = newAsset(name, read(files, name))
+		}
+		return err
+	})
 	if err != nil {
 		panic(err) // cannot happen: the files are embedded
-	}
-	assets := make(map[string]asset)
-	for _, e := range entries {
-		assets[e.Name()] = newAsset(e.Name(), read(files, e.Name()))
 	}
 	delete(assets, indexName)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

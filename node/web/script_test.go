@@ -91,7 +91,7 @@ func TestPureFunctions(t *testing.T) {
 		step(info("ada", "PA_2", { state: 3 }));
 		step(info("bob", "PA_3", { version: 2, tracks: [{ sid: "TR_s", type: 1, source: 3 }, { sid: "TR_m", type: 0, source: 2 }, { sid: "TR_c", type: 1, source: 1, muted: true }] }));
 		const bob = r.people.get("bob");
-		log.push(pictures(bob).map((p) => p.key + "=" + p.sid).join(), String(Boolean(microphoneOff(bob))), r.owner("TR_s").name);
+		log.push(pictures(bob).map((p) => p.key + "=" + p.sid).join(), String(Boolean(microphoneOff(bob))));
 		out.Roster = log;
 
 		const bytes = (o) => new TextEncoder().encode(typeof o === "string" ? o : JSON.stringify(o));
@@ -137,7 +137,7 @@ func TestPureFunctions(t *testing.T) {
 	want := result{
 		Language: []string{"fr", "fr", "en", "en"},
 		Failure: []string{
-			"A moderator removed you from the meeting.", "Access denied: token expired. Ask for a new invitation.",
+			"A moderator removed you from the meeting.", "This invitation is not valid, or has expired. Ask for a new one.",
 			"You were disconnected (reason 99). You can join again.",
 			"Camera access is blocked. Allow it using the icon in the address bar, then turn the camera on.",
 		},
@@ -146,7 +146,7 @@ func TestPureFunctions(t *testing.T) {
 		Chat:   []string{"ada: 8000 ééééé", "ada: 3 old", "ada: 5 older", "ada: 6 in on"},
 		Roster: []string{
 			"+ - =me,ada", "+ - =me,Ada", "+ - =me,Ada", "+bob - =me,Ada,bob", "+ -Ada =me,bob", "+ - =me,bob",
-			"bob/TR_s=TR_s,bob=", "false", "bob",
+			"bob/TR_s=TR_s,bob=", "false",
 		},
 		Floor: []string{"all pass", "", "11111011", "0,0,0,0", "bob,me"},
 		Links: []string{

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -84,24 +85,22 @@ func TestPolicyAllowsOnlyNodes(t *testing.T) {
 func TestPageCompliesWithPolicy(t *testing.T) {
 	refs := regexp.MustCompile(`(?:src|href)="([^#"]+)"|from "([^"]+)"`)
 	inline := regexp.MustCompile(`<script>|<style|\sstyle="|\son[a-z]+="|javascript:|https?://`)
-	entries, err := fs.ReadDir(files, "page")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		body, err := files.ReadFile("page/" + e.Name())
+	top, _ := fs.Glob(files, "page/*.*")
+	nested, _ := fs.Glob(files, "page/*/*")
+	for _, file := range append(top, nested...) {
+		body, err := files.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.HasSuffix(e.Name(), ".html") {
+		if strings.HasSuffix(file, ".html") {
 			if found := inline.FindString(string(body)); found != "" {
-				t.Errorf("%s holds %q", e.Name(), found)
+				t.Errorf("%s holds %q", file, found)
 			}
 		}
 		for _, m := range refs.FindAllStringSubmatch(string(body), -1) {
-			name := strings.TrimPrefix(strings.TrimPrefix(m[1]+m[2], "/assets/"), "./")
+			name := strings.TrimPrefix(path.Join(path.Dir(file), strings.TrimPrefix(m[1]+m[2], "/assets/")), "page/")
 			if w := get(t, Options{}, "GET", "/assets/"+name); w.Code != 200 {
-				t.Errorf("%s needs %s, which is not served", e.Name(), name)
+				t.Errorf("%s needs %s, which is not served", file, name)
 			}
 		}
 	}

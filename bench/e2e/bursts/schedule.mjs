@@ -1,5 +1,5 @@
 // Generates the steps of a burst from its seed.
-import { createHash } from "node:crypto";
+import { seeded } from "../lib/random.mjs";
 
 export const REGIONS = ["paris", "lyon", "marseille"];
 export const IDENTITIES = ["ada", "bo", "cleo", "dan", "eve"];
@@ -37,10 +37,7 @@ const ACTIONS = {
  * @returns {Schedule}
  */
 export function generate(seed) {
-  let draws = 0;
-  const below = (n) => createHash("sha256").update(`${seed} ${draws++}`).digest().readUInt32BE() % n;
-  const pick = (list) => list[below(list.length)];
-  const weighted = (weights) => pick(Object.entries(weights).flatMap(([op, weight]) => Array(weight).fill(op)));
+  const { below, pick, weighted } = seeded(seed);
 
   const home = pick(REGIONS);
   const users = Object.fromEntries(IDENTITIES.map((identity, i) => {

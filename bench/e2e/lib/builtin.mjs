@@ -5,24 +5,31 @@ import { Person } from "./people.mjs";
 
 /** Runs in the lobby. */
 export async function installClient() {
-  const [{ Session }, { Source }, { track }] = await Promise.all(["session", "messages", "roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
-  let session;
-  const { start } = Session.prototype;
-  Session.prototype.start = function () {
-    session = this;
-    return start.call(this);
+  const [{ Meeting }, { Source }, { track }] = await Promise.all(["meeting", "messages", "roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
+  let session, controller;
+  const { run } = Meeting.prototype;
+  Meeting.prototype.run = function (...args) {
+    [session, controller] = [args[0], this.controller];
+    return run.apply(this, args);
   };
-  const toggle = (button, source) => (on) => {
-    if (session.local.on(source) !== on) document.getElementById(button).click();
+  const toggle = (input) => (on) => {
+    if (controller.state.inputs[input].wanted !== on) document.getElementById(input).click();
   };
   window.client = {
-    camera: toggle("camera", Source.CAMERA),
-    microphone: toggle("microphone", Source.MICROPHONE),
+    get session() { return session; },
+    camera: toggle("camera"),
+    microphone: toggle("microphone"),
+    screen: toggle("screen"),
+    sender: (input) => session.publisher.pc.getSenders().find((sender) => sender.track && sender.track === controller.track(input)),
+    async sent() {
+      const layers = async (input, source) => [...(await this.sender(input)?.getStats())?.values() ?? []].filter((row) => row.type === "outbound-rtp").map((row) => ({ ...row, source }));
+      return [...await layers("camera", "camera"), ...await layers("screen", "screen_share")];
+    },
     connected: () => Boolean(session?.begun && !session.recovering && !session.ended),
     joined: () => ({ server: { region: session.self.region }, peers: [session.publisher, session.subscriber].filter(Boolean).length }),
-    cameraHeight: () => session.local.slots.get(Source.CAMERA)?.track.getSettings().height,
+    cameraHeight: () => controller.track("camera")?.getSettings().height,
     remote(identity, source) {
-      const person = session.roster.people.get(identity);
+      const person = session.roster.people.get(identity) ?? session.roster.list().find((p) => p.shortName === identity);
       const media = person && session.media.get(track(person, Source[source.toUpperCase()])?.sid);
       if (!media) return {};
       return {
@@ -41,7 +48,9 @@ export async function installClient() {
 }
 
 /** Runs in the lobby. */
-function submit(_client, token) {
+function submit(_client, token, name, region) {
+  document.getElementById("name").value = name;
+  [...document.querySelectorAll("#region-list label")].find((label) => label.textContent.toLowerCase().startsWith(region)).click();
   document.getElementById("token").value = token;
   for (const box of document.querySelectorAll("#with-camera:checked, #with-microphone:checked")) box.click();
   document.getElementById("go").click();
@@ -55,8 +64,8 @@ export class BuiltInPage extends Person {
    */
   async join(token) {
     await this.do(10, installClient);
-    await this.view.page.waitForSelector("input[name=region]:checked");
-    await this.do(5, submit, token);
+    await until(`${this.name} sees the form`, 10, () => this.do(5, () => Boolean(document.querySelector("#lobby:not([hidden]) input[name=region]"))));
+    await this.do(5, submit, token, this.name, this.region);
     await until(`${this.name} has joined`, 25, () => this.ask(5, "connected"));
     return this.ask(5, "joined");
   }

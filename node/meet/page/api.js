@@ -37,7 +37,7 @@ const ATTEMPT_LIMIT = 5, RETRY_INTERVAL = 600;
 export class ApiError extends Error {
   /**
    * @param {string} code the server's error code, or "unreachable"
-   * @param {string} [message] in English, shown only for a code without a translation
+   * @param {string} [message] in English, for the console
    */
   constructor(code, message = code) {
     super(message);

@@ -1,6 +1,6 @@
 // @ts-check
 // The host controls that apply to the whole meeting: recording, access, subtitles, and ending it.
-import { element, icon } from "/assets/dom.js";
+import { element, fold, icon } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
 import { capital } from "/assets/names.js";
 import { put } from "/assets/tile.js";
@@ -37,7 +37,7 @@ export class HostPanel {
     title.autofocus = true;
     /** @type {HTMLElement} */
     this.root = element("div", { id: "host", popover: "auto", role: "dialog", ariaLabel: t("hostControls") },
-      box("row spread", title, button("", { className: "plain", icon: "close", ariaLabel: t("close") }, () => this.root.hidePopover())),
+      box("row spread", title, button("", { className: "plain", icon: "close", ariaLabel: t("close") }, () => fold(this.root))),
       box("stack tight",
         this.#feedback.root, this.#record, hint(t("recordHint")),
         box("group", choice(this.#lock, t("lock"), t("lockHint")), choice(this.#screen, t("screenForAll"), t("screenForAllHint"))),
@@ -52,7 +52,7 @@ export class HostPanel {
       icon("shield"), element("span", {}, t("hostButton")));
     // The panel must not cover the element that has the focus (WCAG 2.4.11).
     this.root.addEventListener("focusout", ({ relatedTarget: next }) => {
-      if (next instanceof Element && !next.closest("#host, #host-toggle")) setTimeout(() => this.root.hidePopover());
+      if (next instanceof Element && !next.closest("#host, #host-toggle")) setTimeout(() => fold(this.root));
     });
   }
 
@@ -95,9 +95,9 @@ export class HostPanel {
   }
 
   async #end() {
-    this.root.hidePopover();
+    fold(this.root);
     if (!(await confirmed(t("endQuestion"), t("endConsequence"), t("endForAll")))) return;
-    this.root.showPopover(); // an error would appear here
+    this.root.showPopover?.(); // an error would appear here
     await this.#command("/end");
   }
 

@@ -1,6 +1,7 @@
 // @ts-check
 // What the service adds to a running call: the invitation, and the controls of hosts and co-hosts.
-import { byId } from "/assets/dom.js";
+import { chime } from "/assets/devices.js";
+import { byId, fold } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
@@ -53,7 +54,7 @@ export class InCall {
     };
     const feedback = new Feedback();
     this.#panel = new HostPanel(session, command);
-    this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"));
+    this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"), () => chime(call.controller));
     this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, box("row fill",
       feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
       feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
@@ -63,10 +64,10 @@ export class InCall {
     this.#mount("tools-extra", this.#panel.toggle);
     this.#mount("meeting", this.#panel.root);
     this.#mount("more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
-      byId("more-menu").hidePopover();
+      fold(byId("more-menu"));
       openInvitation(this.#state.meeting);
     }));
-    signal.addEventListener("abort", () => call.session.leave(), { signal: call.signal });
+    signal.addEventListener("abort", () => call.leave(), { signal: call.signal });
     this.draw();
     this.#poll();
   }

@@ -4,7 +4,7 @@ import { prepare } from "/assets/call.js";
 import { byId, element, icon } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { InCall } from "./incall.js";
 import { dialIn, invitationURL } from "./invitation.js";
@@ -58,7 +58,7 @@ function createLobby({ session }) {
     fixed: session.user ? ["room", "name"] : ["room"],
     admit: ({ name }) => admit(joined = shown, name),
     started(call) {
-      if (joined.signal.aborted) call.session.leave();
+      if (joined.signal.aborted) call.leave();
       else inCall = new InCall(joined, call);
     },
     changed: () => inCall?.draw(),
@@ -93,13 +93,29 @@ async function admit(context, name) {
   try {
     const answer = await client.post("/join", body);
     const token = answer.token ?? await wait(context, body, answer.reason);
-    return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting) } : null;
+    return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting), renew: () => readmit(context, body) } : null;
   } catch (err) {
     if (signal.aborted) return null;
     if (!isRefusal(err)) throw err;
     lobby.hide();
     showFailure(context, err);
     return null;
+  }
+}
+
+/**
+ * Asks for a new token after an outage. Unlike a click on Join, this never reopens a meeting that a host has ended.
+ * @param {MeetingContext} context
+ * @param {object} body of the first join request
+ * @returns {Promise<import("/assets/browser/controller.js").Renewal>}
+ */
+async function readmit({ client }, body) {
+  try {
+    const { token } = await client.request("POST", "/join", { body: { ...body, returning: true }, timeout: POLL_TIMEOUT });
+    return token ? { token } : { waiting: true };
+  } catch (err) {
+    if (isTransient(err)) throw err;
+    return { refusal: { kind: `error_${codeOf(err)}`, text: codeOf(err) } };
   }
 }
 

@@ -1,6 +1,6 @@
 // @ts-check
 // The screen after a call, or in place of a meeting that the user cannot enter. It says what to do next.
-import { element, icon } from "/assets/dom.js";
+import { announce, element, icon } from "/assets/dom.js";
 import { failure, t } from "/assets/i18n.js";
 import { Reason } from "/assets/messages.js";
 import { codeOf } from "./api.js";
@@ -51,7 +51,7 @@ export function showCallEnd(context, why) {
   if (!why) show(context, "left", t("mayClose"));
   else if (reason === Reason.PARTICIPANT_REMOVED) show(context, "removed", t("error_removed"));
   else if (reason === Reason.ROOM_DELETED || reason === Reason.ROOM_CLOSED) show(context, "ended", t("error_ended"));
-  else show(context, "disconnected", failure(why));
+  else show(context, why.text && Object.hasOwn(outcomes, why.text) ? why.text : "disconnected", failure(why));
 }
 
 /**
@@ -71,4 +71,5 @@ function show({ shell, session, meeting, navigate }, reason, advice) {
       meeting?.role === "host" && link(t("recordings"), { id: "open-recordings" }, `${meeting.path}#recordings`),
       link(t("home"), {}, HOME))));
   screen.dataset.reason = reason;
+  announce(`${title.textContent}. ${advice}`); // Orca ignores the new focus if the previous one has just been hidden
 }

@@ -1,6 +1,5 @@
 // @ts-check
 // The hosts' view of the waiting room.
-import { chime } from "/assets/devices.js";
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
@@ -11,6 +10,7 @@ import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.j
 export class WaitingRoom {
   #command;
   #feedback;
+  #chime;
   #open;
   #bulk;
   /** @type {Visitor[]} */
@@ -23,8 +23,10 @@ export class WaitingRoom {
    * @param {import("./incall.js").Command} command
    * @param {import("./widgets.js").Feedback} feedback
    * @param {() => void} reveal opens the panel that contains root
+   * @param {() => void} chime
    */
-  constructor(command, feedback, reveal) {
+  constructor(command, feedback, reveal, chime) {
+    this.#chime = chime;
     this.#command = command;
     this.#feedback = feedback;
     this.#open = button("", { id: "waiting-open", className: "small", icon: "clock" }, () => {
@@ -45,7 +47,7 @@ export class WaitingRoom {
   draw(visitors) {
     const n = visitors.length;
     // A host who is presenting another tab cannot see the alert.
-    if (n > 0 && this.#visitors.length === 0 && document.hidden) chime();
+    if (n > 0 && this.#visitors.length === 0 && document.hidden) this.#chime();
     this.#visitors = visitors;
     this.root.hidden = this.#open.hidden = n === 0;
     put(this.#title, t("waitingRoomCount", { n }));

@@ -44,8 +44,9 @@ async function admit(choice) {
   const path = `/#${new URLSearchParams({ room: choice.room })}`;
   history.replaceState(null, "", path);
   saved.set(choice.room, choice.token);
+  const renew = dev && !choice.token ? async () => ({ token: await token(choice) }) : undefined;
   // Outside development mode, a link without a token admits nobody.
-  return { token: await token(choice), invitation: dev ? location.origin + path : "" };
+  return { token: await token(choice), renew, invitation: dev ? location.origin + path : "" };
 }
 
 async function startSubtitles({ session }) {

@@ -1,5 +1,6 @@
 // @ts-check
 // Connects the pre-join form to the call. Every entry module, app.js or that of a feature, starts here.
+import { Controller } from "./browser/controller.js";
 import { choose, use, t, translate, failure } from "./i18n.js";
 import { Lobby } from "./lobby.js";
 import { Meeting } from "./meeting.js";
@@ -12,6 +13,7 @@ import { Session } from "./session.js";
  * @property {string} token
  * @property {string} [title] defaults to the room name
  * @property {string} [invitation] a link with which others can join; without one, the page offers none
+ * @property {import("./browser/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage
  *
  * @typedef {object} Choice what the user has entered in the form
  * @property {string} name
@@ -27,7 +29,7 @@ import { Session } from "./session.js";
  *   null cancels the join
  * @property {(meeting: Meeting) => void} [started]
  * @property {(meeting: Meeting) => void} [changed] called after each redraw
- * @property {(why: {kind: string, text: string} | null) => void} [ended] replaces the return to the form; why is null if
+ * @property {(why: import("./model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
  *   the user left
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
@@ -46,31 +48,34 @@ for (const template of document.querySelectorAll("template")) translate(template
  * @returns {Lobby}
  */
 export function prepare(extension) {
-  const lobby = new Lobby(extension, join);
+  const controller = new Controller(), lobby = new Lobby(extension, controller, join);
   return lobby;
 
   /** @param {Choice} choice */
   async function join(choice) {
-    let meeting;
+    if (!("RTCPeerConnection" in window)) return lobby.show(t("noWebRTC"), true);
     try {
       const admission = await extension.admit(choice);
       if (!admission) {
         lobby.busy(false);
         return;
       }
-      const { url, region, regions, ...devices } = lobby.take();
-      meeting = new Meeting({ room: choice.room, admission, extension, onEnd });
+      const { url, region, regions } = lobby.take();
+      const meeting = new Meeting({ room: choice.room, admission, extension, controller, onEnd });
       const bases = order(url, location.origin, regions);
-      await meeting.run(new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() }), devices);
+      meeting.run(new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() }), admission.renew);
     } catch (err) {
-      meeting?.hide();
       lobby.show(failure(err), true);
     }
   }
 
-  /** @param {{kind: string, text: string} | null} why */
-  function onEnd(why) {
-    if (extension.ended) extension.ended(why);
+  /**
+   * @param {import("./model/model.js").Failure | null} why
+   * @param {boolean} entered whether the first join had succeeded
+   */
+  function onEnd(why, entered) {
+    if (!entered) lobby.show(why ? failure(why) : "", true);
+    else if (extension.ended) extension.ended(why);
     else lobby.show(why ? failure(why) : t("left1"));
   }
 }

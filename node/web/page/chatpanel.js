@@ -38,8 +38,9 @@ export class ChatPanel {
     put(toggle.querySelector("span"), this.unread ? t("unreadChat", { n: this.unread }) : t("showChat"));
   }
 
-  add({ id, from, text, timestamp, edited }, name, marks, mine) {
+  add({ id, from, text, timestamp, edited, delivery }, name, marks, mine) {
     const key = `${from}/${id}`, log = $("messages");
+    if (delivery && this.rows.has(key)) return this.mark(this.rows.get(key), delivery);
     const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
     const row = this.rows.get(key) || document.createElement("div");
     const head = document.createElement("p"), body = document.createElement("p"), when = document.createElement("time");
@@ -53,6 +54,7 @@ export class ChatPanel {
     body.append(...parts(text).map(({ text: words, href }) => (href ? link(words, href) : words)));
     row.replaceChildren(head, body);
     row.classList.toggle("mine", mine);
+    if (delivery) this.mark(row, delivery);
     if (!row.isConnected) log.append(row);
     this.rows.set(key, row);
     while (log.children.length > KEPT) {
@@ -64,6 +66,12 @@ export class ChatPanel {
     if (atEnd || mine) log.scrollTop = log.scrollHeight;
     if ($("chat").hidden && !mine) this.unread++;
     this.drawToggle();
+  }
+
+  mark(row, delivery) {
+    row.dataset.delivery = delivery;
+    row.querySelector(".delivery")?.remove();
+    if (delivery !== "sent") row.firstElementChild.append(element("span", { className: "delivery" }, { pending: t("chatPending"), failed: t("chatForbidden") }[delivery]));
   }
 
   clear() {

@@ -5,20 +5,16 @@ import { memory } from "./names.js";
 import { reactions, reactionKeys } from "./floor.js";
 import { Choosers, chime } from "./devices.js";
 import { mayPublish } from "./roster.js";
+import { platform } from "./browser/platform.js";
+import { fold } from "./dom.js";
+import { buttonFor, shortcutNames } from "./shortcuts.js";
 import { put } from "./tile.js";
 
 const $ = (id) => document.getElementById(id);
 
-// Keys without a modifier. The user can switch them off, because speech input can type them.
-export const keys = {
-  m: "microphone", v: "camera", s: "screen", h: "hand", r: "react", c: "chat-toggle", g: "view", n: "network-toggle",
-  p: "people-toggle", t: "subtitles-toggle",
-};
-
 export class Controls {
-  // acts has a function for each button id; react(name) sends a reaction; choose(what) is
-  // called when the user selects another camera, microphone or speaker.
-  constructor(acts, react, choose, gone) {
+  // acts has a function for each button id; react(name) sends a reaction.
+  constructor(acts, react, controller, gone) {
     const on = (target, kind, act) => target.addEventListener(kind, act, { signal: gone });
     for (const [id, act] of Object.entries(acts)) on($(id), "click", () => act());
     // The menu closes before the button acts, because closing it moves the focus.
@@ -47,44 +43,40 @@ export class Controls {
       $("microphone").focus();
     });
     on($("devices-close"), "click", () => $("devices").close());
-    on($("devices-chime"), "click", chime);
-    $("shortcuts").checked = memory.get("shortcuts") !== "off";
+    on($("devices-chime"), "click", () => chime(controller));
+    $("shortcuts").checked = memory.get("shortcuts") === "on";
+    put($("shortcuts-always"), t("shortcutsAlways", { key: platform.apple ? "⌘" : "Ctrl" }));
+    for (const [id, keys] of shortcutNames(platform.apple)) $(id).setAttribute("aria-keyshortcuts", keys);
     on($("shortcuts"), "change", () => memory.set("shortcuts", $("shortcuts").checked ? "on" : "off"));
     on(document, "keydown", (event) => this.pressed(event));
     this.choosers = new Choosers({
       camera: $("camera-now"), microphone: $("microphone-now"), speaker: $("speaker-now"),
-    }, choose, gone);
+    }, controller, gone);
   }
 
-  // pressed handles a key, unless the user is typing or presses a system key.
+  // pressed handles a shortcut. Single keys do not count while the user is typing.
   pressed(event) {
-    if ($("meeting").hidden || !$("shortcuts").checked || event.ctrlKey || event.altKey || event.metaKey || event.repeat) return;
-    if (event.target.closest("input, textarea, select, dialog[open], [contenteditable]")) return;
-    const id = keys[event.key.toLowerCase()];
+    if ($("meeting").hidden) return;
+    const singleKeys = $("shortcuts").checked && !event.target.closest("input, textarea, select, dialog[open], [contenteditable]");
+    const id = buttonFor(event, { apple: platform.apple, singleKeys });
     if (!id || $(id).hidden || $(id).disabled) return;
     event.preventDefault();
-    $(id).click();
+    if (!event.repeat) $(id).click();
   }
 
-  // openDevices shows the devices in use and lets the user change them.
-  openDevices(local) {
-    const running = (source) => (local.on(source) ? local.slots.get(source).track : null);
-    this.choosers.fill({ camera: running(Source.CAMERA), microphone: running(Source.MICROPHONE) });
-    $("devices").showModal();
-  }
-
-  draw({ local, self, may }, view, mayRaise) {
+  draw({ self, may }, inputs, { view, lowBandwidth }, mayRaise) {
     const set = (id, icon, label) => {
       $(id).querySelector("use").setAttribute("href", icon);
       put($(id).querySelector("span"), label);
     };
-    const mic = local.on(Source.MICROPHONE), cam = local.on(Source.CAMERA), screen = local.on(Source.SCREEN_SHARE);
+    const mic = inputs.microphone.wanted, cam = inputs.camera.wanted, screen = inputs.screen.wanted;
     const hand = Boolean(self && self.hand);
     set("microphone", mic ? "#i-mic" : "#i-mic-off", t(mic ? "muteMicrophone" : "unmuteMicrophone"));
     set("camera", cam ? "#i-cam" : "#i-cam-off", t(cam ? "stopCamera" : "startCamera"));
     set("screen", screen ? "#i-screen-off" : "#i-screen", t(screen ? "stopScreen" : "startScreen"));
     set("hand", "#i-hand", t(hand ? "lowerHand" : "raiseHand"));
     set("view", view === "speaker" ? "#i-grid" : "#i-speaker", t(view === "speaker" ? "showGrid" : "showSpeaker"));
+    set("low-bandwidth", "#i-network", t(lowBandwidth ? "lowBandwidthStop" : "lowBandwidthStart"));
     $("microphone").classList.toggle("off", !mic);
     $("camera").classList.toggle("off", !cam);
     $("screen").classList.toggle("live", screen);
@@ -104,9 +96,6 @@ export class Controls {
     $("devices").close();
   }
 }
-
-// fold closes a menu. Browsers without popovers always show it.
-function fold(menu) { if ("popover" in menu && menu.matches(":popover-open")) menu.hidePopover(); }
 
 // arrows moves the focus between the buttons of a menu.
 function arrows(menu, event) {

@@ -2,8 +2,9 @@
 // side gets each missed packet once.
 import { encodeData, decodeData } from "./messages.js";
 
-const KEPT = 64; // sent packets kept for a resume
+const KEPT = 64; // acknowledged packets kept for a resume
 const RECENT = 10000; // ms; receivers still recognize packets of this age as duplicates
+const RECEIPT_TIMEOUT = 2000; // ms; replication takes up to three of the nodes' 400 ms ticks
 
 export class DataLine {
   constructor(onPacket) {
@@ -14,6 +15,7 @@ export class DataLine {
   // reset starts new numbers, for a new session.
   reset() {
     this.sequence = 0;
+    this.acknowledged = 0;
     this.sent = [];
     this.heldAfter = null; // the last number sent before hold
     this.last = new Map(); // last number read, by the sender's sid
@@ -24,24 +26,34 @@ export class DataLine {
   get open() { return Boolean(this.channel) && this.channel.readyState === "open"; }
 
   send(packet) {
-    if (!this.open) return false;
+    if (!this.open) return 0;
     const sequence = ++this.sequence, bytes = encodeData({ ...packet, sequence });
     this.sent.push({ sequence, bytes, at: performance.now() });
-    if (this.sent.length > KEPT) this.sent.shift();
+    while (this.sent.length > KEPT && this.sent[0].sequence <= this.acknowledged) this.sent.shift();
     if (this.heldAfter === null) this.channel.send(bytes);
-    return true;
+    return sequence;
   }
 
   // hold keeps new packets until resend, because they would overtake those that the node has missed.
   hold() { this.heldAfter ??= this.sequence; }
 
-  // resend repeats all packets after the last one that the node has. 0 means none or unknown, so only recent ones are safe.
+  // resend repeats all packets after the last one that the node has. 0 means none or unknown, so it repeats the recent and the unacknowledged ones.
   resend(last) {
-    const after = Math.min(last || Infinity, this.heldAfter ?? Infinity);
+    const after = Math.min(last || this.acknowledged, this.heldAfter ?? Infinity);
     this.heldAfter = null;
     if (!this.open) return;
     for (const { sequence, bytes, at } of this.sent) {
       if (sequence > after || !last && performance.now() - at < RECENT) this.channel.send(bytes);
+    }
+  }
+
+  // retry repeats the packets without a receipt. The node accepts none that follows a lost one.
+  retry() {
+    const waiting = this.sent.filter(({ sequence }) => sequence > this.acknowledged), now = performance.now();
+    if (!waiting.length || now - waiting[0].at < RECEIPT_TIMEOUT || !this.open || this.heldAfter !== null || this.channel.bufferedAmount) return;
+    for (const packet of waiting) {
+      packet.at = now;
+      this.channel.send(packet.bytes);
     }
   }
 

@@ -2,11 +2,11 @@
 // stops in the middle of the meeting.
 import { t, number } from "./i18n.js";
 import { capital } from "./names.js";
-import { pause } from "./socket.js";
 import { list } from "./regions.js";
 import { put } from "./tile.js";
 import { Outage, arrived } from "./outage.js";
 
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const $ = (id) => document.getElementById(id);
 const GUEST = "demo-guest"; // identity
 const LOOK = 50; // ms between two looks at what arrives

@@ -57,3 +57,25 @@ export function setChildren(parent, children, fallback) {
     else parent.insertBefore(child, next);
   }
 }
+
+/**
+ * Closes a popover. Browsers without the Popover API always show it.
+ * @param {HTMLElement} popover
+ */
+export function fold(popover) {
+  if ("hidePopover" in popover && popover.matches(":popover-open")) popover.hidePopover();
+}
+
+/** Kept in a live region, so that a quick second announcement does not replace the first. */
+const ANNOUNCEMENT_LIMIT = 3;
+
+/**
+ * Makes screen readers say a text. The regions are outside #meeting, because they skip one that appears together with its text.
+ * @param {string} text
+ * @param {"announcements" | "polite-announcements"} [id] the first interrupts
+ */
+export function announce(text, id = "announcements") {
+  const region = byId(id);
+  region.append(element("p", {}, text));
+  if (region.children.length > ANNOUNCEMENT_LIMIT) region.children[0].remove();
+}

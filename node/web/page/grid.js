@@ -7,7 +7,8 @@ import { Seating } from "./seating.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
-import { Tile, localTrack, put } from "./tile.js";
+import { Tile, put } from "./tile.js";
+import { Presentation } from "./presentation.js";
 import { caption, memory } from "./names.js";
 
 const $ = (id) => document.getElementById(id);
@@ -15,6 +16,7 @@ const $ = (id) => document.getElementById(id);
 // request this share of their size in CSS pixels, and enlarge the video a little.
 const CROWDED_SCALE = 0.8;
 const LISTENER_FRAME_RATE = 15; // for those tiles, while the participant is muted
+const FULL_SIZE = { width: 7680, height: 4320, fps: 0 };
 
 export class Grid {
   // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
@@ -26,6 +28,8 @@ export class Grid {
     this.spotlight = new Spotlight();
     this.view = memory.get("view") === "speaker" ? "speaker" : "grid";
     this.pinned = "";
+    this.lowBandwidth = false; // receives no cameras
+    this.presentation = new Presentation(redraw, gone);
     const sizes = new ResizeObserver(redraw);
     sizes.observe($("grid"));
     gone.addEventListener("abort", () => sizes.disconnect());
@@ -50,21 +54,25 @@ export class Grid {
     this.onPin(caption(person.name, screen, mine));
   }
 
-  draw(session) {
-    const { roster, media, local, paused, stats } = session;
+  draw(session, controller) {
+    const { roster, media, paused, stats } = session;
     const people = roster.list(), waiting = hands(people), now = performance.now();
     this.pictures = new Map(people.flatMap((person) =>
       pictures(person).map((picture) => [picture.key, { ...picture, person, mine: person.identity === roster.me }])));
     if (!this.pictures.has(this.pinned)) this.pinned = "";
     const speaker = this.spotlight.follow(people.filter((p) => p.identity !== roster.me), now);
     const stage = large([...this.pictures.values()], { pinned: this.pinned, view: this.view, speaker });
+    const staged = this.pictures.get(stage), presenting = Boolean(staged?.screen && !staged.mine);
+    const expanded = this.presentation.layOut(presenting);
     const { width, height } = $("grid").getBoundingClientRect();
-    const layout = arrange(this.pictures.size, width, height, Boolean(stage));
-    this.show(this.seating.update(this.pictures, stage, layout.seats, now));
+    const layout = arrange(expanded ? 1 : this.pictures.size, width, height, Boolean(stage));
+    this.show(expanded ? [stage] : this.seating.update(this.pictures, stage, layout.seats, now));
+    this.presentation.attach(presenting ? this.tiles.get(stage).viewport : null);
     for (const [key, tile] of this.tiles) {
       const picture = this.pictures.get(key), { person, sid, screen, mine } = picture;
       tile.element.classList.toggle("big", key === stage);
-      tile.draw(picture, mine ? localTrack(local, screen) : sid && media.get(sid), paused, {
+      const video = mine ? controller.track(screen ? "screen" : "camera") : (screen || !this.lowBandwidth) && media.get(sid);
+      tile.draw(picture, video, paused, {
         pinned: key === this.pinned, quality: quality(picture, stats), turn: screen ? 0 : waiting.indexOf(person) + 1,
       });
     }
@@ -79,9 +87,14 @@ export class Grid {
     const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
     const sizes = new Map();
     for (const [key, { video, element }] of this.tiles) {
-      const { person, sid, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;
+      const { person, sid, screen, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;
       // A camera that is turned off keeps its subscription, and so returns without a negotiation.
-      if (mine || !(sid || subscriptions.has(camera))) continue;
+      if (mine || (this.lowBandwidth && !screen) || !(sid || subscriptions.has(camera))) continue;
+      // A screen's lower layer is made for slow lines, whatever the size of the stage.
+      if (visible && screen && element.classList.contains("big")) {
+        sizes.set(sid, FULL_SIZE);
+        continue;
+      }
       const crowded = this.seating.pages > 1 && !element.classList.contains("big");
       const scale = !visible ? 0 : crowded ? CROWDED_SCALE : devicePixelRatio;
       const fps = crowded && microphoneOff(person) ? LISTENER_FRAME_RATE : 0;

@@ -40,16 +40,12 @@ export function translate(root) {
   for (const e of root.querySelectorAll("[data-t-hint]")) e.placeholder = t(e.dataset.tHint);
 }
 
-// failure returns the text for an error.
+// failure returns the text for an error. Messages of the server and the browser are in English, and go to the console.
 export function failure(err) {
   const { kind, text = "" } = err;
   if (kind === "left") return strings[language][`left${text}`] || t("leftOther", { text });
-  if (kind === "token") return t("refusedToken", { text: sentence(text) });
-  if (kind && strings[language][kind]) return t(kind, { text });
-  return t("node", { text: err.message || kind });
-}
-
-function sentence(text) {
-  const s = text || "401";
-  return /[.!?]$/.test(s) ? s : `${s}.`;
+  if (kind === "token") return t("refusedToken");
+  if (kind && strings[language][kind]) return t(kind);
+  console.error(err);
+  return t(kind ? "node" : "unexpected");
 }

@@ -7,7 +7,7 @@ import { Preview } from "./preview.js";
 const $ = (id) => document.getElementById(id);
 
 export class Lobby {
-  constructor(extension, onJoin) {
+  constructor(extension, controller, onJoin) {
     const { wish, needsToken, fixed = [] } = extension;
     this.fixed = fixed;
     this.nodes = [];
@@ -20,7 +20,7 @@ export class Lobby {
     $("token-part").hidden = !needsToken;
     $("room").hidden = $("room").labels[0].hidden = fixed.includes("room");
     $("name").readOnly = fixed.includes("name");
-    this.preview = new Preview();
+    this.preview = new Preview(controller);
     $("join").addEventListener("submit", (event) => {
       event.preventDefault();
       this.submit();
@@ -78,13 +78,10 @@ export class Lobby {
     return this.onJoin({ name, room, token, region: this.chosen()?.region ?? this.wanted });
   }
 
-  // take ends the preview and returns the devices and the region, which the user can change while waiting to be admitted.
+  // take returns the region, which the user can change while waiting to be admitted.
   take() {
     const { url, region = this.wanted } = this.chosen() ?? {};
-    return {
-      microphone: $("with-microphone").checked, camera: $("with-camera").checked, tracks: this.preview.take(),
-      url, region, regions: this.nodes,
-    };
+    return { url, region, regions: this.nodes };
   }
 
   chosen() {

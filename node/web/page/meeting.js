@@ -1,21 +1,25 @@
 // The meeting: the controls, messages for the user, and the code that connects the session
 // to the tiles and the chat.
 import { t, failure } from "./i18n.js";
-import { Source } from "./messages.js";
-import { openCamera, openMicrophone, openScreen } from "./media.js";
+import { TrackType } from "./messages.js";
+import { AudioOutput } from "./browser/playback.js";
+import { SOURCES } from "./browser/publications.js";
+import { keepAwake } from "./browser/wakelock.js";
+import { Adviser, senderFaults } from "./model/advice.js";
+import { INPUTS, speaker } from "./model/inputs.js";
 import { Grid } from "./grid.js";
-import { Sounds } from "./sounds.js";
 import { ChatPanel } from "./chatpanel.js";
 import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
 import { Panels } from "./panels.js";
 import { ParticipantList } from "./participants.js";
-import { permissionChanges, permissionText } from "./permissions.js";
-import { mayPublish } from "./roster.js";
+import { permissionChanges } from "./permissions.js";
+import { mayPublish, pictures } from "./roster.js";
 import { PrivacyNotices, notices } from "./privacy.js";
 import { Subtitles } from "./subtitles.js";
 import { marks, place } from "./names.js";
 import { hands, reactions, reactionKeys } from "./floor.js";
+import { announce, element } from "./dom.js";
 import { put } from "./tile.js";
 import { Demo } from "./demo.js";
 
@@ -26,18 +30,19 @@ const ARRIVAL_NOTICE_LIMIT = 20; // participants; in a larger meeting, arrivals 
 
 export class Meeting {
   // admission and extension are described in call.js.
-  constructor({ room, admission, extension, onEnd }) {
+  constructor({ room, admission, extension, controller, onEnd }) {
     this.title = admission.title || room;
     this.invitation = admission.invitation || "";
     this.extension = extension;
     this.onEnd = onEnd;
     this.early = []; // messages from before the meeting is seen
-    this.problems = new Map(); // texts that stay until they are dismissed, by source
+    this.controller = controller;
+    this.adviser = new Adviser();
     this.gone = new AbortController(); // ends every listener with the meeting
     const { signal } = this.gone;
     this.signal = signal;
     this.grid = new Grid(() => this.draw(), (name) => this.pinned(name), signal);
-    this.sounds = new Sounds();
+    this.sounds = new AudioOutput($("sounds"), { blocked: () => this.draw(), failed: (device) => controller.dispatch({ type: "speakerFailed", device }) });
     this.panels = new Panels(() => this.draw(), signal);
     this.panel = new ChatPanel((text) => this.say(text), signal);
     this.network = new NetworkPanel();
@@ -49,13 +54,13 @@ export class Meeting {
 
   handlers() {
     return {
-      state: (name, detail) => this.state(name, detail),
+      event: (event) => this.controller.dispatch(event),
       change: () => {
         this.followSelf();
         this.draw();
       },
       media: () => {
-        this.sounds.draw(this.session); // a background tab delays redraws
+        this.play(); // a background tab delays redraws
         this.draw();
       },
       transcribed: (identity, segments) => {
@@ -65,49 +70,54 @@ export class Meeting {
       came: (joined, left) => this.came(joined, left),
       chat: (message) => this.heard(message),
       reaction: (identity, name) => this.reaction(identity, name),
-      measured: () => this.draw(),
-      muted: (source, muted) => this.moderated(source, muted),
-      captureEnded: (source) => this.captureEnded(source),
+      measured: () => this.advise(),
     };
   }
 
-  // run joins. It opens camera and microphone at the same time; the user joins even if that fails.
-  async run(session, { microphone, camera, tracks }) {
+  run(session, renew) {
     this.session = session;
     this.listen();
-    const wanted = [];
-    if (microphone) wanted.push(this.open(Source.MICROPHONE, tracks.microphone));
-    if (camera) wanted.push(this.open(Source.CAMERA, tracks.camera));
-    try {
-      await session.start();
-    } catch (err) {
-      session.end(null);
-      throw err;
-    } finally {
-      await Promise.all(wanted);
-    }
-    this.draw();
+    this.play(); // iOS allows audio only while the click on Join is recent
+    keepAwake(this.signal);
+    this.controller.observe({ changed: () => this.follow(), notice: (key, label) => this.notice(t(key, { label }), Boolean(label)) }, this.signal);
+    this.controller.join({
+      session, renew,
+      ended: (why) => {
+        this.hide();
+        this.onEnd(why, session.begun);
+      },
+    });
   }
+
+  leave() { this.controller.dispatch({ type: "leave" }); }
 
   listen() {
     this.controls = new Controls({
-      microphone: () => this.toggle(Source.MICROPHONE),
-      camera: () => this.toggle(Source.CAMERA),
-      screen: () => this.toggleScreen(),
+      microphone: () => this.toggle("microphone"),
+      camera: () => this.toggle("camera"),
+      screen: () => this.toggle("screen"),
       hand: () => this.raise(!this.session.self.hand),
-      leave: () => this.session.leave(),
-      sound: () => this.sounds.playAll().then(() => this.draw()),
+      leave: () => this.leave(),
+      sound: () => {
+        this.sounds.unblock();
+        this.draw();
+      },
+      "low-bandwidth": () => this.saveBandwidth(!this.grid.lowBandwidth),
+      "low-bandwidth-offer": () => {
+        this.saveBandwidth(true);
+        $("more").focus();
+      },
       copy: () => this.copy(),
       view: () => this.turnView(),
       "subtitles-toggle": () => this.toggleSubtitles(),
       "problems-close": () => {
-        this.problems.clear();
-        $("microphone").focus();
-        this.draw();
+        this.adviser.dismiss();
+        this.controller.dispatch({ type: "dismiss" });
+        $("grid").focus();
       },
-      "devices-open": () => this.controls.openDevices(this.session.local),
-    }, (name) => this.session.react(name) || this.notice(t("notSent")), (what) => this.choose(what), this.gone.signal);
-    addEventListener("pagehide", () => this.session.leave(), { signal: this.gone.signal });
+      "devices-open": () => $("devices").showModal(),
+    }, (name) => this.session.react(name) || this.notice(t("notSent")), this.controller, this.gone.signal);
+    document.addEventListener("visibilitychange", () => document.hidden || this.sounds.unblock(), { signal: this.gone.signal });
   }
 
   // aside opens a side panel, or none for "".
@@ -132,36 +142,15 @@ export class Meeting {
 
   // followSelf reacts to the changes that a moderator has made to the user.
   followSelf() {
-    const { self, local } = this.session, before = this.self;
+    const { self } = this.session, before = this.self;
     if (self === before) return;
     this.self = self;
-    // The node can unpublish a track before it reports the permission.
-    const sources = [...local.slots.keys(), ...[...before?.tracks.values() ?? []].map((track) => track.source)];
-    for (const source of sources) if (!this.permitted(source)) local.unpublish(source);
+    for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input, on: mayPublish(self, SOURCES[input]) });
     if (!before) return;
-    for (const source of this.problems.keys()) if (!mayPublish(before, source) && mayPublish(self, source)) this.problems.delete(source);
     const lowered = before.hand && !self.hand && !this.lowering;
     const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
     if (text) this.notice(text);
-  }
-
-  // permitted returns whether the user may publish a source, and explains it if not.
-  permitted(source) {
-    const allowed = mayPublish(this.session.self, source);
-    if (!allowed && source !== Source.SCREEN_SHARE_AUDIO) this.problem(source, permissionText(source, false));
-    return allowed;
-  }
-
-  moderated(source, muted) {
-    if (source === Source.MICROPHONE) this.problem(source, t(muted ? "mutedByHost" : "askedToUnmute"));
-    else if (source === Source.CAMERA) this.problem(source, t(muted ? "cameraOffByHost" : "askedForCamera"));
-    else if (source === Source.SCREEN_SHARE && muted) this.stopScreen();
-  }
-
-  // problem explains why a source is off, until the user dismisses the text or tries the source again.
-  problem(source, text) {
-    this.problems.set(source, text);
-    this.draw();
+    else if (before.hand && !self.hand) this.notice(t("handDown"));
   }
 
   raise(up) {
@@ -196,126 +185,65 @@ export class Meeting {
     if (p) this.notice(t("reacted", { name: p.name, reaction: t(reactionKeys[name]), emoji: reactions[name] }));
   }
 
-  // choose switches to another device.
-  async choose(what) {
-    if (what === "speaker") {
-      this.sounds.reroute();
-      return;
+  // follow shows a new state of the model.
+  follow() {
+    const { state } = this.controller, before = this.phase;
+    this.phase = state.connection.phase;
+    this.sounds.use(speaker(state), state.devices.map(({ id }) => id).join());
+    this.drawControls(); // immediately, so that a button never contradicts its device
+    this.draw();
+    if (this.phase !== "connected" || before === "connected") return;
+    const first = $("meeting").hidden;
+    $("lobby").hidden = true;
+    $("meeting").hidden = false;
+    this.drawTitle();
+    const alone = first && this.session.roster.people.size === 1;
+    this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
+    if (first) {
+      $("meeting-name").focus();
+      this.extension.started?.(this);
     }
-    const source = what === "camera" ? Source.CAMERA : Source.MICROPHONE, { local } = this.session;
-    if (!local.slots.has(source) || (what === "camera" && !local.on(source))) return;
-    // Some cameras can be opened only once.
-    if (what === "camera") local.setMuted(source, true);
-    try {
-      const track = await (what === "camera" ? openCamera() : openMicrophone());
-      if (this.session.ended) track.stop();
-      else if (what === "camera") await local.publish(source, track);
-      else await local.replace(source, track);
-    } catch (err) {
-      this.problem(source, failure(err));
-    }
+  }
+
+  play() {
+    const { roster, media, subscriptions } = this.session;
+    this.sounds.play(roster.remoteTracks().flatMap(({ sid, type }) => (type === TrackType.AUDIO && subscriptions.has(sid) && media.get(sid)) || []));
+  }
+
+  advise() {
+    const { stats, quality, paused, subscriptions, recovering } = this.session;
+    const poor = quality === "poor" || [...paused].some((sid) => subscriptions.has(sid));
+    this.adviser.observe({ ...senderFaults(stats.sent.values(), this.controller.track("microphone")), poorConnection: poor && !recovering && !this.grid.lowBandwidth });
     this.draw();
   }
 
-  state(name, detail) {
-    if (name === "connected") {
-      const first = $("meeting").hidden;
-      $("lobby").hidden = true;
-      $("meeting").hidden = false;
-      this.drawTitle();
-      this.banner("");
-      const alone = first && this.session.roster.people.size === 1;
-      this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
-      this.draw();
-      if (first) {
-        $("meeting-name").focus();
-        this.extension.started?.(this);
-      }
-    } else if (name === "reconnecting") {
-      this.banner(t("reconnecting"));
-      this.draw();
-    } else if (name === "ended" && !$("meeting").hidden) {
-      this.hide();
-      this.onEnd(detail);
-    }
+  saveBandwidth(on) {
+    this.grid.lowBandwidth = on;
+    this.adviser.shown.delete("poorConnection");
+    if (on) this.controller.dispatch({ type: "want", input: "camera", on: false });
+    this.notice(t(on ? "lowBandwidthOn" : "lowBandwidthOff"));
+    this.draw();
   }
 
-  banner(text) {
-    $("banner").textContent = text;
-    $("banner").hidden = !text;
-  }
+  banner(text) { put($("banner"), text); }
 
-  // notice shows a message for a short time, or after the join if the meeting has not begun.
-  notice(text) {
+  // notice shows a message for a short time, or after the join if the meeting has not begun. An important
+  // one stays for its whole time, beside later ones.
+  notice(text, important = false) {
     if ($("meeting").hidden) {
       this.early.push(text);
       return;
     }
-    $("notice").textContent = text;
-    clearTimeout(this.passing);
-    this.passing = setTimeout(() => { $("notice").textContent = ""; }, NOTICE);
-  }
-
-  // open opens a device, unless the preview has done so, and publishes it.
-  async open(source, ready) {
-    const camera = source === Source.CAMERA;
-    try {
-      const running = ready && ready.readyState === "live";
-      const track = running ? ready : await (camera ? openCamera() : openMicrophone());
-      if (this.session.ended || !this.permitted(source)) track.stop();
-      else await this.session.local.publish(source, track);
-    } catch (err) {
-      this.problem(source, failure(err));
+    const line = element("span", {}, `${text} `);
+    if (!important) {
+      this.passing?.remove();
+      this.passing = line;
     }
-    this.draw();
+    $("notice").append(line);
+    setTimeout(() => line.remove(), NOTICE);
   }
 
-  async toggle(source) {
-    const { local } = this.session;
-    this.problems.delete(source);
-    if (!this.permitted(source)) return;
-    if (local.on(source)) local.setMuted(source, true);
-    else if (source === Source.MICROPHONE && local.slots.has(source)) local.setMuted(source, false);
-    else await this.open(source);
-    this.draw();
-  }
-
-  async toggleScreen() {
-    const { local } = this.session;
-    if (local.on(Source.SCREEN_SHARE)) {
-      this.stopScreen();
-      return;
-    }
-    this.problems.delete(Source.SCREEN_SHARE);
-    if (!this.permitted(Source.SCREEN_SHARE)) return;
-    try {
-      for (const track of await openScreen()) {
-        const source = track.kind === "video" ? Source.SCREEN_SHARE : Source.SCREEN_SHARE_AUDIO;
-        if (this.session.ended || !this.permitted(source)) track.stop();
-        else await local.publish(source, track);
-      }
-    } catch (err) {
-      this.problem(Source.SCREEN_SHARE, failure(err));
-    }
-    this.draw();
-  }
-
-  stopScreen() {
-    this.session.local.unpublish(Source.SCREEN_SHARE_AUDIO);
-    this.session.local.unpublish(Source.SCREEN_SHARE);
-    this.notice(t("screenEnded"));
-    this.draw();
-  }
-
-  captureEnded(source) {
-    if (source === Source.SCREEN_SHARE) {
-      this.stopScreen();
-    } else if (source !== Source.SCREEN_SHARE_AUDIO) {
-      this.session.local.unpublish(source);
-      this.problem(source, t("deviceLost"));
-    }
-    this.draw();
-  }
+  toggle(input) { this.controller.dispatch({ type: "want", input, on: !this.controller.state.inputs[input].wanted }); }
 
   came(joined, left) {
     if (this.session.roster.people.size > ARRIVAL_NOTICE_LIMIT) return;
@@ -330,10 +258,9 @@ export class Meeting {
       this.notice(t("chatForbidden"));
       return false;
     }
-    const message = this.session.say(text);
-    if (message) this.heard(message);
-    else this.notice(t("chatNotSent"));
-    return Boolean(message);
+    const queued = this.session.say(text);
+    if (!queued) this.notice(t("chatNotSent"));
+    return queued;
   }
 
   heard(message) {
@@ -343,6 +270,7 @@ export class Meeting {
     const name = p ? p.name : message.from;
     this.panel.add(message, p ? p.shortName : name, p ? marks(p) : "", mine);
     if (!mine && $("chat").hidden) this.notice(t("said", { name, text: message.text.slice(0, 80) }));
+    else if (!mine) announce(t("said", { name, text: message.text }), "polite-announcements");
   }
 
   async copy() {
@@ -360,19 +288,15 @@ export class Meeting {
     this.drawing = setTimeout(() => {
       this.drawing = 0;
       if (this.session.ended || $("meeting").hidden) return;
-      const { roster, recording, transcription, may } = this.session;
+      const { roster, recording, transcription } = this.session;
       this.drawTitle();
-      put($("problems"), [...this.problems.values()].join(" "));
-      $("problems-close").hidden = !this.problems.size;
+      this.drawProblems();
       this.privacy.draw(notices(recording, transcription));
       this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
       this.participants.draw(roster.list(), roster.me);
-      this.grid.draw(this.session);
-      this.sounds.draw(this.session);
-      $("sound").hidden = !this.sounds.silent;
-      if (this.sounds.silent) this.banner(t("soundBlocked"));
-      else if ($("banner").textContent === t("soundBlocked")) this.banner("");
-      this.controls.draw(this.session, this.grid.view, may.raise || Boolean(this.extension.raiseHand));
+      this.grid.draw(this.session, this.controller);
+      this.play();
+      this.drawControls();
       this.panel.drawToggle();
       this.network.draw(this.session);
       if (this.demo) this.demo.draw(this.session);
@@ -382,6 +306,20 @@ export class Meeting {
     }, DRAW_INTERVAL);
   }
 
+  drawControls() {
+    this.controls.draw(this.session, this.controller.state.inputs, this.grid, this.session.may.raise || Boolean(this.extension.raiseHand));
+  }
+
+  drawProblems() {
+    const { inputs, connection } = this.controller.state, { blocked } = this.sounds;
+    const keys = new Set([...INPUTS.map((name) => inputs[name].problem).filter(Boolean), ...this.adviser.shown]);
+    put($("problems"), [...keys].map((key) => t(key)).join(" "));
+    $("problems-close").hidden = !keys.size;
+    $("low-bandwidth-offer").hidden = !keys.has("poorConnection");
+    $("sound").hidden = !blocked;
+    this.banner(connection.waiting ? t("readmitting") : connection.phase === "reconnecting" ? t("reconnecting") : blocked ? t("soundBlocked") : "");
+  }
+
   drawTitle() {
     put($("meeting-name"), this.title);
     put(document.querySelector("title"), `${this.session.recording ? `${t("recordingTab")} – ` : ""}${this.title} – maille`);
@@ -389,14 +327,14 @@ export class Meeting {
   }
 
   drawPlace() {
-    const { self, stats, recovering } = this.session;
-    const { rtt, quality } = stats.mine;
+    const { self, stats, quality, recovering } = this.session;
+    const { rtt } = stats.mine;
     $("place-bars").dataset.quality = recovering ? "" : quality;
-    const values = self && self.region && !recovering ? { place: place(self), n: Math.round(rtt) } : null;
+    const values = self && place(self) && !recovering ? { place: place(self), n: Math.round(rtt) } : null;
     put($("place"), !values ? "" : t(Number.isFinite(rtt) ? "connectedToRtt" : "connectedTo", values));
   }
 
-  // drawFloor shows who speaks and who has raised a hand, and announces new hands.
+  // drawFloor shows who speaks and who has raised a hand, and announces new hands and presenters.
   drawFloor(roster) {
     const people = roster.list(), waiting = hands(people);
     const speaking = people.filter((p) => p.speaking).map((p) => p.name);
@@ -406,19 +344,22 @@ export class Meeting {
     const fresh = [...up].filter(([identity]) => this.up && !this.up.has(identity)).map(([, name]) => name);
     if (fresh.length) this.notice(t("raised", { name: fresh.slice(0, 3).join(", ") }));
     this.up = up;
+    const presenters = people.filter((p) => p.identity !== roster.me && pictures(p)[0].screen);
+    const started = presenters.find((p) => !this.presenters?.has(p.identity));
+    if (started) this.notice(t("presents", { name: started.name }), !this.presenters);
+    this.presenters = new Set(presenters.map((p) => p.identity));
   }
 
   hide() {
     this.gone.abort();
     if (this.controls) this.controls.close();
-    clearTimeout(this.passing);
     clearTimeout(this.drawing);
     document.title = "maille";
     $("meeting").hidden = true;
-    $("notice").textContent = $("problems").textContent = "";
+    $("notice").textContent = $("problems").textContent = $("polite-announcements").textContent = "";
     this.banner("");
     this.grid.clear();
-    this.sounds.clear();
+    this.sounds.close();
     this.panel.clear();
     this.network.clear();
   }

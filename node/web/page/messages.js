@@ -15,8 +15,8 @@ message("SignalResponse", `1 join ?JoinResponse; 2 answer ?SessionDescription; 3
 
 message("SessionDescription", "1 type string; 2 sdp string; 3 id int; 4 midToTrackId map");
 message("TrickleRequest", "1 candidateInit string; 2 target int; 3 final bool");
-message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int; 5 height int; 6 muted bool; 8 source int;
-  9 layers []VideoLayer; 10 simulcastCodecs []SimulcastCodec; 15 stream string`);
+message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int; 5 height int; 6 muted bool; 7 disableDtx bool; 8 source int;
+  9 layers []VideoLayer; 10 simulcastCodecs []SimulcastCodec; 12 stereo bool; 15 stream string`);
 message("VideoLayer", "1 quality int; 2 width int; 3 height int; 4 bitrate int; 6 spatialLayer int; 7 rid string");
 message("SimulcastCodec", "1 codec string; 2 cid string");
 message("MuteTrackRequest", "1 sid string; 2 muted bool");
@@ -44,7 +44,8 @@ message("ParticipantInfo", `1 sid string; 2 identity string; 3 state int; 4 trac
   17 joinedAtMs int; 1000 node string`);
 message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 canPublishSources []int; 10 canUpdateMetadata bool");
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
-  10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string`);
+  10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string; 18 version TimedVersion`);
+message("TimedVersion", "1 unixMicro int");
 message("SimulcastCodecInfo", "1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer");
 message("MediaSectionsRequirement", "1 numAudios int; 2 numVideos int");
 message("ParticipantUpdate", "1 participants []ParticipantInfo");
@@ -86,7 +87,7 @@ export const Kind = { SIP: 3 };
 export const Action = { DISCONNECT: 0, RESUME: 1, RECONNECT: 2 };
 export const Reason = {
   CLIENT_INITIATED: 1, DUPLICATE_IDENTITY: 2, SERVER_SHUTDOWN: 3, PARTICIPANT_REMOVED: 4, ROOM_DELETED: 5,
-  STATE_MISMATCH: 6, JOIN_FAILURE: 7, ROOM_CLOSED: 10,
+  STATE_MISMATCH: 6, JOIN_FAILURE: 7, SIGNAL_CLOSE: 9, ROOM_CLOSED: 10, CONNECTION_TIMEOUT: 14, MEDIA_FAILURE: 15,
 };
 export const LinkQuality = { POOR: 0, GOOD: 1, EXCELLENT: 2, LOST: 3 };
 export const StreamState = { PAUSED: 1 };

@@ -3,10 +3,8 @@ import { t } from "./i18n.js";
 
 export const capital = (region) => region.charAt(0).toUpperCase() + region.slice(1);
 
-// place returns the region and node of a participant, or one of them if the names are equal.
-export function place({ region, node }) {
-  return node && node !== region ? t("onNode", { region: capital(region), node }) : capital(region);
-}
+// place returns the region of a participant, or "" if the operator has not named it.
+export const place = ({ region }) => (region === "default" ? "" : capital(region));
 
 export function initials(name) {
   const words = name.trim().split(/\s+/);

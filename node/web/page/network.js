@@ -55,7 +55,7 @@ export class NetworkPanel {
     this.ask(me, session);
     $("network-mine").replaceChildren(...facts([
       [t("myNode"), me.region ? spot(me) : t("unknown")],
-      [t("quality"), mine.quality ? t(qualityKeys[mine.quality]) : t("notYet")],
+      [t("quality"), session.quality ? t(qualityKeys[session.quality]) : t("notYet")],
       [t("rtt"), millis(mine.rtt)],
       [t("signalRtt"), socket && socket.rtt ? millis(socket.rtt) : ""],
       [t("transport"), transports[mine.protocol] || ""],

@@ -1,6 +1,7 @@
 // The two peer connections of the protocol: one to publish (we offer) and one to subscribe (the
 // node offers). Offers are numbered, and answers to older ones are ignored.
 import { Target } from "./messages.js";
+import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "./browser/sdp.js";
 
 class Peer {
   constructor(iceServers, target, send, onState) {
@@ -46,8 +47,9 @@ function servers(list) {
 }
 
 export class Publisher extends Peer {
-  constructor(iceServers, send, onState) {
+  constructor(iceServers, send, onState, setupMs) {
     super(iceServers, Target.PUBLISHER, send, onState);
+    this.setupMs = setupMs;
     this.id = 0;
     this.reliable = this.pc.createDataChannel("_reliable", { ordered: true });
     this.lossy = this.pc.createDataChannel("_lossy", { ordered: false, maxRetransmits: 0 });
@@ -57,13 +59,14 @@ export class Publisher extends Peer {
   // negotiate sends an offer. Without an answer to the last one it waits, except for an ICE
   // restart, because the last offer may have been lost with the socket.
   negotiate(iceRestart = false) {
+    this.restarting ||= iceRestart; // until the answer, the connection's state is that of the previous node
     return this.step(async () => {
       if (this.asked && !iceRestart) {
         this.again = true;
         return;
       }
       this.again = false;
-      const offer = await this.pc.createOffer({ iceRestart });
+      const offer = { type: "offer", sdp: localOffer((await this.pc.createOffer({ iceRestart })).sdp) };
       await this.pc.setLocalDescription(offer);
       this.asked = true; // only now: what fails before it has no answer to wait for
       this.send({ offer: { type: "offer", sdp: offer.sdp, id: ++this.id } });
@@ -74,26 +77,20 @@ export class Publisher extends Peer {
     return this.step(async () => {
       if (id && id !== this.id) return;
       this.asked = false;
-      await this.remote("answer", sdp);
+      await this.remote("answer", remoteAnswer(sdp, this.setupMs));
+      this.restarting = false;
       if (this.again) this.negotiate();
     });
   }
 }
 
 export class Subscriber extends Peer {
-  // onTrack gets the track sid, the participant sid and the MediaStreamTrack. onData gets the
+  // onTracks gets the MediaStreamTracks by sid after each offer. onData gets the
   // bytes of each packet, and whether the channel is reliable.
-  constructor(iceServers, send, onState, onTrack, onData) {
+  constructor(iceServers, send, onState, onTracks, onData) {
     super(iceServers, Target.SUBSCRIBER, send, onState);
-    this.mids = {};
+    this.onTracks = onTracks;
     this.channels = new Map(); // by label
-    this.pc.ontrack = ({ track, streams, transceiver }) => {
-      // The stream is called "participant|track"; older forms name the track elsewhere.
-      const [participant = "", part = ""] = (streams[0] ? streams[0].id : "").split("|");
-      // A reused m-line keeps the ID of its first track.
-      const sid = [part, this.mids[transceiver.mid], track.id].find((s) => s && s.startsWith("TR_"));
-      if (sid) onTrack(sid, participant, track);
-    };
     this.pc.ondatachannel = ({ channel }) => {
       this.channels.set(channel.label, channel);
       channel.binaryType = "arraybuffer";
@@ -101,11 +98,12 @@ export class Subscriber extends Peer {
     };
   }
 
-  offered({ sdp, id, midToTrackId }) {
+  offered({ sdp, id }) {
     return this.step(async () => {
-      this.mids = midToTrackId;
       await this.remote("offer", sdp);
-      const answer = await this.pc.createAnswer();
+      const sids = offeredTracks(sdp);
+      this.onTracks(new Map(this.pc.getTransceivers().filter(({ mid }) => sids.has(mid)).map(({ mid, receiver }) => [sids.get(mid), receiver.track])));
+      const answer = { type: "answer", sdp: localAnswer((await this.pc.createAnswer()).sdp, sdp) };
       await this.pc.setLocalDescription(answer);
       this.last = { offer: { type: "offer", sdp, id }, answer: { type: "answer", sdp: answer.sdp, id } };
       this.send({ answer: this.last.answer });

@@ -11,7 +11,7 @@ import { mayPublish } from "./roster.js";
  * @param {boolean} allowed
  * @returns {string}
  */
-export function permissionText(source, allowed) {
+function permissionText(source, allowed) {
   if (source === Source.MICROPHONE) return t(allowed ? "microphoneAllowed" : "microphoneForbidden");
   if (source === Source.CAMERA) return t(allowed ? "cameraAllowed" : "cameraForbidden");
   return t(allowed ? "screenAllowed" : "screenForbidden");

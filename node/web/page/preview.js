@@ -1,134 +1,63 @@
-// The preview before joining: video, level of the microphone, devices.
-import { t, failure } from "./i18n.js";
-import { memory } from "./names.js";
-import { openCamera, openMicrophone } from "./media.js";
+// @ts-check
+// The preview before joining: the camera, the microphone's level, and the choice of devices.
+import { isGranted } from "./browser/capture.js";
+import { showVideo } from "./browser/playback.js";
 import { Choosers, Meter, chime } from "./devices.js";
+import { byId } from "./dom.js";
+import { t } from "./i18n.js";
+import { memory } from "./names.js";
+import { put } from "./tile.js";
 
-const $ = (id) => document.getElementById(id);
-const open = { camera: openCamera, microphone: openMicrophone };
+const DEVICES = /** @type {const} */ (["camera", "microphone"]);
+
+/** @param {string} input */
+const checkbox = (input) => /** @type {HTMLInputElement} */ (byId(`with-${input}`));
 
 export class Preview {
-  constructor() {
-    this.tracks = {}; // by camera, microphone
-    this.problems = {}; // sentences, by camera, microphone
-    this.turn = { camera: 0, microphone: 0 }; // counts openings, so that a late one is dropped
-    this.meter = new Meter($("level"));
-    this.choosers = new Choosers(
-      { camera: $("camera-choice"), microphone: $("microphone-choice"), speaker: $("speaker-choice") },
-      (what) => this.tracks[what] && this.start(what),
-    );
-    for (const what of ["camera", "microphone"]) {
-      const box = $(`with-${what}`);
-      box.checked = memory.get(what) !== "off";
-      box.addEventListener("change", () => {
-        memory.set(what, box.checked ? "on" : "off");
-        if (box.checked && this.shown) this.start(what);
-        else this.stop(what);
+  #controller;
+  #meter = new Meter(byId("level"));
+  /** @type {MediaStreamTrack | null} */
+  #metered = null;
+  #notice = "";
+
+  /** @param {import("./browser/controller.js").Controller} controller */
+  constructor(controller) {
+    this.#controller = controller;
+    new Choosers({ camera: byId("camera-choice"), microphone: byId("microphone-choice"), speaker: byId("speaker-choice") }, controller);
+    byId("setup").addEventListener("input", () => { this.#notice = ""; });
+    for (const input of DEVICES) {
+      checkbox(input).addEventListener("change", () => {
+        const on = checkbox(input).checked;
+        memory.set(input, on ? "on" : "off");
+        controller.dispatch({ type: "want", input, on });
       });
+      byId("preview-start").addEventListener("click", () => controller.dispatch({ type: "granted", input }));
     }
-    $("preview-start").addEventListener("click", () => this.startAll());
-    $("chime").addEventListener("click", chime);
+    byId("chime").addEventListener("click", () => chime(controller));
+    controller.observe({ changed: () => this.#draw(), notice: (key, label) => { this.#notice = t(key, { label }); } });
   }
 
-  // show opens the devices that the browser already allows. It asks for permission only after a click,
-  // so that users know why they are asked.
+  /** Opens the devices that the browser already allows. Others wait for a click, so that users know why they are asked. */
   async show() {
-    this.shown = true;
-    this.draw();
-    this.choosers.fill(this.tracks);
-    for (const what of ["camera", "microphone"]) {
-      if ($(`with-${what}`).checked && (await allowed(what)) && this.shown) this.start(what);
-    }
+    this.#notice = "";
+    this.#controller.dispatch({ type: "preview", shown: true });
+    for (const input of DEVICES) if (await isGranted(input)) this.#controller.dispatch({ type: "granted", input });
   }
 
-  startAll() {
-    for (const what of ["camera", "microphone"]) if ($(`with-${what}`).checked) this.start(what);
-    if (!$("with-camera").checked && !$("with-microphone").checked) {
-      $("with-camera").checked = true;
-      this.start("camera");
-    }
-  }
+  hide() { this.#controller.dispatch({ type: "preview", shown: false }); }
 
-  async start(what) {
-    const turn = ++this.turn[what], old = this.tracks[what];
-    let track = null;
-    this.say(what, "");
-    // Some cameras can be opened only once, so close the old device first.
-    if (old) old.stop();
-    this.tracks[what] = null;
-    try {
-      track = await open[what]();
-    } catch (err) {
-      if (turn === this.turn[what]) this.say(what, failure(err));
-    }
-    if (turn !== this.turn[what] || !this.shown) {
-      if (track) track.stop();
-      return;
-    }
-    this.tracks[what] = track;
-    if (track) {
-      track.onended = () => {
-        if (this.tracks[what] === track) this.stop(what);
-      };
-    }
-    this.choosers.fill(this.tracks);
-    this.draw();
-  }
-
-  stop(what) {
-    this.turn[what]++;
-    if (this.tracks[what]) this.tracks[what].stop();
-    this.tracks[what] = null;
-    this.say(what, "");
-    this.draw();
-  }
-
-  say(what, text) {
-    this.problems[what] = text;
-    $("preview-problem").textContent = Object.values(this.problems).filter(Boolean).join(" ");
-  }
-
-  draw() {
-    const { camera, microphone } = this.tracks, video = $("mirror");
-    const shown = video.srcObject && video.srcObject.getTracks()[0];
-    if ((shown || null) !== (camera || null)) video.srcObject = camera ? new MediaStream([camera]) : null;
-    if (this.metered !== microphone) {
-      this.meter.follow(microphone);
-      this.metered = microphone;
-    }
-    video.hidden = !camera;
-    $("preview-off").hidden = Boolean(camera);
-    $("preview-off").textContent = $("with-camera").checked ? t("previewWaits") : t("previewOff");
-    const missing = ["camera", "microphone"].some((what) => $(`with-${what}`).checked && !this.tracks[what]);
-    $("preview-start").hidden = !missing;
-    $("level-part").hidden = !microphone;
-  }
-
-  // take returns the running tracks for the meeting and ends the preview.
-  take() {
-    const taken = this.tracks;
-    for (const track of Object.values(taken)) if (track) track.onended = null;
-    this.tracks = {};
-    this.hide();
-    return taken;
-  }
-
-  hide() {
-    this.shown = false;
-    for (const what of ["camera", "microphone"]) this.stop(what);
-  }
-}
-
-// allowed returns whether a device opens without a permission dialogue. If the browser does not
-// tell, known device names mean yes.
-async function allowed(what) {
-  try {
-    return (await navigator.permissions.query({ name: what })).state === "granted";
-  } catch { /* not every browser knows these permissions */ }
-  try {
-    const kind = what === "camera" ? "videoinput" : "audioinput";
-    return (await navigator.mediaDevices.enumerateDevices()).some((d) => d.kind === kind && d.label);
-  } catch {
-    return false;
+  #draw() {
+    const { inputs, view, connection } = this.#controller.state, shown = view === "preview" || connection.phase === "joining";
+    const [camera, microphone] = DEVICES.map((input) => (shown ? this.#controller.track(input) : null));
+    for (const input of DEVICES) checkbox(input).checked = inputs[input].wanted;
+    showVideo(/** @type {HTMLVideoElement} */ (byId("mirror")), camera);
+    if (this.#metered !== microphone) this.#meter.follow(this.#metered = microphone);
+    byId("mirror").hidden = !camera;
+    byId("preview-off").hidden = Boolean(camera);
+    put(byId("preview-off"), t(inputs.camera.wanted ? "previewWaits" : "previewOff"));
+    byId("preview-start").hidden = !DEVICES.some((input) => inputs[input].wanted && !inputs[input].mayPrompt);
+    byId("level-part").hidden = !microphone;
+    const problems = new Set(DEVICES.map((input) => inputs[input].problem).filter(Boolean));
+    put(byId("preview-problem"), [...[...problems].map((key) => t(key)), this.#notice].join(" ").trim());
   }
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // The notices that the meeting is being recorded or transcribed. They cannot be dismissed.
-import { byId, element } from "./dom.js";
+import { announce, byId } from "./dom.js";
 import { t } from "./i18n.js";
 import { put } from "./tile.js";
 
@@ -37,7 +37,6 @@ export function announcement(before, now) {
 
 /** @type {Notices} */
 const NONE = { recording: "", transcribing: "", trouble: "" };
-const ANNOUNCEMENT_LIMIT = 3; // kept in the live region, so that a quick second one does not replace the first
 
 export class PrivacyNotices {
   #shown = NONE;
@@ -55,11 +54,7 @@ export class PrivacyNotices {
     const text = announcement(this.#shown, now);
     if (!text) return;
     this.#show(now);
-    // The live region is outside #meeting: screen readers skip one that appears together with its text, as it would for
-    // a participant who joins during a recording.
-    const region = byId("announcements");
-    region.append(element("p", {}, text));
-    if (region.children.length > ANNOUNCEMENT_LIMIT) region.children[0].remove();
+    announce(text);
   }
 
   /** @param {Notices} now */

@@ -60,12 +60,6 @@ export class Roster {
     return undefined;
   }
 
-  // owner returns the participant who publishes a track sid.
-  owner(trackSid) {
-    for (const p of this.people.values()) if (p.tracks.has(trackSid)) return p;
-    return undefined;
-  }
-
   remoteTracks() { return [...this.people.values()].flatMap((p) => (p.identity === this.me ? [] : [...p.tracks.values()])); }
 
   list() {
@@ -124,7 +118,7 @@ export function pictures(p) {
   const out = [{ key: p.identity, screen: false, sid: camera && !camera.muted ? camera.sid : "" }];
   for (const t of p.tracks.values()) {
     if (t.type === TrackType.VIDEO && t.source === Source.SCREEN_SHARE && !t.muted) {
-      out.unshift({ key: `${p.identity}/${t.sid}`, screen: true, sid: t.sid });
+      out.unshift({ key: `${p.identity}/${t.sid}`, screen: true, sid: t.sid, since: t.version?.unixMicro ?? 0 });
     }
   }
   return out;

@@ -1,12 +1,13 @@
-// One session: joins, handles the messages of the node, and reconnects when
-// a connection is lost, by a resume if the node allows it, or else by a new join.
+// One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
 import { Action, Target } from "./messages.js";
-import { Socket, Refused, pause, query } from "./socket.js";
+import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
-import { Local } from "./local.js";
-import { Stats } from "./stats.js";
+import { Publications } from "./browser/publications.js";
+import { NODE_FAILURES } from "./model/connection.js";
+import { Outbox } from "./model/outbox.js";
+import { Stats, worst } from "./stats.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
 import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
@@ -14,16 +15,17 @@ import { STOPPED, readStatus } from "./transcript.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
-const MEDIA_ATTEMPT_LIMIT = 3; // nodes to try before the user is told that the network blocks media
 const GRACE = 3000; // ms that a peer connection may be disconnected before we act
-const DELAYS = [0, 300, 1200, 2700, 4800, 7000, 7000, 7000, 7000, 7000]; // ms before each attempt to come back
+const QUEUED = 4; // the reason of a RequestResponse that is no refusal
+const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
 
 export class Session {
-  // bases are the URLs of nodes, the wanted one first; regions all that are known. on has state(name, detail),
+  // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
   // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // muted(source, muted), captureEnded(source), measured(), transcribed(identity, segments).
+  // measured(), transcribed(identity, segments).
   constructor({ bases, regions, token, region, on }) {
-    Object.assign(this, { regions, token, region, on });
+    Object.assign(this, { token, region, on });
+    this.regions = regions;
     this.bases = bases;
     this.recording = false;
     this.transcription = STOPPED;
@@ -33,43 +35,56 @@ export class Session {
     this.subscriptions = new Subscriptions();
     this.chat = new chat.Reader();
     this.data = new DataLine((packet) => this.packet(packet));
-    this.local = new Local((r) => this.send(r), (source) => on.captureEnded(source));
+    this.outbox = new Outbox((packet) => this.data.send(packet), (message) => on.chat({ ...message, from: this.roster.me }));
+    this.publications = new Publications((r) => this.send(r), on.event);
     this.tempo = new Tempo();
     this.stats = new Stats(() => this, () => this.media, () => on.measured());
     this.begun = false; // the first join has worked
     this.recovering = false;
-    this.anew = false; // resuming is no use, join again
     this.ended = false;
   }
 
   send(...requests) { for (const request of requests) this.socket?.send(request); }
 
-  // start joins through the first node that answers. It throws Refused. If the media does not connect, it joins
-  // again, and the server chooses another media node.
+  // connect makes one attempt, and throws Refused. It joins if the node cannot resume the session.
+  async connect(resume) {
+    this.recovering = true;
+    this.socket?.close();
+    this.socket = null;
+    clearTimeout(this.grace);
+    this.data.hold();
+    this.publications.hold(true);
+    try {
+      if (!(resume && this.publisher && !this.publications.pending && await this.resume())) await this.start();
+    } catch (err) {
+      this.elsewhere(err);
+      throw err;
+    }
+    if (this.ended) return;
+    this.begun = true;
+    this.recovering = false;
+    this.watchdog ??= new Watchdog(this);
+    this.flush();
+  }
+
   async start() {
-    this.on.state("connecting");
-    let left = this.bases.length, mediaAttempts = Math.min(this.regions.length, MEDIA_ATTEMPT_LIMIT);
-    for (;;) {
-      try {
-        await this.join();
-        this.begun = true;
-        this.watchdog = new Watchdog(this);
-        this.on.state("connected");
-        return;
-      } catch (err) {
-        if (err.kind === "media") this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
-        this.dropLine();
-        const retry = err.kind === "media" ? --mediaAttempts > 0 : --left > 0 && this.elsewhere(err);
-        if (!retry) throw err;
-      }
+    this.dropLine();
+    try {
+      await this.join();
+    } catch (err) {
+      // The server then chooses another media node.
+      if (err.kind === "media" && !this.begun) this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
+      this.dropLine();
+      throw err;
     }
   }
 
+  // abandonAttempt gives up a socket that was being opened on a network that has changed.
+  abandonAttempt() { if (this.begun) this.opening?.attempt.abort(); }
+
   // elsewhere tries the next node if that can help.
   elsewhere(err) {
-    if (!(err instanceof Refused) || !["unreachable", "busy", "silent", "blocked", "node"].includes(err.kind)) return false;
-    this.bases.push(this.bases.shift());
-    return true;
+    if (NODE_FAILURES.includes(err.kind)) this.bases.push(this.bases.shift());
   }
 
   // failOver abandons a node that the node at base has lost too, and reconnects through base.
@@ -80,7 +95,7 @@ export class Session {
   }
 
   async join() {
-    const socket = await this.open();
+    const began = performance.now(), socket = await this.open();
     const { join, leave } = socket.first;
     if (!join && leave) throw leave.action === Action.DISCONNECT ? new Refused("left", String(leave.reason)) : new Refused("busy");
     if (!join) throw new Refused("node");
@@ -94,9 +109,12 @@ export class Session {
     this.subscriptions = new Subscriptions();
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
-    this.connectPeers(join.iceServers);
+    this.outbox.see(this.roster.people.keys(), Date.now());
+    if (this.begun) this.outbox.rejoined(this.heardAt, Date.now());
+    else this.heardAt = Date.now();
+    this.on.change(); // applies the permissions before anything is published
+    this.connectPeers(join.iceServers, performance.now() - began);
     socket.keepAlive(join.pingInterval, join.pingTimeout);
-    this.on.change();
     await this.up();
   }
 
@@ -116,19 +134,22 @@ export class Session {
     return socket;
   }
 
-  connectPeers(iceServers) {
+  connectPeers(iceServers, setupMs) {
     const send = (r) => this.send(r);
-    const publisher = new Publisher(iceServers, send, (s) => this.publisher === publisher && this.peerState(s));
+    const publisher = new Publisher(iceServers, send, (s) => this.publisher === publisher && this.peerState(s), setupMs);
     const subscriber = new Subscriber(iceServers, send, (s) => this.subscriber === subscriber && this.peerState(s),
-      (sid, _, track) => this.arrived(sid, track), (bytes, reliable) => this.data.receive(bytes, reliable));
+      (tracks) => this.arrived(tracks), (bytes, reliable) => this.data.receive(bytes, reliable));
     this.publisher = publisher;
     this.subscriber = subscriber;
     this.data.attach(publisher.reliable);
-    this.local.attach(publisher);
+    publisher.reliable.onopen = () => this.flush();
+    // A node that ends the session closes the channel too, and its reason may arrive later.
+    publisher.reliable.onclose = () => setTimeout(() => this.publisher === publisher && this.lost(true), GRACE);
+    this.publications.attach(publisher);
   }
 
   peersUp() {
-    return [this.publisher, this.subscriber].every((p) => p && p.pc.connectionState === "connected");
+    return [this.publisher, this.subscriber].every((p) => p && p.pc.connectionState === "connected") && !this.publisher.restarting;
   }
 
   // up waits until the peer connections are connected.
@@ -159,36 +180,47 @@ export class Session {
     }
   }
 
-  arrived(sid, track) {
-    // A reused m-line delivers another publication on the same MediaStreamTrack.
-    for (const [former, known] of this.media) if (known === track) this.media.delete(former);
-    this.media.set(sid, track);
-    track.onended = () => {
-      if (this.media.get(sid) === track) this.media.delete(sid);
-      this.on.media();
-    };
+  arrived(tracks) {
+    this.media = tracks;
     this.on.media();
   }
 
   receive(m) {
+    if (!this.recovering) this.heardAt = Date.now();
+    if (this.socket.receipts && this.may.talk) this.data.retry();
     if (m.pongResp) return; // several arrive each second, and none needs a redraw
-    if (m.answer) this.publisher.answered(m.answer);
+    if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
     else if (m.offer) this.subscriber.offered(m.offer);
     else if (m.mediaSectionsRequirement) this.publisher.negotiate();
     else if (m.trickle) this.trickled(m.trickle);
     else if (m.update) this.updated(m.update.participants);
     else if (m.roomUpdate) this.recording = Boolean(m.roomUpdate.room?.activeRecording);
-    else if (m.trackPublished) this.local.published(m.trackPublished);
+    else if (m.trackPublished) this.publications.confirmed(m.trackPublished);
     else if (m.leave) this.told(m.leave);
-    else if (m.mute) this.moderated(m.mute);
+    else if (m.mute) this.publications.moderated(m.mute);
     else if (m.speakersChanged) this.roster.speakers(m.speakersChanged.speakers);
     else if (m.connectionQuality) this.roster.qualities(m.connectionQuality.updates);
     else if (m.streamStateUpdate) this.streams(m.streamStateUpdate.streamStates);
-    else if (m.subscribedQualityUpdate) this.local.demand(m.subscribedQualityUpdate);
+    else if (m.subscribedQualityUpdate) this.publications.demand(m.subscribedQualityUpdate);
     else if (m.refreshToken) this.token = m.refreshToken;
-    else if (m.trackUnpublished) this.local.unpublishedByNode(m.trackUnpublished.trackSid);
-    else if (m.requestResponse && m.requestResponse.reason) console.warn("request refused", m.requestResponse);
+    else if (m.trackUnpublished) this.publications.unpublished(m.trackUnpublished.trackSid);
+    else if (m.requestResponse) this.responded(m.requestResponse);
     this.on.change();
+  }
+
+  responded({ requestId, reason, message, addTrack }) {
+    if (reason && reason !== QUEUED) {
+      console.warn("request refused:", message);
+      if (addTrack) this.publications.refused(addTrack.cid);
+    } else if (message === RECEIPT) {
+      this.socket.receipts = true;
+      this.acknowledged(requestId);
+    }
+  }
+
+  acknowledged(sequence) {
+    this.data.acknowledged = Math.max(this.data.acknowledged, sequence);
+    this.outbox.acknowledge(sequence);
   }
 
   trickled({ candidateInit, target }) {
@@ -203,7 +235,8 @@ export class Session {
 
   updated(infos) {
     const { joined, left } = this.roster.update(infos);
-    for (const sid of this.media.keys()) if (!this.roster.owner(sid)) this.media.delete(sid);
+    this.outbox.see(joined.map((p) => p.identity), Date.now());
+    if (!this.may.talk) this.outbox.forbid();
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     if (joined.length || left.length) this.on.came(joined, left);
     this.on.media();
@@ -216,11 +249,6 @@ export class Session {
     }
   }
 
-  moderated(mute) {
-    const source = this.local.mutedByNode(mute);
-    if (source) this.on.muted(source, mute.muted);
-  }
-
   packet(packet) {
     const status = readStatus(packet), { transcription } = packet;
     if (status) {
@@ -228,6 +256,7 @@ export class Session {
       this.on.change();
     }
     if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
+    this.outbox.read(packet, Date.now());
     const message = this.chat.read(packet);
     if (message) this.on.chat(message);
     if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));
@@ -241,7 +270,7 @@ export class Session {
   react(name) {
     const from = this.roster.me;
     if (!this.tempo.allows(from, performance.now())) return true;
-    if (!this.data.send({ participantIdentity: from, user: { payload: writeReaction(name) } })) return false;
+    if (this.recovering || !this.data.send({ participantIdentity: from, user: { payload: writeReaction(name) } })) return false;
     this.on.reaction(from, name);
     return true;
   }
@@ -258,70 +287,36 @@ export class Session {
     return { raise: !p || p.canUpdateMetadata, talk: !p || p.canPublishData };
   }
 
-  // say sends a chat message and returns it, or null if that failed.
+  get quality() { return worst(this.self?.quality, this.stats.mine.quality); }
+
+  // say queues a chat message, and returns false if too many are waiting.
   say(text) {
-    if (!this.data.open) return null;
-    const id = crypto.randomUUID ? crypto.randomUUID() : `${Date.now()}-${Math.random().toString(36).slice(2)}`;
-    const now = Date.now();
-    for (const p of chat.write(text, id, now)) this.data.send({ ...p, participantIdentity: this.roster.me });
-    return { id, from: this.roster.me, text, timestamp: now };
+    const queued = this.outbox.add(crypto.getRandomValues(new Uint32Array(3)).join("-"), text, Date.now());
+    this.flush();
+    return queued;
+  }
+
+  flush() {
+    if (this.recovering || this.ended) return;
+    if (this.may.talk) this.outbox.flush(Date.now());
+    else this.outbox.forbid();
+    if (!this.socket.receipts) this.acknowledged(this.data.sequence); // a node of an earlier release sends none
   }
 
   // watch subscribes to exactly these videos, given as sizes by track sid.
   watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
 
-  // told handles a LeaveRequest: it ends the session, resumes or joins again.
   told({ action, reason }) {
-    if (action === Action.DISCONNECT) this.end({ kind: "left", text: String(reason) });
+    if (action === Action.DISCONNECT) this.on.event({ type: "dismissed", why: { kind: "left", text: String(reason) } });
     else this.lost(action === Action.RECONNECT);
+    this.socket?.close(); // fails an attempt that is running
+    this.waiter?.(new Refused("unreachable"));
   }
 
-  // lost reconnects.
-  async lost(anew = false) {
-    if (this.ended) return;
-    this.anew = this.anew || anew;
-    if (this.waiter) this.waiter(new Refused("unreachable")); // whoever joins now tries again
-    if (this.recovering || !this.begun) return;
-    this.recovering = true;
-    this.data.hold();
-    clearTimeout(this.grace);
-    this.on.state("reconnecting");
-    let last = new Refused("unreachable");
-    for (const delay of DELAYS) {
-      if (this.ended) return;
-      await pause(delay);
-      try {
-        if (await this.comeBack()) return;
-      } catch (err) {
-        last = err;
-        if (err.kind === "token" || err.kind === "left" || err.kind === "missing") break;
-        if (err.kind === "media") this.anew = true;
-        this.elsewhere(err);
-      }
-    }
-    this.recovering = false;
-    if (!this.ended) this.end(last);
-  }
-
-  // comeBack makes one attempt to reconnect and returns whether it worked.
-  async comeBack() {
-    if (this.ended) return true;
-    if (this.socket) this.socket.close();
-    this.socket = null;
-    if (this.anew || this.local.pending || !(await this.resume())) {
-      this.dropLine();
-      this.anew = false;
-      try {
-        await this.join();
-      } catch (err) {
-        this.anew = true; // there is nothing left to resume
-        throw err;
-      }
-    }
-    if (this.anew) return false;
-    this.recovering = false;
-    this.on.state("connected");
-    return true;
+  lost(rejoin = false) {
+    if (rejoin) this.socket?.close();
+    this.waiter?.(new Refused("unreachable"));
+    if (!this.ended) this.on.event({ type: "lost", rejoin });
   }
 
   // resume returns whether the node goes on with the session. If not, it takes a new join at once.
@@ -337,7 +332,7 @@ export class Session {
     const { offer, answer } = this.subscriber.last || {};
     this.send({
       syncState: {
-        offer, answer, subscription: this.subscriptions.state, publishTracks: this.local.publications(),
+        offer, answer, subscription: this.subscriptions.state, publishTracks: this.publications.state,
         datachannelReceiveStates: this.data.states(),
         dataChannels: [
           ...[this.publisher.reliable, this.publisher.lossy].map((c) => ({ label: c.label, id: c.id || 0, target: Target.PUBLISHER })),
@@ -347,12 +342,13 @@ export class Session {
     });
     if (reconnect) for (const p of [this.publisher, this.subscriber]) p.configure(reconnect.iceServers);
     this.publisher.negotiate(true);
-    this.local.remute();
+    this.publications.resumed();
     this.send(...this.subscriptions.resumed(this.roster.remoteTracks()));
-    await pause(300); // an ICE restart shows in the state only once checks begin
+    await new Promise((resolve) => setTimeout(resolve, 300)); // an ICE restart shows in the state only once checks begin
     if (socket.ended) throw new Refused("unreachable");
     await this.up();
     this.data.resend(reconnect ? reconnect.lastMessageSeq : 0);
+    this.publications.hold(false);
     return true;
   }
 
@@ -360,23 +356,17 @@ export class Session {
     for (const p of [this.publisher, this.subscriber]) if (p) p.close();
     if (this.socket) this.socket.close();
     this.socket = this.publisher = this.subscriber = null;
+    this.publications.attach(null);
   }
 
-  // leave ends the session because the user wants it.
-  leave() {
-    this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
-    this.end(null);
-  }
-
-  end(why) {
-    if (this.ended) return;
+  // close ends the session. If the user has left, it tells the node.
+  close(left) {
+    if (left) this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
     this.ended = true;
     clearTimeout(this.grace);
     this.stats.stop();
     this.watchdog?.stop();
-    if (this.waiter) this.waiter(new Refused(why ? why.kind : "left", why ? why.text : "1"));
+    this.waiter?.(new Refused("left", "1"));
     this.dropLine();
-    this.local.stop();
-    this.on.state("ended", why);
   }
 }

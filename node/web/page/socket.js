@@ -16,7 +16,7 @@ export class Refused extends Error {
 // query returns the parameters of /rtc (LiveKit signalling, version 0).
 export function query(token, region, resume) {
   const q = new URLSearchParams({
-    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0",
+    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0", other_sdks: "maille-page",
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
   if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");
@@ -145,17 +145,4 @@ async function why(url, q) {
   if (response.status === 404) return new Refused("missing", text);
   if (response.status === 503) return new Refused("busy", text);
   return new Refused("node", text);
-}
-
-// pause waits, but only until the browser reports that the network is available again.
-export function pause(ms) {
-  return new Promise((resolve) => {
-    const done = () => {
-      clearTimeout(timer);
-      removeEventListener("online", done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    if (ms) addEventListener("online", done);
-  });
 }

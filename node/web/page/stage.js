@@ -67,13 +67,12 @@ export class Spotlight {
   }
 }
 
-// large returns the key of the tile to show large, of a list of {key, screen, mine}: the
-// pinned one, or a shared screen, or in the speaker view who speaks, or "" if none is large.
+// large returns the key of the tile to show large, of a list of {key, screen, since}: the
+// pinned one, or the newest shared screen, or in the speaker view who speaks, or "" if none is large.
 export function large(pictures, { pinned, view, speaker }) {
   const keys = pictures.map((p) => p.key);
   if (keys.includes(pinned)) return pinned;
-  const screens = pictures.filter((p) => p.screen);
-  const screen = screens.find((p) => !p.mine) || screens[0];
+  const screen = pictures.filter((p) => p.screen).sort((a, b) => a.since - b.since).at(-1);
   if (screen) return screen.key;
   if (view !== "speaker") return "";
   return keys.includes(speaker) ? speaker : keys[0] || "";

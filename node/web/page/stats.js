@@ -114,8 +114,9 @@ export class Stats {
     }
     const { rtt, protocol } = path(down);
     const mine = { rtt, protocol, up: outgoing(up, this.before.up), down: { bitrate: compared ? bitrate : NaN, loss: ratio(lost, lost + packets) } };
-    mine.quality = worst(judge({ rtt, loss: mine.up.loss }), judge({ loss: mine.down.loss }));
+    mine.quality = judge({ rtt, loss: mine.up.loss }); // incoming loss includes the speakers' own, which only the node can tell apart
     this.mine = mine;
+    this.sent = up;
     this.before = { up, down };
   }
 

@@ -1,6 +1,6 @@
 // One tile: a video with the name and the connection quality of the person.
 import { t } from "./i18n.js";
-import { Source } from "./messages.js";
+import { showVideo } from "./browser/playback.js";
 import { microphoneOff } from "./roster.js";
 import { caption, initials, marks, place } from "./names.js";
 import { reactions } from "./floor.js";
@@ -16,7 +16,7 @@ export class Tile {
     Object.assign(this, {
       key, element, screen, video: get("video"), face: get(".face"), paused: get(".paused"),
       who: get(".who"), where: get(".where"), state: get(".state"), hand: get(".hand"), pin: get(".pin"), float: get(".float"),
-      bars: get(".bars"), mark: get(".mark"),
+      viewport: get(".viewport"), bars: get(".bars"), mark: get(".mark"),
     });
     element.classList.toggle("screen", screen);
     for (const event of ["loadedmetadata", "resize"]) this.video.addEventListener(event, () => this.reveal());
@@ -27,7 +27,7 @@ export class Tile {
   // draw gets the track and {pinned, quality, turn}, where turn is the person's
   // place among the raised hands, or 0.
   draw({ sid, screen, person, mine }, track, paused, { pinned, quality, turn }) {
-    show(this.video, track || null);
+    showVideo(this.video, track || null);
     const { classList } = this.element, silent = microphoneOff(person) && !screen;
     classList.toggle("mirror", Boolean(mine && !screen));
     this.reveal();
@@ -70,17 +70,3 @@ export class Tile {
 
 // put changes a text only if it differs, so that screen readers do not repeat it.
 export function put(element, text) { if (element.textContent !== text) element.textContent = text; }
-
-// show plays a track in an element. It returns false if that did so already.
-export function show(element, track) {
-  const now = element.srcObject ? element.srcObject.getTracks()[0] : null;
-  if (now === track) return false;
-  element.srcObject = track ? new MediaStream([track]) : null;
-  return Boolean(track);
-}
-
-// localTrack returns our own camera track, if it is on.
-export function localTrack(local, screen) {
-  const slot = local.slots.get(screen ? Source.SCREEN_SHARE : Source.CAMERA);
-  return slot && !slot.muted ? slot.track : null;
-}

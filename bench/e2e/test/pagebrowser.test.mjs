@@ -1,0 +1,199 @@
+// The page's use of the browser, with simulated browsers. No test runs Safari itself.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { setImmediate as settle } from "node:timers/promises";
+import { runInNewContext } from "node:vm";
+import { open } from "../../../node/web/page/browser/capture.js";
+import { Controller } from "../../../node/web/page/browser/controller.js";
+import { demanded, describe } from "../../../node/web/page/browser/encodings.js";
+import { identify, platform } from "../../../node/web/page/browser/platform.js";
+import { AudioOutput, showVideo } from "../../../node/web/page/browser/playback.js";
+import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "../../../node/web/page/browser/sdp.js";
+import { keepAwake } from "../../../node/web/page/browser/wakelock.js";
+import { Action, Source } from "../../../node/web/page/messages.js";
+import { Publisher } from "../../../node/web/page/peers.js";
+import { Session } from "../../../node/web/page/session.js";
+import { AGENTS, fakeBrowser } from "./fakebrowser.mjs";
+
+function start(t, agent = "chrome") {
+  Object.assign(platform, identify({ userAgent: AGENTS[agent] }));
+  return fakeBrowser(t);
+}
+
+async function joinCall(t, agent) {
+  const browser = start(t, agent), controller = new Controller(), deliveries = [], ignore = () => {};
+  const on = { event: (event) => controller.dispatch(event), chat: ({ delivery }) => deliveries.push(delivery), change: ignore, media: ignore, measured: ignore };
+  const session = new Session({ bases: ["http://paris"], regions: [], token: "", on });
+  controller.join({ session, ended: assert.fail });
+  await settle();
+  const want = (input, on) => settle(controller.dispatch({ type: "want", input, on }));
+  return { browser, controller, session, deliveries, want };
+}
+
+const rejoin = { leave: { action: Action.RECONNECT } };
+
+test("a camera that is turned on during a reconnect is published once, at its own size", async (t) => {
+  const { browser, want } = await joinCall(t);
+  await want("camera", false);
+  browser.answers.push(rejoin);
+  browser.socket.say(rejoin);
+  await want("camera", true);
+  browser.live("video")[0].getSettings = () => ({ width: 320, height: 180 }); // an encoder has reduced it
+  await settle(t.mock.timers.tick(300));
+  const cameras = browser.socket.sent("addTrack").filter(({ source }) => source === Source.CAMERA);
+  assert.deepEqual(cameras.map(({ layers }) => layers.map(({ height }) => height)), [[180, 360]]);
+  assert.deepEqual(browser.attempts, ["join", "join", "join"]);
+  assert.equal(browser.publisher.getTransceivers()[1].sender.parameters.degradationPreference, "maintain-framerate");
+});
+
+test("a session that cannot be resumed is joined without a delay", async (t) => {
+  const { browser, controller } = await joinCall(t);
+  browser.answers.push(rejoin);
+  await settle(browser.socket.onclose());
+  assert.deepEqual([browser.attempts, controller.state.connection.phase], [["join", "resume", "join"], "connected"]);
+});
+
+test("a moderator's mute is confirmed and survives a reload, and an unmute is declined", async (t) => {
+  const { browser, controller } = await joinCall(t);
+  for (const muted of [true, true, false]) browser.socket.say({ mute: { sid: "TR_microphone", muted } });
+  assert.deepEqual(browser.socket.sent("mute").map(({ muted }) => muted), [true, true, true]);
+  assert.deepEqual([browser.live("audio")[0].enabled, controller.state.inputs.microphone.problem], [false, "askedToUnmute"]);
+  const { microphone, camera } = new Controller().state.inputs;
+  assert.deepEqual([microphone.wanted, camera.wanted], [false, true]);
+});
+
+test("tracks that the node rejects are closed, and the first m-line keeps the transport", async (t) => {
+  const { browser, controller } = await joinCall(t);
+  browser.socket.say({ trackUnpublished: { trackSid: "TR_microphone" } });
+  browser.socket.say({ requestResponse: { reason: 3, addTrack: { cid: browser.live("video")[0].id } } });
+  assert.deepEqual(browser.publisher.getTransceivers().map(({ direction }) => direction), ["inactive", "stopped"]);
+  assert.deepEqual([browser.live("audio"), browser.live("video"), controller.state.inputs.camera.problem], [[], [], "trackRefused"]);
+});
+
+test("chat waits for a receipt, unless the node is too old to send any", async (t) => {
+  const { browser, session, deliveries } = await joinCall(t);
+  const receipt = (requestId) => browser.socket.say({ requestResponse: { requestId, message: "data" } });
+  session.say("old node");
+  assert.deepEqual(deliveries.splice(0), ["pending", "sent"]);
+  receipt(0);
+  session.say("new node");
+  receipt(session.data.sequence - 1);
+  assert.deepEqual(deliveries, ["pending"]);
+  receipt(session.data.sequence);
+  assert.deepEqual(deliveries, ["pending", "sent"]);
+});
+
+test("negotiation continues after a failure, and a change waits for the answer", async (t) => {
+  start(t);
+  const offers = [], publisher = new Publisher([], ({ offer }) => offers.push(offer.id));
+  const failOnce = (method) => t.mock.method(publisher.pc, method, () => Promise.reject(new Error(method)), { times: 1 });
+  ["createOffer", "setLocalDescription"].forEach(failOnce);
+  for (let i = 0; i < 4; i++) await publisher.negotiate();
+  assert.deepEqual(offers, [1]);
+  await settle(await publisher.answered({ sdp: "", id: 1 }));
+  failOnce("setRemoteDescription");
+  await publisher.answered({ sdp: "", id: 2 });
+  await publisher.negotiate();
+  assert.deepEqual(offers, [1, 2, 3]);
+});
+
+for (const [agent, phone] of [["iphone", true], ["android", true], ["chrome", false]]) {
+  test(`${agent}: only a phone closes its camera in the background, and reopens an interrupted microphone`, async (t) => {
+    const { browser } = await joinCall(t, agent), [microphone] = browser.live("audio");
+    await settle(browser.hide(true));
+    assert.equal(browser.live("video").length, phone ? 0 : 1);
+    microphone.muted = true;
+    await settle(browser.hide(false));
+    assert.deepEqual([browser.live("video").length, browser.live("audio").map((track) => track !== microphone)], [1, [phone]]);
+    assert.deepEqual(browser.publisher.getTransceivers().map(({ sender }) => sender.track.readyState), ["live", "live"]);
+  });
+}
+
+test("the microphone follows AirPods in and out, although no track ends", async (t) => {
+  const { browser } = await joinCall(t, "safari");
+  for (const microphones of [["AirPods", "built-in"], ["built-in"]]) {
+    await settle(browser.plug(microphones));
+    assert.deepEqual(browser.live("audio").map(({ label }) => label), [microphones[0]]);
+  }
+});
+
+test("an iPhone's camera is measured after its first frame", async (t) => {
+  start(t, "iphone").upright = true;
+  const { width, height } = await open("camera", "");
+  assert.deepEqual([width, height], [360, 640]);
+});
+
+for (const [agent, limit, layers] of [["chrome", 1080, 3], ["safari", undefined, 3], ["firefox", 1080, 1]]) {
+  test(`${agent}: a screen's size limit, layers and unfiltered audio`, async (t) => {
+    const browser = start(t, agent), capture = { ...await open("screen", ""), width: 1920, height: 1080 }, { video, audio } = browser.constraints;
+    assert.deepEqual([video.height?.max, describe(Source.SCREEN_SHARE, "", capture).encodings.length], [limit, layers]);
+    assert.deepEqual([audio.echoCancellation, audio.noiseSuppression, audio.autoGainControl], [false, false, false]);
+  });
+}
+
+for (const [agent, calls] of [["chrome", ["sink headset", "attach", "play"]], ["safari", ["attach", "play"]]]) {
+  test(`${agent}: the speaker is selected before audio is attached, or not at all`, async (t) => {
+    const { elements } = start(t, agent), output = new AudioOutput(document.body, {});
+    output.use("headset", "");
+    await settle(output.play([{}]));
+    assert.deepEqual(elements.map((element) => element.calls), [calls]);
+  });
+}
+
+test("an iPhone plays silence while nobody speaks", async (t) => {
+  const { elements } = start(t, "iphone"), output = new AudioOutput(document.body, {});
+  await settle(output.play([]));
+  assert.deepEqual(elements.map(({ paused }) => paused), [false]);
+  output.close();
+  assert.equal(elements[0].srcObject, null);
+});
+
+for (const [agent, autoplay, calls] of [["chrome", true, "attach"], ["firefox", true, "attach,attach,play"], ["safari", false, "attach,attach,play"]]) {
+  test(`${agent}: how a video starts`, (t) => {
+    start(t, agent);
+    const video = document.createElement("video");
+    showVideo(video, {});
+    t.mock.timers.tick(1);
+    assert.deepEqual([video.autoplay, video.calls.join()], [autoplay, calls]);
+  });
+}
+
+test("Firefox shrinks a layer that nobody watches, and restores it", (t) => {
+  start(t, "firefox");
+  const { encodings } = describe(Source.CAMERA, "", { width: 1280, height: 720 });
+  const bitrates = (enabled) => demanded(encodings, [{ quality: 2, enabled }]).map(({ maxBitrate }) => maxBitrate / 1000);
+  assert.deepEqual([bitrates(false), bitrates(true)], [[160, 450, 30], [160, 450, 1700]]);
+});
+
+test("SDP gets audio NACK, stereo, a start bitrate and Firefox's Opus limit", (t) => {
+  start(t);
+  const audio = (more = "") => `m=audio 9\r\na=mid:0\r\na=rtpmap:111 opus/48000/2\r\na=fmtp:111 minptime=10${more}\r\n`;
+  const video = "m=video 9\r\na=mid:1\r\na=msid:PA_1|camera TR_1\r\na=rtpmap:96 VP8/90000\r\n", nack = "a=rtcp-fb:111 nack\r\n";
+  assert.equal(localOffer(localOffer(audio() + video)), audio() + nack + video);
+  assert.equal(localAnswer(audio() + audio(), audio() + audio(";sprop-stereo=1") + nack), audio() + audio(";stereo=1") + nack);
+  assert.deepEqual([remoteAnswer(video, 200), remoteAnswer(video, 3000)], [`${video}a=fmtp:96 x-google-start-bitrate=900\r\n`, video]);
+  assert.deepEqual([...offeredTracks(audio() + video)], [["1", "TR_1"]]);
+  platform.firefox = true;
+  assert.equal(remoteAnswer(audio() + audio(";maxaveragebitrate=510000"), 0), audio(";maxaveragebitrate=32000") + audio(";maxaveragebitrate=96000"));
+});
+
+test("the wake lock returns with the page, and ends with the call", async (t) => {
+  const browser = start(t), call = new AbortController(), locks = [];
+  navigator.wakeLock = { request: async () => locks[locks.push({ release: t.mock.fn() }) - 1] };
+  keepAwake(call.signal);
+  await settle(browser.hide(false));
+  call.abort();
+  assert.deepEqual(locks.map(({ release }) => release.mock.callCount()), [1, 1]);
+});
+
+test("a browser without WebRTC or popovers is warned in its language", () => {
+  const warning = (window, prototype) => {
+    const element = {};
+    runInNewContext(readFileSync(new URL("../../../node/web/page/browser/support.js", import.meta.url), "utf8"),
+      { window, HTMLElement: { prototype }, navigator: { language: "fr-FR" }, document: { getElementById: () => element } });
+    return element.textContent?.slice(0, 13);
+  };
+  const [rtc, popover] = [{ RTCPeerConnection: 1 }, { showPopover: 1 }];
+  assert.deepEqual([warning(rtc, popover), warning(rtc, {}), warning({}, popover)], [undefined, "Ce navigateur", "Ce navigateur"]);
+});

@@ -1,0 +1,68 @@
+// Small decisions of the page: repeated chat, advice, shortcuts and texts.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { failure, t as text } from "../../../node/web/page/i18n.js";
+import { Adviser, senderFaults } from "../../../node/web/page/model/advice.js";
+import { Outbox } from "../../../node/web/page/model/outbox.js";
+import { place } from "../../../node/web/page/names.js";
+import { permissionChanges } from "../../../node/web/page/permissions.js";
+import { buttonFor } from "../../../node/web/page/shortcuts.js";
+
+test("a page that rejoins gets the chat that it missed, once, and none from before it first joined", () => {
+  const packets = [], [sender, reader] = [0, 1].map(() => new Outbox((packet) => packets.push(packet), () => {}));
+  const say = (id, now) => sender.add(id, id, now) && sender.flush(now);
+  say("private", 1000);
+  sender.see(["reader"], 2000);
+  say("missed", 4000);
+  reader.rejoined(3000, 9000);
+  reader.flush(9000);
+  const request = packets.splice(0).at(-1);
+  for (const participantIdentity of ["stranger", "reader", "reader"]) sender.read({ ...request, participantIdentity, participantSid: "PA_2" }, 9100);
+  assert.deepEqual(packets.filter((p) => p.streamHeader).map((p) => [p.streamHeader.streamId, p.destinationIdentities]), [["missed", ["reader"]]]);
+});
+
+test("the outbox refuses more than it can keep, and reports what a moderator has forbidden", () => {
+  const last = new Map(), outbox = new Outbox(() => 0, ({ id, delivery }) => last.set(id, delivery));
+  assert.equal(Array.from({ length: 30 }, (_, i) => outbox.add(String(i), "text", 0)).indexOf(false), 20);
+  outbox.forbid();
+  assert.deepEqual([...last.values()], Array(20).fill("failed"));
+});
+
+test("advice needs ten seconds of evidence, and stays dismissed", () => {
+  const adviser = new Adviser();
+  const shown = (samples) => [...samples].map((sample) => (adviser.observe({ cpuLimited: sample === "x" }), adviser.shown.size)).join("");
+  assert.equal(shown("xxxx.xxxxx.....xxxxx"), "00000000011111000001");
+  adviser.dismiss();
+  assert.equal(shown("xxxxxx"), "000000");
+});
+
+test("a silent microphone and a CPU limit are read from the statistics", () => {
+  const faults = (totalAudioEnergy, qualityLimitationReason, microphone) =>
+    Object.values(senderFaults([{ trackIdentifier: "a", totalAudioEnergy }, { active: true, qualityLimitationReason }], microphone));
+  assert.deepEqual(faults(0, "cpu", { id: "a" }), [true, true]);
+  assert.deepEqual(faults(1e-6, "bandwidth", { id: "a" }), [false, false]);
+  assert.deepEqual(faults(1, "none", { id: "a", muted: true }), [false, true]);
+  assert.deepEqual(faults(0, "none", null), [false, false]);
+});
+
+test("shortcuts need the system's modifier, unless single keys are enabled", () => {
+  for (const [event, options, button] of [
+    [{ key: "m" }, {}], [{ key: "m" }, { singleKeys: true }, "microphone"], [{ key: "v", ctrlKey: true }, { singleKeys: true }],
+    [{ key: "d", ctrlKey: true }, {}, "microphone"], [{ key: "H", ctrlKey: true, shiftKey: true }, {}, "hand"], [{ key: "e", ctrlKey: true, altKey: true }, {}],
+    [{ key: "e", ctrlKey: true }, { apple: true }], [{ key: "e", metaKey: true }, { apple: true }, "camera"],
+  ]) assert.equal(buttonFor(event, options), button, JSON.stringify(event));
+});
+
+test("texts quote neither exceptions nor the server, and name no node", (t) => {
+  t.mock.method(console, "error", () => {});
+  assert.equal(failure(new TypeError("raw")), text("unexpected"));
+  for (const kind of ["token", "node", "tokenFailed", "error_unknown"]) assert.doesNotMatch(failure({ kind, text: "raw", message: "raw" }), /raw|\(\)/);
+  assert.deepEqual(["default", "lyon"].map((region) => place({ region, node: "sfu-1" })), ["", "Lyon"]);
+});
+
+test("the user is told which permissions have changed", () => {
+  const may = (canPublish, ...canPublishSources) => ({ permission: { canPublish, canPublishSources } });
+  assert.equal(permissionChanges(may(true), may(true, 1, 2)), text("screenForbidden"));
+  assert.equal(permissionChanges(may(false), may(true, 2)), text("microphoneAllowed"));
+  assert.equal(permissionChanges(may(true), may(true, 1, 2, 3)), "");
+});

@@ -1,0 +1,105 @@
+// @ts-check
+// Opens cameras, microphones and screens, and lists the devices.
+import { platform } from "./platform.js";
+
+/** @import { Device, DeviceKind, InputName } from "../model/model.js" */
+
+/**
+ * @typedef {object} Capture
+ * @property {MediaStreamTrack} track
+ * @property {MediaStreamTrack} [audio] of a shared screen
+ * @property {number} width at the start; later, a track reports the size to which an encoder has reduced it
+ * @property {number} height
+ */
+
+const CAMERA = { width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } };
+const VOICE = { echoCancellation: true, noiseSuppression: true, autoGainControl: true };
+const MUSIC = { noiseSuppression: false, autoGainControl: false, restrictOwnAudio: true };
+/** In ms. */
+const FIRST_FRAME_TIMEOUT = 1000;
+/** @type {Record<MediaDeviceKind, DeviceKind>} */
+const KINDS = { videoinput: "camera", audioinput: "microphone", audiooutput: "speaker" };
+
+/** @returns {Promise<Device[]>} only those that the browser names, which needs a permission */
+export async function listDevices() {
+  const all = await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? [];
+  return all.filter((d) => d.deviceId && d.label).map((d) => ({ kind: KINDS[d.kind], id: d.deviceId, group: d.groupId, label: d.label }));
+}
+
+/**
+ * Reports whether a device opens without a question to the user.
+ * @param {"camera" | "microphone"} name
+ * @returns {Promise<boolean>}
+ */
+export async function isGranted(name) {
+  try {
+    return (await navigator.permissions.query({ name })).state === "granted";
+  } catch { // not every browser knows these permissions
+    return (await listDevices()).some(({ kind }) => kind === name);
+  }
+}
+
+/**
+ * @param {InputName} input
+ * @param {string} device if it is absent or "", the default is opened
+ * @returns {Promise<Capture>}
+ */
+export async function open(input, device) {
+  const stream = await (input === "screen" ? openScreen() : openDevice(input, device));
+  const [video] = stream.getVideoTracks(), [audio] = stream.getAudioTracks();
+  if (input === "microphone") return { track: audio, width: 0, height: 0 };
+  if (input === "screen") video.contentHint = "detail";
+  if (audio) audio.contentHint = "music";
+  // Until its first frame, a camera on iOS reports the landscape size however the phone is held.
+  if (platform.ios) await firstFrame(stream);
+  const { width, height } = video.getSettings();
+  return { track: video, audio, width: width || CAMERA.width.ideal, height: height || CAMERA.height.ideal };
+}
+
+/**
+ * @param {InputName} input
+ * @param {unknown} err from open
+ * @returns {string} the key of a text that says what to do
+ */
+export function problemOf(input, err) {
+  if (!navigator.mediaDevices) return "insecure";
+  if (isAbsent(err)) return `${input}Absent`;
+  return ["NotAllowedError", "SecurityError"].includes(Object(err).name) ? `${input}Denied` : `${input}Busy`;
+}
+
+/** @param {unknown} err */
+const isAbsent = (err) => ["NotFoundError", "OverconstrainedError"].includes(Object(err).name);
+
+/**
+ * @param {"camera" | "microphone"} input
+ * @param {string} device
+ */
+async function openDevice(input, device) {
+  /** @param {MediaTrackConstraints} more */
+  const request = (more) => navigator.mediaDevices.getUserMedia(input === "camera" ? { video: { ...CAMERA, ...more } } : { audio: { ...VOICE, ...more } });
+  try {
+    if (device) return await request({ deviceId: { exact: device } });
+  } catch (err) {
+    if (!isAbsent(err)) throw err;
+  }
+  return request({});
+}
+
+function openScreen() {
+  // Safari 17 answers any size constraint with a very small video (WebKit bug 263015).
+  const size = platform.safari === 17 ? {} : { width: { max: 1920 }, height: { max: 1080 } };
+  // Without restrictOwnAudio, only echo cancellation keeps the meeting itself out of the system's audio.
+  const echoCancellation = !("restrictOwnAudio" in navigator.mediaDevices.getSupportedConstraints());
+  return navigator.mediaDevices.getDisplayMedia({ video: { ...size, frameRate: { max: 15 } }, audio: { ...MUSIC, echoCancellation } });
+}
+
+/** @param {MediaStream} stream */
+async function firstFrame(stream) {
+  const video = Object.assign(document.createElement("video"), { muted: true, playsInline: true });
+  video.srcObject = stream;
+  await new Promise((resolve) => {
+    setTimeout(resolve, FIRST_FRAME_TIMEOUT);
+    video.play().then(resolve, resolve);
+  });
+  video.srcObject = null;
+}

@@ -1,0 +1,192 @@
+// @ts-check
+// The one owner of the page's devices and connection. It passes every event through the model, and acts on the result.
+import { INPUTS } from "../model/inputs.js";
+import { initialState, step } from "../model/model.js";
+import { memory } from "../names.js";
+import { listDevices, open, problemOf } from "./capture.js";
+import { platform } from "./platform.js";
+
+/** @import { Effect, Event, Failure, InputName, State } from "../model/model.js" */
+/** @import { Capture } from "./capture.js" */
+
+/**
+ * @typedef {{token: string} | {waiting: true} | {refusal: Failure}} Renewal
+ *
+ * @typedef {object} Call
+ * @property {import("../session.js").Session} session
+ * @property {() => Promise<Renewal>} [renew] asks for another token; it is retried if it throws
+ * @property {(why: Failure | null) => void} ended why is null if the user left
+ *
+ * @typedef {{changed: () => void, notice?: (key: string, label?: string) => void}} Observer
+ */
+
+/** In ms. */
+const TICK_INTERVAL = 1000;
+const REMEMBERED = /** @type {const} */ (["microphone", "camera"]);
+
+/** Storage that survives a reload, and that no other tab changes. */
+function tabStorage() {
+  try {
+    return sessionStorage;
+  } catch {
+    return null; // the browser blocks storage
+  }
+}
+
+export class Controller {
+  /** @type {State} */
+  state;
+  /** @type {Map<number, Capture>} */
+  #captures = new Map();
+  /** @type {Call | undefined} */
+  #call;
+  /** @type {Set<Observer>} */
+  #observers = new Set();
+  /** @type {Event[]} */
+  #queue = [];
+  #clock = Date.now();
+  #timer = 0;
+
+  constructor() {
+    const [microphone, camera] = REMEMBERED.map((name) => (tabStorage()?.getItem(`maille.${name}`) ?? memory.get(name)) !== "off");
+    const chosen = (/** @type {string} */ kind) => memory.get(`${kind}-id`) ?? "";
+    this.state = initialState({ microphone, camera }, { microphone: chosen("microphone"), camera: chosen("camera"), speaker: chosen("speaker") });
+    navigator.mediaDevices?.addEventListener("devicechange", () => this.listDevices());
+    addEventListener("pagehide", () => this.dispatch({ type: "leave" }));
+    addEventListener("online", () => {
+      this.#call?.session.abandonAttempt();
+      this.dispatch({ type: "online" });
+    });
+    document.addEventListener("visibilitychange", () => {
+      const interrupted = REMEMBERED.filter((name) => this.#capture(name)?.track.muted);
+      if (platform.mobile) this.dispatch({ type: "suspended", on: document.hidden, interrupted });
+    });
+    this.listDevices();
+  }
+
+  /**
+   * @param {Observer} observer
+   * @param {AbortSignal} [signal]
+   */
+  observe(observer, signal) {
+    this.#observers.add(observer);
+    signal?.addEventListener("abort", () => this.#observers.delete(observer));
+  }
+
+  /**
+   * @param {InputName} name
+   * @returns {MediaStreamTrack | null} null unless the input is on
+   */
+  track(name) { return (this.state.inputs[name].wanted && this.#capture(name)?.track) || null; }
+
+  /** @param {InputName} name */
+  #capture(name) { return this.#captures.get(this.state.inputs[name].capture); }
+
+  async listDevices() { this.dispatch({ type: "devices", devices: await listDevices() }); }
+
+  /** @param {Call} call */
+  join(call) {
+    this.dispatch({ type: "leave" });
+    this.#call = call;
+    this.dispatch({ type: "join", urls: call.session.bases.length, nodes: call.session.regions.length, renewable: Boolean(call.renew) });
+  }
+
+  /**
+   * Handles an event, after any that is being handled.
+   * @param {Event} event
+   */
+  dispatch(event) {
+    if (this.#queue.push(event) > 1) return;
+    for (; this.#queue.length; this.#queue.shift()) {
+      try {
+        this.#handle(this.#queue[0]);
+      } catch (err) {
+        reportError(err); // the mute button must keep working
+      }
+    }
+  }
+
+  /** @param {Event} event */
+  #handle(event) {
+    // performance.now() stops while the computer sleeps.
+    const before = this.#clock;
+    this.#clock = Date.now();
+    const { state, effects } = step(this.state, event, this.state.now + Math.max(0, this.#clock - before));
+    this.state = state;
+    clearTimeout(this.#timer);
+    const retryIn = state.connection.retryAt - state.now;
+    if (state.view === "call") this.#timer = setTimeout(() => this.dispatch({ type: "tick" }), retryIn > 0 ? Math.min(retryIn, TICK_INTERVAL) : TICK_INTERVAL);
+
+    const microphone = this.#capture("microphone");
+    if (microphone) microphone.track.enabled = state.inputs.microphone.wanted;
+    for (const effect of effects) this.#run(effect);
+    for (const name of INPUTS) this.#call?.session.publications.set(name, this.#capture(name), state.inputs[name]);
+    for (const observer of this.#observers) observer.changed();
+    for (const name of REMEMBERED) tabStorage()?.setItem(`maille.${name}`, state.inputs[name].wanted ? "on" : "off");
+  }
+
+  /** @param {Effect} effect */
+  #run(effect) {
+    switch (effect.type) {
+      case "open":
+        return this.#open(effect);
+      case "close": {
+        const { track, audio } = this.#captures.get(effect.capture) ?? {};
+        track?.stop();
+        audio?.stop();
+        return this.#captures.delete(effect.capture);
+      }
+      case "notice":
+        return this.#observers.forEach((observer) => observer.notice?.(effect.key, effect.label));
+      case "connect":
+        return this.#attempt(({ session }) => session.connect(effect.resume).then(() => ({ type: "connected" })));
+      case "renew":
+        return this.#attempt(renew);
+      case "end": {
+        const call = this.#call;
+        this.#call = undefined;
+        call?.session.close(!effect.why);
+        return call?.ended(effect.why);
+      }
+    }
+  }
+
+  /** @param {Extract<Effect, {type: "open"}>} effect */
+  async #open({ input, capture, device }) {
+    try {
+      const opened = await open(input, device), { track } = opened;
+      const ended = track.onended = () => this.dispatch({ type: "captureEnded", input, capture });
+      this.#captures.set(capture, opened);
+      this.dispatch({ type: "opened", input, device: track.getSettings().deviceId ?? "", label: track.label });
+      if (track.readyState === "ended") ended();
+    } catch (err) {
+      console.info(`the ${input} did not open`, err);
+      this.dispatch({ type: "openFailed", input, problem: problemOf(input, err) });
+    }
+    this.listDevices();
+  }
+
+  /** @param {(call: Call) => Promise<Event>} action its outcome is dropped if the call has ended meanwhile */
+  async #attempt(action) {
+    const call = this.#call;
+    if (!call) return;
+    /** @type {Event} */
+    const outcome = await action(call).catch((err) => {
+      console.info("not connected", err);
+      return { type: "failed", why: { kind: err.kind ?? "unexpected", text: err.text }, random: Math.random() };
+    });
+    if (call === this.#call) this.dispatch(outcome);
+  }
+}
+
+/**
+ * @param {Call} call
+ * @returns {Promise<Event>}
+ */
+async function renew(call) {
+  const renewal = await call.renew?.() ?? { refusal: { kind: "token" } };
+  if ("refusal" in renewal) return { type: "dismissed", why: renewal.refusal };
+  if ("waiting" in renewal) return { type: "waiting" };
+  call.session.token = renewal.token;
+  return { type: "renewed" };
+}

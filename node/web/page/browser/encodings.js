@@ -1,0 +1,88 @@
+// @ts-check
+// Decides how each source is encoded. Bitrates are in bit/s.
+import { Source, TrackType } from "../messages.js";
+import { platform } from "./platform.js";
+
+/** @typedef {{lines: number, bitrate: number, fps: number}} Layer lines is the shorter side, in pixels */
+
+export const VOICE_BITRATE = 32_000, MUSIC_BITRATE = 96_000;
+const RIDS = ["q", "h", "f"];
+const NAMES = { [Source.CAMERA]: "camera", [Source.MICROPHONE]: "microphone", [Source.SCREEN_SHARE]: "screen", [Source.SCREEN_SHARE_AUDIO]: "screen_audio" };
+
+/** @type {Layer[]} the sizes and bitrates that LiveKit's clients use */
+const CAMERA_LAYERS = [
+  { lines: 180, bitrate: 160_000, fps: 20 },
+  { lines: 360, bitrate: 450_000, fps: 20 },
+  { lines: 540, bitrate: 800_000, fps: 25 },
+  { lines: 720, bitrate: 1_700_000, fps: 30 },
+];
+
+/**
+ * @param {number} lines
+ * @returns {Layer[]} the smallest first
+ */
+function cameraLayers(lines) {
+  const lower = CAMERA_LAYERS.slice(0, 2).filter((layer) => layer.lines < lines);
+  return [...lower, { ...CAMERA_LAYERS.find((layer) => layer.lines >= lines) ?? CAMERA_LAYERS[3], lines }];
+}
+
+/**
+ * The lower layers fit lines of 400 and 800 kbit/s. They give up frames rather than the 480 lines that keep body text readable.
+ * @param {number} lines
+ * @returns {Layer[]} the smallest first
+ */
+function screenLayers(lines) {
+  const full = { lines, bitrate: 2_500_000, fps: 15 }, low = Math.min(lines * 2 / 3, 480);
+  // Firefox's simulcast does not work for screens.
+  return platform.firefox ? [full] : [{ lines: low, bitrate: 300_000, fps: 5 }, { lines: low * 9 / 8, bitrate: 450_000, fps: 5 }, full];
+}
+
+/**
+ * Returns the AddTrack request for the node, and the encodings for the browser.
+ * @param {number} source
+ * @param {string} cid the track's ID
+ * @param {{width: number, height: number}} size
+ * @returns {{request: object, encodings: RTCRtpEncodingParameters[]}}
+ */
+export function describe(source, cid, { width, height }) {
+  const screen = source === Source.SCREEN_SHARE || source === Source.SCREEN_SHARE_AUDIO;
+  const request = { cid, name: NAMES[source], source, stream: screen ? "screen" : "camera" };
+  if (source === Source.MICROPHONE || source === Source.SCREEN_SHARE_AUDIO) {
+    return {
+      request: { ...request, type: TrackType.AUDIO, stereo: screen, disableDtx: screen },
+      encodings: [{ maxBitrate: screen ? MUSIC_BITRATE : VOICE_BITRATE, priority: "high" }],
+    };
+  }
+  const lines = Math.min(width, height), longest = Math.max(width, height);
+  // libwebrtc encodes fewer layers of a small video.
+  const lowerLimit = longest >= 960 ? 2 : longest >= 480 ? 1 : 0;
+  const layers = (screen ? screenLayers : cameraLayers)(lines).filter((layer, i) => i < lowerLimit || layer.lines === lines);
+  const rid = (/** @type {number} */ i) => (layers.length > 1 ? RIDS[i] : undefined);
+  return {
+    request: {
+      ...request, type: TrackType.VIDEO, width, height, simulcastCodecs: [{ codec: "vp8", cid }],
+      layers: layers.map((layer, i) => ({
+        quality: i, spatialLayer: i, rid: rid(i), bitrate: layer.bitrate,
+        width: Math.round(width * layer.lines / lines), height: Math.round(height * layer.lines / lines),
+      })),
+    },
+    encodings: layers.map((layer, i) => ({
+      rid: rid(i), scaleResolutionDownBy: lines / layer.lines, maxBitrate: layer.bitrate, maxFramerate: layer.fps,
+      ...screen && { scalabilityMode: "L1T1" }, // with temporal layers, the encoder skips seconds of a scrolled page
+    })),
+  };
+}
+
+/**
+ * Switches off the encodings that nobody watches.
+ * @param {RTCRtpEncodingParameters[]} encodings from describe
+ * @param {{quality: number, enabled: boolean}[]} qualities
+ * @returns {RTCRtpEncodingParameters[]}
+ */
+export function demanded(encodings, qualities) {
+  return encodings.map(({ maxBitrate, maxFramerate }, i) => {
+    const active = qualities.find(({ quality }) => quality === i)?.enabled ?? true;
+    // Some versions of Firefox keep sending an inactive encoding.
+    return active || !platform.firefox ? { active, maxBitrate, maxFramerate } : { active, maxBitrate: 30_000, maxFramerate: 2 };
+  });
+}

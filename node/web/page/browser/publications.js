@@ -1,0 +1,238 @@
+// @ts-check
+// Makes the publishing connection carry what the model has captured. It decides nothing, and opens and closes no device.
+import { Source } from "../messages.js";
+import { INPUTS } from "../model/inputs.js";
+import { demanded, describe } from "./encodings.js";
+
+/** @import { Event, InputName } from "../model/model.js" */
+/** @import { Capture } from "./capture.js" */
+
+/**
+ * @typedef {object} Publication
+ * @property {RTCRtpTransceiver} transceiver
+ * @property {RTCRtpEncodingParameters[]} encodings
+ * @property {string} cid
+ * @property {number} pixels the size for which its layers were chosen
+ * @property {MediaStreamTrack | null} track
+ * @property {boolean} muted
+ * @property {{sid: string, muted: boolean}} [info] the node's confirmation
+ * @property {Promise<unknown>} configured a sender rejects new parameters until it has applied the previous ones
+ */
+
+/** @type {Record<InputName, number>} */
+export const SOURCES = { microphone: Source.MICROPHONE, camera: Source.CAMERA, screen: Source.SCREEN_SHARE };
+
+/** @param {number} source */
+const inputOf = (source) => INPUTS.find((name) => SOURCES[name] === source);
+
+export class Publications {
+  /** @type {Map<number, {capture?: Capture, muted: boolean, keep: boolean}>} by source */
+  #wanted = new Map();
+  /** @type {Map<number, Publication>} by source */
+  #published = new Map();
+  /** @type {import("../peers.js").Publisher | null} */
+  #publisher = null;
+  /** Without signalling, tracks can be muted and replaced, but not added or removed. */
+  #held = false;
+  /** @type {WeakSet<MediaStreamTrack>} tracks that the node has rejected; a screen continues without its audio */
+  #rejected = new WeakSet();
+  #send;
+  #dispatch;
+
+  /**
+   * @param {(request: object) => void} send
+   * @param {(event: Event) => void} dispatch
+   */
+  constructor(send, dispatch) {
+    this.#send = send;
+    this.#dispatch = dispatch;
+  }
+
+  /**
+   * @param {InputName} name
+   * @param {Capture | undefined} capture
+   * @param {{wanted: boolean, allowed: boolean}} input
+   */
+  set(name, capture, { wanted, allowed }) {
+    // A closed camera or microphone keeps its publication, and so returns without a negotiation.
+    const keep = allowed && name !== "screen", muted = !wanted || !capture;
+    this.#wanted.set(SOURCES[name], { capture, muted, keep });
+    if (name === "screen") this.#wanted.set(Source.SCREEN_SHARE_AUDIO, { capture: capture?.audio && { ...capture, track: capture.audio }, muted, keep });
+    if (this.#reconcile()) this.#publisher?.negotiate();
+  }
+
+  /** @param {import("../peers.js").Publisher | null} publisher of a new session, or null when a session has ended */
+  attach(publisher) {
+    this.#publisher = publisher;
+    this.#published.clear();
+    this.#held = false;
+    this.#reconcile();
+    publisher?.negotiate();
+  }
+
+  /** @param {boolean} held */
+  hold(held) {
+    this.#held = held;
+    if (this.#reconcile()) this.#publisher?.negotiate();
+  }
+
+  /** @returns {boolean} whether a negotiation is needed */
+  #reconcile() {
+    const pc = this.#publisher?.pc;
+    if (!pc || pc.signalingState === "closed") return false;
+    let changed = false;
+    for (const [source, { capture, muted, keep }] of this.#wanted) {
+      const publication = this.#published.get(source);
+      if (publication) {
+        const fits = capture ? capture.width * capture.height === publication.pixels : keep;
+        if (fits || this.#held) {
+          this.#update(publication, (fits && capture?.track) || null, muted);
+          continue;
+        }
+        this.#remove(source);
+        changed = true;
+      }
+      if (capture && !this.#held && !this.#rejected.has(capture.track)) {
+        this.#add(pc, source, capture, muted);
+        changed = true;
+      }
+    }
+    return changed;
+  }
+
+  /**
+   * @param {RTCPeerConnection} pc
+   * @param {number} source
+   * @param {Capture} capture
+   * @param {boolean} muted
+   */
+  #add(pc, source, capture, muted) {
+    const { track } = capture, { request, encodings } = describe(source, track.id, capture);
+    const transceiver = pc.addTransceiver(track, { direction: "sendonly", streams: [new MediaStream([track])], sendEncodings: encodings });
+    const publication = { transceiver, encodings, cid: track.id, pixels: capture.width * capture.height, track, muted, configured: Promise.resolve() };
+    this.#published.set(source, publication);
+    this.#send({ addTrack: { ...request, muted } });
+    if (track.kind !== "video") return;
+    preferVP8(transceiver);
+    configure(publication, (parameters) => {
+      parameters.degradationPreference = source === Source.CAMERA ? "maintain-framerate" : "maintain-resolution";
+    });
+  }
+
+  /**
+   * @param {Publication} publication
+   * @param {MediaStreamTrack | null} track
+   * @param {boolean} muted
+   */
+  #update(publication, track, muted) {
+    if (publication.track !== track) {
+      publication.track = track;
+      publication.transceiver.sender.replaceTrack(track).catch(() => {
+        if ([...this.#published.values()].includes(publication)) this.#dispatch({ type: "lost", rejoin: true });
+      });
+    }
+    if (publication.muted === muted) return;
+    publication.muted = muted;
+    this.#reportMute(publication);
+  }
+
+  /** @param {number} source the node learns of its end from the next offer */
+  #remove(source) {
+    const transceiver = this.#published.get(source)?.transceiver;
+    this.#published.delete(source);
+    // Rejecting the first m-line would replace the transport that all the others share (RFC 8843).
+    if (transceiver && transceiver === this.#publisher?.pc.getTransceivers()[0]) transceiver.direction = "inactive";
+    else transceiver?.stop();
+  }
+
+  /** @param {Publication} publication */
+  #reportMute({ info, muted }) {
+    if (info) this.#send({ mute: { sid: info.sid, muted } });
+  }
+
+  /** @param {string} sid */
+  #find(sid) {
+    const [source = 0, publication] = [...this.#published].find(([, { info }]) => info?.sid === sid) ?? [];
+    return { source, publication, input: inputOf(source) };
+  }
+
+  /** @param {{cid: string, track: {sid: string, muted: boolean}}} response to an AddTrack request */
+  confirmed({ cid, track }) {
+    const publication = [...this.#published.values()].find((p) => p.cid === cid);
+    if (!publication) return;
+    publication.info = track;
+    if (publication.muted !== track.muted) this.#reportMute(publication);
+  }
+
+  /**
+   * Confirms a moderator's mute, and declines an unmute, which is the user's decision.
+   * @param {{sid: string, muted: boolean}} request
+   */
+  moderated({ sid, muted }) {
+    const { source, publication, input } = this.#find(sid);
+    if (!publication) return;
+    const before = publication.muted;
+    if (input) this.#dispatch({ type: "moderated", input, muted });
+    else if (muted) this.#withdraw(source, false);
+    if (publication.muted === before && this.#published.has(source)) this.#reportMute(publication);
+  }
+
+  /** @param {string} sid a track that the node no longer accepts */
+  unpublished(sid) {
+    this.#withdraw(this.#find(sid).source, false);
+  }
+
+  /** @param {string} cid a track that the node has not accepted */
+  refused(cid) {
+    this.#withdraw([...this.#published].find(([, p]) => p.cid === cid)?.[0] ?? 0, true);
+  }
+
+  /**
+   * @param {number} source
+   * @param {boolean} refused
+   */
+  #withdraw(source, refused) {
+    if (!this.#published.has(source)) return;
+    const input = inputOf(source), capture = this.#wanted.get(source)?.capture;
+    if (capture) this.#rejected.add(capture.track);
+    this.#remove(source);
+    this.#publisher?.negotiate();
+    if (input) this.#dispatch({ type: "unpublished", input, refused });
+  }
+
+  /** @param {{trackSid: string, subscribedCodecs: {codec: string, qualities: {quality: number, enabled: boolean}[]}[]}} update */
+  demand({ trackSid, subscribedCodecs }) {
+    const { publication } = this.#find(trackSid), codec = subscribedCodecs.find((c) => c.codec === "vp8");
+    if (!publication || !codec) return;
+    const wanted = demanded(publication.encodings, codec.qualities);
+    configure(publication, ({ encodings }) => encodings.forEach((encoding, i) => Object.assign(encoding, wanted[i])));
+  }
+
+  /** Whether the node has not confirmed a track, which a resume would then lose. */
+  get pending() { return [...this.#published.values()].some(({ info }) => !info); }
+
+  /** The publishTracks field of a SyncState. */
+  get state() { return [...this.#published.values()].map(({ cid, info }) => ({ cid, track: info })); }
+
+  /** Repeats the requests that may have been lost with the connection. */
+  resumed() { this.#published.forEach((publication) => this.#reportMute(publication)); }
+}
+
+/**
+ * @param {Publication} publication
+ * @param {(parameters: RTCRtpSendParameters) => void} change
+ */
+function configure(publication, change) {
+  const { sender } = publication.transceiver;
+  publication.configured = publication.configured.then(() => {
+    const parameters = sender.getParameters();
+    change(parameters);
+    return sender.setParameters(parameters);
+  }).catch((err) => console.warn("the encoder was not configured", err));
+}
+
+/** @param {RTCRtpTransceiver} transceiver every browser decodes VP8 */
+function preferVP8(transceiver) {
+  const codecs = RTCRtpSender.getCapabilities("video")?.codecs ?? [];
+  transceiver.setCodecPreferences?.(codecs.sort((a, b) => Number(b.mimeType === "video/VP8") - Number(a.mimeType === "video/VP8")));
+}
