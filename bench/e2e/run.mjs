@@ -72,6 +72,7 @@ import watch from "./cases/watch.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import soak from "./soak/meeting.mjs";
+import workday from "./workday/acts.mjs";
 
 const TOTAL_S = 3300;
 
@@ -121,7 +122,8 @@ const after = [
   ...failover,
   hungNode,
   ...matrix,
-  soak,
+  ...soak,
+  ...workday,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

@@ -23,8 +23,9 @@ const args = [
     "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
 ];
 
-export async function launch({ executable = process.env.CHROMIUM || "/usr/bin/chromium", more = [] } = {}) {
-  return chromium.launch({ executablePath: executable, headless: true, args: [...args, ...more], timeout: 30_000 });
+export async function launch({ executable = process.env.CHROMIUM || "/usr/bin/chromium", more = [], realDevices = false, ...options } = {}) {
+  const flags = args.filter((flag) => !(realDevices && flag.startsWith("--use-fake")));
+  return chromium.launch({ executablePath: executable, headless: true, args: [...flags, ...more], timeout: 30_000, ...options });
 }
 
 /** Starts Chromium with Puppeteer, so that background tabs are hidden and throttled. Playwright keeps every tab visible. */

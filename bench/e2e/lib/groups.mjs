@@ -12,10 +12,11 @@ export const groups = {
   clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
   codecs: ["codecs", "matrix-"],
   service: ["screens-", "service-", "subtitles"],
+  page: ["page-"],
   recording: ["record", "hls"],
   ingress: ["whip", "interop", "ingress"],
   phones: ["phones", "kamailio"],
-  network: ["turn", "turn-proxy-", "https", "soak"],
+  network: ["turn", "turn-proxy-", "https", "soak-"],
   monitoring: ["console", "idle", "alerts"],
 };
 

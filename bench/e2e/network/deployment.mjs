@@ -4,7 +4,8 @@ import { mkdir } from "node:fs/promises";
 import path from "node:path";
 import { launch, launchFirefox, open } from "../lib/browser.mjs";
 import { BuiltInPage } from "../lib/builtin.mjs";
-import { assert } from "../lib/check.mjs";
+import { assert, until } from "../lib/check.mjs";
+import { cli } from "../lib/cluster.mjs";
 import { Person } from "../lib/people.mjs";
 import { Served } from "../lib/served.mjs";
 import { token } from "../lib/token.mjs";
@@ -22,6 +23,9 @@ const ADMIN_PORT = 6789;
  * @property {"chromium" | "firefox"} browser
  * @property {"1pc" | "2pc" | "page"} client livekit-client with one or two peer connections, or the built-in page
  * @property {string} region of the node that is to serve its media
+ * @property {string} [link] path of a meeting link, by which the page enters
+ * @property {object} [context] options of its Playwright browser context
+ * @property {object} [instance] a browser from launch, instead of the usual one
  * @property {string} [entry] region of the node that it connects to, if that is another
  * @property {string} [signalling] URL of a load balancer, to which livekit-client connects without naming a region
  * @property {boolean} [fallsBack] another region may serve its media
@@ -77,13 +81,13 @@ export class Deployment {
    * @param {Participant} participant
    * @returns {Promise<Person>}
    */
-  async enter({ name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare }) {
+  async enter({ name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare, link, context, instance }) {
     const node = this.served.nodes[entry];
     const credential = token(this.ctx.room, name, claims, this.served.key);
-    const url = client === "page" ? `${node.page}/#${new URLSearchParams({ room: this.ctx.room, name, region })}` : this.testPage;
+    const url = client === "page" ? node.page + (link ?? `/#${new URLSearchParams({ room: this.ctx.room, name, region })}`) : this.testPage;
     // Firefox renders only its foreground tab, so each of its participants gets a process.
-    const instance = await (browser === "firefox" ? this.launch(browser, name) : this.chromium());
-    const view = await open(instance, name, url, this.out);
+    instance ??= await (browser === "firefox" ? this.launch(browser, name) : this.chromium());
+    const view = await open(instance, name, url, this.out, context);
     const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: signalling ?? `${node.ws}?region=${region}`, v0: client !== "1pc" });
     this.ctx.people[name] = person;
     if (prepare) await person.do(5, prepare);
@@ -91,6 +95,19 @@ export class Deployment {
     assert(fallsBack || server.region === region, `${name} was placed in ${server.region}, not in ${region}`);
     assert(peers === (person.v0 ? 2 : 1), `${name} has ${peers} peer connections`);
     return person;
+  }
+
+  /**
+   * Creates a meeting on nodes that run the meeting service.
+   * @param {"link" | "waiting_room"} [access]
+   * @returns {Promise<{room: string, guest: string, host: string}>} its room, and the paths of its links
+   */
+  async createMeeting(access = "link") {
+    const admin = new URL(this.served.nodes[this.regions[0]].admin).host;
+    let printed;
+    await until("a meeting is created", 5, async () => Boolean(printed = await cli(this.ctx.binary, "meeting", "create", "Budget", "--access", access, "--admin", admin)));
+    const [host, guest, id] = printed.match(/(\/m\/([^/]+)\/\S+)#host=\S+/);
+    return { room: `meeting-${id}`, guest, host };
   }
 
   /** @returns {Promise<import("playwright-core").Browser>} the browser that all Chromium participants share */
@@ -132,9 +149,10 @@ export class Deployment {
    * @param {"chromium" | "firefox"} name
    * @param {string} participant
    * @param {string} [siteName]
+   * @param {object} [options] of launch in lib/browser.mjs
    * @returns {Promise<import("playwright-core").Browser | import("puppeteer-core").Browser>}
    */
-  async launch(name, participant, siteName = name) {
+  async launch(name, participant, siteName = name, options = {}) {
     const script = path.join(this.out, `${participant}.sh`);
     const site = this.network.sites[siteName];
     // Browsers only give cameras to secure origins.
@@ -147,6 +165,7 @@ export class Deployment {
         prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false },
       })
       : await launch({
+        ...options,
         executable: await site.launcher(script, process.env.CHROMIUM || "/usr/bin/chromium"),
         more: [`--unsafely-treat-insecure-origin-as-secure=${origins}`, ...this.chromiumFlags],
       });

@@ -14,18 +14,24 @@ import { installDevices, resetCameraClock } from "./page/devices.mjs";
 import { observeMarks } from "./page/lipsync.mjs";
 
 const REGIONS = ["paris", "lyon", "reunion"];
-const RTT_MS = { "paris reunion": 180, "lyon reunion": 180, "lyon chromium": 100 };
+const RTT_MS = { "paris reunion": 180, "lyon reunion": 180 };
 const pathOf = (a, b) => ({ rtt: RTT_MS[`${a} ${b}`] ?? 40, jitter: 4, loss: 0.01, burst: 2 });
 
-/** @type {import("../network/deployment.mjs").Participant[]} They take turns sharing their screens. */
-const PRESENTERS = [
-  { name: "chromium", browser: "chromium", client: "1pc", region: "paris", room: { publishDefaults: { videoCodec: "vp9" } } },
-  { name: "firefox", browser: "firefox", client: "1pc", region: "reunion" },
-];
-// Optional, because a third browser participant can saturate two cores. Browsers then skip frames and audio at capture.
-const BUILT_IN_PAGE = { name: "page", browser: "chromium", client: "page", region: "lyon" };
-// Browsers only align audio and video, using the nodes' sender reports, if both are in one stream.
-const CLAIMS = { roomConfig: { syncStreams: true } };
+// livekit-client only gets a participant's audio and video in one stream, and so in sync, with this setting.
+const claims = { roomConfig: { syncStreams: true } };
+/** @type {Record<string, import("../network/deployment.mjs").Participant[]>} They take turns sharing their screens. */
+const PRESENTERS = {
+  page: [
+    { name: "chromium", browser: "chromium", client: "page", region: "paris" },
+    { name: "firefox", browser: "firefox", client: "page", region: "reunion" },
+  ],
+  sdk: [
+    { name: "chromium", browser: "chromium", client: "1pc", region: "paris", claims, room: { publishDefaults: { videoCodec: "vp9" } } },
+    { name: "firefox", browser: "firefox", client: "1pc", region: "reunion", claims },
+  ],
+};
+// The page then has a tile for everybody, also beside a shared screen.
+const VIEWPORT = { width: 1060, height: 800 };
 const SCREEN_HEIGHT = 540; // see devices.mjs
 const BOT_WITH_CAMERA = "paris-0";
 
@@ -54,30 +60,30 @@ class Meeting {
   lipSync = [];
   memory = {};
 
-  constructor(ctx, rounds, participants, { slowPresenter }) {
-    Object.assign(this, { ctx, rounds, participants, slowPresenter });
+  constructor(ctx, rounds, client, { slowPresenter }) {
+    Object.assign(this, { ctx, rounds, participants: PRESENTERS[client], onPage: client === "page", slowPresenter });
   }
 
   async join() {
-    this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, firefoxEnv: await startAudioServer(this.ctx) });
-    this.people = await all(this.participants.map((p) => this.deployment.enter({ ...p, claims: CLAIMS, prepare: installDevices })));
+    const settings = () => ({ meetings: { enabled: true } });
+    this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, settings, firefoxEnv: await startAudioServer(this.ctx) });
+    const { room, guest: link } = this.onPage ? await this.deployment.createMeeting() : this.ctx;
+    this.people = await all(this.participants.map((p) => this.deployment.enter({ ...p, link, prepare: installDevices })));
     // The test drivers keep every console message's objects, which would add up over an hour.
     await all(this.people.map((person) => person.do(5, () => window.LivekitClient?.setLogLevel("info"))));
-    await this.ctx.people.page?.view.page.setViewportSize({ width: 720, height: 480 }); // software compositing is costly
+    if (this.onPage) await all(this.people.map(({ view: { page } }) => (page.setViewportSize ?? page.setViewport).call(page, VIEWPORT)));
     for (const device of ["microphone", "camera"]) await all(this.people.map((person) => person.ask(15, device, true)));
-    this.startBots();
+    this.startBots(room);
     this.cameras = (await all([...this.participants.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
     // Browsers that decode 720p would leave two cores no reserve.
     await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
-    // During a screen share this tile would scroll out of view, and the page pauses hidden videos.
-    await this.ctx.people.page?.do(5, (c, bot) => (c.remote(bot, "camera").element.closest("li").style.cssText = "position: fixed; top: 0; left: 0"), BOT_WITH_CAMERA);
     this.began = this.checkedUntil = Date.now();
   }
 
-  startBots() {
+  startBots(room) {
     const { served, network, out } = this.deployment;
     const [program, ...args] = network.sites.bots.command(
-      this.ctx.binary, "bench", "run", file("soak/bots.yaml"), "--room", this.ctx.room, "--out", path.join(out, "bots"),
+      this.ctx.binary, "bench", "run", file("soak/bots.yaml"), "--room", room, "--out", path.join(out, "bots"),
       "--target", REGIONS.map((region) => served.nodes[region].ws).join(), "--api-key", served.key.name, "--api-secret", served.key.secret,
     );
     this.bots = start(this.ctx, "bots", program, args);
@@ -94,7 +100,7 @@ class Meeting {
 
   async round(n) {
     const at = (seconds) => sleep(Math.max(0, this.began + 1000 * (n * ROUND_S + seconds) - Date.now()));
-    await this.share(this.people[n % PRESENTERS.length]);
+    await this.share(this.people[n % this.people.length]);
     if (n === this.rounds - 1) await this.ctx.people.chromium.do(5, resetCameraClock);
     if (n === this.rounds >> 1) {
       await at(ROUND_S / 3);
@@ -112,9 +118,10 @@ class Meeting {
 
   async share(presenter) {
     const since = Date.now();
-    await presenter.do(15, (c) => c.room.localParticipant.setScreenShareEnabled(true, { audio: true }).then(() => {}));
+    if (this.onPage) await presenter.ask(15, "screen", true);
+    else await presenter.do(15, (c) => c.room.localParticipant.setScreenShareEnabled(true, { audio: true }).then(() => {}));
     const screens = await this.watch(presenter.name, "screen_share");
-    await all(screens.map((screen) => screen.request("HIGH")));
+    if (!this.onPage) await all(screens.map((screen) => screen.request("HIGH")));
     await sleep(Math.max(0, since + 1000 * SHARE_S - Date.now()));
     await until(`everybody decodes the screen of ${presenter.name} at full size`, 10, async () => {
       const heights = await all(screens.map(async (screen) => (await screen.advances("decoded", 1)).height));
@@ -203,18 +210,17 @@ class Meeting {
 /**
  * @param {number} minutes rounded up to whole rounds
  * @param {Limits} limits
- * @param {boolean} [withPage] whether the built-in page joins too
+ * @param {"page" | "sdk"} client the meeting service's page, or livekit-client
  * @returns {{name: string, cases: object[]}} an act
  */
-export function soak(minutes, limits, withPage = false) {
-  const participants = withPage ? [...PRESENTERS, BUILT_IN_PAGE] : PRESENTERS;
+export function soak(minutes, limits, client) {
   const rounds = Math.ceil((60 * minutes) / ROUND_S);
   let meeting;
   const check = (name, run) => ({ name, seconds: 20, run: async () => run() });
   return {
-    name: "soak",
+    name: `soak-${client}`,
     cases: [
-      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, participants, limits)).join() },
+      { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, client, limits)).join() },
       { name: `${minutes} minutes with screen shares and a NAT rebinding`, seconds: rounds * ROUND_S, vital: true, run: () => meeting.run() },
       check("the simulated participants stayed connected", () => meeting.checkBots()),
       check(`no freeze over ${limits.freezeMs} ms`, () => meeting.checkFreezes(limits)),
@@ -225,4 +231,4 @@ export function soak(minutes, limits, withPage = false) {
 }
 
 /** The first two minutes, with limits that allow for nodes without CPU priority over the browsers. */
-export default soak(2, { freezeMs: 2500, rebindingMs: 8000, lipSyncMs: 800, slowPresenter: true });
+export default Object.keys(PRESENTERS).map((client) => soak(2, { freezeMs: 2500, rebindingMs: 8000, lipSyncMs: 800, slowPresenter: true }, client));

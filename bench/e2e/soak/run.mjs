@@ -1,6 +1,6 @@
 // Runs the soak test at full length, against the limits for an idle machine. It is never replayed.
 //
-//   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60] [--page]
+//   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60] [--sdk]
 import { mkdir, rm } from "node:fs/promises";
 import os from "node:os";
 import path from "node:path";
@@ -22,7 +22,7 @@ const { values: options } = parseArgs({
     maille: { type: "string", default: "bin/maille" },
     out: { type: "string", default: "bench/out/soak" },
     minutes: { type: "string", default: "60" },
-    page: { type: "boolean", default: false },
+    sdk: { type: "boolean", default: false },
   },
 });
 const minutes = Number(options.minutes);
@@ -38,7 +38,7 @@ if (process.getuid() === 0) os.setPriority(os.constants.priority.PRIORITY_HIGH);
 
 const report = new Report();
 const ctx = { binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() };
-await playOnce(ctx, soak(minutes, { ...LIMITS, growth: minutes >= MIN_MINUTES_FOR_MEMORY ? GROWTH_LIMIT : undefined }, options.page));
+await playOnce(ctx, soak(minutes, { ...LIMITS, growth: minutes >= MIN_MINUTES_FOR_MEMORY ? GROWTH_LIMIT : undefined }, options.sdk ? "sdk" : "page"));
 for (const [name, text] of Object.entries(report.figures)) console.log(`  ${name}: ${text}`);
 console.log(`artefacts: ${out}`);
 process.exit(report.failed.length + report.skipped.length > 0 ? 1 : 0);

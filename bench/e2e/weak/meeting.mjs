@@ -1,7 +1,8 @@
 // One continuing meeting of a publisher and a viewer, which passes through several phases.
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { BuiltInPage } from "../lib/builtin.mjs";
 import { interfaceAddress } from "../lib/served.mjs";
 import { token } from "../lib/token.mjs";
 import { audioLatency, growth, quality, recovered, stalled, videoLatency } from "./figures.mjs";
@@ -38,6 +39,15 @@ class Participant {
     await this.page.goto(`${url}?relay=${listen.address}`);
   }
 
+  /** Joins on the built-in page of the node at a signalling URL. */
+  async enter(browser, url, link, name, credential) {
+    const { host, searchParams } = new URL(url);
+    await this.open(browser, `http://${host}/r/weak`, link);
+    await this.page.evaluate(`{${readFileSync(new URL("page.mjs", import.meta.url), "utf8")}};0`);
+    await new BuiltInPage(this, { name, region: searchParams.get("region") ?? "" }).join(credential);
+    await this.call("adaptPage", CAMERA, MICROPHONE);
+  }
+
   call(method, ...args) {
     return this.page.evaluate(([method, args]) => globalThis.participant[method](...args), [method, args]);
   }
@@ -64,10 +74,10 @@ export class Meeting {
 
   /**
    * @param {{browsers: {publisher: object, viewer: object}, pageURL: string, server?: import("./server.mjs").Server, maille?: string, out: string}} setup
-   * @param {{codec: string, media?: "auto" | "quic", seed: number}} job
+   * @param {{client: "sdk" | "page", codec: string, media?: "auto" | "quic", seed: number}} job
    */
-  constructor(setup, { codec, media, seed }) {
-    Object.assign(this, { setup, codec, media, id: [codec, media ?? "clients", seed].join("-"), rttMs: media ? TWO_NODES_RTT_MS : ONE_SERVER_RTT_MS });
+  constructor(setup, { client, codec, media, seed }) {
+    Object.assign(this, { setup, client, codec, media, id: [client, codec, media ?? "clients", seed].join("-"), rttMs: media ? TWO_NODES_RTT_MS : ONE_SERVER_RTT_MS });
     for (const hop of Object.keys(this.rttMs)) {
       this.#links[hop] = new Link(seed);
       this.#impair({ hop });
@@ -84,6 +94,7 @@ export class Meeting {
     const { urls, key } = this.#nodes ?? { urls: [server.url, server.url], key: server.key };
     const room = `weak-${this.id}-${Date.now()}`;
     const join = async (participant, name, url, options) => {
+      if (this.client === "page") return participant.enter(browsers[name], url, this.#links[name], name, token(room, name, {}, key));
       await participant.open(browsers[name], pageURL, this.#links[name]);
       await participant.call("join", url, token(room, name, {}, key), options);
     };

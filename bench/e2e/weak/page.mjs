@@ -1,5 +1,5 @@
-// The browser's side of the weak-connection table. livekit-client is unmodified; only the ICE candidates that
-// reach the browser's RTCPeerConnection are replaced, so that all media crosses the emulated link.
+// The browser's side of the weak-connection table. livekit-client and the built-in page are unmodified; only the ICE
+// candidates that reach the browser's RTCPeerConnection are replaced, so that all media crosses the emulated link.
 /* global LivekitClient, relayPort */
 
 const connections = [];
@@ -54,6 +54,10 @@ function play(track) {
   const element = document.body.appendChild(track.attach());
   if (track.kind !== "video") return;
   element.width = 160; // compositing in software is expensive
+  record(element);
+}
+
+function record(element) {
   element.requestVideoFrameCallback(function rendered(_, { presentationTime, receiveTime, rtpTimestamp, height }) {
     frames.push({ at: performance.timeOrigin + presentationTime, received: performance.timeOrigin + receiveTime, rtpTimestamp, height });
     element.requestVideoFrameCallback(rendered);
@@ -75,7 +79,8 @@ function drawCamera({ width, height, frameRate }) {
   camera.getSettings = () => ({ width, height, frameRate });
   camera.applyConstraints = async () => {};
   const getUserMedia = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
-  navigator.mediaDevices.getUserMedia = async ({ audio }) => new MediaStream([camera, ...(await getUserMedia({ audio })).getTracks()]);
+  navigator.mediaDevices.getUserMedia = async ({ audio, video }) =>
+    new MediaStream([...(video ? [camera] : []), ...(audio ? (await getUserMedia({ audio })).getTracks() : [])]);
 }
 
 const statsTypes = ["inbound-rtp", "outbound-rtp", "remote-inbound-rtp"];
@@ -90,11 +95,27 @@ window.participant = {
     return performance.now() - start;
   },
 
+  /** Gives the built-in page, which has joined, the SDK's devices, and makes it request the highest layer for a small tile. */
+  adaptPage(camera, microphone) {
+    const { client } = window, { session } = client, devices = navigator.mediaDevices;
+    const getUserMedia = devices.getUserMedia.bind(devices), watch = session.watch.bind(session);
+    devices.getUserMedia = ({ video }) => getUserMedia(video ? { video: camera } : { audio: microphone });
+    session.watch = (sizes) => watch(new Map([...sizes.keys()].map((sid) => [sid, { ...camera, fps: 0 }])));
+    document.getElementById("grid").style.width = "168px";
+    document.getElementById("demo").style.display = "none";
+    let shown;
+    setInterval(() => {
+      receivers.audio = client.remote("publisher", "microphone").receiver;
+      const { element } = client.remote("publisher", "camera");
+      if (element && element !== shown) record(shown = element);
+    }, 200);
+  },
+
   drawCamera,
 
-  publish: () => room.localParticipant.enableCameraAndMicrophone(),
+  publish: () => (room ? room.localParticipant.enableCameraAndMicrophone() : ["microphone", "camera"].forEach((input) => window.client[input](true))),
 
-  leave: () => room.disconnect(),
+  leave: () => (room ? room.disconnect() : document.getElementById("leave").click()),
 
   /** The frames rendered since the last call, and the current statistics; as JSON, which is cheapest to pass out of the page. */
   async sample() {

@@ -17,6 +17,7 @@ import { startServer } from "./server.mjs";
 const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://HOST --key KEY --secret SECRET)
   --phases ${Object.keys(phases)}
                  link-* and quic-* run only against --maille
+  --clients sdk,page   livekit-client, and the built-in page, which sends VP8 and runs only against --maille
   --codecs vp8   any of ${Object.keys(codecs)}
   --viewer chromium, --publisher chromium   or firefox, which requires pulseaudio and --parallel 1
   --runs 3       repetitions, each with another loss pattern
@@ -26,7 +27,7 @@ const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://H
 
 function readOptions() {
   const defaults = { codecs: "vp8", viewer: "chromium", publisher: "chromium", runs: "3", seed: "1", parallel: "1", out: "bench/out/weak" };
-  const names = ["maille", "livekit", "url", "key", "secret", "phases", ...Object.keys(defaults)];
+  const names = ["maille", "livekit", "url", "key", "secret", "phases", "clients", ...Object.keys(defaults)];
   const given = { ...defaults, ...parseArgs({ options: Object.fromEntries(names.map((name) => [name, { type: "string" }])) }).values };
   const available = Object.keys(phases).filter((name) => !phases[name].media || !(given.url || given.livekit));
   const o = { ...given, codecs: given.codecs.split(","), phases: given.phases?.split(",") ?? available, out: path.resolve(given.out) };
@@ -34,6 +35,9 @@ function readOptions() {
     if (!/^[1-9]\d*$/.test(given[name])) throw new Error(`--${name} must be a positive integer`);
     o[name] = Number(given[name]);
   }
+  const clients = given.url || given.livekit ? ["sdk"] : ["sdk", "page"], chosen = given.clients?.split(",") ?? clients;
+  if (chosen.some((client) => !clients.includes(client))) throw new Error(`--clients takes ${clients}`);
+  o.variants = chosen.flatMap((client) => (client === "page" ? ["vp8"] : o.codecs).map((codec) => ({ client, codec })));
   const browsers = o.parallel === 1 ? ["chromium", "firefox"] : ["chromium"]; // Firefox renders only its foreground tab
   const unknown = o.codecs.find((c) => !codecs[c]) ?? o.phases.find((p) => !available.includes(p)) ?? [o.viewer, o.publisher].find((b) => !browsers.includes(b));
   if (unknown !== undefined) throw new Error(`the codec, phase or browser "${unknown}" is not available`);
@@ -41,14 +45,14 @@ function readOptions() {
   return o;
 }
 
-const COLUMNS = ["codec", "phase", "stalls", "video", "audio concealed", "added latency: video / audio", "bitrate", "overhead", "full resolution after"];
+const COLUMNS = ["client", "phase", "stalls", "video", "audio concealed", "added latency: video / audio", "bitrate", "overhead", "full resolution after"];
 const line = (cells) => `| ${cells.join(" | ")} |`;
 
-function row(codec, name, runs) {
+function row({ client, codec }, name, runs) {
   const value = (figure) => median(runs.map((run) => run[figure]));
   const cell = (figure, unit, digits = 0, scale = 1) => (Number.isFinite(value(figure)) ? (scale * value(figure)).toFixed(digits) + unit : "-");
   return line([
-    codec,
+    `${client}, ${codec}`,
     `${phases[name].title}, ${phases[name].seconds} s`,
     cell("stalled", " s", 1),
     `${cell("fps", " fps")}, ${cell("height", "p")}`,
@@ -96,7 +100,7 @@ async function setUp(o, undo) {
 async function measure(o, setup) {
   const seeds = Array.from({ length: o.runs }, (_, i) => o.seed + i);
   const deployments = [...new Set(o.phases.map((name) => phases[name].media))];
-  const queue = o.codecs.flatMap((codec) => seeds.flatMap((seed) => deployments.map((media) => ({ codec, media, seed }))));
+  const queue = deployments.flatMap((media) => seeds.flatMap((seed) => o.variants.map((variant) => ({ ...variant, media, seed }))));
   const results = [];
   const work = async () => {
     for (let job; (job = queue.shift()); ) {
@@ -105,8 +109,8 @@ async function measure(o, setup) {
         await meeting.start();
         for (const name of o.phases.filter((name) => phases[name].media === job.media)) {
           const figures = await meeting.measure(name);
-          results.push({ codec: job.codec, name, ...figures });
-          console.error(`seed ${job.seed} ${row(job.codec, name, [figures])}`);
+          results.push({ ...job, name, ...figures });
+          console.error(`seed ${job.seed} ${row(job, name, [figures])}`);
         }
       } catch (err) {
         console.error(`${meeting.id}: ${err.message}`);
@@ -118,8 +122,8 @@ async function measure(o, setup) {
   };
   await Promise.all(Array.from({ length: o.parallel }, work));
   console.log(`${line(COLUMNS)}\n|${"---|".repeat(COLUMNS.length)}`);
-  for (const codec of o.codecs) {
-    for (const name of new Set(o.phases)) console.log(row(codec, name, results.filter((r) => r.codec === codec && r.name === name)));
+  for (const name of new Set(o.phases)) {
+    for (const v of o.variants) console.log(row(v, name, results.filter((r) => r.client === v.client && r.codec === v.codec && r.name === name)));
   }
 }
 

@@ -69,7 +69,7 @@ export function installDevices() {
  * @param {object} client the page's test client
  */
 export async function resetCameraClock(client) {
-  const { sender } = client.room.localParticipant.getTrackPublication("camera").track;
+  const sender = client.room ? client.room.localParticipant.getTrackPublication("camera").track.sender : client.sender("camera");
   const { track } = sender;
   await sender.replaceTrack(null);
   await sender.replaceTrack(track);

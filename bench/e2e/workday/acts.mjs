@@ -1,0 +1,8 @@
+// What happens to the meeting service's page on an ordinary working day.
+import headset from "./headset.mjs";
+import outage from "./outage.mjs";
+import presenting from "./presenting.mjs";
+import randomUsers from "./randomusers.mjs";
+import screenReader from "./screenreader.mjs";
+
+export default [headset, outage, ...presenting, screenReader, randomUsers];

@@ -1,0 +1,152 @@
+// Users who click, type, unplug, reload, sleep and lose the network or their node, in seeded bursts. A steady colleague
+// sees what arrives. BURSTS=7-9 selects the seeds; Firefox plays every fifth too.
+import { setTimeout as sleep } from "node:timers/promises";
+import { strings } from "../../../node/web/page/strings.js";
+import { open } from "../lib/browser.mjs";
+import { assert, until } from "../lib/check.mjs";
+import { seeded } from "../lib/random.mjs";
+import { all } from "../network/deployment.mjs";
+import { startAudioServer } from "../soak/audioserver.mjs";
+import { openOffice, say, shows } from "./office.mjs";
+import { installDesk } from "./page/desk.mjs";
+
+const [FIRST, LAST = FIRST] = (process.env.BURSTS ?? "1-40").split("-").map(Number);
+const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, i) => FIRST + i);
+/** Each user has a browser and a network of their own. */
+const USERS = { odd: (seed) => seed % 2 === 1, even: (seed) => seed % 2 === 0, firefox: (seed) => seed % 5 === 0 };
+const ACTIONS = { press: 8, choose: 4, replug: 3, say: 4, hear: 2, typeOutside: 1, refuseScreen: 1 };
+const FAULTS = { outage: 3, sleep: 2, reload: 2, crash: 3 };
+const ACTIONS_PER_PHASE = 4, PAUSE_LIMIT_MS = 300;
+const TEXTS = Object.values(strings.fr).sort((a, b) => b.length - a.length);
+
+const messages = (page, selector) => page.$$eval(`#messages ${selector} .body`, (bodies) => bodies.map((body) => body.textContent));
+
+/** Runs in the colleague's page. Returns the sources of which media arrives. */
+async function arriving(client, name) {
+  const tracks = [...client.session.roster.list().find((p) => p.shortName === name)?.tracks.values() ?? []];
+  const sources = tracks.filter((track) => !track.muted).map((track) => ["", "camera", "microphone", "screen_share"][track.source]).sort();
+  const count = () => Promise.all(sources.map(async (source) => {
+    const row = [...(await client.remote(name, source).receiver?.getStats())?.values() ?? []].find(({ type }) => type === "inbound-rtp");
+    return row?.framesDecoded ?? row?.packetsReceived;
+  }));
+  const before = await count();
+  await new Promise((resolve) => setTimeout(resolve, 700));
+  return (await count()).map((n, i) => (n > before[i] ? sources[i].replace("_share", "") : `dead ${sources[i]}`));
+}
+
+class User {
+  #count = 0;
+  /** The colleague's messages since this page joined. */
+  #addressed = [];
+  #shownAsSent = new Set();
+
+  constructor(office, colleague, name) {
+    Object.assign(this, { office, colleague, name });
+  }
+
+  async start(ctx) {
+    const { deployment, guestURL } = this.office, browser = await deployment.launch(this.name === "firefox" ? "firefox" : "chromium", this.name, this.name);
+    const view = await open(browser, this.name, new URL("/readyz", guestURL).href, deployment.out, { viewport: { width: 420, height: 560 } });
+    ctx.guests.push({ view });
+    const page = (this.page = view.page);
+    await (page.addInitScript ?? page.evaluateOnNewDocument).call(page, installDesk, TEXTS);
+    await page.goto(guestURL);
+    await this.#join();
+  }
+
+  async #join() {
+    await shows(this.page, "#region-list label");
+    await this.page.evaluate((name) => {
+      document.getElementById("name").value = name;
+      [...document.querySelectorAll("#region-list label")].find((label) => label.textContent.includes("Lyon"))?.click();
+      document.getElementById("go").click();
+    }, this.name);
+    await shows(this.page, "#meeting");
+    this.#addressed = [];
+  }
+
+  #desk(method, ...args) {
+    return this.page.evaluate(([method, args]) => window.desk[method](...args), [method, args]);
+  }
+
+  async #act({ below, pick, weighted }) {
+    for (let i = 0; i < ACTIONS_PER_PHASE; i++) {
+      const action = weighted(ACTIONS), text = `${this.name} ${this.#count++}`;
+      if (action === "press") await this.#desk(action, pick(["microphone", "camera", "screen"]));
+      else if (action === "choose") await this.#desk(action, pick(["microphone", "camera", "speaker"]), pick(["laptop", "dock", "dock"]));
+      else if (action === "say") await say(this.page, text);
+      else if (action === "hear") await say(this.colleague.view.page, text).then(() => this.#addressed.push(text));
+      else if (action === "typeOutside") await this.page.type("#meeting-name", "vu, merci");
+      else await this.#desk(action);
+      await sleep(below(PAUSE_LIMIT_MS));
+    }
+  }
+
+  async #noteSent() {
+    for (const text of await messages(this.page, ".mine:not([data-delivery=pending])")) this.#shownAsSent.add(text);
+  }
+
+  async #suffer(fault, random) {
+    const { office, page, name } = this, { served } = office.deployment;
+    if (fault === "reload") {
+      await this.#noteSent();
+      await page.reload();
+      return this.#join();
+    }
+    if (fault === "crash") { // one node at a time, and never the one that serves the page and the colleague
+      return (office.crash = Promise.resolve(office.crash).then(async () => {
+        const region = (await page.$eval("#place", (place) => place.textContent)).includes("Nice") ? "nice" : "lyon";
+        await all([served.crash(region), this.#act(random)]);
+        await served.restart(region);
+      }));
+    }
+    await office.setOffline(name, true);
+    if (fault === "sleep") await this.#desk("sleep", 12);
+    await this.#act(random);
+    if (random.below(3) > 0) await shows(page, "#banner", strings.fr.reconnecting).then(() => this.#act(random));
+    return office.setOffline(name, false);
+  }
+
+  async #unsettled() {
+    const own = await this.#desk("unsettled");
+    if (own.length) return own;
+    await this.#noteSent();
+    const wanted = Object.entries(await this.#desk("wanted")).flatMap(([input, on]) => (on ? input : [])).sort();
+    const [arrived, there, here] = await all([this.colleague.do(5, arriving, this.name), messages(this.colleague.view.page, ""), messages(this.page, "")]);
+    const missing = (texts, log) => texts.filter((text) => log.filter((line) => line === text).length !== 1).map((text) => `chat: "${text}" did not arrive once`);
+    return [...missing([...this.#shownAsSent], there), ...missing(this.#addressed, here), ...(`${arrived}` === `${wanted}` ? [] : [`media: [${arrived}] arrive instead of [${wanted}]`])];
+  }
+
+  async burst(seed) {
+    const random = seeded(seed), fault = random.weighted(FAULTS), title = `seed ${seed} (${fault}, ${this.name})`, began = Date.now();
+    await this.#act(random);
+    await this.#suffer(fault, random);
+    await this.#act(random);
+    const unsettled = await until("the page settles", 6, async () => (await this.#unsettled()).join("\n") || true).then(() => [], (err) => [err.message]);
+    const violations = [...await this.#desk("violations"), ...unsettled];
+    console.log(`     ${title}: ${violations.join("\n") || "no violation"}, ${Math.round((Date.now() - began) / 1000)} s`);
+    assert(violations.length === 0, `${title} has violations`);
+    this.#shownAsSent.clear();
+    this.#addressed = [];
+  }
+}
+
+async function run(ctx) {
+  const office = await openOffice(ctx, {
+    regions: ["paris", "lyon", "nice"], clientSites: ["chromium", ...Object.keys(USERS)], firefoxEnv: await startAudioServer(ctx),
+  });
+  // Wide enough for every camera and screen.
+  const colleague = await office.enter("colleague", { context: { viewport: { width: 1500, height: 1200 }, deviceScaleFactor: 0.3 } });
+  await colleague.ask(5, "microphone", true);
+  await all(Object.entries(USERS).filter(([, plays]) => SEEDS.some(plays)).map(async ([name, plays]) => {
+    const user = new User(office, colleague, name);
+    await user.start(ctx);
+    for (const seed of SEEDS.filter(plays)) await user.burst(seed);
+    await user.page.goto("about:blank");
+  }));
+}
+
+export default {
+  name: "page-random", allow: { reconnects: Object.keys(USERS), tcp: Object.keys(USERS) },
+  cases: [{ name: `${SEEDS.length} bursts violate no invariant`, seconds: 20 + 5 * SEEDS.length, run }],
+};

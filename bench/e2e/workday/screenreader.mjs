@@ -1,0 +1,90 @@
+// A guest's whole journey with Orca and real key presses. The act checks what Orca says, and keeps it as speech.txt.
+import { execFile } from "node:child_process";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import os from "node:os";
+import path from "node:path";
+import { promisify } from "node:util";
+import { open } from "../lib/browser.mjs";
+import { assert, until } from "../lib/check.mjs";
+import { need, start } from "../lib/program.mjs";
+import { installDevices } from "../soak/page/devices.mjs";
+import { openOffice, say, shows } from "./office.mjs";
+
+const TAB_LIMIT = 40;
+
+/** Starts a desktop of its own, whose speech goes nowhere. */
+async function startOrca(ctx) {
+  for (const program of ["orca", "Xvfb", "xdotool"]) need(program, program.toLowerCase());
+  const home = await mkdtemp(path.join(os.tmpdir(), "maille-orca-"));
+  ctx.undo.push(() => rm(home, { recursive: true, force: true, maxRetries: 3 }));
+  await mkdir(`${home}/.config/speech-dispatcher`, { recursive: true });
+  await writeFile(`${home}/.config/speech-dispatcher/speechd.conf`, 'AudioOutputMethod "libao"\n');
+  await writeFile(`${home}/.libao`, "default_driver=null\n");
+  const env = { ...process.env, HOME: home, XDG_RUNTIME_DIR: home, ACCESSIBILITY_ENABLED: "1" };
+  async function serve(program, args, ready) {
+    const child = start(ctx, program, program, args, env);
+    ctx.undo.push(async () => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy())); // its helpers hold them open
+    await until(`${program} starts`, 5, () => ready.test(child.printed) || child.printed);
+    return Object.assign(child, { address: child.printed.match(ready)[0] });
+  }
+  env.DISPLAY = `:${(await serve("Xvfb", ["-displayfd", "1", "-screen", "0", "1100x800x24"], /^\d+$/m)).address}`;
+  env.DBUS_SESSION_BUS_ADDRESS = (await serve("dbus-daemon", ["--session", "--nofork", "--print-address", `--address=unix:path=${home}/bus`], /unix:\S+/)).address;
+  // Orca buffers its log unless that is a terminal.
+  const orca = await serve("script", ["-qc", "exec setpriv --pdeathsig KILL orca --debug-file /dev/tty", "/dev/null"], /SPEECH OUTPUT/);
+  return { env, speech: () => [...orca.printed.matchAll(/SPEECH OUTPUT: '(.*?)' ?(?:\{|voice=)/g)].map(([, text]) => text.trim()).join("\n") };
+}
+
+async function run(ctx) {
+  const { env, speech } = await startOrca(ctx);
+  const office = await openOffice(ctx, { access: "waiting_room", chromiumFlags: ["--force-renderer-accessibility"] }), { out } = office.deployment;
+  ctx.undo.push(() => writeFile(path.join(out, "speech.txt"), speech()));
+  const { view: { page: host } } = await office.enter("Chair", { link: office.meeting.host, prepare: installDevices });
+  const view = await open(await office.deployment.launch("chromium", "guest", "home", { env, headless: false }), "guest", office.guestURL, out, { viewport: null });
+  ctx.guests.push({ view });
+  const xdotool = (...args) => promisify(execFile)("xdotool", args, { env }), key = (name) => () => xdotool("key", name);
+  async function says(pattern, action) {
+    const from = speech().length;
+    await action();
+    await until(`Orca says ${pattern}`, 3, () => pattern.test(speech().slice(from)) || speech().slice(from));
+  }
+  async function tabTo(id) {
+    for (let i = 0; await view.page.evaluate(() => document.activeElement.id) !== id; i++) {
+      assert(i < TAB_LIMIT, `the Tab key does not reach #${id}`);
+      await says(/tab\n./, key("Tab"));
+    }
+  }
+  const hostClicks = (...buttons) => async () => {
+    for (const button of buttons) await host.click(button);
+  };
+
+  await shows(view.page, "#mirror");
+  await says(/Your name/, () => xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus"));
+  await xdotool("type", "Guest");
+  await says(/Camera check box checked/, () => tabTo("with-camera"));
+  await says(/not checked/, key("space"));
+  await says(/Join push button/, () => tabTo("go"));
+  await says(/when a host admits you/, key("Return"));
+  await says(/You are in the meeting/, hostClicks("#waiting-open", "#waiting-list .admit"));
+  await says(/Mute microphone/, () => tabTo("microphone"));
+  await says(/Microphone muted/, key("space"));
+  await says(/Microphone on/, key("ctrl+d"));
+  await says(/Camera on/, key("ctrl+e"));
+  await says(/Camera off/, key("ctrl+e"));
+  await says(/raised a hand/, key("ctrl+shift+h"));
+  await says(/Hand lowered/, key("ctrl+shift+h"));
+  await says(/A moderator muted you/, hostClicks("#mute-all"));
+  await says(/Welcome/, () => say(host, "Welcome"));
+  await says(/Message entry/, key("ctrl+shift+m"));
+  await says(/Chair: Next item/, () => say(host, "Next item"));
+  await says(/Chat/, key("Escape"));
+  await says(/is sharing a screen/, hostClicks("#screen"));
+  await hostClicks("#screen")();
+  await says(/being recorded/, hostClicks("#host-toggle", "#record"));
+  await says(/recording has stopped/, hostClicks("#record"));
+  await says(/Connection lost/, () => office.setOffline("home", true));
+  await says(/Reconnected/, () => office.setOffline("home", false));
+  await says(/Leave/, () => tabTo("leave"));
+  await says(/You left/, key("Return"));
+}
+
+export default { name: "page-orca", allow: { reconnects: ["guest"] }, cases: [{ name: "Orca announces every step of a guest's meeting", seconds: 60, run }] };
