@@ -58,10 +58,11 @@ export class Deployment {
    * @param {string[]} [options.clientSites]
    * @param {string[]} [options.chromiumFlags]
    * @param {Record<string, string>} [options.firefoxEnv]
+   * @param {Record<string, string | number>} [options.firefoxPrefs]
    * @param {(network: Network, region: string) => Promise<object>} [options.settings] further configuration of a node
    * @returns {Promise<Deployment>}
    */
-  static async start(ctx, { regions, pathOf, clientSites = CLIENT_SITES, chromiumFlags = [], firefoxEnv, settings }) {
+  static async start(ctx, { regions, pathOf, clientSites = CLIENT_SITES, chromiumFlags = [], firefoxEnv, firefoxPrefs, settings }) {
     const out = path.join(ctx.out, ctx.room);
     await mkdir(out);
     const network = await Network.open([...regions, ...clientSites]);
@@ -71,7 +72,7 @@ export class Deployment {
       for (const b of [...regions.slice(i + 1), ...clientSites]) await network.connect(a, b, pathOf(a, b));
     }
     const testPage = `http://${network.sites[regions[0]].ipv4}:${await network.serve(regions[0], Number(new URL(ctx.site.url).port))}`;
-    const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv });
+    const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv, firefoxPrefs });
     await deployment.#startNodes(settings);
     return deployment;
   }
@@ -162,7 +163,7 @@ export class Deployment {
         executable: await site.launcher(script, process.env.FIREFOX || "/usr/bin/firefox-esr"),
         debuggingPort: await this.network.reach(siteName),
         env: { ...process.env, ...this.firefoxEnv },
-        prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false },
+        prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false, ...this.firefoxPrefs },
       })
       : await launch({
         ...options,

@@ -32,6 +32,8 @@ const PRESENTERS = {
 };
 // The page then has a tile for everybody, also beside a shared screen.
 const VIEWPORT = { width: 1060, height: 800 };
+// Without a GPU, painting two such windows takes most of a core. The page still requests video for the full size.
+const HALF_SIZE_PAINTING = { chromiumFlags: ["--force-device-scale-factor=0.5"], firefoxPrefs: { "layout.css.devPixelsPerPx": "0.5" } };
 const SCREEN_HEIGHT = 540; // see devices.mjs
 const BOT_WITH_CAMERA = "paris-0";
 
@@ -66,11 +68,14 @@ class Meeting {
 
   async join() {
     const settings = () => ({ meetings: { enabled: true } });
-    this.deployment = await Deployment.start(this.ctx, { regions: REGIONS, pathOf, settings, firefoxEnv: await startAudioServer(this.ctx) });
+    this.deployment = await Deployment.start(this.ctx, {
+      regions: REGIONS, pathOf, settings, firefoxEnv: await startAudioServer(this.ctx), ...this.onPage && HALF_SIZE_PAINTING,
+    });
     const { room, guest: link } = this.onPage ? await this.deployment.createMeeting() : this.ctx;
     this.people = await all(this.participants.map((p) => this.deployment.enter({ ...p, link, prepare: installDevices })));
     // The test drivers keep every console message's objects, which would add up over an hour.
     await all(this.people.map((person) => person.do(5, () => window.LivekitClient?.setLogLevel("info"))));
+    await all(this.people.map((person) => person.do(5, () => (window.devicePixelRatio = 1))));
     if (this.onPage) await all(this.people.map(({ view: { page } }) => (page.setViewportSize ?? page.setViewport).call(page, VIEWPORT)));
     for (const device of ["microphone", "camera"]) await all(this.people.map((person) => person.ask(15, device, true)));
     this.startBots(room);
