@@ -45,7 +45,8 @@ export class Controls {
     on($("devices-close"), "click", () => $("devices").close());
     on($("devices-chime"), "click", () => chime(controller));
     $("shortcuts").checked = memory.get("shortcuts") === "on";
-    put($("shortcuts-always"), t("shortcutsAlways", { key: platform.apple ? "⌘" : "Ctrl" }));
+    const key = platform.apple ? "⌘" : "Ctrl";
+    put($("shortcuts-always"), t("shortcutsAlways", { key }));
     for (const [id, keys] of shortcutNames(platform.apple)) $(id).setAttribute("aria-keyshortcuts", keys);
     on($("shortcuts"), "change", () => memory.set("shortcuts", $("shortcuts").checked ? "on" : "off"));
     on(document, "keydown", (event) => this.pressed(event));
@@ -66,7 +67,8 @@ export class Controls {
 
   draw({ self, may }, inputs, { view, lowBandwidth }, mayRaise) {
     const set = (id, icon, label) => {
-      $(id).querySelector("use").setAttribute("href", icon);
+      const use = $(id).querySelector("use");
+      if (use.getAttribute("href") !== icon) use.setAttribute("href", icon); // setting it rebuilds and repaints the icon
       put($(id).querySelector("span"), label);
     };
     const mic = inputs.microphone.wanted, cam = inputs.camera.wanted, screen = inputs.screen.wanted;
