@@ -63,7 +63,9 @@ export function prepare(extension) {
       const { url, region, regions } = lobby.take();
       const meeting = new Meeting({ room: choice.room, admission, extension, controller, onEnd });
       const bases = order(url, location.origin, regions);
-      meeting.run(new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() }), admission.renew);
+      const session = new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() });
+      meeting.run(session, admission.renew);
+      lobby.measured.then(() => session.addNodes(lobby.nodes, order(url, location.origin, lobby.nodes)));
     } catch (err) {
       lobby.show(failure(err), true);
     }

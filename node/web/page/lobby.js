@@ -25,7 +25,7 @@ export class Lobby {
       event.preventDefault();
       this.submit();
     });
-    this.measure();
+    this.measured = this.measure();
   }
 
   // show shows the form again, with the reason as a text, which can be an error.

@@ -82,6 +82,12 @@ export class Session {
   // abandonAttempt gives up a socket that was being opened on a network that has changed.
   abandonAttempt() { if (this.begun) this.opening?.attempt.abort(); }
 
+  // addNodes adds the nodes that had not been probed when the user joined, so that the session can fail over to them.
+  addNodes(regions, bases) {
+    this.regions = regions;
+    this.bases = [...new Set([...this.bases, ...bases])];
+  }
+
   // elsewhere tries the next node if that can help.
   elsewhere(err) {
     if (NODE_FAILURES.includes(err.kind)) this.bases.push(this.bases.shift());
