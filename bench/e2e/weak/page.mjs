@@ -100,7 +100,7 @@ window.participant = {
     const { client } = window, { session } = client, devices = navigator.mediaDevices;
     const getUserMedia = devices.getUserMedia.bind(devices), watch = session.watch.bind(session);
     devices.getUserMedia = ({ video }) => getUserMedia(video ? { video: camera } : { audio: microphone });
-    session.watch = (sizes) => watch(new Map([...sizes.keys()].map((sid) => [sid, { ...camera, fps: 0 }])));
+    session.watch = (sizes) => watch(new Map([...sizes.keys()].map((sid) => [sid, { width: camera.width, height: camera.height, fps: 0 }])));
     document.getElementById("grid").style.width = "168px";
     document.getElementById("demo").style.display = "none";
     let shown;
