@@ -72,6 +72,8 @@ type Config struct {
 	// variable or flag. Defaults have no entry.
 	origin map[string]string
 	live   *live // nil unless the configuration is Reloadable
+
+	fileWarnings []string
 }
 
 // Ports holds the ports that the node listens on, all on the Bind address.

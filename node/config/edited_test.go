@@ -28,11 +28,30 @@ func TestEditingMistakesAreNamed(t *testing.T) {
 		"keys:\n  a:\u202fhidden":                   "node.yaml:2: column 5 is a narrow no-break space",
 		"keys: {a: \"x\u00a0y\"}\nnam: a":           `node.yaml:2: unknown key "nam"`,
 		"https: {port: 1}\nhttps: {port: 2}":        "node.yaml:2: https.port is already set in line 1",
+		"name: a\n---\n---\nregion: b":              "node.yaml:4: found a second YAML document",
 		"keys:\n  a: hidden\n  a: hidden":           "node.yaml:3: keys contains this key twice",
 		"scopes: [{name: a, keys: [a], keys: [b]}]": "node.yaml:1: scopes contains this key twice",
 	} {
 		if _, err := Parse("node.yaml", []byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "hidden") {
 			t.Errorf("%q: got %v, want %s", text, err, want)
+		}
+	}
+}
+
+func TestSettingsAfterEmptyDocumentsApply(t *testing.T) {
+	for _, start := range []string{"---\n---\n", "---\r\n# generated\r\n---\r\n", "---\n\n---\n---\n"} {
+		if c, err := Parse("node.yaml", []byte(start+"region: lyon\n---\n---\n")); err != nil || c.Region != "lyon" {
+			t.Errorf("%q: region %q, error %v", start, c.Region, err)
+		}
+	}
+}
+
+func TestDottedAndNestedKey(t *testing.T) {
+	for _, text := range []string{"https: {port: 1}\nhttps.port: 2", "https.port: 1\nhttps: {port: 2}"} {
+		c, err := Parse("node.yaml", []byte(text))
+		warnings := strings.Join(c.Warnings(), "\n")
+		if err != nil || c.HTTPS.Port != 2 || !strings.Contains(warnings, "node.yaml:2: https.port replaces the value from node.yaml:1") {
+			t.Errorf("%q: port %d, error %v, warnings %q", text, c.HTTPS.Port, err, warnings)
 		}
 	}
 }

@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -63,10 +66,17 @@ func blameInvisible(file, text string, err error) error {
 // crlfComment matches a comment that ends in CRLF, which the YAML lexer would count as two lines.
 var crlfComment = regexp.MustCompile(`(#.*)\r\n`)
 
+// tokenize leaves out comments and empty documents. The parser would ignore everything after two "---" in a row.
+func tokenize(text string) token.Tokens {
+	tokens := lexer.Tokenize(crlfComment.ReplaceAllString(text, "$1\n"))
+	tokens = slices.DeleteFunc(tokens, func(t *token.Token) bool { return t.Type == token.CommentType })
+	return slices.CompactFunc(tokens, func(a, b *token.Token) bool { return a.Type == token.DocumentHeaderType && b.Type == a.Type })
+}
+
 func parseText(file, text string) (Config, error) {
 	p := &fileParser{file: file, lines: strings.Split(text, "\n"), c: Default(), seen: make(map[string]int)}
 	p.c.origin = make(map[string]string)
-	f, err := parser.ParseBytes([]byte(crlfComment.ReplaceAllString(text, "$1\n")), 0, parser.AllowDuplicateMapKey())
+	f, err := parser.Parse(tokenize(text), 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
@@ -90,7 +100,7 @@ func parseText(file, text string) (Config, error) {
 			p.fail(ref, true, "YAML anchors, aliases and merge keys (&, * and <<) are not supported; repeat the value instead")
 			break
 		}
-		p.mapping("", doc.Body)
+		p.mapping("", "", doc.Body)
 	}
 	return p.c, errors.Join(p.errs...)
 }
@@ -127,7 +137,7 @@ type fileParser struct {
 	lines []string
 	c     Config
 	errs  []error
-	seen  map[string]int // the line of each setting
+	seen  map[string]int // the line of each setting, by spelling
 }
 
 func (p *fileParser) at(line int) string { return fmt.Sprintf("%s:%d", p.file, line) }
@@ -154,8 +164,9 @@ func (p *fileParser) fail(n ast.Node, keyOnly bool, text string) {
 	p.errs = append(p.errs, &Error{Origin: p.at(line), Text: text, Line: p.line(line, keyOnly)})
 }
 
-// mapping parses the group of settings under prefix.
-func (p *fileParser) mapping(prefix string, n ast.Node) {
+// mapping parses the group of settings under prefix. written is the prefix as the file spells it, with a colon for each
+// level of nesting.
+func (p *fileParser) mapping(prefix, written string, n ast.Node) {
 	kvs := entries(n)
 	if kvs == nil {
 		if m, ok := n.(*ast.MappingNode); !ok || len(m.Values) > 0 {
@@ -165,7 +176,7 @@ func (p *fileParser) mapping(prefix string, n ast.Node) {
 	}
 	for _, kv := range kvs {
 		name := kv.Key.GetToken().Value
-		key := prefix + name
+		key, spelling := prefix+name, written+name
 		f, known := field(key)
 		_, section := sections[key]
 		switch {
@@ -174,11 +185,14 @@ func (p *fileParser) mapping(prefix string, n ast.Node) {
 		case kv.Value == nil || kv.Value.Type() == ast.NullType:
 			// A key without a value keeps its default.
 		case section:
-			p.mapping(key+".", kv.Value)
-		case p.seen[key] != 0:
-			p.fail(kv.Key, true, fmt.Sprintf("%s is already set in line %d; remove one of the two", key, p.seen[key]))
+			p.mapping(key+".", spelling+":", kv.Value)
+		case p.seen[spelling] != 0:
+			p.fail(kv.Key, true, fmt.Sprintf("%s is already set in line %d; remove one of the two", key, p.seen[spelling]))
 		default:
-			p.seen[key] = line(kv.Key)
+			p.seen[spelling] = line(kv.Key)
+			if earlier := p.c.origin[key]; earlier != "" { // both dotted and nested
+				p.c.fileWarnings = append(p.c.fileWarnings, fmt.Sprintf("%s: %s replaces the value from %s; remove one of the two", p.at(line(kv.Key)), key, earlier))
+			}
 			if again := repeatedKey(kv.Value); again != nil {
 				p.fail(again, true, fmt.Sprintf("%s contains this key twice; remove one of the two", key))
 				continue

@@ -216,7 +216,8 @@ func (c Config) Check() error {
 }
 
 // Warnings returns messages about settings that are accepted but should be changed.
-func (c Config) Warnings() (out []string) {
+func (c Config) Warnings() []string {
+	out := slices.Clone(c.fileWarnings)
 	if err := c.Check(); err != nil {
 		out = append(out, err.Error())
 	}
