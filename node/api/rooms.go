@@ -30,9 +30,11 @@ const maxNodeMessageSize = 3 << 20
 // Mesh is the part of the node that RoomService depends on. Its methods return gRPC status errors.
 type Mesh interface {
 	Self() string
-	// Room returns a room's record, or nil if the room does not exist. Rooms yields all room records.
+	// Room returns the record of a committed room, or nil. Rooms yields all of them.
 	Room(name string) *meshpb.Room
 	Rooms() iter.Seq[*meshpb.Room]
+	// Provisional returns the record of a room that this node or a peer has opened without a quorum, or nil.
+	Provisional(ctx context.Context, name string) *meshpb.Room
 	// Open returns a room's record. If the room does not exist, Open creates it from the preset named by c.Name.
 	Open(ctx context.Context, name string, c *livekit.RoomConfiguration) (*meshpb.Room, error)
 	Close(ctx context.Context, record *meshpb.Room) error
@@ -93,7 +95,7 @@ func (r rooms) create(ctx context.Context, c *livekit.CreateRoomRequest) (*livek
 func validName(room string) bool { return room != "" && len(room) <= state.MaxName }
 
 func (r rooms) delete(ctx context.Context, d *livekit.DeleteRoomRequest) (*livekit.DeleteRoomResponse, error) {
-	record, err := r.record(d.Room)
+	record, err := r.record(ctx, d.Room)
 	if err == nil {
 		err = r.mesh.Close(ctx, record)
 	}
@@ -101,7 +103,7 @@ func (r rooms) delete(ctx context.Context, d *livekit.DeleteRoomRequest) (*livek
 }
 
 func (r rooms) setMetadata(ctx context.Context, u *livekit.UpdateRoomMetadataRequest) (*livekit.Room, error) {
-	record, err := r.record(u.Room)
+	record, err := r.record(ctx, u.Room)
 	if err == nil {
 		record, err = r.mesh.SetMetadata(ctx, record, u.Metadata)
 	}
@@ -115,8 +117,16 @@ func (r rooms) setMetadata(ctx context.Context, u *livekit.UpdateRoomMetadataReq
 	return found[0], nil
 }
 
-func (r rooms) record(name string) (*meshpb.Room, error) {
-	if record := r.mesh.Room(name); record != nil {
+// find returns the record of a committed or provisional room, or nil.
+func (r rooms) find(ctx context.Context, name string) *meshpb.Room {
+	if record := r.mesh.Room(name); record != nil || !validName(name) {
+		return record
+	}
+	return r.mesh.Provisional(ctx, name)
+}
+
+func (r rooms) record(ctx context.Context, name string) (*meshpb.Room, error) {
+	if record := r.find(ctx, name); record != nil {
 		return record, nil
 	}
 	return nil, status.Errorf(codes.NotFound, "requested room does not exist: %q", name)
@@ -257,7 +267,7 @@ func (r rooms) unlistedNodes(ctx context.Context, record *meshpb.Room) (found []
 // participants returns an empty list for a room that does not exist, as LiveKit's server does.
 func (r rooms) participants(ctx context.Context, l *livekit.ListParticipantsRequest) (*livekit.ListParticipantsResponse, error) {
 	out := new(livekit.ListParticipantsResponse)
-	record := r.mesh.Room(l.Room)
+	record := r.find(ctx, l.Room)
 	if record == nil {
 		return out, nil
 	}
@@ -300,7 +310,7 @@ func inRoom[In, Out any, Request interface {
 	proto.Message
 }](r rooms, name string, missing Grant) Method {
 	return NewMethod(missing, func(ctx context.Context, request Request) (Response, error) {
-		record, err := r.record(request.GetRoom())
+		record, err := r.record(ctx, request.GetRoom())
 		if err != nil {
 			return nil, err
 		}
@@ -370,7 +380,7 @@ func (r rooms) forwardTo(ctx context.Context, nodes []string, record *meshpb.Roo
 // CallParticipant executes a method on the node that serves a participant of a room, following redirects.
 func CallParticipant(ctx context.Context, mesh Mesh, room, method string, request, answer proto.Message) error {
 	r := rooms{mesh}
-	record, err := r.record(room)
+	record, err := r.record(ctx, room)
 	if err != nil {
 		return err
 	}

@@ -46,6 +46,17 @@ func (m apiMesh) Allows(key, room string) bool {
 	return m.s.cfg.Config.Current().Scopes.Allows(key, room)
 }
 
+func (m apiMesh) Provisional(ctx context.Context, name string) *meshpb.Room {
+	record := m.s.Unrecorded(name)
+	if record == nil && !m.s.mesh.Quorum() {
+		record, _ = m.s.ask(ctx, name, m.s.mesh.Peers())
+	}
+	if record.GetEpoch() > 0 { // its node may have missed the closing
+		return nil
+	}
+	return record
+}
+
 func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
 	now := m.s.mesh.Cluster().Now()
 	before, err := room.RevokeBefore(q, now)
