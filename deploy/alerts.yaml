@@ -191,3 +191,11 @@ groups:
         annotations:
           summary: The audit log of {{ $labels.instance }} is missing entries
           description: Meetings are not affected. Check whether the disk that holds audit.dir is full.
+
+      - alert: MailleRecordingDiskLow
+        expr: maille_record_disk_free_bytes < 2 * 2^30
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 2 GiB free for recordings"
+          description: Recordings to this disk stop at 512 MiB. Delete old recordings, or enlarge the disk that holds record.dir.

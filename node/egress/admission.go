@@ -42,6 +42,9 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if err := a.workspace.checkCapable(p); err != nil {
 		return nil, err
 	}
+	if err := a.workspace.checkSpace(a.workspace.dir); err != nil && p.File && p.S3 == nil {
+		return nil, status.Errorf(codes.Unavailable, "node %s: %v", a.cluster.Self(), err) // the dispatcher tries another node
+	}
 	if err := checkStreamDestinations(ctx, a.deps.Destinations, append([]string{p.Live.Socket}, p.Live.URLs...)...); err != nil {
 		return nil, err
 	}

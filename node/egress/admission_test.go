@@ -10,6 +10,7 @@ import (
 
 	"maille/bench/encoded"
 	"maille/mesh/view"
+	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/node/limits/overload"
 	"maille/placement/state"
@@ -65,4 +66,19 @@ func TestEncodersAreLimited(t *testing.T) {
 			m.t.Errorf("after the first has ended: %v", err)
 		}
 	}, "paris")
+}
+
+func TestFullDiskIsPassedOver(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		full := func(string) error { return storage.ErrFull }
+		m.node("lyon").service.workspace.checkSpace = full
+		if got := m.owner(m.record("lyon", "ann", "1", nil)); got != "paris" {
+			m.t.Errorf("%s records, want paris", got)
+		}
+		m.node("paris").service.workspace.checkSpace = full
+		if _, err := m.node("lyon").service.StartRecording(m.t.Context(), trackRequest("standup", "ann")); err == nil || !strings.Contains(err.Error(), "disk space") {
+			m.t.Errorf("all disks are full: %v", err)
+		}
+		m.record("lyon", "ann", "1", m.upload)
+	}, "lyon", "paris")
 }

@@ -25,6 +25,14 @@ func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.closePart(ctx, at, !shared)
 }
 
+// suspend keeps the chunks, so that this node continues the same file after its restart, as it does after a crash.
+func (j *job) suspend(ctx context.Context, at time.Time) {
+	j.stopRecorder(ctx, at)
+	j.release(ctx)
+	j.composition.close()
+	_ = j.store.Close()
+}
+
 // yield stops this node's work on a recording that another node has taken over.
 func (j *job) yield(ctx context.Context, at time.Time) {
 	j.stopRecorder(ctx, at)

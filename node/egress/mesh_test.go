@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/pion/rtp"
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -115,7 +116,7 @@ func (m *mesh) start(name, dir string) *member {
 	n.store = storetest.Open(m.t, n.Node, dir)
 	d := feature.Deps{
 		Log: slog.New(slog.DiscardHandler), Net: n, Cluster: n.Cluster, Raft: n, Store: n.store, Rooms: n, Events: new(feature.Events),
-		API: func(map[string]api.Method) {}, Problems: func(func() []*adminpb.Problem) {},
+		API: func(map[string]api.Method) {}, Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	if os.Getenv("SCENARIO_LOG") != "" {
 		d.Log = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)

@@ -81,6 +81,7 @@ func (l *loop) next(ctx context.Context) statemachine.Event {
 	}
 	e := statemachine.Event{Kind: statemachine.Proceed, Panicked: j.unit.Failed(), ShuttingDown: j.env.watching.Err() != nil, Result: l.result}
 	e.HasSuccessor = e.ShuttingDown && len(j.topology.inRegion(j.record, j.info, j.env.cluster.Peers())) > 0
+	e.Resumable = j.workspace.resumes != nil && j.live == nil && j.workspace.resumes(j.info)
 	return e
 }
 
@@ -173,6 +174,8 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 		j.release(ctx)
 	case statemachine.HandOver:
 		j.handOver(ctx, s.End)
+	case statemachine.Suspend:
+		j.suspend(ctx, s.End)
 	case statemachine.Yield:
 		j.yield(ctx, s.End)
 	case statemachine.Close:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/cluster"
+	"maille/node/egress/storage"
 	"maille/node/feature"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -79,6 +80,7 @@ func New(d feature.Deps) (*Service, error) {
 	d.API(s.methods())
 	d.Events.Subscribe(func(e *livekit.WebhookEvent) { _ = s.unit.Do(func() { s.autoStarter.onEvent(e) }) })
 	d.Problems(s.lister.problems)
+	d.Metrics(storage.NewMetrics(w.dir))
 	return s, nil
 }
 
@@ -155,6 +157,12 @@ type StoredFunc func(room, egressID string, file *livekit.FileInfo, regions []st
 // OnStored sets the function to call after this node has written a file to record.s3 or record.dir. Unlike egress_ended,
 // that includes a file which the node finishes when it returns from a failure. Call OnStored before Start.
 func (s *Service) OnStored(fn StoredFunc) { s.workspace.onStored = fn }
+
+// ResumeAfterRestart selects the file recordings that wait for this node to return if it shuts down without a successor.
+// The others end, so that their backends get a result. Call ResumeAfterRestart before Start.
+func (s *Service) ResumeAfterRestart(selects func(*livekit.EgressInfo) bool) {
+	s.workspace.resumes = selects
+}
 
 // signal wakes the receiver of a channel with capacity 1.
 func signal(c chan<- struct{}) {

@@ -29,7 +29,9 @@ type workspace struct {
 	dir string
 	// defaultBucket is nil unless record.s3 is set.
 	defaultBucket *storage.Default
-	onStored      StoredFunc // may be nil
+	onStored      StoredFunc                     // may be nil
+	resumes       func(*livekit.EgressInfo) bool // may be nil
+	checkSpace    func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.
 	converting chan struct{}
 }
@@ -39,7 +41,10 @@ func newWorkspace(e *env) (*workspace, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &workspace{env: e, dir: storage.DefaultDir(e.deps.Config), defaultBucket: bucket, converting: make(chan struct{}, maxConversions)}
+	w := &workspace{
+		env: e, dir: storage.DefaultDir(e.deps.Config), defaultBucket: bucket, checkSpace: storage.CheckSpace,
+		converting: make(chan struct{}, maxConversions),
+	}
 	if err := os.RemoveAll(w.temp()); err != nil { // left behind by a crashed process
 		w.log.Warn("failed to remove temporary recording files", "err", err)
 	}

@@ -31,13 +31,14 @@ type Event struct {
 	Panicked     bool // any of the job's goroutines has panicked
 	ShuttingDown bool
 	HasSuccessor bool // the node is shutting down, and a peer may process the recording's media
+	Resumable    bool // without a successor, the recording should wait for the node's restart
 	Result       Result
 }
 
 // Action is a side effect that a transition asks for.
 type Action string
 
-// The actions. A job's last action is Close, HandOver or Yield, each of which closes its chunk storage.
+// The actions. A job's last action is Close, HandOver, Suspend or Yield, each of which closes its chunk storage.
 const (
 	Publish       Action = "publish"        // write the record if it has changed
 	ReportStarted Action = "report started" // send egress_started
@@ -55,6 +56,7 @@ const (
 	DeleteChunks  Action = "delete chunks"
 	Release       Action = "release"   // publish that the recording has no owner
 	HandOver      Action = "hand over" // release the recording, and build a file of any chunks that no peer can read
+	Suspend       Action = "suspend"   // stop the recorder and release the recording, but keep its chunks
 	Yield         Action = "yield"     // like HandOver, for a recording that already has a new owner
 	Close         Action = "close"
 )

@@ -11,7 +11,7 @@ import (
 // once lists the actions that a job performs at most once, in the only order in which it may perform them.
 var once = [...]Action{
 	ReportStarted, Activate, LeaveRoom, ReportEnding, StopRecorder, StartBuild, CollectBuild, CloseBuild, WriteManifest, ReportEnded,
-	KeepChunks, DeleteChunks, Release, HandOver, Yield, Close,
+	KeepChunks, DeleteChunks, Release, HandOver, Suspend, Yield, Close,
 }
 
 // world is a State together with what an observer of its events and actions knows.
@@ -52,8 +52,8 @@ func (w *world) events() []Event {
 	switch {
 	case w.superseded:
 	case !w.Phase.Waits():
-		for bits := range 8 {
-			out = append(out, Event{Kind: Proceed, Panicked: bits&1 != 0, ShuttingDown: bits&2 != 0, HasSuccessor: bits&4 != 0, Result: w.result})
+		for bits := range 16 {
+			out = append(out, Event{Kind: Proceed, Panicked: bits&1 != 0, ShuttingDown: bits&2 != 0, HasSuccessor: bits&4 != 0, Resumable: bits&8 != 0, Result: w.result})
 		}
 	default:
 		out = append(out, Event{Kind: OutputsChanged}, Event{Kind: RecordChanged}, Event{Kind: Tick, At: origin})
@@ -92,7 +92,7 @@ func (w *world) apply(e Event) (violated []string) {
 	}
 	for n, a := range actions {
 		is := func(set ...Action) bool { return slices.Contains(set, a) }
-		require("nothing follows the closing of the storage", true, !w.did(Close, HandOver, Yield))
+		require("nothing follows the closing of the storage", true, !w.did(Close, HandOver, Suspend, Yield))
 		require("a superseded job only cleans up after itself", w.superseded && before.Phase != Launched, is(LeaveRoom, Yield, CloseBuild, Close))
 		require("only a superseded job yields", is(Yield), w.superseded)
 		require("no update precedes the announcement delay", is(ReportEnding) || is(ReportActive) && !w.seenActive, w.announceDue)
@@ -105,8 +105,9 @@ func (w *world) apply(e Event) (violated []string) {
 		require("exactly the successes have a manifest", is(ReportEnded), w.did(WriteManifest) == w.Outcome.succeeded())
 		require("only the owner of the final record disposes of chunks", is(KeepChunks, DeleteChunks), w.did(ReportEnded) && n == 0)
 		require("chunks are kept exactly if the build failed", is(KeepChunks, DeleteChunks), is(KeepChunks) == (w.result.Err != nil))
-		require("a panic is not passed to another node", is(HandOver, Release), !e.Panicked)
+		require("a panic is not passed to another node", is(HandOver, Suspend, Release), !e.Panicked)
 		require("a handover needs a shutdown and a successor", is(HandOver), w.Reason == ReasonShutdown && e.HasSuccessor)
+		require("a resumable recording waits only without a successor", is(Suspend), w.Reason == ReasonShutdown && e.Resumable && !e.HasSuccessor)
 		require("only an interrupted build is released", is(Release), e.ShuttingDown && w.result.Err != nil)
 		if i := slices.Index(once[:], a); i >= 0 {
 			require("actions happen once and in order", true, !slices.Contains(w.performed[i:], true))
@@ -124,8 +125,8 @@ func (w *world) apply(e Event) (violated []string) {
 	require("the end time never moves", !before.End.IsZero(), w.End.Equal(before.End))
 	require("only the first job sends egress_started", true, w.did(ReportStarted) != w.Takeover)
 	done := w.Phase == Done
-	require("a job frees what it holds", done, w.did(LeaveRoom) && w.did(StopRecorder, HandOver, Yield) && w.did(Close, HandOver, Yield) && w.did(StartBuild) == w.did(CloseBuild))
-	require("an owner either ends the recording or passes it on", done && !w.superseded, w.did(KeepChunks, DeleteChunks) != w.did(HandOver, Release))
+	require("a job frees what it holds", done, w.did(LeaveRoom) && w.did(StopRecorder, HandOver, Suspend, Yield) && w.did(Close, HandOver, Suspend, Yield) && w.did(StartBuild) == w.did(CloseBuild))
+	require("an owner either ends the recording or passes it on", done && !w.superseded, w.did(KeepChunks, DeleteChunks) != w.did(HandOver, Suspend, Release))
 	return violated
 }
 

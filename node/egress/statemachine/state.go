@@ -110,6 +110,9 @@ func (s State) proceed(e Event) (State, []Action) {
 		if s.Reason == ReasonShutdown && e.HasSuccessor && !e.Panicked {
 			return s.enter(Done, LeaveRoom, HandOver)
 		}
+		if s.Reason == ReasonShutdown && e.Resumable && !e.Panicked {
+			return s.enter(Done, LeaveRoom, Suspend)
+		}
 		return s.enter(Holding, LeaveRoom, Publish)
 	case Built:
 		if e.Result.Err != nil && e.ShuttingDown && !e.Panicked { // a restart or another node builds the file

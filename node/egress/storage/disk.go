@@ -11,18 +11,10 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
-
-	"maille/mesh/filesystem"
 )
 
 // unfinishedDir is the subdirectory of the recording directory that holds the chunks of unfinished recordings.
 const unfinishedDir = ".unfinished"
-
-// minFreeBytes is the disk space that recordings leave free, because the node stores its own state on the same disk.
-const minFreeBytes = 512 << 20
-
-// ErrFull is returned when the disk is nearly full.
-var ErrFull = errors.New("less than 512 MiB of disk space is free for recordings: delete old recordings or set record.dir to another disk")
 
 // maxDuplicates limits how many files with the same name are disambiguated with a number.
 const maxDuplicates = 1000
@@ -75,8 +67,8 @@ func (d *Disk) at(name string) string { return path.Join(unfinishedDir, d.id, na
 
 // Put implements Store. The write is atomic.
 func (d *Disk) Put(_ context.Context, name string, data []byte) error {
-	if free, ok := filesystem.Free(d.root.Name()); ok && free < minFreeBytes {
-		return ErrFull
+	if err := CheckSpace(d.root.Name()); err != nil {
+		return err
 	}
 	if err := d.root.MkdirAll(d.at(""), 0o750); err != nil {
 		return err

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
-
-	"maille/mesh/filesystem"
 )
 
 // Directory stores files under a directory. No name can escape that directory, even through a symlink.
@@ -27,8 +25,8 @@ func (f Directory) Write(_ context.Context, name string, data []byte) (location 
 
 // replace writes a temporary file, and renames it unless check returns an error.
 func (f Directory) replace(name string, data []byte, check func() error) (location string, err error) {
-	if free, ok := filesystem.Free(f.root.Name()); ok && free < minFreeBytes {
-		return "", ErrFull
+	if err := CheckSpace(f.root.Name()); err != nil {
+		return "", err
 	}
 	name = cleanName(name)
 	if err := f.root.MkdirAll(path.Dir(name), 0o750); err != nil {

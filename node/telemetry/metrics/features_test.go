@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maille/node/audit"
+	"maille/node/egress/storage"
 	"maille/node/https"
 	"maille/node/ingress"
 	"maille/node/meet"
@@ -41,6 +42,7 @@ func (s sample) featureCollectors() []prometheus.Collector {
 		rebalance.NewMetrics(returning[uint64](2)),
 		sessions.NewMetrics(),
 		sip.NewMetrics(returning(s.phone)),
+		storage.NewMetrics("."),
 		transcribe.NewMetrics(),
 		turn.NewMetrics(returning(s.turn)),
 		webhook.NewMetrics(returning(s.webhooks)),
