@@ -95,6 +95,7 @@ func (b *builder) build() (*Node, error) {
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings)
 	recorder.OnStored(b.files.AddRecording)
+	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	n, err := b.buildFrontend(auditLog, agents.RoomOf, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err

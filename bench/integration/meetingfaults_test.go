@@ -86,6 +86,28 @@ func TestMeetingFailover(t *testing.T) {
 	})
 }
 
+func TestMeetingOpenedWithoutQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 5901, 20*time.Millisecond, enableMeetings, "paris", "lyon", "brest", "nice", "metz")
+		m := c.createMeeting("paris", "link")
+		for _, node := range []string{"brest", "nice", "metz"} {
+			c.Kill(node)
+		}
+		time.Sleep(10 * time.Second)
+		ann, eve := c.visit("paris", "Ann", m.GuestLink).enters("guest"), c.visit("paris", "Eve", m.GuestLink).enters("guest")
+		if c.Status("paris").Quorum {
+			t.Fatal("the cluster still has a quorum")
+		}
+		host := c.visit("lyon", "Host", m.HostLink).gets("host")
+		host.act("mute", object{"identity": ann.ownIdentity})
+		host.act("lock", object{"on": true})
+		host.act("remove", object{"identity": eve.ownIdentity})
+		eve.Ends("PARTICIPANT_REMOVED DISCONNECT")
+		ann.Stays()
+		host.expect("recording_unavailable", "POST recording/start", nil)
+	})
+}
+
 // faultyMeeting is a meeting whose nodes fail and restart, together with what every node must say about it.
 type faultyMeeting struct {
 	c        *Cluster

@@ -91,7 +91,7 @@ func TestMeetingFlood(t *testing.T) {
 			return places
 		}
 		before, eve := stored(), c.visit("paris", "Eve", m.GuestLink)
-		if places := flood(eve, 150); places != 50 {
+		if places := flood(eve, 210); places != 200 {
 			t.Errorf("one address took %d places", places)
 		}
 		c.visit("paris", "Ann", m.GuestLink).gets("approval")

@@ -109,7 +109,7 @@ func (s *Service) identify(c *call) (pass, error) {
 	}
 
 	p, kind, subject, life := pass{Round: m.Round}, admission.Guest, "", passLife
-	if u := s.user(c.r); u != nil {
+	if u := s.user(c.r); u != nil && (isHost || !s.removedAsGuest(c)) {
 		kind, subject, life = admission.User, "user "+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
 		p.Name = truncate(oneLine(cmp.Or(u.Name, u.Email)), nameLimit)
 		p.Verified = p.Name != ""
@@ -121,6 +121,12 @@ func (s *Service) identify(c *call) (pass, error) {
 	}
 	p.Attendee, p.ExpiresS = newAttendee(m, kind, subject), s.now().Add(life).Unix()
 	return p, nil
+}
+
+// removedAsGuest reports whether a host has removed the caller's browser, which signing in must not undo.
+func (s *Service) removedAsGuest(c *call) bool {
+	guest := newAttendee(c.meeting, admission.Guest, "browser "+s.browser(c))
+	return s.decisions.controls(c.meeting).InForce(s.decisions.standing(c.meeting, guest).Removal)
 }
 
 // anyoneCreates reports whether browsers own meetings without signing in.

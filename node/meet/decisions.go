@@ -3,6 +3,9 @@ package meet
 import (
 	"context"
 	"fmt"
+	"math"
+	"path"
+	"strconv"
 	"strings"
 	"time"
 
@@ -145,6 +148,20 @@ func (ds *decisions) finish(m *meetpb.Meeting, sid string) error {
 		}
 	}
 	return nil
+}
+
+// releaseAdmissions deletes a meeting's admissions that have lapsed. m is nil if the meeting was deleted.
+func (ds *decisions) releaseAdmissions(id string, m *meetpb.Meeting) {
+	round, finishedMs := uint64(math.MaxUint64), int64(0)
+	if m != nil {
+		round, finishedMs = uint64(m.Round), ds.controls(m).FinishedMs
+	}
+	for _, row := range ds.admissions.List(id + "/") {
+		admittedIn, _ := strconv.ParseUint(path.Base(path.Dir(row.ID)), 10, 32) // written by roundKey
+		if admittedIn < round || admittedIn == round && row.Value.MadeMs <= finishedMs {
+			ds.admissions.Delete(row.ID)
+		}
+	}
 }
 
 // resume undoes finish for a room that has been occupied since the given time. The leader also closes a room whose

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/meet/recordings"
+	"maille/proto/livekit"
 )
 
 // This file has the routes for recording, and for a meeting's recordings, transcripts and minutes.
@@ -26,13 +27,18 @@ func (s *Service) retention(room string) time.Duration {
 	return time.Duration(s.cfg.RecordingRetentionDays) * day
 }
 
+// OwnsRecording reports whether a recording belongs to the hosts of a meeting.
+func (s *Service) OwnsRecording(info *livekit.EgressInfo) bool {
+	return s.retention(info.RoomName) > 0 && recordings.IsOwn(info)
+}
+
 func (s *Service) startRecording(c *call) (any, error) {
 	switch err := s.recordings.Start(c.ctx, c.room()); {
 	case err == nil:
 		return nil, nil
 	case errors.Is(err, recordings.ErrTooManyFiles):
 		return nil, &failure{http.StatusConflict, "too_many_files", err.Error()}
-	case status.Code(err) == codes.NotFound:
+	case status.Code(err) == codes.NotFound && s.deps.Raft.Quorum(): // egress does not find a provisional room
 		return nil, errNotStarted
 	default:
 		s.deps.Log.Warn("a host cannot start a recording", "room", c.room(), "err", status.Convert(err).Message())

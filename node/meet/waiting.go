@@ -32,7 +32,7 @@ const (
 	shardKnockLimit = 1500
 	// One source can ask for a place in a waiting room knockRate times a second. Each attempt reads the whole queue.
 	knockRate  = 5
-	knockBurst = 100
+	knockBurst = 300
 )
 
 // waitingRooms holds the requests to enter.

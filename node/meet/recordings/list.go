@@ -73,7 +73,7 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 		item.Deletable = item.State != processing
 	}
 	for _, info := range recordings {
-		if isOwn(info) {
+		if IsOwn(info) {
 			items = append(items, slices.DeleteFunc(unfinished(info), func(item Item) bool { return stored[item.ID] })...)
 		}
 	}

@@ -94,7 +94,7 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 	for _, info := range list {
 		switch {
 		case info.Status >= livekit.EgressStatus_EGRESS_ENDING:
-		case isOwn(info):
+		case IsOwn(info):
 			own = append(own, info.EgressId)
 		default:
 			external = true
@@ -109,8 +109,8 @@ func (s *Service) listEgress(ctx context.Context, room string) ([]*livekit.Egres
 	return list.GetItems(), err
 }
 
-// isOwn reports whether a recording belongs to the hosts, because it is written to their meeting's directory.
-func isOwn(info *livekit.EgressInfo) bool {
+// IsOwn reports whether a recording belongs to the hosts, because it is written to their meeting's directory.
+func IsOwn(info *livekit.EgressInfo) bool {
 	outputs := info.GetRoomComposite().GetFileOutputs()
 	return len(outputs) == 1 && outputs[0].Output == nil && path.Dir(outputs[0].Filepath) == files.Dir(info.RoomName)
 }
