@@ -477,3 +477,13 @@ func TestChartWithEveryOption(t *testing.T) {
 		t.Errorf("HTTPS may not open port 443: %+v", s)
 	}
 }
+
+func TestChartClosesThePlainPort(t *testing.T) {
+	objects, err := render(t, override(t, "{service: {httpsOnly: true}, config: {https: {domain: meet.example.org}}}"), nil)
+	if ports := objects["Service paris"].Spec.Ports; err != nil || len(ports) != 1 || ports[0].Name != "https" {
+		t.Errorf("ports %v, error %v", ports, err)
+	}
+	if _, err := render(t, override(t, "service: {httpsOnly: true}"), nil); err == nil || !strings.Contains(err.Error(), "requires config.https") {
+		t.Error("without HTTPS:", err)
+	}
+}

@@ -96,6 +96,7 @@ serviceAccount:
 # Signalling, and the HTTPS, RTMP and SRT ports that config enables. Media and SIP go directly to the machines.
 service:
   type: ""  # ClusterIP by default
+  httpsOnly: false  # leaves out the signalling port, which has no TLS; requires config.https.domain
   annotations: {}
 
 # Signalling and the server API. Also set config.public_url and config.trusted_proxies.

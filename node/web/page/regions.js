@@ -5,10 +5,13 @@ const PROBE_LIMIT = 2; // nodes that must be silent before their region counts a
 const MOST = 256; // links read from one answer
 const TIMEOUT = 4000; // ms; a node that takes longer is not the nearest
 
+// Chromium lets an HTTPS page connect to a private address without TLS, which would expose the access token.
+const permitted = ({ url }) => location.protocol !== "https:" || url.startsWith("https:");
+
 export async function list() {
   try {
     const response = await fetch("/regions.json", { cache: "no-store" });
-    return response.ok ? await response.json() : [];
+    return response.ok ? (await response.json()).filter(permitted) : [];
   } catch {
     return [];
   }

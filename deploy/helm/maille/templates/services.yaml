@@ -12,7 +12,11 @@ spec:
 {{- end }}
   selector: {app: maille, release: {{ .Release.Name }}}
   ports:
+{{- if not (.Values.service).httpsOnly }}
     - {name: signal, port: {{ .Values.config.ports.signal }}, targetPort: signal}
+{{- else if or (.Values.ingress).enabled (not (.Values.config.https).domain) }}
+{{- fail "service.httpsOnly requires config.https.domain, and cannot be combined with ingress.enabled" }}
+{{- end }}
 {{- if (.Values.config.https).domain }}
     - {name: https, port: {{ .Values.config.https.port | default 443 }}, targetPort: https}
 {{- end }}
