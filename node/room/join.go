@@ -118,8 +118,8 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 		Name: p.identity, Resumed: resumed, Reached: p.observation.reached, IdleOpen: p.quirks.Has(quirks.NoInactiveSections),
 		SmallBundle: p.quirks.Has(quirks.SmallBundle), FreshSections: p.quirks.Has(quirks.FreshSections),
 		AwaitAnswer: p.quirks.Has(quirks.AnswerBeforeMedia), SilentPackets: p.quirks.Has(quirks.TrackByPacket), OneOffer: p.quirks.Has(quirks.OneOffer),
-		Libwebrtc: quirks.UsesLibwebrtc(p.join.Client),
-		PadVideo:  quirks.AcceptsPadding(p.join.Client), EagerHandshake: quirks.AcceptsEagerHandshake(p.join.Client),
+		Libwebrtc: quirks.UsesLibwebrtc(p.join.Client), OffersOnRequest: p.quirks.Has(quirks.OffersOnRequest),
+		PadVideo: quirks.AcceptsPadding(p.join.Client), EagerHandshake: quirks.AcceptsEagerHandshake(p.join.Client),
 	}
 	_ = r.call(func() {
 		settings := r.exchange.Record().GetSettings()

@@ -75,7 +75,7 @@ type Handler interface {
 	// Offer delivers an offer to send to the client. Pass the answer to SetAnswer with the same id.
 	Offer(sdp string, id uint32)
 	// Sections asks the client of a Duplex for a new offer with this many additional receive sections. Both counts may
-	// be zero.
+	// be zero, and always are for an Uplink (see Options.OffersOnRequest).
 	Sections(audio, video uint32)
 	// State reports a state change. why is set for Failed, and for Closed unless the caller closed the peer.
 	State(s State, why error)

@@ -65,12 +65,11 @@ func (r *reader) measure(now int64, n int, queue float64) {
 	peer.sendControl(&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: float32(bitrate), SSRCs: []uint32{r.stream.SSRC}})
 }
 
-// requestProbe makes libwebrtc probe its uplink, which it does after every answer (see sdp.Section.AllowBitrate). Only the
-// client of a Duplex can be asked for an offer.
+// requestProbe makes libwebrtc probe its uplink, which it does after every answer (see sdp.Section.AllowBitrate).
 func (p *Peer) requestProbe() {
 	var sections int
 	locked(&p.mu, func() { sections = len(p.sections) })
-	if p.role == Duplex && p.options.Libwebrtc && sections <= probeSectionLimit && !p.engine.shedding() {
+	if (p.role == Duplex || p.options.OffersOnRequest) && p.options.Libwebrtc && sections <= probeSectionLimit && !p.engine.shedding() {
 		p.h.Sections(0, 0)
 	}
 }

@@ -29,6 +29,8 @@ type Options struct {
 	// Libwebrtc is set for a client that is built on libwebrtc. It follows an adaptive playout delay, and ignores a
 	// repeated NACK for one round trip after it has retransmitted the packet.
 	Libwebrtc bool
+	// OffersOnRequest lets an Uplink ask its client for an offer, as a Duplex can.
+	OffersOnRequest bool
 	// EagerHandshake makes the node the DTLS client when it answers, and sends the ClientHello right after the first
 	// connectivity check. The client is then connected a round trip earlier. It must accept a ClientHello before it has
 	// nominated a path, support SRTP with AES-GCM, and be able to change its DTLS role when it moves to another node.

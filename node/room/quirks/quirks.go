@@ -79,6 +79,8 @@ const (
 	SyncStreams
 	// DataReceipts: the built-in page shows a chat message as sent only once the node has acknowledged it.
 	DataReceipts
+	// OffersOnRequest: the built-in page answers a MediaSectionsRequirement with an offer, although it has two peer connections.
+	OffersOnRequest
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
@@ -103,7 +105,7 @@ var table = []struct {
 	}},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
-	{SyncStreams | DataReceipts, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
+	{SyncStreams | DataReceipts | OffersOnRequest, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")
@@ -178,7 +180,7 @@ func UsesLibwebrtc(c *livekit.ClientInfo) bool {
 const firstEagerChrome = 120
 
 // AcceptsEagerHandshake reports whether a client is known to meet the conditions of rtc.Options.EagerHandshake. Only
-// livekit-client in Chromium is tested. On iOS, Chrome uses Safari's engine.
+// Chromium is tested. On iOS, Chrome uses Safari's engine.
 func AcceptsEagerHandshake(c *livekit.ClientInfo) bool {
 	major, _, _ := strings.Cut(c.GetBrowserVersion(), ".")
 	version, _ := strconv.Atoi(major)
