@@ -18,8 +18,12 @@ type relief struct {
 	rate     float64 // smoothed receive rate
 	peak     float64 // highest rate outside congestion
 	capacity float64 // receive rate while the queue was last full; 0 outside congestion
+	timedOut bool    // reliefTimeout has passed since capacity was measured
 	probe    bool    // see Uplink.TakeProbe
 }
+
+// full records the receive rate while the queue is full.
+func (r *relief) full(capacity float64) { r.capacity, r.timedOut = capacity, false }
 
 // ended takes the receive rate of a window and the time since there was last a queue, and reports whether congestion has
 // just ended.
@@ -29,8 +33,12 @@ func (r *relief) ended(rate float64, quiet int64) bool {
 	case quiet < reliefQuiet:
 	case r.capacity == 0:
 		r.peak = max(r.peak, r.rate)
-	case r.rate > reliefMargin*r.capacity || quiet > reliefTimeout:
+	case r.rate > reliefMargin*r.capacity:
 		r.capacity, r.probe = 0, r.rate < reliefShare*r.peak
+		return true
+	case quiet > reliefTimeout && !r.timedOut:
+		// The publisher may only have adapted to the path, so the capacity stays, for another probe when it is exceeded.
+		r.timedOut, r.probe = true, r.rate < reliefShare*r.peak
 		return true
 	}
 	return false

@@ -122,7 +122,8 @@ func (u *Uplink) congested(now int64) {
 	if lasted < uplinkGrace || u.cuts > 0 && lasted < uplinkDrain {
 		return
 	}
-	u.fullSince, u.relief.capacity = 0, u.fullBytes/lasted*1e9
+	u.fullSince = 0
+	u.relief.full(u.fullBytes / lasted * 1e9)
 	if now < u.yieldEnd || u.fullAudio < uplinkAudioShare*u.fullBytes {
 		return
 	}

@@ -77,6 +77,22 @@ func TestUplinkProbesOnceWhenCongestionEnds(t *testing.T) {
 	}
 }
 
+func TestUplinkThatAdaptedByItselfProbesWhenThePathWidens(t *testing.T) {
+	p := newPublisher(.03*mbit, 1.4*mbit)
+	p.rate, p.video = .4*mbit, .5*mbit
+	p.run(2 * time.Second)
+	p.video = .3 * mbit
+	p.run(20 * time.Second)
+	p.TakeProbe() // finds no more bandwidth
+	if p.run(time.Minute); p.TakeProbe() {
+		t.Error("another probe on the narrow path")
+	}
+	p.rate, p.video = 20*mbit, .45*mbit
+	if p.run(2 * time.Second); !p.TakeProbe() {
+		t.Error("no probe above the former capacity")
+	}
+}
+
 func TestUplinkThatKeptItsRateDoesNotProbe(t *testing.T) {
 	p := newPublisher(.04*mbit, 1.4*mbit)
 	p.rate = 1 * mbit
