@@ -157,7 +157,7 @@ bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three 
 bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
 	node bench/e2e/large/builtin.mjs --maille bin/maille $(ARGS)
 
-bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (12 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
+bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
