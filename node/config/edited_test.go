@@ -28,7 +28,6 @@ func TestEditingMistakesAreNamed(t *testing.T) {
 		"keys:\n  a:\u202fhidden":                   "node.yaml:2: column 5 is a narrow no-break space",
 		"keys: {a: \"x\u00a0y\"}\nnam: a":           `node.yaml:2: unknown key "nam"`,
 		"https: {port: 1}\nhttps: {port: 2}":        "node.yaml:2: https.port is already set in line 1",
-		"name: a\n---\n---\nregion: b":              "node.yaml:4: found a second YAML document",
 		"keys:\n  a: hidden\n  a: hidden":           "node.yaml:3: keys contains this key twice",
 		"scopes: [{name: a, keys: [a], keys: [b]}]": "node.yaml:1: scopes contains this key twice",
 	} {
@@ -39,9 +38,19 @@ func TestEditingMistakesAreNamed(t *testing.T) {
 }
 
 func TestSettingsAfterEmptyDocumentsApply(t *testing.T) {
-	for _, start := range []string{"---\n---\n", "---\r\n# generated\r\n---\r\n", "---\n\n---\n---\n"} {
+	for _, start := range []string{"---\n---\n", "name: a\n---\n---\n", "---\r\n# generated\r\n---\r\n", "---\n\n---\n---\n"} {
 		if c, err := Parse("node.yaml", []byte(start+"region: lyon\n---\n---\n")); err != nil || c.Region != "lyon" {
 			t.Errorf("%q: region %q, error %v", start, c.Region, err)
+		}
+	}
+}
+
+func TestMistakeAfterAnEmptyDocumentIsAWarning(t *testing.T) {
+	for _, rest := range []string{"regoin: lyon", "name: b"} {
+		c, err := Parse("node.yaml", []byte("name: a\n---\n---\n"+rest))
+		warnings := strings.Join(c.Warnings(), "\n")
+		if err != nil || c.Name != "a" || !strings.Contains(warnings, "after line 2 are ignored until you correct this: node.yaml:4") {
+			t.Errorf("%q: name %q, error %v, warnings %q", rest, c.Name, err, warnings)
 		}
 	}
 }

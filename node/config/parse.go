@@ -66,17 +66,38 @@ func blameInvisible(file, text string, err error) error {
 // crlfComment matches a comment that ends in CRLF, which the YAML lexer would count as two lines.
 var crlfComment = regexp.MustCompile(`(#.*)\r\n`)
 
-// tokenize leaves out comments and empty documents. The parser would ignore everything after two "---" in a row.
-func tokenize(text string) token.Tokens {
-	tokens := lexer.Tokenize(crlfComment.ReplaceAllString(text, "$1\n"))
+// withoutEmptyDocuments leaves out comments, and every run of two or more "---", after which the parser would ignore the
+// rest of the file. firstLine is that of the first run, or 0.
+func withoutEmptyDocuments(tokens token.Tokens) (kept token.Tokens, firstLine int) {
 	tokens = slices.DeleteFunc(tokens, func(t *token.Token) bool { return t.Type == token.CommentType })
-	return slices.CompactFunc(tokens, func(a, b *token.Token) bool { return a.Type == token.DocumentHeaderType && b.Type == a.Type })
+	separator := func(i int) bool { return i >= 0 && i < len(tokens) && tokens[i].Type == token.DocumentHeaderType }
+	for i, t := range tokens {
+		if separator(i) && (separator(i-1) || separator(i+1)) {
+			firstLine = cmp.Or(firstLine, t.Position.Line)
+		} else {
+			kept = append(kept, t)
+		}
+	}
+	return kept, firstLine
 }
 
 func parseText(file, text string) (Config, error) {
+	source := crlfComment.ReplaceAllString(text, "$1\n")
+	tokens, emptyAt := withoutEmptyDocuments(lexer.Tokenize(source))
+	c, whole := parseTokens(file, text, tokens)
+	if whole == nil || emptyAt == 0 {
+		return c, whole
+	}
+	// Older releases start with such a file, so a mistake in the part that they ignore must not stop an upgrade.
+	c, err := parseTokens(file, text, lexer.Tokenize(source))
+	c.fileWarnings = append(c.fileWarnings, fmt.Sprintf("%s: all settings after line %d are ignored until you correct this: %v", file, emptyAt, whole))
+	return c, err
+}
+
+func parseTokens(file, text string, tokens token.Tokens) (Config, error) {
 	p := &fileParser{file: file, lines: strings.Split(text, "\n"), c: Default(), seen: make(map[string]int)}
 	p.c.origin = make(map[string]string)
-	f, err := parser.Parse(tokenize(text), 0, parser.AllowDuplicateMapKey())
+	f, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		e := &Error{Origin: p.file, Text: "invalid YAML: " + err.Error()}
 		if y, ok := errors.AsType[yaml.Error](err); ok {
@@ -164,8 +185,8 @@ func (p *fileParser) fail(n ast.Node, keyOnly bool, text string) {
 	p.errs = append(p.errs, &Error{Origin: p.at(line), Text: text, Line: p.line(line, keyOnly)})
 }
 
-// mapping parses the group of settings under prefix. written is the prefix as the file spells it, with a colon for each
-// level of nesting.
+// mapping parses the group of settings under prefix. written is the same prefix with ":" where the file nests, so that the
+// nested key "https:port" differs from the dotted key "https.port".
 func (p *fileParser) mapping(prefix, written string, n ast.Node) {
 	kvs := entries(n)
 	if kvs == nil {
