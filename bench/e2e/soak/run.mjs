@@ -22,6 +22,7 @@ const { values: options } = parseArgs({
     maille: { type: "string", default: "bin/maille" },
     out: { type: "string", default: "bench/out/soak" },
     minutes: { type: "string", default: "60" },
+    page: { type: "boolean" }, // the page is the default; existing scripts still pass this flag
     sdk: { type: "boolean", default: false },
   },
 });
