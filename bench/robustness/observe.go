@@ -23,6 +23,8 @@ const (
 	// settleTimeout is how long the cluster may take to converge after the last fault. The slowest case is a client that
 	// vanishes before its media connects, which takes a minute to time out.
 	settleTimeout = 90 * time.Second
+	// playbackTimeout is how long a track may be missing when everything else has converged: a negotiation and a keyframe.
+	playbackTimeout = 6 * time.Second
 	// observeInterval is the time between attempts to find the cluster converged.
 	observeInterval = 3 * time.Second
 	// sessionLimit is more than the sessions and refused joins of any run.
@@ -41,12 +43,15 @@ func (r *run) settle() history.Report {
 		p.Chat()
 	}
 	time.Sleep(time.Second / 2)
-	for ; ; time.Sleep(observeInterval) {
+	for unsettledAt := time.Now(); ; time.Sleep(observeInterval) {
 		observations := r.observe()
 		var events []history.Event
 		r.locked(func() { events = slices.Concat(r.events, observations) })
 		report := history.Check(events)
-		if len(report.Violations) > 0 && time.Now().Before(deadline) {
+		if slices.ContainsFunc(report.Violations, func(v history.Violation) bool { return v.Invariant != history.Playback }) {
+			unsettledAt = time.Now()
+		}
+		if len(report.Violations) > 0 && time.Now().Before(deadline) && time.Since(unsettledAt) < playbackTimeout {
 			r.logf("not converged: %v", report.Violations[0])
 			continue
 		}

@@ -63,7 +63,7 @@ func TestSeeds(t *testing.T) {
 	if len(jobs) >= representativeSeeds || *seeds == flag.Lookup("seeds").DefValue {
 		checkExemptions(t, counts, len(jobs), exemptInSeeds)
 	}
-	for _, name := range []string{"sessions: taken over", "delivery: checked", "acknowledged: checked", "webhooks: checked", "recovery: audio streams"} {
+	for _, name := range []string{"sessions: taken over", "delivery: checked", "acknowledged: checked", "webhooks: checked", "playback: audio tracks", "playback: video tracks"} {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
 		}

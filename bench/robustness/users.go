@@ -52,6 +52,8 @@ func (r *run) act(s schedule.Step) bool {
 		onPage((*browser.Page).Publish)
 	case schedule.Unpublish:
 		onPage((*browser.Page).Unpublish)
+	case schedule.Camera:
+		onPage((*browser.Page).ToggleCamera)
 	case schedule.Mute, schedule.Unmute:
 		onPage(func(p *browser.Page) { p.SetMuted(s.Op == schedule.Mute) })
 	case schedule.Chat:

@@ -117,6 +117,7 @@ func (p *Page) attemptReconnect() {
 			p.handleDisconnect(err.Error(), p.failures)
 		default:
 			p.failures = 0
+			p.peer.establish()
 			if p.timer++; p.fullNext {
 				p.handleDisconnect("full reconnect requested", 0)
 			}
@@ -137,8 +138,10 @@ func (p *Page) restart(done func(error)) {
 			return
 		}
 		p.flushQueue()
-		if p.microphone != nil {
-			p.publish(p.microphone.muted)
+		for _, t := range p.local {
+			if t != nil {
+				p.publish(t.kind, t.muted)
+			}
 		}
 		p.awaitTransport(done)
 	})
@@ -195,8 +198,10 @@ func (p *Page) sendSyncState() {
 			{Label: "_reliable", Id: uint32(livekit.NegotiatedDataChannelID_NDCI_RELIABLE)},
 		},
 	}
-	if m := p.microphone; m.sid() != "" {
-		s.PublishTracks = []*livekit.TrackPublishedResponse{{Cid: m.cid, Track: m.info}}
+	for _, t := range p.local {
+		if t.sid() != "" {
+			s.PublishTracks = append(s.PublishTracks, &livekit.TrackPublishedResponse{Cid: t.cid, Track: t.info})
+		}
 	}
 	p.write(&livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: s}})
 }

@@ -1,9 +1,10 @@
 // Package browser models a web page that runs livekit-client 2.25 with a single peer connection, for synctest bubbles.
 //
 // Like the SDK, a page runs on one event loop. Its files follow the SDK's: signal.go is SignalClient, engine.go is
-// RTCEngine, room.go is Room and LocalParticipant, and reliable.go is ReliableDataChannel. peer.go and transport.go stand
-// for the browser. They speak ICE, DTLS, SCTP and SRTP directly, because pion's PeerConnection cannot continue with a new
-// remote certificate as a browser does, and costs far more CPU time.
+// RTCEngine, room.go is Room, local.go is LocalParticipant, remote.go is RemoteParticipant, and reliable.go is
+// ReliableDataChannel. peer.go, transport.go and media.go stand for the browser. They speak ICE, DTLS, SCTP and SRTP
+// directly, because pion's PeerConnection cannot continue with a new remote certificate as a browser does, and costs far
+// more CPU time.
 package browser
 
 import (
@@ -90,7 +91,7 @@ func (p *Page) call(f func()) bool {
 
 func (p *Page) after(d time.Duration, f func()) { time.AfterFunc(d, func() { p.post(f) }) }
 
-// tickInterval is the resolution of the timeouts and the interval between audio packets. Real audio would multiply the
+// tickInterval is the resolution of the timeouts and the interval between frames. Real media would multiply the
 // cost of a run without reaching more states.
 const tickInterval = 500 * time.Millisecond
 

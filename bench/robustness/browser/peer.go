@@ -2,12 +2,9 @@ package browser
 
 import (
 	"bytes"
-	"fmt"
 	"net"
-	"strings"
 	"time"
 
-	"github.com/pion/rtp"
 	"github.com/pion/stun/v4"
 
 	"maille/bench/robustness/history"
@@ -19,12 +16,10 @@ const (
 	checkInterval       = 2500 * time.Millisecond
 	disconnectedTimeout = checkInterval + 5*time.Second
 	failedTimeout       = disconnectedTimeout + 10*time.Second
-	// firstReceivers is the number of audio m-lines in the SDK's first offer.
+	// firstReceivers is the number of m-lines of each kind in the SDK's first offer.
 	firstReceivers = 3
 	// mtu is larger than any datagram or message in a run.
 	mtu = 1500
-	// voicePrefix starts the payload of audible packets: an Opus TOC byte and a marker. The speaker's identity follows.
-	voicePrefix = "\x78voice of "
 )
 
 // peer is an RTCPeerConnection. It belongs to the page's event loop.
@@ -38,17 +33,17 @@ type peer struct {
 	checked     bool // the node has answered a check with the current credentials
 	aliveAt     time.Time
 	failed      bool
+	established bool // see establish
 
 	channelOpened bool
 	// channelClosed is set when a node ends the SCTP association. A browser never reopens a data channel.
 	channelClosed bool
-	unsent        []*message           // written while there was no association
-	voices        map[string]time.Time // when each identity was last heard
+	unsent        []*message // written while there was no association
 }
 
 func newPeer(p *Page) *peer {
-	c := &peer{page: p, socket: must(p.cfg.ListenPacket("udp", ":0")), voices: make(map[string]time.Time)}
-	c.addReceivers(firstReceivers)
+	c := &peer{page: p, socket: must(p.cfg.ListenPacket("udp", ":0"))}
+	c.addReceivers(firstReceivers, firstReceivers)
 	p.wg.Go(func() {
 		for buf := make([]byte, mtu); ; {
 			n, from, err := c.socket.ReadFrom(buf)
@@ -92,23 +87,12 @@ func (c *peer) receive(b []byte) {
 		t.start()
 	case b[0] < 64:
 		_, _ = t.records.Write(b, nil) // fails once the transport is closed
-	case b[1]&0x7f == opusPayloadType && t.decrypt != nil:
-		var header rtp.Header
-		plain, err := t.decrypt.DecryptRTP(nil, b, &header)
-		_, speaker, audible := bytes.Cut(plain, []byte(voicePrefix))
-		if err == nil && audible && strings.Contains(c.answer.Sdp, fmt.Sprint("a=ssrc:", header.SSRC)) {
-			c.voices[string(speaker)] = time.Now()
-		}
+	case t.decrypt == nil:
+	case b[1] >= 192 && b[1] < 224: // RFC 5761, 4
+		c.receiveRTCP(b)
+	default:
+		c.receiveRTP(b)
 	}
-}
-
-func (c *peer) audible() (identities []string) {
-	for identity, at := range c.voices {
-		if time.Since(at) <= 2*tickInterval {
-			identities = append(identities, identity)
-		}
-	}
-	return identities
 }
 
 func (c *peer) connected() bool {
@@ -122,7 +106,7 @@ func (c *peer) tick() {
 	if !c.checked || time.Since(c.aliveAt) >= checkInterval-tickInterval {
 		c.check()
 	}
-	c.sendAudio()
+	c.sendFrames()
 	switch p := c.page; {
 	case !c.failed && time.Since(c.aliveAt) > failedTimeout:
 		c.failed = true
@@ -131,22 +115,6 @@ func (c *peer) tick() {
 		c.awaitedSince, p.fullNext = time.Time{}, true
 		p.handleDisconnect("negotiation timed out", p.failures)
 	}
-}
-
-func (c *peer) sendAudio() {
-	m, t := c.page.microphone, c.transport
-	if m == nil || !m.negotiated || t.encrypt == nil {
-		return
-	}
-	payload := voicePrefix + c.page.cfg.Identity
-	if m.muted {
-		payload = "\xf8\xff\xfe" // Opus silence
-	}
-	m.seq++
-	packet := rtp.Packet{Payload: []byte(payload), Header: rtp.Header{
-		Version: 2, PayloadType: opusPayloadType, SSRC: m.ssrc, SequenceNumber: m.seq, Timestamp: uint32(48 * time.Now().UnixMilli()),
-	}}
-	_, _ = c.socket.WriteTo(must(t.encrypt.EncryptRTP(nil, must(packet.Marshal()), nil)), t.remote)
 }
 
 // send writes a message to the reliable data channel.

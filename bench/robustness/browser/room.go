@@ -5,37 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"maille/bench/robustness/history"
 	"maille/proto/livekit"
 )
 
-// publishTimeout is how long the SDK waits for a TrackPublishedResponse.
-const publishTimeout = 10 * time.Second
-
 type roomState struct {
-	room       *livekit.Room
-	self       *livekit.ParticipantInfo            // nil between sessions
-	others     map[string]*livekit.ParticipantInfo // by identity
-	microphone *microphone                         // nil unless published or being published
-}
-
-type microphone struct {
-	cid        string
-	ssrc       uint32
-	seq        uint16
-	muted      bool
-	negotiated bool
-	info       *livekit.TrackInfo // from the TrackPublishedResponse
-}
-
-// sid is empty until the SDK has registered the publication, which takes both the response and the SDP answer.
-func (m *microphone) sid() string {
-	if m == nil || !m.negotiated {
-		return ""
-	}
-	return m.info.GetSid()
+	room   *livekit.Room
+	self   *livekit.ParticipantInfo            // nil between sessions
+	others map[string]*livekit.ParticipantInfo // by identity
+	local  [2]*localTrack                      // by kind; nil unless published or being published
 }
 
 func (p *Page) handle(m *livekit.SignalResponse) {
@@ -43,7 +22,7 @@ func (p *Page) handle(m *livekit.SignalResponse) {
 	case *livekit.SignalResponse_Answer:
 		p.peer.setAnswer(m.Answer)
 	case *livekit.SignalResponse_MediaSectionsRequirement:
-		p.peer.addReceivers(int(m.MediaSectionsRequirement.NumAudios))
+		p.peer.addReceivers(m.MediaSectionsRequirement.NumAudios, m.MediaSectionsRequirement.NumVideos)
 		p.peer.negotiate()
 	case *livekit.SignalResponse_Leave:
 		p.handleLeave(m.Leave)
@@ -54,17 +33,21 @@ func (p *Page) handle(m *livekit.SignalResponse) {
 	case *livekit.SignalResponse_Update:
 		p.updateParticipants(m.Update.Participants)
 	case *livekit.SignalResponse_TrackPublished:
-		if mic := p.microphone; mic != nil && mic.cid == m.TrackPublished.Cid && mic.info == nil {
-			mic.info = m.TrackPublished.Track
-			p.record(history.Event{Kind: history.Published, Track: mic.info.Sid})
+		for _, t := range p.local {
+			if t != nil && t.cid == m.TrackPublished.Cid && t.info == nil {
+				t.info = m.TrackPublished.Track
+				p.record(history.Event{Kind: history.Published, Track: t.info.Sid})
+			}
 		}
 	case *livekit.SignalResponse_TrackUnpublished:
-		if p.microphone.sid() == m.TrackUnpublished.TrackSid {
-			p.unpublish()
+		for _, t := range p.local {
+			if t != nil && t.sid() == m.TrackUnpublished.TrackSid {
+				p.unpublish(t.kind)
+			}
 		}
 	case *livekit.SignalResponse_Mute:
-		if p.microphone.sid() == m.Mute.Sid && p.microphone.muted != m.Mute.Muted {
-			p.microphone.muted = m.Mute.Muted
+		if p.local[audio].sid() == m.Mute.Sid && p.local[audio].muted != m.Mute.Muted {
+			p.local[audio].muted = m.Mute.Muted
 			p.sendMute()
 		}
 	}
@@ -88,6 +71,7 @@ func (p *Page) updateParticipants(infos []*livekit.ParticipantInfo) {
 		case known.GetSid() != info.Sid || known.Version <= info.Version:
 			p.others[info.Identity] = info
 		}
+		p.peer.followRoster()
 	}
 }
 
@@ -98,73 +82,17 @@ func (p *Page) updateSelf(info *livekit.ParticipantInfo) {
 	}
 	p.self = info
 	for _, t := range info.Tracks {
-		if t.Sid == p.microphone.sid() && t.Muted != p.microphone.muted {
+		if t.Sid == p.local[audio].sid() && t.Muted != p.local[audio].muted {
 			p.sendMute()
 		}
 	}
 }
 
-func (p *Page) sendMute() {
-	p.request(&livekit.SignalRequest{Message: &livekit.SignalRequest_Mute{Mute: &livekit.MuteTrackRequest{Sid: p.microphone.sid(), Muted: p.microphone.muted}}})
-}
-
-// SetMuted mutes or unmutes the microphone.
-func (p *Page) SetMuted(muted bool) {
-	p.call(func() {
-		if p.microphone.sid() == "" || p.microphone.muted == muted {
-			return
-		}
-		p.microphone.muted = muted
-		if p.sendMute(); !muted {
-			p.enqueue(func() { p.record(history.Event{Kind: history.Unmuted}) })
-		}
-	})
-}
-
-// Publish publishes the microphone, if the page is connected.
-func (p *Page) Publish() {
-	p.call(func() {
-		if p.microphone == nil && p.socket != nil && !p.attempting {
-			p.record(history.Event{Kind: history.Unmuted})
-			p.publish(false)
-		}
-	})
-}
-
-func (p *Page) publish(muted bool) {
-	ssrc := p.cfg.Rand.Uint32()
-	m := &microphone{cid: fmt.Sprint("microphone-", ssrc), ssrc: ssrc, seq: 1<<16 - 10, muted: muted}
-	p.microphone = m
-	p.request(&livekit.SignalRequest{Message: &livekit.SignalRequest_AddTrack{AddTrack: &livekit.AddTrackRequest{
-		Cid: m.cid, Type: livekit.TrackType_AUDIO, Source: livekit.TrackSource_MICROPHONE, Muted: muted,
-	}}})
-	p.peer.sections = append(p.peer.sections, m)
-	p.peer.negotiate()
-	p.after(publishTimeout, func() {
-		if p.microphone == m && m.info == nil {
-			p.unpublish()
-		}
-	})
-}
-
-// Unpublish removes the microphone.
-func (p *Page) Unpublish() {
-	p.call(func() {
-		if p.microphone.sid() != "" {
-			p.unpublish()
-		}
-	})
-}
-
-func (p *Page) unpublish() {
-	p.microphone = nil
-	p.peer.negotiate()
-}
-
 // View returns what the page shows, with the microphone's sid in Track. It returns false if the page is closed.
 func (p *Page) View() (v history.Event, open bool) {
 	open = p.call(func() {
-		v = p.describe(history.Event{Kind: history.View, Value: p.room.GetMetadata(), Track: p.microphone.sid(), Hears: p.peer.audible()})
+		v = p.describe(history.Event{Kind: history.View, Value: p.room.GetMetadata(), Track: p.local[audio].sid()})
+		v.Hears, v.Sees = p.peer.playing(audio), p.peer.playing(video)
 		if p.socket == nil || p.attempting || !p.peer.connected() {
 			v.Error = "not connected"
 		} else if p.peer.channelClosed {
@@ -172,7 +100,10 @@ func (p *Page) View() (v history.Event, open bool) {
 		}
 		self := Summarize(p.self)
 		if clear(self.Muted); v.Track != "" {
-			self.Muted[v.Track] = p.microphone.muted
+			self.Muted[v.Track] = p.local[audio].muted
+		}
+		if self.Cameras = nil; p.local[video].sid() != "" {
+			self.Cameras = []string{p.local[video].sid()}
 		}
 		v.Participants = append(v.Participants, self)
 		for _, identity := range slices.Sorted(maps.Keys(p.others)) {
@@ -188,7 +119,11 @@ func Summarize(info *livekit.ParticipantInfo) history.Participant {
 		"role": info.GetAttributes()["role"], "metadata": info.GetMetadata(), "permission": fmt.Sprint(info.GetPermission().GetCanUpdateMetadata()),
 	}}
 	for _, t := range info.GetTracks() {
-		p.Muted[t.Sid] = t.Muted
+		if t.Type == video {
+			p.Cameras = append(p.Cameras, t.Sid)
+		} else {
+			p.Muted[t.Sid] = t.Muted
+		}
 	}
 	return p
 }

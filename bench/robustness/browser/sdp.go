@@ -10,20 +10,32 @@ import (
 	"maille/proto/livekit"
 )
 
-const opusPayloadType = 111
+// section is an audio or video m-line.
+type section struct {
+	kind     livekit.TrackType
+	sends    *localTrack // nil if the m-line receives
+	receives remoteTrack
+}
 
 // negotiation is the SDK's PCTransport.
 type negotiation struct {
-	sections      []*microphone // the audio m-lines; nil receives
+	sections      []*section
 	offer, answer *livekit.SessionDescription
-	offered       *microphone // the one in offer
-	pending       bool        // offer has no answer yet
-	again         bool        // another offer must follow
-	awaitedSince  time.Time   // start of the oldest negotiate call that is not complete
-	generation    int         // of the ICE credentials
+	offered       [2]*localTrack // those in offer
+	pending       bool           // offer has no answer yet
+	again         bool           // another offer must follow
+	awaitedSince  time.Time      // start of the oldest negotiate call that is not complete
+	generation    int            // of the ICE credentials
 }
 
-func (c *peer) addReceivers(n int) { c.sections = append(c.sections, make([]*microphone, n)...) }
+func (c *peer) addReceivers(audios, videos uint32) {
+	for range audios {
+		c.sections = append(c.sections, &section{kind: audio})
+	}
+	for range videos {
+		c.sections = append(c.sections, &section{kind: video})
+	}
+}
 
 func (c *peer) ufrag() string { return fmt.Sprint("page", c.generation) }
 
@@ -36,19 +48,23 @@ func (c *peer) createOffer() *livekit.SessionDescription {
 	}
 	transport := fmt.Sprintf("c=IN IP4 0.0.0.0\na=ice-ufrag:%s\na=ice-pwd:%024d\na=fingerprint:%s\na=setup:actpass\n", c.ufrag(), c.generation, fingerprint())
 	fmt.Fprintf(&b, "\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\n%sa=mid:0\na=sctp-port:5000\n", transport)
-	for i, m := range c.sections {
-		fmt.Fprintf(&b, "m=audio 9 UDP/TLS/RTP/SAVPF %d\n%sa=mid:%d\na=rtcp-mux\na=rtpmap:%[1]d opus/48000/2\n", opusPayloadType, transport, i+1)
-		switch m {
+	for i, s := range c.sections {
+		f := formats[s.kind]
+		fmt.Fprintf(&b, "m=%s 9 UDP/TLS/RTP/SAVPF %d\n%sa=mid:%d\na=rtcp-mux\na=rtpmap:%d %s\n", f.media, f.payloadType, transport, i+1, f.payloadType, f.rtpmap)
+		if s.kind == video {
+			fmt.Fprintf(&b, "a=rtcp-fb:%d nack pli\n", f.payloadType)
+		}
+		switch s.sends {
 		case nil:
 			b.WriteString("a=recvonly\n")
-		case c.page.microphone:
-			fmt.Fprintf(&b, "a=sendonly\na=msid:- %s\na=ssrc:%d cname:page\na=ssrc:%[2]d msid:- %[1]s\n", m.cid, m.ssrc)
+		case c.page.local[s.kind]:
+			fmt.Fprintf(&b, "a=sendonly\na=msid:- %s\na=ssrc:%d cname:page\na=ssrc:%[2]d msid:- %[1]s\n", s.sends.cid, s.sends.ssrc)
 		default:
 			b.WriteString("a=inactive\n")
 		}
 	}
 	c.offer = &livekit.SessionDescription{Type: "offer", Id: id, Sdp: strings.ReplaceAll(b.String(), "\n", "\r\n")}
-	c.offered, c.pending, c.again = c.page.microphone, true, false
+	c.offered, c.pending, c.again = c.page.local, true, false
 	return c.offer
 }
 
@@ -75,9 +91,12 @@ func (c *peer) setAnswer(answer *livekit.SessionDescription) {
 		return
 	}
 	c.answer, c.pending = answer, false
-	if c.offered != nil {
-		c.offered.negotiated = true
+	for _, t := range c.offered {
+		if t != nil {
+			t.negotiated = true
+		}
 	}
+	c.readTracks()
 	c.useRemote()
 	if c.again {
 		c.sendOffer()
@@ -87,8 +106,10 @@ func (c *peer) setAnswer(answer *livekit.SessionDescription) {
 }
 
 // remote returns the first value of an attribute in the answer.
-func (c *peer) remote(attribute string) string {
-	_, rest, _ := strings.Cut(c.answer.GetSdp(), "\na="+attribute+":")
+func (c *peer) remote(name string) string { return attribute(c.answer.GetSdp(), name) }
+
+func attribute(sdp, name string) string {
+	_, rest, _ := strings.Cut(sdp, "\na="+name+":")
 	value, _, _ := strings.Cut(rest, "\r")
 	return value
 }

@@ -97,7 +97,10 @@ func (t *transport) run(ctx context.Context) {
 		t.conn = conn
 		t.encrypt = must(srtp.CreateContext(config.Keys.LocalMasterKey, config.Keys.LocalMasterSalt, profile))
 		t.decrypt = must(srtp.CreateContext(config.Keys.RemoteMasterKey, config.Keys.RemoteMasterSalt, profile))
-		c.sendAudio()
+		c.sendFrames()
+		if !c.page.attempting {
+			c.establish()
+		}
 	})
 	defer t.post(func() { c.channelClosed = true })
 	association, err := sctp.ClientContext(ctx, sctp.WithNetConn(conn), sctp.WithLoggerFactory(silent))

@@ -21,7 +21,8 @@ const (
 	Unique       Invariant = "unique"       // a PIN or an identity has one holder
 	Voters       Invariant = "voters"       // a clean stop does not lower fault tolerance
 	Snapshot     Invariant = "snapshot"     // a snapshot is complete
-	Recovery     Invariant = "recovery"     // clients reconnect and media flows again
+	Recovery     Invariant = "recovery"     // clients reconnect
+	Playback     Invariant = "playback"     // soon after the last fault, every subscribed track plays
 	Overload     Invariant = "overload"     // overload ends no session, stops no audio, and causes few moves
 	Fallback     Invariant = "fallback"     // clients leave a node whose media they cannot reach
 	Sessions     Invariant = "history"      // ended sessions are in the session history

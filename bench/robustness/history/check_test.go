@@ -16,8 +16,8 @@ func meeting() []Event {
 	ann, movedAnn, bob := page("ann", "n1"), page("ann", "n2"), page("bob", "n2")
 	roster := func() []Participant {
 		return []Participant{
-			{"ann", "PA_ann", map[string]string{"role": "guest"}, map[string]bool{"TR_ann": true}},
-			{"bob", "PA_bob", nil, map[string]bool{"TR_bob": false}},
+			{"ann", "PA_ann", map[string]string{"role": "guest"}, map[string]bool{"TR_ann": true}, nil},
+			{"bob", "PA_bob", nil, map[string]bool{"TR_bob": false}, []string{"TR_camera"}},
 		}
 	}
 	return []Event{
@@ -27,6 +27,7 @@ func meeting() []Event {
 		{Kind: Webhook, ID: "ann published", Name: "track_published", Sid: "PA_ann", Track: "TR_ann"},
 		{Kind: Webhook, ID: "bob joined", Name: "participant_joined", Sid: "PA_bob"},
 		{Kind: Webhook, ID: "bob published", Name: "track_published", Sid: "PA_bob", Track: "TR_bob"},
+		{Kind: Webhook, ID: "camera published", Name: "track_published", Sid: "PA_bob", Track: "TR_camera"},
 		{Kind: Webhook, ID: "bob joined", Name: "participant_joined", Sid: "PA_bob"},
 		ann(Event{Kind: Sent, At: 2000, ID: "before", Seq: 1}), ann(Event{Kind: Transmitted, At: 2000, ID: "before"}),
 		bob(Event{Kind: Received, At: 2020, ID: "before"}),
@@ -38,7 +39,7 @@ func meeting() []Event {
 		movedAnn(Event{Kind: Resumed, At: 4500, Seq: 1}),
 		movedAnn(Event{Kind: Sent, At: 5000, ID: "deferred", Seq: 3}), movedAnn(Event{Kind: Transmitted, At: 6500, ID: "deferred"}),
 		bob(Event{Kind: Received, At: 6520, ID: "deferred"}),
-		movedAnn(Event{Kind: View, Participants: roster(), Hears: []string{"bob"}}), bob(Event{Kind: View, Participants: roster()}),
+		movedAnn(Event{Kind: View, Participants: roster(), Hears: []string{"bob"}, Sees: []string{"bob"}}), bob(Event{Kind: View, Participants: roster()}),
 		{Kind: Listing, Room: "main", RoomSid: "RM_1", Participants: roster()},
 		{Kind: Cluster, Nodes: 3, Voters: 3},
 		{Kind: Stored, Entries: map[string]string{"rule/1": "1234"}},
@@ -126,7 +127,8 @@ func TestEachInvariantCanFail(t *testing.T) {
 		{"single voter after a stop", Voters, with(Event{Kind: Stopped, Voters: 1})},
 		{"quorum lost for good", Voters, edit(Cluster, func(e *Event) { e.Error = "without a quorum" })},
 		{"incomplete snapshot", Snapshot, edit(Restored, func(e *Event) { clear(e.Entries) })},
-		{"no audio", Recovery, edit(View, func(e *Event) { e.Hears = nil })},
+		{"no video", Playback, edit(View, func(e *Event) { e.Sees = nil })},
+		{"no audio", Playback, edit(View, func(e *Event) { e.Hears = nil })},
 		{"still reconnecting", Recovery, edit(View, func(e *Event) { e.Error = "not connected" })},
 		{"disconnected", Recovery, with(Event{Kind: Closed, Page: "eve1", Reason: "JOIN_FAILURE"})},
 		{"panic", Process, with(Event{Kind: Panicked})},

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -54,8 +55,8 @@ const (
 
 // Observations at the end of the run, after all faults have healed.
 const (
-	// View is what a page that is still open shows: Participants including itself, the identities that it Hears, and the
-	// room's metadata in Value. Error is set if it is not fully connected.
+	// View is what a page that is still open shows: Participants including itself, the identities that it Hears and Sees,
+	// and the room's metadata in Value. Error is set if it is not fully connected.
 	View Kind = "view"
 	// Listing is the server API's answer on Node about Room: RoomSid, Participants, and the metadata in Value.
 	Listing Kind = "listing"
@@ -109,6 +110,7 @@ type Event struct {
 
 	Participants []Participant     `json:"participants,omitempty"`
 	Hears        []string          `json:"hears,omitempty"`
+	Sees         []string          `json:"sees,omitempty"`
 	Entries      map[string]string `json:"entries,omitempty"`
 	Nodes        int               `json:"nodes,omitempty"`
 	Voters       int               `json:"voters,omitempty"`
@@ -126,11 +128,13 @@ type Participant struct {
 	Sid      string `json:"sid"`
 	// State holds what UpdateParticipant sets, by the Key of its Call.
 	State map[string]string `json:"state,omitempty"`
-	// Muted has an entry for each published track, by sid.
+	// Muted has an entry for each published audio track, by sid.
 	Muted map[string]bool `json:"muted,omitempty"`
+	// Cameras has the sids of the published video tracks.
+	Cameras []string `json:"cameras,omitempty"`
 }
 
-// live reports whether the participant publishes a track that is not muted.
+// live reports whether the participant publishes audio that is not muted.
 func (p Participant) live() bool {
 	for _, muted := range p.Muted {
 		if !muted {
@@ -138,6 +142,13 @@ func (p Participant) live() bool {
 		}
 	}
 	return false
+}
+
+// tracks returns the sorted sids of all published tracks.
+func (p Participant) tracks() []string {
+	sids := slices.AppendSeq(slices.Clone(p.Cameras), maps.Keys(p.Muted))
+	slices.Sort(sids)
+	return sids
 }
 
 // self returns a View's own participant.

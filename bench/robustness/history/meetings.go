@@ -82,18 +82,24 @@ func (c *checker) checkRosters() {
 	}
 }
 
+// checkMedia checks that each page plays exactly the tracks that the others send.
 func (c *checker) checkMedia() {
 	for _, v := range c.events[View] {
-		var want []string
-		for _, o := range c.present(v.Room) {
-			if o.Page != v.Page && o.self().live() {
-				want = append(want, o.Identity)
-			}
+		c.checkPlayback(v, "audio", v.Hears, Participant.live)
+		c.checkPlayback(v, "video", v.Sees, func(p Participant) bool { return len(p.Cameras) > 0 })
+	}
+}
+
+func (c *checker) checkPlayback(v Event, kind string, playing []string, sends func(Participant) bool) {
+	var want []string
+	for _, o := range c.present(v.Room) {
+		if o.Page != v.Page && sends(o.self()) {
+			want = append(want, o.Identity)
 		}
-		slices.Sort(want)
-		c.Counts["recovery: audio streams"] += len(want)
-		if got := slices.Sorted(slices.Values(v.Hears)); v.Error == "" && !slices.Equal(got, want) {
-			c.violated(Recovery, "%s hears %v, want %v", v.Page, got, want)
-		}
+	}
+	slices.Sort(want)
+	c.Counts["playback: "+kind+" tracks"] += len(want)
+	if got := slices.Sorted(slices.Values(playing)); v.Error == "" && !slices.Equal(got, want) {
+		c.violated(Playback, "%s plays the %s of %v, want %v", v.Page, kind, got, want)
 	}
 }

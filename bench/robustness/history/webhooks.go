@@ -52,7 +52,7 @@ func (c *checker) replayWebhooks() (sessions map[string]*reported, rooms map[str
 func (c *checker) checkWebhooks() {
 	sessions, rooms := c.replayWebhooks()
 	for _, v := range c.events[View] {
-		switch s, want := sessions[v.Sid], slices.Sorted(maps.Keys(v.self().Muted)); {
+		switch s, want := sessions[v.Sid], v.self().tracks(); {
 		case v.Error != "":
 		case s == nil || !s.present:
 			c.violated(Webhooks, "%s (%s) is present but reported absent", v.Page, v.Sid)

@@ -84,8 +84,21 @@ func Generate(seed uint64) Schedule {
 	for _, user := range g.users[:2] {
 		g.add(Step{At: g.between(1000, 2000), Op: Chat, Target: user, For: at + 2*time.Second})
 	}
+	g.cameras(at)
 	slices.SortStableFunc(g.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return g.Schedule
+}
+
+// cameras turns most cameras on at the start, and toggles some before the given time.
+func (g *generator) cameras(until time.Duration) {
+	for _, user := range g.users {
+		if !g.oneIn(3) {
+			g.add(Step{At: g.between(900, 2000), Op: Camera, Target: user})
+		}
+		if g.oneIn(3) {
+			g.add(Step{At: g.between(2000, int(until.Milliseconds())), Op: Camera, Target: user})
+		}
+	}
 }
 
 // resize adds and removes nodes, and returns when the incidents can start.

@@ -21,6 +21,7 @@ const (
 	Vanish    Op = "vanish" // closes the page without telling the server
 	Publish   Op = "publish"
 	Unpublish Op = "unpublish"
+	Camera    Op = "camera" // publishes the camera, or removes it
 	Mute      Op = "mute"
 	Unmute    Op = "unmute"
 	Chat      Op = "chat" // sends reliable messages for the step's duration
