@@ -2,6 +2,7 @@ package integration
 
 import (
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -92,6 +93,45 @@ func TestMigration(t *testing.T) {
 			}
 		}
 		ann.Drop()
+	})
+}
+
+// The publisher leaves one subscriber's node for another's. Neither needs a negotiation to keep receiving.
+func TestMigrationKeepsSubscriptions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 5701, 20*time.Millisecond, "paris", "lyon")
+		ann := c.joinMigratable("paris", "ann")
+		video := ann.PublishVideo(1, 15, 300)
+		var negotiations, pauses atomic.Int32
+		var subscribers []*Client
+		for _, at := range []string{"paris", "lyon"} {
+			s := c.JoinWith(at, "standup", "in-"+at, client.Options{OnSignal: func(m *livekit.SignalResponse) {
+				if m.GetOffer() != nil || m.GetMediaSectionsRequirement() != nil {
+					negotiations.Add(1)
+				}
+			}})
+			s.WaitPackets(video.Info.Sid, 20)
+			subscribers = append(subscribers, s)
+		}
+		negotiations.Store(0)
+		simulate(t, ann, &livekit.SimulateScenario{Scenario: &livekit.SimulateScenario_Migration{Migration: true}})
+		<-ann.Left()
+		c.join("paris", "paris", "", client.Options{Token: ann.Token(), SDK: livekit.ClientInfo_JS, After: ann.Client, OnSignal: func(m *livekit.SignalResponse) {
+			if u := m.GetSubscribedQualityUpdate(); u != nil && !u.SubscribedQualities[0].Enabled {
+				pauses.Add(1)
+			}
+		}}).Republish(video)
+		ann.Drop()
+		time.Sleep(6 * time.Second) // the old node closes its tracks after 5 s
+		for _, s := range subscribers {
+			s.More(video.Info.Sid, 10)
+		}
+		if node, n := livekit.NodeOf(subscribers[0].Participants()["ann"]), negotiations.Load(); node != "lyon" || n > 0 {
+			t.Errorf("ann is on %s after %d negotiations of the subscribers, want lyon and none", node, n)
+		}
+		if pauses.Load() > 0 {
+			t.Error("the new node paused a camera that has subscribers")
+		}
 	})
 }
 

@@ -19,6 +19,9 @@ const (
 	// batchTimeout is how long a drain waits for one batch before it starts the next. Joins are slow on a busy machine,
 	// and more concurrent joins would disrupt everyone's media.
 	batchTimeout = 750 * time.Millisecond
+	// settleDelay is how long the media of a client that has moved takes to return: a DTLS handshake and a keyframe. If the
+	// next client moved meanwhile, the two would lose each other for twice as long.
+	settleDelay = 500 * time.Millisecond
 	// lastBatchTimeout is how long a drain waits for the last clients to move. It equals the time that a client has to
 	// resume.
 	lastBatchTimeout = 10 * time.Second
@@ -39,6 +42,9 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	s.log.Info("draining", "participants", initial)
 	pause, lastAsked, batch := gossipDelay, time.Now(), batchSize(initial, limit)
 	round := lastAsked.UnixNano()
+	// Waiting for media to return may take a quarter of the time, and none of what the batches need.
+	spare := min(limit/4, limit-gossipDelay-time.Duration((initial+batch-1)/batch)*batchTimeout)
+	settled := true
 	for s.Clients() > 0 && s.mesh.OthersServing() {
 		select {
 		case <-ctx.Done():
@@ -49,13 +55,17 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 		if moving := asked - (initial - s.Clients()); moving > 0 && time.Since(lastAsked) < batchTimeout {
 			continue
 		}
+		if moved := asked <= initial-s.Clients(); moved && !settled && spare >= settleDelay {
+			pause, spare, settled = settleDelay, spare-settleDelay, true
+			continue
+		}
 		n := 0
 		for _, r := range s.All() {
 			n += r.Sessions.MoveSome(batch-n, round)
 		}
 		asked += n
 		if n > 0 {
-			lastAsked = time.Now()
+			lastAsked, settled = time.Now(), false
 		} else if time.Since(lastAsked) > lastBatchTimeout {
 			break
 		}

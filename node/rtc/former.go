@@ -3,6 +3,8 @@ package rtc
 import (
 	"maps"
 
+	"github.com/pion/rtcp"
+
 	"maille/node/rtc/sdp"
 	"maille/relay"
 )
@@ -72,6 +74,22 @@ func (p *Peer) Dropped(sids []string) {
 	}
 	for _, sid := range sids {
 		p.down.dropped[relay.TrackID(sid)] = true
+	}
+}
+
+// requestKeyframes makes the first simulcast frames of a resumed client decodable. Otherwise each track would request its
+// keyframe only after a first packet, which costs a frame interval and a round trip.
+func (p *Peer) requestKeyframes() {
+	var ssrcs []uint32
+	locked(&p.mu, func() {
+		for ssrc, name := range p.up.streamNames {
+			if !name.repair {
+				ssrcs = append(ssrcs, ssrc)
+			}
+		}
+	})
+	for _, ssrc := range ssrcs {
+		p.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 	}
 }
 

@@ -169,14 +169,17 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 	return o, relay.DropLate, false, false, false
 }
 
-// recode switches to another codec. It resets layer selection and continues the outgoing sequence numbers.
+// recode switches to another track. It resets layer selection and continues the outgoing sequence numbers.
 func (f *forwarder) recode(mime string, now int64) {
-	f.codec = codec.Of(mime)
+	if c := codec.Of(mime); c != f.codec {
+		f.codec, f.frames = c, frames{}
+	}
 	if f.video {
 		f.selectLayers(now)
+	} else {
+		f.numbers.Switch(0)
 	}
 	f.numbers.Recode(f.codec)
-	f.frames = frames{}
 }
 
 // simulcast switches from SVC to simulcast, for VP9 or AV1 with one encoding per layer. A publisher never mixes the

@@ -173,7 +173,7 @@ func (s *Subscriber) replay(tap *track.Tap, wanted uint8, now int64) bool {
 func (s *Subscriber) offer(layer uint8) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ended && s.out.selector != nil {
+	if !s.ended && s.tap != nil && s.out.selector != nil {
 		s.out.selector.Offer(layer)
 		s.updateDemand()
 	}
@@ -232,6 +232,16 @@ func (s *Subscriber) end() {
 	if tap != nil {
 		tap.Detach()
 	}
+}
+
+// Detach stops sending until Peer.Recode, so that the subscription outlasts its current track. It returns false if the
+// subscription has not started or has ended.
+func (s *Subscriber) Detach() bool {
+	s.mu.Lock()
+	tap := s.tap
+	s.tap = nil
+	s.mu.Unlock()
+	return tap != nil && tap.Detach()
 }
 
 // Close is called by the track when it ends. The peer frees the section.

@@ -105,7 +105,7 @@ func (t *transport) apply(remote sdp.Transport, offer bool) {
 // agree chooses the DTLS role (RFC 8842 section 5). Given the choice, the node is the server, because the server
 // selects the SRTP profile, and browsers would select the more expensive one.
 func agree(remote sdp.Transport, offer bool, o Options) *agreement {
-	eager := offer && remote.Setup == sdp.ActPass && o.EagerHandshake && !o.Resumed
+	eager := offer && remote.Setup == sdp.ActPass && o.EagerHandshake
 	return &agreement{fingerprint: remote.Fingerprint, eager: eager, client: eager || remote.Setup == sdp.Passive || offer && remote.Setup == ""}
 }
 
@@ -189,6 +189,9 @@ func (t *transport) run(a *agreement) {
 	p.reached(StepDTLS)
 	t.releaseEarly()
 	t.Changed()
+	if p.options.Resumed {
+		p.requestKeyframes()
+	}
 	select {
 	case <-t.hasData:
 		p.log.Debug("SCTP association ended", "err", t.serveSCTP(secure, a.client))

@@ -79,10 +79,12 @@ func (r *Rewriter) Switch(encoding uint8) {
 	r.encoding, r.switching = encoding, true
 }
 
-// Recode changes the track's codec. Sequence numbers and timestamps continue from the last packet sent. Earlier packets
-// can no longer be retransmitted.
+// Recode switches to another track. Sequence numbers and timestamps continue from the last packet sent, as do the picture
+// IDs of an unchanged codec. Earlier packets can no longer be retransmitted.
 func (r *Rewriter) Recode(c codec.Codec) {
-	r.codec, r.picture = c, pictureIDs{codec: c}
+	if c != r.codec {
+		r.codec, r.picture = c, pictureIDs{codec: c}
+	}
 	r.sent.count = 0
 	r.time.encoding = relay.MaxSpatial // an invalid index, because the new timestamps are unrelated to the old ones
 }

@@ -43,15 +43,15 @@ func (t *Track) AttachVia(q Queue, s relay.Sink, want relay.LayerSet) *Tap {
 }
 
 // Detach removes the sink without closing it. A Push or Clock call already in progress on another goroutine may still
-// reach the sink. Detach is idempotent.
-func (tap *Tap) Detach() {
+// reach the sink. Detach returns false if the sink was already detached, or the track has ended.
+func (tap *Tap) Detach() bool {
 	t := tap.track
 	t.mu.Lock()
 	old := *t.taps.Load()
 	i := slices.Index(old, tap)
 	if i < 0 {
 		t.mu.Unlock()
-		return
+		return false
 	}
 	taps := slices.Delete(slices.Clone(old), i, i+1)
 	t.taps.Store(&taps)
@@ -60,6 +60,7 @@ func (tap *Tap) Detach() {
 	t.updateDemand()
 	t.mu.Unlock()
 	t.notifySource()
+	return true
 }
 
 // stop withholds the packets that are still queued for the sink. The caller must hold track.mu.

@@ -20,6 +20,7 @@ async function enter(ctx) {
 
 /** Notes the longest time between two frames of each picture, from now on. */
 const watchGaps = (c) => {
+  window.LivekitClient.setLogLevel("warn"); // passing debug messages to the test would slow the resume down
   window.gaps = {};
   for (const [identity, p] of c.room.remoteParticipants) {
     const el = p.getTrackPublication("camera").track.attachedElements[0];

@@ -207,6 +207,11 @@ func (p *Publisher) sendQualityUpdate(pub *publication) bool {
 	if !pub.known || pub.qualityUpdate == nil || !pub.qualitySent && pub.probing > 0 && !backup && !pub.lowestOnly {
 		return false
 	}
+	// After a takeover, the other nodes need a round trip to request the track. Stopping the encoder for that time would
+	// prolong the freeze. RepeatQualities sends the update later.
+	if pub.resumed && !backup && pub.variants[0].want == relay.NoLayers && !p.probeAt.IsZero() {
+		return false
+	}
 	pub.qualitySent = true
 	p.p.Tell(pub.qualityUpdate)
 	return true

@@ -214,8 +214,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 		sid, self := relay.TrackID(info.Sid), s.tracks.node.Self()
 		want[sid] = true
 		sub := s.subs[sid]
-		if sub != nil && sub.node != m.Node && (sub.node == self || m.Node == self) {
-			// The publisher migrated to or from this node, so the subscription needs a different relay track.
+		if sub != nil && sub.node != m.Node && (sub.node == self || m.Node == self) && !s.followPublisher(sub, m, info) {
 			s.unsubscribe(sid)
 			sub = nil
 		}

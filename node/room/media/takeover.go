@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/quirks"
+	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -178,4 +179,28 @@ func noteLayers(c *livekit.SimulcastCodecInfo, streams [relay.MaxSpatial]rtc.Str
 		c.Layers = layers
 	}
 	return changed
+}
+
+// followPublisher switches a subscription to the relay track of a publisher that has migrated to or from this node. It keeps
+// the m-line, because a new one costs a negotiation, and makes the application attach the track again. It returns false if
+// the caller must subscribe anew.
+func (s *Subscriber) followPublisher(sub *subscription, m *roster.Member, info *livekit.TrackInfo) bool {
+	t, codec := s.source(m, info)
+	if t == nil || sub.sub == nil || kindOf(info) != kindOf(sub.info) || !sub.sub.Detach() {
+		return false
+	}
+	sub.node, sub.codec = m.Node, codec
+	sid := relay.TrackID(info.Sid)
+	s.p.Do(func() {
+		if s.peer.Recode(sid, t.Mime(), t) == nil {
+			return
+		}
+		s.tracks.post(func() {
+			if s.subs[sid] == sub {
+				s.unsubscribe(sid)
+				s.Update()
+			}
+		})
+	})
+	return true
 }
