@@ -29,7 +29,7 @@ func TestFirstHandshakeMessage(t *testing.T) {
 	}{
 		"default": {Options{}, "passive", handshake.TypeServerHello},
 		"eager":   {Options{EagerHandshake: true}, "active", handshake.TypeClientHello},
-		"resumed": {Options{EagerHandshake: true, Resumed: true}, "passive", handshake.TypeServerHello},
+		"resumed": {Options{EagerHandshake: true, Resumed: true}, "active", handshake.TypeClientHello},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
