@@ -164,6 +164,23 @@ func TestSubtitlesOfPhoneCaller(t *testing.T) {
 	})
 }
 
+func TestPhoneCallerIsToldOfRecording(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 5902, 10*time.Millisecond, enableInboundSIP, "paris")
+		c.backend("paris", &auth.Grants{SIPAdmin: true}).createDispatchRule("standup", "42")
+		c.Join("paris", "standup", "ann")
+		phone := c.telephone("paris", "+33601")
+		defer phone.close()
+		phone.press("42#")
+		time.Sleep(6 * time.Second) // the length of the welcome
+		if phone.loud.Load() {
+			t.Fatal("the caller hears something before the recording")
+		}
+		c.recorder("paris").record(&livekit.EncodedFileOutput{Filepath: "ann.webm"})
+		c.waitFor(time.Second, "the spoken notice", phone.loud.Load)
+	})
+}
+
 // The transcript counts from the start of the recording. It survives failed minutes, which a backend then retries.
 func TestTranscriptWithRecordingAndMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -98,11 +98,15 @@ func Describe(record *meshpb.Room) *livekit.Room {
 	}
 }
 
+func isRecorder(m *roster.Member) bool {
+	return m.Info.GetPermission().GetRecorder() || m.Info.Kind == livekit.ParticipantInfo_EGRESS
+}
+
 func (r *Room) info() *livekit.Room {
 	out := Describe(r.exchange.Record())
 	out.ActiveRecording = r.transcriber.Recording
 	for _, m := range r.roster.Members() {
-		out.ActiveRecording = out.ActiveRecording || m.Info.GetPermission().GetRecorder() || m.Info.Kind == livekit.ParticipantInfo_EGRESS
+		out.ActiveRecording = out.ActiveRecording || isRecorder(m)
 		if m.Hidden {
 			continue
 		}

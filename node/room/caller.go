@@ -3,6 +3,7 @@ package room
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -27,8 +28,8 @@ type Caller struct {
 	// Hear receives the audio tracks that the caller can hear. It is called when the caller joins and whenever the list
 	// may have changed.
 	Hear func(tracks []media.Recordable)
-	// Transcribed reports whether the room is being transcribed. It is called whenever Hear would be.
-	Transcribed func(on bool)
+	// Captured reports whether the room is being recorded or transcribed. It is called whenever Hear would be.
+	Captured func(recorded, transcribed bool)
 	// Muted is called when one of the caller's tracks is muted or unmuted remotely.
 	Muted func(muted bool)
 	// Move asks the caller to join another room.
@@ -230,13 +231,14 @@ func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo
 }
 
 func (r *Room) notifyCallers() {
+	recorded := sync.OnceValue(func() bool { return slices.ContainsFunc(r.roster.Members(), isRecorder) })
 	for _, f := range r.forwarded {
 		if c := f.from.caller; c != nil && c.Hear != nil {
 			tracks := r.tracks.Hear(f.info, &f.loudest, f.canHear)
 			_ = c.unit.Do(func() { c.Hear(tracks) })
 		}
-		if c := f.from.caller; c != nil && c.Transcribed != nil {
-			_ = c.unit.Do(func() { c.Transcribed(r.transcribed()) })
+		if c := f.from.caller; c != nil && c.Captured != nil {
+			_ = c.unit.Do(func() { c.Captured(recorded(), r.transcribed()) })
 		}
 	}
 }

@@ -43,11 +43,25 @@ type membership struct {
 	attributes  map[string]string
 	leaveReason livekit.DisconnectReason // reason reported when leaving
 
-	transcribed atomic.Bool // set by the room
-	announced   bool        // the caller has been told of the transcription
+	recorded, transcribed privacyNotice
 
 	mu      sync.Mutex // guards pending, which the room's event loop writes
 	pending roomEvents
+}
+
+// privacyNotice is a state of the room that the caller must be told of.
+type privacyNotice struct {
+	on        atomic.Bool // set by the room
+	announced bool
+}
+
+// announce plays a prompt once each time that the state starts, as soon as no other prompt is playing.
+func (c *call) announce(n *privacyNotice, prompt prompts.Name) {
+	if on := n.on.Load(); on != n.announced && c.prompter.idle() && !c.hangUpAfterPrompt {
+		if n.announced = on; on {
+			c.prompter.say(prompt)
+		}
+	}
 }
 
 // roomEvents holds the notifications from the room that the call has not processed yet.
@@ -115,7 +129,10 @@ func (v *membership) join() (err error) {
 		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
 		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
 	}
-	who.Transcribed = v.transcribed.Store
+	who.Captured = func(recorded, transcribed bool) {
+		v.recorded.on.Store(recorded)
+		v.transcribed.on.Store(transcribed)
+	}
 	who.Returning = v.attributes != nil || c.redeemed.Load()
 	if c.out != nil {
 		c.out.describe(who.Info)
@@ -203,11 +220,8 @@ func (c *call) handleRoomEvents() {
 	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
 		c.prompter.say(mutePrompt(*n.muted))
 	}
-	if on := v.transcribed.Load(); on != v.announced && c.prompter.idle() && !c.hangUpAfterPrompt {
-		if v.announced = on; on {
-			c.prompter.say(prompts.Transcribed)
-		}
-	}
+	c.announce(&v.recorded, prompts.Recorded)
+	c.announce(&v.transcribed, prompts.Transcribed)
 	if n.move != "" {
 		c.enterRoom(&membership{rule: v.rule, room: n.move, microphone: v.microphone})
 	}

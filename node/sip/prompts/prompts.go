@@ -30,11 +30,12 @@ const (
 	Bye     Name = "bye"     // the call ends
 	Melody  Name = "melody"  // hold music, played in a loop
 
+	Recorded    Name = "recorded"    // the meeting is being recorded or streamed
 	Transcribed Name = "transcribed" // the meeting is being transcribed
 )
 
 // Names lists all prompts, including the hold music.
-var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Transcribed, Ended, Bye, Melody}
+var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Recorded, Transcribed, Ended, Bye, Melody}
 
 //go:embed en/*.opus fr/*.opus
 var files embed.FS
