@@ -88,7 +88,7 @@ func (j *job) describeFile(out recorder.Result, ended time.Time) {
 
 // composeLate starts the composition if it could not start during the takeover because the chunks were unreadable.
 func (j *job) composeLate(ctx context.Context) error {
-	if !j.plan.Composite() || j.composition != nil {
+	if !j.composes() || j.composition != nil {
 		return nil
 	}
 	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
@@ -112,7 +112,7 @@ func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
 	}
 	archive.Limit(j.term, j.resumed)
 	archive.Until(j.length())
-	if keep, ok := j.plan.Converts(archive.Tracks, checkFFmpeg); ok {
+	if keep, ok := j.plan.Converts(archive.Tracks, checkFFmpeg); ok && !j.workspace.skipComposition {
 		return j.convert(ctx, archive, keep, startedAt)
 	}
 	name := func(k file.Kind) string {

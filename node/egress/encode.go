@@ -24,6 +24,8 @@ type composition struct {
 	cancel    context.CancelFunc
 }
 
+func (j *job) composes() bool { return j.plan.Composite() && !j.workspace.skipComposition }
+
 // compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.
 func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composition, error) {
 	if j.live == nil || !j.live.shared {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/egress/file"
+	"maille/node/egress/recorder"
 	"maille/proto/livekit"
 )
 
@@ -88,8 +89,8 @@ func (j *job) release(ctx context.Context) bool {
 // the chunks.
 func (j *job) finishPart(ctx context.Context, ended time.Time) error {
 	out, err := j.finalize(ctx)
-	if errors.Is(err, file.ErrEmpty) {
-		return j.store.Discard(ctx)
+	if errors.Is(err, file.ErrEmpty) { // a part with an end but no name tells the others not to wait for it
+		out, err = recorder.Result{}, nil
 	}
 	if err != nil {
 		return err

@@ -148,7 +148,7 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	if room == nil {
 		j.openPlaylists(ctx)
 	}
-	if err == nil && j.plan.File && j.plan.Composite() && !unavailable {
+	if err == nil && j.plan.File && j.composes() && !unavailable {
 		j.composition, err = j.compose(context.Background(), archive)
 	}
 	return err

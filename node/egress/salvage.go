@@ -119,7 +119,7 @@ func (j *job) salvage(ctx context.Context) error {
 	}
 	j.duration.Store(int64(archive.End))
 	j.resumed = archive.End // no other node continued this file, so none of its chunks is cut short
-	if j.plan.Composite() {
+	if j.composes() {
 		if err := j.awaitEncoder(ctx); err != nil {
 			return err
 		}

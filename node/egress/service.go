@@ -164,6 +164,9 @@ func (s *Service) ResumeAfterRestart(selects func(*livekit.EgressInfo) bool) {
 	s.workspace.resumes = selects
 }
 
+// SkipComposition implements node.Options.SkipComposition. It must be called before Start.
+func (s *Service) SkipComposition() { s.workspace.skipComposition = true }
+
 // signal wakes the receiver of a channel with capacity 1.
 func signal(c chan<- struct{}) {
 	select {

@@ -28,10 +28,11 @@ type workspace struct {
 	// dir is the directory for recordings that are not uploaded to S3.
 	dir string
 	// defaultBucket is nil unless record.s3 is set.
-	defaultBucket *storage.Default
-	onStored      StoredFunc                     // may be nil
-	resumes       func(*livekit.EgressInfo) bool // may be nil
-	checkSpace    func(dir string) error
+	defaultBucket   *storage.Default
+	onStored        StoredFunc                     // may be nil
+	resumes         func(*livekit.EgressInfo) bool // may be nil
+	skipComposition bool
+	checkSpace      func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.
 	converting chan struct{}
 }
@@ -97,7 +98,7 @@ func (w *workspace) bucket(p *plan.Plan, chunks string, file int, unit *fault.Un
 
 // checkCapable returns an error if this node lacks something that the recording needs.
 func (w *workspace) checkCapable(p *plan.Plan) error {
-	if p.WantsFFmpeg() {
+	if p.WantsFFmpeg() && !w.skipComposition {
 		switch err := checkFFmpeg(p.FFmpegOutputs(compose.KeepNone)); {
 		case err == nil:
 		case p.NeedsFFmpeg():

@@ -149,7 +149,7 @@ func (a *Archive) Finish(ctx context.Context, preferred file.Kind, name func(fil
 		_ = body.Close()
 		_ = os.Remove(body.Name())
 	}()
-	r.Joined, err = file.Join(a.Samples(ctx), a.Tracks, preferred, a.End, body)
+	r.Joined, err = file.Join(a.Samples(ctx), a.Tracks, preferred, a.End, storage.Guard(body, temp))
 	if err = cmp.Or(a.Err(), err); err != nil {
 		return r, err
 	}

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -16,6 +17,9 @@ const (
 	queueSize = 12
 	// storeTimeout is how long storing a chunk is retried before the recording fails.
 	storeTimeout = 2 * time.Minute
+	// fullRetries lets a full disk recover for about 3 s, as when another recording deletes its chunks. Any longer, and
+	// participants would rely on a recording that stores nothing.
+	fullRetries = 4
 )
 
 var storeBackoff = backoff.Exponential{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
@@ -111,7 +115,7 @@ func (w *chunkWriter) putWithRetry(p chunk) error {
 	defer cancel()
 	for retries := 0; ; retries++ {
 		err := w.store.Put(ctx, p.name, p.data)
-		if err == nil || ctx.Err() != nil {
+		if err == nil || ctx.Err() != nil || errors.Is(err, storage.ErrFull) && retries >= fullRetries {
 			return err
 		}
 		select {

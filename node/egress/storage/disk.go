@@ -65,6 +65,9 @@ func Purge(dir string, since time.Time, keep func(id string) bool) (purged []str
 
 func (d *Disk) at(name string) string { return path.Join(unfinishedDir, d.id, name) }
 
+// Announce makes Unfinished list the recording even if the node fails before its first chunk. Put reports any error.
+func (d *Disk) Announce() { _ = d.root.MkdirAll(d.at(""), 0o750) }
+
 // Put implements Store. The write is atomic.
 func (d *Disk) Put(_ context.Context, name string, data []byte) error {
 	if err := CheckSpace(d.root.Name()); err != nil {
@@ -125,21 +128,44 @@ func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64)
 		return "", "", err
 	}
 	next := d.at(".whole")
-	f, err := d.root.OpenFile(next, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o640)
-	if err != nil {
-		return "", "", err
+	_ = d.root.Remove(next) // exists after a crash
+	if !d.link(r, size, next) {
+		err = d.create(next, io.NewSectionReader(r, 0, size))
 	}
-	_, err = io.Copy(f, io.NewSectionReader(r, 0, size))
 	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
 		err = d.root.Rename(next, name)
 	}
 	if err != nil {
 		return "", "", errors.Join(err, d.root.Remove(next), d.root.Remove(name), d.root.Remove(d.at(reservedNameFile)))
 	}
 	return name, filepath.Join(d.root.Name(), name), nil
+}
+
+// link gives r a second name if it is a whole file on the same file system. That needs no space, so a recording that has
+// filled the disk still gets its file.
+func (d *Disk) link(r io.ReaderAt, size int64, name string) bool {
+	f, ok := r.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	if err != nil || info.Size() != size {
+		return false
+	}
+	source, err := filepath.Rel(d.root.Name(), f.Name())
+	return err == nil && f.Sync() == nil && d.root.Chmod(source, 0o640) == nil && d.root.Link(source, name) == nil
+}
+
+// create writes a new file and syncs it.
+func (d *Disk) create(name string, content io.Reader) error {
+	f, err := d.root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o640)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(Guard(f, d.root.Name()), content); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
 }
 
 // reservedNameFile is the file, stored next to the chunks, that holds the name reserved for the final file.

@@ -2,16 +2,75 @@ package storage
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"io/fs"
 	"path"
+	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 )
 
 // maxVersions limits how many versions of an object one call of Remove deletes.
 const maxVersions = 1000
+
+// Stored describes a file in a Directory or a bucket.
+type Stored struct {
+	Name     string
+	Size     int64
+	Modified time.Time
+}
+
+// Walk calls fn for each regular file below dir, which need not exist.
+func (f Directory) Walk(ctx context.Context, dir string, fn func(Stored)) error {
+	return fs.WalkDir(f.root.FS(), dir, func(name string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			var info fs.FileInfo
+			if info, err = e.Info(); err == nil {
+				fn(Stored{name, info.Size(), info.ModTime()})
+			}
+		}
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			return ctx.Err()
+		}
+		return err
+	})
+}
+
+// Walk is like Directory.Walk.
+func (s *S3) Walk(ctx context.Context, dir string, fn func(Stored)) error {
+	prefix := s.key(dir) + "/"
+	return s.call(ctx, "list", func(ctx context.Context) error {
+		for o := range s.client.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			fn(Stored{dir + "/" + strings.TrimPrefix(o.Key, prefix), o.Size, o.LastModified})
+		}
+		return ctx.Err()
+	})
+}
+
+// Import atomically stores a copy of a file from elsewhere. It leaves the space that recordings need to start.
+func (f Directory) Import(file Stored, content io.Reader) error {
+	if err := checkFree(freeBytes(f.root.Name()), 2*minFreeBytes+file.Size); err != nil {
+		return err
+	}
+	name, next := cleanName(file.Name), f.at(rand.Text()) // Purge removes what a crash leaves there
+	if err := errors.Join(f.root.MkdirAll(path.Dir(next), 0o750), f.root.MkdirAll(path.Dir(name), 0o750)); err != nil {
+		return err
+	}
+	defer func() { _ = f.root.Remove(next) }()
+	if err := f.create(next, content); err != nil {
+		return err
+	}
+	if err := f.root.Rename(next, name); err != nil {
+		return err
+	}
+	return f.root.Chtimes(name, file.Modified, file.Modified)
+}
 
 // ReadAt fills p from a file, starting at offset.
 func (f Directory) ReadAt(_ context.Context, name string, p []byte, offset int64) error {
