@@ -159,6 +159,10 @@ without_quorum: serve
 # other nodes. With 0, clients are disconnected and rejoin.
 drain_s: 25
 
+# Multiplies the quotas of the replicated store, by at most 10. Every node holds all entries
+# in memory. Use the same value on all nodes.
+store_quota_scale: 1
+
 # After an upgrade to a release with a new store format, the cluster switches to that format
 # once every node has run for this many seconds. From then on it cannot be downgraded.
 rollback_window_s: 3600
@@ -377,7 +381,7 @@ history:
   retention_days: 7
   # Disk space for this node's history in MiB, at least 64. The oldest sessions are deleted
   # first.
-  max_size_mb: 1024
+  max_size_mb: 4096
 
 # Recordings. Composite recordings of several participants require ffmpeg on this node.
 record:

@@ -55,6 +55,7 @@ func encodeMeta(n view.Node) ([]byte, error) {
 		StartedMs:   n.Started.UnixMilli(),
 		Keys:        n.Keys,
 		GossipKey:   n.GossipKey,
+		LargeStore:  n.LargeStore,
 	}
 	if n := proto.Size(f); n > maxMetaUnpadded {
 		return nil, fmt.Errorf("gossip: node metadata is %d bytes, but the limit is %d; use shorter addresses", n, maxMetaUnpadded)
@@ -96,6 +97,7 @@ func decodeMeta(name string, b []byte) (view.Node, error) {
 		Started:     time.UnixMilli(f.StartedMs),
 		Keys:        f.Keys,
 		GossipKey:   f.GossipKey,
+		LargeStore:  f.LargeStore,
 	}
 	switch f.State {
 	case meshpb.NodeState_NODE_STATE_SERVING:

@@ -49,7 +49,9 @@ type Node struct {
 	Keys uint64
 	// GossipKey identifies the node's gossip encryption key. It is a prefix of the key's hash.
 	GossipKey uint32
-	Load      Load
+	// LargeStore is false for a release that replicates at most 512 MiB of entries.
+	LargeStore bool
+	Load       Load
 }
 
 // Load is a node's current load. It is distributed by gossip, so it is a few seconds old.

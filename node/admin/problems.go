@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -261,17 +262,36 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 
 // quotaProblems reports the store tables that are nearly full.
 func quotaProblems(tables []store.Usage) (out []*adminpb.Problem) {
+	total := 0
 	for _, t := range tables {
+		total += t.Bytes
 		used := max(float64(t.Entries)/float64(t.MaxEntries), float64(t.Bytes)/float64(t.MaxBytes))
 		if used > quotaWarning {
 			out = append(out, &adminpb.Problem{
 				Text: fmt.Sprintf("%s use %.0f%% of their quota: %d of %d entries, %s of %s",
 					t.Name, used*100, t.Entries, t.MaxEntries, humanize.IBytes(uint64(t.Bytes)), humanize.IBytes(uint64(t.MaxBytes))),
-				Next: "new entries are rejected at 100%; delete those that you no longer need, or wait for them to expire",
+				Next: quotaAdvice(t.Kind),
 			})
 		}
 	}
+	if used := float64(total) / store.Capacity; used > quotaWarning {
+		largest := slices.MaxFunc(tables, func(a, b store.Usage) int { return a.Bytes - b.Bytes })
+		out = append(out, &adminpb.Problem{
+			Text: fmt.Sprintf("the store is %.0f%% full; %s use %s", used*100, largest.Name, humanize.IBytes(uint64(largest.Bytes))),
+			Next: cmp.Or(largest.Advice, deleteUnused),
+		})
+	}
 	return out
+}
+
+const deleteUnused = "delete those that you no longer need"
+
+func quotaAdvice(k store.Kind) string {
+	advice := "new entries are rejected at 100%; " + cmp.Or(k.Advice, deleteUnused)
+	if k.Operator {
+		return advice
+	}
+	return advice + ", or raise store_quota_scale and restart the nodes in turn, as in:  maille serve --store-quota-scale 2"
 }
 
 // restartRisk returns the reason why the named node should not be restarted now, or "" if a restart is safe. The

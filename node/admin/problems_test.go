@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -149,5 +150,13 @@ func TestQuotaProblems(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestFullStoreNamesTheRemedies(t *testing.T) {
+	kind := store.Kind{Name: "meetings", MaxEntries: 100, MaxBytes: store.Capacity, Advice: "lower the expiry"}
+	got := quotaProblems([]store.Usage{{Kind: kind, Bytes: store.Capacity / 10 * 9}})
+	if len(got) != 2 || !strings.Contains(got[0].Next, "lower the expiry, or raise store_quota_scale") || !strings.Contains(got[1].Text, "90% full; meetings") {
+		t.Errorf("problems: %v", got)
 	}
 }

@@ -184,7 +184,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 		return errors.Join(err, socket.Close())
 	}
 	self := m.self
-	self.Keys, self.GossipKey = keys.Digest, keys.ID
+	self.Keys, self.GossipKey, self.LargeStore = keys.Digest, keys.ID, true
 	remembered := RememberedPeers(c.DataDir)
 	g, err := gossip.Start(gossip.Config{
 		Self: self, Cluster: c.Cluster, Net: m.cfg.Net, BindAddr: c.BindAddr(c.Ports.Gossip),

@@ -43,6 +43,7 @@ type Config struct {
 	BootstrapExpect int               `yaml:"bootstrap_expect"`
 	WithoutQuorum   string            `yaml:"without_quorum"` // Serve or Refuse
 	DrainS          uint32            `yaml:"drain_s"`
+	StoreQuotaScale uint32            `yaml:"store_quota_scale"`
 	RollbackWindowS uint32            `yaml:"rollback_window_s"`
 	BandwidthMbit   uint32            `yaml:"bandwidth_mbit"`
 	Links           Links             `yaml:"links"`
@@ -149,7 +150,7 @@ func Default() Config {
 		// The timeouts are the defaults of LiveKit's server.
 		Room:            Room{EmptyTimeoutS: 300, DepartureTimeoutS: 20, Loudest: audio.Default},
 		Audit:           Audit{Addresses: Masked},
-		History:         History{RetentionDays: 7, MaxSizeMB: 1024},
+		History:         History{RetentionDays: 7, MaxSizeMB: 4096},
 		SIP:             SIP{MediaPorts: "10000-19999", Language: "en", WaitS: 900},
 		Meetings:        defaultMeetings,
 		WithoutQuorum:   Serve,
@@ -157,6 +158,7 @@ func Default() Config {
 		Capacity:        Capacity{Overload: Refuse},
 		Links:           Links{Media: Auto},
 		DrainS:          25, // Kubernetes kills a container 30 s after SIGTERM
+		StoreQuotaScale: 1,
 		RollbackWindowS: 3600,
 		LogLevel:        "info",
 	}

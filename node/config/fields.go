@@ -186,6 +186,10 @@ var meshFields = []Field{
 		Doc: "Drain timeout in seconds: how long a stopping node may take to migrate its clients to\nother nodes. With 0, clients are disconnected and rejoin.",
 	},
 	{
+		Key: "store_quota_scale", Example: "1", ptr: func(c *Config) any { return &c.StoreQuotaScale },
+		Doc: "Multiplies the quotas of the replicated store, by at most 10. Every node holds all entries\nin memory. Use the same value on all nodes.",
+	},
+	{
 		Key: "rollback_window_s", Example: "3600", ptr: func(c *Config) any { return &c.RollbackWindowS },
 		Doc: "After an upgrade to a release with a new store format, the cluster switches to that format\nonce every node has run for this many seconds. From then on it cannot be downgraded.",
 	},

@@ -24,7 +24,7 @@ var historyFields = []Field{
 		Doc: "Days after which a session is deleted, at most 365.",
 	},
 	{
-		Key: "history.max_size_mb", Example: "1024", ptr: func(c *Config) any { return &c.History.MaxSizeMB },
+		Key: "history.max_size_mb", Example: "4096", ptr: func(c *Config) any { return &c.History.MaxSizeMB },
 		Doc: "Disk space for this node's history in MiB, at least 64. The oldest sessions are deleted\nfirst.",
 	},
 }

@@ -47,6 +47,7 @@ func (c Config) Validate() error {
 	v.sip()
 	v.ingress()
 	v.history()
+	v.storeQuotas()
 	v.meetings()
 	v.s3()
 	v.transcribe()
@@ -302,5 +303,14 @@ func (v *validation) networks() {
 			}
 			owner[n] = region
 		}
+	}
+}
+
+// maxQuotaScale already lets two tables fill the whole store.
+const maxQuotaScale = 10
+
+func (v *validation) storeQuotas() {
+	if scale := v.c.StoreQuotaScale; scale != 0 || v.c.origin["store_quota_scale"] != "" { // a struct literal may omit it
+		v.positiveUpTo("store_quota_scale", scale, maxQuotaScale)
 	}
 }

@@ -59,7 +59,7 @@ func (s *Store) nextBatch() (batch []*overlayEntry, waiting bool) {
 	defer s.mu.Unlock()
 	due := map[string]bool{s.cfg.Cluster.Self(): true} // by source
 	size := 0
-	for _, o := range s.overlay {
+	for _, o := range s.durable {
 		if !o.provisional {
 			continue
 		}

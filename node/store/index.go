@@ -12,13 +12,14 @@ import (
 
 // index holds the current entries of one Table. Store.mu guards it; its trees can be read after the lock is released.
 type index struct {
-	kind     Kind
-	labelsOf func(value []byte) []string // nil if the table has no labels
-	unit     *fault.Unit                 // runs labelsOf and the watchers
-	watchers []func(id string)
-	byKey    *iradix.Tree // values are *indexed
-	byLabel  *iradix.Tree // values are *indexed; keys come from labelKey
-	bytes    int
+	kind       Kind
+	labelsOf   func(value []byte) []string // nil if the table has no labels
+	unit       *fault.Unit                 // runs labelsOf and the watchers
+	watchers   []func(id string)
+	byKey      *iradix.Tree // values are *indexed
+	byLabel    *iradix.Tree // values are *indexed; keys come from labelKey
+	bytes      int
+	earliestMs int64 // no entry expires before this time
 }
 
 type indexed struct {
@@ -58,7 +59,7 @@ func (t *index) set(key string, e *meshpb.Entry) bool {
 		if t.labelsOf != nil {
 			_ = t.unit.Do(func() { next.labels = t.labelsOf(e.Value) })
 		}
-		t.bytes += entrySize(e)
+		t.bytes, t.earliestMs = t.bytes+entrySize(e), min(t.earliestMs, e.ExpiresMs)
 		t.byKey, _, _ = t.byKey.Insert([]byte(key), next)
 		for _, label := range next.labels {
 			t.byLabel, _, _ = t.byLabel.Insert(labelKey(label, key), next)
@@ -80,15 +81,6 @@ func (t *index) exceeds(e *meshpb.Entry, times int) bool {
 	return t.byKey.Len() >= times*t.kind.MaxEntries || t.bytes+entrySize(e) > times*t.kind.MaxBytes
 }
 
-func (t *index) removeExpired(nowMs int64) {
-	t.byKey.Root().Walk(func(key []byte, v any) bool {
-		if v.(*indexed).ExpiresMs <= nowMs {
-			t.set(string(key), nil)
-		}
-		return false
-	})
-}
-
 // collect returns a tree's unexpired entries whose keys start with prefix, in key order.
 func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
 	now := time.Now().UnixMilli()
@@ -103,6 +95,9 @@ func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
 
 // addTable registers a kind and indexes the entries that are already known.
 func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
+	if scale := s.cfg.QuotaScale; scale > 1 && !kind.Operator {
+		kind.MaxEntries, kind.MaxBytes = kind.MaxEntries*scale, int(min(int64(kind.MaxBytes)*int64(scale), Capacity))
+	}
 	t := &index{kind: kind, labelsOf: labelsOf, byKey: iradix.New(), byLabel: iradix.New()}
 	t.unit = s.cfg.Faults.Unit(fault.Service, nil, "table", kind.Prefix)
 	s.mu.Lock()
@@ -118,7 +113,7 @@ func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
 			t.set(key, s.current(key))
 		}
 	}
-	for e := range s.base.Entries() {
+	for e := range s.base.EntriesUnder(kind.Prefix) {
 		add(e.Key)
 	}
 	for key := range s.overlay {

@@ -34,3 +34,15 @@ func TestOperatorReserve(t *testing.T) {
 		}
 	}
 }
+
+func TestQuotaScale(t *testing.T) {
+	s := &Store{cfg: Config{QuotaScale: 4}, base: state.New()}
+	s.addTable(Kind{Prefix: "rules/", MaxEntries: 10, MaxBytes: 100}, nil)
+	s.addTable(Kind{Prefix: "meetings/", MaxEntries: 10, MaxBytes: Capacity / 2}, nil)
+	s.addTable(Kind{Prefix: "keys/", MaxEntries: 10, MaxBytes: 100, Operator: true}, nil)
+	for i, want := range [][2]int{{40, 400}, {40, Capacity}, {10, 100}} {
+		if u := s.Usage()[i]; [2]int{u.MaxEntries, u.MaxBytes} != want {
+			t.Errorf("%s has a quota of %d entries and %d bytes, want %v", u.Prefix, u.MaxEntries, u.MaxBytes, want)
+		}
+	}
+}

@@ -12,10 +12,8 @@ func (s *Store) Snapshot() *state.State {
 	s.mu.Lock()
 	base := s.base
 	var extra []*meshpb.Entry
-	for _, o := range s.overlay {
-		if shared := o.source != "" && !o.provisional && o.index == 0; !shared {
-			extra = append(extra, o.Entry)
-		}
+	for _, o := range s.durable {
+		extra = append(extra, o.Entry)
 	}
 	s.mu.Unlock()
 	return base.WithEntries(extra)

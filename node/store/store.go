@@ -25,6 +25,8 @@ type Config struct {
 	Stored *state.State
 	// Path is the path of the journal file that holds provisional entries.
 	Path string
+	// QuotaScale multiplies the quota of each table without Kind.Operator. 0 means 1.
+	QuotaScale int
 	// Faults recovers panics in the features' watchers and label functions. These run on every node for the same entry.
 	Faults *fault.Monitor
 	Log    *slog.Logger
@@ -48,6 +50,7 @@ type Store struct {
 	base        *state.State // the Raft state, or Config.Stored until Raft has caught up
 	live        *state.State // Raft's state
 	overlay     map[string]*overlayEntry
+	durable     map[string]*overlayEntry // the entries of overlay that are not shared, and so will reach Raft
 	tables      []*index
 	guards      map[string]int64 // the versions that this node has committed, which base may not have yet
 	lastVersion int64            // the greatest version seen
@@ -71,6 +74,7 @@ func Open(cfg Config) (*Store, error) {
 	s := &Store{
 		cfg: cfg, wake: make(chan struct{}, 1), overlay: make(map[string]*overlayEntry), changed: make(chan struct{}),
 		base: cfg.Raft.State(), live: state.New(), unwatch: func() {}, guards: make(map[string]int64),
+		durable: make(map[string]*overlayEntry),
 	}
 	if cfg.Stored != nil && cfg.Stored.Index() > s.base.Index() {
 		s.base = cfg.Stored
@@ -83,6 +87,7 @@ func Open(cfg Config) (*Store, error) {
 		e := new(meshpb.Entry)
 		err := proto.Unmarshal(value, e)
 		s.overlay[e.Key] = &overlayEntry{Entry: e, source: cfg.Cluster.Self(), provisional: true, journaled: true}
+		s.durable[e.Key] = s.overlay[e.Key]
 		s.lastVersion = max(s.lastVersion, e.Version)
 		return err
 	})
@@ -129,7 +134,7 @@ func (s *Store) Format() uint32 {
 func (s *Store) Pending() (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, o := range s.overlay {
+	for _, o := range s.durable {
 		if o.provisional && o.source == s.cfg.Cluster.Self() {
 			n++
 		}
@@ -193,7 +198,7 @@ func (s *Store) follow() {
 			return
 		}
 		defer s.wakeCommitter()
-		for key, o := range s.overlay {
+		for key, o := range s.durable {
 			if s.replicated(o) {
 				s.removeOverlay(key)
 				refresh(key)
@@ -215,6 +220,9 @@ func (s *Store) addOverlay(o *overlayEntry) bool {
 	}
 	s.removeOverlay(o.Key)
 	s.overlay[o.Key] = o
+	if shared := o.source != "" && !o.provisional && o.index == 0; !shared {
+		s.durable[o.Key] = o
+	}
 	if o.provisional && o.source == s.cfg.Cluster.Self() {
 		b, _ := proto.Marshal(o.Entry) // fails only for a key that is not UTF-8, which newEntry rejects
 		s.journal.Put(o.Key, b)
@@ -229,36 +237,5 @@ func (s *Store) removeOverlay(key string) {
 		s.journal.Delete(key)
 	}
 	delete(s.overlay, key)
-}
-
-// expireInterval is how often expired entries are removed. Reads skip them in the meantime.
-const expireInterval = time.Minute
-
-func (s *Store) expireLoop() {
-	tick := time.NewTicker(expireInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-s.ctx.Done():
-			return
-		case <-tick.C:
-		}
-		now := time.Now().UnixMilli()
-		s.update(func(func(string)) {
-			for key, o := range s.overlay {
-				if o.ExpiresMs <= now && !o.provisional {
-					s.removeOverlay(key)
-				}
-			}
-			for _, t := range s.tables {
-				t.removeExpired(now)
-			}
-		})
-		if s.cfg.Raft.IsLeader() {
-			for range s.cfg.Raft.State().Expired(now) {
-				_, _ = s.submit(s.ctx, &meshpb.WriteEntries{Expire: true}) // retried after the next interval
-				break
-			}
-		}
-	}
+	delete(s.durable, key)
 }

@@ -25,6 +25,8 @@ type Kind struct {
 	// MaxEntries and MaxBytes are the table's cluster-wide quota. Writing a new entry fails if it would exceed the
 	// quota.
 	MaxEntries, MaxBytes int
+	// Advice tells operators how to free space, unless entries can only be left to expire.
+	Advice string
 	// Operator lets the table use operatorReserve.
 	Operator bool
 	// Relay makes peers pass shared entries on to nodes that connect later, if the writer may have failed.
@@ -71,13 +73,22 @@ func decode[M proto.Message](value []byte) (M, bool) {
 
 // Get returns an entry, or nil and false.
 func (t *Table[M]) Get(id string) (m M, ok bool) {
+	value, ok := t.Encoded(id)
+	if !ok {
+		return m, false
+	}
+	return decode[M](value)
+}
+
+// Encoded is like Get, for a caller that needs only part of a large entry. The result must not be modified.
+func (t *Table[M]) Encoded(id string) (value []byte, ok bool) {
 	t.store.mu.Lock()
 	e := t.index.get(t.index.kind.Prefix + id)
 	t.store.mu.Unlock()
 	if e == nil || e.ExpiresMs <= time.Now().UnixMilli() {
-		return m, false
+		return nil, false
 	}
-	return decode[M](e.Value)
+	return e.Value, true
 }
 
 // Await is like Get, but waits until the entry exists or ctx is done. Use it for an entry that another node may be

@@ -3,12 +3,14 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/mesh/view"
 	"maille/placement"
 	"maille/placement/state"
 	meshpb "maille/proto/mesh"
@@ -48,7 +50,14 @@ func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) 
 
 // operatorReserve is the part of state.MaxEntriesSize that only operators can use, so that they can revoke a key when
 // applications have filled several tables. It also covers the encoding overhead, which the tables do not count.
-const operatorReserve = 64 << 20
+const operatorReserve = 256 << 20
+
+// Capacity is the size in bytes that all tables share.
+const Capacity = state.MaxEntriesSize - operatorReserve
+
+// formerCapacity is the Capacity of releases without view.Node.LargeStore. Their replicas would reject the writes beyond it
+// that the others apply.
+const formerCapacity = 448 << 20
 
 // takesReserve reports whether e would grow its table into operatorReserve. The caller must hold mu.
 func (s *Store) takesReserve(t *index, e *meshpb.Entry) bool {
@@ -62,7 +71,11 @@ func (s *Store) takesReserve(t *index, e *meshpb.Entry) bool {
 	for _, other := range s.tables {
 		total += other.bytes
 	}
-	return total > state.MaxEntriesSize-operatorReserve
+	return total > Capacity || total > formerCapacity && hasSmallStore(s.cfg.Cluster.Members())
+}
+
+func hasSmallStore(members view.Snapshot) bool {
+	return slices.ContainsFunc(members.Nodes, func(n view.Node) bool { return !n.LargeStore })
 }
 
 // put makes an entry take effect on this node and announces it.

@@ -195,9 +195,11 @@ func (c *Consensus) startRaft(files *files) (err error) {
 	c.stored = state.New()
 	if stored, _, err := files.load(); err == nil {
 		c.stored = stored.State
+		c.fsm.decoded.Store(stored.snapshot)
 	}
 	c.retry = &retryTransport{NetworkTransport: c.trans, stop: c.ctx.Done()}
 	c.raft, err = raft.NewRaft(conf, c.fsm, files.store, files.store, files.snapshots, c.retry)
+	c.fsm.decoded.Store(nil)
 	if err != nil {
 		return err
 	}

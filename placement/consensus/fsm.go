@@ -20,6 +20,9 @@ const MaxSnapshot = 2*state.MaxBytes + state.MaxEntriesSize + 32<<20
 
 // fsm is Raft's state machine. Raft calls Apply and Restore from one goroutine.
 type fsm struct {
+	// decoded is the snapshot that Raft is about to restore at startup. Decoding it again would double the time and the memory.
+	decoded atomic.Pointer[state.State]
+
 	state   atomic.Pointer[state.State]
 	changes chan struct{} // signals that state changed
 	onApply func(*meshpb.Command)
@@ -88,6 +91,11 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	if s := f.decoded.Swap(nil); s != nil {
+		f.set(s)
+		f.signalChange()
+		return nil
+	}
 	b, err := io.ReadAll(io.LimitReader(r, MaxSnapshot+1))
 	if err != nil {
 		return fmt.Errorf("consensus: read snapshot: %w", err)

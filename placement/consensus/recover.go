@@ -24,6 +24,8 @@ var ErrNoStore = errors.New("consensus: no cluster store found")
 
 // Stored describes the contents of a stopped server's store.
 type Stored struct {
+	snapshot *state.State // the newest, or nil
+
 	Index   uint64 // last log index; the server with the highest one is the most up to date
 	Servers []Server
 	State   *state.State
@@ -101,6 +103,8 @@ func (f *files) load() (s Stored, term uint64, err error) {
 		if err := machine.Restore(r); err != nil {
 			return s, 0, err
 		}
+		s.snapshot = machine.state.Load()
+		machine.set(s.snapshot.Fork()) // the log may end in commands that are never committed
 		s.Index, term, conf = snap.Index, snap.Term, snap.Configuration
 	}
 	last, err := f.store.LastIndex()

@@ -76,8 +76,11 @@ func Decode(b []byte) (*State, error) {
 	if s.format, s.importers = snap.GetFormat(), snap.GetImporters(); s.format > Format {
 		return nil, fmt.Errorf("state: the snapshot has store format %d, which needs a newer release", s.format)
 	}
-	for _, e := range snap.GetEntries() {
-		s.entries = s.entries.with(e)
+	if !ordered(snap.GetEntries(), (*meshpb.Entry).GetKey) {
+		return nil, fmt.Errorf("%w: entries are not sorted", ErrCorrupt)
+	}
+	if len(snap.GetEntries()) > 0 {
+		s.entries = newEntries(snap.GetEntries())
 	}
 	for _, r := range snap.GetRooms() {
 		s.setRoom(r.GetName(), r)

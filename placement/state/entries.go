@@ -20,8 +20,8 @@ const (
 	// which includes the metadata of its room and of its dispatch.
 	MaxEntrySize = 2 << 20
 	// MaxEntriesSize limits the encoded size of all entries, in bytes. It is a last resort in addition to the quotas
-	// that package node/store enforces, and is large enough to import the 256 MiB that a format 1 cluster can hold.
-	MaxEntriesSize = 512 << 20
+	// that package node/store enforces, and keeps a snapshot below the 2 GiB that a protobuf message can have.
+	MaxEntriesSize = 1792 << 20
 )
 
 // entries is an immutable set of entries. The zero value is empty.
@@ -35,6 +35,7 @@ type entries struct {
 	// comparable only between sets with the same origin. It is not replicated.
 	origin *byte
 	bytes  int
+	due    dueEntries
 }
 
 type sequenced struct {
@@ -43,6 +44,20 @@ type sequenced struct {
 }
 
 func sequenceKey(sequence uint64) []byte { return binary.BigEndian.AppendUint64(nil, sequence) }
+
+// newEntries is several times faster than repeated calls of with. The keys must be distinct.
+func newEntries(list []*meshpb.Entry) entries {
+	es, byKey, bySequence := entries{origin: new(byte)}, iradix.New().Txn(), iradix.New().Txn()
+	for _, e := range list {
+		es.sequence++
+		es.bytes += proto.Size(e)
+		var value any = sequenced{e, es.sequence} // one allocation for both trees
+		byKey.Insert([]byte(e.Key), value)
+		bySequence.Insert(sequenceKey(es.sequence), value)
+	}
+	es.byKey, es.bySequence = byKey.CommitOnly(), bySequence.CommitOnly()
+	return es
+}
 
 func (es entries) get(key string) (e sequenced) {
 	if es.byKey != nil {
@@ -54,10 +69,11 @@ func (es entries) get(key string) (e sequenced) {
 
 func (es entries) with(e *meshpb.Entry) entries {
 	if es.byKey == nil {
-		es = entries{byKey: iradix.New(), bySequence: iradix.New(), origin: new(byte)}
+		es = newEntries(nil)
 	}
 	es = es.without(e.Key)
 	es.sequence++
+	es.due = es.due.with(e)
 	es.bytes += proto.Size(e)
 	es.byKey, _, _ = es.byKey.Insert([]byte(e.Key), sequenced{e, es.sequence})
 	es.bySequence, _, _ = es.bySequence.Insert(sequenceKey(es.sequence), sequenced{e, es.sequence})
@@ -66,6 +82,7 @@ func (es entries) with(e *meshpb.Entry) entries {
 
 func (es entries) without(key string) entries {
 	if old := es.get(key); old.Entry != nil {
+		es.due = es.due.without(old.Entry)
 		es.bytes -= proto.Size(old.Entry)
 		es.byKey, _, _ = es.byKey.Delete([]byte(key))
 		es.bySequence, _, _ = es.bySequence.Delete(sequenceKey(old.sequence))
@@ -106,6 +123,15 @@ func (s *State) Entry(key string) *meshpb.Entry { return s.entries.get(key).Entr
 // Entries yields all entries in key order.
 func (s *State) Entries() iter.Seq[*meshpb.Entry] { return walk(s.entries.byKey, nil) }
 
+// EntriesUnder yields the entries whose keys start with prefix, in key order.
+func (s *State) EntriesUnder(prefix string) iter.Seq[*meshpb.Entry] {
+	return func(yield func(*meshpb.Entry) bool) {
+		if s.entries.byKey != nil {
+			s.entries.byKey.Root().WalkPrefix([]byte(prefix), func(_ []byte, v any) bool { return !yield(v.(sequenced).Entry) })
+		}
+	}
+}
+
 // ChangedSince yields the keys whose entries may have changed since the earlier state old. It may omit entries of old
 // that have only expired. Its cost is proportional to the number of changes. It falls back to yielding all keys if s
 // and old derive from different snapshots, or if an entry written since old has already expired and been removed.
@@ -126,21 +152,17 @@ func (s *State) ChangedSince(old *State) iter.Seq[string] {
 	}
 }
 
+// Fork returns an equal state that shares its memory with s, to which other commands may be applied than to s without
+// misleading ChangedSince.
+func (s *State) Fork() *State {
+	next := *s
+	next.entries.origin = new(byte)
+	return &next
+}
+
 // Newer reports whether entry a supersedes entry b. b may be nil.
 func Newer(a, b *meshpb.Entry) bool {
 	return a != nil && (b == nil || cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Node, b.Node)) > 0)
-}
-
-// Expired yields the entries that a WriteEntries command with Expire set would remove at time nowMs. Tombstones are
-// kept until all imports have finished, because a late import would otherwise restore deleted entries.
-func (s *State) Expired(nowMs int64) iter.Seq[*meshpb.Entry] {
-	return func(yield func(*meshpb.Entry) bool) {
-		for e := range s.Entries() {
-			if e.ExpiresMs <= nowMs && (!e.Deleted || len(s.importers) == 0) && !yield(e) {
-				return
-			}
-		}
-	}
 }
 
 func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshpb.Result) {
@@ -152,7 +174,8 @@ func writeEntries(s *State, nowMs int64, c *meshpb.WriteEntries) (*State, *meshp
 	}
 	next, res := *s, new(meshpb.Result)
 	if c.Expire {
-		for e := range s.Expired(nowMs) {
+		next.entries.extendHorizon(nowMs)
+		for e := range next.Expired(nowMs) {
 			next.entries.lastExpired = max(next.entries.lastExpired, next.entries.get(e.Key).sequence)
 			next.entries = next.entries.without(e.Key)
 		}

@@ -37,8 +37,9 @@ type NodeFacts struct {
 	State       NodeState              `protobuf:"varint,7,opt,name=state,proto3,enum=maille.mesh.NodeState" json:"state,omitempty"`
 	Voter       bool                   `protobuf:"varint,8,opt,name=voter,proto3" json:"voter,omitempty"`
 	StartedMs   int64                  `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	Keys        uint64                 `protobuf:"fixed64,10,opt,name=keys,proto3" json:"keys,omitempty"`                            // digest of the keys changed with `maille keys`; 0 in releases without that command
-	GossipKey   uint32                 `protobuf:"fixed32,11,opt,name=gossip_key,json=gossipKey,proto3" json:"gossip_key,omitempty"` // hash prefix of the node's primary gossip key
+	Keys        uint64                 `protobuf:"fixed64,10,opt,name=keys,proto3" json:"keys,omitempty"`                              // digest of the keys changed with `maille keys`; 0 in releases without that command
+	GossipKey   uint32                 `protobuf:"fixed32,11,opt,name=gossip_key,json=gossipKey,proto3" json:"gossip_key,omitempty"`   // hash prefix of the node's primary gossip key
+	LargeStore  bool                   `protobuf:"varint,12,opt,name=large_store,json=largeStore,proto3" json:"large_store,omitempty"` // the release replicates more than 512 MiB of entries
 	// Padding that gives each node's metadata a different length (see mesh/gossip). Receivers
 	// ignore it.
 	Pad           []byte `protobuf:"bytes,15,opt,name=pad,proto3" json:"pad,omitempty"`
@@ -151,6 +152,13 @@ func (x *NodeFacts) GetGossipKey() uint32 {
 		return x.GossipKey
 	}
 	return 0
+}
+
+func (x *NodeFacts) GetLargeStore() bool {
+	if x != nil {
+		return x.LargeStore
+	}
+	return false
 }
 
 func (x *NodeFacts) GetPad() []byte {
@@ -460,7 +468,7 @@ var File_mesh_facts_proto protoreflect.FileDescriptor
 
 const file_mesh_facts_proto_rawDesc = "" +
 	"\n" +
-	"\x10mesh/facts.proto\x12\vmaille.mesh\x1a\x0fmesh/mesh.proto\"\xcd\x02\n" +
+	"\x10mesh/facts.proto\x12\vmaille.mesh\x1a\x0fmesh/mesh.proto\"\xee\x02\n" +
 	"\tNodeFacts\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x12\n" +
@@ -475,7 +483,9 @@ const file_mesh_facts_proto_rawDesc = "" +
 	"\x04keys\x18\n" +
 	" \x01(\x06R\x04keys\x12\x1d\n" +
 	"\n" +
-	"gossip_key\x18\v \x01(\aR\tgossipKey\x12\x10\n" +
+	"gossip_key\x18\v \x01(\aR\tgossipKey\x12\x1f\n" +
+	"\vlarge_store\x18\f \x01(\bR\n" +
+	"largeStore\x12\x10\n" +
 	"\x03pad\x18\x0f \x01(\fR\x03pad\"\xd8\x03\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +

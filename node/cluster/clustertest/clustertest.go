@@ -210,7 +210,7 @@ func (t transport) Members() view.Snapshot {
 	for _, name := range names {
 		if name == t.Name || t.net.connected(t.Name, name) ||
 			slices.ContainsFunc(names, func(via string) bool { return t.net.connected(t.Name, via) && t.net.connected(via, name) }) {
-			v.Nodes = append(v.Nodes, view.Node{Name: name, Link: name + ":7883", State: view.Serving})
+			v.Nodes = append(v.Nodes, view.Node{Name: name, Link: name + ":7883", State: view.Serving, LargeStore: true})
 		}
 	}
 	return v
