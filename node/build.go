@@ -86,6 +86,7 @@ func (b *builder) build() (*Node, error) {
 
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
+		Recordings: recorder.List,
 		CatchUp: func(ctx context.Context) bool {
 			index, ok := b.mesh.LeaderIndex(ctx)
 			b.mesh.Placement().CatchUp(ctx, index)
@@ -94,6 +95,9 @@ func (b *builder) build() (*Node, error) {
 	})
 	b.keep(b.meetings)
 	phone.UseMeetings(b.meetings)
+	if b.opts.SkipComposition {
+		recorder.SkipComposition()
+	}
 	recorder.OnStored(b.files.AddRecording)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	n, err := b.buildFrontend(auditLog, agents.RoomOf, streams.AdmitWHIP)
@@ -194,7 +198,7 @@ func (b *builder) buildCore() (err error) {
 
 	entries, err := store.Open(store.Config{
 		Cluster: b.mesh.Cluster(), Raft: b.mesh, Stored: b.mesh.Raft().Stored(), Path: filepath.Join(cfg.DataDir, "journal.db"),
-		Faults: b.faults, Log: b.log,
+		QuotaScale: int(cfg.StoreQuotaScale), Faults: b.faults, Log: b.log,
 	})
 	if err != nil {
 		return err
@@ -301,6 +305,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
+		UncopiedFiles: b.files.Uncopied,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 

@@ -52,6 +52,9 @@ type Options struct {
 	// PacketWait simulates CPU starvation in tests. It replaces the measured time that packets wait for the CPU, which
 	// decides whether the node sheds video.
 	PacketWait func() time.Duration
+	// SkipComposition lets tests record rooms in virtual time, in which ffmpeg cannot run. The file then has the tracks as
+	// they were published.
+	SkipComposition bool
 	// Shards is the number of groups into which clients are divided for forwarding. The default is one per core.
 	Shards int
 	// ClockOffset simulates clock skew in tests. It shifts the time of sessions, tokens, placement, webhooks and the

@@ -34,7 +34,7 @@ func drainCommand() *cobra.Command {
 		Use:   "drain [NODE]",
 		Short: "Move a node's clients to other nodes and stop accepting new ones",
 		Long: `Move a node's clients to other nodes, a few at a time, while their meetings continue. Some, such
-as outbound calls, cannot move.
+as outbound calls, cannot move. Meeting files on its disk are copied to other nodes.
 
 The node accepts no new clients until it is undrained or restarted. NODE defaults to the node at
 --admin, which needs an operator certificate to drain another.`,
@@ -47,7 +47,7 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 				return err
 			}
 			req := &adminpb.DrainRequest{Node: first(args)}
-			for before := uint32(0); ; {
+			for before, copying := uint32(0), false; ; {
 				var res *adminpb.DrainResponse
 				err := a.call(cmd.Context(), func(ctx context.Context, c meshrpc.AdminClient) (err error) {
 					res, err = c.Drain(ctx, req)
@@ -63,6 +63,10 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 				}
 				if !a.asJSON && (res.Participants != before || res.Ended || !wait) {
 					fmt.Fprintf(cmd.OutOrStdout(), "%s is draining, %d participants remaining\n", res.Node, res.Participants)
+				}
+				if res.Files > 0 && (res.Ended || !copying) {
+					fmt.Fprintln(cmd.ErrOrStderr(), describeFiles(res))
+					copying = true
 				}
 				switch before = res.Participants; {
 				case res.Ended && before > 0:
@@ -82,6 +86,13 @@ The node accepts no new clients until it is undrained or restarted. NODE default
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait until no participants are left on the node, or fail if some cannot move")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if this is the last node that accepts participants")
 	return cmd
+}
+
+func describeFiles(res *adminpb.DrainResponse) string {
+	if res.Ended {
+		return fmt.Sprintf("warning: %d meeting files exist only on %s, so keep its disk; its log says why no other node took them", res.Files, res.Node)
+	}
+	return fmt.Sprintf("%s is copying %d meeting files to other nodes", res.Node, res.Files)
 }
 
 // confirmDrain warns before draining the last node that accepts participants, and returns an error if the user

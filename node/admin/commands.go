@@ -34,7 +34,7 @@ func (s *Service) Drain(ctx context.Context, req *adminpb.DrainRequest) (*adminp
 		default:
 		}
 	}
-	out.Participants = uint32(s.cfg.Rooms.Clients())
+	out.Participants, out.Files = uint32(s.cfg.Rooms.Clients()), uint32(s.cfg.UncopiedFiles())
 	return out, nil
 }
 

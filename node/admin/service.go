@@ -40,6 +40,8 @@ type Config struct {
 	Drain     *Drain
 	History   History
 	Meetings  Meetings
+	// UncopiedFiles is files.Service.Uncopied.
+	UncopiedFiles func() int
 	// Problems lists the functions through which features report problems.
 	Problems []func() []*adminpb.Problem
 	// ExplainRegion is nearest.Service.Explain.

@@ -37,9 +37,12 @@ func (s *Service) expire() {
 		case <-s.deleted:
 			s.sweep(s.index.Find(deletedLabel))
 		case <-timer.C:
-			if s.sweep(s.index.List("")) {
-				s.problem.Store(nil)
+			s.trouble.scan.Store(s.scan())
+			rows := s.index.List("")
+			if s.sweep(rows) {
+				s.trouble.removal.Store(nil)
 			}
+			s.trouble.sole.Store(new(s.soleCopies(rows)))
 			timer.Reset(sweepInterval)
 		case <-s.ctx.Done():
 			return
@@ -60,7 +63,7 @@ func (s *Service) sweep(rows []store.Row[*filespb.File]) (complete bool) {
 		case f.Node == c.Self() || f.Node == "" && sweepsBucket:
 			if err := s.remove(f); err != nil {
 				complete = false
-				s.problem.Store(&adminpb.Problem{
+				s.trouble.removal.Store(&adminpb.Problem{
 					Node: c.Self(), Text: fmt.Sprintf("deleted or expired meeting files are still stored: %v", err),
 					Next: "check that this node may delete files in record.dir and record.s3",
 				})
@@ -79,11 +82,4 @@ func (s *Service) remove(f *filespb.File) error {
 	ctx, cancel := context.WithTimeout(s.ctx, removeTimeout)
 	defer cancel()
 	return s.withVolume(f, func(v volume) error { return v.Remove(ctx, f.Path) })
-}
-
-func (s *Service) problems() []*adminpb.Problem {
-	if p := s.problem.Load(); p != nil {
-		return []*adminpb.Problem{{Node: p.Node, Text: p.Text, Next: p.Next}}
-	}
-	return nil
 }

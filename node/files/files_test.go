@@ -2,6 +2,7 @@ package files
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -109,6 +110,7 @@ func (f *fixture) start(name string) {
 		Net: f.sim.Host(fmt.Sprint(name, f.starts), "eu", fmt.Sprint("10.0.1.", f.starts)),
 	}
 	d.Config.Region, d.Config.Record.Dir = name, filepath.Join(f.dir, name)
+	d.Config.Meetings.Enabled = true
 	d.Config.Scopes = config.Scopes{{Name: "scope", Rooms: []string{"*"}}}
 	if f.storage == "shared" {
 		d.Config.Record.Dir = filepath.Join(f.dir, "shared")
@@ -118,11 +120,15 @@ func (f *fixture) start(name string) {
 	}
 	s, err := New(d)
 	f.must(err)
-	s.Manage(func(room string) time.Duration {
-		if room == "app" {
-			return 0
-		}
-		return retention
+	s.Manage(Manager{
+		Retention: func(room string) time.Duration {
+			if room == "app" {
+				return 0
+			}
+			return retention
+		},
+		Deleted: func(room string) bool { return room == "deleted" },
+		CatchUp: func(context.Context) bool { return n.Quorum() },
 	})
 	n.Start()
 	s.Start()
@@ -197,8 +203,8 @@ func TestReadThroughAnyNode(t *testing.T) {
 		if f.storage == "disk" {
 			want = codes.Unavailable
 		}
-		if f.read("nice", d, want); f.nodes["nice"].Available(f.Context(), file) != (want == codes.OK) {
-			f.Error("Available disagrees with Read")
+		if f.read("nice", d, want); status.Code(f.nodes["nice"].Probe(f.Context(), file)) != want {
+			f.Error("Probe disagrees with Read")
 		}
 	})
 }

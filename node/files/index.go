@@ -17,8 +17,9 @@ import (
 
 const (
 	indexPrefix = "file/"
-	// removalTimeout is how long after a file's expiry the index waits for its node or bucket to remove it.
-	removalTimeout = 365 * 24 * time.Hour
+	// removalTimeout is how long after a file's expiry the index waits for its node or bucket to remove it. A node
+	// that returns later finds the file by its scan.
+	removalTimeout = 30 * 24 * time.Hour
 	// unmanagedTTL is how long the index lists a file that is never deleted, so that its minutes can be retried.
 	unmanagedTTL = 7 * 24 * time.Hour
 	// pendingTimeout is how long a file may be pending before its producer is presumed to have failed.
@@ -26,8 +27,7 @@ const (
 
 	// roomLimit allows a daily meeting to keep its recording, transcript and minutes for a year.
 	roomLimit = 2000
-	// admitShare is the part of the quota beyond which no recording starts. The rest is for those that are running,
-	// because a file that is not in the index would never be deleted.
+	// admitShare is the part of the quota beyond which no recording starts. The rest is for those that are running.
 	admitShare = 0.9
 	// unmanagedShare is the part of the quota beyond which the files of applications are not indexed.
 	unmanagedShare = 0.5
@@ -39,7 +39,8 @@ var errNotFound = status.Error(codes.NotFound, "the file does not exist or has e
 
 func openIndex(s *store.Store) *store.Table[*filespb.File] {
 	return store.NewTable(s, store.Kind{ // an entry takes about 250 bytes
-		Name: "meeting files", Prefix: "file/", MaxEntries: 200_000, MaxBytes: 48 << 20, Life: unmanagedTTL,
+		Name: "meeting files", Prefix: "file/", MaxEntries: 1_000_000, MaxBytes: 256 << 20, Life: unmanagedTTL,
+		Advice: "lower meetings.recording_retention_days",
 	}, func(f *filespb.File) []string {
 		if f.State == filespb.State_DELETED {
 			return []string{deletedLabel}
@@ -113,20 +114,21 @@ func gone(f *filespb.File, now time.Time) bool {
 
 // List returns the latest copy of each of a room's files, sorted by Name.
 func (s *Service) List(room string) []*filespb.File {
-	return latest(s.index.List(roomKey(room)), time.Now())
+	return s.latest(s.index.List(roomKey(room)), time.Now())
 }
 
 // Get returns the latest copy of the file with the given Name.
 func (s *Service) Get(room, name string) (*filespb.File, error) {
-	found := latest(s.index.List(roomKey(room)+name+"/"), time.Now())
+	found := s.latest(s.index.List(roomKey(room)+name+"/"), time.Now())
 	if len(found) == 0 {
 		return nil, errNotFound
 	}
 	return found[0], nil
 }
 
-// latest relies on the order of keys, in which the copies of a file are adjacent.
-func latest(rows []store.Row[*filespb.File], now time.Time) (out []*filespb.File) {
+// latest relies on the order of keys, in which the copies of a file are adjacent. Copies with the same WrittenNs have the
+// same content, so it prefers one that is not stranded.
+func (s *Service) latest(rows []store.Row[*filespb.File], now time.Time) (out []*filespb.File) {
 	for _, row := range rows {
 		f := row.Value
 		if f.State == filespb.State_PENDING && now.Sub(time.Unix(0, f.WrittenNs)) > pendingTimeout {
@@ -134,9 +136,9 @@ func latest(rows []store.Row[*filespb.File], now time.Time) (out []*filespb.File
 		}
 		switch last := len(out) - 1; {
 		case gone(f, now):
-		case last < 0 || Name(out[last]) != Name(f):
+		case last < 0 || out[last].Room != f.Room || Name(out[last]) != Name(f):
 			out = append(out, f)
-		case f.WrittenNs > out[last].WrittenNs:
+		case f.WrittenNs > out[last].WrittenNs, f.WrittenNs == out[last].WrittenNs && s.stranded(out[last]):
 			out[last] = f
 		}
 	}
@@ -162,7 +164,7 @@ func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 			continue
 		}
 		row.Value.State = filespb.State_DELETED
-		if err := s.index.PutFor(row.ID, row.Value, removalTimeout); err != nil {
+		if err := s.index.PutFor(row.ID, row.Value, max(time.Until(time.UnixMilli(row.Value.ExpiresMs)), 0)+removalTimeout); err != nil {
 			return err
 		}
 	}
@@ -171,7 +173,7 @@ func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 
 // Retry has failed minutes produced again.
 func (s *Service) Retry(ctx context.Context, room, item string) error {
-	found := latest(s.index.List(roomKey(room)+item+"."), time.Now())
+	found := s.latest(s.index.List(roomKey(room)+item+"."), time.Now())
 	i := slices.IndexFunc(found, func(f *filespb.File) bool { return f.State == filespb.State_FAILED })
 	switch {
 	case len(found) == 0 || found[0].Kind != filespb.Kind_MINUTES:

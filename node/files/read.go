@@ -43,13 +43,9 @@ func (s *Service) stranded(f *filespb.File) bool {
 	return f.Node != "" && !s.deps.Cluster.Alive(f.Node)
 }
 
-// Available returns false if the only copy of a file is on the disk of a node that is down.
-func (s *Service) Available(ctx context.Context, f *filespb.File) bool {
-	return !s.stranded(f) || s.probe(ctx, f) == nil
-}
-
-// probe reads the last byte, which an older and shorter copy lacks.
-func (s *Service) probe(ctx context.Context, f *filespb.File) (err error) {
+// Probe returns NotFound if a file is missing from its storage, and Unavailable if that storage is down. It reads the last
+// byte, which an older and shorter copy lacks.
+func (s *Service) Probe(ctx context.Context, f *filespb.File) (err error) {
 	if f.Size > 0 {
 		_, err = s.readBlock(ctx, f, f.Size-1, 1)
 	}
@@ -65,7 +61,7 @@ func (s *Service) Open(ctx context.Context, f *filespb.File) (io.ReadSeeker, err
 	if !s.InRegion(f) {
 		return nil, regionError(f)
 	}
-	if err := s.probe(ctx, f); err != nil {
+	if err := s.Probe(ctx, f); err != nil {
 		return nil, err
 	}
 	return io.NewSectionReader(&blockReader{fetch: func(offset int64) ([]byte, error) {

@@ -3,7 +3,8 @@
 // The content is in the default storage of recordings, which is the bucket record.s3 or else the record.dir of the node
 // that produced it. A replicated index (index.go) says where, so any node in a file's regions can read it (read.go). An
 // entry stays in the index until its content has been removed (expire.go), so a deletion also reaches a node that was
-// down at the time. Nothing here needs a quorum.
+// down at the time. A draining node copies its files to other nodes (handover.go). Files that the index lacks, as after a
+// restore, are added to it (adopt.go); nothing else needs a quorum.
 package files
 
 import (
@@ -19,7 +20,6 @@ import (
 	"maille/node/feature"
 	"maille/node/limits/destination"
 	"maille/node/store"
-	adminpb "maille/proto/admin"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -27,10 +27,10 @@ import (
 
 // Service is one node's access to the files. It is safe for concurrent use. Errors are gRPC status errors.
 type Service struct {
-	deps      feature.Deps
-	index     *store.Table[*filespb.File]
-	retention func(room string) time.Duration
-	retry     func(ctx context.Context, room, group string) error
+	deps    feature.Deps
+	index   *store.Table[*filespb.File]
+	manager Manager
+	retry   func(ctx context.Context, room, group string) error
 	// bucket is nil without record.s3. It opens the bucket on first use, because that needs a DNS lookup.
 	bucket func() (*storage.S3, error)
 	opened atomic.Pointer[storage.S3]
@@ -39,7 +39,10 @@ type Service struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 	deleted chan struct{} // capacity 1; signals a new entry in State_DELETED
-	problem atomic.Pointer[adminpb.Problem]
+
+	draining atomic.Bool
+	uncopied atomic.Int32 // see Uncopied
+	trouble  trouble
 }
 
 // New returns a Service. It touches neither the disk nor the bucket.
@@ -49,7 +52,8 @@ func New(d feature.Deps) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Service{deps: d, index: openIndex(d.Store), retention: func(string) time.Duration { return 0 }, deleted: make(chan struct{}, 1)}
+	s := &Service{deps: d, index: openIndex(d.Store), deleted: make(chan struct{}, 1)}
+	s.manager = Manager{Retention: func(string) time.Duration { return 0 }, CatchUp: func(context.Context) bool { return false }}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if bucket != nil {
 		s.bucket = sync.OnceValues(func() (*storage.S3, error) {
@@ -63,13 +67,24 @@ func New(d feature.Deps) (*Service, error) {
 	}
 	s.index.Watch(s.onChange)
 	readMethod.Serve(d.Cluster, s.answerRead)
+	copyMethod.Serve(d.Cluster, s.answerCopy)
 	d.Problems(s.problems)
 	return s, nil
 }
 
-// Manage sets the function that returns the retention period of a room's new files. It returns 0 for a room that
-// belongs to an application, whose files are never deleted. Call Manage before Start.
-func (s *Service) Manage(retention func(room string) time.Duration) { s.retention = retention }
+// Manager knows the rooms whose files expire.
+type Manager struct {
+	// Retention returns the retention period of a room's new files. It returns 0 for a room that belongs to an
+	// application, whose files are never deleted.
+	Retention func(room string) time.Duration
+	// Deleted reports whether a room's meeting was deleted recently.
+	Deleted func(room string) bool
+	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
+	CatchUp func(context.Context) bool
+}
+
+// Manage must be called before Start.
+func (s *Service) Manage(m Manager) { s.manager = m }
 
 // OnRetry sets the function that produces failed minutes again. It must mark them as pending and return quickly. Call
 // OnRetry before Start.
@@ -80,6 +95,7 @@ func (s *Service) Start() { s.deps.Faults.Loop(s.ctx, &s.wg, "file expiry", s.ex
 
 // Close implements feature.Feature.
 func (s *Service) Close() error {
+	s.handOverLast()
 	s.cancel()
 	s.wg.Wait()
 	if b := s.opened.Load(); b != nil {
@@ -93,6 +109,7 @@ type volume interface {
 	Write(ctx context.Context, name string, data []byte) (location string, err error)
 	ReadAt(ctx context.Context, name string, p []byte, offset int64) error
 	Remove(ctx context.Context, name string) error
+	Walk(ctx context.Context, dir string, fn func(storage.Stored)) error
 }
 
 // withVolume calls fn with the bucket if f is stored there, and otherwise with this node's directory.

@@ -27,6 +27,9 @@ type Draft struct {
 	Regions []string
 }
 
+// topDir holds the directories of the rooms.
+const topDir = "meetings"
+
 // plainName matches the room names that are usable as directory names on any storage.
 var plainName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_ .@-]{0,59}$`)
 
@@ -35,7 +38,7 @@ func Dir(room string) string {
 	if !plainName.MatchString(room) {
 		room = roomKey(room)
 	}
-	return path.Join("meetings", room)
+	return path.Join(topDir, room)
 }
 
 func (s *Service) scopedDir(room string) string {
@@ -61,7 +64,7 @@ func (s *Service) describe(d Draft) *filespb.File {
 	if s.bucket == nil {
 		f.Node = s.deps.Cluster.Self()
 	}
-	if retention := s.retention(d.Room); retention > 0 {
+	if retention := s.manager.Retention(d.Room); retention > 0 {
 		f.ExpiresMs = d.Started.Add(d.Duration).Add(retention).UnixMilli()
 	}
 	return f
@@ -106,7 +109,7 @@ func RecordingGroup(egressID string, startedNs int64) string {
 // AddRecording indexes a recording that this node has just written to the default storage, if it is in the Dir of a
 // managed room. Any other recording belongs to the backend that chose its path.
 func (s *Service) AddRecording(room, egressID string, file *livekit.FileInfo, regions []string) {
-	if s.retention(room) == 0 || path.Dir(file.Filename) != s.scopedDir(room) {
+	if s.manager.Retention(room) == 0 || path.Dir(file.Filename) != s.scopedDir(room) {
 		return
 	}
 	f := s.describe(Draft{
@@ -114,7 +117,12 @@ func (s *Service) AddRecording(room, egressID string, file *livekit.FileInfo, re
 		Kind: filespb.Kind_RECORDING, Started: time.Unix(0, file.StartedAt), Duration: time.Duration(file.Duration), Regions: regions,
 	})
 	f.Path, f.Size = file.Filename, file.Size
+	for _, row := range s.index.List(roomKey(room) + adoptedPrefix) { // a scan may have been quicker
+		if row.Value.Path == f.Path {
+			s.index.Delete(row.ID)
+		}
+	}
 	if err := s.put(f); err != nil {
-		s.deps.Log.Error("cannot index a recording, so it is not listed and will not expire", "room", room, "path", f.Path, "err", err)
+		s.deps.Log.Error("cannot index a recording, so it is not listed until the quota allows it", "room", room, "path", f.Path, "err", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -17,8 +16,8 @@ import (
 
 // Admissions have their own table, so that a busy day cannot prevent a lock or a removal.
 var (
-	decisionKind  = store.Kind{Name: "meeting controls", Prefix: "meet/control/", MaxEntries: 100_000, MaxBytes: 24 << 20, Life: 24 * time.Hour}
-	admissionKind = store.Kind{Name: "waiting room admissions", Prefix: "meet/admitted/", MaxEntries: 100_000, MaxBytes: 8 << 20, Life: passLife}
+	decisionKind  = store.Kind{Name: "meeting controls", Prefix: "meet/control/", MaxEntries: 200_000, MaxBytes: 48 << 20, Life: 24 * time.Hour}
+	admissionKind = store.Kind{Name: "waiting room admissions", Prefix: "meet/admitted/", MaxEntries: 200_000, MaxBytes: 16 << 20, Life: passLife}
 )
 
 // The entries that the meetings of one directory shard, and therefore of one owner, can have in each table.
@@ -38,9 +37,10 @@ const (
 	aboutScreens   = "screens"
 	aboutReopening = "reopened"
 	// These are followed by an attendee.
-	aboutRemoval = "removed/"
-	aboutCohost  = "cohost/"
-	aboutScreen  = "screen/"
+	aboutRemoval  = "removed/"
+	aboutCohost   = "cohost/"
+	aboutScreen   = "screen/"
+	aboutPresence = "present/"
 	// aboutFinish is followed by the SID of a room that has closed.
 	aboutFinish = "finished/"
 )
@@ -58,6 +58,13 @@ func openDecisions(s *store.Store, now func() time.Time) *decisions {
 // roundKey returns the key of an entry that belongs to a meeting's current round.
 func roundKey[Subject ~string](m *meetpb.Meeting, subject Subject) string {
 	return fmt.Sprintf("%s/%d/%s", m.Id, m.Round, subject)
+}
+
+func roundOf(key string) uint64 {
+	_, rest, _ := strings.Cut(key, "/")
+	text, _, _ := strings.Cut(rest, "/")
+	round, _ := strconv.ParseUint(text, 10, 32) // written by roundKey
+	return round
 }
 
 func (ds *decisions) watch(changed func(id string)) {
@@ -90,7 +97,7 @@ func (ds *decisions) admission(m *meetpb.Meeting, a admission.Attendee) *meetpb.
 
 func (ds *decisions) standing(m *meetpb.Meeting, a admission.Attendee) admission.Standing {
 	return admission.Standing{
-		Attendee: a, Admission: ds.admission(m, a),
+		Attendee: a, Admission: ds.admission(m, a), Presence: ds.get(m, aboutPresence+string(a)),
 		Removal: ds.get(m, aboutRemoval+string(a)), Cohost: ds.get(m, aboutCohost+string(a)), Screen: ds.get(m, aboutScreen+string(a)),
 	}
 }
@@ -106,6 +113,11 @@ func (ds *decisions) put(c admission.Controls, subject string, on bool, present 
 		return errStorageFull
 	}
 	return ds.table.Put(roundKey(m, subject), &meetpb.Decision{On: on, Present: present, MadeMs: ds.stamp(c)})
+}
+
+// notePresence exempts an attendee from the current restrictions, as if they were on the lists of those present.
+func (ds *decisions) notePresence(c admission.Controls, a admission.Attendee) error {
+	return ds.table.Put(roundKey(c.Meeting, aboutPresence+string(a)), &meetpb.Decision{On: true, MadeMs: max(c.Lock.GetMadeMs(), c.Screening.GetMadeMs())})
 }
 
 // keep is like put, but returns only when the decision would survive this node.
@@ -150,16 +162,21 @@ func (ds *decisions) finish(m *meetpb.Meeting, sid string) error {
 	return nil
 }
 
-// releaseAdmissions deletes a meeting's admissions that have lapsed. m is nil if the meeting was deleted.
-func (ds *decisions) releaseAdmissions(id string, m *meetpb.Meeting) {
+// release deletes a meeting's admissions that have lapsed, and the decisions of its past rounds. Those of the current round
+// expire, because resume may need them. m is nil if the meeting was deleted.
+func (ds *decisions) release(id string, m *meetpb.Meeting) {
 	round, finishedMs := uint64(math.MaxUint64), int64(0)
 	if m != nil {
 		round, finishedMs = uint64(m.Round), ds.controls(m).FinishedMs
 	}
 	for _, row := range ds.admissions.List(id + "/") {
-		admittedIn, _ := strconv.ParseUint(path.Base(path.Dir(row.ID)), 10, 32) // written by roundKey
-		if admittedIn < round || admittedIn == round && row.Value.MadeMs <= finishedMs {
+		if admittedIn := roundOf(row.ID); admittedIn < round || admittedIn == round && row.Value.MadeMs <= finishedMs {
 			ds.admissions.Delete(row.ID)
+		}
+	}
+	for _, row := range ds.table.List(id + "/") {
+		if roundOf(row.ID) < round {
+			ds.table.Delete(row.ID)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 			if err := s.decisions.finish(m, e.Room.Sid); err != nil {
 				s.deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", e.Room.Name, "err", err)
 			}
-			s.decisions.releaseAdmissions(id, m)
+			s.decisions.release(id, m)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package meet
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -25,6 +26,22 @@ func (s *Service) retention(room string) time.Duration {
 		return 0
 	}
 	return time.Duration(s.cfg.RecordingRetentionDays) * day
+}
+
+func (s *Service) deleted(room string) bool {
+	id, ok := meetingID(room)
+	return ok && s.directory.Deleted(id)
+}
+
+// notices tells a visitor who has not joined yet whether the meeting is being recorded or transcribed.
+func (s *Service) notices(c *call) (any, error) {
+	active := s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room(), Active: true}).GetItems()
+	out := map[string]bool{"recording": slices.ContainsFunc(active, recordings.Running)}
+	if s.deps.Config.Transcribe.Enabled() {
+		o, on := s.opts.Transcriber.Requested(c.room())
+		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes
+	}
+	return out, nil
 }
 
 // OwnsRecording reports whether a recording belongs to the hosts of a meeting.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path"
 	"strings"
 	"testing"
@@ -13,6 +14,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/egress/statemachine"
+	"maille/node/egress/storage"
 	"maille/node/files"
 	"maille/node/meet/recordings"
 	filespb "maille/proto/files"
@@ -31,7 +34,7 @@ func (e *fakeEgress) call(_ context.Context, _ string, request proto.Message) (p
 	case *livekit.StopEgressRequest:
 		for _, info := range e.Items {
 			if info.EgressId == q.EgressId {
-				info.Status = livekit.EgressStatus_EGRESS_ENDING
+				info.Status, info.Details = livekit.EgressStatus_EGRESS_ENDING, statemachine.ReasonStopped.Details()
 			}
 		}
 	}
@@ -41,7 +44,8 @@ func (e *fakeEgress) call(_ context.Context, _ string, request proto.Message) (p
 // hostMeeting creates a meeting of the user "host", which anyone with the link can enter.
 func (f *fixture) hostMeeting() (reply, *fakeEgress) {
 	egress := new(fakeEgress)
-	f.recordings = recordings.New(egress.call, f.opts.Files)
+	f.recordings = recordings.New(egress.call, f.opts.Files, f.deps.Faults)
+	f.opts.Recordings = func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return &egress.ListEgressResponse }
 	return f.expect("", "user=host", "POST", `{"access":"link"}`), egress
 }
 
@@ -136,6 +140,42 @@ func TestRecordingButton(t *testing.T) {
 		f.expect("", "user=host", "POST /"+m.ID+"/recording/stop", "")
 		f.listed(m, "processing")
 		f.expect("recording_external", "user=host", "POST /"+m.ID+"/recording/stop", "")
+	})
+}
+
+func TestMissingFileIsNotListedAsReady(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		m, _ := f.hostMeeting()
+		f.storeFile(m, filespb.Kind_RECORDING, "mp4")
+		if err := os.RemoveAll(storage.DefaultDir(f.deps.Config)); err != nil {
+			t.Fatal(err)
+		}
+		f.listed(m, "missing")
+	})
+}
+
+func TestHostAndVisitorsKnowTheRecordingState(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		m, egress := f.hostMeeting()
+		visitor := "Bearer " + f.expect("", "", "POST /"+m.ID+"/open", joinBody(m)).Pass
+		press := func(button string) func() {
+			return func() { f.expect("", "user=host", "POST /"+m.ID+"/recording/"+button, "") }
+		}
+		fillDisk := func() {
+			egress.Items[1].Status, egress.Items[1].Details = livekit.EgressStatus_EGRESS_ENDING, statemachine.ReasonStorage.Details()
+		}
+		for i, step := range []struct {
+			do          func()
+			recording   bool
+			interrupted string
+		}{{press("start"), true, ""}, {press("stop"), false, ""}, {press("start"), true, ""}, {fillDisk, false, "EG_1"}, {press("start"), true, ""}} {
+			step.do()
+			notices, state := f.expect("", visitor, "GET /"+m.ID+"/notices", ""), f.expect("", "user=host", "GET /"+m.ID+"/state", "")
+			if notices.Recording != step.recording || state.Interrupted != step.interrupted {
+				t.Errorf("step %d: recording %v, interrupted %q", i, notices.Recording, state.Interrupted)
+			}
+		}
+		f.expect("not_found", "", "GET /"+m.ID+"/notices", "")
 	})
 }
 

@@ -17,12 +17,14 @@ import (
 	"maille/mesh"
 	"maille/node/api"
 	"maille/node/auth"
+	"maille/node/cluster/clustertest"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
 	"maille/node/meet/signin"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
+	"maille/proto/livekit"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -39,38 +41,50 @@ func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixtu
 		cfg := config.Default()
 		cfg.DataDir, cfg.Meetings.Enabled = t.TempDir(), true
 		change(&cfg)
-		node := storetest.Network(t).Add("a")
-		d := feature.Deps{
-			Config: cfg, Log: slog.New(slog.DiscardHandler), Net: mesh.OS, Faults: node.Faults, Cluster: node.Cluster, Raft: node,
-			Store: storetest.Open(t, node, cfg.DataDir), Events: new(feature.Events), HTTP: http.NewServeMux(),
-			Keys:     &auth.Verifier{Keys: map[string]string{"key": "secret"}},
-			Call:     func(context.Context, string, proto.Message) (proto.Message, error) { return nil, nil },
-			Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
-		}
-		defer d.Store.Close()
-		stored, err := files.New(d)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer stored.Close()
-		s := New(d, Options{CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored})
-		defer s.Close()
-		s.user = func(r *http.Request) *signin.User {
-			if name := cookie(r, "user"); name != "" {
-				return &signin.User{ID: "id-" + name, Name: name, MayCreate: name != "visitor"}
-			}
-			return nil
-		}
-		node.Start()
-		test(t, &fixture{s, t})
+		f := start(t, storetest.Network(t).Add("a"), cfg)
+		defer f.stop()
+		test(t, f)
 	})
 }
+
+func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
+	d := feature.Deps{
+		Config: cfg, Log: slog.New(slog.DiscardHandler), Net: mesh.OS, Faults: node.Faults, Cluster: node.Cluster, Raft: node,
+		Store: storetest.Open(t, node, cfg.DataDir), Events: new(feature.Events), HTTP: http.NewServeMux(),
+		Keys:     &auth.Verifier{Keys: map[string]string{"key": "secret"}},
+		Call:     func(context.Context, string, proto.Message) (proto.Message, error) { return nil, nil },
+		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
+	}
+	stored, err := files.New(d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := New(d, Options{
+		CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored,
+		Recordings: func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return nil },
+	})
+	s.user = func(r *http.Request) *signin.User {
+		if name := cookie(r, "user"); name != "" {
+			return &signin.User{ID: "id-" + name, Name: name, MayCreate: name != "visitor"}
+		}
+		return nil
+	}
+	node.Start()
+	synctest.Wait() // for the store to follow Raft
+	return &fixture{s, t}
+}
+
+func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.deps.Store.Close() }
 
 func withProvider(cfg *config.Config) { cfg.Meetings.OIDC.Issuer = "https://id.example.org" }
 
 type reply struct {
 	meetingView
 	Code, Token, Identity string
+	Reason                string
+	Recording             bool
+	Interrupted           string `json:"interrupted_recording"`
+	Waiting               []waitingView
 	Meetings              []meetingView
 	cookies               []*http.Cookie
 }

@@ -41,6 +41,12 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	if verdict := controls.Decide(standing, proof, s.now()); verdict != admission.Admitted {
 		return refuse(refusals[verdict])
 	}
+	// Only the token proves that its holder was present at a lock. That proof would end with the session.
+	if controls.Decide(standing, admission.Proof{AdmittedMs: seat.admittedMs}, s.now()) != admission.Admitted {
+		if err := s.decisions.notePresence(controls, seat.attendee); err != nil {
+			s.deps.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
+		}
+	}
 	j.Claims = j.Claims.Clone()
 	grant(j.Claims, controls, standing)
 	role, allowed := string(controls.Role(standing)), sources(controls, standing)

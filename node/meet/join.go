@@ -10,6 +10,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet/admission"
+	"maille/node/meet/recordings"
 	"maille/proto/livekit"
 )
 
@@ -165,5 +166,6 @@ func (s *Service) state(c *call) (any, error) {
 	}
 	return map[string]any{
 		"meeting": s.view(c.meeting, c.role()), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting,
+		"interrupted_recording": recordings.Interrupted(s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room()}).GetItems()),
 	}, nil
 }

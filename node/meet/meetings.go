@@ -71,10 +71,10 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 	return s.opts.Files.DeleteAll(roomName(m.Id))
 }
 
-// closeRoom releases the admissions of a round that is over, disconnects its participants, and reports whether it could.
+// closeRoom releases the decisions of a round that is over, disconnects its participants, and reports whether it could.
 // If not, their own nodes disconnect them.
 func (s *Service) closeRoom(ctx context.Context, id string) bool {
-	s.decisions.releaseAdmissions(id, s.directory.Get(id))
+	s.decisions.release(id, s.directory.Get(id))
 	_, err := s.deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: roomName(id)})
 	return err == nil
 }

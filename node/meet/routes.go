@@ -41,6 +41,7 @@ func (s *Service) serveAPI() {
 	s.route("POST /open", invitees, s.open)
 	s.route("POST /join", invitees, s.join)
 	s.route("POST /leave", invitees, s.leave)
+	s.route("GET /notices", invitees, s.notices)
 	s.route("GET /state", members, s.state)
 	s.route("POST /hand", members, s.raiseHand)
 	s.route("POST /subtitles", members, s.startSubtitles)

@@ -16,6 +16,7 @@ import (
 	"maille/node/meet/signin"
 	"maille/node/transcribe"
 	"maille/node/web"
+	"maille/proto/livekit"
 	"maille/relay/leaky"
 )
 
@@ -27,6 +28,8 @@ type Options struct {
 	AutoCreates func(room string) bool
 	Transcriber *transcribe.Service
 	Files       *files.Service
+	// Recordings is like ListEgress. It reads only memory, so pages may poll it.
+	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
 	CatchUp func(context.Context) bool
 	// Audit writes a host's action to the audit log.
@@ -79,8 +82,8 @@ func New(d feature.Deps, o Options) *Service {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.user = signin.New(d, s.cfg.OIDC, s.origin).User
-	s.recordings = recordings.New(d.Call, o.Files)
-	o.Files.Manage(s.retention)
+	s.recordings = recordings.New(d.Call, o.Files, d.Faults)
+	o.Files.Manage(files.Manager{Retention: s.retention, Deleted: s.deleted, CatchUp: o.CatchUp})
 	s.directory.Watch(s.watched.shardChanged)
 	s.decisions.watch(s.watched.changed)
 	d.Events.Subscribe(s.observe)

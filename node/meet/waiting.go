@@ -18,7 +18,7 @@ import (
 // Both tables are shared: every node has them in memory, and none writes them to Raft.
 var (
 	// A knock outlasts the minute for which browsers delay the timers of a hidden tab.
-	knockKind = store.Kind{Name: "waiting guests", Prefix: "meet/waiting/", MaxEntries: 20_000, MaxBytes: 8 << 20, Life: 90 * time.Second, Relay: true}
+	knockKind = store.Kind{Name: "waiting guests", Prefix: "meet/waiting/", MaxEntries: 100_000, MaxBytes: 32 << 20, Life: 90 * time.Second, Relay: true}
 	// A guest who was refused by mistake can ask again while the meeting is still running.
 	refusalKind = store.Kind{Name: "refused guests", Prefix: "meet/refused/", MaxEntries: 20_000, MaxBytes: 2 << 20, Life: 5 * time.Minute, Relay: true}
 )

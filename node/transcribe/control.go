@@ -59,6 +59,16 @@ func (s *Service) Subtitles(ctx context.Context, room, language string) error {
 	return err
 }
 
+// Requested returns the options with which a room is to be transcribed, or false if it is not.
+func (s *Service) Requested(room string) (Options, bool) {
+	record, err := s.openRoom(room)
+	if err != nil {
+		return Options{}, false
+	}
+	dispatches := s.agent.Dispatches(record)
+	return combine(dispatches).Options, len(dispatches) > 0
+}
+
 // Set transcribes a room with exactly these options. A running transcript continues if they still ask for one. The caller
 // must show participants the notices.
 func (s *Service) Set(ctx context.Context, room string, o Options) error {

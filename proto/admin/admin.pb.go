@@ -1486,6 +1486,7 @@ type DrainResponse struct {
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Participants  uint32                 `protobuf:"varint,2,opt,name=participants,proto3" json:"participants,omitempty"` // participants still on the node
 	Ended         bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`               // the drain is over: all participants have moved, or no other node can accept them
+	Files         uint32                 `protobuf:"varint,4,opt,name=files,proto3" json:"files,omitempty"`               // meeting files that have not been copied to another node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1539,6 +1540,13 @@ func (x *DrainResponse) GetEnded() bool {
 		return x.Ended
 	}
 	return false
+}
+
+func (x *DrainResponse) GetFiles() uint32 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
 }
 
 type StatusRequest struct {
@@ -3253,11 +3261,12 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\awarning\x18\a \x01(\tR\awarning\"<\n" +
 	"\fDrainRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
-	"\aundrain\x18\x02 \x01(\bR\aundrain\"]\n" +
+	"\aundrain\x18\x02 \x01(\bR\aundrain\"s\n" +
 	"\rDrainResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\"\n" +
 	"\fparticipants\x18\x02 \x01(\rR\fparticipants\x12\x14\n" +
-	"\x05ended\x18\x03 \x01(\bR\x05ended\"\x9f\x01\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended\x12\x14\n" +
+	"\x05files\x18\x04 \x01(\rR\x05files\"\x9f\x01\n" +
 	"\rStatusRequest\x12\x1d\n" +
 	"\n" +
 	"local_only\x18\x01 \x01(\bR\tlocalOnly\x12\x1b\n" +

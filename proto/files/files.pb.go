@@ -370,6 +370,87 @@ func (x *ReadResponse) GetData() []byte {
 	return nil
 }
 
+// Asks a node to fetch a file from a draining node, and to keep a copy.
+type CopyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"` // of the index entry
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyRequest) Reset() {
+	*x = CopyRequest{}
+	mi := &file_files_files_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyRequest) ProtoMessage() {}
+
+func (x *CopyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyRequest.ProtoReflect.Descriptor instead.
+func (*CopyRequest) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CopyRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type CopyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyResponse) Reset() {
+	*x = CopyResponse{}
+	mi := &file_files_files_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyResponse) ProtoMessage() {}
+
+func (x *CopyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyResponse.ProtoReflect.Descriptor instead.
+func (*CopyResponse) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{4}
+}
+
 var File_files_files_proto protoreflect.FileDescriptor
 
 const file_files_files_proto_rawDesc = "" +
@@ -399,7 +480,10 @@ const file_files_files_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
 	"\x06length\x18\x03 \x01(\x03R\x06length\"\"\n" +
 	"\fReadResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data*2\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\x1f\n" +
+	"\vCopyRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\"\x0e\n" +
+	"\fCopyResponse*2\n" +
 	"\x04Kind\x12\r\n" +
 	"\tRECORDING\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -425,13 +509,15 @@ func file_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_files_files_proto_goTypes = []any{
 	(Kind)(0),            // 0: maille.files.Kind
 	(State)(0),           // 1: maille.files.State
 	(*File)(nil),         // 2: maille.files.File
 	(*ReadRequest)(nil),  // 3: maille.files.ReadRequest
 	(*ReadResponse)(nil), // 4: maille.files.ReadResponse
+	(*CopyRequest)(nil),  // 5: maille.files.CopyRequest
+	(*CopyResponse)(nil), // 6: maille.files.CopyResponse
 }
 var file_files_files_proto_depIdxs = []int32{
 	0, // 0: maille.files.File.kind:type_name -> maille.files.Kind
@@ -454,7 +540,7 @@ func file_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_files_files_proto_rawDesc), len(file_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

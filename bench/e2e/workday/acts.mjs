@@ -1,8 +1,9 @@
 // What happens to the meeting service's page on an ordinary working day.
+import fullDisk from "./fulldisk.mjs";
 import headset from "./headset.mjs";
 import outage from "./outage.mjs";
 import presenting from "./presenting.mjs";
 import randomUsers from "./randomusers.mjs";
 import screenReader from "./screenreader.mjs";
 
-export default [headset, outage, ...presenting, screenReader, randomUsers];
+export default [headset, outage, fullDisk, ...presenting, screenReader, randomUsers];

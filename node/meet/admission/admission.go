@@ -68,6 +68,8 @@ type Controls struct {
 type Standing struct {
 	Attendee                           Attendee
 	Admission, Removal, Cohost, Screen *meetpb.Decision
+	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
+	Presence *meetpb.Decision
 }
 
 // Proof is what a token or a pass says about its holder's past. Times are Unix milliseconds, or 0.
@@ -109,7 +111,7 @@ func (c Controls) MayShare(s Standing) bool {
 // Decide returns whether an attendee may be in the meeting now.
 func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
 	wasPresent := func(d *meetpb.Decision) bool {
-		return c.valid(d) && (slices.Contains(d.Present, string(s.Attendee)) || p.spans(d.MadeMs, now))
+		return c.valid(d) && (slices.Contains(d.Present, string(s.Attendee)) || s.Presence.GetMadeMs() >= d.MadeMs || p.spans(d.MadeMs, now))
 	}
 	signedIn, access := s.Attendee.Kind() == User, c.Meeting.Access
 	switch {

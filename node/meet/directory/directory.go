@@ -5,6 +5,7 @@
 package directory
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"iter"
@@ -14,14 +15,18 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/store"
 	meetpb "maille/proto/meet"
 )
 
-// kind holds five meetings for each of 200,000 users. MaxEntries is out of reach, so that it raises no alert.
-var kind = store.Kind{Name: "meetings", Prefix: "meet/shard/", MaxEntries: 2 * shards, MaxBytes: 128 << 20, Life: store.Forever}
+// kind holds twenty meetings for each of 200,000 users. MaxEntries is out of reach, so that it raises no alert.
+var kind = store.Kind{
+	Name: "meetings", Prefix: "meet/shard/", MaxEntries: 2 * shards, MaxBytes: 512 << 20, Life: store.Forever,
+	Advice: "lower meetings.expiry_days",
+}
 
 // shardLimit is the size in bytes at which a shard takes no more meetings. Room commands queue behind its writes.
 const shardLimit = store.BatchSize
@@ -70,13 +75,29 @@ func find(shard *meetpb.Shard, match func(*meetpb.Meeting) bool) *meetpb.Meeting
 	return nil
 }
 
-// Get returns a meeting, or nil.
+// meetingsField is the field number of Shard.meetings.
+const meetingsField = 1
+
+// Get returns a meeting, or nil. Every poll of a page calls it, so it does not decode the shard's other meetings.
 func (d *Directory) Get(id string) *meetpb.Meeting {
 	if !ValidID(id) {
 		return nil
 	}
-	shard, _ := d.read(ShardOf(id))
-	return find(shard, func(m *meetpb.Meeting) bool { return m.Id == id })
+	rest, _ := d.table.Encoded(ShardOf(id))
+	for wanted := []byte(id); ; {
+		field, _, size := protowire.ConsumeField(rest)
+		if size < 0 { // the end
+			return nil
+		}
+		if field == meetingsField && bytes.Contains(rest[:size], wanted) {
+			one := new(meetpb.Shard)
+			_ = proto.Unmarshal(rest[:size], one) // each field of a shard is itself a valid shard
+			if m := find(one, func(m *meetpb.Meeting) bool { return m.Id == id && m.ExpiresS > time.Now().Unix() }); m != nil {
+				return m
+			}
+		}
+		rest = rest[size:]
+	}
 }
 
 // Deleted reports whether the meeting with a valid ID was deleted recently. That Get finds nothing can also mean that

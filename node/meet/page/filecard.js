@@ -47,7 +47,7 @@ export class FileCard {
       item.expires && t("keptUntil", { date: formatDate(item.expires) }),
     ];
     const content = state !== "ready"
-      ? element("p", { className: state === "failed" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
+      ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
       : kind === "recording" ? this.#player() : this.#reader(name, expanded);
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),

@@ -9,6 +9,7 @@ import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
+import { InterruptionAlert } from "./recordingnotices.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
 
@@ -30,6 +31,7 @@ export class InCall {
   #panel;
   #waitingRoom;
   #moderation;
+  #interruption;
   /** @type {State} */
   #state;
   /** Counts state requests, so that a late response cannot undo a newer one. */
@@ -59,6 +61,8 @@ export class InCall {
       feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
       feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
 
+    this.#interruption = new InterruptionAlert(() => chime(call.controller));
+    this.#mount("bar-extra", this.#interruption.root);
     this.#mount("people-extra", this.#moderation);
     this.#mount("bar-extra", this.#waitingRoom.alert);
     this.#mount("tools-extra", this.#panel.toggle);
@@ -95,6 +99,7 @@ export class InCall {
     const state = await this.#client.request("GET", "/state", { timeout: POLL_TIMEOUT }).catch(() => null);
     if (!state || turn !== this.#refreshes || this.#call.signal.aborted) return;
     this.#state = state;
+    this.#interruption.update(state.interrupted_recording ?? ""); // a node of an earlier release sends none
     this.#call.title = titleOf(state.meeting);
     this.draw();
   }

@@ -9,6 +9,7 @@ import { titleOf } from "./format.js";
 import { InCall } from "./incall.js";
 import { dialIn, invitationURL } from "./invitation.js";
 import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
+import { joinNotice } from "./recordingnotices.js";
 import { box, button, heading, hint, link } from "./widgets.js";
 
 /** @import { MeetingContext } from "./main.js" */
@@ -43,10 +44,13 @@ export function showJoin(context) {
       link(t("settings"), { id: "open-settings", icon: "devices" }, `${meeting.path}#settings`),
       link(t("recordings"), { icon: "recorder" }, `${meeting.path}#recordings`)));
   byId("join-extra").append(extra);
+  const notice = joinNotice(context);
+  byId("join").querySelector("h1")?.after(notice);
   lobby.show();
   document.title = `${t("join")} – ${titleOf(meeting)} – maille`;
   signal.addEventListener("abort", () => {
     extra.remove();
+    notice.remove();
     lobby.hide();
   });
 }

@@ -5,11 +5,16 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"maille/node/files"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 // Values of Item.State.
@@ -18,6 +23,7 @@ const (
 	processing  = "processing"
 	ready       = "ready"
 	unavailable = "unavailable" // until a node or the bucket is back
+	missing     = "missing"     // from its storage
 	otherRegion = "other_region"
 	failed      = "failed"
 )
@@ -60,8 +66,9 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 		return nil, err
 	}
 	items, stored := []Item{}, make(map[string]bool)
-	for _, f := range s.files.List(room) { // the formats of an item are adjacent
-		state := s.stateOf(ctx, f)
+	list := s.files.List(room)
+	for i, state := range s.states(ctx, list) { // the formats of an item are adjacent
+		f := list[i]
 		if !stored[files.Item(f)] {
 			stored[files.Item(f)] = true
 			items = append(items, newItem(f, state))
@@ -81,6 +88,28 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 	return items, nil
 }
 
+const (
+	probeConcurrency = 16
+	// probeTimeout limits how long storage that hangs can delay a list. It allows for 500 files at an RTT of 60 ms.
+	probeTimeout = 4 * time.Second
+)
+
+func (s *Service) states(ctx context.Context, list []*filespb.File) []string {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	states, unit := slices.Repeat([]string{unavailable}, len(list)), s.faults.Unit(fault.APICall, nil)
+	for first := range min(probeConcurrency, len(list)) {
+		unit.Go(&wg, func() {
+			for i := first; i < len(list); i += probeConcurrency {
+				states[i] = s.stateOf(ctx, list[i])
+			}
+		})
+	}
+	wg.Wait()
+	return states
+}
+
 func (s *Service) stateOf(ctx context.Context, f *filespb.File) string {
 	switch {
 	case f.State == filespb.State_PENDING:
@@ -89,10 +118,16 @@ func (s *Service) stateOf(ctx context.Context, f *filespb.File) string {
 		return failed
 	case !s.files.InRegion(f):
 		return otherRegion
-	case !s.files.Available(ctx, f):
-		return unavailable
+	case ctx.Err() != nil: // a file that there was no time to probe must stay within reach
+		return ready
 	}
-	return ready
+	switch status.Code(s.files.Probe(ctx, f)) {
+	case codes.OK:
+		return ready
+	case codes.NotFound:
+		return missing
+	}
+	return unavailable
 }
 
 // unfinished returns the parts of a recording that have not been stored. Each failover without S3 starts a new part.
@@ -104,7 +139,7 @@ func unfinished(info *livekit.EgressInfo) (items []Item) {
 	for i, part := range parts {
 		state := unavailable
 		switch last := i == len(parts)-1; {
-		case part.Size > 0:
+		case part.Size > 0, part.EndedAt > 0: // stored, or known to be empty
 			continue
 		case info.Status == livekit.EgressStatus_EGRESS_FAILED:
 			state = failed

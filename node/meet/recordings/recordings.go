@@ -4,6 +4,7 @@
 package recordings
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -17,8 +18,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/api"
+	"maille/node/egress/statemachine"
 	"maille/node/files"
 	"maille/proto/livekit"
+	"maille/relay/fault"
 )
 
 var (
@@ -30,13 +33,14 @@ var (
 type Service struct {
 	call      api.Invoker
 	files     *files.Service
+	faults    *fault.Monitor
 	starting  singleflight.Group // by room
 	transfers transfers
 }
 
 // New returns a Service that reaches the server API through call.
-func New(call api.Invoker, files *files.Service) *Service {
-	return &Service{call: call, files: files}
+func New(call api.Invoker, files *files.Service, faults *fault.Monitor) *Service {
+	return &Service{call: call, files: files, faults: faults}
 }
 
 // Start records a room unless it is being recorded already.
@@ -93,7 +97,7 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 	list, err := s.listEgress(ctx, room)
 	for _, info := range list {
 		switch {
-		case info.Status >= livekit.EgressStatus_EGRESS_ENDING:
+		case !Running(info):
 		case IsOwn(info):
 			own = append(own, info.EgressId)
 		default:
@@ -107,6 +111,28 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 func (s *Service) listEgress(ctx context.Context, room string) ([]*livekit.EgressInfo, error) {
 	list, err := api.Invoke[*livekit.ListEgressResponse](ctx, s.call, "Egress/ListEgress", &livekit.ListEgressRequest{RoomName: room})
 	return list.GetItems(), err
+}
+
+// Running reports whether a recording is starting or active.
+func Running(info *livekit.EgressInfo) bool { return info.Status < livekit.EgressStatus_EGRESS_ENDING }
+
+// Interrupted returns the ID of the hosts' latest recording if it has failed, or has ended without being stopped.
+func Interrupted(list []*livekit.EgressInfo) string {
+	var latest *livekit.EgressInfo
+	for _, info := range list {
+		switch {
+		case !IsOwn(info):
+		case Running(info):
+			return ""
+		case cmp.Or(info.StartedAt, info.UpdatedAt) >= cmp.Or(latest.GetStartedAt(), latest.GetUpdatedAt()):
+			latest = info
+		}
+	}
+	// A recording whose node is down has no details until another node has taken it over.
+	if why := latest.GetDetails(); latest.GetStatus() == livekit.EgressStatus_EGRESS_FAILED || why != "" && why != statemachine.ReasonStopped.Details() {
+		return latest.EgressId
+	}
+	return ""
 }
 
 // IsOwn reports whether a recording belongs to the hosts, because it is written to their meeting's directory.

@@ -44,7 +44,7 @@ type sessions struct {
 func openSessions(s *store.Store, cfg config.OIDC) sessions {
 	life := time.Duration(cfg.SessionS) * time.Second
 	return sessions{cfg: cfg, life: life, hashes: store.NewTable[*wrapperspb.StringValue](s, store.Kind{ // an entry takes 72 bytes
-		Name: "sign-in sessions", Prefix: "signin/", MaxEntries: 300_000, MaxBytes: 24 << 20, Life: max(life, 2*tokenAgeLimit),
+		Name: "sign-in sessions", Prefix: "signin/", MaxEntries: 600_000, MaxBytes: 48 << 20, Life: max(life, 2*tokenAgeLimit),
 	}, nil)}
 }
 

@@ -1,0 +1,148 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"maille/mesh/view"
+	"maille/node/cluster"
+	"maille/node/egress/storage"
+	"maille/node/store"
+	filespb "maille/proto/files"
+)
+
+// A draining node cannot know whether it will return, so it copies its files instead of moving them. A later drain then
+// has only the new files to copy.
+
+const copyMethod cluster.Method[*filespb.CopyRequest, *filespb.CopyResponse] = "CopyFile"
+
+const (
+	// lastCopyTimeout is for the recordings and transcripts that a node finishes while it shuts down.
+	lastCopyTimeout = 5 * time.Second
+	// replicationTimeout is how long an index entry may take to reach another node.
+	replicationTimeout = 2 * time.Second
+)
+
+var errNoRecipient = errors.New("no other node in the file's regions is serving")
+
+// Drain implements feature.Drainer. It gives each file of the meeting service on this node's disk a copy on a serving node.
+func (s *Service) Drain(ctx context.Context, _ time.Duration) {
+	s.draining.Store(true)
+	s.handOver(ctx)
+}
+
+// Undrain implements feature.Drainer.
+func (s *Service) Undrain() {
+	s.draining.Store(false)
+	s.uncopied.Store(0)
+}
+
+// Uncopied returns the number of files for which a drain has not made a copy.
+func (s *Service) Uncopied() int { return int(s.uncopied.Load()) }
+
+func (s *Service) handOverLast() {
+	if s.draining.Load() {
+		ctx, cancel := context.WithTimeout(s.ctx, lastCopyTimeout)
+		defer cancel()
+		s.handOver(ctx)
+	}
+}
+
+func (s *Service) handOver(ctx context.Context) {
+	if len(s.deps.Cluster.Nodes()) == 1 { // a single server is being restarted
+		return
+	}
+	rows := slices.DeleteFunc(s.index.List(""), func(row store.Row[*filespb.File]) bool { return !s.needsCopy(row.Value) })
+	s.uncopied.Store(int32(len(rows)))
+	var cause error
+	for _, row := range rows {
+		if err := s.sendCopy(ctx, row.Value); err != nil {
+			cause = err
+		} else {
+			s.uncopied.Add(-1)
+		}
+	}
+	if cause != nil {
+		s.deps.Log.Error("meeting files exist only on this node; keep its disk, or drain it again", "files", s.Uncopied(), "err", cause)
+	}
+}
+
+func (s *Service) needsCopy(f *filespb.File) bool {
+	if f.Node != s.deps.Cluster.Self() || f.ExpiresMs == 0 || gone(f, time.Now()) {
+		return false
+	}
+	recipients := s.recipients(f)
+	return !slices.ContainsFunc(s.index.List(markKey(f)), func(other store.Row[*filespb.File]) bool {
+		return other.Value.WrittenNs >= f.WrittenNs && slices.Contains(recipients, other.Value.Node)
+	})
+}
+
+// recipients returns the other serving nodes that may hold a file. The order spreads the rooms over them.
+func (s *Service) recipients(f *filespb.File) (nodes []string) {
+	c := s.deps.Cluster
+	for _, n := range c.Members().Nodes {
+		if n.Name != c.Self() && n.State == view.Serving && c.Linked(n.Name) && (len(f.Regions) == 0 || slices.Contains(f.Regions, n.Region)) {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	first := crc32.ChecksumIEEE([]byte(f.Room)) % uint32(max(len(nodes), 1))
+	return slices.Concat(nodes[first:], nodes[:first])
+}
+
+func (s *Service) sendCopy(ctx context.Context, f *filespb.File) (err error) {
+	if status.Code(s.Probe(ctx, f)) == codes.NotFound {
+		return nil
+	}
+	err = errNoRecipient
+	for _, node := range s.recipients(f) {
+		if _, err = copyMethod.Call(ctx, s.deps.Cluster, node, cluster.Scope{}, &filespb.CopyRequest{Key: keyOf(f)}); err == nil || ctx.Err() != nil {
+			break
+		}
+	}
+	return err
+}
+
+func (s *Service) answerCopy(ctx context.Context, _ cluster.Scope, q *filespb.CopyRequest) (*filespb.CopyResponse, error) {
+	if s.draining.Load() {
+		return nil, status.Error(codes.Unavailable, "the node is draining")
+	}
+	waiting, cancel := context.WithTimeout(ctx, replicationTimeout)
+	defer cancel()
+	source, ok := s.index.Await(waiting, q.Key)
+	if !ok || source.Node == "" {
+		return nil, errNotFound
+	}
+	own := proto.CloneOf(source)
+	own.Node = s.deps.Cluster.Self()
+	if err := s.fetch(ctx, source, own); err != nil {
+		return nil, err
+	}
+	if source, ok = s.index.Get(q.Key); !ok || gone(source, time.Now()) {
+		own.State = filespb.State_DELETED
+	}
+	return new(filespb.CopyResponse), s.put(own)
+}
+
+// fetch stores the content of source as own, unless the two nodes share their directory.
+func (s *Service) fetch(ctx context.Context, source, own *filespb.File) error {
+	content, err := s.Open(ctx, source)
+	if err != nil {
+		return err
+	}
+	if _, outdated := s.index.Get(keyOf(own)); !outdated && s.Probe(ctx, own) == nil {
+		return nil
+	}
+	dir, err := storage.OpenDirectory(storage.DefaultDir(s.deps.Config))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return dir.Import(storage.Stored{Name: own.Path, Size: own.Size, Modified: time.Unix(0, own.WrittenNs)}, content)
+}

@@ -1,0 +1,49 @@
+// @ts-check
+// Tells visitors of a recording before they join, and hosts of a recording that has stopped by itself.
+import { byId, element } from "/assets/dom.js";
+import { t } from "/assets/i18n.js";
+import { notices } from "/assets/privacy.js";
+import { put } from "/assets/tile.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
+import { button } from "./widgets.js";
+
+/**
+ * Returns a notice that stays current until the user leaves the meeting's page.
+ * @param {import("./main.js").MeetingContext} context
+ * @returns {HTMLElement}
+ */
+export function joinNotice({ client, signal }) {
+  const notice = element("p", { id: "join-notice", className: "alert", role: "status" });
+  const poll = async () => {
+    for (; !signal.aborted; await sleep(POLL_INTERVAL, signal)) {
+      if (!byId("meeting").hidden) continue; // the call shows its own notices
+      const state = await client.request("GET", "/notices", { timeout: POLL_TIMEOUT }).catch(() => null);
+      if (!state) continue;
+      const { recording, transcribing } = notices(state.recording, { ...state, state: state.subtitles ? "running" : "stopped" });
+      put(notice, `${recording} ${transcribing}`.trim());
+    }
+  };
+  poll();
+  return notice;
+}
+
+/** Stays until it is dismissed or a recording starts, because a host who is presenting looks at another window. */
+export class InterruptionAlert {
+  root = element("div", { id: "recording-interrupted", className: "alert row", role: "alert" });
+  /** @type {string | undefined} */
+  #known;
+  #ring;
+
+  /** @param {() => void} ring */
+  constructor(ring) { this.#ring = ring; }
+
+  /** @param {string} id of the interrupted recording, or "". One that ended before this call is not reported. */
+  update(id) {
+    if (!id) this.root.replaceChildren();
+    else if (this.#known !== undefined && id !== this.#known) {
+      this.root.replaceChildren(t("recordingInterrupted"), button(t("dismiss"), { className: "small" }, () => this.root.replaceChildren()));
+      this.#ring();
+    }
+    this.#known = id;
+  }
+}
