@@ -115,7 +115,7 @@ minutes-test: build
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	.ci/steady.py $(ARGS)
 
-SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100
+SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
@@ -138,6 +138,9 @@ soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Ch
 	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
 
 ##@ Measure (needs an idle machine)
+
+bench-year: build ## simulate a year of the meeting service for 200,000 users, and restart a node with its state (8 min, needs 8 GB of memory)
+	bench/year.sh bin/maille
 
 # $(call scenarios,NAMES,DIRECTORY,FLAGS) runs load tests, and sets status if one misses its goals. 4 means met, but tainted.
 scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --out $(2)/$$name || [ $$? = 4 ] || status=1; done

@@ -153,8 +153,8 @@ func fetch(from *sim.Host, req *http.Request) ([]byte, error) {
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
-	if res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("HTTP %d: %s", res.StatusCode, body)
+	if res.StatusCode >= http.StatusMultipleChoices {
+		return body, fmt.Errorf("HTTP %d: %s", res.StatusCode, body)
 	}
 	return body, err
 }
@@ -163,6 +163,9 @@ func (r *run) receiveWebhook(w http.ResponseWriter, req *http.Request) {
 	e := new(livekit.WebhookEvent)
 	if body, err := io.ReadAll(req.Body); err != nil || protojson.Unmarshal(body, e) != nil {
 		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	if e.Participant.GetKind() == livekit.ParticipantInfo_EGRESS { // no page stands for a recorder
 		return
 	}
 	r.record(history.Event{

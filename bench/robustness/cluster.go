@@ -87,6 +87,9 @@ func (r *run) newMachine(i int) *machine {
 	if !r.Learns() { // random entry nodes must spread a client's sessions over the regions
 		cfg.RegionLearning = config.LearnNothing
 	}
+	if r.UsesService() { // the audio contains no speech, so the speech server need not exist
+		cfg.Meetings.Enabled, cfg.Transcribe.URL = true, "http://backend:81/v1"
+	}
 	cfg.BootstrapExpect = min(r.Nodes, 5)
 	for seed := range r.Nodes {
 		if seed != i {
@@ -96,6 +99,7 @@ func (r *run) newMachine(i int) *machine {
 	m := &machine{Host: r.net.Host(cfg.Name, cfg.Region, cfg.Bind)}
 	m.options = node.Options{
 		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
+		SkipComposition: true,
 	}
 	if r.includes(schedule.Overload) {
 		m.options.PacketWait = m.packetWait

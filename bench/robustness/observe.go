@@ -29,15 +29,18 @@ const (
 	observeInterval = 3 * time.Second
 	// sessionLimit is more than the sessions and refused joins of any run.
 	sessionLimit = 500
+	// newcomer is the user who joins after the last fault.
+	newcomer = "zoe"
 )
 
 // settle observes the cluster until the history satisfies every invariant, or until settleTimeout. A newcomer joins and
 // everyone sends a message first, to show that the meeting still works.
 func (r *run) settle() history.Report {
 	deadline := time.Now().Add(settleTimeout)
-	r.join("zoe", schedule.Regions[r.Seed%uint64(len(schedule.Regions))])
+	r.join(newcomer, schedule.Regions[r.Seed%uint64(len(schedule.Regions))])
+	r.steps.Wait()
 	time.Sleep(time.Second)
-	r.page("zoe").Publish()
+	r.act(schedule.Step{Op: schedule.Publish, Target: newcomer})
 	time.Sleep(r.Quiet - time.Second)
 	for _, p := range r.pages {
 		p.Chat()
@@ -80,7 +83,10 @@ func (r *run) observe() (all []history.Event) {
 		if cluster.Nodes++; slices.Contains(voters, p.Name()) {
 			cluster.Voters++
 		}
-		all = append(all, p.list(mainRoom))
+		all = append(all, p.list(r.room))
+		if r.UsesService() {
+			all = append(all, r.observeService(p.Name()))
+		}
 		if r.includes(schedule.Move) {
 			all = append(all, p.list(sideRoom))
 		}
@@ -116,7 +122,9 @@ func (p *process) list(room string) history.Event {
 		err = twirp(p.Host, p.Name(), "ListParticipants", bearer, &livekit.ListParticipantsRequest{Room: room}, participants)
 	}
 	for _, info := range participants.Participants {
-		e.Participants = append(e.Participants, browser.Summarize(info))
+		if info.Kind != livekit.ParticipantInfo_EGRESS {
+			e.Participants = append(e.Participants, browser.Summarize(info))
+		}
 	}
 	e.Error = errorText(err)
 	return e

@@ -16,11 +16,11 @@ import (
 )
 
 var (
-	seeds   = flag.String("seeds", "1-12", "the seeds of TestSeeds, such as 7 or 1-100,250")
-	files   = flag.String("schedules", "testdata/*.txt", "the files of TestSchedules")
-	repeat  = flag.Int("repeat", 1, "how often to run each schedule")
-	shrinks = flag.Int("shrink", 1, "how many failing schedules to shrink")
-	out     = flag.String("out", "", "a directory that receives the log and the schedule of each failure")
+	seeds     = flag.String("seeds", "1-12", "the seeds of TestSeeds, such as 7 or 1-100,250")
+	schedules = flag.String("schedules", "testdata/*.txt", "the files of TestSchedules")
+	repeat    = flag.Int("repeat", 1, "how often to run each schedule")
+	shrinks   = flag.Int("shrink", 1, "how many failing schedules to shrink")
+	out       = flag.String("out", "", "a directory that receives the log and the schedule of each failure")
 )
 
 // The percentage of each invariant's cases that the checker exempts; 0 if it is not listed. Lower a figure when the product
@@ -28,6 +28,8 @@ var (
 var (
 	exemptInSeeds     = map[history.Invariant]float64{history.Acknowledged: 1, history.Delivery: 7, history.Sessions: 21}
 	exemptInSchedules = map[history.Invariant]float64{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
+	// Single servers and meetings that open without a quorum meet more double faults.
+	exemptInServiceSeeds = map[history.Invariant]float64{history.Acknowledged: 6, history.Delivery: 8.5, history.Sessions: 15}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the shares in exemptInSeeds.
@@ -59,11 +61,20 @@ func TestSeeds(t *testing.T) {
 			jobs = append(jobs, job{schedule.Generate(seed), fmt.Sprint("seed-", seed), fmt.Sprint("-run TestSeeds -seeds ", seed)})
 		}
 	}
+	usesService := func(j job) bool { return j.UsesService() }
+	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked")
+	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds, "controls: checked", "files: checked")
+}
+
+func runSeeds(t *testing.T, jobs []job, exempt map[history.Invariant]float64, exercised ...string) {
+	if len(jobs) == 0 {
+		return
+	}
 	counts := runAll(t, jobs)
 	if len(jobs) >= representativeSeeds || *seeds == flag.Lookup("seeds").DefValue {
-		checkExemptions(t, counts, len(jobs), exemptInSeeds)
+		checkExemptions(t, counts, len(jobs), exempt)
 	}
-	for _, name := range []string{"sessions: taken over", "delivery: checked", "acknowledged: checked", "webhooks: checked", "playback: audio tracks", "playback: video tracks"} {
+	for _, name := range append(exercised, "sessions: taken over", "delivery: checked", "webhooks: checked", "playback: audio tracks", "playback: video tracks") {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
 		}
@@ -73,15 +84,15 @@ func TestSeeds(t *testing.T) {
 // The schedules that have failed in the past are stored as text, so that they do not depend on the generator.
 func TestSchedules(t *testing.T) {
 	var jobs []job
-	for _, file := range must(filepath.Glob(*files)) {
+	for _, file := range must(filepath.Glob(*schedules)) {
 		s := must(schedule.Parse(string(must(os.ReadFile(file)))))
 		jobs = append(jobs, job{s, strings.TrimSuffix(filepath.Base(file), ".txt"), "-run TestSchedules -schedules " + file})
 	}
 	if len(jobs) == 0 {
-		t.Fatalf("no file matches %s", *files)
+		t.Fatalf("no file matches %s", *schedules)
 	}
 	counts := runAll(t, jobs)
-	if *files == flag.Lookup("schedules").DefValue {
+	if *schedules == flag.Lookup("schedules").DefValue {
 		checkExemptions(t, counts, len(jobs), exemptInSchedules)
 	}
 	if len(jobs) >= 10 && counts["faults: overload"] > 0 && counts["overload: sessions moved"] == 0 {

@@ -29,6 +29,8 @@ type run struct {
 	net     *sim.Network
 	ca      *identity.CA
 	backend *sim.Host
+	room    string                    // that users join
+	meeting meeting                   // if the schedule uses the meeting service
 	start   atomic.Pointer[time.Time] // nil until the cluster is ready
 	// messages counts the calls of SendData.
 	messages atomic.Int32
@@ -49,7 +51,7 @@ type run struct {
 // dir. log receives the history, the signalling messages and the nodes' logs, and may be nil.
 func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
 	r := &run{
-		Schedule: s, dir: dir, log: log, net: sim.New(s.Seed), ca: must(identity.NewCA(clusterName, 0)),
+		Schedule: s, room: mainRoom, dir: dir, log: log, net: sim.New(s.Seed), ca: must(identity.NewCA(clusterName, 0)),
 		users: make(map[string]*user), cuts: make(map[[2]string]int),
 	}
 	r.net.Resolution(resolution)
@@ -62,6 +64,9 @@ func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
 	receiver, listener := &http.Server{Handler: http.HandlerFunc(r.receiveWebhook)}, must(r.backend.Listen("tcp", ":80"))
 	r.cleanups.Go(func() { _ = receiver.Serve(listener) })
 	r.startCluster()
+	if s.UsesService() {
+		r.createMeeting()
+	}
 
 	start := time.Now()
 	r.start.Store(&start)
@@ -69,7 +74,7 @@ func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
 		time.Sleep(time.Until(start.Add(step.At)))
 		synctest.Wait() // so that a kill does not interrupt a write to disk
 		r.logf("step %v", step)
-		if !r.act(step) && !r.callAPI(step) && !r.inject(step) {
+		if !r.act(step) && !r.moderate(step) && !r.callAPI(step) && !r.inject(step) {
 			panic(fmt.Sprintf("unknown step %q", step.Op))
 		}
 	}

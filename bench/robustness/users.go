@@ -25,6 +25,7 @@ const (
 
 // user is an identity and its computer. Signalling and media use separate hosts, so that they can fail separately.
 type user struct {
+	identity          string // in the room; the meeting service does not use the name
 	signalling, media *sim.Host
 	page              *browser.Page // the newest
 	pages             int
@@ -83,7 +84,7 @@ func (r *run) disconnect(s schedule.Step, p *browser.Page) {
 	case schedule.Offline:
 		effect, hosts = history.Offline, append(hosts, u.media)
 	}
-	r.recordFault(s, history.Event{Name: effect, Identity: s.Target})
+	r.recordFault(s, history.Event{Name: effect, Identity: u.identity})
 	for _, h := range hosts {
 		for _, region := range schedule.Regions {
 			r.cut(h.Name(), region, s.For)
@@ -111,22 +112,38 @@ func (r *run) view(identity string) (history.Event, bool) {
 
 func token(c *auth.Claims) string { return must(auth.Mint(apiKey, apiSecret, c, time.Hour)) }
 
-func (r *run) join(identity, region string) {
+func (r *run) join(who, region string) {
+	if !r.UsesService() {
+		r.open(who, region, who, token(&auth.Claims{
+			Identity: who, Attributes: map[string]string{"role": "admin"},
+			Video: &auth.Grants{RoomJoin: true, Room: mainRoom, CanUpdateOwnMetadata: new(true)},
+		}))
+		return
+	}
+	r.steps.Go(func() {
+		if identity, token := r.enter(who, region); token != "" {
+			r.open(who, region, identity, token)
+		}
+	})
+}
+
+func (r *run) open(who, region, identity, token string) {
 	r.mu.Lock()
-	u := r.users[identity]
+	u := r.users[who]
 	if u == nil {
 		network, host := len(r.users), 1
 		if r.Learns() {
 			network, host = slices.Index(schedule.Regions, region), 2*len(r.users)+1
 		}
 		u = &user{
-			signalling: r.net.Host(identity, region, fmt.Sprintf("10.1.%d.%d", network, host)),
-			media:      r.net.Host(identity+"-media", region, fmt.Sprintf("10.1.%d.%d", network, host+1)),
+			identity:   identity,
+			signalling: r.net.Host(who, region, fmt.Sprintf("10.1.%d.%d", network, host)),
+			media:      r.net.Host(who+"-media", region, fmt.Sprintf("10.1.%d.%d", network, host+1)),
 		}
-		r.users[identity] = u
+		r.users[who] = u
 	}
 	u.pages++
-	name := fmt.Sprint(identity, u.pages)
+	name := fmt.Sprint(who, u.pages)
 	r.mu.Unlock()
 
 	entries := r.random(name, "entries")
@@ -135,11 +152,7 @@ func (r *run) join(identity, region string) {
 		hint = ""
 	}
 	cfg := browser.Config{
-		Name: name, Identity: identity, Room: mainRoom, Region: hint,
-		Token: token(&auth.Claims{
-			Identity: identity, Attributes: map[string]string{"role": "admin"},
-			Video: &auth.Grants{RoomJoin: true, Room: mainRoom, CanUpdateOwnMetadata: new(true)},
-		}),
+		Name: name, Identity: identity, Room: r.room, Region: hint, Token: token,
 		ListenPacket: u.media.ListenPacket, Rand: r.random(name), Now: r.now, Record: r.record,
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			refused := false

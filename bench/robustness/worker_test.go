@@ -40,6 +40,7 @@ func execute(s schedule.Schedule, logging bool) (report history.Report, log []by
 	cmd := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestWorker$", "-worker-dir="+dir, fmt.Sprint("-worker-log=", logging))
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }        // prints the goroutines
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=512MiB") // halves the CPU time
+	cmd.Env = append(cmd.Env, "PATH=")                                              // hides ffmpeg, which needs real time
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(s.String()), &stdout, &stderr
 	if err = cmd.Run(); err == nil {
 		err = json.NewDecoder(&stdout).Decode(&report)

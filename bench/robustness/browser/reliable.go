@@ -71,7 +71,7 @@ func (m *message) encode() []byte {
 
 func (p *Page) receive(b []byte) {
 	d := new(livekit.DataPacket)
-	if proto.Unmarshal(b, d) != nil || d.GetUser() == nil {
+	if proto.Unmarshal(b, d) != nil || d.GetUser() == nil || d.GetUser().GetTopic() != "" { // the transcriber's status has a topic
 		return
 	}
 	if d.Sequence > 0 && d.ParticipantSid != "" {

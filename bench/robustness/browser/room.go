@@ -92,6 +92,7 @@ func (p *Page) updateSelf(info *livekit.ParticipantInfo) {
 func (p *Page) View() (v history.Event, open bool) {
 	open = p.call(func() {
 		v = p.describe(history.Event{Kind: history.View, Value: p.room.GetMetadata(), Track: p.local[audio].sid()})
+		v.Recorded = p.room.GetActiveRecording()
 		v.Hears, v.Sees = p.peer.playing(audio), p.peer.playing(video)
 		if p.socket == nil || p.attempting || !p.peer.connected() {
 			v.Error = "not connected"

@@ -26,6 +26,10 @@ const (
 	Overload     Invariant = "overload"     // overload ends no session, stops no audio, and causes few moves
 	Fallback     Invariant = "fallback"     // clients leave a node whose media they cannot reach
 	Sessions     Invariant = "history"      // ended sessions are in the session history
+	Admission    Invariant = "admission"    // exactly those enter whom the host has admitted and not removed
+	Controls     Invariant = "controls"     // a lock, recording or transcript lasts until it is stopped, or the host is told
+	Notice       Invariant = "notice"       // participants and visitors know of a recording
+	Files        Invariant = "files"        // every stored file is listed, and every listed file is stored
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
@@ -75,6 +79,7 @@ func Check(events []Event) Report {
 	c.checkMessages()
 	c.checkWebhooks()
 	c.checkSessionHistory()
+	c.checkService()
 	c.checkStore()
 	c.checkVoters()
 	return c.Report

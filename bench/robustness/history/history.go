@@ -49,6 +49,8 @@ const (
 	Webhook Kind = "webhook"
 	// Stopped is a completed clean stop, with the number of Voters afterwards.
 	Stopped Kind = "stopped"
+	// Stranded is the user Name giving up in the waiting room, although the host kept admitting them.
+	Stranded Kind = "stranded"
 	// Panicked is a panic that Node recovered from, or an Error that ended it.
 	Panicked Kind = "panicked"
 )
@@ -66,6 +68,10 @@ const (
 	Stored Kind = "stored"
 	// Recorded is the session history as queried on Node. Its Entries hold an identity for each "SID@NODE".
 	Recorded Kind = "recorded"
+	// Service is what the meeting service says on Node. Its Entries hold each Toggle, the state of each "file/ID", and the
+	// answer to each "user/IDENTITY" who asks to join. Reason is the answer to a stranger, ID the recording that the host is
+	// told was interrupted, and Unlisted the number of files on disk minus the number that the host can download.
+	Service Kind = "service"
 	// Restored has the Entries of a new cluster that was started from a snapshot.
 	Restored Kind = "restored"
 )
@@ -112,6 +118,8 @@ type Event struct {
 	Hears        []string          `json:"hears,omitempty"`
 	Sees         []string          `json:"sees,omitempty"`
 	Entries      map[string]string `json:"entries,omitempty"`
+	Recorded     bool              `json:"recorded,omitempty"` // a View shows the recording notice
+	Unlisted     int               `json:"unlisted,omitempty"`
 	Nodes        int               `json:"nodes,omitempty"`
 	Voters       int               `json:"voters,omitempty"`
 }

@@ -33,7 +33,10 @@ func (c *checker) justified(closed Event) bool {
 				(c.first(Closed, ofPage(o.Page)).At > opened.At || c.disrupted(opened.At, closed.At))
 		})
 	case "PARTICIPANT_REMOVED", Refused:
-		return c.has(Call, func(call Event) bool { return call.Name == "RemoveParticipant" && call.Identity == closed.Identity })
+		joined := c.first(Joined, ofPage(closed.Page))
+		return c.has(Call, func(call Event) bool {
+			return call.Name == "RemoveParticipant" && call.Identity == closed.Identity || call.Key == Locked && call.Since <= joined.At+transitTime
+		})
 	}
 	return false
 }

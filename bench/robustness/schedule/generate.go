@@ -26,9 +26,10 @@ var (
 
 type generator struct {
 	Schedule
-	rand    *rand.Rand
-	users   []string // those who join at the start
-	regions []string // where users join
+	rand          *rand.Rand
+	users         []string // those who join at the start
+	regions       []string // where users join
+	calls, faults []Op     // what incidents consist of
 	// singleFault leaves the faults out of incidents, so that nothing excuses an interruption.
 	singleFault bool
 }
@@ -48,8 +49,11 @@ func (g *generator) node() string { return NodeName(g.rand.IntN(g.Nodes)) }
 
 // Generate returns the schedule of a seed: a meeting starts, and then suffers one to three incidents in close succession.
 func Generate(seed uint64) Schedule {
-	g := &generator{rand: rand.New(rand.NewPCG(seed, 0))}
+	g := &generator{rand: rand.New(rand.NewPCG(seed, 0)), calls: calls, faults: nodeFaults}
 	g.Seed, g.Nodes = seed, pick(g, clusterSizes...)
+	if g.UsesService() {
+		g.Nodes = pick(g, 1, 3, 3)
+	}
 	g.Latency = pick[time.Duration](g, 5, 10, 30) * time.Millisecond
 	g.Quiet = 3 * time.Second
 	if g.oneIn(8) { // long enough for the timeouts that report a missing participant
@@ -70,6 +74,8 @@ func Generate(seed uint64) Schedule {
 	}
 	at := g.resize(3 * time.Second)
 	switch {
+	case g.UsesService():
+		at = g.service(at)
 	case g.Learns():
 		at = g.learn(at)
 	case seed >= FirstBlockedSeed:
@@ -82,7 +88,9 @@ func Generate(seed uint64) Schedule {
 		at += g.between(100, 5000)
 	}
 	for _, user := range g.users[:2] {
-		g.add(Step{At: g.between(1000, 2000), Op: Chat, Target: user, For: at + 2*time.Second})
+		if g.Nodes > 1 { // the delivery guarantee needs a standby
+			g.add(Step{At: g.between(1000, 2000), Op: Chat, Target: user, For: at + 2*time.Second})
+		}
 	}
 	g.cameras(at)
 	slices.SortStableFunc(g.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
@@ -109,7 +117,7 @@ func (g *generator) resize(at time.Duration) time.Duration {
 		}
 		return at + 12*time.Second // a fault during the handover of three votes could cost the quorum for good
 	}
-	added := g.oneIn(10)
+	added := g.oneIn(10) && g.Nodes > 1
 	if added {
 		g.add(Step{At: at + g.between(-2000, 3000), Op: AddNode})
 	}
@@ -122,7 +130,7 @@ func (g *generator) resize(at time.Duration) time.Duration {
 // incident adds a node fault, surrounded by actions and calls. Most concern one user, because that is where they interact.
 func (g *generator) incident(at time.Duration) {
 	victim := pick(g, g.users...)
-	fault := Step{At: at, Op: pick(g, nodeFaults...), Target: pick(g, victim, victim, victim, Leader, g.node()), For: g.between(500, 8000)}
+	fault := Step{At: at, Op: pick(g, g.faults...), Target: pick(g, victim, victim, victim, Leader, g.node()), For: g.between(500, 8000)}
 	if g.oneIn(10) { // longer than the timeouts of sessions and TCP
 		fault.For = g.between(15_000, 25_000)
 	}
@@ -141,7 +149,7 @@ func (g *generator) incident(at time.Duration) {
 		return at + pick(g, g.between(-1500, 0), g.between(-200, 400), g.between(0, 5000))
 	}
 	for range 1 + g.rand.IntN(4) {
-		call := Step{At: near(), Op: pick(g, calls...), Target: pick(g, victim, victim, pick(g, g.users...))}
+		call := Step{At: near(), Op: pick(g, g.calls...), Target: pick(g, victim, victim, pick(g, g.users...))}
 		if call.Op == SetMetadata || call.Op == RoomMetadata || call.Op == SetRole && g.oneIn(2) {
 			call.Arg = fmt.Sprint("v", len(g.Steps))
 		}
@@ -154,10 +162,10 @@ func (g *generator) incident(at time.Duration) {
 		}
 		g.add(action)
 	}
-	if g.oneIn(14) {
+	if g.oneIn(14) && !g.UsesService() {
 		g.add(Step{At: near(), Op: DeleteRoom, Target: users[len(users)-1], Arg: pick(g, Regions...)})
 	}
-	if g.oneIn(20) {
+	if g.oneIn(20) && !g.UsesService() {
 		g.add(Step{At: near(), Op: RevokeKey})
 	}
 }

@@ -1,0 +1,55 @@
+package schedule
+
+import "time"
+
+// FirstServiceSeed is the first seed in which users enter through the meeting service's waiting room, and Host acts in place
+// of the backend.
+const FirstServiceSeed = 40_001
+
+// Host is the user who has the host link.
+const Host = "ann"
+
+// Actions of Host, besides HostMute and Remove.
+const (
+	Lock           Op = "lock"
+	Record         Op = "record"
+	StopRecording  Op = "stop-recording"
+	Transcribe     Op = "transcribe"
+	StopTranscript Op = "stop-transcript"
+)
+
+// UsesService reports whether the meeting service is on.
+func (s Schedule) UsesService() bool { return s.Seed >= FirstServiceSeed }
+
+var (
+	hostActions  = []Op{HostMute, HostMute, HostMute, Remove, Lock, Record, Record, StopRecording, Transcribe, StopTranscript}
+	serverFaults = []Op{Kill, PowerOff, Stop, Stop, Freeze} // of a single server
+)
+
+// service lets the host start to capture the meeting, and returns when the incidents can start. On three nodes, the meeting
+// sometimes opens without a quorum.
+func (g *generator) service(at time.Duration) time.Duration {
+	const admission = 1500 * time.Millisecond
+	for i, s := range g.Steps {
+		if s.Op == Publish {
+			g.Steps[i].At += admission
+		}
+	}
+	at += admission
+	if g.calls = hostActions; g.Nodes == 1 {
+		g.faults = serverFaults
+	} else if g.oneIn(6) {
+		const detection = 4 * time.Second
+		for i := range g.Steps {
+			g.Steps[i].At += detection
+		}
+		g.add(Step{Op: LoseQuorum, Target: g.node(), For: g.between(15_000, 25_000)})
+		at += 2 * detection
+	}
+	for _, op := range []Op{Record, Transcribe} {
+		if !g.oneIn(3) {
+			g.add(Step{At: at + g.between(-1000, 1000), Op: op})
+		}
+	}
+	return at + g.between(1000, 7000) // some recordings have stored a chunk by then
+}
