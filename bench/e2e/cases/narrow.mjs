@@ -78,6 +78,7 @@ async function highest(ctx, seconds) {
 
 async function squeeze(ctx) {
   await height(ctx, `vic gets ${TOP} lines while there is room`, 30, (h) => h === TOP);
+  await until("vic has played a second of audio", 10, async () => (await row(ctx)).audio.samples >= 48_000);
   const before = (await row(ctx)).audio;
   await ctx.ns.narrow(KBIT);
   let back;
