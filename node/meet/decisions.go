@@ -125,10 +125,23 @@ func (ds *decisions) keep(ctx context.Context, c admission.Controls, subject str
 	if err := ds.put(c, subject, on, present...); err != nil {
 		return err
 	}
+	ds.awaitCommit(ctx, roundKey(c.Meeting, subject))
+	return nil
+}
+
+// repeat is like keep, for an unchanged decision. It overrides any opposite one that this node has not received yet.
+func (ds *decisions) repeat(ctx context.Context, m *meetpb.Meeting, subject string, d *meetpb.Decision) error {
+	if err := ds.table.Put(roundKey(m, subject), d); err != nil {
+		return err
+	}
+	ds.awaitCommit(ctx, roundKey(m, subject))
+	return nil
+}
+
+func (ds *decisions) awaitCommit(ctx context.Context, key string) {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
-	ds.table.AwaitCommit(ctx, roundKey(c.Meeting, subject))
-	return nil
+	ds.table.AwaitCommit(ctx, key)
 }
 
 func (ds *decisions) admit(ctx context.Context, c admission.Controls, attendees []admission.Attendee) error {

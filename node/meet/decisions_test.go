@@ -3,8 +3,11 @@ package meet
 import (
 	"fmt"
 	"testing"
+	"time"
 
+	"maille/node/auth"
 	"maille/node/room/events"
+	"maille/node/signal"
 	"maille/proto/livekit"
 )
 
@@ -41,4 +44,28 @@ func TestAdmissionsEndWithTheirMeeting(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyASessionThatOutlastedALockGetsPastIt(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		m := f.expect("", "user=ann", "POST", `{"access":"link"}`)
+		at, joined := "POST /"+m.ID, time.Now()
+		guest := f.expect("", "", at+"/join", joinBody(m))
+		time.Sleep(time.Second)
+		f.expect("", "user=ann", at+"/lock", `{"on":true}`) // the room does not list the guest
+		resume := func(tokenIssued time.Time) {
+			claims := &auth.Claims{
+				Attributes: seat{parseAttendee(guest.Identity), 0, joined.UnixMilli()}.attributes(), Video: new(auth.Grants),
+				Session: &auth.Session{Joined: joined.UnixMilli()}, NotBefore: tokenIssued,
+			}
+			if err := f.CheckJoin(&signal.Join{Room: roomName(m.ID), Claims: claims, Reconnect: true}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		resume(joined)
+		f.expect("locked", "Bearer "+guest.Pass, at+"/join", "")
+		resume(time.Now())
+		f.expect("", "user=ann", at+"/lock", `{"on":true}`)
+		f.expect("", "Bearer "+guest.Pass, at+"/join", "")
+	})
 }

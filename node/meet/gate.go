@@ -41,8 +41,10 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	if verdict := controls.Decide(standing, proof, s.now()); verdict != admission.Admitted {
 		return refuse(refusals[verdict])
 	}
-	// Only the token proves that its holder was present at a lock. That proof would end with the session.
-	if controls.Decide(standing, admission.Proof{AdmittedMs: seat.admittedMs}, s.now()) != admission.Admitted {
+	// Sometimes only the token proves that its holder was present at a lock. That proof would end with the session. A request to
+	// resume proves nothing yet, because the session may have ended before the lock.
+	admits := func(p admission.Proof) bool { return controls.Decide(standing, p, s.now()) == admission.Admitted }
+	if proof.Resuming = false; admits(proof) && !admits(admission.Proof{AdmittedMs: seat.admittedMs}) {
 		if err := s.decisions.notePresence(controls, seat.attendee); err != nil {
 			s.deps.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
 		}

@@ -209,6 +209,8 @@ func (s *Service) lock(c *call) (any, error) {
 	switch _, on, err := c.toggle(); {
 	case err != nil:
 		return nil, err
+	case on && c.controls.InForce(c.controls.Lock): // a retry during a failover must not shut out those who are reconnecting
+		return nil, s.decisions.repeat(c.ctx, c.meeting, aboutLock, c.controls.Lock)
 	case on:
 		return nil, s.restrict(c, aboutLock, true)
 	}

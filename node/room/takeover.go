@@ -2,11 +2,13 @@ package room
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/quirks"
+	"maille/node/room/sid"
 	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -204,6 +206,11 @@ func (p *Participant) finishTakeover() {
 	p.restoreForwards(a.prior.Forwards)
 	p.renewShared()
 	p.room.announce(p)
+	for track := range a.tracks {
+		if fromToken := a.prior.JoinedNs == 0; fromToken && !slices.Contains(p.publisher.Sids(), track) {
+			p.room.activity.Dropped(p.info.Sid, sid.DescribeTrack(track))
+		}
+	}
 	p.sendSpeakers()
 	p.room.log.Info("participant takeover complete", "identity", p.identity, "sid", p.info.Sid, "tracks", len(p.publisher.Published()))
 }

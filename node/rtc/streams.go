@@ -146,6 +146,7 @@ func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
 	s.reported = true
 	p.log.Warn("RTP stream belongs to no known track", "ssrc", ssrc, "payload_type", header[1]&payloadTypeBits, "after_takeover", p.options.Resumed)
 	if p.options.Resumed {
+		p.Silence() // the client may miss the request to reconnect, and resume instead
 		p.startClose(fmt.Errorf("rtc: RTP stream %d cannot be identified after a takeover", ssrc))
 	}
 }

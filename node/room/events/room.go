@@ -193,6 +193,20 @@ func (s *session) updateTracks(emit func(*livekit.WebhookEvent)) {
 	}
 }
 
+// Dropped adds a track that a session had on a failed node and has not brought along, so that Check reports its end.
+func (r *Room) Dropped(sid string, track *livekit.TrackInfo) {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	s := r.sessions[sid]
+	if s == nil || hasTrack(s.tracks, track.Sid) {
+		return
+	}
+	if s.awaited == nil {
+		s.awaited, s.movedAt = make(map[string]bool), r.log.elapsed
+	}
+	s.tracks, s.awaited[track.Sid] = append(slices.Clip(s.tracks), track), true
+}
+
 func hasTrack(list []*livekit.TrackInfo, sid string) bool {
 	return slices.ContainsFunc(list, func(t *livekit.TrackInfo) bool { return t.Sid == sid })
 }

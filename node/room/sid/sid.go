@@ -4,6 +4,7 @@ package sid
 import (
 	"crypto/rand"
 	"math/big"
+	"strings"
 
 	"maille/proto/livekit"
 )
@@ -42,4 +43,19 @@ func Track(kind livekit.TrackType, source livekit.TrackSource) string {
 		return New("TR_A" + letters[source])
 	}
 	return New("TR_V" + letters[source])
+}
+
+// DescribeTrack returns what a result of Track says about its track.
+func DescribeTrack(sid string) *livekit.TrackInfo {
+	info := &livekit.TrackInfo{Sid: sid}
+	rest, audio := strings.CutPrefix(sid, "TR_A")
+	if !audio {
+		info.Type, rest = livekit.TrackType_VIDEO, strings.TrimPrefix(sid, "TR_V")
+	}
+	for source, letter := range letters {
+		if len(rest) > length && strings.HasPrefix(rest, letter) {
+			info.Source = source
+		}
+	}
+	return info
 }
