@@ -23,6 +23,7 @@ type negotiation struct {
 	offer, answer *livekit.SessionDescription
 	offered       [2]*localTrack // those in offer
 	pending       bool           // offer has no answer yet
+	restarting    bool           // the offer of an ICE restart is being created
 	again         bool           // another offer must follow
 	awaitedSince  time.Time      // start of the oldest negotiate call that is not complete
 	generation    int            // of the ICE credentials
@@ -76,14 +77,20 @@ func (c *peer) negotiate() {
 	if c.awaitedSince.IsZero() {
 		c.awaitedSince = time.Now()
 	}
-	if c.again = c.pending; !c.pending {
+	if c.again = c.pending || c.restarting; !c.again {
 		c.sendOffer()
 	}
 }
 
+// restartICE takes 50 to 250 ms, as in Chromium. The roster can change in that time.
 func (c *peer) restartICE() {
 	c.generation++
-	c.sendOffer()
+	c.restarting = true
+	c.page.after(time.Duration(50+c.page.cfg.Rand.IntN(200))*time.Millisecond, func() {
+		if c.restarting = false; c.page.peer == c {
+			c.sendOffer()
+		}
+	})
 }
 
 func (c *peer) setAnswer(answer *livekit.SessionDescription) {

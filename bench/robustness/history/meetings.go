@@ -33,10 +33,7 @@ func (c *checker) justified(closed Event) bool {
 				(c.first(Closed, ofPage(o.Page)).At > opened.At || c.disrupted(opened.At, closed.At))
 		})
 	case "PARTICIPANT_REMOVED", Refused:
-		joined := c.first(Joined, ofPage(closed.Page))
-		return c.has(Call, func(call Event) bool {
-			return call.Name == "RemoveParticipant" && call.Identity == closed.Identity || call.Key == Locked && call.Since <= joined.At+transitTime
-		})
+		return c.lockedOut(closed) || c.has(Call, func(call Event) bool { return call.Name == "RemoveParticipant" && call.Identity == closed.Identity })
 	}
 	return false
 }

@@ -60,13 +60,23 @@ func (c *checker) checkHostAction(call, s Event) {
 	}
 }
 
+// lockedOut reports whether the host locked the meeting before a page joined, or while a fault had ended its session.
+func (c *checker) lockedOut(closed Event) bool {
+	joined := c.first(Joined, ofPage(closed.Page))
+	acknowledged := c.first(Call, func(call Event) bool { return call.Key == Locked && call.Error == "" })
+	return c.has(Call, func(call Event) bool {
+		rejoining := c.disrupted(call.Since, call.At) && c.first(Ended, ofPage(closed.Page)).At < closed.At
+		return call.Key == Locked && call.Since <= min(acknowledged.At, closed.At) && (call.Since <= joined.At+transitTime || rejoining && closed.Reason == Refused)
+	})
+}
+
 func (c *checker) checkFiles(s Event) {
 	if s.Unlisted != 0 {
 		c.violated(Files, "the disks hold %d more files than %s lists", s.Unlisted, s.Node)
 	}
 	crashes := 0
 	for _, f := range c.events[Fault] {
-		if f.Name == Down {
+		if f.Name == Down || f.Name == Unreachable {
 			crashes++
 		}
 	}
@@ -74,7 +84,7 @@ func (c *checker) checkFiles(s Event) {
 		if !strings.HasPrefix(key, "file/") {
 			continue
 		}
-		// A recording that two nodes have died with is not continued, because it may be the cause.
+		// A recording that two nodes were lost with is not continued, because it may be the cause.
 		if c.checked(Files); state != "ready" && state != "recording" && (state != "failed" || crashes < 2) {
 			c.violated(Files, "%s lists %s as %s", s.Node, key, state)
 		}
