@@ -111,8 +111,9 @@ func (r *registry) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo)
 
 // getWithCredentials returns an active or ended recording, including its storage credentials if they are still needed.
 func (r *registry) getWithCredentials(id string) (*meshpb.Recording, *livekit.EgressInfo) {
-	if rec, ok := r.leftovers.Get(id); ok {
+	current, info := r.get(id)
+	if rec, ok := r.leftovers.Get(id); ok && rec.Term >= current.GetTerm() { // see job.outlasts
 		return rec, r.describe(rec)
 	}
-	return r.get(id)
+	return current, info
 }

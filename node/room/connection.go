@@ -93,7 +93,10 @@ func description(kind, sdp string, id uint32, of *rtc.Peer) *livekit.SessionDesc
 }
 
 func (p *Participant) handleOffer(d *livekit.SessionDescription, c signal.Conn) {
-	if p.holdsOffers {
+	if p.overtaken(d, c) {
+		return
+	}
+	if p.lastOfferID = d.GetId(); p.holdsOffers {
 		p.heldOffer = func() { p.handleOffer(d, c) }
 		return
 	}
@@ -110,6 +113,15 @@ func (p *Participant) handleOffer(d *livekit.SessionDescription, c signal.Conn) 
 			p.pub.AnswerSent(exchange)
 		}
 	})
+}
+
+// overtaken reports whether an offer was delayed on a socket that the client has replaced, until after a later offer. Its old
+// ICE credentials would restart ICE without the client knowing.
+func (p *Participant) overtaken(d *livekit.SessionDescription, c signal.Conn) (yes bool) {
+	if d.GetId() < p.lastOfferID {
+		_ = p.room.call(func() { yes = p.conn != c })
+	}
+	return yes
 }
 
 // negotiationFailed makes the client rejoin, because its SDP state no longer matches the node's.

@@ -81,6 +81,7 @@ type Participant struct {
 	// the calls on work use these fields.
 	holdsOffers bool
 	heldOffer   func()
+	lastOfferID uint32
 
 	history   *roompb.History
 	moveToken string // set when MoveParticipant ends the session
