@@ -70,7 +70,7 @@ func (s *Service) handOver(ctx context.Context) {
 		}
 	}
 	if cause != nil {
-		s.deps.Log.Error("meeting files exist only on this node; keep its disk, or drain it again", "files", s.Uncopied(), "err", cause)
+		s.deps.Log.Warn("meeting files exist only on this node; keep its disk, or drain it again", "files", s.Uncopied(), "err", cause)
 	}
 }
 
