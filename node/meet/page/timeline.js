@@ -5,7 +5,7 @@
  * @typedef {object} Item a recording, a transcript or minutes
  * @property {string} id
  * @property {"recording" | "transcript" | "minutes"} kind
- * @property {"recording" | "processing" | "ready" | "unavailable" | "other_region" | "failed"} state
+ * @property {"recording" | "processing" | "ready" | "unavailable" | "missing" | "other_region" | "failed"} state
  * @property {string} started RFC 3339
  * @property {number} [duration_s]
  * @property {string} [expires]
