@@ -132,6 +132,21 @@ func TestReplayAfterRollover(t *testing.T) {
 	}
 }
 
+func TestRolloverBeforeTheFirstPacket(t *testing.T) {
+	for name, p := range profiles {
+		s, o := pair(t, p)
+		var out Outgoing
+		var in Incoming
+		s.RTP(header(1, 65535), 0, []byte("lost"), &out)
+		for seq := range uint16(3) {
+			packet := s.RTP(header(1, seq), 0, []byte("payload"), &out)
+			if plain, err := o.RTP(packet, packet, rtpHeader, &in); err != nil || string(plain[rtpHeader:]) != "payload" {
+				t.Errorf("%s, packet %d: %q, %v", name, seq, plain, err)
+			}
+		}
+	}
+}
+
 // A packet that precedes the first one does not share a nonce with any later packet.
 func TestPacketBeforeFirstHasUniqueNonce(t *testing.T) {
 	var out Outgoing

@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 var (
@@ -20,6 +21,7 @@ type Opener struct {
 	iv            [aes.BlockSize]byte
 	aad           [rtcpHeader + rtcpIndex]byte
 	senders       senders
+	trial         []byte
 }
 
 // NewOpener fails for an unknown profile and for keys of the wrong length.
@@ -54,6 +56,24 @@ func (o *Opener) RTP(dst, packet []byte, headerLen int, in *Incoming) ([]byte, e
 	if !in.window.Fresh(index) {
 		return nil, ErrReplayed
 	}
+	// A stream that continues from another node starts at any sequence number, and may wrap before a packet arrives.
+	if first := in.window.newest == 0 && in.window.Fresh(0); first && index < earlyWrapLimit {
+		o.trial = slices.Grow(o.trial[:0], len(packet)) // a failed attempt overwrites its destination
+		if _, err := o.open(o.trial, packet, headerLen, index+1<<16); err == nil {
+			index += 1 << 16
+		}
+	}
+	dst, err := o.open(dst, packet, headerLen, index)
+	if err == nil {
+		in.window.Add(index)
+	}
+	return dst, err
+}
+
+// earlyWrapLimit is the number of packets in 15 s of 5 Mbit/s video.
+const earlyWrapLimit = 8192
+
+func (o *Opener) open(dst, packet []byte, headerLen int, index int64) ([]byte, error) {
 	o.rtp.iv(&o.iv, binary.BigEndian.Uint32(packet[8:]), index)
 	if o.rtp.aead != nil {
 		var err error
@@ -69,7 +89,6 @@ func (o *Opener) RTP(dst, packet []byte, headerLen int, in *Incoming) ([]byte, e
 		dst = append(dst[:0], packet[:end]...)
 		o.rtpCM.xor(dst[headerLen:], dst[headerLen:], &o.iv)
 	}
-	in.window.Add(index)
 	return dst, nil
 }
 
