@@ -52,6 +52,7 @@ func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	p.updateSections(in)
 	p.rejectSurplus()
 	if p.role == Duplex {
+		p.down.offerArrived(restarted)
 		p.freeSections(restarted)
 		p.leaveRejected()
 		p.openSections()
@@ -71,7 +72,7 @@ func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	out, blocks := make([]*sdp.Section, 0, len(p.sections)), memo[listKey, sdp.Block]{}
 	for _, s := range p.sections {
 		if !s.theirs.Open || len(s.codecs) == 0 && s.kind != "application" {
-			out = append(out, s.theirs.Rejected())
+			out, s.active = append(out, s.theirs.Rejected()), false
 			continue
 		}
 		out = append(out, p.describe(s, s.ids, blocks))
@@ -88,7 +89,7 @@ func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	answer := p.complete(slices.Concat(out[tagged:], out[:tagged]), false)
 	answer.Sections = out
 	if p.role == Duplex {
-		p.answered(restarted)
+		p.answered()
 	}
 	return answer
 }

@@ -59,6 +59,7 @@ func TestMediaWaitsForAnswer(t *testing.T) {
 		h := w.awaitingClient()
 		defer h.pc.GracefulClose()
 		first := h.subscribe("TR_A", relay.Video, webrtc.MimeTypeVP8)
+		h.subscribe("TR_idle", relay.Video, webrtc.MimeTypeVP8)
 		h.negotiate()
 		w.wait("connected", func() bool { return h.last() == Connected })
 		far := &camera{now: w.now}
@@ -75,7 +76,7 @@ func TestMediaWaitsForAnswer(t *testing.T) {
 			second.Push(near.next())
 		})
 		defer stopNear()
-		w.wait("its section", func() bool { h.nego.Lock(); defer h.nego.Unlock(); return len(h.carried()) == 2 })
+		w.wait("its section", func() bool { h.nego.Lock(); defer h.nego.Unlock(); return len(h.carried()) == 3 })
 		before := h.got("TR_A")
 		silent := func(when string, d time.Duration) {
 			t.Helper()
@@ -124,6 +125,41 @@ func TestPaddingWaitsForAnswer(t *testing.T) {
 		time.Sleep(answerTime)
 		if s, _ := h.peer.padder(w.now()); s == nil {
 			t.Error("no padding for a section that the client knows")
+		}
+	})
+}
+
+// With one active section, no timeout is safe: media waits for the offer that follows the answer.
+func TestMediaWaitsForNextOffer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		h := w.awaitingClient()
+		defer h.pc.GracefulClose()
+		h.subscribe("TR_A", relay.Video, webrtc.MimeTypeVP8)
+		h.negotiate()
+		w.wait("connected", func() bool { return h.last() == Connected })
+		obey := h.answering(func(uint32, uint32) {})
+		second := h.subscribe("TR_B", relay.Video, webrtc.MimeTypeVP8)
+		source := &camera{now: w.now}
+		defer every(10*time.Millisecond, func() {
+			if source.n == 60 {
+				source = &camera{now: w.now, seq: source.seq} // restart with a keyframe
+			}
+			second.Push(source.next())
+		})()
+		for _, restart := range []bool{false, true} {
+			h.exchange(&webrtc.OfferOptions{ICERestart: restart})
+			h.peer.AnswerSent(h.peer.Exchanges())
+			if time.Sleep(4 * answerTime); h.sent("TR_B") > 0 {
+				t.Fatalf("%d packets after an answer (ICE restart: %t)", h.sent("TR_B"), restart)
+			}
+		}
+		h.answering(obey)
+		w.wait("the second track", func() bool { return h.got("TR_B") > 20 })
+		exchanges := h.peer.Exchanges()
+		if time.Sleep(2 * requestTimeout); h.peer.Exchanges() != exchanges {
+			t.Error("the node keeps asking for offers")
 		}
 	})
 }

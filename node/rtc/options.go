@@ -2,10 +2,8 @@ package rtc
 
 import (
 	"bytes"
-	"math"
 	"time"
 
-	"maille/node/rtc/rtpio"
 	"maille/relay"
 	"maille/relay/codec"
 )
@@ -47,8 +45,7 @@ type Options struct {
 	// AwaitAnswer is for Firefox on a Duplex. RTP can arrive before the SDP answer that declares its section, because
 	// the answer takes a different route or is lost with the signalling connection. Firefox then assigns the stream to
 	// another section with the same format, and the correct section never plays. With this option, nothing is sent in a
-	// section until the answer has been sent and the client has had answerTime to apply it. The track then starts with
-	// a keyframe as usual.
+	// section until the client has applied the answer; see answerWait. The track then starts with a keyframe as usual.
 	AwaitAnswer bool
 	// SmallBundle is for Firefox, which bundles at most 128 m-lines; see SubscriptionLimits.
 	SmallBundle bool
@@ -74,72 +71,6 @@ func (p *Peer) reached(step string) {
 	if f := p.options.Reached; f != nil {
 		f(p.role.String(), step)
 	}
-}
-
-// answerTime is how long a client is given to receive and apply an answer that was written to its socket. It allows for
-// one TCP retransmission (at least 200 ms on Linux) and the browser's processing.
-const answerTime = 250 * time.Millisecond
-
-// unanswered is the deadline of an answerWait until its SDP answer has been written to the client.
-const unanswered = math.MaxInt64
-
-// answerWait delays a subscription until the client has applied the answer that declares its section. The zero value
-// means no delay.
-type answerWait struct {
-	exchange uint64 // numbered as in Peer.Exchanges
-	until    int64  // deadline on the engine's clock
-}
-
-// Exchanges returns how many of the client's offers have been answered.
-func (p *Peer) Exchanges() uint64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.down.requests.exchanges
-}
-
-// AnswerSent must be called once the answer for an exchange, numbered from 1, has been written to the client. It
-// triggers the trickled candidates and, with Options.AwaitAnswer, the media.
-func (p *Peer) AnswerSent(exchange uint64) {
-	p.mu.Lock()
-	p.trickle()
-	p.mu.Unlock()
-	p.eachWait(func(w *answerWait, now int64) {
-		if w.until == unanswered && w.exchange <= exchange {
-			w.until = now + int64(answerTime)
-		}
-	})
-	p.jobs.wait.RunAt(p.engine.now())
-}
-
-// SignallingLost reports that the client lost its signalling connection, and may have missed the latest answers. The
-// caller must call AnswerSent again later.
-func (p *Peer) SignallingLost() {
-	p.eachWait(func(w *answerWait, now int64) {
-		if now < w.until {
-			w.until = unanswered
-		}
-	})
-}
-
-func (p *Peer) eachWait(f func(w *answerWait, now int64)) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := p.engine.now()
-	for _, s := range p.down.subs {
-		f(&s.wait, now)
-	}
-}
-
-// endWaits starts the subscriptions whose wait has expired, and returns the next deadline.
-func (p *Peer) endWaits(int64) (next int64) {
-	p.startSubscribers()
-	next = rtpio.Never
-	p.eachWait(func(w *answerWait, now int64) {
-		if now < w.until {
-			next = min(next, w.until)
-		}
-	})
-	return next
 }
 
 const (

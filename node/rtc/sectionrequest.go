@@ -41,10 +41,10 @@ type sectionRequests struct {
 }
 
 // answered records that a client's offer has been answered. The caller holds mu.
-func (p *Peer) answered(resumed bool) {
+func (p *Peer) answered() {
 	p.down.requests.exchanges++
-	p.down.requests.resumed, p.down.answeredAt = resumed, time.Now()
-	if len(p.down.unassigned)+len(p.down.ended) > 0 {
+	p.down.answeredAt = time.Now()
+	if len(p.down.unassigned) > 0 || p.down.awaitsOffer() {
 		p.schedule()
 	}
 	signal(p.down.answered)
@@ -82,7 +82,7 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 			need[kind]++
 		}
 	}
-	ok = len(p.down.ended) > 0
+	ok = p.down.awaitsOffer()
 	room, limits := sdp.MaxSections-len(p.sections), SubscriptionLimits(p.options.SmallBundle)
 	for _, kind := range []relay.Kind{relay.Audio, relay.Video} {
 		if missing := need[kind] - free[kind]; missing > 0 {

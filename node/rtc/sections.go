@@ -36,6 +36,7 @@ type section struct {
 	// inactive before it carries another track, because that is how the client detects the change.
 	resting bool
 	rested  bool
+	active  bool // the node's last description marked it as sending
 }
 
 // downlink is the state of the tracks that the peer sends. It is guarded by Peer.mu.
@@ -251,9 +252,7 @@ func (p *Peer) assignSections() {
 
 func (p *Peer) assign(sub *Subscriber, s *section) {
 	s.sub, sub.section, sub.ssrc, sub.rtxSSRC = sub, s, rand.Uint32(), rand.Uint32()
-	if r := &p.down.requests; p.options.AwaitAnswer && r.exchanges > 0 { // the first answer always precedes the connection
-		sub.wait = answerWait{exchange: r.exchanges + 1, until: unanswered}
-	}
+	sub.wait = p.newWait(s)
 	p.down.setAssigned(sub)
 }
 
@@ -275,11 +274,11 @@ func (p *Peer) describe(s *section, ids extensionIDs, blocks memo[listKey, sdp.B
 		s.sub.declare(out)
 	}
 	// With Options.IdleOpen, idle sections are described as sending, but without an msid.
-	sends := s.sub != nil || p.options.IdleOpen && up == nil && (p.role == Downlink || !s.rested)
+	s.active = s.sub != nil || p.options.IdleOpen && up == nil && (p.role == Downlink || !s.rested)
 	switch {
-	case sends && up != nil:
+	case s.active && up != nil:
 		out.Add("a=sendrecv", "")
-	case sends:
+	case s.active:
 		out.Add("a=sendonly", "")
 	case up != nil:
 		out.Add("a=recvonly", "")

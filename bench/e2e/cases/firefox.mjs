@@ -144,6 +144,37 @@ async function ownBackup(ctx) {
   }
 }
 
+/** With a single active video m-line, Firefox gives it any RTP that arrives before its answer, and resets its decoder. */
+async function lateAnswer(ctx) {
+  const { chloe, fanny, felix } = ctx.people;
+  const inactive = () => fanny.do(5, (c) => c.room.engine.pcManager.publisher.getRemoteDescription().sdp.split("a=inactive").length - 1);
+  const unpublish = () => chloe.do(8, (c) => c.room.localParticipant.unpublishTrack(c.room.localParticipant.getTrackPublication("camera").track).then(() => {}));
+  await chloe.ask(15, "paint", red, 320, 180, { source: "screen_share" });
+  await until("fanny receives a third video", 10, async () => (await fanny.received())["chloe/screen_share"]?.frames > 0);
+  await unpublish();
+  await chloe.ask(8, "unpaint");
+  await until("two of fanny's m-lines are inactive", 10, async () => (await inactive()) >= 2);
+  await flows(fanny, felix);
+  await fanny.do(5, (c) => {
+    const client = c.room.engine.client;
+    const apply = client.onAnswer;
+    const packets = async () => (await c.publication("felix", "camera").track.getReceiverStats())?.packetsReceived ?? 0;
+    c.packetsMeanwhile = new Promise((resolve) => {
+      client.onAnswer = async (...answer) => {
+        client.onAnswer = apply;
+        const before = await packets();
+        await new Promise((done) => setTimeout(done, 1500));
+        resolve((await packets()) - before);
+        apply(...answer);
+      };
+    });
+  });
+  await chloe.ask(8, "camera", true);
+  const packets = await fanny.do(15, (c) => c.packetsMeanwhile);
+  assert(packets > 0, `Firefox reset felix's video: its packet count changed by ${packets}`);
+  await flows(fanny, chloe);
+}
+
 let rounds = 0; // a message is to be told from those of the run before
 
 async function again(ctx) {
@@ -175,5 +206,6 @@ export default [
   { name: "resume and reconnection", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
   { name: "AV1 from Chromium", seconds: 60, run: av1 },
   { name: "resume behind a new camera", seconds: 80, run: again, allow: { reconnects: ["fanny", "felix"] } },
+  { name: "a late answer disturbs no video", seconds: 60, run: lateAnswer },
   { name: "a backup codec of its own", seconds: 70, run: ownBackup, manual: true },
 ];

@@ -17,7 +17,7 @@ const (
 	// handshake when the fingerprint changes. These clients cannot keep their connections when they migrate to another
 	// node, so they rejoin instead.
 	FixedCertificate Quirk = 1 << iota
-	// AnswerBeforeMedia: Firefox routes RTP with an unknown SSRC to any active m-line with the same format, and the
+	// AnswerBeforeMedia: Firefox routes RTP with an unknown SSRC to the only active m-line of its format, and the
 	// intended m-line shows no video. RTP for a new m-line is therefore held until Firefox has the SDP answer.
 	AnswerBeforeMedia
 	// NoInactiveSections: with a single peer connection, Firefox plays nothing on an m-line that was once inactive.
