@@ -8,6 +8,7 @@ import { Playback } from "../lib/playback.mjs";
 import { start } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
+import { prioritiseAudio } from "./audiopriority.mjs";
 import { startAudioServer } from "./audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
 import { installDevices, resetCameraClock } from "./page/devices.mjs";
@@ -82,6 +83,7 @@ class Meeting {
     this.cameras = (await all([...this.participants.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
     // Browsers that decode 720p would leave two cores no reserve.
     await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
+    this.ctx.report.figure("soak: audio threads with priority", String(await prioritiseAudio()));
     this.began = this.checkedUntil = Date.now();
   }
 

@@ -36,6 +36,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 // Real networks and servers do not wait for their clients' CPUs. Without priority, the browsers' many threads delay the
 // emulator and the nodes at the start of each screen share, and the nodes shed video.
 if (process.getuid() === 0) os.setPriority(os.constants.priority.PRIORITY_HIGH);
+// Seven Go processes share the machine, and the idle threads of each would spin.
+process.env.GOMAXPROCS ??= "1";
 
 const report = new Report();
 const ctx = { binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() };

@@ -8,7 +8,7 @@ export function installDevices() {
   const MARK_INTERVAL_FRAMES = 2 * CAMERA_FPS;
   const MARK_FRAMES = 4;
 
-  const audio = new AudioContext();
+  const audio = (window.testAudio = new AudioContext());
   // The hum keeps Opus out of DTX, like a participant who talks continuously.
   const [HUM, BEEP] = [0.08, 0.7];
   const volume = new GainNode(audio, { gain: HUM });

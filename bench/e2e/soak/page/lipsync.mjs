@@ -27,9 +27,10 @@ export async function observeMarks(client, identity, seconds) {
   });
 
   const beeps = [];
-  const audio = new AudioContext();
+  const audio = window.testAudio; // opening another output would interrupt playback
   const analyser = new AnalyserNode(audio, { fftSize: 32768 });
-  audio.createMediaStreamSource(new MediaStream([client.remote(identity, "microphone").receiver.track])).connect(analyser);
+  const source = audio.createMediaStreamSource(new MediaStream([client.remote(identity, "microphone").receiver.track]));
+  source.connect(analyser);
   const samples = new Float32Array(analyser.fftSize);
   let lastLoud = start;
   while (running()) {
@@ -43,6 +44,6 @@ export async function observeMarks(client, identity, seconds) {
       lastLoud = Math.max(lastLoud, at);
     });
   }
-  audio.close();
+  source.disconnect();
   return { flashes, beeps };
 }
