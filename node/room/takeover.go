@@ -25,6 +25,9 @@ import (
 const (
 	// takeoverTimeout is how long to wait for the client's tracks (LiveKit's migration wait).
 	takeoverTimeout = 3 * time.Second
+	// stalledOfferTimeout is added while the client still sends its messages to the old node, which stops reading them when
+	// the takeover completes. The sum stays below liveness.ResumeWithin.
+	stalledOfferTimeout = 4 * time.Second
 	// syncTimeout is how long to wait for the sync_state of a client with quirks.SyncAfterConnect before sending it an
 	// offer. A client whose transport is still connected sends it within one RTT.
 	syncTimeout = 400 * time.Millisecond
@@ -194,7 +197,11 @@ func (p *Participant) finishTakeover() {
 		return
 	}
 	p.offerBeforeSync()
-	late := !p.room.env.Now().Before(a.deadline)
+	deadline := a.deadline
+	if a.synced && p.pub.State() != rtc.Connected {
+		deadline = deadline.Add(stalledOfferTimeout)
+	}
+	late := !p.room.env.Now().Before(deadline)
 	switch {
 	case !late && (!a.synced || p.publisher.Awaits()):
 		return
