@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"maille/node/api"
@@ -133,15 +132,7 @@ func (s *Service) seated(ctx context.Context, id string) ([]*livekit.Participant
 
 // forEach calls fn concurrently for all participants. It returns the first error, unless that participant has left.
 func (s *Service) forEach(participants []*livekit.ParticipantInfo, fn func(*livekit.ParticipantInfo) error) error {
-	var wg sync.WaitGroup
 	errs, unit := slices.Repeat([]error{fault.ErrPanic}, len(participants)), s.deps.Faults.Unit(fault.APICall, nil)
-	for first := range min(callConcurrency, len(participants)) {
-		unit.Go(&wg, func() {
-			for i := first; i < len(participants); i += callConcurrency {
-				errs[i] = unlessGone(fn(participants[i]))
-			}
-		})
-	}
-	wg.Wait()
+	unit.Each(len(participants), callConcurrency, func(i int) { errs[i] = unlessGone(fn(participants[i])) })
 	return cmp.Or(errs...)
 }

@@ -146,6 +146,19 @@ func (u *Unit) Go(wg *sync.WaitGroup, fn func()) {
 	Critical(wg, func() { _ = u.Do(fn) })
 }
 
+// Each calls fn with 0 to n-1 on at most limit goroutines, and waits for them. A panic skips some of the calls.
+func (u *Unit) Each(n, limit int, fn func(i int)) {
+	var wg sync.WaitGroup
+	for first := range min(limit, n) {
+		u.Go(&wg, func() {
+			for i := first; i < n; i += limit {
+				fn(i)
+			}
+		})
+	}
+	wg.Wait()
+}
+
 // AfterFunc is time.AfterFunc for a function that belongs to the unit.
 func (u *Unit) AfterFunc(d time.Duration, fn func()) *time.Timer {
 	return time.AfterFunc(d, func() { _ = u.Do(fn) })

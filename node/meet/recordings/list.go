@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -97,16 +96,8 @@ const (
 func (s *Service) states(ctx context.Context, list []*filespb.File) []string {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	var wg sync.WaitGroup
 	states, unit := slices.Repeat([]string{unavailable}, len(list)), s.faults.Unit(fault.APICall, nil)
-	for first := range min(probeConcurrency, len(list)) {
-		unit.Go(&wg, func() {
-			for i := first; i < len(list); i += probeConcurrency {
-				states[i] = s.stateOf(ctx, list[i])
-			}
-		})
-	}
-	wg.Wait()
+	unit.Each(len(list), probeConcurrency, func(i int) { states[i] = s.stateOf(ctx, list[i]) })
 	return states
 }
 
