@@ -18,7 +18,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestMicrophoneReadsREDUpToItsLimit(t *testing.T) {
 	const sampleRate, frame = 16000, 20 * time.Millisecond
 	source := track.New("TR_1", relay.Audio, "audio/red")
-	m := attachMicrophone("ann", "Ann", source, sampleRate, NewMetrics().droppedPackets)
+	m := attachMicrophone(newSpeaker("ann", sampleRate), source, sampleRate, NewMetrics().droppedPackets)
 	for i, payload := range segmenttest.Speech(8 * time.Second) {
 		p := relay.NewPacket()
 		p.Seq, p.Timestamp, p.PayloadType, p.Arrived = uint16(i), uint32(i*960), codec.REDPayloadType, int64(i+1)*int64(frame)
@@ -41,7 +41,7 @@ func TestUnmutingGrantsNoNewBurst(t *testing.T) {
 	speech, d := segmenttest.Speech(4*time.Second), make(debts)
 	burst := func(identity string) (heard bool) {
 		source := track.New("TR_1", relay.Audio, "audio/opus")
-		m := attachMicrophone(identity, "", source, sampleRate, NewMetrics().droppedPackets)
+		m := attachMicrophone(newSpeaker(identity, sampleRate), source, sampleRate, NewMetrics().droppedPackets)
 		for i, payload := range speech {
 			p := relay.NewPacket()
 			p.Seq, p.Timestamp, p.Arrived, p.Payload = uint16(i), uint32(i*960), 1, append(p.Buffer()[:0], payload...)

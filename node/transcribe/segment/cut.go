@@ -19,7 +19,7 @@ const (
 	breathDuration   = 200 * time.Millisecond
 	overlongDuration = 12 * time.Second
 	wordGapDuration  = 40 * time.Millisecond
-	// undecidedLimit is how much periodic sound is kept in case it turns out to be speech.
+	// undecidedLimit is how much sustained sound is kept in case it turns out to be speech.
 	undecidedLimit = 2 * time.Second
 )
 
@@ -27,7 +27,7 @@ type state int
 
 const (
 	silent    state = iota
-	undecided       // periodic sound, but no voice yet
+	undecided       // sustained sound that has not faded yet
 	speaking
 )
 
@@ -43,17 +43,17 @@ type cutter struct {
 }
 
 // add processes a frame that ended at now.
-func (c *cutter) add(frame []int16, kind class, now time.Time) {
+func (c *cutter) add(frame []int16, kind class, faded bool, now time.Time) {
 	c.pending = append(c.pending, frame)
 	c.sinceVowel += frameDuration
 	c.sinceSpeech += frameDuration
-	if kind >= periodic {
+	if kind == sustained {
 		c.sinceVowel, c.state = 0, max(c.state, undecided)
 	}
 	if kind >= loud && c.sinceVowel <= consonantDuration {
 		c.sinceSpeech = 0
 	}
-	if kind == vocal && c.state != speaking {
+	if faded && c.state == undecided {
 		c.state, c.start = speaking, now.Add(-c.pendingDuration())
 	}
 	switch {
@@ -61,7 +61,7 @@ func (c *cutter) add(frame []int16, kind class, now time.Time) {
 		c.keep(leadInDuration)
 	case c.state == undecided:
 		c.keep(undecidedLimit)
-	case c.sinceSpeech <= tailDuration:
+	case c.sinceSpeech <= tailDuration, c.emitted == 0:
 		c.chunks = append(c.chunks, Chunk{Start: c.start, PCM: slices.Concat(c.pending...), First: c.emitted == 0})
 		c.emitted += c.pendingDuration()
 		c.keep(0)

@@ -7,10 +7,10 @@ import (
 )
 
 const (
-	// minSpeechPower is -55 dBov. Browsers' gain control brings speech to about -25 dBov.
-	minSpeechPower = 3e-6
-	// minSpeechRatio is how much stronger than the noise floor speech must be (6 dB).
-	minSpeechRatio = 4
+	// minSpeechPower is -65 dBov. Browsers' gain control brings speech to about -25 dBov.
+	minSpeechPower = 3e-7
+	// minSpeechRatio is how much stronger than the noise floor speech must be (4 dB).
+	minSpeechRatio = 2.5
 	// floorWindow is long enough to contain a dip between two words.
 	floorWindow = time.Second
 	// holdDuration is the lead-in plus 80 ms in which the decoder converges after a reset (RFC 7845, 4.6).
@@ -24,13 +24,13 @@ type noiseFloor struct {
 	age               time.Duration // of current
 }
 
-// exceeded adds a measurement that covers d, and reports whether it is strong enough to be speech.
-func (f *noiseFloor) exceeded(power float64, d time.Duration) bool {
+// update adds a measurement that covers d, and returns the floor.
+func (f *noiseFloor) update(power float64, d time.Duration) float64 {
 	if f.age += d; f.age >= floorWindow {
 		*f = noiseFloor{current: power, previous: f.current}
 	}
 	f.current = min(f.current, power)
-	return power > max(minSpeechPower, minSpeechRatio*min(f.current, f.previous))
+	return min(f.current, f.previous)
 }
 
 // gate keeps quiet packets from the decoder. It holds the latest of them, which become the lead-in if speech follows.
@@ -46,7 +46,8 @@ func (g *gate) loud(p packet) bool {
 	if !p.HasLevel {
 		return !opusInactive(p.Payload)
 	}
-	return g.floor.exceeded(math.Pow(10, -float64(p.Level)/10), p.span())
+	power := math.Pow(10, -float64(p.Level)/10)
+	return power > max(minSpeechPower, minSpeechRatio*g.floor.update(power, p.span()))
 }
 
 func (g *gate) hold(p packet) {

@@ -6,7 +6,7 @@
 //  1. reorder.go: reorderBuffer.pop restores the order, and finds losses and DTX gaps.
 //  2. gate.go: gate.loud decides, without decoding, whether it may contain speech.
 //  3. decode.go: decoder.decode conceals losses, and produces 20 ms frames.
-//  4. voice.go: detector.classify distinguishes a voice from noise, clicks and tones.
+//  4. detect.go: detector.classify rules out steady noise and clicks.
 //  5. cut.go: cutter.add groups the frames into utterances.
 //
 // The package does no I/O and does not read the clock.
@@ -60,7 +60,7 @@ type Segmenter struct {
 
 // New returns a Segmenter that produces audio at 8,000, 16,000, 24,000 or 48,000 Hz.
 func New(sampleRate int) *Segmenter {
-	return &Segmenter{decoder: decoder{rate: sampleRate}}
+	return &Segmenter{decoder: decoder{rate: sampleRate}, detector: newDetector(sampleRate)}
 }
 
 // Push adds a packet that arrived at now. It copies the payload. A malformed packet counts as lost.
@@ -87,7 +87,7 @@ func (s *Segmenter) Flush() []Chunk {
 	s.release(time.Time{}, 0)
 	s.cutter.end()
 	chunks := s.cutter.take()
-	*s = Segmenter{decoder: decoder{rate: s.decoder.rate}, paidUntil: s.paidUntil}
+	*s = Segmenter{decoder: decoder{rate: s.decoder.rate}, detector: newDetector(s.decoder.rate), paidUntil: s.paidUntil}
 	return chunks
 }
 
@@ -138,7 +138,10 @@ func (s *Segmenter) process(p packet) {
 	}
 	for _, p := range append(held, p) {
 		s.decoder.decode(p, func(frame []int16) {
-			s.cutter.add(frame, s.detector.classify(frame), p.arrival)
+			kind, faded := s.detector.classify(frame)
+			if s.cutter.add(frame, kind, faded, p.arrival); s.cutter.state == silent {
+				s.detector.syllable = 0
+			}
 		})
 	}
 }

@@ -24,13 +24,23 @@ func TestCutsAtPauses(t *testing.T) {
 func TestFindsSentenceInNoise(t *testing.T) {
 	for name, background := range map[string]func(float64) float64{"fan": noise(0.015, 0.9), "typing": typing()} {
 		t.Run(name, func(t *testing.T) {
-			speech, end := playClip(sentence(), 1), time.Second+sentence().Duration()
+			speech, end := playClip(sentence(), 3), 3*time.Second+sentence().Duration()
 			packets := stream(encode(end+time.Second, func(t float64) float64 { return speech(t) + background(t)/2 }))
 			for _, packets := range [][]Packet{packets, withoutLevels(packets)} {
 				u := hear(t, 1, packets)[0]
-				between(t, "start", u.start, 200*ms, 1050*ms)
+				between(t, "start", u.start, 2200*ms, 3050*ms)
 				between(t, "end", u.end(), end-200*ms, end+500*ms)
 			}
+		})
+	}
+}
+
+// None of these has the gliding pitch of a sentence.
+func TestFindsSingleWords(t *testing.T) {
+	for name, source := range map[string]func(float64) float64{"monotone": hum(110), "whispered": noise(0.03, 0.8), "faint": noise(0.002, 0.9)} {
+		t.Run(name, func(t *testing.T) {
+			word := encode(400*ms, func(t float64) float64 { return source(t) * max(0, math.Sin(math.Pi*t/0.2)) })
+			hear(t, 1, stream(silence(time.Second), word, silence(time.Second)))
 		})
 	}
 }
@@ -38,7 +48,6 @@ func TestFindsSentenceInNoise(t *testing.T) {
 func TestIgnoresNoise(t *testing.T) {
 	for name, signal := range map[string]func(float64) float64{
 		"hiss": noise(0.1, 0), "rumble": noise(0.1, 0.995), "50 Hz": hum(50), "120 Hz": hum(120), "motor": hum(173), "typing": typing(),
-		"beeps": func(t float64) float64 { return 0.3 * math.Sin(2*math.Pi*425*t) * float64(int(t*3)%2) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			packets := stream(silence(time.Second), encode(2*time.Second, signal))
@@ -49,7 +58,7 @@ func TestIgnoresNoise(t *testing.T) {
 }
 
 func TestQuietTracksAreNotDecoded(t *testing.T) {
-	room := encode(400*ms, noise(0.0005, 0.9))
+	room := encode(400*ms, noise(0.0002, 0.9))
 	for name, packets := range map[string][]Packet{
 		"low level":     slices.Repeat(room, 10),
 		"CELT silence":  withoutLevels(silence(time.Second)),
