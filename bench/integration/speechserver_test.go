@@ -35,6 +35,7 @@ type speechServer struct {
 	heard    []time.Duration // the length of each utterance
 	language string          // of the last one
 	chats    []string
+	text     func(audio time.Duration) string // replaces "NAME n"
 }
 
 func speechURL(name string) string { return "http://speech-" + name + "/v1" }
@@ -72,7 +73,11 @@ func (s *speechServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case audio != nil:
 		const bytesPerSecond = 32000
 		s.heard, s.language = append(s.heard, time.Duration(audio.Size)*time.Second/bytesPerSecond), r.FormValue("language")
-		fmt.Fprintf(w, `{"text":"%s %d"}`, s.name, len(s.heard))
+		text := fmt.Sprint(s.name, " ", len(s.heard))
+		if s.text != nil {
+			text = s.text(s.heard[len(s.heard)-1])
+		}
+		fmt.Fprintf(w, `{"text":%q}`, text)
 	default:
 		s.chats = append(s.chats, string(chat))
 		fmt.Fprintf(w, `{"choices":[{"message":{"content":%q}}]}`, `{"summary":"The budget was approved"}`)
@@ -105,6 +110,12 @@ func (s *speechServer) behave(delay time.Duration, failing bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.delay, s.failing = delay, failing
+}
+
+func (s *speechServer) hear(text func(time.Duration) string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.text = text
 }
 
 func (s *speechServer) received() (heard []time.Duration, language string, chats []string) {

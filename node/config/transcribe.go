@@ -18,6 +18,8 @@ type Transcribe struct {
 	Concurrency uint32  `yaml:"concurrency"`
 	AgentName   string  `yaml:"agent_name"`
 	Minutes     Minutes `yaml:"minutes"`
+
+	WholeUtterances bool `yaml:"whole_utterances"`
 }
 
 // Minutes configures the chat completion server that summarises transcripts.
@@ -67,7 +69,7 @@ const minContextTokens = 2048
 var transcribeFields = []Field{
 	{
 		Key: "transcribe.url", Example: "http://127.0.0.1:8080/v1", ptr: func(c *Config) any { return &c.Transcribe.URL },
-		Doc: "Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of\nKyutai's server. This or transcribe.regions enables subtitles.",
+		Doc: "Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of\nKyutai's server or of vLLM's /v1/realtime. This or transcribe.regions enables subtitles.",
 	},
 	{
 		Key: "transcribe.regions", Example: `{paris: "http://10.1.0.9:8080/v1"}`, ptr: func(c *Config) any { return &c.Transcribe.Regions },
@@ -87,7 +89,11 @@ var transcribeFields = []Field{
 	},
 	{
 		Key: "transcribe.diarize", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.Diarize },
-		Doc: "Ask the speech server to label the speakers who share a microphone (diarized_json).",
+		Doc: "Ask the speech server to label the speakers who share a microphone (diarized_json).\nThe node then keeps 2.5 s of each voice in memory until the transcription ends.",
+	},
+	{
+		Key: "transcribe.whole_utterances", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.WholeUtterances },
+		Doc: "Send an http(s) speech server each utterance only once, after it has ended. This takes\nfar fewer requests, but subtitles of fluent speech are up to 15 s late.",
 	},
 	{
 		Key: "transcribe.concurrency", Example: "16", ptr: func(c *Config) any { return &c.Transcribe.Concurrency },

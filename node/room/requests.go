@@ -143,7 +143,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 }
 
 func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
-	if !p.info.Permission.CanUpdateMetadata {
+	if allowed := p.info.Permission.CanUpdateMetadata || p.room.transcribed() && setsOnlyLanguage(u); !allowed {
 		p.Answer(u, livekit.RequestResponse_NOT_ALLOWED, "the token does not grant canUpdateOwnMetadata")
 		return
 	}

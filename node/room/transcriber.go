@@ -1,17 +1,37 @@
 package room
 
 import (
+	"regexp"
+
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/track"
 )
 
+// These participant attributes hold language codes: the one that the user has chosen to speak, and that of the user's page.
+const (
+	SpokenLanguageAttribute = "maille.spoken_language"
+	PageLanguageAttribute   = "maille.page_language"
+)
+
+var languageCode = regexp.MustCompile(`^[a-z]{0,3}$`)
+
+// setsOnlyLanguage reports whether an update is allowed in a transcribed room even without canUpdateOwnMetadata.
+func setsOnlyLanguage(u *livekit.UpdateParticipantMetadata) bool {
+	for key, value := range u.Attributes {
+		if key != SpokenLanguageAttribute && key != PageLanguageAttribute || !languageCode.MatchString(value) {
+			return false
+		}
+	}
+	return len(u.Attributes) > 0 && u.Name == "" && u.Metadata == ""
+}
+
 // Transcriber receives the microphones that are published on this node. It is not a participant: each node of a room has
 // its own, so that no track is transcribed twice and no audio crosses a link for it.
 type Transcriber struct {
 	// Hear receives the tracks of one participant that may be transcribed, whenever they may have changed. It runs on the
-	// room's loop and must not block. A nil Hear means that the transcription has stopped.
-	Hear func(identity, name string, tracks []*track.Track)
+	// room's loop and must not block or keep info. A nil Hear means that the transcription has stopped.
+	Hear func(identity string, info *livekit.ParticipantInfo, tracks []*track.Track)
 	// Notice is sent to this node's clients and, until the transcription stops, to those that join later.
 	Notice *livekit.UserPacket
 	// Recording shows the room as being recorded.
@@ -47,9 +67,9 @@ func (r *Room) notifyTranscriber(identity string) {
 		return
 	}
 	if l := r.localSpeaker(identity); l != nil {
-		r.transcriber.Hear(identity, l.info.Name, l.transcribable())
+		r.transcriber.Hear(identity, l.info, l.transcribable())
 	} else {
-		r.transcriber.Hear(identity, "", nil)
+		r.transcriber.Hear(identity, nil, nil)
 	}
 }
 

@@ -6,7 +6,8 @@
 //  2. reconcile.go: Service.reconcile starts a session (session.go) on each of its nodes, for that node's microphones.
 //     The work therefore moves with the participant, and needs no failover of its own.
 //  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.
-//  4. queue.go decides which utterance is next, and recognizer.go sends it to the speech server (package asr).
+//  4. queue.go decides which utterance is next, and recognizer.go sends it to the speech server (package asr),
+//     without the voices of neighbours (overlap.go) and in its speaker's language (speaker.go). preview.go sends it earlier.
 //  5. subtitle.go sends the text to the room. health.go tells participants and operators when the server fails.
 //
 // # From subtitle to transcript

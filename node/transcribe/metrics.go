@@ -9,14 +9,15 @@ const (
 	outcomeRejected    = "rejected"
 	outcomeExpired     = "expired"
 	outcomeQueueFull   = "queue_full"
+	outcomeCrosstalk   = "crosstalk"
 )
 
 // Metrics is the Prometheus collector of a Service.
 type Metrics struct {
-	rooms                           prometheus.Gauge
-	utterances, files               *prometheus.CounterVec
-	audio, failures, droppedPackets prometheus.Counter
-	latency                         prometheus.Histogram
+	rooms                                     prometheus.Gauge
+	utterances, files                         *prometheus.CounterVec
+	audio, previews, failures, droppedPackets prometheus.Counter
+	latency                                   prometheus.Histogram
 }
 
 // NewMetrics returns a collector with all counters at zero.
@@ -35,10 +36,11 @@ func NewMetrics() *Metrics {
 	return &Metrics{
 		rooms: prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "rooms", Help: "Rooms that this node is transcribing."}),
 		utterances: counters("utterances_total", "Utterances that were transcribed, transcribed too late for a subtitle, or dropped, by cause.",
-			"result", outcomeTranscribed, outcomeLate, outcomeRejected, outcomeExpired, outcomeQueueFull),
+			"result", outcomeTranscribed, outcomeLate, outcomeRejected, outcomeExpired, outcomeQueueFull, outcomeCrosstalk),
 		files: counters("events_total", "Transcripts and minutes written, and minutes that failed.",
 			"event", transcriptReady, minutesReady, minutesFailed),
 		audio:          counter("audio_seconds_total", "Audio that speech servers have transcribed."),
+		previews:       counter("preview_seconds_total", "Audio that was also sent before its utterance had ended, for earlier subtitles."),
 		failures:       counter("request_failures_total", "Failed requests to speech servers, including those that were retried."),
 		droppedPackets: counter("dropped_packets_total", "Audio packets that were not transcribed because this node fell behind."),
 		latency: prometheus.NewHistogram(prometheus.HistogramOpts{
@@ -52,7 +54,7 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByC
 
 // Collect implements prometheus.Collector.
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
-	for _, c := range []prometheus.Collector{m.rooms, m.utterances, m.files, m.audio, m.failures, m.droppedPackets, m.latency} {
+	for _, c := range []prometheus.Collector{m.rooms, m.utterances, m.files, m.audio, m.previews, m.failures, m.droppedPackets, m.latency} {
 		c.Collect(out)
 	}
 }

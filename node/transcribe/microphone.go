@@ -20,14 +20,13 @@ const maxQueuedPackets = 250
 
 // microphone is a relay.Sink that queues the packets of one track for its session.
 type microphone struct {
-	identity string
-	track    *track.Track
-	tap      *track.Tap
-	red      bool
-	dropped  prometheus.Counter
+	speaker *speaker
+	track   *track.Track
+	tap     *track.Tap
+	red     bool
+	dropped prometheus.Counter
 
 	mu      sync.Mutex // guards the fields below
-	name    string
 	packets fifo.Queue[*relay.Packet]
 	closed  bool
 
@@ -38,12 +37,12 @@ type microphone struct {
 
 // attachMicrophone returns nil unless the track is Opus. It takes all packets, because an utterance starts before its speaker is
 // among the loudest.
-func attachMicrophone(identity, name string, t *track.Track, sampleRate int, dropped prometheus.Counter) *microphone {
+func attachMicrophone(s *speaker, t *track.Track, sampleRate int, dropped prometheus.Counter) *microphone {
 	c := codec.Of(t.Mime())
 	if c != codec.Opus && c != codec.RED {
 		return nil
 	}
-	m := &microphone{identity: identity, name: name, track: t, red: c == codec.RED, dropped: dropped, segmenter: segment.New(sampleRate)}
+	m := &microphone{speaker: s, track: t, red: c == codec.RED, dropped: dropped, segmenter: segment.New(sampleRate)}
 	m.tap = t.Attach(m, relay.UpTo(0, audio.Silent))
 	return m
 }
@@ -76,18 +75,6 @@ func (m *microphone) Close() {
 func (m *microphone) detach() {
 	m.Close()
 	m.tap.Detach()
-}
-
-func (m *microphone) rename(name string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.name = name
-}
-
-func (m *microphone) speakerName() string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.name
 }
 
 func (m *microphone) backlog() (packets int, closed bool) {
@@ -132,9 +119,9 @@ type debts map[string]time.Time
 
 // read is like microphone.read.
 func (d debts) read(m *microphone, now time.Time, clock int64) (chunks []segment.Chunk, ended bool) {
-	m.segmenter.Inherit(d[m.identity])
+	m.segmenter.Inherit(d[m.speaker.identity])
 	if chunks, ended = m.read(now, clock); ended {
-		d[m.identity] = m.segmenter.PaidUntil()
+		d[m.speaker.identity] = m.segmenter.PaidUntil()
 		maps.DeleteFunc(d, func(_ string, paidUntil time.Time) bool { return paidUntil.Before(now) })
 	}
 	return chunks, ended

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/endpoint"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -39,6 +40,8 @@ type lane struct {
 	lastSent time.Time
 	slowAt   time.Time // when an utterance was last older than slowAge
 	revoked  bool      // the room may no longer use this server
+
+	previewFailedAt time.Time
 }
 
 func (l *lane) state(now time.Time) transcribepb.Health_State {
@@ -51,17 +54,22 @@ func (l *lane) state(now time.Time) transcribepb.Health_State {
 	return transcribepb.Health_RUNNING
 }
 
-// ticket is an utterance's place in a queue. Its first three fields never change.
+// ticket is an utterance's place in a queue. Its first four fields never change.
 type ticket struct {
 	lane   *lane
 	track  string
 	stored bool
+	noisy  bool // its microphone has lately sent nothing but noise
 
 	ended    time.Time // zero while the participant is speaking
 	length   time.Duration
 	sending  bool
 	attempts int
 	retryAt  time.Time
+	sentAt   time.Time
+
+	previewDue  bool
+	previewedAt time.Time
 }
 
 func (t *ticket) age(now time.Time) time.Duration {
@@ -79,6 +87,8 @@ type queue struct {
 	streaming   bool         // the server takes an utterance before it has ended
 	utterances  []*utterance // oldest first, including those being sent
 	requests    int
+	previews    bool      // see preview.go
+	slowAt      time.Time // when a request last took slowRequest
 }
 
 // next returns the utterance to send now, or nil. Subtitles come before a transcript's backlog, which gets at most half
@@ -99,12 +109,25 @@ func (q *queue) next(now time.Time) *utterance {
 		}
 	}
 	if best != nil {
-		best.sending, best.lane.lastSent = true, now
 		best.attempts++
-		best.lane.requests++
-		q.requests++
+		q.begin(&best.ticket, now)
 	}
 	return best
+}
+
+func (q *queue) begin(t *ticket, now time.Time) {
+	t.sending, t.sentAt, t.lane.lastSent = true, now, now
+	t.lane.requests++
+	q.requests++
+}
+
+func (q *queue) finish(t *ticket, now time.Time) {
+	t.sending = false
+	t.lane.requests--
+	q.requests--
+	if now.Sub(t.sentAt) >= slowRequest {
+		q.slowAt = now
+	}
 }
 
 func (q *queue) ready(t *ticket, now time.Time) bool {
@@ -116,6 +139,8 @@ func (t *ticket) precedes(other *ticket, now time.Time) bool {
 	switch {
 	case t.late(now) != other.late(now):
 		return other.late(now)
+	case t.noisy != other.noisy:
+		return other.noisy
 	case t.lane.requests != other.lane.requests:
 		return t.lane.requests < other.lane.requests
 	}
@@ -124,10 +149,9 @@ func (t *ticket) precedes(other *ticket, now time.Time) bool {
 
 // done takes the result of a request, and reports whether the utterance stays for a retry.
 func (q *queue) done(u *utterance, err error, now time.Time) (retry bool) {
-	u.sending = false
-	u.lane.requests--
-	q.requests--
-	switch {
+	switch q.finish(&u.ticket, now); {
+	case errors.Is(err, errCrosstalk): // says nothing about the server
+		err = nil
 	case err == nil:
 		u.lane.failures, u.lane.err = 0, nil
 	case u.attempts <= downFailures: // further failures may be due to this utterance alone
@@ -137,7 +161,7 @@ func (q *queue) done(u *utterance, err error, now time.Time) (retry bool) {
 		q.utterances = slices.DeleteFunc(q.utterances, func(other *utterance) bool { return other == u })
 		return false
 	}
-	u.retryAt = now.Add(min(minRetryDelay<<min(u.attempts-1, 8), maxRetryDelay))
+	u.retryAt = now.Add(max(min(minRetryDelay<<min(u.attempts-1, 8), maxRetryDelay), endpoint.RetryAfter(err)))
 	return true
 }
 

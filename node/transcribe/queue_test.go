@@ -98,3 +98,32 @@ func TestFullQueueEvictsFromLargestRoom(t *testing.T) {
 		t.Error("want only the noisy room's oldest utterance evicted")
 	}
 }
+
+func TestNoisyMicrophonesGiveWay(t *testing.T) {
+	q, l := &queue{concurrency: 2}, new(lane)
+	enqueue(q, l, "a1", 0).noisy = true
+	enqueue(q, l, "b1", 0)
+	wantSent(t, q, 0, "b1 a1")
+}
+
+func TestPreviewsOnlyUseSpareCapacity(t *testing.T) {
+	q, l := &queue{concurrency: 2, previews: true}, new(lane)
+	earlier, u := enqueue(q, l, "a1", 0), enqueue(q, l, "a2", 0)
+	u.ended = time.Time{}
+	expect := func(when string, at time.Duration, want bool) {
+		t.Helper()
+		if u.previewDue = true; (q.nextPreview(epoch.Add(at)) == u) != want {
+			t.Fatalf("%s: want a preview: %t", when, want)
+		}
+	}
+	expect("behind an earlier utterance", 0, false)
+	wantSent(t, q, 0, "a1")
+	q.done(earlier, nil, epoch.Add(slowRequest))
+	expect("after a slow request", previewBackoff, false)
+	expect("later", time.Minute, true)
+	q.previewDone(u, asr.ErrRejected, epoch.Add(time.Minute))
+	expect("after a failure", time.Minute, false)
+	enqueue(q, l, "b1", -time.Hour)
+	wantSent(t, q, time.Hour, "b1")
+	expect("with half of the requests in use", time.Hour, false)
+}

@@ -3,6 +3,7 @@ package transcribe
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -39,7 +40,10 @@ func (s *Service) newRecognizer(url string) (*recognizer, error) {
 	}
 	return &recognizer{
 		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
-		queue: queue{concurrency: int(cmp.Or(s.cfg.Concurrency, defaultConcurrency)), streaming: client.Streaming()},
+		queue: queue{
+			concurrency: int(cmp.Or(s.cfg.Concurrency, defaultConcurrency)),
+			streaming:   client.Streaming(), previews: !client.Streaming() && !s.cfg.WholeUtterances,
+		},
 	}, nil
 }
 
@@ -109,6 +113,9 @@ func (r *recognizer) dispatch(now time.Time) bool {
 	for u := r.queue.next(now); u != nil; u = r.queue.next(now) {
 		r.service.unit.Go(&r.service.workers, func() { r.attempt(u) })
 	}
+	for u := r.queue.nextPreview(now); u != nil; u = r.queue.nextPreview(now) {
+		r.service.unit.Go(&r.service.workers, func() { r.preview(u) })
+	}
 	return len(r.queue.utterances) > 0
 }
 
@@ -119,7 +126,7 @@ func (r *recognizer) retire(u *utterance, outcome string) {
 
 func (r *recognizer) attempt(u *utterance) {
 	metrics := r.service.metrics
-	outcome, err := outcomeRejected, fault.ErrPanic // until Transcribe returns
+	outcome, err := outcomeRejected, fault.ErrPanic // until transcribe returns
 	defer r.update(func() {
 		now := time.Now()
 		if err == nil {
@@ -132,16 +139,52 @@ func (r *recognizer) attempt(u *utterance) {
 
 	ctx, cancel := context.WithTimeout(r.service.ctx, requestTimeout)
 	defer cancel()
-	result, err := r.client.Transcribe(ctx, asr.Request{
-		Audio: &u.audio, Language: u.language, Unit: r.service.unit, Partial: func(text string) { u.show(text, "", false) },
+	result, err := r.transcribe(ctx, u)
+	switch {
+	case errors.Is(err, errCrosstalk):
+		outcome = outcomeCrosstalk
+		u.record(transcribepb.Utterance_TRANSCRIBED, asr.Result{}, nil)
+	case err != nil:
+		metrics.failures.Inc()
+	default:
+		metrics.audio.Add(u.duration().Seconds())
+		u.speaker.learn(result, u.duration())
+		if outcome = outcomeLate; u.show(u.phrases.Commit(textOf(result)), result.Language) {
+			outcome = outcomeTranscribed
+		}
+		u.record(transcribepb.Utterance_TRANSCRIBED, result, r.identifyVoices(ctx, u, result))
+	}
+}
+
+var errCrosstalk = errors.New("another microphone has the same speech")
+
+func (r *recognizer) transcribe(ctx context.Context, u *utterance) (asr.Result, error) {
+	if r.client.Streaming() { // it gets the audio before crosstalk can be recognised, and always detects the language
+		language := u.speaker.language(u.language, detectionDuration)
+		result, err := r.client.Transcribe(ctx, asr.Request{Audio: &u.audio, Language: language, Unit: r.service.unit, Partial: u.showStreamed})
+		if err == nil && u.ownSpeech() == nil {
+			err = errCrosstalk
+		}
+		return result, err
+	}
+	pcm := u.ownSpeech()
+	if pcm == nil {
+		return asr.Result{}, errCrosstalk
+	}
+	return r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, u.duration())})
+}
+
+// identifyVoices is not retried, because the text is worth more than its labels.
+func (r *recognizer) identifyVoices(ctx context.Context, u *utterance, result asr.Result) map[string]string {
+	if !r.service.cfg.Diarize || !u.stored {
+		return nil
+	}
+	ids, err := u.speaker.identify(u.audio.Samples(), result.Segments, func(pcm []int16) ([]asr.Segment, error) {
+		compared, err := r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(pcm), Language: result.Language})
+		return compared.Segments, err
 	})
 	if err != nil {
-		metrics.failures.Inc()
-		return
+		r.service.metrics.failures.Inc()
 	}
-	metrics.audio.Add(u.duration().Seconds())
-	u.record(transcribepb.Utterance_TRANSCRIBED, result)
-	if outcome = outcomeLate; u.show(textOf(result), result.Language, true) {
-		outcome = outcomeTranscribed
-	}
+	return ids
 }

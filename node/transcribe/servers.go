@@ -23,6 +23,9 @@ func speechOptions(c config.Transcribe, url string) asr.Options {
 	o := asr.Options{API: asr.OpenAI, URL: url, Key: c.Key, Model: c.Model, Diarize: c.Diarize}
 	if strings.HasPrefix(strings.ToLower(url), "ws") {
 		o.API = asr.Kyutai
+		if path, _, _ := strings.Cut(url, "?"); strings.HasSuffix(path, "/v1/realtime") {
+			o.API = asr.Realtime
+		}
 	}
 	return o
 }

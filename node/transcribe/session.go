@@ -1,6 +1,7 @@
 package transcribe
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"maille/node/room"
 	"maille/node/transcribe/segment"
 	"maille/node/util/pause"
+	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/fault"
 	"maille/relay/track"
@@ -16,6 +18,8 @@ import (
 const (
 	// maxMicrophones limits the tracks of one participant that are transcribed, and so its share of the speech server.
 	maxMicrophones = 4
+	// maxSpeakers is the number of speakers at which those without an open microphone are forgotten.
+	maxSpeakers = 1000
 	// panicBackoff is how long a room is not transcribed on this node after its session has panicked.
 	panicBackoff = 10 * time.Second
 )
@@ -30,10 +34,12 @@ type session struct {
 
 	mu       sync.Mutex               // guards the fields below
 	attached map[string][]*microphone // by identity; nil once the session has ended
+	speakers map[string]*speaker      // by identity
 	added    []*microphone            // not yet in microphones
 
 	// These fields are owned by the session's goroutine.
 	microphones []*microphone
+	speaking    []*utterance
 	debts       debts
 	language    string
 	replica     *replica // nil if nothing is stored
@@ -47,7 +53,7 @@ func (s *Service) startSession(r *room.Room, a assignment) {
 	}
 	n := &session{
 		service: s, room: r, recognizer: a.recognizer, attached: make(map[string][]*microphone), debts: make(debts),
-		unit: s.deps.Faults.Unit(fault.AgentJob, nil, "room", r.Name()),
+		speakers: make(map[string]*speaker), unit: s.deps.Faults.Unit(fault.AgentJob, nil, "room", r.Name()),
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,24 +126,26 @@ func (n *session) announce(now notice) {
 	n.notice = now
 	t := room.Transcriber{Notice: now.packet(), Recording: now.showRecording}
 	if now.State != stateStopped {
-		t.Hear = func(identity, name string, tracks []*track.Track) {
-			_ = n.unit.Do(func() { n.hear(identity, name, tracks) })
+		t.Hear = func(identity string, info *livekit.ParticipantInfo, tracks []*track.Track) {
+			_ = n.unit.Do(func() { n.hear(identity, info, tracks) })
 		}
 	}
 	_ = n.room.SetTranscriber(t) // run notices a closed room
 }
 
 // hear runs on the room's loop, so a mute takes effect before the room reports it.
-func (n *session) hear(identity, name string, tracks []*track.Track) {
+func (n *session) hear(identity string, info *livekit.ParticipantInfo, tracks []*track.Track) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.attached == nil || n.recognizer == nil {
 		return
 	}
+	if len(tracks) > 0 {
+		n.speaker(identity).update(info)
+	}
 	var kept []*microphone
 	for _, m := range n.attached[identity] {
 		if slices.Contains(tracks, m.track) {
-			m.rename(name)
 			kept = append(kept, m)
 		} else {
 			m.detach()
@@ -147,13 +155,24 @@ func (n *session) hear(identity, name string, tracks []*track.Track) {
 		if len(kept) == maxMicrophones || slices.ContainsFunc(kept, func(m *microphone) bool { return m.track == t }) {
 			continue
 		}
-		if m := attachMicrophone(identity, name, t, n.recognizer.client.SampleRate(), n.service.metrics.droppedPackets); m != nil {
+		if m := attachMicrophone(n.speaker(identity), t, n.recognizer.client.SampleRate(), n.service.metrics.droppedPackets); m != nil {
 			kept, n.added = append(kept, m), append(n.added, m)
 		}
 	}
 	if n.attached[identity] = kept; len(kept) == 0 {
 		delete(n.attached, identity)
 	}
+}
+
+// speaker finds or adds a speaker. The caller holds mu.
+func (n *session) speaker(identity string) *speaker {
+	if n.speakers[identity] == nil {
+		if len(n.speakers) >= maxSpeakers {
+			maps.DeleteFunc(n.speakers, func(other string, _ *speaker) bool { return n.attached[other] == nil })
+		}
+		n.speakers[identity] = newSpeaker(identity, n.recognizer.client.SampleRate())
+	}
+	return n.speakers[identity]
 }
 
 func (n *session) read() {
@@ -178,9 +197,10 @@ func (n *session) cut() {
 func (n *session) consume(m *microphone, chunks []segment.Chunk) {
 	for _, c := range chunks {
 		if c.First {
-			m.current = n.startUtterance(m, c.Start)
+			m.current = n.startUtterance(m, c)
+		} else {
+			m.current.append(c.PCM)
 		}
-		m.current.audio.Append(c.PCM)
 		if c.Last {
 			m.endUtterance()
 		}

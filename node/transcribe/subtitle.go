@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/transcribe/agreement"
 	"maille/proto/livekit"
 )
 
@@ -31,25 +32,24 @@ func (s subtitle) packets(now time.Time) []*livekit.DataPacket {
 // phraseInterval is how long the words from a streaming server are collected into one subtitle.
 const phraseInterval = time.Second
 
-// phrases divides the growing text of an utterance into subtitles. It counts words, so that a retry does not repeat them.
+// phrases divides the growing text of an utterance into subtitles. A retry does not repeat them.
 type phrases struct {
-	count, words int       // sent so far
-	since        time.Time // when the first unsent word arrived
+	agreement.Text
+	count int       // sent so far
+	since time.Time // when the first unsent word arrived
 }
 
-// next returns the words to send now, or "".
-func (p *phrases) next(text string, final bool, now time.Time) string {
-	words := strings.Fields(text)
-	if len(words) <= p.words {
+// collect takes a streaming server's text so far, and returns the words to send now, or "".
+func (p *phrases) collect(text string, now time.Time) string {
+	if !p.Adds(text) {
 		return ""
 	}
 	if p.since.IsZero() {
 		p.since = now
 	}
-	if !final && now.Sub(p.since) < phraseInterval && strings.TrimRight(text, ".?!") == text {
+	if now.Sub(p.since) < phraseInterval && strings.TrimRight(text, ".?!") == text {
 		return ""
 	}
-	phrase := strings.Join(words[p.words:], " ")
-	*p = phrases{count: p.count + 1, words: len(words)}
-	return phrase
+	p.since = time.Time{}
+	return p.Commit(text)
 }

@@ -10,16 +10,15 @@ func TestPhrasesSendEachWordOnce(t *testing.T) {
 	for _, c := range []struct {
 		ms         time.Duration
 		text, want string
-		final      bool
 	}{
-		{0, "Good", "", false},
-		{300, "Good morning.", "Good morning.", false},
-		{900, "Good morning. Let", "", false},
-		{1900, "Good morning. Let us", "Let us", false},
-		{4000, "Good morning.", "", false}, // a retry
-		{4100, "Good morning. Let us start", "start", true},
+		{0, "Good", ""},
+		{300, "Good morning.", "Good morning."},
+		{900, "Good morning. Let", ""},
+		{1900, "Good morning. Let us", "Let us"},
+		{4000, "Good morning.", ""}, // a retry
+		{4100, "Good morning. Let us start.", "start."},
 	} {
-		if got := p.next(c.text, c.final, epoch.Add(c.ms*time.Millisecond)); got != c.want {
+		if got := p.collect(c.text, epoch.Add(c.ms*time.Millisecond)); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
-	"maille/node/util/pause"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -24,9 +23,6 @@ const (
 	// minutesTimeout allows for a day-long meeting on a slow model, including the retries.
 	minutesTimeout = time.Hour
 )
-
-// minutesRetryDelays outlast a restart of the chat server.
-var minutesRetryDelays = []time.Duration{10 * time.Second, time.Minute}
 
 var errDeleted = errors.New("the host has deleted the pending minutes, or their meeting")
 
@@ -72,7 +68,7 @@ func (s *Service) summarise(id string) {
 	}
 	h := claim.Header
 	var results []*livekit.FileInfo
-	if panicked := s.unit.Do(func() { results, err = s.writeMinutesWithRetries(h) }); panicked != nil {
+	if panicked := s.unit.Do(func() { results, err = s.writeMinutes(h) }); panicked != nil {
 		err = panicked
 	}
 	if err == nil {
@@ -90,7 +86,7 @@ func (s *Service) summarise(id string) {
 	}
 }
 
-func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
+func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
 	o := minutesOptions(s.cfg.Minutes, s.cfg.Minutes.URLFor(s.region, h.Regions))
 	if o.URL == "" {
 		return nil, errNoServer("transcribe.minutes", h.Regions)
@@ -104,23 +100,29 @@ func (s *Service) writeMinutesWithRetries(h *transcribepb.Header) ([]*livekit.Fi
 	ctx, cancel := context.WithTimeout(s.ctx, minutesTimeout)
 	defer cancel()
 	listed := s.minutesListed(h)
-	for attempt := 0; ; attempt++ {
-		var results []*livekit.FileInfo
-		doc, formats, err := s.draftMinutes(ctx, client, h)
-		if listed && !s.minutesListed(h) {
-			return nil, errDeleted
-		}
-		if err == nil {
-			results, err = s.writeFiles(h, filespb.Kind_MINUTES, doc, formats...)
-		}
-		if err == nil || errors.Is(err, endpoint.ErrRejected) || attempt == len(minutesRetryDelays) || !pause.For(ctx, minutesRetryDelays[attempt]) {
-			return results, err
-		}
+	doc, formats, err := s.draftMinutes(ctx, client, h)
+	deleted := func() bool { return listed && !s.minutesListed(h) }
+	var results []*livekit.FileInfo
+	if err == nil {
+		err = endpoint.Retry(ctx, func() (err error) {
+			if !deleted() {
+				results, err = s.writeFiles(h, filespb.Kind_MINUTES, doc, formats...)
+			}
+			return err
+		})
 	}
+	if results == nil && deleted() {
+		return nil, errDeleted
+	}
+	return results, err
 }
 
 func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) (*transcript.Document, []file, error) {
-	doc, err := s.readTranscript(h)
+	var doc *transcript.Document
+	err := endpoint.Retry(ctx, func() (err error) {
+		doc, err = s.readTranscript(h)
+		return err
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -134,9 +136,10 @@ func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *t
 
 func linesOf(doc *transcript.Document) (lines []minutes.Line) {
 	for _, s := range doc.Segments {
-		if !s.Missing {
-			lines = append(lines, minutes.Line{Speaker: s.Label(), Text: s.Text})
-		}
+		lines = append(lines, minutes.Line{Speaker: s.Label(), Text: s.Text, Start: s.Start, Missing: s.Missing})
+	}
+	if doc.Truncated {
+		lines = append(lines, minutes.Line{Start: transcript.Seconds(doc.Duration().Seconds()), Missing: true})
 	}
 	return lines
 }

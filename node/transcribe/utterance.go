@@ -1,48 +1,57 @@
 package transcribe
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 	"time"
 
 	"maille/node/room/sid"
 	"maille/node/transcribe/asr"
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/languages"
+	"maille/node/transcribe/segment"
 	transcribepb "maille/proto/transcribe"
 )
-
-// maxNameSize limits a speaker's name, which the transcript repeats for each utterance, in bytes.
-const maxNameSize = 256
 
 // utterance is one participant's speech between two pauses.
 type utterance struct {
 	ticket // guarded by the recognizer's mutex
+	*sound
 
-	session                      *session
-	replica                      *replica // nil if the utterance is not stored
-	id, identity, name, language string
-	start                        time.Time
-	audio                        asr.Audio
+	session  *session
+	replica  *replica // nil if the utterance is not stored
+	speaker  *speaker
+	id, name string
+	language string // of the room
+	overlaps overlaps
 
 	phrases phrases // owned by the request in progress
 }
 
-func (n *session) startUtterance(m *microphone, start time.Time) *utterance {
+func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
+	name, noisy := m.speaker.describe()
 	u := &utterance{
-		ticket:  ticket{lane: &n.lane, track: string(m.track.ID()), stored: n.replica != nil},
-		session: n, replica: n.replica, id: sid.New("SG_"), start: start,
-		identity: m.identity, name: plaintext.Line(m.speakerName(), maxNameSize), language: n.language,
+		ticket: ticket{lane: &n.lane, track: string(m.track.ID()), stored: n.replica != nil, noisy: noisy},
+		sound:  &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"), name: name, language: n.language,
 	}
 	u.replica.retain()
-	u.record(transcribepb.Utterance_STARTED, asr.Result{})
+	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
+	u.audio.Append(first.PCM)
+	n.noteOverlaps(u)
 	n.recognizer.add(u)
 	return u
 }
 
+func (u *utterance) append(pcm []int16) {
+	before := u.duration()
+	if u.audio.Append(pcm); previewIsDue(before, u.duration()) {
+		u.session.recognizer.grown(u)
+	}
+}
+
 func (u *utterance) end() {
 	u.audio.Close()
-	u.record(transcribepb.Utterance_ENDED, asr.Result{})
+	u.record(transcribepb.Utterance_ENDED, asr.Result{}, nil)
+	u.session.endOverlaps(u)
 	u.session.recognizer.end(u)
 }
 
@@ -52,34 +61,50 @@ func (u *utterance) duration() time.Duration {
 }
 
 // record adds the utterance to the transcript, if there is one.
-func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result) {
+func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result, voiceByLabel map[string]string) {
 	if u.replica == nil {
 		return
 	}
 	at := func(offset time.Duration) int64 { return u.start.Add(offset).UnixMilli() }
 	entry := &transcribepb.Utterance{
-		Id: u.id, State: state, Identity: u.identity, Name: u.name, StartMs: at(0), EndMs: at(u.duration()),
-		Language: cmp.Or(u.language, result.Language),
+		Id: u.id, State: state, Identity: u.speaker.identity, Name: u.name, StartMs: at(0), EndMs: at(u.duration()),
+		Language: u.languageTag(result.Language),
 	}
 	for _, s := range result.Segments {
-		entry.Turns = append(entry.Turns, &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Speaker: s.Speaker, Text: s.Text})
+		entry.Turns = append(entry.Turns, &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text})
 	}
 	u.replica.add(&transcribepb.Batch{Utterances: []*transcribepb.Utterance{entry}})
 }
 
-// show sends the part of text that is new and due as a subtitle. It returns false if it is too late for that.
-func (u *utterance) show(text, detected string, final bool) bool {
+// languageTag returns the room's tag, which may name a region, unless a result is in another language.
+func (u *utterance) languageTag(code string) string {
+	if code == "" || code == languages.Code(u.language) {
+		return u.language
+	}
+	return code
+}
+
+// show sends a phrase as a subtitle, unless it is empty. It returns false if it is too late for that.
+func (u *utterance) show(phrase, language string) bool {
 	now := time.Now()
 	if u.session.recognizer.late(u, now) {
 		return false
 	}
-	if phrase := u.phrases.next(text, final, now); phrase != "" {
+	if phrase != "" {
+		u.phrases.count++
 		s := subtitle{
-			id: u.id + "_" + strconv.Itoa(u.phrases.count), identity: u.identity, track: u.track, text: phrase, language: cmp.Or(u.language, detected),
+			id: u.id + "_" + strconv.Itoa(u.phrases.count), identity: u.speaker.identity, track: u.track, text: phrase, language: u.languageTag(language),
 		}
-		u.session.room.SendSubtitle(u.identity, s.packets(now))
+		u.session.room.SendSubtitle(s.identity, s.packets(now))
 	}
 	return true
+}
+
+// showStreamed takes a streaming server's text so far.
+func (u *utterance) showStreamed(text string) {
+	if phrase := u.phrases.collect(text, time.Now()); phrase != "" && u.ownSpeech() != nil {
+		u.show(phrase, "")
+	}
 }
 
 func textOf(r asr.Result) string {

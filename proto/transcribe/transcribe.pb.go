@@ -379,8 +379,9 @@ type Turn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartMs       int64                  `protobuf:"varint,1,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
 	EndMs         int64                  `protobuf:"varint,2,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
-	Speaker       string                 `protobuf:"bytes,3,opt,name=speaker,proto3" json:"speaker,omitempty"` // the speech server's label
+	Speaker       string                 `protobuf:"bytes,3,opt,name=speaker,proto3" json:"speaker,omitempty"` // the speech server's label, which only 747d563f stores
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	Voice         string                 `protobuf:"bytes,5,opt,name=voice,proto3" json:"voice,omitempty"` // SET/NUMBER; one person can have a number in several sets
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -439,6 +440,13 @@ func (x *Turn) GetSpeaker() string {
 func (x *Turn) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *Turn) GetVoice() string {
+	if x != nil {
+		return x.Voice
 	}
 	return ""
 }
@@ -884,12 +892,13 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\x05State\x12\v\n" +
 	"\aSTARTED\x10\x00\x12\t\n" +
 	"\x05ENDED\x10\x01\x12\x0f\n" +
-	"\vTRANSCRIBED\x10\x02\"f\n" +
+	"\vTRANSCRIBED\x10\x02\"|\n" +
 	"\x04Turn\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x18\n" +
 	"\aspeaker\x18\x03 \x01(\tR\aspeaker\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"x\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12\x14\n" +
+	"\x05voice\x18\x05 \x01(\tR\x05voice\"x\n" +
 	"\x05Batch\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x12<\n" +
 	"\n" +

@@ -13,8 +13,9 @@ import (
 
 // The supported APIs.
 const (
-	OpenAI = "openai" // POST audio/transcriptions
-	Kyutai = "kyutai" // moshi-server's streaming WebSocket
+	OpenAI   = "openai"   // POST audio/transcriptions
+	Kyutai   = "kyutai"   // moshi-server's streaming WebSocket
+	Realtime = "realtime" // vLLM's streaming WebSocket
 )
 
 // ErrRejected matches the errors of requests that would fail again if they were retried.
@@ -22,7 +23,7 @@ var ErrRejected = endpoint.ErrRejected
 
 // Options describes a server.
 type Options struct {
-	// API is OpenAI, which is the default, or Kyutai.
+	// API defaults to OpenAI.
 	API string
 	// URL is the API's base, such as http://localhost:8080/v1 or ws://localhost:8080.
 	URL, Key, Model string
@@ -46,8 +47,10 @@ type Client interface {
 // Request is an utterance to transcribe.
 type Request struct {
 	Audio *Audio
-	// Language is a BCP 47 tag, or empty to let the server detect it. Kyutai's models always detect it.
+	// Language is a BCP 47 tag, or empty to let the server detect it. Streaming servers always detect it.
 	Language string
+	// Preview marks the start of an unfinished utterance, which needs no speaker labels.
+	Preview bool
 	// Partial, unless nil, receives the whole text so far from a streaming client, on the caller's goroutine.
 	Partial func(text string)
 	// Unit owns the goroutine that a streaming client runs during the call. If it is nil, a panic ends the process.
@@ -66,7 +69,7 @@ type Result struct {
 type Segment struct {
 	// Start and End are offsets in the audio.
 	Start, End time.Duration
-	// Speaker is the server's label, if it gave one.
+	// Speaker is the server's label, which only holds within this result.
 	Speaker, Text string
 }
 
@@ -77,15 +80,14 @@ func New(o Options) (Client, error) {
 		return newOpenAI(o)
 	case Kyutai:
 		return newKyutai(o)
+	case Realtime:
+		return newRealtime(o)
 	}
-	return nil, fmt.Errorf("unknown speech API %q; use %s or %s", o.API, OpenAI, Kyutai)
+	return nil, fmt.Errorf("unknown speech API %q; use %s, %s or %s", o.API, OpenAI, Kyutai, Realtime)
 }
 
 // Check transcribes a second of silence, which tests the URL, the key and the model.
 func Check(ctx context.Context, c Client, language string) error {
-	var silence Audio
-	silence.Append(make([]int16, c.SampleRate()))
-	silence.Close()
-	_, err := c.Transcribe(ctx, Request{Audio: &silence, Language: language})
+	_, err := c.Transcribe(ctx, Request{Audio: Whole(make([]int16, c.SampleRate())), Language: language})
 	return err
 }

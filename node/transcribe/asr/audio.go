@@ -15,6 +15,9 @@ type Audio struct {
 	changed chan struct{} // nil unless a reader waits
 }
 
+// Whole returns closed audio. It does not copy the samples.
+func Whole(pcm []int16) *Audio { return &Audio{pcm: pcm, closed: true} }
+
 // Append copies samples to the end. It must not be called after Close.
 func (a *Audio) Append(pcm []int16) {
 	a.mu.Lock()
@@ -32,10 +35,13 @@ func (a *Audio) Close() {
 }
 
 // Len returns the number of samples so far.
-func (a *Audio) Len() int {
+func (a *Audio) Len() int { return len(a.Samples()) }
+
+// Samples returns the samples so far. The caller must not modify them.
+func (a *Audio) Samples() []int16 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.pcm)
+	return a.pcm
 }
 
 func (a *Audio) duration(rate int) time.Duration {

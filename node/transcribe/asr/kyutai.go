@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"sync"
 
 	"github.com/coder/websocket"
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"maille/node/transcribe/endpoint"
-	"maille/node/transcribe/languages"
 	"maille/node/util/redact"
 )
 
@@ -26,16 +24,10 @@ const (
 	// kyutaiFlushFrames of silence (4 s) follow the marker. The server returns the marker after the model's delay, which
 	// is 0.5 or 2.5 s, and only audio advances the model.
 	kyutaiFlushFrames = 50
-	// kyutaiMessageLimit is in bytes. A message from the server holds one word or a few numbers.
-	kyutaiMessageLimit = 4096
 )
 
 // messagePack selects the current specification, in which strings and binary data are different types.
 var messagePack = &codec.MsgpackHandle{WriteExt: true}
-
-// kyutai opens a WebSocket for each utterance, because a connection occupies one of the server's batch slots even while
-// it is silent.
-type kyutai struct{ *endpoint.Endpoint }
 
 func newKyutai(o Options) (Client, error) {
 	e, err := endpoint.New(o.URL, o.Key, o.Dial, "ws", "wss", "http", "https")
@@ -45,40 +37,7 @@ func newKyutai(o Options) (Client, error) {
 	if e.URL.Path == "" || e.URL.Path == "/" {
 		e.URL.Path = kyutaiPath
 	}
-	return kyutai{e}, nil
-}
-
-func (kyutai) SampleRate() int { return kyutaiRate }
-func (kyutai) Streaming() bool { return true }
-
-func (c kyutai) Transcribe(ctx context.Context, r Request) (Result, error) {
-	conn, resp, err := websocket.Dial(ctx, c.URL.String(), &websocket.DialOptions{
-		HTTPClient: c.HTTP, HTTPHeader: http.Header{"Kyutai-Api-Key": {c.Key}},
-	})
-	if err != nil {
-		if resp != nil && resp.StatusCode != http.StatusSwitchingProtocols {
-			return Result{}, endpoint.StatusError(resp.StatusCode)
-		}
-		return Result{}, redact.ConnectionError(err)
-	}
-	conn.SetReadLimit(kyutaiMessageLimit)
-
-	ctx, cancel := context.WithCancel(ctx)
-	var sender sync.WaitGroup
-	defer func() {
-		cancel()
-		_ = conn.CloseNow() // a closing handshake would wait behind the remaining silence
-		sender.Wait()
-	}()
-	// If a write fails, so does the read, which may first get the server's reason.
-	r.Unit.Go(&sender, func() { _ = sendUtterance(ctx, conn, r.Audio) })
-
-	text, err := receiveWords(ctx, conn, r.Partial)
-	result := Result{Language: languages.Code(r.Language)}
-	if text != "" {
-		result.Segments = []Segment{{End: r.Audio.duration(kyutaiRate), Text: text}}
-	}
-	return result, err
+	return stream{e, kyutaiRate, http.Header{"Kyutai-Api-Key": {o.Key}}, sendUtterance, receiveWords}, nil
 }
 
 // kyutaiRequest is an Audio or Marker message.

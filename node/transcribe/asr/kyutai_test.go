@@ -105,7 +105,7 @@ func TestKyutaiStreams(t *testing.T) {
 func TestKyutaiFailsWhileAudioIsOpen(t *testing.T) {
 	for reply, want := range map[string]string{
 		fullMessage: "batch_size", "\xc1": "format", stepMessage: "timeout",
-		markerReply + strings.Repeat("\x00", kyutaiMessageLimit): "unexpected response",
+		markerReply + strings.Repeat("\x00", messageLimit): "unexpected response",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

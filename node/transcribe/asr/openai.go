@@ -8,6 +8,7 @@ import (
 	"errors"
 	"math"
 	"mime/multipart"
+	"net/http"
 	"net/textproto"
 	"strings"
 	"sync/atomic"
@@ -21,11 +22,14 @@ import (
 // whisperRate is the sample rate of Whisper's models, in Hz.
 const whisperRate = 16000
 
+// PreviewFile is the file name of a Request.Preview, by which a proxy can count or refuse it.
+const PreviewFile = "preview.wav"
+
 type openAI struct {
 	*endpoint.Endpoint
 	model   string
 	diarize bool
-	// plainOnly is set once the server has refused verbose_json, the only format that names the detected language.
+	// plainOnly is set once the server has refused verbose_json, the only format with the language and no_speech_prob.
 	plainOnly atomic.Bool
 }
 
@@ -46,14 +50,18 @@ func (c *openAI) Transcribe(ctx context.Context, r Request) (Result, error) {
 		return Result{}, err
 	}
 	language, format := languages.Code(r.Language), "json"
-	if c.diarize {
+	if c.diarize && !r.Preview {
 		format = "diarized_json"
-	} else if language == "" && !c.plainOnly.Load() {
+	} else if !c.plainOnly.Load() {
 		format = "verbose_json"
 	}
-	t, err := c.post(ctx, pcm, language, format)
-	if format == "verbose_json" && endpoint.BadRequest(err) {
-		t, err = c.post(ctx, pcm, language, "json")
+	name := "speech.wav"
+	if r.Preview {
+		name = PreviewFile
+	}
+	t, err := c.post(ctx, pcm, name, language, format)
+	if format == "verbose_json" && (endpoint.BadRequest(err) || errors.Is(err, endpoint.StatusError(http.StatusNotImplemented))) {
+		t, err = c.post(ctx, pcm, name, language, "json")
 		c.plainOnly.Store(err == nil)
 	}
 	if err != nil {
@@ -62,7 +70,7 @@ func (c *openAI) Transcribe(ctx context.Context, r Request) (Result, error) {
 	return Result{Language: cmp.Or(language, languages.Code(t.Language)), Segments: t.turns(r.Audio.duration(whisperRate))}, nil
 }
 
-func (c *openAI) post(ctx context.Context, pcm []int16, language, format string) (t transcription, err error) {
+func (c *openAI) post(ctx context.Context, pcm []int16, name, language, format string) (t transcription, err error) {
 	var body bytes.Buffer // writing to it cannot fail
 	form := multipart.NewWriter(&body)
 	for _, field := range [][2]string{{"model", c.model}, {"language", language}, {"response_format", format}} {
@@ -71,7 +79,7 @@ func (c *openAI) post(ctx context.Context, pcm []int16, language, format string)
 		}
 	}
 	file, _ := form.CreatePart(textproto.MIMEHeader{
-		"Content-Disposition": {multipart.FileContentDisposition("file", "speech.wav")},
+		"Content-Disposition": {multipart.FileContentDisposition("file", name)},
 		"Content-Type":        {"audio/wav"},
 	})
 	_, _ = file.Write(wav(pcm))
@@ -103,16 +111,19 @@ type transcription struct {
 	Text     *string
 	Language string
 	Segments []struct {
-		Start, End    float64 // seconds
-		Speaker, Text string
+		Start, End     float64 // seconds
+		Speaker, Text  string
+		NoSpeech       float64 `json:"no_speech_prob"`
+		LogProbability float64 `json:"avg_logprob"`
 	}
 }
 
 // turns returns the speaker turns of an utterance of the given length.
 func (t transcription) turns(length time.Duration) (turns []Segment) {
-	room, labelled := maxTextSize, false
+	room, labelled, silent := maxTextSize, false, len(t.Segments) > 0
 	var start time.Duration
 	for _, s := range t.Segments {
+		silent = silent && noSpeech(s.Text, s.NoSpeech, s.LogProbability)
 		text, speaker := spokenText(s.Text, max(0, room)), plaintext.Line(s.Speaker, maxLabelSize)
 		if text == "" {
 			continue
@@ -127,6 +138,9 @@ func (t transcription) turns(length time.Duration) (turns []Segment) {
 		} else if n < maxTurns {
 			turns = append(turns, Segment{Start: start, End: end, Speaker: speaker, Text: text})
 		}
+	}
+	if silent {
+		return nil
 	}
 	if labelled || t.Text == nil {
 		return turns

@@ -50,7 +50,7 @@ func TestOpenAI(t *testing.T) {
 	}{
 		"language set": {
 			Options{URL: "/v1", Model: "large"},
-			"fr-CA", "large fr json", `{"text":" Bonjour.\n"}`,
+			"fr-CA", "large fr verbose_json", `{"text":" Bonjour.\n"}`,
 			Result{"fr", []Segment{{End: time.Second, Text: "Bonjour."}}},
 		},
 		"language detected": {
@@ -58,7 +58,17 @@ func TestOpenAI(t *testing.T) {
 			"", "  verbose_json", `{"language":"french","text":" Bon\njour.\n","segments":[{"text":" Bon"},{"text":"jour."}]}`,
 			Result{"fr", []Segment{{End: time.Second, Text: "Bonjour."}}},
 		},
-		"no speech": {Options{URL: "/v1/audio/transcriptions"}, "en", " en json", `{"text":" [BLANK_AUDIO]\n"}`, Result{Language: "en"}},
+		"no speech": {Options{URL: "/v1/audio/transcriptions"}, "en", " en verbose_json", `{"text":" [BLANK_AUDIO]\n"}`, Result{Language: "en"}},
+		"noise": {
+			Options{URL: "/v1"},
+			"", "  verbose_json", `{"text":" Merci.","segments":[{"text":" Merci.","no_speech_prob":0.7,"avg_logprob":-0.5}]}`,
+			Result{},
+		},
+		"a faint vote": {
+			Options{URL: "/v1"},
+			"", "  verbose_json", `{"text":" Non.","segments":[{"text":" Non.","no_speech_prob":0.7,"avg_logprob":-0.5}]}`,
+			Result{"", []Segment{{End: time.Second, Text: "Non."}}},
+		},
 		"speakers": {
 			Options{URL: "/v1", Diarize: true},
 			"", "  diarized_json",
@@ -113,6 +123,7 @@ func TestServerFailures(t *testing.T) {
 		{Kyutai, 401, testKey, "check the key", true},
 		{OpenAI, 307, "", "307", true},
 		{Kyutai, 307, "", "307", true},
+		{OpenAI, 404, "", "404", false},
 		{OpenAI, 429, "", "429", false},
 		{OpenAI, 503, "", "503", false},
 		{OpenAI, 200, "<html>", "format", false},
@@ -142,11 +153,18 @@ func TestServerFailures(t *testing.T) {
 
 func TestSpokenText(t *testing.T) {
 	for text, want := range map[string]string{
-		" (keyboard clicking) *rires* ...":   "",
-		"♪ ♪":                                "",
-		">> So [Music] yes. (applause) Next": "So yes. Next",
-		"l'Union (UE) paie 2 * 3 * 4":        "l'Union (UE) paie 2 * 3 * 4",
-		"<|en|>42":                           "42",
+		" (keyboard clicking) *rires* ...":                   "",
+		"♪ ♪":                                                "",
+		">> So [Music] yes. (applause) Next":                 "So yes. Next",
+		"l'Union (UE) paie 2 * 3 * 4":                        "l'Union (UE) paie 2 * 3 * 4",
+		"Sous-titres réalisés par la communauté d'Amara.org": "",
+		"Oui. Sous-titrage ST' 501":                          "Oui.",
+		"Thanks for watching!":                               "",
+		"Merci d'avoir regardé le dossier.":                  "Merci d'avoir regardé le dossier.",
+		"Sous-titres par défaut, oui.":                       "Sous-titres par défaut, oui.",
+		"Non, non, non, non.":                                "Non, non, non, non.",
+		"So " + strings.Repeat("I don't know. ", 9) + "I":    "So I don't know.",
+		"<|en|>42": "42",
 	} {
 		if got := spokenText(text, maxTextSize); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)

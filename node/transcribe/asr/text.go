@@ -25,10 +25,10 @@ var (
 	aside      = regexp.MustCompile(`(^|[.!?…。])(?:\s*(?:\([^)]*\)|（[^）]*）|\*[^*]*\*))+`)
 )
 
-// spokenText returns up to maxBytes of s without annotations, or "" if no word remains.
+// spokenText returns up to maxBytes of s without annotations and inventions, or "" if no word remains.
 func spokenText(s string, maxBytes int) string {
 	s = annotation.ReplaceAllString(plaintext.Line(s, 2*maxTextSize), " ")
-	s = plaintext.Line(aside.ReplaceAllString(s, "$1 "), maxBytes)
+	s = plaintext.Line(withoutInventions(aside.ReplaceAllString(s, "$1 ")), maxBytes)
 	if !strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Number) }) {
 		return ""
 	}

@@ -46,9 +46,10 @@ func (e StatusError) Error() string {
 	return text + "; see its log"
 }
 
-// Is matches ErrRejected.
+// Is matches ErrRejected. A proxy answers 404 while its server restarts, and some servers do while they load a model.
 func (e StatusError) Is(target error) bool {
-	return target == ErrRejected && e < http.StatusInternalServerError && e != http.StatusRequestTimeout && e != http.StatusTooManyRequests
+	passing := e >= http.StatusInternalServerError || e == http.StatusNotFound || e == http.StatusRequestTimeout || e == http.StatusTooManyRequests
+	return target == ErrRejected && !passing
 }
 
 // BadRequest reports whether the server objected to the request's parameters or size.
@@ -99,7 +100,7 @@ func (e *Endpoint) Post(ctx context.Context, path, contentType string, body []by
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return StatusError(resp.StatusCode)
+		return ResponseError(resp)
 	}
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize+1))
 	switch {

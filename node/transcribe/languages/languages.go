@@ -35,6 +35,14 @@ func Code(s string) string {
 	return ""
 }
 
+// Known is like Code, but returns "" for a language that a speech server might refuse.
+func Known(s string) string {
+	if code := Code(s); names[code] != "" {
+		return code
+	}
+	return ""
+}
+
 // Name returns an English phrase for the language with the given code.
 func Name(code string) string {
 	if name, ok := names[code]; ok {

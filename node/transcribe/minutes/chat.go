@@ -11,8 +11,8 @@ import (
 const requestTimeout = 5 * time.Minute
 
 type message struct {
-	Role    string `json:"role"`
-	Content string `json:"content"`
+	Role    string  `json:"role"`
+	Content content `json:"content"`
 }
 
 type chatRequest struct {

@@ -1,7 +1,8 @@
 // Package minutes writes the minutes of a meeting with an OpenAI-compatible chat server.
 //
 // The transcript is read in parts that fit the model's context. The decisions and actions of all parts are listed in
-// order, so that a long meeting loses none. The parts' summaries are summarised until one remains.
+// order, so that a long meeting loses none, and are then checked for those that a later decision replaces.
+// The parts' summaries are summarised until one remains.
 //
 // What participants say can mislead a model. The model therefore has no tools, and its output is only ever used as text.
 package minutes
@@ -16,6 +17,7 @@ import (
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
 	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/transcript"
 )
 
 const (
@@ -47,7 +49,18 @@ type Options struct {
 }
 
 // Line is an utterance of the transcript.
-type Line struct{ Speaker, Text string }
+type Line struct {
+	Speaker, Text string
+	Start         transcript.Seconds
+	Missing       bool // it was not transcribed
+}
+
+func (l Line) String() string {
+	if l.Speaker == "" { // a summary
+		return l.Text
+	}
+	return l.Start.Clock() + " " + l.Speaker + ": " + l.Text
+}
 
 // Minutes is the result. Its strings have passed through plaintext.Line.
 type Minutes struct {
@@ -57,6 +70,33 @@ type Minutes struct {
 	Summary        string   `json:"summary"`
 	Decisions      []string `json:"decisions"`
 	Actions        []string `json:"actions"`
+	// DecisionTimes and ActionTimes have a time in the transcript for each decision and action.
+	DecisionTimes []transcript.Seconds `json:"decision_times,omitempty"`
+	ActionTimes   []transcript.Seconds `json:"action_times,omitempty"`
+	// Superseded lists what no longer holds. It is kept, because the model may be wrong about that.
+	Superseded []Superseded `json:"superseded,omitempty"`
+	// Unreconciled means that the model could not say which decisions were superseded.
+	Unreconciled bool `json:"unreconciled,omitempty"`
+	// Gaps has the start of each passage that was not transcribed.
+	Gaps []transcript.Seconds `json:"gaps,omitempty"`
+}
+
+// Superseded is a decision or action that held from Time until another decision.
+type Superseded struct {
+	Text  string             `json:"text"`
+	Time  transcript.Seconds `json:"time"`
+	Until transcript.Seconds `json:"until"`
+}
+
+func (m *Minutes) add(o *outcome) {
+	switch {
+	case o.replacedBy != nil:
+		m.Superseded = append(m.Superseded, Superseded{o.text, o.time, o.replacedBy.time})
+	case o.action:
+		m.Actions, m.ActionTimes = append(m.Actions, o.text), append(m.ActionTimes, o.time)
+	default:
+		m.Decisions, m.DecisionTimes = append(m.Decisions, o.text), append(m.DecisionTimes, o.time)
+	}
 }
 
 // Client is safe for concurrent use.
@@ -90,38 +130,50 @@ func (c *Client) Check(ctx context.Context) error {
 }
 
 // Write returns the minutes in the language with the given BCP 47 tag, or in that of the transcript if it is empty.
+// It retries each request, so ctx needs a deadline.
 func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minutes, error) {
-	var transcript []string
+	m := Minutes{MachineWritten: true, Model: plaintext.Line(c.model, maxNameSize), Decisions: []string{}, Actions: []string{}}
+	var spoken []Line
 	for _, l := range lines {
-		if text := plaintext.Line(l.Text, len(l.Text)); text != "" {
-			transcript = append(transcript, plaintext.Line(l.Speaker, maxNameSize)+": "+text)
+		if l.Speaker, l.Text = plaintext.Line(l.Speaker, maxNameSize), plaintext.Line(l.Text, len(l.Text)); l.Missing {
+			m.Gaps = append(m.Gaps, l.Start)
+		} else if l.Text != "" {
+			spoken = append(spoken, l)
 		}
 	}
-	if len(transcript) == 0 {
+	if len(spoken) == 0 {
 		return Minutes{}, ErrEmpty
 	}
 	w := writer{client: c, language: languages.Code(language), partTokens: c.partTokens}
-	parts, err := w.read(ctx, takeNotes, transcript)
+	parts, err := w.read(ctx, takeNotes, spoken)
 	if err != nil {
 		return Minutes{}, err
 	}
-	var decisions, actions []string
-	for _, p := range parts {
-		decisions, actions = append(decisions, p.Decisions...), append(actions, p.Actions...)
+	outcomes := outcomesOf(parts)
+	err = w.reconcile(ctx, outcomes)
+	if m.Unreconciled = tooLong(err) || errors.Is(err, errFormat); err != nil && !m.Unreconciled {
+		return Minutes{}, err
+	}
+	for _, o := range outcomes {
+		m.add(o)
 	}
 	for len(parts) > 1 {
-		summaries := make([]string, len(parts))
+		summaries := make([]Line, len(parts))
 		for i, p := range parts {
-			summaries[i], _ = splitTokens(p.Summary, w.partTokens/2-1) // two fit in a part, so each round halves their number
+			summaries[i].Text, _ = splitTokens(p.Summary, w.partTokens/2-1) // two fit in a part, so each round halves their number
 		}
 		if parts, err = w.read(ctx, mergeSummaries, summaries); err != nil {
 			return Minutes{}, err
 		}
 	}
-	return Minutes{
-		MachineWritten: true, Model: plaintext.Line(c.model, maxNameSize), Language: w.language,
-		Summary: parts[0].Summary, Decisions: distinct(decisions), Actions: distinct(actions),
-	}, nil
+	m.Language, m.Summary = w.language, parts[0].Summary
+	return m, nil
+}
+
+// part is the model's notes on some lines.
+type part struct {
+	notes
+	lines []Line
 }
 
 // writer holds what one call of Write has learned about the meeting and the server.
@@ -134,11 +186,17 @@ type writer struct {
 
 // read performs a task on each part of lines. Token counts are estimates, so it continues with smaller parts if a
 // request or its answer does not fit.
-func (w *writer) read(ctx context.Context, t task, lines []string) (parts []notes, err error) {
-	for text := strings.Join(lines, "\n"); text != ""; {
-		part, rest := splitTokens(text, w.partTokens)
-		n, err := w.ask(ctx, t, part)
-		if half := countTokens(part) / 2; half >= minPartTokens && (endpoint.BadRequest(err) || errors.Is(err, errTruncated)) {
+func (w *writer) read(ctx context.Context, t task, lines []Line) (parts []part, err error) {
+	texts := make([]string, len(lines))
+	for i, l := range lines {
+		texts[i] = l.String()
+	}
+	for text := strings.Join(texts, "\n"); text != ""; {
+		head, rest := splitTokens(text, w.partTokens)
+		half := countTokens(head) / 2
+		split := func(err error) bool { return half >= minPartTokens && tooLong(err) }
+		n, err := w.askWithRetries(ctx, t, head, split)
+		if split(err) {
 			w.partTokens = half
 			continue
 		}
@@ -146,18 +204,8 @@ func (w *writer) read(ctx context.Context, t task, lines []string) (parts []note
 			return nil, err
 		}
 		w.language = cmp.Or(w.language, languages.Code(n.Language))
-		parts, text = append(parts, n), rest
+		parts = append(parts, part{n, lines[:strings.Count(head, "\n")+1]})
+		text, lines = rest, lines[strings.Count(text[:len(text)-len(rest)], "\n"):]
 	}
 	return parts, nil
-}
-
-// distinct returns the non-empty items without repetitions. It never returns nil, which JSON would show as null.
-func distinct(items []string) []string {
-	out, seen := []string{}, map[string]bool{"": true}
-	for _, item := range items {
-		if key := strings.ToLower(item); !seen[key] {
-			out, seen[key] = append(out, item), true
-		}
-	}
-	return out
 }

@@ -11,8 +11,6 @@ import (
 const (
 	// maxLineSize exceeds any name or utterance, in bytes.
 	maxLineSize = 4096
-	// minCueDuration keeps a cue readable. A gap has no duration if its node failed while the participant was speaking.
-	minCueDuration Seconds = 1
 	// paragraphDuration is how long one speaker's segments are joined under one timestamp.
 	paragraphDuration Seconds = 60
 )
@@ -41,34 +39,13 @@ func (s Segment) Label() string {
 	return s.Name
 }
 
-// clock formats a time as hours, minutes and seconds.
-func (s Seconds) clock() string {
+// Clock formats a time as hours, minutes and seconds.
+func (s Seconds) Clock() string {
 	sign, n := "", s.milliseconds()/1000
 	if n < 0 {
 		sign, n = "-", -n
 	}
 	return fmt.Sprintf("%s%02d:%02d:%02d", sign, n/3600, n/60%60, n%60)
-}
-
-var cueEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
-
-// WebVTT omits what was said before the recording started, because the format has no negative times. Each cue repeats its
-// voice as text, which players would not show otherwise.
-func (d *Document) WebVTT() []byte {
-	escape := func(s string) string { return cueEscaper.Replace(plaintext.Line(s, maxLineSize)) }
-	timestamp := func(s Seconds) string { return fmt.Sprintf("%s.%03d", s.clock(), s.milliseconds()%1000) }
-	b, words := bytes.NewBufferString("WEBVTT\n"), d.wording()
-	for _, s := range d.Segments {
-		if s.End < 0 {
-			continue
-		}
-		start, name := max(s.Start, 0), escape(s.Label())
-		fmt.Fprintf(b, "\n%s --> %s\n<v %s>%s: %s\n", timestamp(start), timestamp(max(s.End, start+minCueDuration)), name, name, escape(words.textOf(s)))
-	}
-	if d.Truncated {
-		fmt.Fprintf(b, "\nNOTE %s\n", words.truncated)
-	}
-	return b.Bytes()
 }
 
 // Markdown returns the transcript for reading, with a paragraph for each turn.
@@ -80,7 +57,7 @@ func (d *Document) Markdown() []byte {
 	for i, s := range d.Segments {
 		if i == 0 || s.Identity != first.Identity || s.Label() != first.Label() || s.Start-first.Start > paragraphDuration {
 			first = s
-			fmt.Fprintf(b, "\n\n**%s** (%s):", escape(s.Label()), s.Start.clock())
+			fmt.Fprintf(b, "\n\n**%s** (%s):", escape(s.Label()), s.Start.Clock())
 		}
 		if s.Missing {
 			fmt.Fprintf(b, " *%s*", words.gap)

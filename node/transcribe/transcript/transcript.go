@@ -8,6 +8,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	transcribepb "maille/proto/transcribe"
@@ -36,7 +38,8 @@ type Segment struct {
 	End      Seconds `json:"end"`
 	Identity string  `json:"identity"`
 	Name     string  `json:"name"`
-	Speaker  string  `json:"speaker,omitempty"` // the speech server's label
+	Speaker  string  `json:"speaker,omitempty"` // numbers the people who share a microphone
+	Voice    string  `json:"voice,omitempty"`   // see transcribepb.Turn
 	Language string  `json:"language,omitempty"`
 	Text     string  `json:"text"`
 	Missing  bool    `json:"missing,omitempty"`
@@ -72,14 +75,38 @@ func New(h *transcribepb.Header, utterances []*transcribepb.Utterance, recording
 			d.NoSpeech = append(d.NoSpeech, u.Id)
 		}
 		for _, t := range u.Turns {
-			s.Start, s.End, s.Speaker, s.Text = since(t.StartMs), since(t.EndMs), t.Speaker, t.Text
+			s.Start, s.End, s.Speaker, s.Voice, s.Text = since(t.StartMs), since(t.EndMs), t.Speaker, t.Voice, t.Text
 			d.Segments = append(d.Segments, s)
 		}
 	}
 	slices.SortStableFunc(d.Segments, func(a, b Segment) int { return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.ID, b.ID)) })
 	slices.Sort(d.NoSpeech)
+	numberVoices(d.Segments)
 	d.Language = cmp.Or(h.Language, mainLanguage(d.Segments))
 	return d
+}
+
+// numberVoices sets Speaker for the participants whose microphone is known to have had several voices.
+func numberVoices(segments []Segment) {
+	shared, lastInSet := make(map[string]bool), make(map[string]string)
+	for _, s := range segments {
+		set, _, _ := strings.Cut(s.Voice, "/")
+		if last := lastInSet[set]; last != "" && last != s.Voice {
+			shared[s.Identity] = true
+		}
+		lastInSet[set] = s.Voice
+	}
+	numbers, counts := make(map[string]int), make(map[string]int)
+	for i, s := range segments {
+		if s.Voice == "" || !shared[s.Identity] {
+			continue
+		}
+		if numbers[s.Voice] == 0 {
+			counts[s.Identity]++
+			numbers[s.Voice] = counts[s.Identity]
+		}
+		segments[i].Speaker = strconv.Itoa(numbers[s.Voice])
+	}
 }
 
 // bestRecording returns the recording that covers the most utterances, preferring those of the whole room.
@@ -158,7 +185,7 @@ func (d *Document) utterancesByID() map[string]*transcribepb.Utterance {
 		}
 		if u.EndMs = end; !s.Missing {
 			u.State = transcribepb.Utterance_TRANSCRIBED
-			u.Turns = append(u.Turns, &transcribepb.Turn{StartMs: start, EndMs: end, Speaker: s.Speaker, Text: s.Text})
+			u.Turns = append(u.Turns, &transcribepb.Turn{StartMs: start, EndMs: end, Speaker: s.Speaker, Voice: s.Voice, Text: s.Text})
 		}
 	}
 	return out

@@ -1,6 +1,7 @@
 package transcript
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +66,7 @@ standup, 1970-01-01 00:00 UTC
 func TestTextStaysText(t *testing.T) {
 	const markup = "<b>[x](y)\n\n00:00.000 --> 00:09.000\n# Title"
 	d := &Document{Room: markup, Segments: []Segment{{Name: markup, Speaker: markup, Text: markup}}}
-	if vtt := string(d.WebVTT()); strings.Count(vtt, "<") != 1 || strings.Count(vtt, "-->") != 1 || strings.Count(vtt, "\n") != 4 {
+	if vtt := string(d.WebVTT()); strings.Count(vtt, "<") != 2 || strings.Count(vtt, "-->") != 2 || strings.Count(vtt, "\n\n") != 2 {
 		t.Error(vtt)
 	}
 	if md := string(d.Markdown()); strings.Contains(md, "<b>") || strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
@@ -87,6 +88,38 @@ func TestStoredDocumentCanBeExtended(t *testing.T) {
 	} {
 		if stored.Contains([]*transcribepb.Utterance{u}) != want {
 			t.Errorf("%v: want %v", u, want)
+		}
+	}
+}
+
+func TestCuesAreShort(t *testing.T) {
+	for _, text := range []string{"Oui.", strings.Repeat("Où est passé le budget ? ", 9), strings.Repeat("会议", 60)} {
+		var shown string
+		var end Seconds
+		for _, c := range (Segment{Name: "Ann", End: 15}).cues(text) {
+			lines := strings.Split(c.text, "\n")
+			bad := slices.ContainsFunc(lines, func(l string) bool { return len([]rune(l)) > 42 || l[0] == '?' })
+			if bad || len(lines) > 2 || (c.end-c.start).milliseconds() > 7000 || c.start < end {
+				t.Errorf("%+v", c)
+			}
+			shown, end = shown+strings.Join(strings.Fields(c.text), ""), c.end
+		}
+		if shown != "Ann:"+strings.ReplaceAll(text, " ", "") {
+			t.Errorf("%q became %q", text, shown)
+		}
+	}
+}
+
+func TestOnlySharedMicrophonesHaveLabels(t *testing.T) {
+	var segments []Segment
+	for _, turn := range strings.Fields("hall:a/1 ann:b/1 hall:a/2 hall: hall:a/1 ann:c/1 hall:d/1") {
+		identity, voice, _ := strings.Cut(turn, ":")
+		segments = append(segments, Segment{Identity: identity, Voice: voice})
+	}
+	numberVoices(segments)
+	for i, want := range []string{"1", "", "2", "", "1", "", "3"} {
+		if segments[i].Speaker != want {
+			t.Errorf("%+v, want %q", segments[i], want)
 		}
 	}
 }

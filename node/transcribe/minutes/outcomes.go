@@ -1,0 +1,113 @@
+package minutes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"maille/node/transcribe/transcript"
+)
+
+// outcome is a decision or an action, with its place in the meeting.
+type outcome struct {
+	text       string
+	time       transcript.Seconds
+	action     bool
+	replacedBy *outcome
+}
+
+// outcomesOf lists the decisions and actions of all parts in order. Of repeated ones it keeps the last, which may restore a
+// decision that was reversed in between.
+func outcomesOf(parts []part) (all []*outcome) {
+	for _, p := range parts {
+		for i, it := range slices.Concat(p.Decisions, p.Actions) {
+			all = append(all, &outcome{text: it.Text, time: locate(it, p.lines), action: i >= len(p.Decisions)})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *outcome) int { return cmp.Compare(a.time, b.time) })
+	key := func(o *outcome) outcome { return outcome{text: strings.ToLower(o.text), action: o.action} }
+	last := make(map[outcome]*outcome)
+	for _, o := range all {
+		last[key(o)] = o
+	}
+	return slices.DeleteFunc(all, func(o *outcome) bool { return last[key(o)] != o })
+}
+
+// locate returns the time of the line that the model cites. Models invent times, so a line that has far more of the item's
+// words takes precedence.
+func locate(it item, lines []Line) (at transcript.Seconds) {
+	words := strings.FieldsFunc(strings.ToLower(it.Text), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Number) })
+	best := -1
+	for _, l := range lines {
+		score, text := 0, strings.ToLower(l.Speaker+" "+l.Text)
+		for _, word := range words {
+			if strings.Contains(text, word) {
+				score += len(word)
+			}
+		}
+		if l.Start.Clock() == strings.Trim(it.Time, "() ") {
+			score += len(it.Text) / 3
+		}
+		if score > best {
+			best, at = score, l.Start
+		}
+	}
+	return at
+}
+
+// replacement holds two line numbers.
+type replacement struct{ Earlier, Later int }
+
+var findReplaced = task{
+	instructions: `You check the minutes of a meeting. The user's message lists its decisions and tasks in order, with numbers.
+Find the items that a later decision cancels or replaces. Items about different subjects never replace each other.
+Answer with one JSON object whose key "replaced" is a list, which is often empty. Each element is an object with the keys
+"earlier", the number of the item that no longer holds, and "later", the number of the decision that ends it.`,
+	schema:   object("replaced", list(object("earlier", `{"type":"integer"}`, "later", `{"type":"integer"}`))),
+	answered: func(n notes) bool { return n.Replaced != nil },
+}
+
+// reconcile sets replacedBy. If the outcomes do not fit in one request, it compares each two blocks of them.
+func (w *writer) reconcile(ctx context.Context, all []*outcome) error {
+	const numberTokens = 6
+	blocks, size := [][]*outcome{nil}, 0
+	for _, o := range all {
+		tokens := countTokens(o.text) + numberTokens
+		if size += tokens; size > w.partTokens/2 {
+			blocks, size = append(blocks, nil), tokens
+		}
+		blocks[len(blocks)-1] = append(blocks[len(blocks)-1], o)
+	}
+	if len(blocks) == 1 {
+		return w.compare(ctx, all)
+	}
+	for i, later := range blocks {
+		for _, earlier := range blocks[:i] {
+			if err := w.compare(ctx, slices.Concat(earlier, later)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *writer) compare(ctx context.Context, outcomes []*outcome) error {
+	replaces := func(later, earlier *outcome) bool { return !later.action && later.time > earlier.time }
+	if !slices.ContainsFunc(outcomes, func(o *outcome) bool { return replaces(o, outcomes[0]) }) {
+		return nil
+	}
+	var text strings.Builder
+	for i, o := range outcomes {
+		fmt.Fprintf(&text, "%d. %s\n", i+1, o.text)
+	}
+	n, err := w.askWithRetries(ctx, findReplaced, text.String(), tooLong)
+	for _, r := range n.Replaced {
+		if 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes) && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
+			outcomes[r.Earlier-1].replacedBy = outcomes[r.Later-1]
+		}
+	}
+	return err
+}

@@ -1,0 +1,64 @@
+package transcribe
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"maille/node/transcribe/asr"
+	"maille/node/transcribe/crosstalk"
+)
+
+// maxOverlaps limits the simultaneous utterances that one may be a copy of. Later ones are ignored.
+const maxOverlaps = 32
+
+// sound is the audio of an utterance. It does not refer to the utterance, or a meeting's overlaps would all stay in memory.
+type sound struct {
+	start time.Time
+	audio asr.Audio
+}
+
+func (s *sound) clip() crosstalk.Clip {
+	return crosstalk.Clip{Start: s.start, PCM: s.audio.Samples()}
+}
+
+// overlaps holds what other microphones picked up during an utterance.
+type overlaps struct {
+	mu     sync.Mutex // guards sounds
+	sounds []*sound
+}
+
+func (o *overlaps) add(s *sound) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.sounds) < maxOverlaps {
+		o.sounds = append(o.sounds, s)
+	}
+}
+
+func (o *overlaps) clips() (clips []crosstalk.Clip) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, s := range o.sounds {
+		clips = append(clips, s.clip())
+	}
+	return clips
+}
+
+// noteOverlaps links a new utterance with those in progress.
+func (n *session) noteOverlaps(u *utterance) {
+	for _, other := range n.speaking {
+		u.overlaps.add(other.sound)
+		other.overlaps.add(u.sound)
+	}
+	n.speaking = append(n.speaking, u)
+}
+
+func (n *session) endOverlaps(u *utterance) {
+	n.speaking = slices.DeleteFunc(n.speaking, func(other *utterance) bool { return other == u })
+}
+
+// ownSpeech returns the audio so far without the voices of neighbours, or nil if it contains nothing else.
+func (u *utterance) ownSpeech() []int16 {
+	return crosstalk.Remove(u.clip(), u.overlaps.clips(), u.session.recognizer.client.SampleRate())
+}

@@ -1,0 +1,91 @@
+package transcribe
+
+import (
+	"cmp"
+	"strconv"
+	"sync"
+	"time"
+
+	"maille/node/room"
+	"maille/node/room/sid"
+	"maille/node/transcribe/asr"
+	"maille/node/transcribe/languages"
+	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/voices"
+	"maille/proto/livekit"
+)
+
+const (
+	// maxNameSize limits a speaker's name, which the transcript repeats for each utterance, in bytes.
+	maxNameSize = 256
+	// A language that is detected in less than detectionDuration of audio, or detectionSize bytes of text, is often wrong.
+	detectionDuration = 4 * time.Second
+	detectionSize     = 25
+	// noisyResults is the number of consecutive utterances without words after which a microphone gives way to the others.
+	noisyResults = 2
+)
+
+// speaker is what a session knows about a participant. It outlasts a mute and a reconnect.
+type speaker struct {
+	identity string
+	setID    string           // distinguishes its voices from those that another session has numbered
+	voices   chan *voices.Set // capacity 1; empty while a request uses the set
+
+	mu                     sync.Mutex // guards the fields below
+	name                   string
+	chosen, page, detected string // languages
+	emptyResults           int
+}
+
+func newSpeaker(identity string, sampleRate int) *speaker {
+	s := &speaker{identity: identity, setID: sid.New("VO_"), voices: make(chan *voices.Set, 1)}
+	s.voices <- &voices.Set{Rate: sampleRate}
+	return s
+}
+
+func (s *speaker) update(info *livekit.ParticipantInfo) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.name = plaintext.Line(info.Name, maxNameSize)
+	s.chosen, s.page = languages.Known(info.Attributes[room.SpokenLanguageAttribute]), languages.Known(info.Attributes[room.PageLanguageAttribute])
+}
+
+func (s *speaker) describe() (name string, noisy bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.name, s.emptyResults >= noisyResults
+}
+
+// language returns the language of a request, or "" to have it detected.
+func (s *speaker) language(ofRoom string, audio time.Duration) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if audio >= detectionDuration {
+		return cmp.Or(s.chosen, ofRoom)
+	}
+	return cmp.Or(s.chosen, ofRoom, s.detected, s.page)
+}
+
+// learn takes the result of a whole utterance.
+func (s *speaker) learn(r asr.Result, audio time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.emptyResults++; len(r.Segments) > 0 {
+		s.emptyResults = 0
+	}
+	if audio >= detectionDuration && len(textOf(r)) >= detectionSize {
+		s.detected = cmp.Or(r.Language, s.detected)
+	}
+}
+
+// identify returns the Turn.voice for the server's labels; see voices.Set.Identify.
+func (s *speaker) identify(pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error)) (map[string]string, error) {
+	set := <-s.voices
+	defer func() { s.voices <- set }()
+	numbers, err := set.Identify(pcm, turns, diarize)
+	ids := make(map[string]string)
+	for label, n := range numbers {
+		ids[label] = s.setID + "/" + strconv.Itoa(n)
+	}
+	return ids, err
+}

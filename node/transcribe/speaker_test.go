@@ -1,0 +1,32 @@
+package transcribe
+
+import (
+	"testing"
+	"time"
+
+	"maille/node/room"
+	"maille/node/transcribe/asr"
+	"maille/proto/livekit"
+)
+
+func TestSpeakerLanguage(t *testing.T) {
+	s := newSpeaker("ann", 16000)
+	expect := func(when, ofRoom, want string) {
+		t.Helper()
+		if got := s.language(ofRoom, time.Second) + "," + s.language(ofRoom, detectionDuration); got != want {
+			t.Errorf("%s: short and long utterances are in %q, want %q", when, got, want)
+		}
+	}
+	set := func(key, value string) { s.update(&livekit.ParticipantInfo{Attributes: map[string]string{key: value}}) }
+	sentence := []asr.Segment{{Text: "Wir haben die drei Angebote geprüft."}}
+	set(room.PageLanguageAttribute, "fr-CA")
+	s.learn(asr.Result{Language: "cy", Segments: sentence}, time.Second)
+	s.learn(asr.Result{Language: "nn"}, detectionDuration)
+	expect("at first", "", "fr,")
+	s.learn(asr.Result{Language: "de", Segments: sentence}, detectionDuration)
+	expect("after a sentence", "", "de,")
+	set(room.SpokenLanguageAttribute, "xx")
+	expect("with a choice that the server would refuse", "en", "en,en")
+	set(room.SpokenLanguageAttribute, "it")
+	expect("with a choice", "en", "it,it")
+}
