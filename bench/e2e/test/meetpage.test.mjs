@@ -77,3 +77,9 @@ test("subtitles are shifted to the recording and escaped", () => {
   const segments = [{ start: 0, end: 5 }, { start: 9, end: 12, name: "<b>", speaker: "2", text: "R&D" }, { start: 20, end: 25, missing: true }];
   assert.deepEqual(cues({ started: at(0), segments }, { started: at(10) }), [{ start: 0, end: 2, text: "&lt;b> (2): R&amp;D" }]);
 });
+
+test("a long sentence becomes cues of two short lines", () => {
+  const segments = [{ start: 0, end: 15, name: "Ada", text: "word ".repeat(23).trim() }];
+  const got = cues({ started: at(0), segments }, { started: at(0) });
+  assert.deepEqual(got.map(({ start, end, text }) => [start, end, ...text.split("\n").map((line) => line.length)]), [[0, 7, 39, 39], [10, 15, 39]]);
+});

@@ -155,10 +155,28 @@ function transcriptText({ segments, language = "" }) {
   return list;
 }
 
-/** @param {{language?: string, summary: string, decisions: string[] | null, actions: string[] | null}} minutes */
-function minutesText({ language: lang = "", summary, decisions, actions }) {
-  /** @type {(title: string, lines: string[] | null) => Node[]} */
-  const section = (title, lines) => (lines?.length ? [element("h4", {}, title), element("ul", { lang }, ...lines.map((line) => element("li", {}, line)))] : []);
-  return box("minutes", element("h4", {}, t("minutesSummary")), element("p", { lang }, summary),
-    ...section(t("minutesDecisions"), decisions), ...section(t("minutesActions"), actions));
+/**
+ * @typedef {object} Minutes those of earlier releases have no times
+ * @property {string} [language]
+ * @property {string} summary
+ * @property {string[] | null} decisions
+ * @property {string[] | null} actions
+ * @property {number[]} [decision_times]
+ * @property {number[]} [action_times]
+ * @property {{text: string, time: number}[]} [superseded]
+ * @property {boolean} [unreconciled]
+ * @property {number[]} [gaps]
+ */
+
+/** @param {Minutes} minutes */
+function minutesText({ language: lang = "", superseded = [], ...minutes }) {
+  /** @type {(title: string, lines: string[] | null, times?: number[]) => Node[]} */
+  const section = (title, lines, times) => {
+    const items = lines?.map((line, i) => element("li", {}, times ? `${line} (${formatDuration(times[i])})` : line));
+    return items?.length ? [element("h4", {}, title), element("ul", { lang }, ...items)] : [];
+  };
+  return box("minutes", Boolean(minutes.gaps) && hint(t("minutesGaps")), Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
+    element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
+    ...section(t("minutesDecisions"), minutes.decisions, minutes.decision_times), ...section(t("minutesActions"), minutes.actions, minutes.action_times),
+    ...section(t("minutesSuperseded"), superseded.map((s) => s.text), superseded.map((s) => s.time)));
 }

@@ -1,13 +1,10 @@
 // @ts-check
 // The host controls that apply to the whole meeting: recording, access, subtitles, and ending it.
 import { element, fold, icon } from "/assets/dom.js";
-import { language, t } from "/assets/i18n.js";
-import { capital } from "/assets/names.js";
+import { t } from "/assets/i18n.js";
+import { languageOptions } from "/assets/spokenlanguage.js";
 import { put } from "/assets/tile.js";
 import { Feedback, box, button, choice, confirmed, field, heading, hint } from "./widgets.js";
-
-/** ISO 639-1. The speech server can detect others. */
-const SPOKEN_LANGUAGES = ["fr", "en", "de", "es", "it", "nl", "pl", "pt", "ro", "uk", "ar", "zh"];
 
 /** A popover rather than a modal dialog, so that screen readers still announce what happens in the call. */
 export class HostPanel {
@@ -24,7 +21,7 @@ export class HostPanel {
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
   #minutes = this.#switch("minutes-on", (minutes) => this.#transcribe({ transcript: true, minutes }));
-  #language = element("select", { id: "spoken-language" }, new Option(t("automaticLanguage"), ""), ...SPOKEN_LANGUAGES.map(languageOption));
+  #language = element("select", { id: "spoken-language" }, ...languageOptions());
 
   /**
    * @param {import("./api.js").Session} session
@@ -130,9 +127,6 @@ export class HostPanel {
     assign(control, value);
   }
 }
-
-/** @param {string} code */
-const languageOption = (code) => new Option(capital(new Intl.DisplayNames(language, { type: "language" }).of(code) ?? code), code);
 
 /**
  * @param {HTMLInputElement | HTMLSelectElement} control

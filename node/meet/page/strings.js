@@ -134,7 +134,6 @@ const en = {
   screenForAll: "Allow screen sharing",
   screenForAllHint: "Hosts can always share.",
   spokenLanguage: "Spoken language",
-  automaticLanguage: "Automatic",
   liveSubtitles: "Live subtitles",
   liveSubtitlesHint: "Subtitles alone store nothing.",
   saveTranscript: "Save a transcript",
@@ -179,6 +178,9 @@ const en = {
   minutesSummary: "Summary",
   minutesDecisions: "Decisions",
   minutesActions: "Actions",
+  minutesSuperseded: "Reversed during the meeting",
+  minutesUnreconciled: "Some decisions may have been reversed later in the meeting.",
+  minutesGaps: "Some passages were not transcribed, and are missing here. The transcript marks them.",
 
   // After a call or a refusal.
   rejoin: "Join again",
@@ -355,7 +357,6 @@ const fr = {
   screenForAll: "Autoriser le partage d’écran",
   screenForAllHint: "Toujours permis aux organisateurs.",
   spokenLanguage: "Langue parlée",
-  automaticLanguage: "Automatique",
   liveSubtitles: "Sous-titres en direct",
   liveSubtitlesHint: "Seuls, ils ne sont pas conservés.",
   saveTranscript: "Conserver une transcription",
@@ -400,6 +401,9 @@ const fr = {
   minutesSummary: "Résumé",
   minutesDecisions: "Décisions",
   minutesActions: "Actions",
+  minutesSuperseded: "Annulé en cours de réunion",
+  minutesUnreconciled: "Certaines décisions ont pu être annulées plus tard dans la réunion.",
+  minutesGaps: "Des passages n’ont pas été transcrits et manquent ici. La transcription les signale.",
 
   // After a call or a refusal.
   rejoin: "Rejoindre à nouveau",

@@ -40,6 +40,10 @@ export function groupByCall(items) {
 /** @param {Segment} segment */
 export const speakerOf = ({ name, speaker }) => (speaker ? `${name} (${speaker})` : name);
 
+// The same limits as in the WebVTT file, which is only aligned with one recording.
+const CUE_LINE = /\S.{0,41}(?= [^?!:;»]|$)|\S.{41}/gu;
+const MAX_CUE_SECONDS = 7;
+
 /**
  * Converts a transcript to the subtitles of a recording.
  * @param {Transcript} transcript
@@ -48,9 +52,15 @@ export const speakerOf = ({ name, speaker }) => (speaker ? `${name} (${speaker})
  */
 export function cues(transcript, recording) {
   const offset = (Date.parse(transcript.started) - Date.parse(recording.started)) / 1000;
-  return (transcript.segments ?? []).filter((segment) => !segment.missing && segment.end + offset > 0).map((segment) => ({
-    start: Math.max(0, segment.start + offset),
-    end: segment.end + offset,
-    text: `${speakerOf(segment)}: ${segment.text}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;"),
-  }));
+  return (transcript.segments ?? []).filter((segment) => !segment.missing && segment.end + offset > 0).flatMap((segment) => {
+    const lines = `${speakerOf(segment)}: ${segment.text}`.match(CUE_LINE) ?? [], parts = [];
+    let start = Math.max(0, segment.start + offset);
+    const duration = segment.end + offset - start, length = lines.join("").length;
+    while (lines.length) {
+      const pair = lines.splice(0, 2), share = duration * (pair.join("").length / length);
+      parts.push({ start, end: start + Math.min(share, MAX_CUE_SECONDS), text: pair.join("\n").replaceAll("&", "&amp;").replaceAll("<", "&lt;") });
+      start += share;
+    }
+    return parts;
+  });
 }

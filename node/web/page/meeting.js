@@ -16,6 +16,7 @@ import { ParticipantList } from "./participants.js";
 import { permissionChanges } from "./permissions.js";
 import { mayPublish, pictures } from "./roster.js";
 import { PrivacyNotices, notices } from "./privacy.js";
+import { SpokenLanguage } from "./spokenlanguage.js";
 import { Subtitles } from "./subtitles.js";
 import { marks, place } from "./names.js";
 import { hands, reactions, reactionKeys } from "./floor.js";
@@ -48,6 +49,7 @@ export class Meeting {
     this.network = new NetworkPanel();
     this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
     this.subtitles = new Subtitles(signal);
+    this.spokenLanguage = new SpokenLanguage(() => this.draw(), signal);
     this.privacy = new PrivacyNotices(signal);
     this.demo = "console" in document.documentElement.dataset ? new Demo(room, signal) : null;
   }
@@ -292,6 +294,7 @@ export class Meeting {
       this.drawTitle();
       this.drawProblems();
       this.privacy.draw(notices(recording, transcription));
+      this.spokenLanguage.announce(this.session);
       this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
       this.participants.draw(roster.list(), roster.me);
       this.grid.draw(this.session, this.controller);

@@ -59,6 +59,7 @@ export const strings = {
     sizeSmall: "Small text", sizeMedium: "Medium text", sizeLarge: "Large text", sizeHuge: "Largest text",
     transcriptTitle: "Transcript", closeTranscript: "Close the transcript", transcriptEmpty: "Nothing has been transcribed yet.",
     transcriptHint: "Written automatically since you joined. It may contain errors.",
+    ownLanguage: "Language I speak", automaticLanguage: "Automatic",
     // The network panel.
     networkTitle: "Network", closeNetwork: "Close network", myConnection: "My connection",
     picturesIn: "Incoming video", noPictures: "You are not receiving any video right now.",
@@ -175,6 +176,7 @@ export const strings = {
     sizeSmall: "Petit texte", sizeMedium: "Texte moyen", sizeLarge: "Grand texte", sizeHuge: "Très grand texte",
     transcriptTitle: "Transcription", closeTranscript: "Fermer la transcription", transcriptEmpty: "Rien n’a encore été transcrit.",
     transcriptHint: "Rédigée automatiquement depuis votre arrivée. Elle peut contenir des erreurs.",
+    ownLanguage: "Ma langue parlée", automaticLanguage: "Automatique",
     networkTitle: "Réseau", closeNetwork: "Fermer le réseau", myConnection: "Ma connexion",
     picturesIn: "Images qui m’arrivent", noPictures: "Aucune image ne vous arrive pour l’instant.",
     networkHint: "Mesuré par ce navigateur entre votre nœud et vous ; les allers-retours entre nœuds sont mesurés par votre nœud.",

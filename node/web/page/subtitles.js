@@ -3,17 +3,20 @@
 import { byId, element, setChildren } from "./dom.js";
 import { clock, language, t } from "./i18n.js";
 import { memory } from "./names.js";
+import { RollUp } from "./rollup.js";
 import { put } from "./tile.js";
-import { revealed, Transcript } from "./transcript.js";
+import { Transcript } from "./transcript.js";
 
 /** @typedef {import("./transcript.js").Paragraph} Paragraph */
 
-const REVEAL_INTERVAL = 250; // ms
+const SCROLL_INTERVAL = 250; // ms
+const RECALL = 8000; // ms of earlier text that appear when the user turns subtitles on
 const FOLLOW_DISTANCE = 40; // px from the end within which the panel scrolls with new text
 
 export class Subtitles {
   shown = false;
   #transcript = new Transcript();
+  #rollUp = new RollUp();
   #changed = false; // since the panel was drawn
   #running = false;
   /** @type {WeakMap<Paragraph, HTMLElement>} */
@@ -30,7 +33,7 @@ export class Subtitles {
       byId("subtitles").dataset.size = size.value;
       memory.set("subtitles-size", size.value);
     }, { signal });
-    const timer = setInterval(() => this.shown && this.#drawLines(), REVEAL_INTERVAL);
+    const timer = setInterval(() => (this.shown ? this.#drawLines() : this.#rollUp.skipTo(Date.now() - RECALL)), SCROLL_INTERVAL);
     signal.addEventListener("abort", () => {
       clearInterval(timer);
       byId("subtitles").hidden = true;
@@ -43,7 +46,10 @@ export class Subtitles {
    * @param {import("./transcript.js").Segment[]} segments
    */
   add(speaker, segments) {
-    for (const segment of segments) this.#transcript.add(speaker, segment, Date.now());
+    for (const segment of segments) {
+      this.#transcript.add(speaker, segment, Date.now());
+      this.#rollUp.add(speaker, segment, Date.now());
+    }
     this.#changed = true;
   }
 
@@ -68,12 +74,18 @@ export class Subtitles {
   #drawLines() {
     const box = byId("subtitles-lines");
     box.dataset.hint = this.#transcript.paragraphs.length ? "" : t("subtitlesWaiting");
-    setChildren(box, this.#transcript.subtitles(Date.now()).map((paragraph) => {
+    const fill = () => setChildren(box, this.#rollUp.paragraphs.map((paragraph) => {
       const line = this.#lines.get(paragraph) ?? element("p", {}, element("b", {}, paragraph.name), " ", body(paragraph));
       this.#lines.set(paragraph, line);
-      put(line.lastElementChild, revealed(paragraph, Date.now()));
+      put(line.lastElementChild, paragraph.text);
       return line;
     }), box);
+    fill();
+    const lineHeight = parseFloat(getComputedStyle(box).lineHeight);
+    const rows = (/** @type {Element} */ e) => Math.max(2, Math.floor((e.clientHeight + 2) / lineHeight)); // heights are rounded
+    this.#rollUp.advance([...box.children].map((p) => rows(p) - 1), rows(box), Date.now());
+    fill();
+    box.scrollTop = this.#rollUp.offset * lineHeight;
   }
 
   #drawPanel() {

@@ -7,10 +7,7 @@ const SEGMENT_LENGTH_LIMIT = 2000; // characters; 30 s of speech has about 500
 const PARAGRAPH_LENGTH = 400; // characters after which a speaker's next segment starts a paragraph
 const PARAGRAPH_LIMIT = 2000; // more than three hours of conversation
 const OPEN_PARAGRAPH_LIMIT = 20; // the latest paragraphs, whose segments an agent can still revise
-const SUBTITLE_LIMIT = 2; // paragraphs on screen
-const SUBTITLE_TIMEOUT = 8000; // ms; enough to read two lines
-const REVEAL_LENGTH = 70; // characters of new text that appear immediately; they fit on a phone
-const REVEAL_RATE = 0.025; // characters per ms for the rest, a fast reader's pace
+const PARAGRAPH_PAUSE = 8000; // ms without text that end a paragraph
 
 /**
  * @typedef {{state: "running" | "slow" | "down" | "stopped", transcript: boolean, minutes: boolean, language?: string}} Status
@@ -21,7 +18,7 @@ const REVEAL_RATE = 0.025; // characters per ms for the rest, a fast reader's pa
  * @property {string} language
  * @property {Map<string | symbol, string>} segments texts by segment ID
  * @property {string} text
- * @property {number} added characters that the last update added
+ * @property {boolean} [displayed] it has been a subtitle, and may have scrolled away
  * @property {number} started Unix ms
  * @property {number} updated Unix ms
  */
@@ -46,19 +43,11 @@ export function readStatus({ participantIdentity, user }) {
   }
 }
 
-/** @param {Paragraph} paragraph */
-const revealedAt = ({ updated, added }) => updated + Math.max(0, added - REVEAL_LENGTH) / REVEAL_RATE;
-
 /**
- * Returns the text of a subtitle. A long sentence appears word by word, or its start would scroll away unread.
- * @param {Paragraph} paragraph
- * @param {number} now Unix ms
- * @returns {string}
+ * The node sends an utterance in parts, whose IDs end in _1, _2 and so on.
+ * @param {string} id
  */
-export function revealed(paragraph, now) {
-  const { text } = paragraph, end = text.indexOf(" ", text.length - (revealedAt(paragraph) - now) * REVEAL_RATE);
-  return end < 0 ? text : text.slice(0, end);
-}
+const previousPart = (id) => id.replace(/_(\d+)$/, (_, n) => `_${n - 1}`);
 
 export class Transcript {
   /** @type {Paragraph[]} */
@@ -74,26 +63,17 @@ export class Transcript {
     const words = text.slice(0, SEGMENT_LENGTH_LIMIT).trim();
     if (!words) return;
     const last = this.paragraphs.at(-1);
-    const continues = last?.identity === identity && last.text.length < PARAGRAPH_LENGTH && now - last.updated < SUBTITLE_TIMEOUT;
-    let paragraph = this.paragraphs.slice(-OPEN_PARAGRAPH_LIMIT).find((p) => p.identity === identity && p.segments.has(id));
+    const continues = last?.identity === identity && last.text.length < PARAGRAPH_LENGTH && now - last.updated < PARAGRAPH_PAUSE;
+    const open = this.paragraphs.slice(-OPEN_PARAGRAPH_LIMIT).filter((p) => p.identity === identity);
+    let paragraph = open.find((p) => p.segments.has(id));
+    paragraph ??= open.find((p) => p.segments.has(previousPart(id)) && !p.displayed && p.text.length < SEGMENT_LENGTH_LIMIT);
     if (continues) paragraph ??= last;
     if (!paragraph) {
-      paragraph = { identity, name, language, segments: new Map(), text: "", added: 0, started: now, updated: now };
+      paragraph = { identity, name, language, segments: new Map(), text: "", started: now, updated: now };
       if (this.paragraphs.push(paragraph) > PARAGRAPH_LIMIT) this.paragraphs.shift();
     }
     paragraph.segments.set(id || Symbol(), words);
-    const joined = [...paragraph.segments.values()].join(" ");
-    paragraph.added = joined.length - paragraph.text.length;
-    paragraph.text = joined;
+    paragraph.text = [...paragraph.segments.values()].join(" ");
     paragraph.updated = now;
-  }
-
-  /**
-   * Returns the paragraphs to show as subtitles.
-   * @param {number} now Unix ms
-   * @returns {Paragraph[]}
-   */
-  subtitles(now) {
-    return this.paragraphs.slice(-SUBTITLE_LIMIT).filter((p) => now - revealedAt(p) < SUBTITLE_TIMEOUT);
   }
 }
