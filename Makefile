@@ -195,7 +195,7 @@ bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get 
 bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
 	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost
 
-bench-speech: build ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp; SPEECH_SERVER=/path/to/script selects another server
+bench-speech: build $(NODE_MODULES) ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp (requires root); SPEECH_SERVER=/path/to/script selects another server
 	go run ./bench/speech -speech "$${SPEECH_SERVER:-$$(bench/speech/install.sh whisper-tiny)}" $(ARGS)
 
 ##@ Release

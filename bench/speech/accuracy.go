@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"maille/node/transcribe/asr"
 )
@@ -37,7 +35,7 @@ func (r *rig) accuracy(ctx context.Context, language string, n int) error {
 	var total, directErrors, subtitleErrors int
 	var latencies []time.Duration
 	for _, s := range sentences {
-		direct, err := transcribeDirectly(ctx, language, s)
+		direct, err := transcribeDirectly(ctx, speechPort, language, s.pcm)
 		if err != nil {
 			return err
 		}
@@ -64,41 +62,15 @@ func (r *rig) accuracy(ctx context.Context, language string, n int) error {
 	return nil
 }
 
-func transcribeDirectly(ctx context.Context, language string, s sentence) (text string, err error) {
-	server, err := asr.New(asr.Options{URL: loopback + speechPort + "/v1"})
+func transcribeDirectly(ctx context.Context, port, language string, pcm []int16) (text string, err error) {
+	server, err := asr.New(asr.Options{URL: loopback + port + "/v1"})
 	if err != nil {
 		return "", err
 	}
 	defer server.Close()
-	var clip asr.Audio
-	clip.Append(s.pcm)
-	clip.Close()
-	result, err := server.Transcribe(ctx, asr.Request{Audio: &clip, Language: language})
+	result, err := server.Transcribe(ctx, asr.Request{Audio: asr.Whole(pcm), Language: language})
 	for _, segment := range result.Segments {
 		text += " " + segment.Text
 	}
 	return text, err
-}
-
-func words(text string) []string {
-	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Number) })
-}
-
-// editDistance returns the number of substitutions, insertions and deletions that turn a into b.
-func editDistance(a, b []string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for _, word := range a {
-		diagonal := row[0]
-		row[0]++
-		for j := range b {
-			if word != b[j] {
-				diagonal++
-			}
-			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }

@@ -65,7 +65,7 @@ func loadSentences(language string, n int) ([]sentence, error) {
 
 // render returns the samples of an ffmpeg input.
 func render(rate int, input ...string) ([]int16, error) {
-	data, err := exec.Command("ffmpeg", slices.Concat(input, []string{"-ar", strconv.Itoa(rate), "-f", "s16le", "-"})...).Output()
+	data, err := exec.Command("ffmpeg", slices.Concat(input, []string{"-ac", "1", "-ar", strconv.Itoa(rate), "-f", "s16le", "-"})...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("ffmpeg %s: %w", input, err)
 	}
@@ -75,11 +75,15 @@ func render(rate int, input ...string) ([]int16, error) {
 }
 
 // encode returns the packets of an ffmpeg input.
-func encode(input ...string) (packets []packet, err error) {
+func encode(input ...string) ([]packet, error) {
 	pcm, err := render(dsp.Rate, input...)
 	if err != nil {
 		return nil, err
 	}
+	return encodePCM(pcm)
+}
+
+func encodePCM(pcm []int16) (packets []packet, err error) {
 	encoder, err := dsp.NewEncoder(dsp.Opus)
 	var detector dsp.Detector
 	for frame := new(dsp.Frame); err == nil && dsp.Clip(pcm).Frame(len(packets), frame); {

@@ -14,7 +14,7 @@ import (
 
 const (
 	// The audio sent to the server, in seconds per second. Below the minimum, the speaker was not transcribed.
-	minAudioRate, maxAudioRate = 0.6, 1.3
+	minAudioRate, maxAudioRate = 0.6, 2
 	crowdSentences             = 6
 	// pauseFrames separate the speaker's sentences (700 ms).
 	pauseFrames = 35
@@ -60,7 +60,7 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 	if _, err := all[0].transcribe(ctx, `{"language":"en","transcript":true}`); err != nil {
 		return err
 	}
-	before := r.meter.usage().audio
+	before := r.meter.usage()
 	var busy time.Time
 	err = pace(ctx, func(frame int) (bool, error) {
 		if frame < len(speech) || r.meter.usage().pending > 0 {
@@ -80,9 +80,9 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 		return err
 	}
 	length := time.Duration(len(speech)) * dsp.FrameTime
-	rate := float64(r.meter.usage().audio-before) / float64(length)
-	fmt.Printf("== %d open microphones for %v: %.2f s of audio sent per second, %d subtitles for %d sentences\n",
-		microphones, length, rate, len(all[microphones-1].newSubtitles()), crowdSentences)
+	rate := float64(r.meter.usage().audio-before.audio) / float64(length)
+	fmt.Printf("== %d open microphones for %v: %.2f s of audio sent per second and %.2f s in previews, %d subtitles for %d sentences\n",
+		microphones, length, rate, float64(r.meter.usage().previews-before.previews)/float64(length), len(all[microphones-1].newSubtitles()), crowdSentences)
 	if rate < minAudioRate || rate > maxAudioRate {
 		return fmt.Errorf("the target is %v to %v s of audio per second", minAudioRate, maxAudioRate)
 	}

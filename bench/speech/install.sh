@@ -2,7 +2,7 @@
 # Installs a server from conda-forge with a model from Hugging Face, unless they are cached. Prints the path of a script
 # that starts the server and passes on its arguments, such as --port.
 #
-#   install.sh whisper-tiny | whisper-base | whisper-small | smollm2
+#   install.sh whisper-tiny | whisper-base | whisper-small | smollm2 | smollm2-1.7b
 set -euo pipefail
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/maille
 name=${1:-}
@@ -12,12 +12,13 @@ whisper-*)
 	# An audio context of 512 (10 s) covers the test sentences, and takes a third of the time of the default.
 	flags='-t 1 -ac 512 -l auto -nt -nlp --inference-path /v1/audio/transcriptions'
 	;;
-smollm2)
+smollm2 | smollm2-1.7b)
 	repository=HuggingFaceTB/SmolLM2-135M-Instruct program=llama version=9222 build='cpu*'
+	[ "$name" = smollm2 ] || repository=HuggingFaceTB/SmolLM2-1.7B-Instruct
 	flags='-t 1 -c 4096 -np 1 --seed 1'
 	;;
 *)
-	echo "usage: $0 whisper-tiny | whisper-base | whisper-small | smollm2" >&2
+	echo "usage: $0 whisper-tiny | whisper-base | whisper-small | smollm2 | smollm2-1.7b" >&2
 	exit 2
 	;;
 esac

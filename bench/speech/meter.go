@@ -6,12 +6,15 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"maille/node/transcribe/asr"
 )
 
 // usage describes the nodes' requests.
 type usage struct {
 	pending    int
-	audio      time.Duration
+	audio      time.Duration // of whole utterances
+	previews   time.Duration
 	serverTime time.Duration // of the request that ended last
 }
 
@@ -44,7 +47,11 @@ func (m *meter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	start := time.Now()
 	m.update(func(u *usage) {
 		u.pending++
-		u.audio += time.Duration(file.Size/2) * time.Second / speechRate
+		if length := time.Duration(file.Size/2) * time.Second / speechRate; file.Filename == asr.PreviewFile {
+			u.previews += length
+		} else {
+			u.audio += length
+		}
 	})
 	defer m.update(func(u *usage) {
 		u.pending--

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	speechPort, chatPort = "7871", "7872"
-	loopback             = "http://127.0.0.1:"
+	speechPort, chatPort, fullContextPort = "7871", "7872", "7873"
+	loopback                              = "http://127.0.0.1:"
 	// waitTimeout allows for models that run on one core without vector instructions.
 	waitTimeout = 10 * time.Minute
 )

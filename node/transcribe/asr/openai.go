@@ -82,7 +82,7 @@ func (c *openAI) post(ctx context.Context, pcm []int16, name, language, format s
 		"Content-Disposition": {multipart.FileContentDisposition("file", name)},
 		"Content-Type":        {"audio/wav"},
 	})
-	_, _ = file.Write(wav(pcm))
+	_, _ = file.Write(WAV(pcm))
 	_ = form.Close()
 	err = c.Post(ctx, "/audio/transcriptions", form.FormDataContentType(), body.Bytes(), &t)
 	if err == nil && t.Text == nil && t.Segments == nil { // whisper.cpp reports some errors with status 200
@@ -91,8 +91,8 @@ func (c *openAI) post(ctx context.Context, pcm []int16, name, language, format s
 	return t, err
 }
 
-// wav returns a WAV file. whisper.cpp does not accept Opus.
-func wav(pcm []int16) (file []byte) {
+// WAV returns a WAV file at 16 kHz. whisper.cpp does not accept Opus.
+func WAV(pcm []int16) (file []byte) {
 	const formatPCM, channels, sampleSize = 1, 1, 2
 	size := uint32(sampleSize * len(pcm))
 	for _, field := range []any{

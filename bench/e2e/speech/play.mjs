@@ -1,0 +1,46 @@
+// Plays a recording into the built-in page's microphone, with its default audio processing and over a lossy line. Writes
+// OUT/words.json with the words that another region saw. bench/speech runs and scores it.
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AgentDispatchClient } from "livekit-server-sdk";
+import { playOnce } from "../lib/act.mjs";
+import { Report } from "../lib/check.mjs";
+import { site } from "../lib/site.mjs";
+import { StarvationMonitor } from "../lib/starvation.mjs";
+import { Deployment } from "../network/deployment.mjs";
+import { shows } from "../workday/office.mjs";
+import { startSpeaking, watchSubtitles } from "./page/words.mjs";
+
+const PATH = { rtt: 40, loss: 0.01, burst: 2 };
+const SETUP_S = 60;
+const [binary, out, speechServer, file, seconds] = process.argv.slice(2);
+
+/** @param {object} ctx the act's context */
+async function play(ctx) {
+  const deployment = await Deployment.start(ctx, {
+    regions: ["paris", "lyon"], clientSites: ["chromium"], pathOf: () => PATH, chromiumFlags: [`--use-file-for-fake-audio-capture=${file}%noloop`],
+    async settings(network, region) {
+      const url = `http://${network.sites[region].ipv4}:${await network.serve(region, Number(new URL(speechServer).port))}/v1`;
+      return { transcribe: { url } };
+    },
+  });
+  const enter = (name, region) => deployment.enter({ name, region, browser: "chromium", client: "page" });
+  const speaker = await enter("speaker", "paris"), reader = await enter("reader", "lyon"), { nodes, key } = deployment.served;
+  await new AgentDispatchClient(nodes.paris.http, key.name, key.secret).createDispatch(ctx.room, "multi-user-transcriber");
+  await shows(reader.view.page, "#subtitles-toggle");
+  await reader.do(5, watchSubtitles);
+  await fetch(`${speechServer}/?started=${await speaker.do(5, startSpeaking)}`);
+  await sleep(1000 * Number(seconds));
+  await reader.view.page.screenshot({ path: path.join(out, "reader.png") });
+  await writeFile(path.join(out, "words.json"), JSON.stringify(await reader.do(5, () => window.shownWords)));
+}
+
+await rm(out, { recursive: true, force: true });
+await mkdir(out, { recursive: true });
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
+const report = new Report();
+await playOnce({ binary: path.resolve(binary), out, report, site: await site(), starvation: new StarvationMonitor() }, {
+  name: "speech", cases: [{ name: "a recording is transcribed", seconds: Number(seconds) + SETUP_S, run: play }],
+});
+process.exit(report.failed.length + report.skipped.length > 0 ? 1 : 0);

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"maille/node/transcribe/asr"
+)
+
+// Targets from the end of a word to the screen, without the server's time.
+const (
+	medianWordLatency = 2 * time.Second
+	maxWordLatency    = 4 * time.Second
+)
+
+// Seconds of silence in which the page publishes its microphone, and in which the last subtitle arrives.
+const leadIn, leadOut = 3, 5
+
+// fromPage plays each clip from the built-in page, and compares the result with a direct transcription of the whole clip.
+func (r *rig) fromPage(ctx context.Context, o options) error {
+	clips, errs := loadClips(o)
+	if errs != nil {
+		return errs
+	}
+	// The model's whole audio context is slower, but a long recording needs it.
+	if err := r.spawn(ctx, "speech-full", fullContextPort+"/health", nil, o.speech, "--port", fullContextPort, "--audio-ctx", "0", "--threads", "2"); err != nil {
+		return err
+	}
+	for _, c := range clips {
+		direct, err := transcribeWhole(ctx, c)
+		if err != nil {
+			return err
+		}
+		server := &instantServer{said: direct}
+		shown, err := r.play(ctx, o.maille, c, server)
+		if err != nil {
+			return err
+		}
+		var previewed time.Duration
+		for _, d := range server.previews {
+			previewed += d
+		}
+		fmt.Printf("== %s from the page, %.0f s: %d utterances (%.0f s) and %d previews (%.0f s)\n", c.name, duration(c.pcm).Seconds(),
+			len(server.utterances), duration(slices.Concat(server.utterances...)).Seconds(), len(server.previews), previewed.Seconds())
+		errs = errors.Join(errs, checkLatency(c, direct, shown), checkAccuracy(ctx, c, direct.words, server.utterances))
+	}
+	return errs
+}
+
+// play returns the words on another participant's screen. The server is idle afterwards.
+func (r *rig) play(ctx context.Context, maille string, c clip, s *instantServer) (shown timedText, err error) {
+	dir, pcm := filepath.Join(r.out, c.name), slices.Concat(silence(leadIn), c.pcm, silence(leadOut))
+	if err := os.WriteFile(dir+".wav", asr.WAV(pcm), 0o644); err != nil {
+		return shown, err
+	}
+	server := httptest.NewServer(s)
+	cmd := exec.CommandContext(ctx, "node", "bench/e2e/speech/play.mjs", maille, dir, server.URL, dir+".wav", strconv.Itoa(len(pcm)/speechRate))
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	output, err := cmd.CombinedOutput()
+	if server.Close(); err != nil {
+		return shown, fmt.Errorf("play %s: %w\n%s", c.name, err, output)
+	}
+	var seen []struct {
+		Word string
+		At   int64 // Unix ms
+	}
+	result, err := os.ReadFile(filepath.Join(dir, "words.json"))
+	err = cmp.Or(err, json.Unmarshal(result, &seen))
+	for _, w := range seen {
+		shown.add(w.Word, time.UnixMilli(w.At).Sub(s.origin))
+	}
+	return shown, err
+}
+
+// checkAccuracy has the real server transcribe the utterances that the node sent, which gives the text of a transcript.
+func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]int16) error {
+	said := words(c.text)
+	if len(said) == 0 {
+		fmt.Println("== word error rate: not measured without a reference text; see -help")
+		return nil
+	}
+	var stored []string
+	for _, pcm := range utterances {
+		text, err := transcribeDirectly(ctx, fullContextPort, c.language, pcm)
+		if err != nil {
+			return err
+		}
+		stored = append(stored, words(text)...)
+	}
+	rate := func(text []string) float64 { return 100 * float64(editDistance(said, text)) / float64(len(said)) }
+	fmt.Printf("  direct: %s\n  maille: %s\n== word error rate, %d words: %.1f%% directly, %.1f%% through maille\n", direct, stored, len(said), rate(direct), rate(stored))
+	if rate(stored)-rate(direct) > maxExtraErrors {
+		return fmt.Errorf("%s: the target is at most %d points more errors", c.name, maxExtraErrors)
+	}
+	return nil
+}
+
+// checkLatency takes the time of each word from the direct transcription. A word only counts next to another that both
+// texts share, because a lone "the" may match anywhere.
+func checkLatency(c clip, direct, shown timedText) error {
+	_, matches := align(direct.words, shown.words)
+	var latencies []time.Duration
+	for m := range matches {
+		if matches[[2]int{m[0] - 1, m[1] - 1}] || matches[[2]int{m[0] + 1, m[1] + 1}] {
+			latencies = append(latencies, shown.times[m[1]]-direct.times[m[0]])
+		}
+	}
+	n := len(latencies)
+	if n == 0 {
+		return fmt.Errorf("%s: no spoken word was shown", c.name)
+	}
+	slices.Sort(latencies)
+	fmt.Printf("== latency of %d of %d words: median %.1f s, 95%% within %.1f s, maximum %.1f s\n", n, len(direct.words), latencies[n/2].Seconds(), latencies[n*95/100].Seconds(), latencies[n-1].Seconds())
+	if latencies[n/2] > medianWordLatency || latencies[n-1] > maxWordLatency {
+		return fmt.Errorf("%s: the targets are a median of %v and at most %v", c.name, medianWordLatency, maxWordLatency)
+	}
+	return nil
+}
