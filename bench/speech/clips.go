@@ -5,7 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
+
+	"maille/node/sip/dsp"
 )
 
 // clip is audio to play from the page.
@@ -15,10 +19,26 @@ type clip struct {
 	pcm            []int16 // at speechRate
 }
 
+const wordsClip = "words"
+
+// wordEnds times single words by their level, because Whisper spreads them over the pauses. Digits stand in for them.
+func wordEnds(pcm []int16) (t timedText) {
+	const fadeRatio = 10 // 20 dB
+	var start time.Duration
+	for slot := range slices.Chunk(pcm, wordFrames*dsp.FrameSize*speechRate/dsp.Rate) {
+		end := len(slot) - 1
+		for floor := slices.Max(slot) / fadeRatio; end > 0 && slot[end] < floor; end-- {
+		}
+		t.add(strconv.Itoa(len(t.words)%10), start+duration(slot[:end]))
+		start += duration(slot)
+	}
+	return t
+}
+
 func silence(seconds int) []int16 { return make([]int16, seconds*speechRate) }
 
 func loadClips(o options) (clips []clip, err error) {
-	for _, source := range [][2]string{{"conversation", o.conversation}, {"words", o.words}} {
+	for _, source := range [][2]string{{"conversation", o.conversation}, {wordsClip, o.words}} {
 		c, file := clip{name: source[0], language: "en"}, source[1]
 		if file == "" {
 			fmt.Printf("== %s from the page: not measured; see -help\n", c.name)

@@ -43,6 +43,9 @@ func (r *rig) fromPage(ctx context.Context, o options) error {
 			return err
 		}
 		server := &instantServer{said: direct}
+		if c.name == wordsClip {
+			server.said = wordEnds(c.pcm)
+		}
 		shown, err := r.play(ctx, o.maille, c, server)
 		if err != nil {
 			return err
@@ -53,7 +56,7 @@ func (r *rig) fromPage(ctx context.Context, o options) error {
 		}
 		fmt.Printf("== %s from the page, %.0f s: %d utterances (%.0f s) and %d previews (%.0f s)\n", c.name, duration(c.pcm).Seconds(),
 			len(server.utterances), duration(slices.Concat(server.utterances...)).Seconds(), len(server.previews), previewed.Seconds())
-		errs = errors.Join(errs, checkLatency(c, direct, shown), checkAccuracy(ctx, c, direct.words, server.utterances))
+		errs = errors.Join(errs, checkLatency(c, server.said, shown), checkAccuracy(ctx, c, direct.words, server.utterances))
 	}
 	return errs
 }
@@ -106,7 +109,7 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 	return nil
 }
 
-// checkLatency takes the time of each word from the direct transcription. A word only counts next to another that both
+// checkLatency only counts a word next to another that both
 // texts share, because a lone "the" may match anywhere.
 func checkLatency(c clip, direct, shown timedText) error {
 	_, matches := align(direct.words, shown.words)

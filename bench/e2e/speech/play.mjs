@@ -25,8 +25,11 @@ async function play(ctx) {
       return { transcribe: { url } };
     },
   });
-  const enter = (name, region) => deployment.enter({ name, region, browser: "chromium", client: "page" });
-  const speaker = await enter("speaker", "paris"), reader = await enter("reader", "lyon"), { nodes, key } = deployment.served;
+  const { nodes, key } = deployment.served;
+  // The preview would already start the recording.
+  const origins = deployment.regions.map((region) => ({ origin: nodes[region].page, localStorage: [{ name: "maille.microphone", value: "off" }] }));
+  const enter = (name, region) => deployment.enter({ name, region, browser: "chromium", client: "page", context: { storageState: { cookies: [], origins } } });
+  const speaker = await enter("speaker", "paris"), reader = await enter("reader", "lyon");
   await new AgentDispatchClient(nodes.paris.http, key.name, key.secret).createDispatch(ctx.room, "multi-user-transcriber");
   await shows(reader.view.page, "#subtitles-toggle");
   await reader.do(5, watchSubtitles);
