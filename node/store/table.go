@@ -62,6 +62,11 @@ func NewTable[M proto.Message](s *Store, kind Kind, labels func(M) []string) *Ta
 	return &Table[M]{s, s.addTable(kind, labelsOf)}
 }
 
+// NewEncodedTable is like NewTable, for entries that are too large to decode for their labels.
+func NewEncodedTable[M proto.Message](s *Store, kind Kind, labels func(value []byte) []string) *Table[M] {
+	return &Table[M]{s, s.addTable(kind, labels)}
+}
+
 func decode[M proto.Message](value []byte) (M, bool) {
 	var none M
 	m := none.ProtoReflect().Type().New().Interface().(M)
@@ -169,6 +174,17 @@ func (t *Table[M]) CommitDelete(ctx context.Context, id string) error {
 		return err
 	}
 	return t.store.commitNow(ctx, e)
+}
+
+// CommitErase is like CommitDelete, but each node then also removes all deleted entries from its Raft log and snapshots,
+// even one that returns later. The journal is not covered, so the entry must never have been written with Put.
+func (t *Table[M]) CommitErase(ctx context.Context, id string) error {
+	e, err := t.store.newEntry(t.index, id, nil, tombstoneLife)
+	if err != nil {
+		return err
+	}
+	scrub := &meshpb.Entry{Key: state.ScrubKey, Node: e.Node, Version: e.Version, ExpiresMs: time.Now().Add(Forever).UnixMilli()}
+	return t.store.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{scrub, e}, Overwrite: true})
 }
 
 // Put writes a provisional entry. It never blocks and needs no quorum.

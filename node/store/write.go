@@ -101,9 +101,9 @@ func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
 	return s.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true})
 }
 
-// commitLast is like commitNow, for a command that consists of guards followed by one entry.
+// commitLast is like commitNow, for a command whose last entry belongs to a table.
 func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) error {
-	e := write.Entries[write.Guards]
+	e := write.Entries[len(write.Entries)-1]
 	res, err := s.submit(ctx, write)
 	if errors.Is(err, placement.ErrInvalid) { // the leader still uses store format 1
 		if s.diverted(e) {

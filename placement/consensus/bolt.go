@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"sync"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
@@ -16,19 +17,22 @@ import (
 
 // boltStore stores Raft's log and stable values in bbolt. It uses the same format as raft-boltdb v2, which is not used
 // because it cannot replace the tail of the log in one transaction.
-type boltStore struct{ db *bbolt.DB }
+type boltStore struct {
+	mu sync.RWMutex // held for writing while db is replaced
+	db *bbolt.DB
+}
 
 var (
 	logBucket   = []byte("logs") // entries by index (8 bytes, big endian), in msgpack
 	valueBucket = []byte("conf") // Raft's term and vote, and our incarnation
 )
 
+func boltOptions(readOnly bool) *bbolt.Options {
+	return &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType, ReadOnly: readOnly}
+}
+
 func openDB(dir string, readOnly bool) (_ *boltStore, err error) {
-	db, err := bbolt.Open(filepath.Join(dir, dbFile), 0o600, &bbolt.Options{
-		Timeout:      lockTimeout,
-		FreelistType: bbolt.FreelistMapType,
-		ReadOnly:     readOnly,
-	})
+	db, err := bbolt.Open(filepath.Join(dir, dbFile), 0o600, boltOptions(readOnly))
 	var path *fs.PathError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -53,16 +57,32 @@ func openDB(dir string, readOnly bool) (_ *boltStore, err error) {
 			return nil, fmt.Errorf("%w: %v", errCorrupt, err)
 		}
 	}
-	return &boltStore{db}, nil
+	return &boltStore{db: db}, nil
 }
 
-func (b *boltStore) Close() error { return b.db.Close() }
+func (b *boltStore) Close() error {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return b.db.Close()
+}
+
+func (b *boltStore) view(fn func(*bbolt.Tx) error) error {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return b.db.View(fn)
+}
+
+func (b *boltStore) update(fn func(*bbolt.Tx) error) error {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return b.db.Update(fn)
+}
 
 func (b *boltStore) FirstIndex() (uint64, error) { return b.end((*bbolt.Cursor).First) }
 func (b *boltStore) LastIndex() (uint64, error)  { return b.end((*bbolt.Cursor).Last) }
 
 func (b *boltStore) end(seek func(*bbolt.Cursor) (k, v []byte)) (index uint64, err error) {
-	err = b.db.View(func(tx *bbolt.Tx) error {
+	err = b.view(func(tx *bbolt.Tx) error {
 		if k, _ := seek(tx.Bucket(logBucket).Cursor()); k != nil {
 			index = binary.BigEndian.Uint64(k)
 		}
@@ -72,7 +92,7 @@ func (b *boltStore) end(seek func(*bbolt.Cursor) (k, v []byte)) (index uint64, e
 }
 
 func (b *boltStore) GetLog(index uint64, l *raft.Log) error {
-	return b.db.View(func(tx *bbolt.Tx) error {
+	return b.view(func(tx *bbolt.Tx) error {
 		v := tx.Bucket(logBucket).Get(indexKey(index))
 		if v == nil {
 			return raft.ErrLogNotFound
@@ -84,12 +104,12 @@ func (b *boltStore) GetLog(index uint64, l *raft.Log) error {
 func (b *boltStore) StoreLog(l *raft.Log) error { return b.StoreLogs([]*raft.Log{l}) }
 
 func (b *boltStore) StoreLogs(logs []*raft.Log) error {
-	return b.db.Update(func(tx *bbolt.Tx) error { return putLogs(tx, logs) })
+	return b.update(func(tx *bbolt.Tx) error { return putLogs(tx, logs) })
 }
 
 // replaceFrom atomically deletes all entries from index onward and stores logs.
 func (b *boltStore) replaceFrom(index uint64, logs []*raft.Log) error {
-	return b.db.Update(func(tx *bbolt.Tx) error {
+	return b.update(func(tx *bbolt.Tx) error {
 		if err := deleteLogs(tx, index, ^uint64(0)); err != nil {
 			return err
 		}
@@ -98,7 +118,7 @@ func (b *boltStore) replaceFrom(index uint64, logs []*raft.Log) error {
 }
 
 func (b *boltStore) DeleteRange(lo, hi uint64) error {
-	return b.db.Update(func(tx *bbolt.Tx) error { return deleteLogs(tx, lo, hi) })
+	return b.update(func(tx *bbolt.Tx) error { return deleteLogs(tx, lo, hi) })
 }
 
 func putLogs(tx *bbolt.Tx, logs []*raft.Log) error {
@@ -126,11 +146,11 @@ func deleteLogs(tx *bbolt.Tx, lo, hi uint64) error {
 }
 
 func (b *boltStore) Set(key, val []byte) error {
-	return b.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(valueBucket).Put(key, val) })
+	return b.update(func(tx *bbolt.Tx) error { return tx.Bucket(valueBucket).Put(key, val) })
 }
 
 func (b *boltStore) Get(key []byte) (val []byte, err error) {
-	err = b.db.View(func(tx *bbolt.Tx) error {
+	err = b.view(func(tx *bbolt.Tx) error {
 		val = bytes.Clone(tx.Bucket(valueBucket).Get(key))
 		return nil
 	})

@@ -135,6 +135,7 @@ func Open(cfg Config) (*Consensus, error) {
 	fault.Critical(&c.tasks, c.announceCommits)
 	if cfg.Dir != "" {
 		fault.Critical(&c.tasks, c.watchDisk)
+		fault.Critical(&c.tasks, c.scrubLoop)
 	}
 	return c, nil
 }

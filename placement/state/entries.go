@@ -220,3 +220,6 @@ func setFormat(s *State, c *meshpb.SetFormat) (*State, *meshpb.Result) {
 	next.format, next.importers = c.Format, slices.Clone(c.Importers)
 	return &next, &meshpb.Result{}
 }
+
+// ScrubKey is the entry whose every write makes each node remove deleted data from its disk.
+const ScrubKey = "scrub/"
