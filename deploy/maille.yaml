@@ -95,6 +95,11 @@ https:
   # Directory URL of the ACME server. Empty means Let's Encrypt. A private CA must be in the
   # system's trust store, or in the file that SSL_CERT_FILE names.
   # acme_url: https://acme.example.org/directory
+  # TCP port on which plain HTTP requests are redirected to HTTPS. 0 disables it.
+  redirect_port: 0
+  # Days for which browsers then refuse plain HTTP and invalid certificates for this host name,
+  # on every port (HSTS). 0 disables it.
+  hsts_days: 0
 
 # Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.
 turn:
@@ -201,6 +206,10 @@ region_learning: move
 # ports.signal, https.port, turn.tcp_port, turn.tls_port and ingress.rtmp_port. Other hosts
 # connect without one. See docs/mesh.md.
 # proxy_protocol: turn.tls_port, https.port
+
+# Proxy for webhooks, and for speech and chat servers. It is not used for loopback addresses,
+# or for the hosts in the NO_PROXY environment variable.
+# outbound_proxy: http://proxy.example.org:3128
 
 # Confines API keys to the rooms of one application, with its own webhooks and quotas. A
 # key without a scope can use all rooms. Must be identical on all nodes.
@@ -460,7 +469,7 @@ transcribe:
 meetings:
   # Offer the meeting service at /m/. Setting oidc.issuer also enables it.
   enabled: false
-  # Address at which users reach the service, for the links that maille meeting prints.
+  # Address at which users reach the service, for links and the redirect URI of sign-in.
   # Empty means the signalling URL of this node.
   # url: https://meet.example.org
   # Phone number of an inbound SIP trunk, in international format. Callers to this number join
@@ -499,6 +508,36 @@ meetings:
     # creator_domains: [example.org]
     # Users with one of these claims, written as claim=value, can also create meetings.
     # creator_claims: [groups=staff]
+    # Count every address as verified. Set it only if users can neither register themselves nor
+    # change their address at the provider.
+    trust_email: false
+    # Only users in these domains, or with one of allowed_claims, can sign in. If both are empty,
+    # every user of the provider can.
+    # allowed_domains: [example.org, partner.example]
+    # See allowed_domains.
+    # allowed_claims: [groups=staff]
+    # Users in these domains, or with one of member_claims, are colleagues. Others are shown as
+    # external. If both are empty, the colleagues are those who can create meetings.
+    # member_domains: [example.org]
+    # See member_domains.
+    # member_claims: [groups=staff]
+
+  # Name, look and links of the service.
+  brand:
+    # Name of the service, in the header and the browser's tab.
+    # name: Town Meet
+    # SVG, PNG, JPEG or WebP file for the header and the tab. Every node needs a copy.
+    # logo: /etc/maille/logo.svg
+    # Colour of buttons and links, in quotes. It is darkened or lightened until text is readable.
+    # color: "#006a4e"
+    # Link to your help desk.
+    # help_url: mailto:help@example.org
+    # Link to your legal notice.
+    # legal_url: https://example.org/legal
+    # Link to your privacy notice.
+    # privacy_url: https://example.org/privacy
+    # Link to your accessibility statement.
+    # accessibility_url: https://example.org/accessibility
 
 # SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.
 sip:

@@ -52,6 +52,7 @@ type Config struct {
 	RoomRegions     RoomRegions       `yaml:"room_regions"`
 	TrustedProxies  Prefixes          `yaml:"trusted_proxies"`
 	ProxyProtocol   []string          `yaml:"proxy_protocol"`
+	OutboundProxy   string            `yaml:"outbound_proxy"`
 	Destinations    Destinations      `yaml:"destinations"`
 	Capacity        Capacity          `yaml:"capacity"`
 	Scopes          Scopes            `yaml:"scopes"`
@@ -276,7 +277,7 @@ func (c Config) SignalURL() string {
 		return c.PublicURL
 	}
 	if c.HTTPS.Domain != "" {
-		return "wss://" + c.HTTPS.authority()
+		return "wss://" + c.HTTPS.Authority()
 	}
 	return "ws://" + c.AdvertiseAddr(c.Ports.Signal)
 }

@@ -42,7 +42,7 @@ func (f Field) Flag() string {
 // Fields lists every setting in the order of the sample file.
 func Fields() []Field { return fields }
 
-var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, transcribeFields, meetingsFields, sipAndLogFields)
+var fields = slices.Concat(nodeFields, httpsFields, meshFields, roomFields, audioFields, limitFields, ingressFields, featureFields, historyFields, recordFields, transcribeFields, meetingsFields, signInFields, brandFields, sipAndLogFields)
 
 var nodeFields = []Field{
 	{
@@ -218,6 +218,10 @@ var meshFields = []Field{
 		Doc: "Ports on which trusted_proxies must send a PROXY protocol header (version 1 or 2), out of\nports.signal, https.port, turn.tcp_port, turn.tls_port and ingress.rtmp_port. Other hosts\nconnect without one. See docs/mesh.md.",
 	},
 	{
+		Key: "outbound_proxy", Secret: true, Example: "http://proxy.example.org:3128", ptr: func(c *Config) any { return &c.OutboundProxy },
+		Doc: "Proxy for webhooks, and for speech and chat servers. It is not used for loopback addresses,\nor for the hosts in the NO_PROXY environment variable.",
+	},
+	{
 		Key: "scopes", Secret: true, ptr: func(c *Config) any { return &c.Scopes },
 		Example: "scopes:\n  - name: meet\n    keys: [\"meet-*\"]\n    rooms: [\"*-*-*-*-*\"]\n    webhook: {urls: [\"https://meet.example.org/webhooks/\"]}\n    max_rooms: 5000",
 		Doc:     "Confines API keys to the rooms of one application, with its own webhooks and quotas. A\nkey without a scope can use all rooms. Must be identical on all nodes.",
@@ -329,24 +333,25 @@ var sipAndLogFields = []Field{
 
 // sections holds the description of each section of the configuration file.
 var sections = map[string]string{
-	"ports":         "Ports to listen on, at the address in bind or signal_bind.",
-	"https":         "Built-in HTTPS, for nodes without a proxy in front of them.",
-	"audio":         "Active speaker detection.",
-	"limit":         "Limits for applications.",
-	"ingress":       "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
-	"turn":          "Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.",
-	"destinations":  "Where API requests may make this node connect. Host names are checked after resolution.",
-	"capacity":      "Limits on the work that this node accepts.",
-	"links":         "Links to the other nodes.",
-	"room":          "Room settings. A room can have its own timeouts, max_participants and playout delays.",
-	"webhook":       "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
-	"audit":         "Audit log of who did what, with a hash on each line; see maille audit verify.",
-	"history":       "Session history, stored in data_dir. It is personal data.",
-	"sip":           "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
-	"meetings":      "Built-in meeting service. Use the same settings on all nodes.",
-	"meetings.oidc": "Sign-in by OpenID Connect.",
-	"record.s3":     "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
-	"record":        "Recordings. Composite recordings of several participants require ffmpeg on this node.",
+	"ports":          "Ports to listen on, at the address in bind or signal_bind.",
+	"https":          "Built-in HTTPS, for nodes without a proxy in front of them.",
+	"audio":          "Active speaker detection.",
+	"limit":          "Limits for applications.",
+	"ingress":        "Encoders that publish through the Ingress API. Transcoding requires ffmpeg on this node.",
+	"turn":           "Built-in TURN server for clients behind strict firewalls. It only relays to this node and those that share its host name.",
+	"destinations":   "Where API requests may make this node connect. Host names are checked after resolution.",
+	"capacity":       "Limits on the work that this node accepts.",
+	"links":          "Links to the other nodes.",
+	"room":           "Room settings. A room can have its own timeouts, max_participants and playout delays.",
+	"webhook":        "LiveKit-compatible webhooks. These settings must be identical on all nodes.",
+	"audit":          "Audit log of who did what, with a hash on each line; see maille audit verify.",
+	"history":        "Session history, stored in data_dir. It is personal data.",
+	"sip":            "SIP dial-in. Callers join a meeting with the PIN of its dispatch rule.",
+	"meetings":       "Built-in meeting service. Use the same settings on all nodes.",
+	"meetings.brand": "Name, look and links of the service.",
+	"meetings.oidc":  "Sign-in by OpenID Connect.",
+	"record.s3":      "Default storage. Its bucket, prefix and endpoint must be identical on all nodes.",
+	"record":         "Recordings. Composite recordings of several participants require ffmpeg on this node.",
 
 	"transcribe":         "Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.",
 	"transcribe.minutes": "The language model that summarises transcripts.",

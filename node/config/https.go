@@ -14,12 +14,14 @@ const DefaultHTTPSPort = 443
 
 // HTTPS configures the node's own TLS termination. It is enabled if Domain is set.
 type HTTPS struct {
-	Domain  string `yaml:"domain"`
-	Port    int    `yaml:"port"`
-	Cert    string `yaml:"cert"`
-	Key     string `yaml:"key"`
-	Email   string `yaml:"email"`
-	ACMEURL string `yaml:"acme_url"`
+	Domain       string `yaml:"domain"`
+	Port         int    `yaml:"port"`
+	Cert         string `yaml:"cert"`
+	Key          string `yaml:"key"`
+	Email        string `yaml:"email"`
+	ACMEURL      string `yaml:"acme_url"`
+	RedirectPort int    `yaml:"redirect_port"`
+	HSTSDays     uint32 `yaml:"hsts_days"`
 }
 
 var httpsFields = []Field{
@@ -47,18 +49,26 @@ var httpsFields = []Field{
 		Key: "https.acme_url", Example: "https://acme.example.org/directory", ptr: func(c *Config) any { return &c.HTTPS.ACMEURL },
 		Doc: "Directory URL of the ACME server. Empty means Let's Encrypt. A private CA must be in the\nsystem's trust store, or in the file that SSL_CERT_FILE names.",
 	},
+	{
+		Key: "https.redirect_port", Example: "80", ptr: func(c *Config) any { return &c.HTTPS.RedirectPort },
+		Doc: "TCP port on which plain HTTP requests are redirected to HTTPS. 0 disables it.",
+	},
+	{
+		Key: "https.hsts_days", Example: "365", ptr: func(c *Config) any { return &c.HTTPS.HSTSDays },
+		Doc: "Days for which browsers then refuse plain HTTP and invalid certificates for this host name,\non every port (HSTS). 0 disables it.",
+	},
 }
 
-// listenPort returns Port, or 0 if HTTPS is disabled.
-func (h HTTPS) listenPort() int {
+// listenPort returns port, or 0 if HTTPS is disabled.
+func (h HTTPS) listenPort(port int) int {
 	if h.Domain == "" {
 		return 0
 	}
-	return h.Port
+	return port
 }
 
-// authority returns the host and port for a URL.
-func (h HTTPS) authority() string {
+// Authority returns the host and port for a URL.
+func (h HTTPS) Authority() string {
 	if h.Port == DefaultHTTPSPort {
 		return h.Domain
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"strings"
@@ -15,31 +16,16 @@ type Meetings struct {
 	ExpiryDays             uint32 `yaml:"expiry_days"`
 	RecordingRetentionDays uint32 `yaml:"recording_retention_days"`
 	OIDC                   OIDC   `yaml:"oidc"`
+	Brand                  Brand  `yaml:"brand"`
+}
+
+// MeetingsURL returns the origin at which users reach the meeting service.
+func (c Config) MeetingsURL() string {
+	return strings.TrimSuffix(cmp.Or(c.Meetings.URL, "http"+strings.TrimPrefix(c.SignalURL(), "ws")), "/")
 }
 
 // On reports whether the node offers the meeting service.
 func (m Meetings) On() bool { return m.Enabled || m.OIDC.Issuer != "" }
-
-// OIDC configures sign-in by OpenID Connect. It is enabled if Issuer is set.
-type OIDC struct {
-	Issuer         string   `yaml:"issuer"`
-	ClientID       string   `yaml:"client_id"`
-	ClientSecret   string   `yaml:"client_secret"`
-	Name           string   `yaml:"name"`
-	Profile        string   `yaml:"profile"` // StandardOIDC or ProConnect
-	Scopes         []string `yaml:"scopes"`
-	ACR            []string `yaml:"acr"`
-	DisablePKCE    bool     `yaml:"disable_pkce"`
-	SessionS       uint32   `yaml:"session_s"`
-	CreatorDomains []string `yaml:"creator_domains"`
-	CreatorClaims  []string `yaml:"creator_claims"`
-}
-
-// Values of OIDC.Profile. The empty string means StandardOIDC.
-const (
-	StandardOIDC = "standard"
-	ProConnect   = "proconnect"
-)
 
 const (
 	// maxMeetingsPerUser keeps the store entry that holds a user's meetings small.
@@ -58,7 +44,7 @@ var meetingsFields = []Field{
 	},
 	{
 		Key: "meetings.url", Example: "https://meet.example.org", ptr: func(c *Config) any { return &c.Meetings.URL },
-		Doc: "Address at which users reach the service, for the links that maille meeting prints.\nEmpty means the signalling URL of this node.",
+		Doc: "Address at which users reach the service, for links and the redirect URI of sign-in.\nEmpty means the signalling URL of this node.",
 	},
 	{
 		Key: "meetings.dial_in_number", Example: `"+33 1 99 00 12 34"`, ptr: func(c *Config) any { return &c.Meetings.DialInNumber },
@@ -75,50 +61,6 @@ var meetingsFields = []Field{
 	{
 		Key: "meetings.recording_retention_days", Example: "30", ptr: func(c *Config) any { return &c.Meetings.RecordingRetentionDays },
 		Doc: "Days after which a meeting's recordings, transcripts and minutes are deleted.",
-	},
-	{
-		Key: "meetings.oidc.issuer", Example: "https://id.example.org", ptr: func(c *Config) any { return &c.Meetings.OIDC.Issuer },
-		Doc: "URL of the provider. Empty disables sign-in.",
-	},
-	{
-		Key: "meetings.oidc.client_id", Example: "maille", ptr: func(c *Config) any { return &c.Meetings.OIDC.ClientID },
-		Doc: "Client ID that is registered with the provider.",
-	},
-	{
-		Key: "meetings.oidc.client_secret", Example: "the-secret-of-this-client", Secret: true, ptr: func(c *Config) any { return &c.Meetings.OIDC.ClientSecret },
-		Doc: "Secret of that client.",
-	},
-	{
-		Key: "meetings.oidc.name", Example: "ProConnect", ptr: func(c *Config) any { return &c.Meetings.OIDC.Name },
-		Doc: "Name of the provider on the sign-in button.",
-	},
-	{
-		Key: "meetings.oidc.profile", Example: "proconnect", ptr: func(c *Config) any { return &c.Meetings.OIDC.Profile },
-		Doc: "standard, or proconnect for the scopes and parameters that ProConnect requires.",
-	},
-	{
-		Key: "meetings.oidc.scopes", Example: "[openid, profile, email, groups]", ptr: func(c *Config) any { return &c.Meetings.OIDC.Scopes },
-		Doc: "Scopes to request. Empty means those of the profile.",
-	},
-	{
-		Key: "meetings.oidc.acr", Example: "[eidas2, eidas3]", ptr: func(c *Config) any { return &c.Meetings.OIDC.ACR },
-		Doc: "Authentication levels to request. The ID token must have one of them.",
-	},
-	{
-		Key: "meetings.oidc.disable_pkce", Example: "true", ptr: func(c *Config) any { return &c.Meetings.OIDC.DisablePKCE },
-		Doc: "Omit PKCE, for a provider that rejects its parameters.",
-	},
-	{
-		Key: "meetings.oidc.session_s", Example: "43200", ptr: func(c *Config) any { return &c.Meetings.OIDC.SessionS },
-		Doc: "Seconds for which a user stays signed in.",
-	},
-	{
-		Key: "meetings.oidc.creator_domains", Example: "[example.org]", ptr: func(c *Config) any { return &c.Meetings.OIDC.CreatorDomains },
-		Doc: "Users with a verified email address in one of these domains can create meetings. \"*\"\nallows every signed-in user.",
-	},
-	{
-		Key: "meetings.oidc.creator_claims", Example: "[groups=staff]", ptr: func(c *Config) any { return &c.Meetings.OIDC.CreatorClaims },
-		Doc: "Users with one of these claims, written as claim=value, can also create meetings.",
 	},
 }
 
@@ -139,32 +81,9 @@ func (v *validation) meetings() {
 	v.positiveUpTo("meetings.per_user", m.PerUser, maxMeetingsPerUser)
 	v.positiveUpTo("meetings.expiry_days", m.ExpiryDays, maxMeetingDays)
 	v.positiveUpTo("meetings.recording_retention_days", m.RecordingRetentionDays, maxMeetingDays)
+	v.brand(m.Brand)
 	if m.OIDC.Issuer != "" {
 		v.oidc(m.OIDC)
-	}
-}
-
-func (v *validation) oidc(o OIDC) {
-	if u, err := url.Parse(o.Issuer); err != nil || !secureURL(u) || u.RawQuery != "" || u.Fragment != "" {
-		v.invalid("meetings.oidc.issuer", "must be an https:// URL without a user name, query or fragment")
-	}
-	if o.ClientID == "" {
-		v.invalid("meetings.oidc.client_id", "is not set, but meetings.oidc.issuer requires it")
-	}
-	if o.ClientSecret == "" {
-		v.invalid("meetings.oidc.client_secret", "is not set, but meetings.oidc.issuer requires it")
-	}
-	if o.Profile != "" && o.Profile != StandardOIDC && o.Profile != ProConnect {
-		v.invalid("meetings.oidc.profile", "%q must be %s or %s", o.Profile, StandardOIDC, ProConnect)
-	}
-	v.positiveUpTo("meetings.oidc.session_s", o.SessionS, maxSignInS)
-	if len(o.CreatorDomains)+len(o.CreatorClaims) == 0 {
-		v.invalid("meetings.oidc.creator_domains", "or creator_claims must say who can create meetings")
-	}
-	for _, rule := range o.CreatorClaims {
-		if claim, value, _ := strings.Cut(rule, "="); claim == "" || value == "" {
-			v.invalid("meetings.oidc.creator_claims", "%q must have the form claim=value", rule)
-		}
 	}
 }
 

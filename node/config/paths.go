@@ -7,7 +7,17 @@ import (
 
 // paths returns the settings that are file or directory paths.
 func (c *Config) paths() []*string {
-	return []*string{&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir, &c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences}
+	return []*string{&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir, &c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo}
+}
+
+// MakePathsAbsolute resolves relative paths against the working directory, for a configuration that is saved elsewhere.
+func (c *Config) MakePathsAbsolute() (err error) {
+	for _, p := range c.paths() {
+		if *p != "" && err == nil {
+			*p, err = filepath.Abs(*p)
+		}
+	}
+	return err
 }
 
 // relativeTo resolves relative paths against dir, the directory of the configuration file. A path that only exists

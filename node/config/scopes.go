@@ -27,6 +27,8 @@ type Scope struct {
 	SIPTrunks []string `json:"sip_trunks"`
 	// Presets holds patterns for the room presets that other scopes cannot use, unless they list them too.
 	Presets []string `json:"presets,omitempty"`
+	// MeetingsFor lists the email domains of the users for whom the scope's keys can create meetings in the meeting service.
+	MeetingsFor []string `json:"meetings_for,omitempty"`
 	// AutoCreate overrides room.auto_create for the scope's rooms, unless it is nil.
 	AutoCreate *bool `json:"auto_create,omitempty"`
 	// The quotas apply to the whole cluster. MaxParticipants is per room. 0 means no limit.
@@ -109,7 +111,7 @@ func (s *Scopes) set(n ast.Node) error {
 		sc := &(*s)[i]
 		err := setFields(v, "", map[string]any{
 			"name": &sc.Name, "keys": &sc.Keys, "rooms": &sc.Rooms, "sip_trunks": &sc.SIPTrunks, "presets": &sc.Presets, "auto_create": &sc.AutoCreate,
-			"max_rooms": &sc.MaxRooms, "max_participants": &sc.MaxParticipants, "max_recordings": &sc.MaxRecordings,
+			"max_rooms": &sc.MaxRooms, "max_participants": &sc.MaxParticipants, "max_recordings": &sc.MaxRecordings, "meetings_for": &sc.MeetingsFor,
 			"webhook": map[string]any{"urls": &sc.Webhook.URLs, "api_key": &sc.Webhook.APIKey, "events": &sc.Webhook.Events},
 		})
 		if err != nil {
@@ -135,7 +137,7 @@ func (v *validation) scopes() {
 		} else if earlier.first(func(other Scope) bool { return other.Name == s.Name }) != nil {
 			invalid("name is used twice")
 		}
-		if len(s.Keys) == 0 || len(s.Rooms) == 0 {
+		if len(s.Keys) == 0 || len(s.Rooms)+len(s.MeetingsFor) == 0 {
 			invalid("keys and rooms each need at least one pattern")
 		}
 		// A pattern that matches the text of another pattern matches all of its names.

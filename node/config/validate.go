@@ -49,6 +49,7 @@ func (c Config) Validate() error {
 	v.history()
 	v.storeQuotas()
 	v.meetings()
+	v.outboundProxy()
 	v.s3()
 	v.transcribe()
 	return errors.Join(v.errs...)
@@ -312,5 +313,11 @@ const maxQuotaScale = 10
 func (v *validation) storeQuotas() {
 	if scale := v.c.StoreQuotaScale; scale != 0 || v.c.origin["store_quota_scale"] != "" { // a struct literal may omit it
 		v.positiveUpTo("store_quota_scale", scale, maxQuotaScale)
+	}
+}
+
+func (v *validation) outboundProxy() {
+	if u, err := url.Parse(v.c.OutboundProxy); v.c.OutboundProxy != "" && (err != nil || u.Host == "" || !slices.Contains([]string{"http", "https", "socks5"}, u.Scheme)) {
+		v.invalid("outbound_proxy", "must be an http://, https:// or socks5:// URL")
 	}
 }
