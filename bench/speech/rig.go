@@ -102,7 +102,7 @@ func dispatch(ctx context.Context, method string, request map[string]string) (st
 	if err != nil {
 		return "", err
 	}
-	api, err := endpoint.New(loopback+nodePorts[0]+"/twirp/livekit.AgentDispatchService", key, nil, "http")
+	api, err := endpoint.New(loopback+nodePorts[0]+"/twirp/livekit.AgentDispatchService", key, nil, "", "http")
 	if err != nil {
 		return "", err
 	}

@@ -24,7 +24,7 @@ func transcribeWhole(ctx context.Context, c clip) (t timedText, err error) {
 	file, _ := form.CreateFormFile("file", "speech.wav")
 	_, _ = file.Write(asr.WAV(c.pcm))
 	_ = form.Close()
-	server, err := endpoint.New(loopback+fullContextPort+"/v1", "", nil, "http")
+	server, err := endpoint.New(loopback+fullContextPort+"/v1", "", nil, "", "http")
 	if err != nil {
 		return t, err
 	}

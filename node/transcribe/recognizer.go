@@ -32,7 +32,7 @@ type recognizer struct {
 }
 
 func (s *Service) newRecognizer(url string) (*recognizer, error) {
-	o := speechOptions(s.cfg, url)
+	o := speechOptions(s.deps.Config, url)
 	o.Dial = s.dial
 	client, err := asr.New(o)
 	if err != nil {

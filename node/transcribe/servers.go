@@ -11,16 +11,17 @@ import (
 // SpeechOptions describes the speech server that a node uses for rooms without a region limit. Its URL is empty if there
 // is none.
 func SpeechOptions(c config.Config) asr.Options {
-	return speechOptions(c.Transcribe, c.Transcribe.URLFor(c.Region, nil))
+	return speechOptions(c, c.Transcribe.URLFor(c.Region, nil))
 }
 
 // MinutesOptions is like SpeechOptions, for the chat server.
 func MinutesOptions(c config.Config) minutes.Options {
-	return minutesOptions(c.Transcribe.Minutes, c.Transcribe.Minutes.URLFor(c.Region, nil))
+	return minutesOptions(c, c.Transcribe.Minutes.URLFor(c.Region, nil))
 }
 
-func speechOptions(c config.Transcribe, url string) asr.Options {
-	o := asr.Options{API: asr.OpenAI, URL: url, Key: c.Key, Model: c.Model, Diarize: c.Diarize}
+func speechOptions(node config.Config, url string) asr.Options {
+	c := node.Transcribe
+	o := asr.Options{API: asr.OpenAI, URL: url, Proxy: node.OutboundProxy, Key: c.Key, Model: c.Model, Diarize: c.Diarize}
 	if strings.HasPrefix(strings.ToLower(url), "ws") {
 		o.API = asr.Kyutai
 		if path, _, _ := strings.Cut(url, "?"); strings.HasSuffix(path, "/v1/realtime") {
@@ -30,6 +31,7 @@ func speechOptions(c config.Transcribe, url string) asr.Options {
 	return o
 }
 
-func minutesOptions(c config.Minutes, url string) minutes.Options {
-	return minutes.Options{URL: url, Key: c.Key, Model: c.Model, ContextTokens: int(c.ContextTokens)}
+func minutesOptions(node config.Config, url string) minutes.Options {
+	c := node.Transcribe.Minutes
+	return minutes.Options{URL: url, Proxy: node.OutboundProxy, Key: c.Key, Model: c.Model, ContextTokens: int(c.ContextTokens)}
 }

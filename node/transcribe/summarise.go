@@ -87,7 +87,7 @@ func (s *Service) summarise(id string) {
 }
 
 func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
-	o := minutesOptions(s.cfg.Minutes, s.cfg.Minutes.URLFor(s.region, h.Regions))
+	o := minutesOptions(s.deps.Config, s.cfg.Minutes.URLFor(s.region, h.Regions))
 	if o.URL == "" {
 		return nil, errNoServer("transcribe.minutes", h.Regions)
 	}

@@ -45,7 +45,7 @@ var retryBackoff = backoff.Exponential{Initial: initialBackoff, Max: maxBackoff}
 
 // newClient returns a client that dials with dial. The client dials on goroutines of its own, so a panic there has to be
 // recovered separately from the attempt.
-func newClient(faults *fault.Monitor, dial destination.Dial) *http.Client {
+func newClient(faults *fault.Monitor, dial destination.Dial, proxy httpclient.Proxy) *http.Client {
 	guarded := func(ctx context.Context, network, addr string) (conn net.Conn, err error) {
 		if err := faults.Unit(fault.Webhook, nil).Do(func() { conn, err = dial(ctx, network, addr) }); err != nil {
 			return nil, err
@@ -53,7 +53,7 @@ func newClient(faults *fault.Monitor, dial destination.Dial) *http.Client {
 		return conn, err
 	}
 	return httpclient.New(httpclient.Options{
-		Dial: guarded, HeaderLimit: httpclient.LenientHeaderLimit, IdleTimeout: time.Minute, IdleLimitPerHost: maxParallel,
+		Dial: guarded, Proxy: proxy, HeaderLimit: httpclient.LenientHeaderLimit, IdleTimeout: time.Minute, IdleLimitPerHost: maxParallel,
 	})
 }
 
@@ -153,11 +153,7 @@ func (s *Service) request(ctx context.Context, e *Event, url, key string) *respo
 	r.Header.Set("Content-Type", "application/webhook+json")
 	r.Header.Set("User-Agent", "LiveKit")
 	r.Header.Set("Authorization", token) // without "Bearer", as LiveKit's server sends it
-	client := s.client
-	if e.Url != "" {
-		client = s.restricted
-	}
-	resp, err := client.Do(r)
+	resp, err := s.do(r, e.Url != "")
 	if err != nil {
 		if e.Url != "" && !errors.Is(err, fault.ErrPanic) { // net/http quotes what the server sent
 			err = fmt.Errorf("%s: %w", r.URL.Host, redact.ConnectionError(err))
@@ -171,6 +167,20 @@ func (s *Service) request(ctx context.Context, e *Event, url, key string) *respo
 		out.Error = fmt.Sprintf("%s: target returned %d %s%s", r.URL.Host, resp.StatusCode, http.StatusText(resp.StatusCode), hint)
 	}
 	return out
+}
+
+// do applies the destination policy to a URL that comes from an API request, but not to the proxy, which the operator chose.
+func (s *Service) do(r *http.Request, requested bool) (*http.Response, error) {
+	if !requested {
+		return s.client.Do(r)
+	}
+	if proxy, _ := s.proxy(r); proxy == nil {
+		return s.restricted.Do(r)
+	}
+	if err := s.destinations.CheckProxied(r.Context(), net.DefaultResolver.LookupHost, r.URL.Hostname()); err != nil {
+		return nil, err
+	}
+	return s.client.Do(r)
 }
 
 // classify returns the outcome for a status code, and a hint for the log.

@@ -14,7 +14,9 @@ import (
 	"maille/node/auth"
 	"maille/node/cluster"
 	"maille/node/feature"
+	"maille/node/limits/destination"
 	"maille/node/store/journal"
+	"maille/node/util/httpclient"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -57,6 +59,8 @@ type Service struct {
 	// client connects to the configured URLs, and restricted to those in requests. They share no connections, because the
 	// destination policy is applied when a connection is opened.
 	client, restricted *http.Client
+	proxy              httpclient.Proxy
+	destinations       destination.Policy
 	channel            *cluster.Channel
 	journal            *journal.Journal
 	random             func() float64 // for retry jitter
@@ -83,10 +87,12 @@ type Service struct {
 // New opens the outbox and subscribes to the node's events. A node needs the Service even without URLs, because a
 // recording can specify its own.
 func New(d feature.Deps) (*Service, error) {
+	proxy := httpclient.Through(d.Config.OutboundProxy)
 	s := &Service{
 		cluster: d.Cluster, raft: d.Raft, log: d.Log, keys: d.Keys,
 		faults: d.Faults, random: rand.Float64,
-		client: newClient(d.Faults, d.Net.DialContext), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net)),
+		client: newClient(d.Faults, d.Net.DialContext, proxy), restricted: newClient(d.Faults, d.Destinations.Dialer(d.Net), nil),
+		proxy: proxy, destinations: d.Destinations,
 		onProduced: func(*Event) {}, onFinished: func(*Event) {},
 		events: make(chan incoming, maxEvents), repeats: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), closing: make(chan struct{}),

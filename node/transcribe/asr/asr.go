@@ -30,6 +30,7 @@ type Options struct {
 	// Diarize asks an OpenAI-compatible server to label the speakers.
 	Diarize bool
 	Dial    endpoint.Dialer
+	Proxy   string // the setting outbound_proxy
 }
 
 // Client is safe for concurrent use.

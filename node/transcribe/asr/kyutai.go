@@ -30,7 +30,7 @@ const (
 var messagePack = &codec.MsgpackHandle{WriteExt: true}
 
 func newKyutai(o Options) (Client, error) {
-	e, err := endpoint.New(o.URL, o.Key, o.Dial, "ws", "wss", "http", "https")
+	e, err := endpoint.New(o.URL, o.Key, o.Dial, o.Proxy, "ws", "wss", "http", "https")
 	if err != nil {
 		return nil, err
 	}

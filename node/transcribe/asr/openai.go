@@ -34,7 +34,7 @@ type openAI struct {
 }
 
 func newOpenAI(o Options) (Client, error) {
-	e, err := endpoint.New(o.URL, o.Key, o.Dial, "http", "https")
+	e, err := endpoint.New(o.URL, o.Key, o.Dial, o.Proxy, "http", "https")
 	if err != nil {
 		return nil, err
 	}

@@ -69,12 +69,12 @@ type Endpoint struct {
 }
 
 // New returns the endpoint at rawURL, which must have one of the given schemes. It does not connect.
-func New(rawURL, key string, dial Dialer, schemes ...string) (*Endpoint, error) {
+func New(rawURL, key string, dial Dialer, proxy string, schemes ...string) (*Endpoint, error) {
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Host == "" || !slices.Contains(schemes, u.Scheme) {
 		return nil, fmt.Errorf("the URL must start with %s:// and name a host", strings.Join(schemes, ":// or "))
 	}
-	return &Endpoint{URL: u, Key: key, HTTP: httpclient.New(httpclient.Options{Dial: dial, IdleTimeout: idleTimeout})}, nil
+	return &Endpoint{URL: u, Key: key, HTTP: httpclient.New(httpclient.Options{Dial: dial, Proxy: httpclient.Through(proxy), IdleTimeout: idleTimeout})}, nil
 }
 
 // Close closes the idle connections.

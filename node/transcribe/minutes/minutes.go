@@ -46,6 +46,7 @@ type Options struct {
 	// ContextTokens is the size of the model's context. 0 means 4,096.
 	ContextTokens int
 	Dial          endpoint.Dialer
+	Proxy         string // the setting outbound_proxy
 }
 
 // Line is an utterance of the transcript.
@@ -112,7 +113,7 @@ func New(o Options) (*Client, error) {
 	if size < minContextTokens {
 		return nil, fmt.Errorf("a context of %d tokens is too small; use at least %d", size, minContextTokens)
 	}
-	server, err := endpoint.New(o.URL, o.Key, o.Dial, "http", "https")
+	server, err := endpoint.New(o.URL, o.Key, o.Dial, o.Proxy, "http", "https")
 	if err != nil {
 		return nil, err
 	}

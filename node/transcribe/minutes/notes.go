@@ -60,9 +60,10 @@ var (
 Answer with one JSON object that has these keys:
 "language": the ISO 639-1 code of the transcript's language.
 "summary": what was discussed, in at most 100 words.
-"decisions": a list of the decisions that were made, or an empty list.
-"actions": a list of the agreed tasks, with their owners and deadlines if stated, or an empty list.
-Each element of a list is an object with "text", one short sentence that names its subject, and "time", copied from its line.`,
+"decisions": a list of everything that the participants decided, approved or rejected, in order.
+"actions": a list of the tasks that a participant will do, each with the participant's name and any deadline.
+Each element of a list is an object with "text", one short sentence that names its subject, and "time", copied from its line.
+A list is empty only if the transcript has nothing of its kind.`,
 		schema:   object("language", stringOf(3), "summary", stringOf(maxSummaryLength), "decisions", itemsSchema, "actions", itemsSchema),
 		answered: hasSummary,
 	}

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"golang.org/x/net/http/httpproxy"
 )
 
 const (
@@ -33,7 +35,7 @@ const (
 type Options struct {
 	// Dial opens the connections, on goroutines of the client; see destination.InUnit. nil uses the operating system's network.
 	Dial      func(ctx context.Context, network, addr string) (net.Conn, error)
-	Proxy     func(*http.Request) (*url.URL, error)
+	Proxy     Proxy
 	Redirects Redirects
 	// Timeout limits a whole request, including its response body. ResponseTimeout limits only the TLS handshake and the
 	// wait for the headers.
@@ -67,4 +69,13 @@ func (r Redirects) check(next *http.Request, via []*http.Request) error {
 		return nil
 	}
 	return http.ErrUseLastResponse
+}
+
+// Proxy returns the proxy for a request, or nil.
+type Proxy = func(*http.Request) (*url.URL, error)
+
+// Through returns the Proxy for the setting outbound_proxy, which may be empty.
+func Through(proxy string) Proxy {
+	choose := (&httpproxy.Config{HTTPProxy: proxy, HTTPSProxy: proxy, NoProxy: httpproxy.FromEnvironment().NoProxy}).ProxyFunc()
+	return func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
 }
