@@ -86,7 +86,7 @@ func (b *builder) build() (*Node, error) {
 
 	b.meetings = meet.New(b.deps, meet.Options{
 		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
-		Recordings: recorder.List,
+		Recordings: recorder.List, History: b.history,
 		CatchUp: func(ctx context.Context) bool {
 			index, ok := b.mesh.LeaderIndex(ctx)
 			b.mesh.Placement().CatchUp(ctx, index)
@@ -305,7 +305,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
-		UncopiedFiles: b.files.Uncopied,
+		UncopiedFiles: b.files.Uncopied, HelpDesk: b.meetings.HelpDesk(),
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -317,6 +317,10 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		return nil, err
 	}
 	b.keep(n.scrapers)
+	if n.redirects, err = listenRedirect(d); err != nil {
+		return nil, err
+	}
+	b.keep(n.redirects)
 
 	d.HTTP.HandleFunc("/readyz", n.admin.Readyz)
 	d.HTTP.Handle("/", meetingPage(o, d, b.mesh, n.telemetry.Stuck))

@@ -47,7 +47,7 @@ func listenHTTP(network mesh.Net, addrs []string, server *http.Server) (*httpPor
 func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service) (*httpPort, error) {
 	d.HTTP.Handle(api.Prefix, signal.AllowOrigin(serverAPI))
 	p, err := listenHTTP(d.Net, d.Config.SignalAddrs(), &http.Server{
-		Handler: contain(d.Faults, signal.CollapseSlashes(d.HTTP)), MaxHeaderBytes: signal.MaxHeaderBytes,
+		Handler: contain(d.Faults, https.Strict(d.Config.HTTPS, signal.CollapseSlashes(d.HTTP))), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadHeaderTimeout: signal.HeaderTimeout, ReadTimeout: signal.RequestTimeout, IdleTimeout: signal.IdleTimeout,
 		WriteTimeout: signal.ResponseTimeout, ConnState: https.ConnState,
 	})
@@ -64,22 +64,38 @@ func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service
 // maxScrapers limits the connections to the metrics address. Each Prometheus server needs one.
 const maxScrapers = 32
 
-// listenMetrics opens the address in the metrics setting. Without one, the port has no listener.
+// listenMetrics opens the address in the metrics setting.
 func listenMetrics(d feature.Deps, metrics http.Handler) (*httpPort, error) {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metrics)
+	return listenOptional(d, d.Config.Metrics, mux, maxScrapers)
+}
+
+// maxRedirects limits the connections to https.redirect_port, which closes each after one request.
+const maxRedirects = 1024
+
+func listenRedirect(d feature.Deps) (*httpPort, error) {
+	h, addr := d.Config.HTTPS, ""
+	if h.Domain != "" && h.RedirectPort != 0 {
+		addr = d.Config.BindAddr(h.RedirectPort)
+	}
+	return listenOptional(d, addr, https.Redirect(h), maxRedirects)
+}
+
+// listenOptional returns a port without a listener if addr is empty.
+func listenOptional(d feature.Deps, addr string, handler http.Handler, connectionLimit int) (*httpPort, error) {
 	server := &http.Server{
-		Handler: contain(d.Faults, mux), MaxHeaderBytes: signal.MaxHeaderBytes,
+		Handler: contain(d.Faults, handler), MaxHeaderBytes: signal.MaxHeaderBytes,
 		ReadTimeout: signal.HeaderTimeout, WriteTimeout: signal.ResponseTimeout, IdleTimeout: signal.IdleTimeout,
 	}
-	if d.Config.Metrics == "" {
+	if addr == "" {
 		return &httpPort{server: server}, nil
 	}
-	p, err := listenHTTP(d.Net, []string{d.Config.Metrics}, server)
+	p, err := listenHTTP(d.Net, []string{addr}, server)
 	if err != nil {
 		return nil, err
 	}
-	p.listeners[0] = rejection.Listen(p.listeners[0], maxScrapers, 0, d.Refused)
+	p.listeners[0] = rejection.Listen(p.listeners[0], connectionLimit, 0, d.Refused)
 	return p, nil
 }
 

@@ -90,6 +90,7 @@ type Node struct {
 	clients   *httpPort
 	operators *httpPort
 	scrapers  *httpPort
+	redirects *httpPort
 }
 
 // New opens all ports of a node and joins the cluster. On error it closes what it has opened.
@@ -122,11 +123,12 @@ func (n *Node) Run(ctx context.Context) error {
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make(chan error, 5) // one slot per sender, so that none blocks
+	errs := make(chan error, 6) // one slot per sender, so that none blocks
 	fault.Critical(&wg, func() { errs <- n.mesh.Placement().Run(ctx) })
 	n.clients.serve(errs)
 	n.operators.serve(errs)
 	n.scrapers.serve(errs)
+	n.redirects.serve(errs)
 	select {
 	case <-ctx.Done():
 		return nil

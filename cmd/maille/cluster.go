@@ -118,7 +118,7 @@ func configArg(file string) string {
 }
 
 func restartHint(file string) string {
-	return fmt.Sprintf("Start this node first:  maille serve%s\nThen start the others, if any, using an empty data_dir on those that lost their disk. Watch them join with:  maille status\n", configArg(file))
+	return fmt.Sprintf("Start this node first:  %s\nThen start the others, if any, using an empty data_dir on those that lost their disk. Watch them join with:  maille status\n", startCommand(file))
 }
 
 func printStored(w io.Writer, name string, s consensus.Stored) {

@@ -28,7 +28,7 @@ func doctorCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check DNS, ports, certificates, clock, buffers and ffmpeg on this machine",
+		Short: "Check DNS, ports, certificates, clock, buffers, ffmpeg and sign-in on this machine",
 		Long: `Check whether this machine is fit to run a node, and say what to fix. Run it before or after the node
 has started, with the configuration and flags of maille serve. It changes nothing, and exits with 1
 if a check fails.`,
@@ -43,6 +43,11 @@ if a check fails.`,
 				return err
 			}
 			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg))
+			if h := cfg.HTTPS; usesService(file) {
+				if err := checkServiceCanRead(cmd.Context(), h.Cert, h.Key); err != nil {
+					findings = append(findings, doctor.Finding{Check: "certificate", Status: doctor.Failed, Text: err.Error()})
+				}
+			}
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"findings": findings})
 			} else {

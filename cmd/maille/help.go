@@ -16,7 +16,7 @@ func addCommands(root *cobra.Command) {
 		commands []*cobra.Command
 	}{
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
-		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
+		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), userCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
 		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), doctorCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
 		{"Performance:", []*cobra.Command{benchCommand()}},
 	} {

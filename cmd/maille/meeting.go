@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc"
 
-	"maille/node/meet"
+	"maille/node/meet/directory"
 	adminpb "maille/proto/admin"
 	"maille/proto/meshrpc"
 )
@@ -22,7 +22,7 @@ func meetingCommand() *cobra.Command {
 		Long: "Set up the meeting service, and manage its meetings. For the manual, run:  maille help meetings",
 	}
 	cmd.AddCommand(
-		meetingSetupCommand(), meetingCreateCommand(), meetingListCommand(),
+		meetingSetupCommand(), meetingCreateCommand(), meetingListCommand(), testSignInCommand(), meetingUsageCommand(),
 		oneMeetingCommand("show", "Print a meeting's links", meshrpc.AdminClient.ShowMeeting, printMeeting),
 		oneMeetingCommand("revoke", "Replace a meeting's links and PIN, and disconnect its participants", meshrpc.AdminClient.RevokeMeeting, printMeeting),
 		oneMeetingCommand("delete", "Delete a meeting with its recordings, and disconnect its participants", meshrpc.AdminClient.DeleteMeeting,
@@ -44,7 +44,7 @@ func meetingCreateCommand() *cobra.Command {
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.Meeting, error) {
 		return c.CreateMeeting(ctx, &adminpb.CreateMeetingRequest{Title: strings.Join(args, " "), Access: access})
 	}, printMeeting)
-	cmd.Flags().StringVar(&access, "access", "waiting_room", "who can enter: waiting_room (a host admits each guest), link (anyone with the link) or signed_in")
+	cmd.Flags().StringVar(&access, "access", "waiting_room", "who can enter: waiting_room (a host admits each guest), colleagues (others wait), link (anyone with the link) or signed_in")
 	return cmd
 }
 
@@ -58,9 +58,23 @@ func meetingListCommand() *cobra.Command {
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.ListMeetingsResponse, error) {
 		return c.ListMeetings(ctx, req)
 	}, printMeetings)
-	cmd.Flags().StringVar(&req.Find, "find", "", "list only the meetings whose title contains this text, in any case, or that have this owner")
+	cmd.Flags().StringVar(&req.Find, "find", "", "list only the meetings whose title contains these words, or whose owner has this address or ID")
 	cmd.Flags().Uint32Var(&req.Limit, "limit", 100, "list at most this many meetings; 0 means 100,000")
 	return cmd
+}
+
+func meetingUsageCommand() *cobra.Command {
+	return adminCommand(&cobra.Command{
+		Use:     "usage",
+		Short:   "Print the meetings, participants, minutes and share of poor calls of each month, as CSV",
+		Example: "  maille meeting usage > usage.csv",
+		Args:    cobra.NoArgs,
+	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.UsageResponse, error) {
+		return c.Usage(ctx, new(adminpb.UsageRequest))
+	}, func(w io.Writer, _ []string, res *adminpb.UsageResponse) error {
+		_, err := fmt.Fprintln(w, strings.Join(res.Csv, "\n"))
+		return err
+	})
 }
 
 func oneMeetingCommand(
@@ -75,7 +89,7 @@ func oneMeetingCommand(
 		Example: "  maille meeting " + name + " 0421kq7zm3xw5d",
 		Args:    oneArg("the ID or link of a meeting"),
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*adminpb.Meeting, error) {
-		return call(c, ctx, &adminpb.MeetingRequest{Id: meet.ParseID(args[0])})
+		return call(c, ctx, &adminpb.MeetingRequest{Id: directory.ParseID(args[0])})
 	}, print)
 }
 
@@ -86,7 +100,8 @@ func printMeeting(w io.Writer, _ []string, m *adminpb.Meeting) error {
 	for _, line := range [][2]string{
 		{"Meeting:", m.Id},
 		{"Title:", m.Title},
-		{"Owner:", m.Owner},
+		{"Owner:", strings.TrimSpace(m.Owner + " " + m.OwnerName)},
+		{"Organisers:", strings.Join(m.Organisers, " ")},
 		{"Access:", m.Access},
 		{"Expires:", meetingDate(m.ExpiresMs) + ", unless it is used"},
 		{"Host link:", m.HostLink},
@@ -115,7 +130,7 @@ func printMeetings(w io.Writer, _ []string, list *adminpb.ListMeetingsResponse) 
 	}
 	err := table(w, "MEETING ACCESS CREATED EXPIRES OWNER TITLE", func(row func(...any)) {
 		for _, m := range list.Meetings {
-			row(m.Id, m.Access, meetingDate(m.CreatedMs), meetingDate(m.ExpiresMs), cmp.Or(m.Owner, "-"), cmp.Or(m.Title, "-"))
+			row(m.Id, m.Access, meetingDate(m.CreatedMs), meetingDate(m.ExpiresMs), cmp.Or(m.OwnerName, m.Owner, "-"), cmp.Or(m.Title, "-"))
 		}
 	})
 	if rest := int(list.Total) - len(list.Meetings); rest > 0 {

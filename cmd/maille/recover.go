@@ -39,14 +39,14 @@ func checkRecoveryNeeded(cfg config.Config, file string, servers []consensus.Ser
 	}
 	for _, o := range others {
 		if o.Leader != "" && o.Leader != cfg.Name {
-			return fmt.Errorf("no recovery is needed: the cluster is running and %s is its leader. Start %s and it will catch up:  maille serve%s", o.Leader, cfg.Name, configArg(file))
+			return fmt.Errorf("no recovery is needed: the cluster is running and %s is its leader. Start %s and it will catch up:  %s", o.Leader, cfg.Name, startCommand(file))
 		}
 		if o.Initialised && voter(o.Node) {
 			intact++
 		}
 	}
 	if len(others) > 0 && intact > voters/2 {
-		return fmt.Errorf("no recovery is needed: %d of %d voters still have their disks, including %s. Start %s:  maille serve%s", intact, voters, others[0].Node, cfg.Name, configArg(file))
+		return fmt.Errorf("no recovery is needed: %d of %d voters still have their disks, including %s. Start %s:  %s", intact, voters, others[0].Node, cfg.Name, startCommand(file))
 	}
 	return nil
 }

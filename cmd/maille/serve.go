@@ -49,7 +49,11 @@ seconds and stops it.`,
 				return err
 			}
 			s.log(telemetry.NewLogger(os.Stderr, new(slog.LevelVar))) // log_level must not hide the report
-			return serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
+			err = serve(cmd.Context(), cmd.OutOrStdout(), cfg, configLoader(cfg, file, cmd.Flags()))
+			if usesService(file) { // root has tried the node by hand
+				err = errors.Join(err, keepOwner(cfg.DataDir))
+			}
+			return err
 		},
 	}
 	cmd.Flags().StringVarP(&file, "config", "c", "", "configuration file (YAML), maille's or LiveKit's; the default is $"+config.FileEnv+", unless variables and flags are a complete mesh configuration")

@@ -47,8 +47,8 @@ For the manual, run:  maille help history`,
 	}
 	a.register(cmd)
 	period.register(cmd, "")
-	cmd.Flags().StringVar(&req.Identity, "identity", "", "only sessions of this participant")
-	cmd.Flags().StringVar(&req.Room, "room", "", "only sessions in this room")
+	cmd.Flags().StringVar(&req.Identity, "identity", "", "only sessions of this identity, or of the user with this name or address")
+	cmd.Flags().StringVar(&req.Room, "room", "", "only sessions in this room, or in the meeting with this title, ID or link")
 	cmd.Flags().StringVar(&req.Prefix, "network", "", "only sessions from this network: an IP address, a /24 or a /48")
 	cmd.Flags().BoolVar(&req.PoorOnly, "poor", false, "only failed joins, and sessions that were poor at some point")
 	cmd.Flags().Uint32Var(&limit, "limit", 100, "maximum number of sessions; 0 lists all")
@@ -90,12 +90,12 @@ func mergeCoverage(all, page *sessionspb.Coverage) {
 func printSessions(w io.Writer, res *sessionspb.ListResponse) error {
 	defer printCoverage(w, res.Coverage)
 	if len(res.Sessions) == 0 {
-		fmt.Fprintln(w, "no sessions found; identities and room names must match exactly")
+		fmt.Fprintln(w, "no sessions found; an application's identities and room names must match exactly")
 		return nil
 	}
 	err := table(w, "SESSION STARTED DURATION IDENTITY ROOM NODE QUALITY VERDICT", func(row func(...any)) {
 		for _, s := range res.Sessions {
-			row(s.Sid, time.UnixMilli(s.StartMs).Format("Jan 02 15:04"), sessionDuration(s), cmp.Or(s.Identity, "-"), cmp.Or(s.Room, "-"),
+			row(s.Sid, time.UnixMilli(s.StartMs).Format("Jan 02 15:04"), sessionDuration(s), labelled(s.Identity, s.UserName), labelled(s.Room, s.Title),
 				s.Node, sessionQuality(s), s.Verdict.GetText())
 		}
 	})
@@ -104,6 +104,13 @@ func printSessions(w io.Writer, res *sessionspb.ListResponse) error {
 		fmt.Fprintf(w, "these are the newest %d; for older sessions, raise --limit or set --until\n", len(res.Sessions))
 	}
 	return err
+}
+
+func labelled(id, label string) string {
+	if label == "" {
+		return cmp.Or(id, "-")
+	}
+	return id + " (" + label + ")"
 }
 
 // printCoverage names the nodes and regions whose sessions are missing from a result.
@@ -194,11 +201,18 @@ func sessionEraseCommand() *cobra.Command {
 	}, func(ctx context.Context, c meshrpc.AdminClient, args []string) (*sessionspb.EraseResponse, error) {
 		return c.EraseSessions(ctx, &sessionspb.EraseRequest{Identity: args[0]})
 	}, func(w io.Writer, args []string, res *sessionspb.EraseResponse) error {
-		fmt.Fprintf(w, "erased the session history of %s", escape(args[0]))
-		if len(res.Pending) > 0 {
-			fmt.Fprintf(w, ", except on %s, which will erase it once running and connected", strings.Join(res.Pending, ", "))
+		format := "erased the session history of %s%s\nsummaries that were already sent to the log or to OTLP are not erased\n"
+		if res.NothingFound {
+			format = "found no session history of %s to erase%s\nuse an exact identity, or the address of a user\n"
 		}
-		_, err := fmt.Fprintln(w, "\nsummaries that were already sent to the log or to OTLP are not erased")
+		_, err := fmt.Fprintf(w, format, escape(args[0]), pendingErasure(res.Pending))
 		return err
 	})
+}
+
+func pendingErasure(nodes []string) string {
+	if len(nodes) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", except on %s, which will erase it once running and connected", strings.Join(nodes, ", "))
 }

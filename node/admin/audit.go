@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -20,7 +21,7 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 		a.Result = status.Code(err).String()
 	}
 	if r, ok := req.(interface{ GetRoom() string }); ok {
-		a.Room = r.GetRoom()
+		a.Room = withoutLinkKey(r.GetRoom())
 	}
 	if r, ok := req.(interface{ GetNode() string }); ok {
 		a.Target = r.GetNode()
@@ -36,6 +37,13 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 	case *adminpb.CreateMeetingRequest, *adminpb.MeetingRequest:
 		meeting, _ := res.(*adminpb.Meeting)
 		a.Room = meeting.GetRoom()
+	case *adminpb.ListMeetingsRequest:
+		a.Target = withoutLinkKey(req.Find)
+	case *adminpb.SearchRequest:
+		a.Target = withoutLinkKey(req.Text)
+	case *adminpb.UserRequest:
+		report, _ := res.(*adminpb.UserReport)
+		a.Participant, a.Target = req.User, cmp.Or(req.To, report.GetUser().GetId())
 	case *adminpb.DrainRequest:
 		if req.Undrain {
 			a.Method = "Undrain"
@@ -61,3 +69,8 @@ func action(who caller, method string, req, res any, err error) audit.Action {
 	}
 	return a
 }
+
+var meetingLink = regexp.MustCompile(`(/m/\w+)/\S*`)
+
+// withoutLinkKey removes the secret from a meeting's link that an operator has searched for.
+func withoutLinkKey(text string) string { return meetingLink.ReplaceAllString(text, "$1") }

@@ -21,7 +21,7 @@ import (
 // is authorized, runs as its own unit, and is written to the audit log.
 
 // queries are the methods that neither change state nor return a secret. They reach the audit log only when refused.
-var queries = []string{"Status", "RoomShow", "Explain", "Keys"}
+var queries = []string{"Status", "RoomShow", "Explain", "Keys", "Usage"}
 
 // call runs fn for the caller in ctx. Every method but Status requires a credential. req is used only for the audit log,
 // and may be nil.
@@ -110,6 +110,18 @@ func (c consoleCalls) ShowSession(ctx context.Context, req *sessionspb.ShowReque
 
 func (c consoleCalls) ListNetworks(ctx context.Context, req *sessionspb.NetworksRequest) (*sessionspb.NetworksResponse, error) {
 	return callMethod(ctx, c.s, "ListNetworks", c.s.ListNetworks, req)
+}
+
+func (c consoleCalls) Search(ctx context.Context, req *adminpb.SearchRequest) (*adminpb.SearchResponse, error) {
+	return callMethod(ctx, c.s, "Search", c.s.Search, req)
+}
+
+func (c consoleCalls) ShowUser(ctx context.Context, req *adminpb.UserRequest) (*adminpb.UserReport, error) {
+	return callMethod(ctx, c.s, "ShowUser", c.s.ShowUser, req)
+}
+
+func (c consoleCalls) Usage(ctx context.Context, req *adminpb.UsageRequest) (*adminpb.UsageResponse, error) {
+	return callMethod(ctx, c.s, "Usage", c.s.Usage, req)
 }
 
 func callMethod[Q, R any](ctx context.Context, s *Service, name string, method func(context.Context, Q) (*R, error), req Q) (*R, error) {

@@ -9,10 +9,11 @@ import (
 // Meetings is the meeting service, which package meet implements.
 type Meetings interface {
 	Create(context.Context, *adminpb.CreateMeetingRequest) (*adminpb.Meeting, error)
-	List(context.Context, *adminpb.ListMeetingsRequest) (*adminpb.ListMeetingsResponse, error)
 	Show(context.Context, *adminpb.MeetingRequest) (*adminpb.Meeting, error)
 	Revoke(context.Context, *adminpb.MeetingRequest) (*adminpb.Meeting, error)
 	Delete(context.Context, *adminpb.MeetingRequest) (*adminpb.Meeting, error)
+	TestSignIn(ctx context.Context, id string) (*adminpb.SignInTest, error)
+	Usage() (*adminpb.UsageResponse, error)
 }
 
 // CreateMeeting adds a meeting without an owner.
@@ -21,8 +22,8 @@ func (s *Service) CreateMeeting(ctx context.Context, req *adminpb.CreateMeetingR
 }
 
 // ListMeetings searches the meetings of all owners.
-func (s *Service) ListMeetings(ctx context.Context, req *adminpb.ListMeetingsRequest) (*adminpb.ListMeetingsResponse, error) {
-	return s.cfg.Meetings.List(ctx, req)
+func (s *Service) ListMeetings(_ context.Context, req *adminpb.ListMeetingsRequest) (*adminpb.ListMeetingsResponse, error) {
+	return s.cfg.HelpDesk.ListMeetings(req), nil
 }
 
 // ShowMeeting returns a meeting with its links.
@@ -38,4 +39,14 @@ func (s *Service) RevokeMeeting(ctx context.Context, req *adminpb.MeetingRequest
 // DeleteMeeting deletes a meeting.
 func (s *Service) DeleteMeeting(ctx context.Context, req *adminpb.MeetingRequest) (*adminpb.Meeting, error) {
 	return s.cfg.Meetings.Delete(ctx, req)
+}
+
+// TestSignIn starts a test sign-in, or waits a few seconds for its result.
+func (s *Service) TestSignIn(ctx context.Context, req *adminpb.SignInTest) (*adminpb.SignInTest, error) {
+	return s.cfg.Meetings.TestSignIn(ctx, req.Id)
+}
+
+// Usage returns the use of the meeting service by month.
+func (s *Service) Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error) {
+	return s.cfg.Meetings.Usage()
 }

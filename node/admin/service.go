@@ -40,6 +40,7 @@ type Config struct {
 	Drain     *Drain
 	History   History
 	Meetings  Meetings
+	HelpDesk  HelpDesk
 	// UncopiedFiles is files.Service.Uncopied.
 	UncopiedFiles func() int
 	// Problems lists the functions through which features report problems.

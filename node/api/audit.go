@@ -13,6 +13,7 @@ import (
 type Call struct {
 	Key     string // API key that signed the token
 	Caller  string // the identity in the token
+	User    string // the ID of a user of the meeting service
 	Address string // the caller's IP address
 	Method  string // such as RoomService/DeleteRoom
 	// Room and Participant are the room and participant named in the request. If the request was refused unread, Room

@@ -55,6 +55,7 @@ type Entry struct {
 	// token.
 	Key    string `json:"api_key,omitempty"`
 	Caller string `json:"caller,omitempty"`
+	User   string `json:"user,omitempty"` // the caller's ID in the meeting service
 	Method string `json:"method,omitempty"`
 	// Target is the API key, node or setting that an operator acted on.
 	Target string `json:"target,omitempty"`

@@ -166,7 +166,7 @@ func (s *Service) CallRefused(c api.Call) { s.log.WriteRefusal(callEntry(APICall
 func callEntry(event string, c api.Call) Entry {
 	return Entry{
 		Event: event, Room: c.Room, Participant: c.Participant, Recording: c.Recording, Ingress: c.Ingress, Address: c.Address,
-		Key: c.Key, Caller: c.Caller, Method: c.Method, Result: c.Result, Reason: c.Reason,
+		Key: c.Key, Caller: c.Caller, User: c.User, Method: c.Method, Result: c.Result, Reason: c.Reason,
 	}
 }
 

@@ -37,6 +37,8 @@ type Claims struct {
 	Session *Session `json:"mailleSession,omitempty"`
 	// Job is set in the token that an agent receives with its job, and in tokens refreshed from it.
 	Job *Job `json:"mailleJob,omitempty"`
+	// User is the ID of a signed-in user of the meeting service. Unlike an attribute, other participants cannot read it.
+	User string `json:"mailleUser,omitempty"`
 	// Moved is true in the token with which MoveParticipant sends a participant to another room.
 	Moved bool `json:"mailleMoved,omitempty"`
 	// Muted identifies the tracks of a moved participant that were muted remotely, if the client may have missed that.

@@ -3,6 +3,7 @@ package https
 import (
 	"crypto/x509"
 	"fmt"
+	"strings"
 	"time"
 
 	adminpb "maille/proto/admin"
@@ -14,6 +15,19 @@ const (
 	expiryFraction = 6
 	expiryWarning  = 14 * 24 * time.Hour
 )
+
+const problemPrefix, pendingText = "the TLS certificate for ", "has not been obtained yet"
+
+// Unusable returns the problem of a certificate that browsers would refuse, or nil. final is false while the first request
+// to the CA is running.
+func Unusable(problems []*adminpb.Problem) (p *adminpb.Problem, final bool) {
+	for _, p := range problems {
+		if p.Urgent && strings.Contains(p.Text, problemPrefix) {
+			return p, !strings.HasSuffix(p.Text, pendingText)
+		}
+	}
+	return nil, false
+}
 
 // status describes the certificate for one host name.
 type status struct {
@@ -29,7 +43,7 @@ func (s status) problem(now time.Time) *adminpb.Problem {
 	date := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 	switch c := s.leaf; {
 	case c == nil:
-		p.Text = "has not been obtained yet"
+		p.Text = pendingText
 	case c.VerifyHostname(s.name) != nil:
 		p.Text = fmt.Sprintf("does not match that name: it is valid for %q", c.DNSNames)
 	case now.After(c.NotAfter):
@@ -41,7 +55,7 @@ func (s status) problem(now time.Time) *adminpb.Problem {
 	default:
 		return nil
 	}
-	p.Text = "the TLS certificate for " + s.name + " " + p.Text
+	p.Text = problemPrefix + s.name + " " + p.Text
 	if s.failure != "" {
 		p.Text += "; " + s.failure
 	}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,8 +24,8 @@ const (
 	browserCookie = "maille-browser"
 	// hostCookie holds the key of a host link. Its path is that of the meeting's routes.
 	hostCookie = "maille-host"
-	// cookieLife lets a host fetch last month's recording without finding the link again.
-	cookieLife = 30 * 24 * time.Hour
+	// cookieLife counts from the last use, and covers a monthly meeting across the summer.
+	cookieLife = 90 * 24 * time.Hour
 	// passLife is a working day. The page then gets a new pass with its cookies.
 	passLife = 12 * time.Hour
 	// passLimit is several times the length of a pass with the longest name, in bytes.
@@ -33,6 +34,10 @@ const (
 	pseudonymSize = 16
 	// sourceBitsIPv6 is the prefix that providers commonly delegate to one customer (RFC 6177).
 	sourceBitsIPv6 = 56
+	// userSubject precedes the ID from which a user's pseudonym is derived.
+	userSubject = "user "
+	// browserOwnerPrefix starts the owner of a meeting in development mode.
+	browserOwnerPrefix = "browser-"
 )
 
 // pass stands in for the link and the cookies, which a browser does not send to another node's origin. It is signed with
@@ -44,10 +49,18 @@ type pass struct {
 	Language string             `json:"language,omitempty"`
 	Tab      string             `json:"tab,omitempty"`
 	ExpiresS int64              `json:"expires"`
+	// These fields describe a signed-in user. The pass ends with the session.
+	User        string `json:"user,omitempty"`
+	Session     string `json:"session,omitempty"`
+	Affiliation string `json:"affiliation,omitempty"`
 	// WaitingMs and AdmittedMs are when the holder started to wait and was admitted in Round, or 0.
 	Round      uint32 `json:"round,omitempty"`
 	WaitingMs  int64  `json:"waiting,omitempty"`
 	AdmittedMs int64  `json:"admitted,omitempty"`
+}
+
+func (p pass) proof() admission.Proof {
+	return admission.Proof{AdmittedMs: p.AdmittedMs, Colleague: p.Affiliation == colleague}
 }
 
 func (p pass) sign(m *meetpb.Meeting) string {
@@ -93,26 +106,33 @@ func bearer(r *http.Request) (string, bool) {
 func (s *Service) identify(c *call) (pass, error) {
 	m := c.meeting
 	if text, ok := bearer(c.r); ok {
-		return verifyPass(m, text, s.now())
+		p, err := verifyPass(m, text, s.now())
+		if s.signIn.Ended(p.Session) {
+			return pass{}, errPassExpired
+		}
+		return p, err
 	}
 	var keys struct{ Link, Host string }
 	_ = c.decode(&keys) // reporting a malformed body here would reveal that the meeting exists
 	hasHostKey := directory.Matches(cmp.Or(keys.Host, cookie(c.r, hostCookie)), directory.HostKey(m))
-	isHost := hasHostKey || m.Owner != "" && m.Owner == s.owner(c)
+	isHost := hasHostKey || m.Owner != "" && slices.Contains(directory.Hosts(m), s.owner(c))
 	switch {
 	case !isHost && !directory.Matches(keys.Link, directory.LinkKey(m)):
 		return pass{}, errNotFound
 	case keys.Host != "" && !hasHostKey:
 		return pass{}, errHostKey
-	case keys.Host != "":
+	case hasHostKey:
 		s.rememberHost(c, m)
 	}
 
 	p, kind, subject, life := pass{Round: m.Round}, admission.Guest, "", passLife
 	if u := s.user(c.r); u != nil && (isHost || !s.removedAsGuest(c)) {
-		kind, subject, life = admission.User, "user "+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
+		kind, subject, life = admission.User, userSubject+u.ID, min(life, time.Duration(s.cfg.OIDC.SessionS)*time.Second)
 		p.Name = truncate(oneLine(cmp.Or(u.Name, u.Email)), nameLimit)
-		p.Verified = p.Name != ""
+		p.Verified, p.User, p.Session, p.Affiliation = p.Name != "", u.ID, u.Session, external
+		if u.Colleague {
+			p.Affiliation = colleague
+		}
 	} else {
 		subject = "browser " + s.browser(c)
 	}
@@ -138,7 +158,7 @@ func (s *Service) owner(c *call) string {
 		return u.ID
 	}
 	if s.anyoneCreates() {
-		return fmt.Sprintf("browser-%.12x", sha256.Sum256([]byte(s.browser(c))))
+		return fmt.Sprintf("%s%.12x", browserOwnerPrefix, sha256.Sum256([]byte(s.browser(c))))
 	}
 	return ""
 }
@@ -151,13 +171,23 @@ func (s *Service) browser(c *call) string {
 	}
 	if c.browser = cmp.Or(c.browser, cookie(c.r, name)); c.browser == "" {
 		c.browser = rand.Text()
-		s.setCookie(c, name, c.browser, "/")
+		s.setCookie(c, name, c.browser, "/", cookieLife)
 	}
 	return c.browser
 }
 
 func (s *Service) rememberHost(c *call, m *meetpb.Meeting) {
-	s.setCookie(c, hostCookie, directory.HostKey(m), meetingsPath+"/"+m.Id)
+	s.setCookie(c, hostCookie, directory.HostKey(m), meetingsPath+"/"+m.Id, cookieLife)
+}
+
+// forgetHost is for a shared computer.
+func (s *Service) forgetHost(c *call) (any, error) {
+	id := c.r.PathValue("id")
+	if !directory.ValidID(id) {
+		return nil, errNotFound
+	}
+	s.setCookie(c, hostCookie, "", meetingsPath+"/"+id, -time.Second)
+	return nil, nil
 }
 
 func cookie(r *http.Request, name string) string {
@@ -167,30 +197,11 @@ func cookie(r *http.Request, name string) string {
 	return ""
 }
 
-func (s *Service) setCookie(c *call, name, value, path string) {
+func (s *Service) setCookie(c *call, name, value, path string, life time.Duration) {
 	http.SetCookie(c.w, &http.Cookie{
-		Name: name, Value: value, Path: path, MaxAge: int(cookieLife.Seconds()),
+		Name: name, Value: value, Path: path, MaxAge: int(life.Seconds()),
 		HttpOnly: true, Secure: s.secure(c.r), SameSite: http.SameSiteStrictMode,
 	})
-}
-
-// secure reports whether the browser uses HTTPS. A client that forges the header affects only its own cookies.
-func (s *Service) secure(r *http.Request) bool {
-	return r.TLS != nil || strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https") ||
-		s.publicURL() == "https://"+r.Host || s.deps.Config.SignalURL() == "wss://"+r.Host
-}
-
-// origin returns the service's origin as the browser sees it.
-func (s *Service) origin(r *http.Request) string {
-	if s.secure(r) {
-		return "https://" + r.Host
-	}
-	return "http://" + r.Host
-}
-
-// publicURL returns the origin for links that are not requested by a browser.
-func (s *Service) publicURL() string {
-	return strings.TrimSuffix(cmp.Or(s.cfg.URL, "http"+strings.TrimPrefix(s.deps.Config.SignalURL(), "ws")), "/")
 }
 
 // source names what the caller cannot multiply at will: an account, or else an address.

@@ -97,7 +97,7 @@ func (ds *decisions) admission(m *meetpb.Meeting, a admission.Attendee) *meetpb.
 
 func (ds *decisions) standing(m *meetpb.Meeting, a admission.Attendee) admission.Standing {
 	return admission.Standing{
-		Attendee: a, Admission: ds.admission(m, a), Presence: ds.get(m, aboutPresence+string(a)),
+		Attendee: a, FormerHost: isFormerHost(m, a), Admission: ds.admission(m, a), Presence: ds.get(m, aboutPresence+string(a)),
 		Removal: ds.get(m, aboutRemoval+string(a)), Cohost: ds.get(m, aboutCohost+string(a)), Screen: ds.get(m, aboutScreen+string(a)),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/auth"
+	"maille/node/meet/directory"
 	"maille/node/room/events"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -30,7 +31,7 @@ func TestAdmissionsEndWithTheirMeeting(t *testing.T) {
 		"revoked": func(f *fixture, id string) { f.expect("", "user=ann", "POST /"+id+"/revoke", "") },
 		"deleted": func(f *fixture, id string) { f.expect("", "user=ann", "DELETE /"+id, "") },
 		"left": func(f *fixture, id string) {
-			f.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: &livekit.Room{Name: roomName(id), Sid: "RM_1"}})
+			f.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: &livekit.Room{Name: directory.RoomName(id), Sid: "RM_1"}})
 		},
 	} {
 		run(t, withProvider, func(t *testing.T, f *fixture) {
@@ -58,7 +59,7 @@ func TestOnlyASessionThatOutlastedALockGetsPastIt(t *testing.T) {
 				Attributes: seat{parseAttendee(guest.Identity), 0, joined.UnixMilli()}.attributes(), Video: new(auth.Grants),
 				Session: &auth.Session{Joined: joined.UnixMilli()}, NotBefore: tokenIssued,
 			}
-			if err := f.CheckJoin(&signal.Join{Room: roomName(m.ID), Claims: claims, Reconnect: true}); err != nil {
+			if err := f.CheckJoin(&signal.Join{Room: directory.RoomName(m.ID), Claims: claims, Reconnect: true}); err != nil {
 				t.Fatal(err)
 			}
 		}

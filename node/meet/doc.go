@@ -15,6 +15,8 @@
 // A host's action (moderate.go) stores a decision (decisions.go) and applies it to the room (enforce.go). Each node also
 // applies the decisions to its own participants, which covers concurrent joins, failed calls and healed partitions.
 //
+// Owners (owner.go, organisers.go), applications (application.go) and operators (operator.go, package helpdesk) manage meetings.
+//
 // Meetings (package directory) are committed through Raft. Decisions are provisional writes, which need no quorum. The
 // waiting room is only in the nodes' memory, so flooding it writes nothing to Raft.
 package meet

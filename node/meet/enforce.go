@@ -9,6 +9,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/meet/admission"
+	"maille/node/meet/directory"
 	"maille/node/room/events"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -19,9 +20,12 @@ import (
 const callConcurrency = 8
 
 func (s *Service) observe(e *livekit.WebhookEvent) {
-	id, ok := meetingID(e.GetRoom().GetName())
+	id, ok := directory.MeetingID(e.GetRoom().GetName())
 	if !ok {
 		return
+	}
+	if _, seated := seatOf(e.Participant.GetAttributes()); seated || e.Participant == nil {
+		s.usage.Event(e, time.Now())
 	}
 	switch e.Event {
 	case events.Joined, events.TrackPublished:
@@ -40,12 +44,12 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 func (s *Service) enforceDue(now time.Time) {
 	ctx := api.OnBehalfOf(s.ctx, "meeting service", "")
 	for _, id := range s.watched.start(now) {
-		s.deps.Faults.Unit(fault.APICall, nil, "room", roomName(id)).Go(&s.wg, func() {
+		s.deps.Faults.Unit(fault.APICall, nil, "room", directory.RoomName(id)).Go(&s.wg, func() {
 			occupied := true
 			defer func() { s.watched.done(id, occupied, time.Now()) }()
 			var err error
 			if occupied, err = s.enforceLocally(ctx, id); err != nil {
-				s.deps.Log.Debug("the hosts' decisions are not applied yet", "room", roomName(id), "err", err)
+				s.deps.Log.Debug("the hosts' decisions are not applied yet", "room", directory.RoomName(id), "err", err)
 			}
 		})
 	}
@@ -95,7 +99,7 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 			return nil
 		}
 		standing := s.decisions.standing(m, seat.attendee)
-		proof := admission.Proof{AdmittedMs: seat.admittedMs, JoinedMs: p.JoinedAtMs, SeenMs: math.MaxInt64}
+		proof := admission.Proof{AdmittedMs: seat.admittedMs, Colleague: isColleague(p.Attributes), JoinedMs: p.JoinedAtMs, SeenMs: math.MaxInt64}
 		if outdated(m, p) || controls.Decide(standing, proof, s.now()) != admission.Admitted {
 			return s.disconnect(ctx, m.Id, p.Identity)
 		}
@@ -105,19 +109,19 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 		}
 		p.Permission.CanPublishSources = allowed
 		_, err := s.deps.Call(ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
-			Room: roomName(m.Id), Identity: p.Identity, Permission: p.Permission, Attributes: map[string]string{roleAttribute: role},
+			Room: directory.RoomName(m.Id), Identity: p.Identity, Permission: p.Permission, Attributes: map[string]string{roleAttribute: role},
 		})
 		return err
 	})
 }
 
 func (s *Service) disconnect(ctx context.Context, id, identity string) error {
-	_, err := s.deps.Call(ctx, "RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: roomName(id), Identity: identity})
+	_, err := s.deps.Call(ctx, "RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: directory.RoomName(id), Identity: identity})
 	return unlessGone(err)
 }
 
 func (s *Service) participants(ctx context.Context, id string) ([]*livekit.ParticipantInfo, error) {
-	list, err := api.Invoke[*livekit.ListParticipantsResponse](ctx, s.deps.Call, "RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: roomName(id)})
+	list, err := api.Invoke[*livekit.ListParticipantsResponse](ctx, s.deps.Call, "RoomService/ListParticipants", &livekit.ListParticipantsRequest{Room: directory.RoomName(id)})
 	return list.GetParticipants(), err
 }
 

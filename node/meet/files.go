@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/meet/directory"
 	"maille/node/meet/recordings"
 	"maille/proto/livekit"
 )
@@ -22,14 +23,14 @@ var (
 
 // retention does not require the meeting to exist, because deleting a meeting finishes its recording afterwards.
 func (s *Service) retention(room string) time.Duration {
-	if id, ok := meetingID(room); !ok || !s.cfg.On() && s.directory.Get(id) == nil {
+	if id, ok := directory.MeetingID(room); !ok || !s.cfg.On() && s.directory.Get(id) == nil {
 		return 0
 	}
 	return time.Duration(s.cfg.RecordingRetentionDays) * day
 }
 
 func (s *Service) deleted(room string) bool {
-	id, ok := meetingID(room)
+	id, ok := directory.MeetingID(room)
 	return ok && s.directory.Deleted(id)
 }
 
@@ -76,8 +77,14 @@ func (s *Service) listFiles(c *call) (any, error) {
 	return map[string]any{"retention_days": s.cfg.RecordingRetentionDays, "items": items}, err
 }
 
+// serveFile audits every request, because any range reveals a part of the meeting.
 func (s *Service) serveFile(c *call) (any, error) {
-	return written, fileFailure(s.recordings.Serve(c.w, c.r, c.room(), c.r.PathValue("name")))
+	name := c.r.PathValue("name")
+	err := fileFailure(s.recordings.Serve(c.w, c.r, c.room(), name))
+	if err != errNoFile {
+		s.audit(c, "GET /files/"+name, err)
+	}
+	return written, err
 }
 
 func (s *Service) deleteFile(c *call) (any, error) {

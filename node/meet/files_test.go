@@ -17,6 +17,7 @@ import (
 	"maille/node/egress/statemachine"
 	"maille/node/egress/storage"
 	"maille/node/files"
+	"maille/node/meet/directory"
 	"maille/node/meet/recordings"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
@@ -73,7 +74,7 @@ func (f *fixture) listed(m reply, want string) []recordings.Item {
 
 func (f *fixture) storeFile(m reply, kind filespb.Kind, extension string) recordings.Item {
 	f.t.Helper()
-	if _, _, err := f.opts.Files.Write(f.t.Context(), files.Draft{Room: roomName(m.ID), Group: "a", Kind: kind, Extension: extension}, []byte("<html>0123")); err != nil {
+	if _, _, err := f.opts.Files.Write(f.t.Context(), files.Draft{Room: directory.RoomName(m.ID), Group: "a", Kind: kind, Extension: extension}, []byte("<html>0123")); err != nil {
 		f.t.Fatal(err)
 	}
 	return f.listed(m, "ready")[0]
@@ -94,7 +95,7 @@ func TestFilesAreForTheHostOnly(t *testing.T) {
 				f.expect(code, credential, fmt.Sprintf(route, m.ID), "")
 			}
 		}
-		for _, target := range []string{name, item.ID, "..%2F" + roomName(m.ID) + "%2F" + name} {
+		for _, target := range []string{name, item.ID, "..%2F" + directory.RoomName(m.ID) + "%2F" + name} {
 			f.expect("not_found", otherHost, "GET /"+other.ID+"/files/"+target, "")
 			f.expect("not_found", otherHost, "DELETE /"+other.ID+"/files/"+target, "")
 		}
@@ -123,7 +124,7 @@ func TestServeFile(t *testing.T) {
 			t.Errorf("headers: %v", h)
 		}
 		f.expect("", "user=host", "DELETE /"+m.ID, "")
-		if left := f.opts.Files.List(roomName(m.ID)); len(left) > 0 {
+		if left := f.opts.Files.List(directory.RoomName(m.ID)); len(left) > 0 {
 			t.Errorf("a deleted meeting has the files %v", left)
 		}
 	})
@@ -188,7 +189,7 @@ func TestRetryMinutes(t *testing.T) {
 			return f.opts.Files.Mark(files.Draft{Room: room, Group: group, Kind: filespb.Kind_MINUTES, Extension: "md"}, filespb.State_PENDING)
 		}
 		f.opts.Files.OnRetry(produce)
-		if err := produce(t.Context(), roomName(m.ID), "a"); err != nil {
+		if err := produce(t.Context(), directory.RoomName(m.ID), "a"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour + time.Second) // the producer has failed

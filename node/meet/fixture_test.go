@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
@@ -30,10 +31,11 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fixture is the service on a fake cluster of one node, whose rooms are empty. The cookie "user" stands in for a
-// session, and every user except "visitor" can create meetings.
+// session, and every user except "visitor" is a colleague who can create meetings.
 type fixture struct {
 	*Service
-	t *testing.T
+	t    *testing.T
+	base string
 }
 
 func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixture)) {
@@ -65,13 +67,14 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 	})
 	s.user = func(r *http.Request) *signin.User {
 		if name := cookie(r, "user"); name != "" {
-			return &signin.User{ID: "id-" + name, Name: name, MayCreate: name != "visitor"}
+			address, staff := name+"@example.org", name != "visitor"
+			return &signin.User{ID: "id-" + name, Name: name, Email: address, Address: address, MayCreate: staff, Colleague: staff, SignedIn: time.Now()}
 		}
 		return nil
 	}
 	node.Start()
 	synctest.Wait() // for the store to follow Raft
-	return &fixture{s, t}
+	return &fixture{s, t, meetingsPath}
 }
 
 func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.deps.Store.Close() }
@@ -84,16 +87,17 @@ type reply struct {
 	Reason                string
 	Recording             bool
 	Interrupted           string `json:"interrupted_recording"`
-	Waiting               []waitingView
+	NoHost                bool   `json:"no_host"`
+	Waiting, Removed      []waitingView
 	Meetings              []meetingView
 	cookies               []*http.Cookie
 }
 
-// expect sends a request below meetingsPath with cookies or a bearer credential, and checks its error code.
+// expect sends a request below f.base with cookies or a bearer credential, and checks its error code.
 func (f *fixture) expect(code, credential, request, body string) (out reply) {
 	f.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
-	r, w := httptest.NewRequest(method, "https://meet.example.org"+meetingsPath+path, strings.NewReader(body)), httptest.NewRecorder()
+	r, w := httptest.NewRequest(method, "https://meet.example.org"+f.base+path, strings.NewReader(body)), httptest.NewRecorder()
 	if strings.HasPrefix(credential, "Bearer ") {
 		r.Header.Set("Authorization", credential)
 	} else {

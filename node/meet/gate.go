@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/meet/admission"
+	"maille/node/meet/directory"
 	"maille/node/signal"
 	"maille/proto/livekit"
 )
@@ -12,7 +13,7 @@ import (
 // CheckJoin refuses a token of the meeting service whose holder may no longer enter. Otherwise it replaces the role and
 // permissions in j with the current ones. It ignores all other tokens.
 func (s *Service) CheckJoin(j *signal.Join) error {
-	id, ok := meetingID(j.Room)
+	id, ok := directory.MeetingID(j.Room)
 	if !ok {
 		return nil
 	}
@@ -33,7 +34,8 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	case m == nil || seat.round > m.Round:
 		return signal.Unavailable("this node has not received the meeting's latest state; retry", nil)
 	}
-	proof := admission.Proof{AdmittedMs: seat.admittedMs}
+	issued := admission.Proof{AdmittedMs: seat.admittedMs, Colleague: isColleague(j.Claims.Attributes)}
+	proof := issued
 	if session := j.Claims.Session; session != nil {
 		proof.JoinedMs, proof.SeenMs, proof.Resuming = session.Joined, j.Claims.NotBefore.UnixMilli(), j.Reconnect
 	}
@@ -44,7 +46,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	// Sometimes only the token proves that its holder was present at a lock. That proof would end with the session. A request to
 	// resume proves nothing yet, because the session may have ended before the lock.
 	admits := func(p admission.Proof) bool { return controls.Decide(standing, p, s.now()) == admission.Admitted }
-	if proof.Resuming = false; admits(proof) && !admits(admission.Proof{AdmittedMs: seat.admittedMs}) {
+	if proof.Resuming = false; admits(proof) && !admits(issued) {
 		if err := s.decisions.notePresence(controls, seat.attendee); err != nil {
 			s.deps.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
 		}

@@ -10,6 +10,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet/admission"
+	"maille/node/meet/directory"
 	"maille/node/meet/recordings"
 	"maille/proto/livekit"
 )
@@ -24,7 +25,7 @@ const (
 
 // open describes a meeting to a visitor who has not joined yet.
 func (s *Service) open(c *call) (any, error) {
-	v := s.view(c.meeting, c.role())
+	v := s.viewFor(c, c.meeting)
 	v.Pass = c.pass.sign(c.meeting)
 	return v, nil
 }
@@ -32,6 +33,7 @@ func (s *Service) open(c *call) (any, error) {
 type joinResponse struct {
 	State    string         `json:"state"`
 	Reason   string         `json:"reason,omitempty"`
+	NoHost   bool           `json:"no_host,omitempty"`
 	Token    string         `json:"token,omitempty"`
 	Room     string         `json:"room,omitempty"`
 	Identity string         `json:"identity,omitempty"`
@@ -45,7 +47,7 @@ func (s *Service) join(c *call) (any, error) {
 		return nil, err
 	}
 	p, queue := &c.pass, s.queue(c.controls)
-	verdict := c.controls.Decide(c.standing, admission.Proof{AdmittedMs: p.AdmittedMs}, s.now())
+	verdict := c.controls.Decide(c.standing, p.proof(), s.now())
 	reason := string(verdict)
 	switch verdict {
 	case admission.Admitted:
@@ -57,7 +59,7 @@ func (s *Service) join(c *call) (any, error) {
 			return nil, errRefused
 		}
 		p.WaitingMs = cmp.Or(p.WaitingMs, s.now().UnixMilli())
-		if !queue.knock(p.Attendee, p.Name, c.source(), p.WaitingMs) {
+		if !queue.knock(p.Attendee, p.Name, c.source(), p.WaitingMs, p.Affiliation == external) {
 			s.metrics.count(eventQueueFull)
 			reason = "full"
 		}
@@ -65,7 +67,7 @@ func (s *Service) join(c *call) (any, error) {
 		queue.leave(p.Attendee)
 		return nil, refusals[verdict]
 	}
-	return &joinResponse{State: "waiting", Reason: reason, Pass: p.sign(c.meeting)}, nil
+	return &joinResponse{State: "waiting", Reason: reason, NoHost: s.hostless(c.meeting.Id), Pass: p.sign(c.meeting)}, nil
 }
 
 // introduce updates the caller's pass from a join request.
@@ -107,11 +109,14 @@ func (s *Service) enter(c *call) (any, error) {
 	p.WaitingMs, p.AdmittedMs = 0, s.decisions.stamp(c.controls)
 	claims := &auth.Claims{
 		Identity: p.identity(c.meeting), Name: p.Name, Attributes: seat{p.Attendee, p.Round, p.AdmittedMs}.attributes(),
-		Video: &auth.Grants{RoomJoin: true, Room: c.room()},
+		Video: &auth.Grants{RoomJoin: true, Room: c.room()}, User: p.User,
 	}
 	claims.Attributes[nameAttribute] = p.Name
 	if p.Attendee.Kind() == admission.Guest {
 		claims.Name = markGuest(p.Name, p.Language)
+	}
+	if p.Affiliation != "" {
+		claims.Attributes[affiliationAttribute] = p.Affiliation
 	}
 	grant(claims, c.controls, c.standing)
 	token, err := s.sign(claims)
@@ -150,7 +155,7 @@ func (s *Service) sign(claims *auth.Claims) (string, error) {
 			return s.deps.Keys.Mint(keys[i], claims, tokenLife)
 		}
 	}
-	return "", errors.New("no API key can sign tokens for the rooms " + roomPrefix + "*; add one with maille keys add")
+	return "", errors.New("no API key can sign tokens for the rooms " + directory.RoomPrefix + "*; add one with maille keys add")
 }
 
 func (s *Service) leave(c *call) (any, error) {
@@ -165,7 +170,7 @@ func (s *Service) state(c *call) (any, error) {
 		waiting = s.queue(c.controls).list()
 	}
 	return map[string]any{
-		"meeting": s.view(c.meeting, c.role()), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting,
+		"meeting": s.viewFor(c, c.meeting), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting, "removed": s.removals(c),
 		"interrupted_recording": recordings.Interrupted(s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room()}).GetItems()),
 	}, nil
 }

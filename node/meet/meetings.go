@@ -19,15 +19,13 @@ const (
 	expirySlack = day
 )
 
-func accessName(a meetpb.Access) string { return strings.ToLower(a.String()) }
-
 func (s *Service) parseAccess(name string) (meetpb.Access, error) {
 	value, ok := meetpb.Access_value[strings.ToUpper(name)]
 	switch access := meetpb.Access(value); {
 	case !ok:
-		return 0, invalid("access must be waiting_room, link or signed_in")
-	case access == meetpb.Access_SIGNED_IN && s.cfg.OIDC.Issuer == "":
-		return 0, invalid("access signed_in requires an identity provider; set meetings.oidc.issuer")
+		return 0, invalid("access must be waiting_room, colleagues, signed_in or link")
+	case (access == meetpb.Access_SIGNED_IN || access == meetpb.Access_COLLEAGUES) && s.cfg.OIDC.Issuer == "":
+		return 0, invalid("access %s requires an identity provider; set meetings.oidc.issuer", name)
 	default:
 		return access, nil
 	}
@@ -40,12 +38,13 @@ func hostPath(m *meetpb.Meeting) string { return guestPath(m) + "#host=" + direc
 
 func (s *Service) expiry() time.Time { return time.Now().Add(time.Duration(s.cfg.ExpiryDays) * day) }
 
-func (s *Service) create(ctx context.Context, owner, title, access string) (m *meetpb.Meeting, err error) {
-	m = &meetpb.Meeting{Owner: owner, CreatedS: time.Now().Unix(), ExpiresS: s.expiry().Add(expirySlack).Unix()}
+// create completes and stores a meeting of which only the hosts are known.
+func (s *Service) create(ctx context.Context, m *meetpb.Meeting, title, access string) (_ *meetpb.Meeting, err error) {
+	m.CreatedS, m.ExpiresS = time.Now().Unix(), s.expiry().Add(expirySlack).Unix()
 	if m.Title, err = cleanText("title", title, titleLimit); err != nil {
 		return nil, err
 	}
-	if m.Access, err = s.parseAccess(cmp.Or(access, accessName(meetpb.Access_WAITING_ROOM))); err != nil {
+	if m.Access, err = s.parseAccess(cmp.Or(access, directory.AccessName(meetpb.Access_WAITING_ROOM))); err != nil {
 		return nil, err
 	}
 	if err := s.directory.Create(ctx, m, int(s.cfg.PerUser)); err != nil {
@@ -68,14 +67,14 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 		return err
 	}
 	s.closeRoom(ctx, m.Id)
-	return s.opts.Files.DeleteAll(roomName(m.Id))
+	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
 }
 
 // closeRoom releases the decisions of a round that is over, disconnects its participants, and reports whether it could.
 // If not, their own nodes disconnect them.
 func (s *Service) closeRoom(ctx context.Context, id string) bool {
 	s.decisions.release(id, s.directory.Get(id))
-	_, err := s.deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: roomName(id)})
+	_, err := s.deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
 	return err == nil
 }
 

@@ -17,6 +17,7 @@ const identityLimit = 256
 // order is the body of a host's action. Each action reads the fields that apply to it.
 type order struct {
 	Identity string
+	Name     string
 	All      bool
 	On       *bool
 }
@@ -175,34 +176,6 @@ func (s *Service) restrict(c *call, subject string, on bool) error {
 	}
 	slices.Sort(present)
 	return s.decisions.keep(c.ctx, c.controls, subject, on, slices.Compact(present)...)
-}
-
-// expel removes an attendee with all of their tabs, even one who has just left. New guests then need approval, because
-// the attendee could return from a private window.
-func (s *Service) expel(c *call) (any, error) {
-	o, err := c.order()
-	if err != nil {
-		return nil, err
-	}
-	a := parseAttendee(o.Identity)
-	if a == "" {
-		p, err := s.participant(c, o.Identity)
-		if err != nil {
-			return nil, unlessGone(err)
-		}
-		seat, ok := seatOf(p.Attributes)
-		if !ok {
-			return nil, s.disconnect(c.ctx, c.meeting.Id, o.Identity)
-		}
-		a = seat.attendee
-	}
-	if role := c.controls.Role(s.decisions.standing(c.meeting, a)); role == admission.Host || role == c.role() {
-		return nil, errForbidden
-	}
-	if c.meeting.Access == meetpb.Access_LINK && !c.controls.InForce(c.controls.Screening) {
-		err = s.restrict(c, aboutScreening, true)
-	}
-	return nil, cmp.Or(s.decide(c, aboutRemoval+string(a), true), err)
 }
 
 func (s *Service) lock(c *call) (any, error) {

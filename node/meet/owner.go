@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"maille/node/meet/admission"
+	"maille/node/meet/brand"
 	"maille/node/meet/directory"
+	"maille/node/meet/signin"
 	meetpb "maille/proto/meet"
 )
 
@@ -21,6 +23,12 @@ type meetingView struct {
 	Role     admission.Role `json:"role"`
 	HostPath string         `json:"host_path,omitempty"`
 	Pass     string         `json:"pass,omitempty"`
+	// Colleague, User and Owner describe the caller. Only hosts get the last two fields.
+	Colleague bool       `json:"colleague"`
+	User      string     `json:"user,omitempty"`
+	Owner     bool       `json:"owns"`
+	Hosts     []userView `json:"hosts,omitempty"`
+	HostLink  bool       `json:"host_link,omitempty"`
 }
 
 type dialInView struct {
@@ -30,11 +38,24 @@ type dialInView struct {
 
 func (s *Service) view(m *meetpb.Meeting, role admission.Role) *meetingView {
 	v := &meetingView{
-		ID: m.Id, Title: m.Title, Access: accessName(m.Access), Path: guestPath(m), Role: role,
+		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(m.ExpiresS, 0).UTC(),
 	}
 	if s.takesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}
+	}
+	return v
+}
+
+// viewFor returns the view for the caller of a meeting's route. m may be newer than c.meeting.
+func (s *Service) viewFor(c *call, m *meetpb.Meeting) *meetingView {
+	c.meeting, c.standing.FormerHost = m, isFormerHost(m, c.pass.Attendee)
+	v := s.view(m, c.role())
+	v.Colleague, v.User, v.Owner = c.pass.proof().Colleague, c.pass.User, c.isOwner()
+	if v.Role == admission.Host {
+		if v.HostLink = m.Owner == ""; hasAccount(m) {
+			v.Hosts = s.hostViews(m)
+		}
 	}
 	return v
 }
@@ -47,16 +68,29 @@ func (s *Service) mayCreate(c *call) bool {
 // session describes the caller, and what the service offers.
 func (s *Service) session(c *call) (any, error) {
 	var provider, user map[string]string
-	if s.cfg.OIDC.Issuer != "" {
-		provider = map[string]string{"name": s.cfg.OIDC.Name}
+	cfg, unverified := s.deps.Config.Current().Meetings, false
+	if cfg.OIDC.Issuer != "" {
+		provider = map[string]string{"name": cfg.OIDC.Name}
 	}
 	if u := s.user(c.r); u != nil {
-		user = map[string]string{"name": u.Name, "email": u.Email}
+		user, unverified = map[string]string{"name": u.Name, "email": u.Email}, u.Email == "" && len(cfg.OIDC.CreatorDomains) > 0
+		s.noteUser(c, u)
 	}
 	speech := s.deps.Config.Transcribe
 	return map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": speech.Enabled(), "minutes": speech.Minutes.Enabled(),
+		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand),
 	}, nil
+}
+
+// noteUser runs whenever a page loads, which includes the end of a sign-in.
+func (s *Service) noteUser(c *call, u *signin.User) {
+	if !s.deps.Raft.Quorum() {
+		return
+	}
+	if err := s.users.Note(c.ctx, u); err != nil {
+		s.deps.Log.Info("a user cannot be found by name or address until their next visit", "err", err)
+	}
 }
 
 func (s *Service) listOwn(c *call) (any, error) {
@@ -65,8 +99,9 @@ func (s *Service) listOwn(c *call) (any, error) {
 		return nil, errSignIn
 	}
 	views := []*meetingView{}
-	for _, m := range s.directory.OwnedBy(owner) {
-		views = append(views, s.view(m, admission.Host))
+	for _, m := range s.directory.HostedBy(owner) {
+		v := s.view(m, admission.Host)
+		v.Owner, views = m.Owner == owner, append(views, v)
 	}
 	return map[string]any{"meetings": views, "limit": s.cfg.PerUser}, nil
 }
@@ -92,7 +127,7 @@ func (s *Service) createOwn(c *call) (any, error) {
 	if err := cmp.Or(c.decode(&q), s.limitWrite(&meetpb.Meeting{Owner: owner})); err != nil {
 		return nil, err
 	}
-	m, err := s.create(c.ctx, owner, q.Title, q.Access)
+	m, err := s.create(c.ctx, &meetpb.Meeting{Owner: owner}, q.Title, q.Access)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +136,16 @@ func (s *Service) createOwn(c *call) (any, error) {
 	return s.view(m, admission.Host), nil
 }
 
-func (s *Service) updateOwn(c *call) (_ any, err error) {
+func (s *Service) updateOwn(c *call) (any, error) {
+	m, err := s.update(c, func(*meetpb.Meeting) {})
+	if err != nil {
+		return nil, err
+	}
+	return s.viewFor(c, m), nil
+}
+
+// update applies the fields that a request contains, and one more change.
+func (s *Service) update(c *call, more func(*meetpb.Meeting)) (_ *meetpb.Meeting, err error) {
 	var q struct{ Title, Access *string }
 	if err := cmp.Or(c.decode(&q), s.limitWrite(c.meeting)); err != nil {
 		return nil, err
@@ -118,23 +162,20 @@ func (s *Service) updateOwn(c *call) (_ any, err error) {
 		}
 	}
 	if access != c.meeting.Access { // before the commit, so that the new rule disconnects nobody
-		c.setting = accessName(access)
+		c.setting = directory.AccessName(access)
 		if err := s.restrict(c, aboutScreening, false); err != nil {
 			return nil, err
 		}
 	}
-	m, err := s.directory.Update(c.ctx, c.meeting, func(m *meetpb.Meeting) {
+	return s.directory.Update(c.ctx, c.meeting, func(m *meetpb.Meeting) {
 		if q.Title != nil {
 			m.Title = title
 		}
 		if q.Access != nil {
 			m.Access = access
 		}
+		more(m)
 	})
-	if err != nil {
-		return nil, err
-	}
-	return s.view(m, admission.Host), nil
 }
 
 func (s *Service) revokeOwn(c *call) (any, error) {
@@ -145,7 +186,12 @@ func (s *Service) revokeOwn(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := s.view(m, admission.Host)
+	for _, user := range directory.Hosts(c.meeting) {
+		if hostAttendee(c.meeting, user) == c.pass.Attendee { // pseudonyms change with the secret
+			c.pass.Attendee = hostAttendee(m, user)
+		}
+	}
+	v := s.viewFor(c, m)
 	v.Pass = c.pass.sign(m)
 	if m.Owner == "" {
 		v.HostPath = hostPath(m)

@@ -30,13 +30,13 @@ func (s *Service) AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispat
 	queue := s.queue(controls)
 	switch verdict := controls.Decide(s.decisions.standing(m, a), admission.Proof{}, s.now()); {
 	case verdict == admission.NeedsApproval && !queue.refused(a):
-		queue.knock(a, name, name, s.now().UnixMilli())
+		queue.knock(a, name, name, s.now().UnixMilli(), false)
 		return nil, true, true
 	case verdict != admission.Admitted:
 		return nil, verdict == admission.Ended, true
 	}
 	queue.leave(a)
-	direct := &livekit.SIPDispatchRuleDirect{RoomName: roomName(m.Id), Pin: pin}
+	direct := &livekit.SIPDispatchRuleDirect{RoomName: directory.RoomName(m.Id), Pin: pin}
 	return &livekit.SIPDispatchRuleInfo{
 		Rule:            &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: direct}},
 		HidePhoneNumber: true, Attributes: seat{a, m.Round, s.decisions.stamp(controls)}.attributes(),

@@ -10,6 +10,7 @@ import (
 	"maille/node/api"
 	"maille/node/clientaddr"
 	"maille/node/meet/admission"
+	"maille/node/meet/directory"
 	"maille/node/signal"
 	meetpb "maille/proto/meet"
 )
@@ -29,13 +30,15 @@ const (
 	invitees   audience = iota // anyone with the link
 	members                    // anyone who has been admitted
 	moderators                 // hosts and co-hosts
-	hosts
+	hosts                      // the owner and the co-organisers
+	owners                     // the owner, or a holder of the host link
 )
 
 func (s *Service) serveAPI() {
 	s.handle("GET "+HomePath+"api/session", s.session)
 	s.handle("GET "+meetingsPath, s.listOwn)
 	s.handle("POST "+meetingsPath, s.createOwn)
+	s.handle("POST "+meetingsPath+"/{id}/forget", s.forgetHost)
 	s.deps.HTTP.HandleFunc("OPTIONS "+meetingsPath+"/", allowPass)
 
 	s.route("POST /open", invitees, s.open)
@@ -51,13 +54,17 @@ func (s *Service) serveAPI() {
 	s.route("POST /mute", moderators, s.mute)
 	s.route("POST /lower", moderators, s.lowerHands)
 	s.route("POST /remove", moderators, s.expel)
+	s.route("POST /readmit", moderators, s.readmit)
 	s.route("POST /lock", moderators, s.lock)
 	s.route("POST /screen", moderators, s.allowScreen)
 	s.route("POST /end", moderators, s.end)
 	s.route("POST /cohost", hosts, s.nameCohost)
 	s.route("POST /revoke", hosts, s.revokeOwn)
 	s.route("PATCH ", hosts, s.updateOwn)
-	s.route("DELETE ", hosts, s.removeOwn)
+	s.route("DELETE ", owners, s.removeOwn)
+	s.route("POST /organisers", owners, s.nameOrganiser)
+	s.route("DELETE /organisers", hosts, s.dismissOrganiser)
+	s.route("POST /owner", owners, s.handOver)
 
 	s.route("POST /recording/start", moderators, s.startRecording)
 	s.route("POST /recording/stop", moderators, s.stopRecording)
@@ -75,6 +82,7 @@ type call struct {
 	address string
 	body    []byte
 	browser string // see Service.browser
+	key     string // the API key of an application
 
 	// These fields are set for the routes of a meeting.
 	meeting  *meetpb.Meeting
@@ -85,7 +93,7 @@ type call struct {
 	target, setting string
 }
 
-func (c *call) room() string         { return roomName(c.meeting.Id) }
+func (c *call) room() string         { return directory.RoomName(c.meeting.Id) }
 func (c *call) role() admission.Role { return c.controls.Role(c.standing) }
 
 // decode treats an empty body as an empty object.
@@ -185,16 +193,18 @@ func (s *Service) authorize(c *call, who audience) (err error) {
 	}
 	c.controls, c.standing = s.decisions.controls(c.meeting), s.decisions.standing(c.meeting, c.pass.Attendee)
 	switch role := c.role(); {
+	case who == owners && role == admission.Host && !c.isOwner():
+		return errForbidden
 	case who == invitees || role == admission.Host:
 		return nil
 	case c.pass.AdmittedMs == 0:
 		return errForbidden
 	case c.pass.Round != c.meeting.Round:
 		return refusals[admission.Ended]
-	case who == hosts || who == moderators && role != admission.Cohost:
+	case who >= hosts || who == moderators && role != admission.Cohost:
 		return errForbidden
 	}
-	if verdict := c.controls.Decide(c.standing, admission.Proof{AdmittedMs: c.pass.AdmittedMs}, s.now()); verdict != admission.Admitted {
+	if verdict := c.controls.Decide(c.standing, c.pass.proof(), s.now()); verdict != admission.Admitted {
 		return refusals[verdict]
 	}
 	return nil
@@ -220,6 +230,6 @@ func (s *Service) audit(c *call, action string, err error) {
 	}
 	s.opts.Audit(api.Call{
 		Method: strings.TrimSpace("Meeting " + action + " " + c.setting), Room: c.room(), Participant: c.target,
-		Caller: string(c.pass.Attendee), Address: c.address, Result: result,
+		Caller: string(c.pass.Attendee), User: c.pass.User, Key: c.key, Address: c.address, Result: result,
 	})
 }

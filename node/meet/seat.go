@@ -15,7 +15,14 @@ const (
 	guestAttribute = "maille.guest"
 	nameAttribute  = "maille.name" // the name without the guest mark
 	handAttribute  = "handRaisedAt"
+	// affiliationAttribute is colleague or external for a signed-in user.
+	affiliationAttribute = "maille.affiliation"
+	colleague, external  = "colleague", "external"
 )
+
+func isColleague(attributes map[string]string) bool {
+	return attributes[affiliationAttribute] == colleague
+}
 
 // seat records a participant's admission. It is an attribute, so it follows the participant through refreshed tokens,
 // failovers and call transfers. Participants without one, such as agents, were sent by a holder of an API key.

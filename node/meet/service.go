@@ -3,7 +3,6 @@ package meet
 import (
 	"context"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -11,12 +10,20 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/meet/brand"
 	"maille/node/meet/directory"
+	"maille/node/meet/helpdesk"
+	"maille/node/meet/monthly"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
+	"maille/node/meet/users"
+	"maille/node/quality/connevent"
+	"maille/node/quality/sessions"
+	"maille/node/store"
 	"maille/node/transcribe"
 	"maille/node/web"
 	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
 	"maille/relay/leaky"
 )
 
@@ -28,6 +35,7 @@ type Options struct {
 	AutoCreates func(room string) bool
 	Transcriber *transcribe.Service
 	Files       *files.Service
+	History     *sessions.Service
 	// Recordings is like ListEgress. It reads only memory, so pages may poll it.
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
@@ -41,6 +49,12 @@ type Service struct {
 	deps      feature.Deps
 	cfg       config.Meetings
 	opts      Options
+	signIn    *signin.Service
+	users     *users.Registry
+	usage     *monthly.Counter
+	desk      *helpdesk.Desk
+	removed   *store.Table[*meetpb.Knock]
+	presence  presence
 	user      func(*http.Request) *signin.User
 	directory *directory.Directory
 	decisions *decisions
@@ -77,28 +91,42 @@ func New(d feature.Deps, o Options) *Service {
 	s := &Service{
 		deps: d, cfg: d.Config.Meetings, opts: o, metrics: NewMetrics(),
 		directory: directory.Open(d.Store), decisions: openDecisions(d.Store, d.Cluster.Now), waiting: openWaitingRooms(d.Store),
+		usage: monthly.Open(d.Store), removed: store.NewTable[*meetpb.Knock](d.Store, removedKind, nil),
 		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: limiterSize},
 		writes:  leaky.Keyed{Rate: writeRate, Burst: writeBurst, MaxKeys: limiterSize},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.user = signin.New(d, s.cfg.OIDC, s.origin).User
+	s.signIn, s.users = signin.New(d, s.origin), users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
+	s.user = s.signIn.User
+	s.desk = &helpdesk.Desk{Directory: s.directory, Users: s.users, SignIn: s.signIn, History: o.History, Files: o.Files, Call: d.Call, Delete: s.remove}
 	s.recordings = recordings.New(d.Call, o.Files, d.Faults)
 	o.Files.Manage(files.Manager{Retention: s.retention, Deleted: s.deleted, CatchUp: o.CatchUp})
 	s.directory.Watch(s.watched.shardChanged)
 	s.decisions.watch(s.watched.changed)
 	d.Events.Subscribe(s.observe)
+	d.Events.SubscribeConnections(func(e connevent.Event) {
+		if _, ok := directory.MeetingID(e.Join.Room); ok {
+			s.usage.Connection(e)
+		}
+	})
 	d.Metrics(s.metrics)
 	if s.cfg.On() {
 		s.servePages()
 		s.serveAPI()
+		s.serveApplications()
+		brand.Serve(d)
 	}
 	return s
 }
+
+// HelpDesk returns the operators' view of users and their calls.
+func (s *Service) HelpDesk() *helpdesk.Desk { return s.desk }
 
 // Start starts the background work.
 func (s *Service) Start() {
 	s.repeat("meeting controls", enforceInterval, s.enforceDue)
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
+	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) { _ = s.usage.Flush() }) // maille status reports a full quota
 }
 
 func (s *Service) repeat(name string, interval time.Duration, fn func(now time.Time)) {
@@ -120,17 +148,7 @@ func (s *Service) repeat(name string, interval time.Duration, fn func(now time.T
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
-	return nil
+	return s.usage.Flush()
 }
 
 func (s *Service) now() time.Time { return s.deps.Cluster.Now() }
-
-const roomPrefix = "meeting-"
-
-func roomName(id string) string { return roomPrefix + id }
-
-// meetingID reports whether a room is named like a meeting's. The meeting may not exist.
-func meetingID(room string) (id string, ok bool) {
-	id, ok = strings.CutPrefix(room, roomPrefix)
-	return id, ok && directory.ValidID(id)
-}

@@ -62,7 +62,7 @@ func (s *Service) queue(c admission.Controls) queue {
 }
 
 // knock takes or keeps a place, and reports whether the attendee has one.
-func (q queue) knock(a admission.Attendee, name, source string, sinceMs int64) bool {
+func (q queue) knock(a admission.Attendee, name, source string, sinceMs int64, external bool) bool {
 	key := roundKey(q.meeting, a)
 	k, known := q.knocks.Get(key)
 	switch {
@@ -73,7 +73,7 @@ func (q queue) knock(a admission.Attendee, name, source string, sinceMs int64) b
 	case !q.attempts.Take(q.meeting.Id+source, q.now):
 		return false
 	case !known:
-		k = &meetpb.Knock{Source: []byte(directory.Derive(q.meeting, "source", source)), SinceMs: sinceMs}
+		k = &meetpb.Knock{Source: []byte(directory.Derive(q.meeting, "source", source)), SinceMs: sinceMs, External: external}
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		if !q.hasPlace(a, k.Source) {
@@ -124,10 +124,11 @@ func (q queue) refused(a admission.Attendee) bool {
 
 // waitingView is an entry of the list that hosts see.
 type waitingView struct {
-	ID    admission.Attendee `json:"id"`
-	Name  string             `json:"name"`
-	Role  admission.Role     `json:"role"`
-	Since time.Time          `json:"since"`
+	ID       admission.Attendee `json:"id"`
+	Name     string             `json:"name"`
+	Role     admission.Role     `json:"role"`
+	Since    time.Time          `json:"since"`
+	External bool               `json:"external,omitempty"`
 }
 
 // list returns those who wait for an answer, in order of arrival.
@@ -137,7 +138,7 @@ func (q queue) list() []waitingView {
 		a, k := admission.Attendee(path.Base(row.ID)), row.Value
 		gone := k.Left || a.Kind() == admission.Phone && q.now.Sub(time.UnixMilli(k.RenewedMs)) > hangUpTimeout
 		if !gone && !q.admitted(a) && !q.refused(a) {
-			out = append(out, waitingView{a, k.Name, a.Kind(), time.UnixMilli(k.SinceMs).UTC()})
+			out = append(out, waitingView{a, k.Name, admission.Standing{Attendee: a, FormerHost: a.Kind() == admission.Host}.Kind(), time.UnixMilli(k.SinceMs).UTC(), k.External})
 		}
 	}
 	slices.SortFunc(out, func(a, b waitingView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })

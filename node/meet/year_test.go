@@ -202,9 +202,9 @@ func (o *organisation) begin() *meetpb.Meeting {
 
 func (o *organisation) finish(m *meetpb.Meeting) {
 	store := func(kind filespb.Kind, extensions ...string) {
-		o.must(o.opts.Files.Admit(roomName(m.Id)))
+		o.must(o.opts.Files.Admit(directory.RoomName(m.Id)))
 		for _, extension := range extensions {
-			d := files.Draft{Room: roomName(m.Id), Group: fmt.Sprintf("TX_%012d", o.held), Kind: kind, Extension: extension}
+			d := files.Draft{Room: directory.RoomName(m.Id), Group: fmt.Sprintf("TX_%012d", o.held), Kind: kind, Extension: extension}
 			_, _, err := o.opts.Files.Write(o.t.Context(), d, []byte("content"))
 			o.must(err)
 		}
@@ -220,7 +220,7 @@ func (o *organisation) finish(m *meetpb.Meeting) {
 		o.host(m, "POST", "/lock", `{"on":true}`)
 		o.host(m, "POST", "/end", "")
 	}
-	o.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: &livekit.Room{Name: roomName(m.Id), Sid: fmt.Sprintf("RM_%012d", o.finished)}})
+	o.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: &livekit.Room{Name: directory.RoomName(m.Id), Sid: fmt.Sprintf("RM_%012d", o.finished)}})
 }
 
 // busyHour lets all guests arrive at the same instant. Each host presses "Admit all" once.

@@ -24,14 +24,16 @@ const (
 )
 
 type Meeting struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Title     string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
-	Access    string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // link, signed_in or waiting_room
-	Owner     string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`   // the ID of a signed-in user; empty if an operator created the meeting
-	Room      string                 `protobuf:"bytes,5,opt,name=room,proto3" json:"room,omitempty"`
-	CreatedMs int64                  `protobuf:"varint,6,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
-	ExpiresMs int64                  `protobuf:"varint,7,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Title      string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	Access     string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // link, signed_in, colleagues or waiting_room
+	Owner      string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`   // the ID of a signed-in user; empty if an operator created the meeting
+	Room       string                 `protobuf:"bytes,5,opt,name=room,proto3" json:"room,omitempty"`
+	CreatedMs  int64                  `protobuf:"varint,6,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	ExpiresMs  int64                  `protobuf:"varint,7,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	OwnerName  string                 `protobuf:"bytes,12,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
+	Organisers []string               `protobuf:"bytes,13,rep,name=organisers,proto3" json:"organisers,omitempty"` // user IDs
 	// Lists omit the fields below. Only a meeting without an owner has a host link.
 	GuestLink     string `protobuf:"bytes,8,opt,name=guest_link,json=guestLink,proto3" json:"guest_link,omitempty"`
 	HostLink      string `protobuf:"bytes,9,opt,name=host_link,json=hostLink,proto3" json:"host_link,omitempty"`
@@ -118,6 +120,20 @@ func (x *Meeting) GetExpiresMs() int64 {
 		return x.ExpiresMs
 	}
 	return 0
+}
+
+func (x *Meeting) GetOwnerName() string {
+	if x != nil {
+		return x.OwnerName
+	}
+	return ""
+}
+
+func (x *Meeting) GetOrganisers() []string {
+	if x != nil {
+		return x.Organisers
+	}
+	return nil
 }
 
 func (x *Meeting) GetGuestLink() string {
@@ -246,7 +262,7 @@ func (x *MeetingRequest) GetId() string {
 
 type ListMeetingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Find          string                 `protobuf:"bytes,1,opt,name=find,proto3" json:"find,omitempty"` // part of a title, in any case, or an owner
+	Find          string                 `protobuf:"bytes,1,opt,name=find,proto3" json:"find,omitempty"` // words of a title, an owner's address or ID, or a link
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -352,7 +368,7 @@ var File_admin_meetings_proto protoreflect.FileDescriptor
 
 const file_admin_meetings_proto_rawDesc = "" +
 	"\n" +
-	"\x14admin/meetings.proto\x12\fmaille.admin\"\xa3\x02\n" +
+	"\x14admin/meetings.proto\x12\fmaille.admin\"\xe2\x02\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x16\n" +
@@ -363,6 +379,11 @@ const file_admin_meetings_proto_rawDesc = "" +
 	"created_ms\x18\x06 \x01(\x03R\tcreatedMs\x12\x1d\n" +
 	"\n" +
 	"expires_ms\x18\a \x01(\x03R\texpiresMs\x12\x1d\n" +
+	"\n" +
+	"owner_name\x18\f \x01(\tR\townerName\x12\x1e\n" +
+	"\n" +
+	"organisers\x18\r \x03(\tR\n" +
+	"organisers\x12\x1d\n" +
 	"\n" +
 	"guest_link\x18\b \x01(\tR\tguestLink\x12\x1b\n" +
 	"\thost_link\x18\t \x01(\tR\bhostLink\x12$\n" +

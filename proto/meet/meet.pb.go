@@ -29,6 +29,7 @@ const (
 	Access_WAITING_ROOM Access = 0
 	Access_LINK         Access = 1
 	Access_SIGNED_IN    Access = 2
+	Access_COLLEAGUES   Access = 3 // earlier releases treat it as WAITING_ROOM
 )
 
 // Enum value maps for Access.
@@ -37,11 +38,13 @@ var (
 		0: "WAITING_ROOM",
 		1: "LINK",
 		2: "SIGNED_IN",
+		3: "COLLEAGUES",
 	}
 	Access_value = map[string]int32{
 		"WAITING_ROOM": 0,
 		"LINK":         1,
 		"SIGNED_IN":    2,
+		"COLLEAGUES":   3,
 	}
 )
 
@@ -77,6 +80,7 @@ type Shard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Meetings      []*Meeting             `protobuf:"bytes,1,rep,name=meetings,proto3" json:"meetings,omitempty"`                                                                          // oldest first
 	Deleted       map[string]int64       `protobuf:"bytes,2,rep,name=deleted,proto3" json:"deleted,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // tombstones: when each expires, in Unix seconds, by meeting ID
+	Outsiders     []string               `protobuf:"bytes,3,rep,name=outsiders,proto3" json:"outsiders,omitempty"`                                                                        // the owners and co-organisers whose own shard is another
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -125,6 +129,13 @@ func (x *Shard) GetDeleted() map[string]int64 {
 	return nil
 }
 
+func (x *Shard) GetOutsiders() []string {
+	if x != nil {
+		return x.Outsiders
+	}
+	return nil
+}
+
 type Meeting struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -134,10 +145,12 @@ type Meeting struct {
 	Secret []byte                 `protobuf:"bytes,5,opt,name=secret,proto3" json:"secret,omitempty"` // the links and passes are derived from it
 	Pin    uint32                 `protobuf:"varint,6,opt,name=pin,proto3" json:"pin,omitempty"`      // the digits that follow the shard's
 	// Counts how often the meeting was ended or revoked. Tokens, passes and decisions belong to one round.
-	Round         uint32 `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
-	CreatedS      int64  `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
-	ExpiresS      int64  `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
-	EndedS        int64  `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
+	Round         uint32   `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
+	CreatedS      int64    `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
+	ExpiresS      int64    `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
+	EndedS        int64    `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
+	Organisers    []string `protobuf:"bytes,11,rep,name=organisers,proto3" json:"organisers,omitempty"`        // the users who host beside the owner
+	Scope         string   `protobuf:"bytes,12,opt,name=scope,proto3" json:"scope,omitempty"`                  // of the API key that created the meeting
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -242,6 +255,105 @@ func (x *Meeting) GetEndedS() int64 {
 	return 0
 }
 
+func (x *Meeting) GetOrganisers() []string {
+	if x != nil {
+		return x.Organisers
+	}
+	return nil
+}
+
+func (x *Meeting) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+// A user as of a sign-in. Its key is the user's ID.
+type User struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Email         string                 `protobuf:"bytes,2,opt,name=email,proto3" json:"email,omitempty"`
+	EmailTrusted  bool                   `protobuf:"varint,3,opt,name=email_trusted,json=emailTrusted,proto3" json:"email_trusted,omitempty"`
+	MayCreate     bool                   `protobuf:"varint,4,opt,name=may_create,json=mayCreate,proto3" json:"may_create,omitempty"`
+	Colleague     bool                   `protobuf:"varint,5,opt,name=colleague,proto3" json:"colleague,omitempty"`
+	SignedInS     int64                  `protobuf:"varint,6,opt,name=signed_in_s,json=signedInS,proto3" json:"signed_in_s,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *User) Reset() {
+	*x = User{}
+	mi := &file_meet_meet_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *User) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*User) ProtoMessage() {}
+
+func (x *User) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use User.ProtoReflect.Descriptor instead.
+func (*User) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *User) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *User) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
+}
+
+func (x *User) GetEmailTrusted() bool {
+	if x != nil {
+		return x.EmailTrusted
+	}
+	return false
+}
+
+func (x *User) GetMayCreate() bool {
+	if x != nil {
+		return x.MayCreate
+	}
+	return false
+}
+
+func (x *User) GetColleague() bool {
+	if x != nil {
+		return x.Colleague
+	}
+	return false
+}
+
+func (x *User) GetSignedInS() int64 {
+	if x != nil {
+		return x.SignedInS
+	}
+	return 0
+}
+
 // A host's decision about a running meeting. Its key names the subject.
 type Decision struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -254,7 +366,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_meet_meet_proto_msgTypes[2]
+	mi := &file_meet_meet_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -266,7 +378,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[2]
+	mi := &file_meet_meet_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -279,7 +391,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{2}
+	return file_meet_meet_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Decision) GetOn() bool {
@@ -311,13 +423,14 @@ type Knock struct {
 	SinceMs       int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // Unix time
 	RenewedMs     int64                  `protobuf:"varint,4,opt,name=renewed_ms,json=renewedMs,proto3" json:"renewed_ms,omitempty"`
 	Left          bool                   `protobuf:"varint,5,opt,name=left,proto3" json:"left,omitempty"`
+	External      bool                   `protobuf:"varint,6,opt,name=external,proto3" json:"external,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Knock) Reset() {
 	*x = Knock{}
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +442,7 @@ func (x *Knock) String() string {
 func (*Knock) ProtoMessage() {}
 
 func (x *Knock) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +455,7 @@ func (x *Knock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Knock.ProtoReflect.Descriptor instead.
 func (*Knock) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{3}
+	return file_meet_meet_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Knock) GetName() string {
@@ -380,17 +493,25 @@ func (x *Knock) GetLeft() bool {
 	return false
 }
 
+func (x *Knock) GetExternal() bool {
+	if x != nil {
+		return x.External
+	}
+	return false
+}
+
 var File_meet_meet_proto protoreflect.FileDescriptor
 
 const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
-	"\x0fmeet/meet.proto\x12\vmaille.meet\"\xb0\x01\n" +
+	"\x0fmeet/meet.proto\x12\vmaille.meet\"\xce\x01\n" +
 	"\x05Shard\x120\n" +
 	"\bmeetings\x18\x01 \x03(\v2\x14.maille.meet.MeetingR\bmeetings\x129\n" +
-	"\adeleted\x18\x02 \x03(\v2\x1f.maille.meet.Shard.DeletedEntryR\adeleted\x1a:\n" +
+	"\adeleted\x18\x02 \x03(\v2\x1f.maille.meet.Shard.DeletedEntryR\adeleted\x12\x1c\n" +
+	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x85\x02\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xbb\x02\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -402,22 +523,37 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\tcreated_s\x18\b \x01(\x03R\bcreatedS\x12\x1b\n" +
 	"\texpires_s\x18\t \x01(\x03R\bexpiresS\x12\x17\n" +
 	"\aended_s\x18\n" +
-	" \x01(\x03R\x06endedS\"M\n" +
+	" \x01(\x03R\x06endedS\x12\x1e\n" +
+	"\n" +
+	"organisers\x18\v \x03(\tR\n" +
+	"organisers\x12\x14\n" +
+	"\x05scope\x18\f \x01(\tR\x05scope\"\xb2\x01\n" +
+	"\x04User\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05email\x18\x02 \x01(\tR\x05email\x12#\n" +
+	"\remail_trusted\x18\x03 \x01(\bR\femailTrusted\x12\x1d\n" +
+	"\n" +
+	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
+	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"M\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
-	"\amade_ms\x18\x03 \x01(\x03R\x06madeMs\"\x81\x01\n" +
+	"\amade_ms\x18\x03 \x01(\x03R\x06madeMs\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x1d\n" +
 	"\n" +
 	"renewed_ms\x18\x04 \x01(\x03R\trenewedMs\x12\x12\n" +
-	"\x04left\x18\x05 \x01(\bR\x04left*3\n" +
+	"\x04left\x18\x05 \x01(\bR\x04left\x12\x1a\n" +
+	"\bexternal\x18\x06 \x01(\bR\bexternal*C\n" +
 	"\x06Access\x12\x10\n" +
 	"\fWAITING_ROOM\x10\x00\x12\b\n" +
 	"\x04LINK\x10\x01\x12\r\n" +
-	"\tSIGNED_IN\x10\x02B\x1aZ\x18maille/proto/meet;meetpbb\x06proto3"
+	"\tSIGNED_IN\x10\x02\x12\x0e\n" +
+	"\n" +
+	"COLLEAGUES\x10\x03B\x1aZ\x18maille/proto/meet;meetpbb\x06proto3"
 
 var (
 	file_meet_meet_proto_rawDescOnce sync.Once
@@ -432,18 +568,19 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),      // 0: maille.meet.Access
 	(*Shard)(nil),    // 1: maille.meet.Shard
 	(*Meeting)(nil),  // 2: maille.meet.Meeting
-	(*Decision)(nil), // 3: maille.meet.Decision
-	(*Knock)(nil),    // 4: maille.meet.Knock
-	nil,              // 5: maille.meet.Shard.DeletedEntry
+	(*User)(nil),     // 3: maille.meet.User
+	(*Decision)(nil), // 4: maille.meet.Decision
+	(*Knock)(nil),    // 5: maille.meet.Knock
+	nil,              // 6: maille.meet.Shard.DeletedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	2, // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	5, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	6, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0, // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
@@ -463,7 +600,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

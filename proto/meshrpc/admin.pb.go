@@ -28,7 +28,7 @@ var File_meshrpc_admin_proto protoreflect.FileDescriptor
 
 const file_meshrpc_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14admin/meetings.proto\x1a\x14sessions/query.proto2\xe8\v\n" +
+	"\x13meshrpc/admin.proto\x12\fmaille.admin\x1a\x11admin/admin.proto\x1a\x14admin/meetings.proto\x1a\x11admin/users.proto\x1a\x14sessions/query.proto2\xbd\x0f\n" +
 	"\x05Admin\x12C\n" +
 	"\x06Status\x12\x1b.maille.admin.StatusRequest\x1a\x1c.maille.admin.StatusResponse\x12I\n" +
 	"\bRoomShow\x12\x1d.maille.admin.RoomShowRequest\x1a\x1e.maille.admin.RoomShowResponse\x12@\n" +
@@ -49,7 +49,15 @@ const file_meshrpc_admin_proto_rawDesc = "" +
 	"\fListMeetings\x12!.maille.admin.ListMeetingsRequest\x1a\".maille.admin.ListMeetingsResponse\x12B\n" +
 	"\vShowMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12D\n" +
 	"\rRevokeMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12D\n" +
-	"\rDeleteMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.MeetingB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
+	"\rDeleteMeeting\x12\x1c.maille.admin.MeetingRequest\x1a\x15.maille.admin.Meeting\x12@\n" +
+	"\n" +
+	"TestSignIn\x12\x18.maille.admin.SignInTest\x1a\x18.maille.admin.SignInTest\x12@\n" +
+	"\x05Usage\x12\x1a.maille.admin.UsageRequest\x1a\x1b.maille.admin.UsageResponse\x12C\n" +
+	"\x06Search\x12\x1b.maille.admin.SearchRequest\x1a\x1c.maille.admin.SearchResponse\x12?\n" +
+	"\bShowUser\x12\x19.maille.admin.UserRequest\x1a\x18.maille.admin.UserReport\x12B\n" +
+	"\vSignOutUser\x12\x19.maille.admin.UserRequest\x1a\x18.maille.admin.UserReport\x12C\n" +
+	"\fTransferUser\x12\x19.maille.admin.UserRequest\x1a\x18.maille.admin.UserReport\x12@\n" +
+	"\tEraseUser\x12\x19.maille.admin.UserRequest\x1a\x18.maille.admin.UserReportB\x1eZ\x1cmaille/proto/meshrpc;meshrpcb\x06proto3"
 
 var file_meshrpc_admin_proto_goTypes = []any{
 	(*admin.StatusRequest)(nil),        // 0: maille.admin.StatusRequest
@@ -70,23 +78,30 @@ var file_meshrpc_admin_proto_goTypes = []any{
 	(*admin.CreateMeetingRequest)(nil), // 15: maille.admin.CreateMeetingRequest
 	(*admin.ListMeetingsRequest)(nil),  // 16: maille.admin.ListMeetingsRequest
 	(*admin.MeetingRequest)(nil),       // 17: maille.admin.MeetingRequest
-	(*admin.StatusResponse)(nil),       // 18: maille.admin.StatusResponse
-	(*admin.RoomShowResponse)(nil),     // 19: maille.admin.RoomShowResponse
-	(*admin.DrainResponse)(nil),        // 20: maille.admin.DrainResponse
-	(*admin.RemoveResponse)(nil),       // 21: maille.admin.RemoveResponse
-	(*admin.CloseRoomResponse)(nil),    // 22: maille.admin.CloseRoomResponse
-	(*admin.MoveRoomResponse)(nil),     // 23: maille.admin.MoveRoomResponse
-	(*admin.ExplainResponse)(nil),      // 24: maille.admin.ExplainResponse
-	(*admin.SetLogLevelResponse)(nil),  // 25: maille.admin.SetLogLevelResponse
-	(*admin.KeysResponse)(nil),         // 26: maille.admin.KeysResponse
-	(*admin.ChangeKeyResponse)(nil),    // 27: maille.admin.ChangeKeyResponse
-	(*admin.CertificatesResponse)(nil), // 28: maille.admin.CertificatesResponse
-	(*sessions.ListResponse)(nil),      // 29: maille.sessions.ListResponse
-	(*sessions.ShowResponse)(nil),      // 30: maille.sessions.ShowResponse
-	(*sessions.NetworksResponse)(nil),  // 31: maille.sessions.NetworksResponse
-	(*sessions.EraseResponse)(nil),     // 32: maille.sessions.EraseResponse
-	(*admin.Meeting)(nil),              // 33: maille.admin.Meeting
-	(*admin.ListMeetingsResponse)(nil), // 34: maille.admin.ListMeetingsResponse
+	(*admin.SignInTest)(nil),           // 18: maille.admin.SignInTest
+	(*admin.UsageRequest)(nil),         // 19: maille.admin.UsageRequest
+	(*admin.SearchRequest)(nil),        // 20: maille.admin.SearchRequest
+	(*admin.UserRequest)(nil),          // 21: maille.admin.UserRequest
+	(*admin.StatusResponse)(nil),       // 22: maille.admin.StatusResponse
+	(*admin.RoomShowResponse)(nil),     // 23: maille.admin.RoomShowResponse
+	(*admin.DrainResponse)(nil),        // 24: maille.admin.DrainResponse
+	(*admin.RemoveResponse)(nil),       // 25: maille.admin.RemoveResponse
+	(*admin.CloseRoomResponse)(nil),    // 26: maille.admin.CloseRoomResponse
+	(*admin.MoveRoomResponse)(nil),     // 27: maille.admin.MoveRoomResponse
+	(*admin.ExplainResponse)(nil),      // 28: maille.admin.ExplainResponse
+	(*admin.SetLogLevelResponse)(nil),  // 29: maille.admin.SetLogLevelResponse
+	(*admin.KeysResponse)(nil),         // 30: maille.admin.KeysResponse
+	(*admin.ChangeKeyResponse)(nil),    // 31: maille.admin.ChangeKeyResponse
+	(*admin.CertificatesResponse)(nil), // 32: maille.admin.CertificatesResponse
+	(*sessions.ListResponse)(nil),      // 33: maille.sessions.ListResponse
+	(*sessions.ShowResponse)(nil),      // 34: maille.sessions.ShowResponse
+	(*sessions.NetworksResponse)(nil),  // 35: maille.sessions.NetworksResponse
+	(*sessions.EraseResponse)(nil),     // 36: maille.sessions.EraseResponse
+	(*admin.Meeting)(nil),              // 37: maille.admin.Meeting
+	(*admin.ListMeetingsResponse)(nil), // 38: maille.admin.ListMeetingsResponse
+	(*admin.UsageResponse)(nil),        // 39: maille.admin.UsageResponse
+	(*admin.SearchResponse)(nil),       // 40: maille.admin.SearchResponse
+	(*admin.UserReport)(nil),           // 41: maille.admin.UserReport
 }
 var file_meshrpc_admin_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.Admin.Status:input_type -> maille.admin.StatusRequest
@@ -109,28 +124,42 @@ var file_meshrpc_admin_proto_depIdxs = []int32{
 	17, // 17: maille.admin.Admin.ShowMeeting:input_type -> maille.admin.MeetingRequest
 	17, // 18: maille.admin.Admin.RevokeMeeting:input_type -> maille.admin.MeetingRequest
 	17, // 19: maille.admin.Admin.DeleteMeeting:input_type -> maille.admin.MeetingRequest
-	18, // 20: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
-	19, // 21: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
-	20, // 22: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
-	21, // 23: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
-	22, // 24: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
-	23, // 25: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
-	24, // 26: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
-	25, // 27: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
-	26, // 28: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
-	27, // 29: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
-	28, // 30: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
-	29, // 31: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
-	30, // 32: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
-	31, // 33: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
-	32, // 34: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
-	33, // 35: maille.admin.Admin.CreateMeeting:output_type -> maille.admin.Meeting
-	34, // 36: maille.admin.Admin.ListMeetings:output_type -> maille.admin.ListMeetingsResponse
-	33, // 37: maille.admin.Admin.ShowMeeting:output_type -> maille.admin.Meeting
-	33, // 38: maille.admin.Admin.RevokeMeeting:output_type -> maille.admin.Meeting
-	33, // 39: maille.admin.Admin.DeleteMeeting:output_type -> maille.admin.Meeting
-	20, // [20:40] is the sub-list for method output_type
-	0,  // [0:20] is the sub-list for method input_type
+	18, // 20: maille.admin.Admin.TestSignIn:input_type -> maille.admin.SignInTest
+	19, // 21: maille.admin.Admin.Usage:input_type -> maille.admin.UsageRequest
+	20, // 22: maille.admin.Admin.Search:input_type -> maille.admin.SearchRequest
+	21, // 23: maille.admin.Admin.ShowUser:input_type -> maille.admin.UserRequest
+	21, // 24: maille.admin.Admin.SignOutUser:input_type -> maille.admin.UserRequest
+	21, // 25: maille.admin.Admin.TransferUser:input_type -> maille.admin.UserRequest
+	21, // 26: maille.admin.Admin.EraseUser:input_type -> maille.admin.UserRequest
+	22, // 27: maille.admin.Admin.Status:output_type -> maille.admin.StatusResponse
+	23, // 28: maille.admin.Admin.RoomShow:output_type -> maille.admin.RoomShowResponse
+	24, // 29: maille.admin.Admin.Drain:output_type -> maille.admin.DrainResponse
+	25, // 30: maille.admin.Admin.Remove:output_type -> maille.admin.RemoveResponse
+	26, // 31: maille.admin.Admin.CloseRoom:output_type -> maille.admin.CloseRoomResponse
+	27, // 32: maille.admin.Admin.MoveRoom:output_type -> maille.admin.MoveRoomResponse
+	28, // 33: maille.admin.Admin.Explain:output_type -> maille.admin.ExplainResponse
+	29, // 34: maille.admin.Admin.SetLogLevel:output_type -> maille.admin.SetLogLevelResponse
+	30, // 35: maille.admin.Admin.Keys:output_type -> maille.admin.KeysResponse
+	31, // 36: maille.admin.Admin.ChangeKey:output_type -> maille.admin.ChangeKeyResponse
+	32, // 37: maille.admin.Admin.Certificates:output_type -> maille.admin.CertificatesResponse
+	33, // 38: maille.admin.Admin.ListSessions:output_type -> maille.sessions.ListResponse
+	34, // 39: maille.admin.Admin.ShowSession:output_type -> maille.sessions.ShowResponse
+	35, // 40: maille.admin.Admin.ListNetworks:output_type -> maille.sessions.NetworksResponse
+	36, // 41: maille.admin.Admin.EraseSessions:output_type -> maille.sessions.EraseResponse
+	37, // 42: maille.admin.Admin.CreateMeeting:output_type -> maille.admin.Meeting
+	38, // 43: maille.admin.Admin.ListMeetings:output_type -> maille.admin.ListMeetingsResponse
+	37, // 44: maille.admin.Admin.ShowMeeting:output_type -> maille.admin.Meeting
+	37, // 45: maille.admin.Admin.RevokeMeeting:output_type -> maille.admin.Meeting
+	37, // 46: maille.admin.Admin.DeleteMeeting:output_type -> maille.admin.Meeting
+	18, // 47: maille.admin.Admin.TestSignIn:output_type -> maille.admin.SignInTest
+	39, // 48: maille.admin.Admin.Usage:output_type -> maille.admin.UsageResponse
+	40, // 49: maille.admin.Admin.Search:output_type -> maille.admin.SearchResponse
+	41, // 50: maille.admin.Admin.ShowUser:output_type -> maille.admin.UserReport
+	41, // 51: maille.admin.Admin.SignOutUser:output_type -> maille.admin.UserReport
+	41, // 52: maille.admin.Admin.TransferUser:output_type -> maille.admin.UserReport
+	41, // 53: maille.admin.Admin.EraseUser:output_type -> maille.admin.UserReport
+	27, // [27:54] is the sub-list for method output_type
+	0,  // [0:27] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

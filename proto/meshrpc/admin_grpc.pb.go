@@ -43,6 +43,13 @@ const (
 	Admin_ShowMeeting_FullMethodName   = "/maille.admin.Admin/ShowMeeting"
 	Admin_RevokeMeeting_FullMethodName = "/maille.admin.Admin/RevokeMeeting"
 	Admin_DeleteMeeting_FullMethodName = "/maille.admin.Admin/DeleteMeeting"
+	Admin_TestSignIn_FullMethodName    = "/maille.admin.Admin/TestSignIn"
+	Admin_Usage_FullMethodName         = "/maille.admin.Admin/Usage"
+	Admin_Search_FullMethodName        = "/maille.admin.Admin/Search"
+	Admin_ShowUser_FullMethodName      = "/maille.admin.Admin/ShowUser"
+	Admin_SignOutUser_FullMethodName   = "/maille.admin.Admin/SignOutUser"
+	Admin_TransferUser_FullMethodName  = "/maille.admin.Admin/TransferUser"
+	Admin_EraseUser_FullMethodName     = "/maille.admin.Admin/EraseUser"
 )
 
 // AdminClient is the client API for Admin service.
@@ -91,6 +98,20 @@ type AdminClient interface {
 	RevokeMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
 	// DeleteMeeting deletes a meeting, and disconnects its participants.
 	DeleteMeeting(ctx context.Context, in *admin.MeetingRequest, opts ...grpc.CallOption) (*admin.Meeting, error)
+	// TestSignIn starts a test sign-in, or waits a few seconds for its result.
+	TestSignIn(ctx context.Context, in *admin.SignInTest, opts ...grpc.CallOption) (*admin.SignInTest, error)
+	// Usage returns the use of the meeting service by month.
+	Usage(ctx context.Context, in *admin.UsageRequest, opts ...grpc.CallOption) (*admin.UsageResponse, error)
+	// Search finds users and meetings.
+	Search(ctx context.Context, in *admin.SearchRequest, opts ...grpc.CallOption) (*admin.SearchResponse, error)
+	// ShowUser returns what is stored about a user.
+	ShowUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error)
+	// SignOutUser ends a user's sign-ins and calls.
+	SignOutUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error)
+	// TransferUser gives a user's meetings to another.
+	TransferUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error)
+	// EraseUser deletes what is stored about a user.
+	EraseUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error)
 }
 
 type adminClient struct {
@@ -301,6 +322,76 @@ func (c *adminClient) DeleteMeeting(ctx context.Context, in *admin.MeetingReques
 	return out, nil
 }
 
+func (c *adminClient) TestSignIn(ctx context.Context, in *admin.SignInTest, opts ...grpc.CallOption) (*admin.SignInTest, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.SignInTest)
+	err := c.cc.Invoke(ctx, Admin_TestSignIn_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) Usage(ctx context.Context, in *admin.UsageRequest, opts ...grpc.CallOption) (*admin.UsageResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.UsageResponse)
+	err := c.cc.Invoke(ctx, Admin_Usage_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) Search(ctx context.Context, in *admin.SearchRequest, opts ...grpc.CallOption) (*admin.SearchResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.SearchResponse)
+	err := c.cc.Invoke(ctx, Admin_Search_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) ShowUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.UserReport)
+	err := c.cc.Invoke(ctx, Admin_ShowUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) SignOutUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.UserReport)
+	err := c.cc.Invoke(ctx, Admin_SignOutUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) TransferUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.UserReport)
+	err := c.cc.Invoke(ctx, Admin_TransferUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminClient) EraseUser(ctx context.Context, in *admin.UserRequest, opts ...grpc.CallOption) (*admin.UserReport, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(admin.UserReport)
+	err := c.cc.Invoke(ctx, Admin_EraseUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServer is the server API for Admin service.
 // All implementations must embed UnimplementedAdminServer
 // for forward compatibility.
@@ -347,6 +438,20 @@ type AdminServer interface {
 	RevokeMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error)
 	// DeleteMeeting deletes a meeting, and disconnects its participants.
 	DeleteMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error)
+	// TestSignIn starts a test sign-in, or waits a few seconds for its result.
+	TestSignIn(context.Context, *admin.SignInTest) (*admin.SignInTest, error)
+	// Usage returns the use of the meeting service by month.
+	Usage(context.Context, *admin.UsageRequest) (*admin.UsageResponse, error)
+	// Search finds users and meetings.
+	Search(context.Context, *admin.SearchRequest) (*admin.SearchResponse, error)
+	// ShowUser returns what is stored about a user.
+	ShowUser(context.Context, *admin.UserRequest) (*admin.UserReport, error)
+	// SignOutUser ends a user's sign-ins and calls.
+	SignOutUser(context.Context, *admin.UserRequest) (*admin.UserReport, error)
+	// TransferUser gives a user's meetings to another.
+	TransferUser(context.Context, *admin.UserRequest) (*admin.UserReport, error)
+	// EraseUser deletes what is stored about a user.
+	EraseUser(context.Context, *admin.UserRequest) (*admin.UserReport, error)
 	mustEmbedUnimplementedAdminServer()
 }
 
@@ -416,6 +521,27 @@ func (UnimplementedAdminServer) RevokeMeeting(context.Context, *admin.MeetingReq
 }
 func (UnimplementedAdminServer) DeleteMeeting(context.Context, *admin.MeetingRequest) (*admin.Meeting, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteMeeting not implemented")
+}
+func (UnimplementedAdminServer) TestSignIn(context.Context, *admin.SignInTest) (*admin.SignInTest, error) {
+	return nil, status.Error(codes.Unimplemented, "method TestSignIn not implemented")
+}
+func (UnimplementedAdminServer) Usage(context.Context, *admin.UsageRequest) (*admin.UsageResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Usage not implemented")
+}
+func (UnimplementedAdminServer) Search(context.Context, *admin.SearchRequest) (*admin.SearchResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Search not implemented")
+}
+func (UnimplementedAdminServer) ShowUser(context.Context, *admin.UserRequest) (*admin.UserReport, error) {
+	return nil, status.Error(codes.Unimplemented, "method ShowUser not implemented")
+}
+func (UnimplementedAdminServer) SignOutUser(context.Context, *admin.UserRequest) (*admin.UserReport, error) {
+	return nil, status.Error(codes.Unimplemented, "method SignOutUser not implemented")
+}
+func (UnimplementedAdminServer) TransferUser(context.Context, *admin.UserRequest) (*admin.UserReport, error) {
+	return nil, status.Error(codes.Unimplemented, "method TransferUser not implemented")
+}
+func (UnimplementedAdminServer) EraseUser(context.Context, *admin.UserRequest) (*admin.UserReport, error) {
+	return nil, status.Error(codes.Unimplemented, "method EraseUser not implemented")
 }
 func (UnimplementedAdminServer) mustEmbedUnimplementedAdminServer() {}
 func (UnimplementedAdminServer) testEmbeddedByValue()               {}
@@ -798,6 +924,132 @@ func _Admin_DeleteMeeting_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_TestSignIn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.SignInTest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).TestSignIn(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_TestSignIn_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).TestSignIn(ctx, req.(*admin.SignInTest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_Usage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.UsageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).Usage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_Usage_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).Usage(ctx, req.(*admin.UsageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_Search_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.SearchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).Search(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_Search_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).Search(ctx, req.(*admin.SearchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_ShowUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.UserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).ShowUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_ShowUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).ShowUser(ctx, req.(*admin.UserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_SignOutUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.UserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).SignOutUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_SignOutUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).SignOutUser(ctx, req.(*admin.UserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_TransferUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.UserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).TransferUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_TransferUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).TransferUser(ctx, req.(*admin.UserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Admin_EraseUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(admin.UserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).EraseUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_EraseUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).EraseUser(ctx, req.(*admin.UserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Admin_ServiceDesc is the grpc.ServiceDesc for Admin service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -884,6 +1136,34 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteMeeting",
 			Handler:    _Admin_DeleteMeeting_Handler,
+		},
+		{
+			MethodName: "TestSignIn",
+			Handler:    _Admin_TestSignIn_Handler,
+		},
+		{
+			MethodName: "Usage",
+			Handler:    _Admin_Usage_Handler,
+		},
+		{
+			MethodName: "Search",
+			Handler:    _Admin_Search_Handler,
+		},
+		{
+			MethodName: "ShowUser",
+			Handler:    _Admin_ShowUser_Handler,
+		},
+		{
+			MethodName: "SignOutUser",
+			Handler:    _Admin_SignOutUser_Handler,
+		},
+		{
+			MethodName: "TransferUser",
+			Handler:    _Admin_TransferUser_Handler,
+		},
+		{
+			MethodName: "EraseUser",
+			Handler:    _Admin_EraseUser_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

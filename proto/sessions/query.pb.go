@@ -25,18 +25,21 @@ const (
 
 // All conditions must hold, and an empty one matches every session. Strings match exactly.
 type ListRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	Room          string                 `protobuf:"bytes,2,opt,name=room,proto3" json:"room,omitempty"`
-	RoomSid       string                 `protobuf:"bytes,3,opt,name=room_sid,json=roomSid,proto3" json:"room_sid,omitempty"` // one meeting; set room too, which is indexed
-	Prefix        string                 `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	SinceMs       int64                  `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`    // the session ended at or after this time
-	UntilMs       int64                  `protobuf:"varint,6,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`    // the session started at or before this time
-	PoorOnly      bool                   `protobuf:"varint,7,opt,name=poor_only,json=poorOnly,proto3" json:"poor_only,omitempty"` // the join failed, or a sample was poor
-	Limit         uint32                 `protobuf:"varint,8,opt,name=limit,proto3" json:"limit,omitempty"`                       // 0 means 100; at most 500
-	PageToken     string                 `protobuf:"bytes,9,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Identity  string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"` // or a Session.user
+	Room      string                 `protobuf:"bytes,2,opt,name=room,proto3" json:"room,omitempty"`
+	RoomSid   string                 `protobuf:"bytes,3,opt,name=room_sid,json=roomSid,proto3" json:"room_sid,omitempty"` // one meeting; set room too, which is indexed
+	Prefix    string                 `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	SinceMs   int64                  `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`    // the session ended at or after this time
+	UntilMs   int64                  `protobuf:"varint,6,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`    // the session started at or before this time
+	PoorOnly  bool                   `protobuf:"varint,7,opt,name=poor_only,json=poorOnly,proto3" json:"poor_only,omitempty"` // the join failed, or a sample was poor
+	Limit     uint32                 `protobuf:"varint,8,opt,name=limit,proto3" json:"limit,omitempty"`                       // 0 means 100; at most 500
+	PageToken string                 `protobuf:"bytes,9,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Further values that identity and room accept.
+	MoreIdentities []string `protobuf:"bytes,10,rep,name=more_identities,json=moreIdentities,proto3" json:"more_identities,omitempty"`
+	MoreRooms      []string `protobuf:"bytes,11,rep,name=more_rooms,json=moreRooms,proto3" json:"more_rooms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListRequest) Reset() {
@@ -130,6 +133,20 @@ func (x *ListRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListRequest) GetMoreIdentities() []string {
+	if x != nil {
+		return x.MoreIdentities
+	}
+	return nil
+}
+
+func (x *ListRequest) GetMoreRooms() []string {
+	if x != nil {
+		return x.MoreRooms
+	}
+	return nil
 }
 
 type ListResponse struct {
@@ -564,10 +581,11 @@ func (x *Network) GetRegions() []string {
 }
 
 type EraseRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Identity       string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	MoreIdentities []string               `protobuf:"bytes,2,rep,name=more_identities,json=moreIdentities,proto3" json:"more_identities,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EraseRequest) Reset() {
@@ -607,10 +625,18 @@ func (x *EraseRequest) GetIdentity() string {
 	return ""
 }
 
+func (x *EraseRequest) GetMoreIdentities() []string {
+	if x != nil {
+		return x.MoreIdentities
+	}
+	return nil
+}
+
 type EraseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Nodes that have not confirmed the erasure. They complete it by themselves, once they are running and connected.
 	Pending       []string `protobuf:"bytes,1,rep,name=pending,proto3" json:"pending,omitempty"`
+	NothingFound  bool     `protobuf:"varint,2,opt,name=nothing_found,json=nothingFound,proto3" json:"nothing_found,omitempty"` // on the nodes that answered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,11 +678,18 @@ func (x *EraseResponse) GetPending() []string {
 	return nil
 }
 
+func (x *EraseResponse) GetNothingFound() bool {
+	if x != nil {
+		return x.NothingFound
+	}
+	return false
+}
+
 var File_sessions_query_proto protoreflect.FileDescriptor
 
 const file_sessions_query_proto_rawDesc = "" +
 	"\n" +
-	"\x14sessions/query.proto\x12\x0fmaille.sessions\x1a\x16sessions/session.proto\"\xf8\x01\n" +
+	"\x14sessions/query.proto\x12\x0fmaille.sessions\x1a\x16sessions/session.proto\"\xc0\x02\n" +
 	"\vListRequest\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
 	"\x04room\x18\x02 \x01(\tR\x04room\x12\x19\n" +
@@ -667,7 +700,11 @@ const file_sessions_query_proto_rawDesc = "" +
 	"\tpoor_only\x18\a \x01(\bR\bpoorOnly\x12\x14\n" +
 	"\x05limit\x18\b \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\t \x01(\tR\tpageToken\"\xa3\x01\n" +
+	"page_token\x18\t \x01(\tR\tpageToken\x12'\n" +
+	"\x0fmore_identities\x18\n" +
+	" \x03(\tR\x0emoreIdentities\x12\x1d\n" +
+	"\n" +
+	"more_rooms\x18\v \x03(\tR\tmoreRooms\"\xa3\x01\n" +
 	"\fListResponse\x124\n" +
 	"\bsessions\x18\x01 \x03(\v2\x18.maille.sessions.SessionR\bsessions\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x125\n" +
@@ -696,11 +733,13 @@ const file_sessions_query_proto_rawDesc = "" +
 	"\rpoor_sessions\x18\x03 \x01(\rR\fpoorSessions\x12!\n" +
 	"\ffailed_joins\x18\x04 \x01(\rR\vfailedJoins\x12/\n" +
 	"\x06totals\x18\x05 \x01(\v2\x17.maille.sessions.TotalsR\x06totals\x12\x18\n" +
-	"\aregions\x18\x06 \x03(\tR\aregions\"*\n" +
+	"\aregions\x18\x06 \x03(\tR\aregions\"S\n" +
 	"\fEraseRequest\x12\x1a\n" +
-	"\bidentity\x18\x01 \x01(\tR\bidentity\")\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity\x12'\n" +
+	"\x0fmore_identities\x18\x02 \x03(\tR\x0emoreIdentities\"N\n" +
 	"\rEraseResponse\x12\x18\n" +
-	"\apending\x18\x01 \x03(\tR\apendingB\"Z maille/proto/sessions;sessionspbb\x06proto3"
+	"\apending\x18\x01 \x03(\tR\apending\x12#\n" +
+	"\rnothing_found\x18\x02 \x01(\bR\fnothingFoundB\"Z maille/proto/sessions;sessionspbb\x06proto3"
 
 var (
 	file_sessions_query_proto_rawDescOnce sync.Once

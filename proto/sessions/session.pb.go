@@ -160,6 +160,7 @@ type Session struct {
 	Events         []*Event               `protobuf:"bytes,14,rep,name=events,proto3" json:"events,omitempty"`
 	AllowedRegions []string               `protobuf:"bytes,15,rep,name=allowed_regions,json=allowedRegions,proto3" json:"allowed_regions,omitempty"` // of the room; empty means all
 	TraceId        string                 `protobuf:"bytes,16,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
+	User           string                 `protobuf:"bytes,28,opt,name=user,proto3" json:"user,omitempty"` // the ID of a user of the meeting service, whose identity differs in each meeting
 	// The next fields describe the latest leg.
 	Node      string `protobuf:"bytes,17,opt,name=node,proto3" json:"node,omitempty"`
 	Region    string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
@@ -174,6 +175,8 @@ type Session struct {
 	// The next fields are computed for each query, and are not stored.
 	Verdict       *Verdict `protobuf:"bytes,26,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	Legs          []*Leg   `protobuf:"bytes,27,rep,name=legs,proto3" json:"legs,omitempty"` // oldest first
+	UserName      string   `protobuf:"bytes,29,opt,name=user_name,json=userName,proto3" json:"user_name,omitempty"`
+	Title         string   `protobuf:"bytes,30,opt,name=title,proto3" json:"title,omitempty"` // of the meeting
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +323,13 @@ func (x *Session) GetTraceId() string {
 	return ""
 }
 
+func (x *Session) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
 func (x *Session) GetNode() string {
 	if x != nil {
 		return x.Node
@@ -395,6 +405,20 @@ func (x *Session) GetLegs() []*Leg {
 		return x.Legs
 	}
 	return nil
+}
+
+func (x *Session) GetUserName() string {
+	if x != nil {
+		return x.UserName
+	}
+	return ""
+}
+
+func (x *Session) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
 }
 
 // What the client says about itself.
@@ -1303,7 +1327,7 @@ var File_sessions_session_proto protoreflect.FileDescriptor
 
 const file_sessions_session_proto_rawDesc = "" +
 	"\n" +
-	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\x96\a\n" +
+	"\x16sessions/session.proto\x12\x0fmaille.sessions\"\xdd\a\n" +
 	"\aSession\x12\x10\n" +
 	"\x03sid\x18\x01 \x01(\tR\x03sid\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1323,6 +1347,7 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\x06events\x18\x0e \x03(\v2\x16.maille.sessions.EventR\x06events\x12'\n" +
 	"\x0fallowed_regions\x18\x0f \x03(\tR\x0eallowedRegions\x12\x19\n" +
 	"\btrace_id\x18\x10 \x01(\tR\atraceId\x12\x12\n" +
+	"\x04user\x18\x1c \x01(\tR\x04user\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x12 \x01(\tR\x06region\x12\x1d\n" +
 	"\n" +
@@ -1334,7 +1359,9 @@ const file_sessions_session_proto_rawDesc = "" +
 	"\bfindings\x18\x18 \x03(\v2\x18.maille.sessions.FindingR\bfindings\x121\n" +
 	"\btimeline\x18\x19 \x03(\v2\x15.maille.sessions.SpanR\btimeline\x122\n" +
 	"\averdict\x18\x1a \x01(\v2\x18.maille.sessions.VerdictR\averdict\x12(\n" +
-	"\x04legs\x18\x1b \x03(\v2\x14.maille.sessions.LegR\x04legs\"\xf4\x01\n" +
+	"\x04legs\x18\x1b \x03(\v2\x14.maille.sessions.LegR\x04legs\x12\x1b\n" +
+	"\tuser_name\x18\x1d \x01(\tR\buserName\x12\x14\n" +
+	"\x05title\x18\x1e \x01(\tR\x05title\"\xf4\x01\n" +
 	"\x06Client\x12\x10\n" +
 	"\x03sdk\x18\x01 \x01(\tR\x03sdk\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x1a\n" +

@@ -74,6 +74,7 @@ func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
 		{"clock", e.clock},
 		{"buffers", e.buffers},
 		{"ffmpeg", e.ffmpeg},
+		{"sign-in", e.signIn},
 		{"speech", e.speech},
 		{"minutes", e.minutes},
 	} {

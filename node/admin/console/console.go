@@ -46,6 +46,9 @@ type Admin interface {
 	ListSessions(context.Context, *sessionspb.ListRequest) (*sessionspb.ListResponse, error)
 	ShowSession(context.Context, *sessionspb.ShowRequest) (*sessionspb.ShowResponse, error)
 	ListNetworks(context.Context, *sessionspb.NetworksRequest) (*sessionspb.NetworksResponse, error)
+	Search(context.Context, *adminpb.SearchRequest) (*adminpb.SearchResponse, error)
+	ShowUser(context.Context, *adminpb.UserRequest) (*adminpb.UserReport, error)
+	Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error)
 }
 
 // Handler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for the
@@ -82,6 +85,9 @@ func Handler(admin Admin, meeting string) http.Handler {
 	mux.Handle("GET /console/sessions", historyQuery(admin.ListSessions))
 	mux.Handle("GET /console/session", historyQuery(admin.ShowSession))
 	mux.Handle("GET /console/networks", historyQuery(admin.ListNetworks))
+	mux.Handle("GET /console/search", historyQuery(admin.Search))
+	mux.Handle("GET /console/user", historyQuery(admin.ShowUser))
+	mux.Handle("GET /console/usage", historyQuery(admin.Usage))
 	mux.Handle("POST /console/drain", requireHeader(func(w http.ResponseWriter, r *http.Request) {
 		req := new(adminpb.DrainRequest)
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))

@@ -11,7 +11,7 @@ import (
 // maxQuery limits a history query, in bytes. It contains a few names and a page token.
 const maxQuery = 16 << 10
 
-// historyQuery serves a query of the session history. The parameter q contains the request as JSON.
+// historyQuery serves a query about sessions, users or usage. The parameter q contains the request as JSON.
 func historyQuery[Q, A proto.Message](call func(context.Context, Q) (A, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var req Q

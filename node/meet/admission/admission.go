@@ -13,7 +13,7 @@ import (
 type Role string
 
 const (
-	Host   Role = "host" // the owner, or a holder of the host link
+	Host   Role = "host" // the owner, a co-organiser, or a holder of the host link
 	Cohost Role = "cohost"
 	User   Role = "user" // signed in
 	Guest  Role = "guest"
@@ -70,6 +70,16 @@ type Standing struct {
 	Admission, Removal, Cohost, Screen *meetpb.Decision
 	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
 	Presence *meetpb.Decision
+	// FormerHost makes a user of a host who has been replaced.
+	FormerHost bool
+}
+
+// Kind is like Attendee.Kind, but current.
+func (s Standing) Kind() Role {
+	if s.FormerHost {
+		return User
+	}
+	return s.Attendee.Kind()
 }
 
 // Proof is what a token or a pass says about its holder's past. Times are Unix milliseconds, or 0.
@@ -79,6 +89,7 @@ type Proof struct {
 	// The holder's session lasted at least from JoinedMs to SeenMs.
 	JoinedMs, SeenMs int64
 	Resuming         bool
+	Colleague        bool
 }
 
 func (c Controls) valid(d *meetpb.Decision) bool { return d.GetMadeMs() > c.FinishedMs }
@@ -93,7 +104,7 @@ func (c Controls) Closed(now time.Time) bool {
 
 // Role returns an attendee's current role.
 func (c Controls) Role(s Standing) Role {
-	if kind := s.Attendee.Kind(); kind != User && kind != Guest || !c.InForce(s.Cohost) || c.InForce(s.Removal) {
+	if kind := s.Kind(); kind != User && kind != Guest || !c.InForce(s.Cohost) || c.InForce(s.Removal) {
 		return kind
 	}
 	return Cohost
@@ -113,7 +124,7 @@ func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
 	wasPresent := func(d *meetpb.Decision) bool {
 		return c.valid(d) && (slices.Contains(d.Present, string(s.Attendee)) || s.Presence.GetMadeMs() >= d.MadeMs || p.spans(d.MadeMs, now))
 	}
-	signedIn, access := s.Attendee.Kind() == User, c.Meeting.Access
+	signedIn, access := s.Kind() == User, c.Meeting.Access
 	switch {
 	case c.Role(s).Moderates():
 		return Admitted
@@ -127,7 +138,8 @@ func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
 		return SignInRequired
 	case c.Closed(now):
 		return Ended
-	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)):
+	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)),
+		access == meetpb.Access_COLLEAGUES && p.Colleague:
 		return Admitted
 	}
 	return NeedsApproval

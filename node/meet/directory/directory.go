@@ -50,7 +50,7 @@ type Directory struct {
 
 // Open declares the table of meetings.
 func Open(s *store.Store) *Directory {
-	return &Directory{s, store.NewTable[*meetpb.Shard](s, kind, nil)}
+	return &Directory{s, store.NewEncodedTable[*meetpb.Shard](s, kind, decodeOutsiders)}
 }
 
 // Watch calls fn after any node has changed a shard.
@@ -116,21 +116,8 @@ func (d *Directory) WithPIN(pin string) *meetpb.Meeting {
 	return find(shard, func(m *meetpb.Meeting) bool { return PIN(m) == pin })
 }
 
-// OwnedBy returns a user's meetings, newest first.
-func (d *Directory) OwnedBy(owner string) []*meetpb.Meeting {
-	shard, _ := d.read(ownerShard(owner))
-	return ownedBy(shard, owner)
-}
-
-// ownedBy returns nothing for the empty owner.
-func ownedBy(shard *meetpb.Shard, owner string) (out []*meetpb.Meeting) {
-	for _, m := range slices.Backward(shard.Meetings) {
-		if owner != "" && m.Owner == owner {
-			out = append(out, m)
-		}
-	}
-	return out
-}
+// Empty reports whether no meeting was ever created.
+func (d *Directory) Empty() bool { return d.table.Len() == 0 }
 
 // All yields every meeting. It decodes one shard at a time.
 func (d *Directory) All() iter.Seq[*meetpb.Meeting] {
@@ -150,7 +137,7 @@ func (d *Directory) All() iter.Seq[*meetpb.Meeting] {
 func (d *Directory) Create(ctx context.Context, m *meetpb.Meeting, perOwner int) error {
 	m.Id = newID(m.Owner)
 	return d.write(ctx, ShardOf(m.Id), func(shard *meetpb.Shard) error {
-		if len(ownedBy(shard, m.Owner)) >= perOwner {
+		if m.Owner != "" && d.CountOwned(m.Owner) >= perOwner {
 			return ErrQuota
 		}
 		if proto.Size(shard) >= shardLimit || d.full() {
@@ -192,11 +179,13 @@ func (d *Directory) Delete(ctx context.Context, seen *meetpb.Meeting) error {
 	return err
 }
 
-// update fails with ErrNotFound if the meeting was revoked after it was seen, because the caller's authority may have
-// come from the old link.
+// update fails with ErrNotFound if the meeting was revoked or handed over after it was seen, because the caller's
+// authority may have ended with that.
 func (d *Directory) update(ctx context.Context, seen *meetpb.Meeting, change func(*meetpb.Meeting, *meetpb.Shard)) (m *meetpb.Meeting, err error) {
 	err = d.write(ctx, ShardOf(seen.Id), func(shard *meetpb.Shard) error {
-		if m = find(shard, func(m *meetpb.Meeting) bool { return m.Id == seen.Id && slices.Equal(m.Secret, seen.Secret) }); m == nil {
+		if m = find(shard, func(m *meetpb.Meeting) bool {
+			return m.Id == seen.Id && m.Owner == seen.Owner && slices.Equal(m.Secret, seen.Secret)
+		}); m == nil {
 			return ErrNotFound
 		}
 		change(m, shard)
@@ -215,6 +204,7 @@ func (d *Directory) write(ctx context.Context, name string, change func(*meetpb.
 		if err := change(shard); err != nil {
 			return none, err
 		}
+		shard.Outsiders = outsidersOf(name, shard)
 		return none, d.table.CommitIn(ctx, tx, name, shard)
 	})
 	return err

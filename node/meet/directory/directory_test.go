@@ -65,7 +65,7 @@ func TestConcurrentCreationKeepsTheQuota(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if n := len(nodes[1].OwnedBy("ann")); n != 12 {
+		if n := len(nodes[1].HostedBy("ann")); n != 12 {
 			t.Errorf("%d meetings, want 12", n)
 		}
 	})

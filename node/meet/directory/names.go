@@ -95,3 +95,26 @@ func Matches(text, key string) bool { return key != "" && hmac.Equal([]byte(text
 func PIN(m *meetpb.Meeting) string {
 	return fmt.Sprintf("%s%0*d", ShardOf(m.Id), PINLength-shardDigits, m.Pin)
 }
+
+// RoomPrefix starts the name of every meeting's room.
+const RoomPrefix = "meeting-"
+
+// RoomName returns the name of a meeting's room.
+func RoomName(id string) string { return RoomPrefix + id }
+
+// MeetingID reports whether a room is named like a meeting's. The meeting may not exist.
+func MeetingID(room string) (id string, ok bool) {
+	id, ok = strings.CutPrefix(room, RoomPrefix)
+	return id, ok && ValidID(id)
+}
+
+// ParseID returns the ID in a meeting's link or room name. Any other text is returned unchanged.
+func ParseID(text string) string {
+	if _, path, ok := strings.Cut(text, "/m/"); ok {
+		text, _, _ = strings.Cut(path, "/")
+	}
+	return strings.TrimPrefix(text, RoomPrefix)
+}
+
+// AccessName returns an access mode as the APIs spell it.
+func AccessName(a meetpb.Access) string { return strings.ToLower(a.String()) }

@@ -21,6 +21,7 @@ const (
 type attempt struct {
 	Secret string `json:"secret"`
 	Next   string `json:"next"`
+	Trial  string `json:"trial,omitempty"`
 }
 
 func (a attempt) state() string    { return hash("state", a.Secret) }

@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -44,12 +45,12 @@ func newKey() *ecdsa.PrivateKey {
 // fakeProvider replaces the nodes' HTTP transport. Its code is the nonce, and it redeems a code any number of times, so
 // that only the node's own checks can stop a replay.
 type fakeProvider struct {
-	published   *ecdsa.PrivateKey
-	method      jwt.SigningMethod
-	key         any
-	token, info jwt.MapClaims
-	infoKey     any // signs userinfo unless nil
-	logout      string
+	published      *ecdsa.PrivateKey
+	method         jwt.SigningMethod
+	key            any
+	token, info    jwt.MapClaims
+	infoKey        any // signs userinfo unless nil
+	logout, access string
 	// postOnly rejects a secret in the Authorization header.
 	postOnly, hangs bool
 	secret          string
@@ -88,12 +89,15 @@ func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
 			c[name] = value
 		}
 		p.redeemed = append(p.redeemed, r.PostForm)
-		body = claims{"access_token": "access", "token_type": "Bearer", "id_token": p.sign(c, p.key)}
+		body = claims{"access_token": cmp.Or(p.access, "access"), "token_type": "Bearer", "id_token": p.sign(c, p.key)}
 		if _, basic, _ := r.BasicAuth(); r.FormValue("client_secret") != p.secret && (p.postOnly || basic != p.secret) {
 			w.WriteHeader(http.StatusUnauthorized)
 			body = claims{"error": "invalid_client"}
 		}
 	case "/userinfo":
+		if p.info == nil {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
 		if body = p.info; p.infoKey != nil {
 			w.Header().Set("Content-Type", "application/jwt; charset=utf-8")
 			_, _ = io.WriteString(w, p.sign(p.info, p.infoKey))
@@ -133,7 +137,8 @@ func (f *fixture) node(name string, cfg config.OIDC) *Service {
 	f.Cleanup(func() { _ = entries.Close() })
 	s := New(feature.Deps{
 		Log: slog.New(slog.DiscardHandler), Net: struct{ mesh.Net }{}, Store: entries, HTTP: http.NewServeMux(), Problems: func(func() []*adminpb.Problem) {},
-	}, cfg, func(*http.Request) string { return site })
+		Config: config.Config{Meetings: config.Meetings{OIDC: cfg}},
+	}, func(*http.Request) string { return site })
 	s.provider.client.Transport = transport{f.fakeProvider}
 	n.Start()
 	return s

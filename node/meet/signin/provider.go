@@ -3,6 +3,7 @@ package signin
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -17,11 +18,9 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"maille/node/config"
-	"maille/node/feature"
 	"maille/node/limits/destination"
 	"maille/node/util/httpclient"
 	adminpb "maille/proto/admin"
-	"maille/relay/fault"
 )
 
 const (
@@ -60,9 +59,9 @@ type discovery struct {
 	err  error
 }
 
-func newProvider(d feature.Deps, cfg config.OIDC) *provider {
+func newProvider(cfg config.OIDC, node string, dial destination.Dial) *provider {
 	scopes := []string{"profile", "email"}
-	if cfg.Profile == config.ProConnect { // it has one scope per claim, and rejects the parameters of PKCE
+	if cfg.Profile == config.ProConnect { // it has one scope per claim, and does not require PKCE
 		scopes, cfg.DisablePKCE = []string{"given_name", "usual_name", "email", "uid", "siret"}, true
 	}
 	if len(cfg.Scopes) == 0 {
@@ -72,11 +71,11 @@ func newProvider(d feature.Deps, cfg config.OIDC) *provider {
 		cfg.Scopes = append([]string{oidc.ScopeOpenID}, cfg.Scopes...)
 	}
 	client := httpclient.New(httpclient.Options{
-		Dial: destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext), Proxy: http.ProxyFromEnvironment,
+		Dial: dial, Proxy: http.ProxyFromEnvironment,
 		Redirects: httpclient.SameOrigin, Timeout: requestTimeout, HeaderLimit: responseLimit, NoKeepAlive: true,
 	})
 	client.Transport = transport{client.Transport}
-	return &provider{cfg: cfg, node: d.Config.Name, client: client}
+	return &provider{cfg: cfg, node: node, client: client}
 }
 
 // transport limits the size of responses, and turns the statuses of an outage into errors.
@@ -147,7 +146,7 @@ func (p *provider) oauth(d *discovery, callback string) *oauth2.Config {
 	}
 }
 
-func (p *provider) signInURL(a attempt, callback string) (string, error) {
+func (p *provider) signInURL(a attempt, callback string, levels []string) (string, error) {
 	d, err := p.discover()
 	if err != nil {
 		return "", err
@@ -156,9 +155,13 @@ func (p *provider) signInURL(a attempt, callback string) (string, error) {
 	if !p.cfg.DisablePKCE {
 		options = append(options, oauth2.S256ChallengeOption(a.verifier()))
 	}
-	levels := p.cfg.ACR
-	if len(levels) == 0 && p.cfg.Profile == config.ProConnect {
-		levels = []string{"eidas1"} // the lowest level, so any answer is acceptable
+	switch {
+	case p.cfg.Profile != config.ProConnect:
+	case len(levels) == 0:
+		levels = []string{"eidas1"} // the lowest level of a verified identity
+	default: // ProConnect only asks for a second factor for an essential claim (OpenID Connect Core, 5.5.1.1)
+		wish, _ := json.Marshal(claims{"id_token": claims{"acr": claims{"essential": true, "values": levels}}})
+		options = append(options, oauth2.SetAuthURLParam("claims", string(wish)))
 	}
 	if len(levels) > 0 {
 		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(levels, " ")))

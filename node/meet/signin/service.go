@@ -16,6 +16,10 @@ import (
 	"maille/node/clientaddr"
 	"maille/node/config"
 	"maille/node/feature"
+	"maille/node/limits/destination"
+	"maille/node/store"
+	adminpb "maille/proto/admin"
+	"maille/relay/fault"
 )
 
 // Operators register callbackPath and signedOutPath with their provider, so these must not change.
@@ -41,31 +45,46 @@ const (
 	errExpired     reason = "expired"     // this browser has no such attempt
 	errInvalid     reason = "invalid"     // the provider's answer is not acceptable
 	errLevel       reason = "level"       // the authentication level is not one of oidc.acr
+	errNotAllowed  reason = "not_allowed" // by oidc.allowed_domains and allowed_claims
 )
 
 // Service is safe for concurrent use. A nil *Service has no users.
 type Service struct {
 	deps     feature.Deps
-	cfg      config.OIDC
 	origin   func(*http.Request) string
 	provider *provider
 	sessions sessions
 	limiter  limiter
+	trials   *store.Table[*adminpb.SignInTest]
 }
 
-// New registers the routes under /auth/, or returns nil if cfg has no issuer. origin returns the scheme and host at which
+// New registers the routes under /auth/, or returns nil if there is no issuer. origin returns the scheme and host at which
 // a browser reaches the service.
-func New(d feature.Deps, cfg config.OIDC, origin func(*http.Request) string) *Service {
+func New(d feature.Deps, origin func(*http.Request) string) *Service {
+	cfg := d.Config.Meetings.OIDC
 	if cfg.Issuer == "" {
 		return nil
 	}
-	s := &Service{deps: d, cfg: cfg, origin: origin, provider: newProvider(d, cfg), sessions: openSessions(d.Store, cfg), limiter: newLimiter()}
+	s := &Service{
+		deps: d, origin: origin, sessions: openSessions(d.Store, cfg), limiter: newLimiter(), trials: store.NewTable[*adminpb.SignInTest](d.Store, trialKind, nil),
+		provider: newProvider(cfg, d.Config.Name, destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext)),
+	}
 	d.HTTP.Handle("GET "+signInPath, private(s.signIn))
 	d.HTTP.Handle("GET "+callbackPath, private(s.callback))
 	d.HTTP.Handle("POST "+signOutPath, http.NewCrossOriginProtection().Handler(private(s.signOut)))
 	d.HTTP.Handle("GET "+signedOutPath, http.RedirectHandler(homePath, http.StatusSeeOther))
-	d.Problems(s.provider.problems)
+	d.Problems(s.problems)
 	return s
+}
+
+func (s *Service) rules() config.OIDC { return s.deps.Config.Current().Meetings.OIDC }
+
+func (s *Service) problems() []*adminpb.Problem {
+	out := s.provider.problems()
+	for _, text := range DeadRules(s.rules()) {
+		out = append(out, &adminpb.Problem{Node: s.deps.Config.Name, Text: text, Next: DeadRuleAdvice})
+	}
+	return out
 }
 
 // private keeps responses out of caches, and meeting links out of the provider's logs.
@@ -83,14 +102,14 @@ func (s *Service) User(r *http.Request) *User {
 		return nil
 	}
 	if found := s.sessions.find(r.Context(), s.cookies(nil, r).get(sessionCookie)); found != nil {
-		return &found.User
+		return found.current(s.rules())
 	}
 	return nil
 }
 
 func (s *Service) signIn(w http.ResponseWriter, r *http.Request) {
-	a := attempt{Secret: rand.Text(), Next: localPath(r.URL.Query().Get("next"))}
-	target, err := s.provider.signInURL(a, s.origin(r)+callbackPath)
+	a := attempt{Secret: rand.Text(), Next: localPath(r.URL.Query().Get("next")), Trial: s.trial(r.URL.Query().Get("test"))}
+	target, err := s.provider.signInURL(a, s.origin(r)+callbackPath, s.rules().ACR)
 	if err != nil {
 		s.fail(w, a.Next, err)
 		return
@@ -105,35 +124,53 @@ func (s *Service) callback(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, homePath, fmt.Errorf("%w: the browser has no cookie for this attempt", errExpired))
 		return
 	}
-	if err := s.complete(w, r, a); err != nil {
+	id, err := s.authenticate(r, a)
+	if s.trial(a.Trial) != "" {
+		s.finishTrial(w, a.Trial, id, err)
+		return
+	}
+	if err == nil {
+		err = s.startSession(w, r, a, id)
+	}
+	if err != nil {
 		s.fail(w, a.Next, err)
 		return
 	}
 	redirect(w, a.Next)
 }
 
-// complete redeems the authorization code and starts a session.
-func (s *Service) complete(w http.ResponseWriter, r *http.Request, a attempt) error {
+// authenticate redeems the authorization code.
+func (s *Service) authenticate(r *http.Request, a attempt) (*identity, error) {
 	q := r.URL.Query()
 	switch refusal := q.Get("error"); {
 	case refusal == "server_error" || refusal == "temporarily_unavailable":
-		return fmt.Errorf("%w: %s", errUnavailable, refusal)
+		return nil, fmt.Errorf("%w: %s", errUnavailable, refusal)
 	case refusal != "":
-		return fmt.Errorf("%w: %s: %s", errDenied, refusal, q.Get("error_description"))
-	case q.Has("iss") && q.Get("iss") != s.cfg.Issuer: // RFC 9207
-		return errors.New("the response comes from another issuer")
+		return nil, fmt.Errorf("%w: %s: %s", errDenied, refusal, q.Get("error_description"))
+	case q.Has("iss") && q.Get("iss") != s.rules().Issuer: // RFC 9207
+		return nil, errors.New("the response comes from another issuer")
 	case q.Get("code") == "" || len(q.Get("code")) > codeLimit:
-		return errors.New("the response has no usable code")
+		return nil, errors.New("the response has no usable code")
 	}
 	if !s.limiter.acquire(clientaddr.Of(r).Client(s.deps.Config.TrustsProxy), time.Now()) {
-		return fmt.Errorf("%w: too many attempts", errUnavailable)
+		return nil, fmt.Errorf("%w: too many attempts", errUnavailable)
 	}
 	defer s.limiter.release()
-	id, err := s.provider.redeem(r.Context(), a, q.Get("code"), s.origin(r)+callbackPath)
-	if err != nil {
-		return err
+	return s.provider.redeem(r.Context(), a, q.Get("code"), s.origin(r)+callbackPath)
+}
+
+func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt, id *identity) error {
+	cfg := s.rules()
+	f := factsOf(cfg, id.claims)
+	switch may := f.rights(cfg); {
+	case !f.hasLevel(cfg):
+		return fmt.Errorf("%w: %s", errLevel, may.signIn.why)
+	case !may.signIn.ok:
+		return fmt.Errorf("%w: %s", errNotAllowed, may.signIn.why)
+	case !may.create.ok && s.limiter.mayLog(time.Now()):
+		s.deps.Log.Info("a user has signed in, but cannot create meetings", "why", may.create.why, "next", "maille meeting test-sign-in")
 	}
-	value, err := s.sessions.start(userOf(s.cfg, id.claims), id.issued, a.nonce())
+	value, err := s.sessions.start(userOf(cfg, id.claims), f, id.issued, a.nonce())
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func TestSession(t *testing.T) {
 		time.Sleep(time.Minute)
 		f.signedIn(r, false)
 		r = f.request("GET", "/")
-		added := f.node("nice", f.paris.cfg)
+		added := f.node("nice", f.paris.rules())
 		time.Sleep(time.Second)
 		if u := added.User(r); u == nil || u.Name != "Host" || !u.MayCreate {
 			f.Errorf("a new node sees the user %v", u)

@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -24,13 +25,29 @@ const (
 	nonceKeySize = 8
 )
 
-// session is the content of the session cookie. Names and addresses stay in the browser: the store has only a hash of
-// the cookie, which proves that a node issued it.
+// session is the content of the session cookie. The store has only its hash, which proves that a node issued it.
 type session struct {
 	User
 	Key       string `json:"key"`
 	Secret    string `json:"secret"`
 	StartedMs int64  `json:"started"`
+	Facts     *facts `json:"facts,omitempty"` // nil if an earlier release issued the cookie
+}
+
+// current returns the user under the rules as they are now, or nil if these no longer allow the session.
+func (s *session) current(cfg config.OIDC) *User {
+	u, f := s.User, cmp.Or(s.Facts, &facts{Address: s.Email, Verified: true})
+	if s.Facts == nil { // its level and claims were checked at sign-in
+		cfg.ACR = nil
+		if s.MayCreate {
+			cfg.CreatorDomains = []string{"*"}
+		}
+	}
+	if !u.apply(cfg, *f) {
+		return nil
+	}
+	u.Session, u.SignedIn = s.Key, time.UnixMilli(s.StartedMs)
+	return &u
 }
 
 type sessions struct {
@@ -59,7 +76,7 @@ func keyAt(user User, issued time.Time) string {
 }
 
 // start returns the cookie of a new session. It needs no quorum.
-func (s sessions) start(user User, issued time.Time, nonce string) (cookie string, err error) {
+func (s sessions) start(user User, f facts, issued time.Time, nonce string) (cookie string, err error) {
 	now, key := time.Now(), keyAt(user, issued)+nonce[:nonceKeySize]
 	if _, used := s.hashes.Get(key); used {
 		return "", errors.New("the ID token has been used before")
@@ -70,7 +87,7 @@ func (s sessions) start(user User, issued time.Time, nonce string) (cookie strin
 		}
 		s.hashes.Delete(others[0].ID)
 	}
-	cookie = encode(session{User: user, Key: key, Secret: rand.Text(), StartedMs: now.UnixMilli()})
+	cookie = encode(session{User: user, Facts: &f, Key: key, Secret: rand.Text(), StartedMs: now.UnixMilli()})
 	if err := s.hashes.Put(key, wrapperspb.String(s.hash(cookie))); err != nil {
 		return "", fmt.Errorf("%w: %w", errUnavailable, err)
 	}
@@ -100,7 +117,40 @@ func (s sessions) find(ctx context.Context, cookie string) *session {
 func (s sessions) end(ctx context.Context, cookie string) bool {
 	found := s.find(ctx, cookie)
 	if found != nil {
-		_ = s.hashes.Put(found.Key, new(wrapperspb.StringValue)) // an entry can always shrink
+		s.revoke(found.Key)
 	}
 	return found != nil
+}
+
+// Ended reports whether this node knows that a User.Session was signed out.
+func (s *Service) Ended(session string) bool {
+	if s == nil || session == "" {
+		return false
+	}
+	stored, ok := s.sessions.hashes.Get(session)
+	return ok && stored.Value == ""
+}
+
+// Sessions lists a user's current sessions.
+func (s *Service) Sessions(user string) (keys []string) {
+	if s == nil {
+		return nil
+	}
+	for _, row := range s.sessions.hashes.List(user + "/") {
+		if row.Value.Value != "" {
+			keys = append(keys, row.ID)
+		}
+	}
+	return keys
+}
+
+// SignOut ends all sessions of a user. It needs no quorum.
+func (s *Service) SignOut(user string) {
+	for _, key := range s.Sessions(user) {
+		s.sessions.revoke(key)
+	}
+}
+
+func (s sessions) revoke(key string) {
+	_ = s.hashes.Put(key, new(wrapperspb.StringValue)) // an entry can always shrink
 }

@@ -2,6 +2,7 @@ package signin
 
 import (
 	"context"
+	"crypto/sha512"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,10 +22,11 @@ import (
 const tokenAgeLimit = 10 * time.Minute
 
 var algorithms = []string{
-	oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA, string(jose.HS256),
+	oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA,
+	string(jose.HS256), string(jose.HS384), string(jose.HS512),
 }
 
-// keySet adds HS256, which ProConnect offers, to go-oidc's algorithms. Its key is the client secret and never a
+// keySet adds HMAC, which ProConnect and LemonLDAP::NG use, to go-oidc's algorithms. Its key is the client secret and never a
 // published key (OpenID Connect Core, 10.1).
 type keySet struct {
 	published oidc.KeySet
@@ -33,8 +34,10 @@ type keySet struct {
 }
 
 func (k keySet) VerifySignature(ctx context.Context, token string) ([]byte, error) {
-	if signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.HS256}); err == nil {
-		return signed.Verify([]byte(k.secret))
+	if signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512}); err == nil {
+		// go-jose refuses a key that is shorter than the hash, but providers use one. HMAC pads it with zeros anyway (RFC 2104),
+		// and these tokens come straight from the provider.
+		return signed.Verify(append([]byte(k.secret), make([]byte, max(0, sha512.Size-len(k.secret)))...))
 	}
 	return k.published.VerifySignature(ctx, token)
 }
@@ -43,7 +46,8 @@ func (k keySet) VerifySignature(ctx context.Context, token string) ([]byte, erro
 type identity struct {
 	token  string
 	issued time.Time
-	claims claims // including those from userinfo
+	claims claims   // including those from userinfo
+	notes  []string // for an operator who tests the sign-in
 }
 
 // redeem exchanges an authorization code for the user's identity.
@@ -58,10 +62,17 @@ func (p *provider) redeem(ctx context.Context, a attempt, code, callback string)
 	}
 	raw, _ := tokens.Extra("id_token").(string)
 	id, err := p.verify(ctx, d, raw, a.nonce())
-	if err != nil || d.UserInfoURL == "" {
-		return id, err
+	if err != nil {
+		return nil, err
+	}
+	if p.addRoles(ctx, d, tokens.AccessToken, id.claims); d.UserInfoURL == "" {
+		return id, nil
 	}
 	info, err := p.userInfo(ctx, d, tokens)
+	if errors.Is(err, errUserInfoRefused) {
+		id.notes = append(id.notes, err.Error())
+		return id, nil
+	}
 	if err != nil {
 		return nil, fmt.Errorf("userinfo: %w", err)
 	}
@@ -71,6 +82,27 @@ func (p *provider) redeem(ctx context.Context, a attempt, code, callback string)
 	id.claims.merge(info)
 	return id, nil
 }
+
+// addRoles copies Keycloak's roles, which by default are only in the access token. Other providers' tokens may be opaque,
+// or signed for another party.
+func (p *provider) addRoles(ctx context.Context, d *discovery, accessToken string, into claims) {
+	var c claims
+	signed, err := jose.ParseSignedCompact(accessToken, []jose.SignatureAlgorithm{jose.RS256, jose.RS512, jose.PS256, jose.ES256, jose.EdDSA})
+	if err != nil || json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &c) != nil || c.text("azp") != p.cfg.ClientID || c.text("sub") != into.text("sub") {
+		return
+	}
+	for _, name := range []string{"realm_access", "resource_access"} {
+		if c[name] == nil || into[name] != nil {
+			continue
+		}
+		if _, err := d.keys.VerifySignature(ctx, accessToken); err == nil {
+			into[name] = c[name]
+		}
+	}
+}
+
+// errUserInfoRefused is how AD FS answers a token that was issued for another resource.
+var errUserInfoRefused = errors.New("the provider refuses the userinfo request, so only the ID token's claims are used")
 
 func (p *provider) exchange(ctx context.Context, client *oauth2.Config, a attempt, code string) (*oauth2.Token, error) {
 	var options []oauth2.AuthCodeOption
@@ -121,10 +153,8 @@ func (p *provider) verify(ctx context.Context, d *discovery, raw, nonce string) 
 		return nil, errors.New("the ID token was issued to another client")
 	case time.Since(token.IssuedAt).Abs() > tokenAgeLimit:
 		return nil, fmt.Errorf("the ID token was issued at %v; check the clocks of this node and the provider", token.IssuedAt)
-	case len(p.cfg.ACR) > 0 && !slices.Contains(p.cfg.ACR, c.text("acr")):
-		return nil, fmt.Errorf("%w: the ID token has acr %q", errLevel, c.text("acr"))
 	}
-	return &identity{raw, token.IssuedAt, c}, nil
+	return &identity{token: raw, issued: token.IssuedAt, claims: c}, nil
 }
 
 // userInfo replaces go-oidc's, which supports no HS256 and does not check for whom a signed response is meant.
@@ -139,6 +169,9 @@ func (p *provider) userInfo(ctx context.Context, d *discovery, tokens *oauth2.To
 		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
+		return nil, errUserInfoRefused
+	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("status %d", resp.StatusCode)
 	}

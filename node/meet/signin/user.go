@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"maille/node/config"
@@ -20,15 +21,20 @@ const (
 	emailLimit = 254
 )
 
-// User describes a user as of their sign-in.
+// User describes a signed-in user. Nodes of an earlier release read its JSON form from the session cookie.
 type User struct {
 	// ID is a hash of the issuer and the subject, in 22 URL-safe characters. Meetings are stored under it, so its
 	// derivation must not change.
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	// Email is empty unless the provider has verified the address.
+	// Email is empty unless the provider has verified the address, or is trusted.
 	Email     string `json:"email"`
 	MayCreate bool   `json:"may_create"`
+
+	Address   string    `json:"-"` // like Email, but may be unverified
+	Colleague bool      `json:"-"`
+	Session   string    `json:"-"` // see Service.Ended
+	SignedIn  time.Time `json:"-"`
 }
 
 // claims holds the claims of an ID token or a userinfo response.
@@ -66,50 +72,26 @@ func (c claims) merge(info claims) {
 	if email := info.text("email"); email != "" && email != c.text("email") {
 		delete(c, "email_verified")
 	}
+	delete(info, "acr") // only the ID token describes this authentication
 	maps.Copy(c, info)
 }
 
+// userOf applies the rules as they are at sign-in.
 func userOf(cfg config.OIDC, c claims) User {
-	c = maps.Clone(c)
-	// ProConnect has no email_verified claim. Its addresses come from the directories of the administrations.
-	verified := c.has("email_verified", "true") || cfg.Profile == config.ProConnect && c["email_verified"] == nil
-	if !verified || len(c.text("email")) > emailLimit {
-		delete(c, "email")
-	}
-	u := User{ID: hash(cfg.Issuer, c.text("sub"))[:shortHashSize], Email: c.text("email")}
+	u := User{ID: hash(cfg.Issuer, c.text("sub"))[:shortHashSize]}
+	u.apply(cfg, factsOf(cfg, c))
 	fullName := c.text("given_name") + " " + cmp.Or(c.text("usual_name"), c.text("family_name"))
-	for _, name := range []string{c.text("name"), fullName, c.text("preferred_username"), u.Email, c.text("sub")} {
+	for _, name := range []string{c.text("name"), fullName, c.text("preferred_username"), u.Email, c.text("upn"), c.text("unique_name"), c.text("sub")} {
 		u.Name = cmp.Or(u.Name, displayText(name, nameLimit))
 	}
-	u.MayCreate = slices.ContainsFunc(cfg.CreatorDomains, func(domain string) bool { return inDomain(u.Email, domain) }) ||
-		slices.ContainsFunc(cfg.CreatorClaims, func(rule string) bool {
-			name, value, _ := strings.Cut(rule, "=")
-			return c.has(name, value)
-		})
 	return u
 }
 
-// inDomain matches an address against "example.org", "*.example.org" or "*".
-func inDomain(email, pattern string) bool {
-	if pattern == "*" {
-		return true
-	}
-	_, domain, _ := strings.Cut(email, "@")
-	if domain == "" || strings.Contains(domain, "@") {
-		return false
-	}
-	domain, pattern = lowerASCII(domain), lowerASCII(pattern)
-	return domain == pattern || strings.HasPrefix(pattern, "*.") && strings.HasSuffix(domain, pattern[1:])
-}
-
-// lowerASCII differs from strings.ToLower, which turns some other letters into ASCII ones, such as İ into i.
-func lowerASCII(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r > unicode.MaxASCII {
-			return r
-		}
-		return unicode.ToLower(r)
-	}, s)
+// apply sets the fields that depend on the rules, and reports whether the user may be signed in.
+func (u *User) apply(cfg config.OIDC, f facts) bool {
+	r := f.rights(cfg)
+	u.Email, u.Address, u.MayCreate, u.Colleague = f.email(cfg), f.Address, r.create.ok, r.colleague.ok
+	return r.signIn.ok
 }
 
 // displayText returns one line of at most limit characters that cannot reorder the text around it.

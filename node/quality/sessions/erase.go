@@ -36,10 +36,13 @@ func (s *Service) Erase(ctx context.Context, req *pb.EraseRequest) (*pb.EraseRes
 	if req.Identity == "" {
 		return nil, status.Error(codes.InvalidArgument, "specify the identity whose history to erase")
 	}
-	hash := archive.HashOf(req.Identity)
-	e := &pb.Erasure{IdentityHash: hash[:], UntilMs: max(time.Now().UnixMilli(), s.erasedUntil(hash[:]))}
-	if err := s.erasures.Put(hex.EncodeToString(hash[:]), e); err != nil {
-		return nil, err
+	var e *pb.Erasure // nodes confirm the last one
+	for _, identity := range append(slices.Clone(req.MoreIdentities), req.Identity) {
+		hash := archive.HashOf(identity)
+		e = &pb.Erasure{IdentityHash: hash[:], UntilMs: max(time.Now().UnixMilli(), s.erasedUntil(hash[:]))}
+		if err := s.erasures.Put(hex.EncodeToString(hash[:]), e); err != nil {
+			return nil, err
+		}
 	}
 	f := s.newFanOut(0)
 	callAll(ctx, f, scanTimeout, eraseMethod, e)

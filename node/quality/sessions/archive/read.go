@@ -22,33 +22,42 @@ func (a *Archive) newestFirst(sinceMS int64) []*segment {
 // before is not empty, the keys are less than it. A part can match by an outdated checkpoint. accept gets only the
 // briefFields of a part, and must not retain it.
 func (a *Archive) Search(ctx context.Context, q *pb.ListRequest, before string, accept func(*pb.Session) bool) (keys []string, err error) {
-	bucket, prefix, limit := partsBucket, []byte(nil), max(int(q.Limit), 1)
+	bucket, prefixes, limit := partsBucket, [][]byte{nil}, max(int(q.Limit), 1)
 	if q.Identity != "" {
-		bucket, prefix = identityIndex, HashOf(q.Identity).prefix()
+		bucket, prefixes = identityIndex, prefixesOf(q.Identity, q.MoreIdentities)
 	} else if q.Room != "" {
-		bucket, prefix = roomIndex, HashOf(q.Room).prefix()
+		bucket, prefixes = roomIndex, prefixesOf(q.Room, q.MoreRooms)
 	}
 	if before = cmp.Or(before, afterAll); q.UntilMs != 0 {
 		before = min(before, part.Key(&pb.Session{StartMs: q.UntilMs + 1}))
 	}
 	err = a.view(ctx, a.newestFirst(q.SinceMs), func(_ *segment, tx *bbolt.Tx) error {
 		parts, brief := tx.Bucket(partsBucket), new(briefDecoder)
-		for key := range descend(tx.Bucket(bucket), prefix, before) {
-			i, known := slices.BinarySearchFunc(keys, key, func(a, b string) int { return cmp.Compare(b, a) })
-			if i == limit {
-				break
-			}
-			p, err := brief.decode(parts.Get([]byte(key)))
-			if err = cmp.Or(err, ctx.Err()); err != nil {
-				return err
-			}
-			if !known && part.Matches(p, q) && accept(p) {
-				keys = slices.Insert(keys[:min(len(keys), limit-1)], i, key)
+		for _, prefix := range prefixes {
+			for key := range descend(tx.Bucket(bucket), prefix, before) {
+				i, known := slices.BinarySearchFunc(keys, key, func(a, b string) int { return cmp.Compare(b, a) })
+				if i == limit {
+					break
+				}
+				p, err := brief.decode(parts.Get([]byte(key)))
+				if err = cmp.Or(err, ctx.Err()); err != nil {
+					return err
+				}
+				if !known && part.Matches(p, q) && accept(p) {
+					keys = slices.Insert(keys[:min(len(keys), limit-1)], i, key)
+				}
 			}
 		}
 		return nil
 	})
 	return keys, err
+}
+
+func prefixesOf(first string, more []string) (prefixes [][]byte) {
+	for _, name := range append([]string{first}, more...) {
+		prefixes = append(prefixes, HashOf(name).prefix())
+	}
+	return prefixes
 }
 
 // partLimit caps the parts of one session on one node. A session gets another each time it returns to the node.

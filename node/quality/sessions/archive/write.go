@@ -85,6 +85,9 @@ func put(tx *bbolt.Tx, write uint64, c Checkpoint) error {
 	value, err := proto.Marshal(p)
 	err = errors.Join(err, tx.Bucket(partsBucket).Put([]byte(key), value),
 		index(tx, sidIndex, p.Sid, key), index(tx, identityIndex, p.Identity, key), index(tx, roomIndex, p.Room, key))
+	if p.User != "" {
+		err = errors.Join(err, index(tx, identityIndex, p.User, key))
+	}
 	for _, identity := range part.Speakers(p, c.Samples) {
 		err = errors.Join(err, index(tx, speakerIndex, *identity, key))
 	}

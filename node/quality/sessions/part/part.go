@@ -27,8 +27,11 @@ func SidOf(key string) string { return strings.ToValidUTF8(key[min(len(key), 8):
 
 // Matches reports whether p meets the conditions of q, which may be nil.
 func Matches(p *pb.Session, q *pb.ListRequest) bool {
-	equal := func(want, got string) bool { return want == "" || want == got }
-	return q == nil || equal(q.Identity, p.Identity) && equal(q.Room, p.Room) && equal(q.RoomSid, p.RoomSid) && equal(q.Prefix, p.Prefix) &&
+	equal := func(want, got string, more ...string) bool {
+		return want == "" || want == got || slices.Contains(more, got)
+	}
+	return q == nil || (equal(q.Identity, p.Identity, q.MoreIdentities...) || equal(q.Identity, p.User, q.MoreIdentities...)) &&
+		equal(q.Room, p.Room, q.MoreRooms...) && equal(q.RoomSid, p.RoomSid) && equal(q.Prefix, p.Prefix) &&
 		p.EndMs >= q.SinceMs && (q.UntilMs == 0 || p.StartMs <= q.UntilMs) &&
 		(!q.PoorOnly || p.JoinFailure != "" || p.Totals.GetPoorMs() > 0)
 }
@@ -113,5 +116,5 @@ func (until Erased) Apply(p *pb.Session, samples []*pb.Sample) (keep bool) {
 			*identity = ""
 		}
 	}
-	return p.StartMs > until(p.Identity)
+	return p.StartMs > until(p.Identity) && (p.User == "" || p.StartMs > until(p.User))
 }

@@ -37,13 +37,13 @@ func Of(s *sessionspb.Session) *sessionspb.Verdict {
 		return v
 	}
 	f := mainFinding(s.Findings)
-	if f == nil || weight(t.GetFairMs(), v.PoorMs) < min(noticeableMs, v.TotalMs/noticeableShare) {
+	if f == nil || !noticeable(t) {
 		v.Text = "The connection was good."
 		if v.TotalMs == 0 {
 			v.Text = "The session is too short to be rated."
 		}
 	} else {
-		if v.Quality = sessionspb.Quality_FAIR; v.PoorMs >= min(poorMs, v.TotalMs/poorShare) {
+		if v.Quality = sessionspb.Quality_FAIR; Poor(t) {
 			v.Quality = sessionspb.Quality_POOR
 		}
 		v.Cause, v.Culprit = f.Cause, f.Culprit
@@ -62,6 +62,15 @@ func Of(s *sessionspb.Session) *sessionspb.Verdict {
 		v.Text = via + " " + v.Text
 	}
 	return v
+}
+
+func noticeable(t *sessionspb.Totals) bool {
+	return weight(t.GetFairMs(), t.GetPoorMs()) >= min(noticeableMs, t.GetSampledMs()/noticeableShare)
+}
+
+// Poor reports whether a session with these totals is rated poor.
+func Poor(t *sessionspb.Totals) bool {
+	return noticeable(t) && t.GetPoorMs() >= max(1, min(poorMs, t.GetSampledMs()/poorShare))
 }
 
 // detours explains the values of Session.Transport other than direct UDP.

@@ -1,0 +1,60 @@
+// Package brand gives the pages an organisation's name, logo, colour and links.
+package brand
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"os"
+
+	"maille/node/config"
+	"maille/node/feature"
+	adminpb "maille/proto/admin"
+)
+
+const logoPath = "/m/logo"
+
+// View is what the page receives. Empty fields keep their defaults.
+type View struct {
+	Name  string      `json:"name,omitempty"`
+	Logo  string      `json:"logo,omitempty"`
+	Light string      `json:"light,omitempty"` // the accent colour of that scheme
+	Dark  string      `json:"dark,omitempty"`
+	Links [][2]string `json:"links,omitempty"`
+}
+
+// ViewOf takes a validated configuration.
+func ViewOf(b config.Brand) View {
+	v := View{Name: b.Name, Links: b.Links()}
+	if b.Logo != "" {
+		v.Logo = logoPath
+	}
+	var c color
+	if _, err := fmt.Sscanf(b.Color, colorFormat, &c[0], &c[1], &c[2]); err == nil {
+		v.Light, v.Dark = c.readableOn(lightGround, black).String(), c.readableOn(darkGround, white).String()
+	}
+	return v
+}
+
+// Serve registers the route of the logo. The file is read for each request, so it can be replaced.
+func Serve(d feature.Deps) {
+	logo := func() string { return d.Config.Current().Meetings.Brand.Logo }
+	d.HTTP.HandleFunc("GET "+logoPath, func(w http.ResponseWriter, r *http.Request) {
+		name := logo()
+		if name == "" {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("Content-Security-Policy", "default-src 'none'; img-src data:; style-src 'unsafe-inline'; sandbox") // SVG can contain scripts
+		w.Header().Set("Cache-Control", "no-cache")
+		http.ServeFile(w, r, name)
+	})
+	d.Problems(func() []*adminpb.Problem {
+		f, err := os.Open(cmp.Or(logo(), os.DevNull))
+		if err != nil {
+			return []*adminpb.Problem{{Node: d.Config.Name, Text: "the pages have no logo: " + err.Error(), Next: "correct meetings.brand.logo, or copy the file to this node"}}
+		}
+		_ = f.Close()
+		return nil
+	})
+}
