@@ -8,20 +8,29 @@
  * @property {boolean} may_create
  * @property {boolean} subtitles whether a speech server is configured
  * @property {boolean} minutes whether a language model is configured
+ * @property {boolean} [unverified] the rules need an address that the provider has not verified
+ * @property {import("./brand.js").Brand} [brand]
  */
 
 /**
  * @typedef {object} Meeting
  * @property {string} id
  * @property {string} title may be empty
- * @property {"link" | "signed_in" | "waiting_room"} access
+ * @property {"link" | "colleagues" | "signed_in" | "waiting_room"} access
  * @property {string} path of the invitation link
  * @property {string} [host_path] of the host link, only in the response that issues it
  * @property {string} created
  * @property {string} expires
  * @property {{number: string, pin: string} | null} dial_in
  * @property {"host" | "cohost" | "user" | "guest"} role
+ * @property {boolean} [colleague] like user and owns, this describes the caller
+ * @property {string} [user]
+ * @property {boolean} [owns]
+ * @property {Host[]} [hosts] the owner first
+ * @property {boolean} [host_link] the caller hosts by that link
  */
+
+/** @typedef {{id: string, name: string, email: string}} Host */
 
 /** @typedef {{body?: object, timeout?: number, keepalive?: boolean}} RequestOptions */
 

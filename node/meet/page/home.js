@@ -24,10 +24,10 @@ export async function showHome(context) {
 
 /** @param {Context} context */
 function firstStep(context) {
-  const { may_create: mayCreate, provider, user } = context.session;
+  const { may_create: mayCreate, provider, user, unverified } = context.session;
   if (mayCreate) return button(t("newMeeting"), { id: "new-meeting", className: "primary large", icon: "add" }, () => newMeeting(context));
   if (provider && !user) return providerLink(provider);
-  return element("p", { className: "alert calm" }, t(user ? "mayNotCreate" : "askForLink"));
+  return element("p", { className: "alert calm" }, t(unverified ? "addressUnverified" : user ? "mayNotCreate" : "askForLink"));
 }
 
 /** @param {Context} context */

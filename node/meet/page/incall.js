@@ -10,6 +10,7 @@ import { titleOf } from "./format.js";
 import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
 import { InterruptionAlert } from "./recordingnotices.js";
+import { Removals } from "./removals.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
 
@@ -21,6 +22,7 @@ import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
  * @property {boolean} locked
  * @property {boolean} screen_share
  * @property {import("./waitingroom.js").Visitor[]} waiting
+ * @property {import("./waitingroom.js").Visitor[]} [removed]
  */
 
 /** @typedef {(route: string, body?: object) => Promise<void>} Command sends a host's command, then refreshes the state */
@@ -30,6 +32,7 @@ export class InCall {
   #call;
   #panel;
   #waitingRoom;
+  #removals;
   #moderation;
   #interruption;
   /** @type {State} */
@@ -57,7 +60,8 @@ export class InCall {
     const feedback = new Feedback();
     this.#panel = new HostPanel(session, command);
     this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"), () => chime(call.controller));
-    this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, box("row fill",
+    this.#removals = new Removals(feedback, (id, name) => command("/readmit", { ids: [id] }).then(() => call.notice(t("readmitDone", { name }))));
+    this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, this.#removals.root, box("row fill",
       feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
       feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
 
@@ -121,6 +125,7 @@ export class InCall {
     keepingFocus(() => {
       for (const part of [this.#moderation, this.#panel.toggle, this.#panel.root]) part.hidden = !this.#role;
       this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);
+      this.#removals.draw(this.#state.removed ?? []);
       this.#panel.draw(this.#state, recording, transcription);
     }, () => byId(byId("people").hidden ? "people-toggle" : "people-search"));
   }
@@ -145,7 +150,7 @@ export class InCall {
     if (role === "host" || role === this.#role) return actions;
     if (this.#role === "host" && !person.phone) offer(role ? "demote" : "promote", "/cohost", !role);
     const remove = async () => {
-      if (await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"))) await this.#send("/remove", { identity }, t("removeDone", { name }));
+      if (await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"))) await this.#send("/remove", { identity, name }, t("removeDone", { name }));
     };
     return [...actions, { label: t("remove"), run: remove, danger: true }];
   }

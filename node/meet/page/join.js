@@ -8,6 +8,7 @@ import { POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.j
 import { titleOf } from "./format.js";
 import { InCall } from "./incall.js";
 import { dialIn, invitationURL } from "./invitation.js";
+import { leave } from "./leaving.js";
 import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
 import { joinNotice } from "./recordingnotices.js";
 import { box, button, heading, hint, link } from "./widgets.js";
@@ -37,8 +38,10 @@ export function showJoin(context) {
   put(byId("join").querySelector("h1"), titleOf(meeting));
   byId("name").setAttribute("maxlength", String(NAME_LIMIT));
   const role = host ? t("joinAsHost") : session.user ? t("joinAsUser") : t("joinAsGuest");
+  const waits = !host && (meeting.access === "waiting_room" || (meeting.access === "colleagues" && !meeting.colleague));
   const extra = box("stack tight",
-    hint(!host && meeting.access === "waiting_room" ? `${role} ${t("joinWillWait")}` : role),
+    hint(waits ? `${role} ${t("joinWillWait")}` : role),
+    waits && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
     dialIn(meeting),
     host && box("row",
       link(t("settings"), { id: "open-settings", icon: "devices" }, `${meeting.path}#settings`),
@@ -47,7 +50,7 @@ export function showJoin(context) {
   const notice = joinNotice(context);
   byId("join").querySelector("h1")?.after(notice);
   lobby.show();
-  document.title = `${t("join")} – ${titleOf(meeting)} – maille`;
+  document.title = `${t("join")} – ${titleOf(meeting)} – ${t("product")}`;
   signal.addEventListener("abort", () => {
     extra.remove();
     notice.remove();
@@ -65,6 +68,7 @@ function createLobby({ session }) {
       if (joined.signal.aborted) call.leave();
       else inCall = new InCall(joined, call);
     },
+    leave: (call) => leave(call, joined.client),
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),
@@ -75,6 +79,9 @@ function createLobby({ session }) {
     },
   });
 }
+
+/** @param {{reason: string, no_host?: boolean}} answer */
+const waitingReason = (answer) => (answer.reason === "approval" && answer.no_host ? "no_host" : answer.reason);
 
 /** Identifies this tab across reloads, so that a reload replaces its participant and a second tab adds one. */
 function tabID() {
@@ -96,7 +103,7 @@ async function admit(context, name) {
   const body = { link: meeting.path.split("/").pop(), name, tab: tabID(), language };
   try {
     const answer = await client.post("/join", body);
-    const token = answer.token ?? await wait(context, body, answer.reason);
+    const token = answer.token ?? await wait(context, body, waitingReason(answer));
     return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting), renew: () => readmit(context, body) } : null;
   } catch (err) {
     if (signal.aborted) return null;
@@ -134,9 +141,9 @@ async function wait({ client, signal }, body, reason) {
   const waiting = new AbortController();
   const giveUp = () => waiting.abort();
   // If this request is lost, the entry in the waiting room expires.
-  const leave = () => client.request("POST", "/leave", { body: {}, keepalive: true }).catch(() => {});
+  const withdraw = () => client.request("POST", "/leave", { body: {}, keepalive: true }).catch(() => {});
   signal.addEventListener("abort", giveUp, { signal: waiting.signal });
-  addEventListener("pagehide", leave, { signal: waiting.signal });
+  addEventListener("pagehide", withdraw, { signal: waiting.signal });
 
   const title = heading("h2", t("waitingTitle"));
   const status = element("p", { id: "waiting-status", role: "status" });
@@ -156,9 +163,9 @@ async function wait({ client, signal }, body, reason) {
         return { reason: "offline" };
       });
       if (answer.token) return waiting.signal.aborted ? null : answer.token;
-      reason = answer.reason;
+      reason = waitingReason(answer);
     }
-    leave();
+    withdraw();
     return null;
   } finally {
     waiting.abort();

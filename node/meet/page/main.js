@@ -54,7 +54,7 @@ async function render() {
   const context = { shell, signal: visit.signal, navigate };
   try {
     session ??= /** @type {import("./api.js").Session} */ (await request("GET", "/m/api/session"));
-    shell.drawAccount(session);
+    shell.drawFrame(session);
     if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
     await (location.pathname === HOME ? showHome : showMeeting)({ ...context, session });
   } catch (err) {

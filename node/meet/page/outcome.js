@@ -4,6 +4,7 @@ import { announce, element, icon } from "/assets/dom.js";
 import { failure, t } from "/assets/i18n.js";
 import { Reason } from "/assets/messages.js";
 import { codeOf } from "./api.js";
+import { forgetButton } from "./organisers.js";
 import { HOME, providerLink } from "./shell.js";
 import { box, heading, link } from "./widgets.js";
 
@@ -18,7 +19,7 @@ const outcomes = {
   left: { symbol: "done", again: "rejoin" },
   ended: { symbol: "done", again: "rejoin" },
   disconnected: { symbol: "network", again: "rejoin" },
-  removed: { symbol: "shield" },
+  removed: { symbol: "shield", again: "retry" },
   refused: { symbol: "shield" },
   locked: { symbol: "padlock", again: "retry" },
   not_found: { symbol: "info" },
@@ -69,7 +70,8 @@ function show({ shell, session, meeting, navigate }, reason, advice) {
       again && shell.feedback.button(t(again), { id: "rejoin", className: "primary" }, () => navigate(location.href)),
       signIn && session?.provider && providerLink(session.provider),
       meeting?.role === "host" && link(t("recordings"), { id: "open-recordings" }, `${meeting.path}#recordings`),
-      link(t("home"), {}, HOME))));
+      link(t("home"), {}, HOME)),
+    meeting && forgetButton({ shell, meeting, navigate })));
   screen.dataset.reason = reason;
   announce(`${title.textContent}. ${advice}`); // Orca ignores the new focus if the previous one has just been hidden
 }

@@ -4,6 +4,7 @@ import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { formatDate, titleOf } from "./format.js";
 import { invitation, linkField } from "./invitation.js";
+import { forgetButton, organisers } from "./organisers.js";
 import { HOME } from "./shell.js";
 import { box, button, choice, confirmed, field, heading, hint, link } from "./widgets.js";
 
@@ -19,7 +20,7 @@ const TITLE_LIMIT = 100;
  * @param {Pick<Meeting, "title" | "access">} meeting
  */
 export function meetingFields(session, { title, access }) {
-  const modes = session.provider ? ["waiting_room", "signed_in", "link"] : ["waiting_room", "link"];
+  const modes = session.provider ? ["colleagues", "waiting_room", "signed_in", "link"] : ["waiting_room", "link"];
   const choices = modes.map((value) =>
     choice(element("input", { type: "radio", name: "access", value, checked: value === access }), t(`access_${value}`), t(`access_${value}_hint`)));
   return [
@@ -36,7 +37,7 @@ export function meetingHeader({ meeting, session }) {
   const tabs = ["settings", "recordings"].map((name) =>
     element("a", { id: `open-${name}`, href: `${meeting.path}#${name}`, ariaCurrent: location.hash === `#${name}` ? "page" : null }, t(name)));
   return box("stack tight",
-    session.may_create && box("row", link(t("myMeetings"), { className: "plain back", icon: "back" }, HOME)),
+    (session.user || session.may_create) && box("row", link(t("myMeetings"), { className: "plain back", icon: "back" }, HOME)),
     box("row spread", heading("h1", titleOf(meeting)), link(t("joinMeeting"), { id: "enter", className: "primary", icon: "cam" }, meeting.path)),
     element("nav", { className: "tabs", ariaLabel: t("title") }, ...tabs));
 }
@@ -80,7 +81,9 @@ export function showSettings(context) {
     box("card stack", heading("h2", t("invite")), invitation(meeting, feedback), hint(t("meetingExpires", { date: formatDate(meeting.expires) }))),
     box("card stack", heading("h2", t("titleAndAccess")),
       feedback.form(save, ...meetingFields(session, meeting), box("row", button(t("save"), { id: "save", className: "tonal" })))),
+    organisers(context, redraw),
     box("card stack wide", heading("h2", t("revokeOrDelete")),
       box("row spread", hint(t("revokeHint")), feedback.button(t("revoke"), { id: "revoke", className: "caution" }, revoke)),
-      box("row spread", hint(t("deleteMeetingHint")), feedback.button(t("deleteMeeting"), { id: "delete", className: "caution" }, remove)))));
+      meeting.owns !== false && box("row spread", hint(t("deleteMeetingHint")), feedback.button(t("deleteMeeting"), { id: "delete", className: "caution" }, remove))),
+    box("row wide", forgetButton(context))));
 }

@@ -1,9 +1,10 @@
 // @ts-check
 // The frame around the screens: the header with the account, and the place of the current screen.
-import { element, icon } from "/assets/dom.js";
+import { element } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
 import { memory } from "/assets/names.js";
 import { request } from "./api.js";
+import { applyBrand } from "./brand.js";
 import { Feedback, box, button, link } from "./widgets.js";
 
 export const HOME = "/m/";
@@ -33,17 +34,21 @@ function languageButton() {
 export class Shell {
   feedback = new Feedback();
   #account = box("row end");
+  #logo = element("a", { href: HOME, className: "logo" });
+  #footer = element("footer", { id: "site-links", className: "row" });
   /** @type {HTMLElement | undefined} */
   #screen;
 
   constructor() {
     this.feedback.root.id = "error";
-    const logo = element("a", { href: HOME, className: "logo", ariaLabel: `maille – ${t("home")}` }, icon("knot"), "maille");
-    document.body.prepend(element("header", { id: "site" }, box("masthead", logo, this.#account), this.feedback.root));
+    document.body.prepend(element("header", { id: "site" }, box("masthead", this.#logo, this.#account), this.feedback.root));
+    document.body.append(this.#footer);
+    applyBrand({}, this.#logo, this.#footer);
   }
 
   /** @param {import("./api.js").Session} session */
-  drawAccount({ provider, user }) {
+  drawFrame({ provider, user, brand = {} }) {
+    applyBrand(brand, this.#logo, this.#footer);
     this.#account.replaceChildren(languageButton());
     if (user) {
       const signOut = async () => location.assign((await request("POST", "/auth/signout")).redirect);
@@ -63,8 +68,8 @@ export class Shell {
   show(id, title, ...content) {
     this.clear();
     this.#screen = element("main", { id, className: "page" }, ...content);
-    document.body.append(this.#screen);
-    document.title = `${title} – maille`;
+    this.#footer.before(this.#screen);
+    document.title = `${title} – ${t("product")}`;
     this.#screen.querySelector("h1")?.focus({ preventScroll: true });
     return this.#screen;
   }

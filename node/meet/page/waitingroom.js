@@ -5,7 +5,7 @@ import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
 import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.js";
 
-/** @typedef {{id: string, name: string, role: "guest" | "user" | "phone"}} Visitor */
+/** @typedef {{id: string, name: string, role: "guest" | "user" | "phone", external?: boolean}} Visitor */
 
 export class WaitingRoom {
   #command;
@@ -58,11 +58,11 @@ export class WaitingRoom {
   }
 
   /** @param {Visitor} visitor */
-  #row({ id, name, role }) {
+  #row({ id, name, role, external }) {
     /** @type {(verb: string, style: string) => HTMLElement} */
     const decision = (verb, style) => this.#feedback.button(t(verb),
       { className: `${verb} ${style} small`, ariaLabel: t("actionOn", { action: t(verb), name }) }, () => this.#command(`/${verb}`, { ids: [id] }));
     return element("li", { className: "row spread" },
-      box("lines", element("strong", {}, name), hint(t(`visitor_${role}`))), box("row", decision("admit", "primary"), decision("refuse", "plain")));
+      box("lines", element("strong", {}, name), hint(t(`visitor_${external ? "external" : role}`))), box("row", decision("admit", "primary"), decision("refuse", "plain")));
   }
 }

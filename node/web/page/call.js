@@ -28,6 +28,7 @@ import { Session } from "./session.js";
  * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
  *   null cancels the join
  * @property {(meeting: Meeting) => void} [started]
+ * @property {(meeting: Meeting) => void} [leave] replaces the action of the Leave button
  * @property {(meeting: Meeting) => void} [changed] called after each redraw
  * @property {(why: import("./model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
  *   the user left

@@ -30,7 +30,7 @@ export class Lobby {
 
   // show shows the form again, with the reason as a text, which can be an error.
   show(sentence = "", problem = false) {
-    document.title = `maille – ${t("joinTitle")}`;
+    document.title = `${t("product")} – ${t("joinTitle")}`;
     $("lobby").hidden = false;
     this.busy(false);
     this.say(sentence, problem);

@@ -99,7 +99,7 @@ export class Meeting {
       camera: () => this.toggle("camera"),
       screen: () => this.toggle("screen"),
       hand: () => this.raise(!this.session.self.hand),
-      leave: () => this.leave(),
+      leave: () => (this.extension.leave ? this.extension.leave(this) : this.leave()),
       sound: () => {
         this.sounds.unblock();
         this.draw();
@@ -325,7 +325,7 @@ export class Meeting {
 
   drawTitle() {
     put($("meeting-name"), this.title);
-    put(document.querySelector("title"), `${this.session.recording ? `${t("recordingTab")} – ` : ""}${this.title} – maille`);
+    put(document.querySelector("title"), `${this.session.recording ? `${t("recordingTab")} – ` : ""}${this.title} – ${t("product")}`);
     $("copy").hidden = !this.invitation;
   }
 
@@ -357,7 +357,7 @@ export class Meeting {
     this.gone.abort();
     if (this.controls) this.controls.close();
     clearTimeout(this.drawing);
-    document.title = "maille";
+    document.title = t("product");
     $("meeting").hidden = true;
     $("notice").textContent = $("problems").textContent = $("polite-announcements").textContent = "";
     this.banner("");

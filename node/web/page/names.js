@@ -19,9 +19,9 @@ export function caption(name, screen, mine) {
 }
 
 // marks returns a participant's roles as one text, which is empty for an ordinary participant.
-export function marks({ role, guest, phone }) {
+export function marks({ role, guest, phone, external = false }) {
   const rank = { host: t("markHost"), cohost: t("markCohost") }[role];
-  return [rank, phone ? t("markPhone") : guest && t("markGuest")].filter(Boolean).join(" · ");
+  return [rank, phone ? t("markPhone") : guest && t("markGuest"), external && t("markExternal")].filter(Boolean).join(" · ");
 }
 
 // memory stores the user's choices in this browser, but not in a private window.

@@ -87,7 +87,7 @@ function standing({ name, identity, kind, attributes, permission }) {
   const trusted = permission && !permission.canUpdateMetadata ? attributes : {};
   const role = trusted["maille.role"], guest = trusted["maille.guest"] === "true";
   return {
-    role: role === "host" || role === "cohost" ? role : "", guest, phone: kind === Kind.SIP,
+    role: role === "host" || role === "cohost" ? role : "", guest, phone: kind === Kind.SIP, external: trusted["maille.affiliation"] === "external",
     shortName: (guest && trusted["maille.name"]) || name || identity,
   };
 }

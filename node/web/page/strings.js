@@ -3,6 +3,7 @@ export const strings = {
   en: {
     title: "Meeting", tagline: "Video meetings, close to you.", homeLink: "Create a meeting with invitations and host controls",
     skip: "Skip to the controls", joinTitle: "Join a meeting", name: "Your name", room: "Meeting name", token: "Access token",
+    product: "maille",
     tokenHint: "This server needs a token. Ask the person who invited you, or create one with “maille token create”.",
     devices: "Camera and microphone", microphone: "Microphone", camera: "Camera", join: "Join", joining: "Joining…",
     region: "Region", regionHint: "The nearest region is selected automatically.", measuring: "measuring…",
@@ -48,7 +49,7 @@ export const strings = {
     // The participant list.
     participants: "Participants", closePeople: "Close the participant list", searchPeople: "Search participants",
     found: "Results: {n}", noneFound: "No participant matches your search.", actionsFor: "Actions for {name}", handRaised: "hand raised",
-    markHost: "Host", markCohost: "Co-host", markGuest: "Guest", markPhone: "Phone",
+    markHost: "Host", markCohost: "Co-host", markGuest: "Guest", markExternal: "External", markPhone: "Phone",
     // Recording, subtitles and the transcript.
     beingRecorded: "This meeting is being recorded.", recordingOver: "The recording has stopped.", recordingTab: "Recording",
     transcribing: "Speech is being transcribed for subtitles.", transcribingStored: "Speech is being transcribed and saved.",
@@ -125,6 +126,7 @@ export const strings = {
   fr: {
     title: "Réunion", tagline: "Des visioconférences au plus près de vous.", homeLink: "Créer une réunion avec invitations et modération",
     skip: "Aller aux commandes", joinTitle: "Rejoindre une réunion", name: "Votre nom", room: "Nom de la réunion", token: "Jeton d’accès",
+    product: "maille",
     tokenHint: "Ce serveur demande un jeton. Demandez-le à la personne qui vous invite, ou créez-en un avec « maille token create ».",
     devices: "Caméra et micro", microphone: "Micro", camera: "Caméra", join: "Rejoindre", joining: "Connexion…",
     region: "Où se connecter", regionHint: "Le lieu le plus proche est choisi pour vous.", measuring: "mesure en cours…",
@@ -166,7 +168,7 @@ export const strings = {
     subtitlesForbidden: "Demandez à un modérateur de lancer les sous-titres.", subtitlesFailed: "Les sous-titres n’ont pas pu démarrer. Réessayez ; si cela persiste, prévenez votre administrateur.",
     participants: "Participants", closePeople: "Fermer la liste des participants", searchPeople: "Rechercher un participant",
     found: "Résultats : {n}", noneFound: "Aucun participant ne correspond à votre recherche.", actionsFor: "Actions pour {name}", handRaised: "main levée",
-    markHost: "Organisateur", markCohost: "Co-organisateur", markGuest: "Invité", markPhone: "Téléphone",
+    markHost: "Organisateur", markCohost: "Co-organisateur", markGuest: "Invité", markExternal: "Externe", markPhone: "Téléphone",
     beingRecorded: "Cette réunion est enregistrée.", recordingOver: "L’enregistrement est terminé.", recordingTab: "Enregistrement",
     transcribing: "Les échanges sont transcrits pour les sous-titres.", transcribingStored: "Les échanges sont transcrits et conservés.",
     transcribingMinutes: "Les échanges sont transcrits, conservés et résumés automatiquement.", transcribingOver: "La transcription est terminée.",

@@ -16,9 +16,9 @@ export async function ask(path, options = {}) {
 }
 
 /**
- * Queries the session history.
- * @param {"sessions" | "session" | "networks"} route
- * @param {object} request a message of proto/sessions/query.proto
+ * Queries sessions, users or usage.
+ * @param {"sessions" | "session" | "networks" | "search" | "user" | "usage"} route
+ * @param {object} request a message of proto/sessions/query.proto or proto/admin/users.proto
  * @returns {Promise<object>}
  */
 export const query = (route, request) => ask(`${route}?${new URLSearchParams({ q: JSON.stringify(request) })}`);

@@ -4,6 +4,7 @@ import { draw, el } from "./dom.js";
 import { meetingView } from "./meeting.js";
 import { networksView, searchView } from "./search.js";
 import { sessionView } from "./session.js";
+import { usageView, usersView, userView } from "./users.js";
 import { address, emptyState } from "./widgets.js";
 
 /**
@@ -15,8 +16,11 @@ import { address, emptyState } from "./widgets.js";
 const routes = new Map([
   ["sessions", { title: "Sessions", load: searchView, fields: ["identity", "room", "network", "period", "poor"] }],
   ["networks", { title: "Worst networks", load: networksView, fields: ["period"], defaults: { period: "24h" } }],
-  ["meeting", { title: "Meeting", load: meetingView, fields: [] }],
-  ["session", { title: "Session", load: sessionView, fields: [] }],
+  ["meeting", { title: "Meeting", load: meetingView, fields: [], tab: "sessions" }],
+  ["session", { title: "Session", load: sessionView, fields: [], tab: "sessions" }],
+  ["users", { title: "Users and meetings", load: usersView, fields: ["text"] }],
+  ["user", { title: "User", load: userView, fields: [], tab: "users" }],
+  ["usage", { title: "Usage by month", load: usageView, fields: [] }],
 ]);
 
 const $ = (id) => document.getElementById(id);
@@ -34,7 +38,7 @@ export function followHistory() {
   navigation++;
   $("history").hidden = !route;
   $("overview").hidden = $("overview-header").hidden = Boolean(route);
-  const tab = params.view === "networks" ? "networks" : route ? "sessions" : "overview";
+  const tab = route ? route.tab ?? params.view : "overview";
   for (const a of $("tabs").querySelectorAll("a")) a.setAttribute("aria-current", a.dataset.tab === tab ? "page" : "false");
   if (route) show(route, params);
   return Boolean(route);

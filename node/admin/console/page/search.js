@@ -19,20 +19,24 @@ export async function searchView(params) {
   const { sessions, coverage, next } = await listSessions(request, ROW_LIMIT);
   const advice = coverage.disabled
     ? "A node records sessions only while history.enabled is true."
-    : "Identities and room names must match exactly. Try fewer conditions or a longer period.";
+    : "An application's identities and room names must match exactly. Try fewer conditions or a longer period.";
   const results = sessions.length === 0
     ? emptyState("No sessions found", advice)
     : el("section", null,
       el("p", { class: "small", role: "status" }, `${count(sessions.length, "session")}, newest first. Select a participant for charts, or a room for the meeting's timeline.`),
-      el("div", { class: "wide results" }, table(["Participant", "Room", "Started", "#Duration", "Node", "Quality", "Verdict"], sessions.map(sessionRow))),
+      sessionTable(sessions),
       next && el("p", null, link("sessions", { ...params, page: next }, "Older sessions")));
   return { body: () => [coverageNotices(coverage), results] };
 }
 
+/** @type {(sessions: object[]) => object} */
+export const sessionTable = (sessions) =>
+  el("div", { class: "wide results" }, table(["Participant", "Room", "Started", "#Duration", "Node", "Quality", "Verdict"], sessions.map(sessionRow)));
+
 const sessionRow = (s) => ({
   key: s.sid,
   cells: [
-    link("session", { sid: s.sid }, s.identity ?? s.sid), meetingLink(s, s.room) ?? s.room, dateTime(s.start_ms), sessionDuration(s), s.node,
+    link("session", { sid: s.sid }, s.user_name ?? s.identity ?? s.sid), meetingLink(s, s.title ?? s.room) ?? s.room, dateTime(s.start_ms), sessionDuration(s), s.node,
     badge(gradeOf(s)), s.verdict?.text,
   ],
 });

@@ -32,7 +32,7 @@ export async function sessionView({ sid }, redraw) {
     ? charts(session, samples, redraw)
     : () => emptyState("No measurements", session.join_failure ? "Media never connected." : "A session is measured every few seconds, once its media has connected.");
   return {
-    title: joined(" in ", session.identity, session.room) || sid,
+    title: joined(" in ", session.user_name ?? session.identity, session.title ?? session.room) || sid,
     body: () => [coverageNotices(coverage), summary(session), measurements(), details(session)],
   };
 }
@@ -52,7 +52,7 @@ function summary(s) {
       "Session ID": s.sid,
       "Trace ID": s.trace_id,
     }),
-    el("p", { class: "related" }, meetingLink(s, "Meeting timeline"), s.identity && link("sessions", { identity: s.identity, period: "all" }, "All sessions of this participant")));
+    el("p", { class: "related" }, meetingLink(s, "Meeting timeline"), s.identity && link("sessions", { identity: s.user ?? s.identity, period: "all" }, "All sessions of this participant")));
 }
 
 const card = (title, columns, rows) =>
