@@ -233,13 +233,22 @@ title "three commands to a meeting with a guest"
 coproc browsers { node "$root/bench/e2e/install/meeting.mjs" --out "$root/bench/out/install" --ca 192.0.2.1 --address 192.0.2.10; }
 read -r acme trust <&"${browsers[0]}"
 ssh root@paris-1 'cat >/etc/ssl/certs/test-ca.pem' <"$trust"
-commands=$(block '## Set up a meeting server' | sed "s|apt-get install|& -y|; s|meeting setup|& --https-acme-url $acme|")
+commands=$(block '## Set up a meeting server' | sed "s|apt-get install|& -y|; s|meeting setup|& --https-acme-url $acme --https-redirect-port 80|")
 [ "$(wc -l <<<"$commands")" -le 3 ]
+refused() { # refused FLAGS REASON: a first attempt, which the real commands then correct
+	ssh root@paris-1 "! maille meeting setup typo.example.org $1 2>&1" | tee said
+	grep -q "$2" said
+}
+ssh root@paris-1 "$(head -1 <<<"$commands") && mkdir -m 700 /etc/letsencrypt"
+openssl req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=typo.example.org 2>/dev/null | ssh root@paris-1 'cat >/etc/letsencrypt/both.pem'
+refused '--https-cert /etc/letsencrypt/both.pem --https-key /etc/letsencrypt/both.pem' 'cannot read /etc/letsencrypt'
+refused '--https-acme-url https://127.0.0.1:1/directory' 'browsers cannot use the server'
 ssh root@paris-1 "set -ex; $commands" | tee said
 awk '/^(Host|Guest) link:/ { print $3 }' said >&"${browsers[1]}"
 meeting
 link=$(awk '/^Guest link:/ { print $3 }' said)
-ssh root@paris-1 "set -e; maille meeting list; maille meeting revoke $link"
+ssh root@paris-1 'set -e; maille cluster snapshot save saved; systemctl stop maille; maille cluster snapshot restore -c /etc/maille/node.yaml saved --yes' | tee said
+ssh root@paris-1 "set -e; $(sed -n 's/^Start this node first: *//p' said); maille meeting list; maille meeting revoke $link; ! find /var/lib/maille -user root | grep ."
 all 'dpkg -i maille_*.deb' >/dev/null # purge expects the package on every machine
 purge
 

@@ -72,6 +72,7 @@ import watch from "./cases/watch.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import soak from "./soak/meeting.mjs";
+import organisation from "./organisation/acts.mjs";
 import workday from "./workday/acts.mjs";
 
 const TOTAL_S = 3300;
@@ -124,6 +125,7 @@ const after = [
   ...matrix,
   ...soak,
   ...workday,
+  ...organisation,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

@@ -45,7 +45,7 @@ async function main() {
   ctx.undo.push(() => browser.close());
 
   const host = await visit(browser, "Host", hostLink);
-  const guest = await visit(browser, "Guest", guestLink);
+  const guest = await visit(browser, "Guest", guestLink.replace("https:", "http:"));
   await guest.waitForSelector("#waiting");
   await host.click("#waiting-open");
   await host.click("#waiting-list .admit");

@@ -13,6 +13,7 @@ export const groups = {
   codecs: ["codecs", "matrix-"],
   service: ["screens-", "service-", "subtitles"],
   page: ["page-"],
+  organisation: ["organisation-"],
   recording: ["record", "hls"],
   ingress: ["whip", "interop", "ingress"],
   phones: ["phones", "kamailio"],
