@@ -21,6 +21,7 @@ async function askToJoin(page, name) {
 async function visit(browser, name, link) {
   const { page, close } = await open(browser, name, link, ctx.out, { watch: false });
   ctx.undo.push(close, () => page.screenshot({ path: path.join(ctx.out, `${name}.png`) }));
+  await page.goto(link.replace("https:", "http:")); // port 80 redirects
   await askToJoin(page, name);
   return page;
 }
@@ -45,7 +46,7 @@ async function main() {
   ctx.undo.push(() => browser.close());
 
   const host = await visit(browser, "Host", hostLink);
-  const guest = await visit(browser, "Guest", guestLink.replace("https:", "http:"));
+  const guest = await visit(browser, "Guest", guestLink);
   await guest.waitForSelector("#waiting");
   await host.click("#waiting-open");
   await host.click("#waiting-list .admit");
