@@ -136,7 +136,7 @@ func (r *Room) listParticipantsAfter(request []byte) (proto.Message, string, err
 			out.Participants = append(out.Participants, m.Info)
 		}
 	}
-	out.Participants, _ = takeUpTo(out.Participants, maxPageSize)
+	out.Participants, _ = takeUpTo(out.Participants, maxPageSize, func(p *livekit.ParticipantInfo) int { return proto.Size(p) })
 	return out, "", r.ifComplete(nil)
 }
 

@@ -32,12 +32,7 @@ func (r *Room) apply(changes []roster.Change) {
 		r.notifyTranscriber(c.Identity())
 	}
 	all, own := r.participantView.Change(changes, r.env.Now())
-	r.sendChanges(all)
-	for _, u := range own {
-		if p := r.local[u.Identity()]; p != nil {
-			p.sendUpdates([]clientview.Update{u})
-		}
-	}
+	r.sendChanges(all, own)
 	r.tracks.Follow(changes)
 	r.data.Follow(changes)
 	r.notifyRecorders()
@@ -52,7 +47,17 @@ func (r *Room) connected(identity string) bool {
 	return p == nil || p.session.Socket && p.session.Connected
 }
 
-func (r *Room) sendUpdates(list []clientview.Update) {
+func (r *Room) sendUpdates(list []clientview.Update) { r.writeUpdates(list, signal.WriteAll) }
+
+func (r *Room) sendBatch() {
+	if batch := r.participantView.Due(r.env.Now()); r.participantView.Crowded() {
+		r.writeUpdates(batch, signal.WriteStaggered)
+	} else {
+		r.sendUpdates(batch)
+	}
+}
+
+func (r *Room) writeUpdates(list []clientview.Update, write func(*livekit.SignalResponse, []signal.Conn)) {
 	if len(list) == 0 {
 		return
 	}
@@ -67,7 +72,7 @@ func (r *Room) sendUpdates(list []clientview.Update) {
 		}
 	}
 	for _, m := range clientview.Messages(list, clientview.Viewer{}) {
-		signal.WriteAll(m, ordinary)
+		write(m, ordinary)
 	}
 }
 
@@ -87,6 +92,11 @@ func (p *Participant) sendUpdates(list []clientview.Update) {
 // introduce immediately notifies local clients that a participant has joined, if that update is still queued for the
 // next batch.
 func (r *Room) introduce(identity string) { r.sendUpdates(r.participantView.Introduce(identity)) }
+
+// Introduce implements media.Participant.
+func (p *Participant) Introduce(identity string) {
+	p.sendUpdates(p.room.participantView.Batched(identity))
+}
 
 func Describe(record *meshpb.Room) *livekit.Room {
 	s := record.GetSettings()
@@ -122,8 +132,12 @@ func (r *Room) info() *livekit.Room {
 // an update only if all is true.
 func (r *Room) sendRoomUpdate(all bool) {
 	now := r.info()
-	if now.ActiveRecording == r.lastInfo.ActiveRecording && now.Metadata == r.lastInfo.Metadata && (!all || proto.Equal(now, r.lastInfo)) {
-		return
+	write := signal.WriteAll
+	if now.ActiveRecording == r.lastInfo.ActiveRecording && now.Metadata == r.lastInfo.Metadata {
+		if !all || proto.Equal(now, r.lastInfo) {
+			return
+		}
+		write = signal.WriteStaggered
 	}
 	r.lastInfo = now
 	var to []signal.Conn
@@ -132,7 +146,7 @@ func (r *Room) sendRoomUpdate(all bool) {
 			to = append(to, p.conn)
 		}
 	}
-	signal.WriteAll(livekit.Respond(&livekit.RoomUpdate{Room: now}), to)
+	write(livekit.Respond(&livekit.RoomUpdate{Room: now}), to)
 }
 
 // audioFrameTime is the duration of the audio in one packet, as clients send Opus.
@@ -229,13 +243,19 @@ func (r *Room) rateConnections() {
 
 func (r *Room) receiveQualities(node string, report *roompb.Qualities) {
 	all, fresh := r.qualities.Update(node, report)
+	var current, behind []signal.Conn
 	for _, p := range r.local {
-		if p.conn == nil {
-			continue // sent later, when the client resumes
+		switch {
+		case p.conn == nil || len(all) == 0: // sent later
+		case p.clientView.NeedsAllQualities():
+			behind = append(behind, p.conn)
+		default:
+			current = append(current, p.conn)
 		}
-		if m := p.clientView.Qualities(all, fresh); m != nil {
-			p.Tell(m)
-		}
+	}
+	signal.WriteStaggered(livekit.Respond(&livekit.ConnectionQualityUpdate{Updates: all}), behind)
+	if len(fresh) > 0 {
+		signal.WriteStaggered(livekit.Respond(&livekit.ConnectionQualityUpdate{Updates: fresh}), current)
 	}
 }
 

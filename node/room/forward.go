@@ -306,6 +306,7 @@ func (f *forwarded) handleRequest(request proto.Message) (proto.Message, error) 
 
 func (f *forwarded) Join() *signal.Join                                           { return new(signal.Join) }
 func (f *forwarded) Quirks() quirks.Quirk                                         { return 0 }
+func (f *forwarded) Introduce(string)                                             {}
 func (f *forwarded) Tell(proto.Message)                                           {}
 func (f *forwarded) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
 func (f *forwarded) Changed()                                                     {} // sync already reports changes

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
 	"maille/node/room/changelog"
@@ -277,22 +275,23 @@ const maxJoinRosterSize = 2 << 20
 
 // sendJoinResponse sends the JoinResponse, followed by updates for the participants that do not fit in it.
 func (p *Participant) sendJoinResponse() {
-	response := p.room.joinResponse(p)
-	others := response.OtherParticipants
-	response.OtherParticipants, others = takeUpTo(others, maxJoinRosterSize)
-	p.Tell(response)
+	r := p.room
+	listed, others := takeUpTo(r.participantView.Others(p.identity), maxJoinRosterSize, r.rosterEncoder.Size)
+	if err := r.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
+		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
+	}
 	p.data.SendReceipt()
 	for len(others) > 0 {
 		update := new(livekit.ParticipantUpdate)
-		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes)
+		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes, r.rosterEncoder.Size)
 		p.Tell(update)
 	}
 }
 
 // takeUpTo splits list after as many participants as fit in size bytes, but at least one.
-func takeUpTo(list []*livekit.ParticipantInfo, size int) (head, rest []*livekit.ParticipantInfo) {
+func takeUpTo(list []*livekit.ParticipantInfo, size int, sizeOf func(*livekit.ParticipantInfo) int) (head, rest []*livekit.ParticipantInfo) {
 	for i, info := range list {
-		if size -= proto.Size(info); size < 0 && i > 0 {
+		if size -= sizeOf(info); size < 0 && i > 0 {
 			return list[:i], list[i:]
 		}
 	}
@@ -302,7 +301,7 @@ func takeUpTo(list []*livekit.ParticipantInfo, size int) (head, rest []*livekit.
 func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 	info := p.serverInfo()
 	return &livekit.JoinResponse{
-		Room: r.info(), Participant: p.member().Info, OtherParticipants: r.participantView.Others(p.identity),
+		Room: r.info(), Participant: p.member().Info,
 		ServerVersion: info.Version, ServerInfo: info, ServerRegion: info.Region,
 		SubscriberPrimary: !p.single(), PingInterval: pingIntervalS, PingTimeout: pingTimeoutS,
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(),

@@ -41,19 +41,27 @@ func (p *Participant) sendUnlisted() {
 	}
 }
 
-// sendChanges sends roster changes to all clients, and keeps the listings in their tokens current.
-func (r *Room) sendChanges(list []clientview.Update) {
+// sendChanges sends the result of Participants.Change to clients, and keeps the listings in their tokens current.
+func (r *Room) sendChanges(all, own []clientview.Update) {
+	var added []string
+	for _, u := range slices.Concat(all, own) {
+		added = append(added, u.AddedTracks...)
+	}
 	for _, p := range r.local {
-		p.sendUnlisted()
-		for _, u := range list {
-			p.sub.Dropped(u.AddedTracks)
+		if p.sendUnlisted(); len(added) > 0 {
+			p.sub.Dropped(added)
 		}
 	}
-	r.sendUpdates(list)
+	r.sendUpdates(all)
 	listed := r.participantView.Listed()
 	for _, p := range r.local {
 		if p.setListing(listed) {
 			p.refreshToken()
+		}
+	}
+	for _, u := range own {
+		if p := r.local[u.Identity()]; p != nil {
+			p.sendUpdates([]clientview.Update{u})
 		}
 	}
 }

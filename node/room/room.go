@@ -25,6 +25,7 @@ import (
 	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/node/rtc"
+	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
@@ -123,6 +124,7 @@ type Room struct {
 	tracks          *media.Tracks
 	data            *data.Hub
 	participantView *clientview.Participants
+	rosterEncoder   signal.RosterEncoder
 	activity        *events.Room
 	speakers        *clientview.Speakers
 	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
@@ -250,7 +252,7 @@ func (r *Room) tick() {
 	r.Sessions.expire()
 	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
-	r.sendUpdates(r.participantView.Due(r.env.Now()))
+	r.sendBatch()
 	r.sendMissedDepartures()
 	r.forEach((*Participant).tick)
 }
@@ -281,6 +283,7 @@ func (p *Participant) tick() {
 
 func (r *Room) slowTick() {
 	r.exchange.Digests()
+	r.rosterEncoder.Reset()
 	r.activity.Check(r.connected, r.info(), r.env.Now())
 	r.sendRoomUpdate(true)
 	r.forEach(func(p *Participant) {

@@ -117,7 +117,7 @@ func (c watchedConn) Read(b []byte) (int, error) {
 	if n > 0 {
 		c.socket.received.Store(true)
 		if c.socket.receiving.Load() {
-			c.socket.keepAlive()
+			c.socket.keepAlive(0)
 		}
 	}
 	return n, err
@@ -127,12 +127,12 @@ func (c watchedConn) Read(b []byte) (int, error) {
 // message, and the client's ping timeout is short so that it detects a dead node quickly. The node therefore resets
 // that timeout while a message is still arriving, and before sending a large one. A connection that delivers no data
 // gets no heartbeats. A heartbeat is also never the first message, which must be the response to the join.
-func (s *Socket) keepAlive() {
+func (s *Socket) keepAlive(delay time.Duration) {
 	s.mu.Lock()
 	due := !s.sentAt.IsZero() && time.Since(s.sentAt) >= heartbeatInterval
 	s.mu.Unlock()
 	if due && s.heartbeat != nil {
-		_ = s.Send(s.heartbeat()) // if the socket is closed, the reader will notice
+		_ = s.sendAfter(s.heartbeat(), delay) // if the socket is closed, the reader will notice
 	}
 }
 
@@ -177,19 +177,21 @@ func readError(err error) error {
 }
 
 // Send queues a message and never blocks. If the send queue overflows, the client is disconnected.
-func (s *Socket) Send(m proto.Message) error {
+func (s *Socket) Send(m proto.Message) error { return s.sendAfter(m, 0) }
+
+func (s *Socket) sendAfter(m proto.Message, delay time.Duration) error {
 	text := s.text.Load()
 	b, err := encode(text, m)
 	if err != nil {
 		return err
 	}
-	return s.enqueue(frame{text, b})
+	return s.enqueue(frame{text, b}, delay)
 }
 
-// enqueue passes a frame to the writer. Several sockets may share the bytes of a frame.
-func (s *Socket) enqueue(f frame) error {
+// enqueue passes a frame to the writer, and wakes it after delay. Several sockets may share the bytes of a frame.
+func (s *Socket) enqueue(f frame, delay time.Duration) error {
 	if len(f.b) >= largeMessageSize {
-		s.keepAlive()
+		s.keepAlive(delay)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -204,7 +206,11 @@ func (s *Socket) enqueue(f frame) error {
 	s.queue = append(s.queue, f)
 	s.queued += len(f.b)
 	s.sentAt = time.Now()
-	s.wakeWriter()
+	if delay > 0 {
+		s.unit.AfterFunc(delay, s.wakeWriter)
+	} else {
+		s.wakeWriter()
+	}
 	return nil
 }
 

@@ -102,17 +102,11 @@ func (c *Client) Permission(participant, track string, may bool) *livekit.Subscr
 	return &livekit.SubscriptionPermissionUpdate{ParticipantSid: participant, TrackSid: track, Allowed: may}
 }
 
-// Qualities returns an update with the changed connection qualities, or with all of them if the client has not received
-// any yet.
-func (c *Client) Qualities(all, changed []*livekit.ConnectionQualityInfo) *livekit.ConnectionQualityUpdate {
-	if !c.qualitiesSent {
-		changed = all
-	}
-	if len(changed) == 0 {
-		return nil
-	}
-	c.qualitiesSent = true
-	return &livekit.ConnectionQualityUpdate{Updates: changed}
+// NeedsAllQualities reports whether the client must be sent every connection quality rather than the changed ones, and
+// records that it has been.
+func (c *Client) NeedsAllQualities() (needs bool) {
+	needs, c.qualitiesSent = !c.qualitiesSent, true
+	return needs
 }
 
 func (c *Client) Forget(published func(track string) bool) {

@@ -19,6 +19,9 @@ const (
 	// is sent immediately. Without batching, every listener in a room that is filling up would get one message per new
 	// participant.
 	QuietInterval = time.Second
+	// crowdSize is the number of participants from which all changes of those who send no media are batched. An arrival
+	// is about five changes, and each would be one socket write per client.
+	crowdSize = 200
 	// leftRetention is how long departed participants are remembered for resuming clients, which return within a
 	// minute.
 	leftRetention = 2 * time.Minute
@@ -44,6 +47,7 @@ func (u Update) Identity() string { return u.info.Identity }
 type Participants struct {
 	roster        *roster.Roster
 	waiting       map[string]Update        // updates for the next batch, by identity
+	sending       map[string]Update        // the last batch of a crowd, while some clients may still be waiting for it
 	lastBatchAt   time.Time                // when the last batch was sent
 	left          map[string]left          // by identity
 	versions      map[string]sentVersion   // by participant sid
@@ -97,8 +101,13 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 	return all, own
 }
 
-// quiet reports whether a change can be batched: a participant without tracks joined, became active or left.
+// quiet reports whether a change can be batched: a participant without tracks joined, became active or left, or
+// a muted one changed in a crowd.
 func (p *Participants) quiet(c roster.Change) bool {
+	if p.Crowded() && muted(c.Old) && muted(c.New) &&
+		(c.Old == nil || c.New == nil || c.Old.Info.Sid == c.New.Info.Sid && c.Old.Hidden == c.New.Hidden) {
+		return true
+	}
 	if c.Old != nil && publishes(c.Old.Info) || c.New != nil && publishes(c.New.Info) {
 		return false
 	}
@@ -109,10 +118,18 @@ func (p *Participants) quiet(c roster.Change) bool {
 	return waits || c.Old.Info.Sid == c.New.Info.Sid && c.Old.Hidden == c.New.Hidden && c.Old.Info.State != c.New.Info.State
 }
 
+// Crowded reports whether the room is large enough for a batch to be written gradually, within QuietInterval.
+func (p *Participants) Crowded() bool { return len(p.roster.Members()) >= crowdSize }
+
 func publishes(info *livekit.ParticipantInfo) bool { return len(info.Tracks)+len(info.DataTracks) > 0 }
+
+func muted(m *roster.Member) bool {
+	return m == nil || len(m.Info.DataTracks) == 0 && !slices.ContainsFunc(m.Info.Tracks, func(t *livekit.TrackInfo) bool { return !t.Muted })
+}
 
 func (p *Participants) update(c roster.Change, now time.Time) Update {
 	identity := c.Identity()
+	delete(p.sending, identity)
 	if c.New == nil {
 		u := Update{info: ended(c.Old, c.Reason), hidden: c.Old.Hidden}
 		visible := p.left[identity].visible
@@ -167,8 +184,14 @@ func (p *Participants) Expire(now time.Time) {
 }
 
 func (p *Participants) Due(now time.Time) []Update {
-	if len(p.waiting) == 0 || now.Sub(p.lastBatchAt) < QuietInterval {
+	if now.Sub(p.lastBatchAt) < QuietInterval {
 		return nil
+	}
+	if p.sending = nil; len(p.waiting) == 0 {
+		return nil
+	}
+	if p.Crowded() {
+		p.sending = maps.Clone(p.waiting)
 	}
 	p.lastBatchAt = now
 	all := slices.Collect(maps.Values(p.waiting))
@@ -179,12 +202,20 @@ func (p *Participants) Due(now time.Time) []Update {
 // Introduce removes a participant's update from the batch and returns it, if there is one. It is called when the
 // participant sends data.
 func (p *Participants) Introduce(identity string) []Update {
-	u, waits := p.waiting[identity]
-	if !waits {
-		return nil
+	if u, ok := p.sending[identity]; ok {
+		delete(p.sending, identity)
+		return []Update{u}
 	}
-	delete(p.waiting, identity)
-	return []Update{u}
+	defer delete(p.waiting, identity)
+	return p.Batched(identity)
+}
+
+// Batched returns a participant's update in the next batch, if there is one.
+func (p *Participants) Batched(identity string) []Update {
+	if u, waits := p.waiting[identity]; waits {
+		return []Update{u}
+	}
+	return nil
 }
 
 // Left returns the final info of a participant that left recently, or nil.

@@ -24,19 +24,22 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fakeParticipant is a Participant that records the messages sent to it.
 type fakeParticipant struct {
-	info     *livekit.ParticipantInfo
-	join     *signal.Join
-	received []proto.Message
+	introduced []string
+	info       *livekit.ParticipantInfo
+	join       *signal.Join
+	received   []proto.Message
 }
 
 func (p *fakeParticipant) Info() *livekit.ParticipantInfo { return p.info }
 func (p *fakeParticipant) Join() *signal.Join             { return p.join }
 func (p *fakeParticipant) Quirks() quirks.Quirk           { return quirks.Of(p.join.Client, p.join.SinglePC) }
-func (p *fakeParticipant) Tell(m proto.Message)           { p.received = append(p.received, m) }
-func (p *fakeParticipant) History() *roompb.History       { return nil }
-func (p *fakeParticipant) Record(...*roompb.Change)       {}
-func (p *fakeParticipant) Changed()                       {}
-func (p *fakeParticipant) Do(f func())                    { f() }
+
+func (p *fakeParticipant) Introduce(id string)      { p.introduced = append(p.introduced, id) }
+func (p *fakeParticipant) Tell(m proto.Message)     { p.received = append(p.received, m) }
+func (p *fakeParticipant) History() *roompb.History { return nil }
+func (p *fakeParticipant) Record(...*roompb.Change) {}
+func (p *fakeParticipant) Changed()                 {}
+func (p *fakeParticipant) Do(f func())              { f() }
 
 func (p *fakeParticipant) Answer(proto.Message, livekit.RequestResponse_Reason, string) {}
 

@@ -192,3 +192,13 @@ func TestUrgentSubscription(t *testing.T) {
 		}
 	}
 }
+
+func TestPublisherIsIntroducedOnlyToItsSubscribers(t *testing.T) {
+	m := newMeeting(t)
+	m.Open()
+	m.Choose(&livekit.UpdateSubscription{TrackSids: []string{"unwanted"}})
+	m.publish(microphone, true, "wanted", "unwanted")
+	if !slices.Equal(m.client.introduced, []string{"wanted"}) {
+		t.Errorf("introduced %q", m.client.introduced)
+	}
+}

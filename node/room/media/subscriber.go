@@ -206,6 +206,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 		}
 		allowed := m.Permits(s.p.Info(), info.Sid)
 		if u := s.clientView.Permission(m.Info.Sid, info.Sid, allowed); u != nil {
+			s.p.Introduce(m.Info.Identity)
 			s.p.Tell(u)
 		}
 		if !allowed {

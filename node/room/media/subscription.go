@@ -25,6 +25,7 @@ type subscription struct {
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
+	s.p.Introduce(m.Info.Identity) // SDKs drop a track whose publisher they do not know
 	sid := relay.TrackID(info.Sid)
 	t, codec := s.source(m, info)
 	sub := &subscription{publisher: m.Info.Identity, node: m.Node, info: info, codec: codec}

@@ -57,6 +57,8 @@ type Participant interface {
 	Join() *signal.Join
 	Quirks() quirks.Quirk
 	Tell(m proto.Message)
+	// Introduce sends the client another participant's update now, if it is waiting in a batch.
+	Introduce(identity string)
 	Answer(request proto.Message, result livekit.RequestResponse_Reason, text string)
 	// Changed reports to the room that the participant or its tracks changed.
 	Changed()
