@@ -151,6 +151,7 @@ func (r *run) addTo(w *result.Window) error {
 	}
 	r.mu.Lock()
 	part := result.Result{People: r.results.People, Join: r.results.Join.Clone(), Paths: r.results.Paths}
+	part.People.Disconnections = maps.Clone(part.People.Disconnections)
 	part.People.Errors, part.People.Regions = maps.Clone(part.People.Errors), nil
 	r.mu.Unlock()
 	part.People.Planned, part.People.Joined = len(r.participants), last.People

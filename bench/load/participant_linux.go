@@ -15,7 +15,6 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/stamp"
-	"maille/node/auth"
 	"maille/proto/livekit"
 )
 
@@ -50,7 +49,7 @@ type participant struct {
 	receiver *receiver
 	// connected is read by other goroutines.
 	connected atomic.Bool
-	pong      atomic.Int64 // time of the latest pong, in Unix ns
+	heardAt   atomic.Int64 // Unix ns; any signalling message resets livekit-client's ping timeout
 	// changed is signalled when the video tracks or the active speaker have changed since the last updateLayout.
 	changed chan struct{}
 	// moved is set when another node has taken over the session.
@@ -67,16 +66,20 @@ type participant struct {
 	// the goroutine that calls signal.
 	offers, answers string
 
-	mu      sync.Mutex // guards the fields below, which the signal method updates
-	videos  map[string][]remoteVideo
-	speaker string
-	names   map[string]string // identities by sid
-	left    []remoteVideo     // tracks whose publishers left deliberately since the last updateLayout
+	mu          sync.Mutex // guards the fields below, which the signal method updates
+	videos      map[string][]remoteVideo
+	speaker     string
+	names       map[string]string // identities by sid
+	left        []remoteVideo     // tracks whose publishers left deliberately since the last updateLayout
+	microphones map[string]string // the sids of those that are open, by identity
 
 	// The remaining fields are owned by the goroutine that calls simulate.
-	page      int
-	requested map[string]tile // sizes last sent to the server
-	token     string          // latest token of a dropped session; SDKs rejoin with it
+	page       int
+	requested  map[string]tile // sizes last sent to the server
+	token      string          // latest token of a dropped session; SDKs rejoin with it
+	guest      guest
+	heard      []string // subscribed microphones, the most recently open last
+	dropReason string   // why attend has returned
 }
 
 // simulate keeps the participant in the meeting until ctx is done.
@@ -151,9 +154,7 @@ func (p *participant) join(ctx context.Context, attempt int) (*client.Client, er
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	plan := &p.run.plan
-	token, err := auth.Mint(plan.Key.ID, plan.Key.Secret, &auth.Claims{
-		Identity: p.identity, Name: p.identity, Video: &auth.Grants{RoomJoin: true, Room: p.room},
-	}, auth.DefaultTTL)
+	token, err := p.newToken(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -179,16 +180,16 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	p.offers, p.answers = "", ""
 	p.moved.Store(false)
 	p.mu.Lock()
-	p.requested = make(map[string]tile)
+	p.requested, p.heard = make(map[string]tile), nil
 	if after == nil {
-		p.videos, p.names = make(map[string][]remoteVideo), make(map[string]string)
+		p.videos, p.names, p.microphones = make(map[string][]remoteVideo), make(map[string]string), make(map[string]string)
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
 		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium,
-		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal,
-		NoAutoSubscribe: p.run.plan.Layout == "none" || p.run.plan.Steady && len(p.sources) > 0,
-		After:           after, Eager: true, DTLSClient: true,
+		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal, RawMedia: p.run.plan.capabilities(), Roster: &p.run.roster,
+		NoAutoSubscribe: p.run.plan.Layout == "none" || p.run.plan.BuiltInPage || p.run.plan.Steady && len(p.sources) > 0,
+		After:           after, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
 	})
 	if err != nil {
 		return nil, err
@@ -200,7 +201,7 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 // attend runs the participant's activities until the connection closes or ctx is done. If the participant leaves
 // temporarily, it returns how long to stay away.
 func (p *participant) attend(ctx context.Context, c *client.Client) (away time.Duration) {
-	p.pong.Store(time.Now().UnixNano())
+	p.heardAt.Store(time.Now().UnixNano())
 	p.connected.Store(true)
 	defer p.connected.Store(false)
 	interval := time.Duration(max(c.Join().PingInterval, 1)) * time.Second
@@ -217,17 +218,20 @@ func (p *participant) attend(ctx context.Context, c *client.Client) (away time.D
 		case <-ctx.Done():
 			return 0
 		case <-c.Left():
+			p.dropReason = reason(c.Err())
 			return 0
 		case <-leave:
 			return awayTime
 		case <-pongTimer.C: // like livekit-client, time out without waiting for the next ping
-			left := timeout - time.Since(time.Unix(0, p.pong.Load()))
+			left := timeout - time.Since(time.Unix(0, p.heardAt.Load()))
 			if left <= 0 {
+				p.dropReason = "no pong within " + timeout.String()
 				return 0
 			}
 			pongTimer.Reset(left)
 		case <-ping.C:
 			if c.Subscriber().ConnectionState() >= webrtc.PeerConnectionStateFailed {
+				p.dropReason = "the media connection failed"
 				return 0
 			}
 			_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: time.Now().UnixMilli()}}})
@@ -248,6 +252,7 @@ func (p *participant) attend(ctx context.Context, c *client.Client) (away time.D
 			chat = p.afterRandom(p.run.plan.Chat)
 		case <-changed:
 			if p.moved.Load() {
+				p.dropReason = "another node took the session over"
 				return 0
 			}
 			changed, debounce = nil, time.After(layoutDebounce)
@@ -295,6 +300,10 @@ func (p *participant) updateLayout(c *client.Client) {
 		p.receiver.stats.Expect(stamp.Track(one.identity, int32(source)), sizes[one.sid] != tile{}, now)
 	}
 	p.run.collector.mu.Unlock()
+	if p.run.plan.BuiltInPage {
+		p.subscribeAsPage(c, sizes)
+		return
+	}
 	for sid, size := range sizes {
 		if known, ok := p.requested[sid]; ok && known == size {
 			continue

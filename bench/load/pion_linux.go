@@ -8,6 +8,7 @@ import (
 	"github.com/pion/interceptor"
 	"github.com/pion/interceptor/pkg/nack"
 	"github.com/pion/interceptor/pkg/report"
+	"github.com/pion/sdp/v3"
 	"github.com/pion/transport/v5/stdnet"
 	"github.com/pion/webrtc/v4"
 
@@ -52,6 +53,18 @@ func registerCodecs(m *webrtc.MediaEngine) error {
 		}
 	}
 	return nil
+}
+
+// capabilities matches what newAPI registers.
+func (p *Plan) capabilities() *client.Capabilities {
+	c := &client.Capabilities{
+		Codecs:     map[string]string{"OPUS": "", "VP8": "", "VP9": "profile-id=0", "H264": "packetization-mode=1;profile-level-id=42e01f"},
+		Extensions: []string{sdp.SDESMidURI, sdp.SDESRTPStreamIDURI, sdp.SDESRepairRTPStreamIDURI, sdp.TransportCCURI, client.DescriptorURI},
+	}
+	if !p.Steady {
+		c.Extensions = append(c.Extensions, levelURI)
+	}
+	return c
 }
 
 // noRTXFactory creates interceptors that retransmit packets unchanged on the original stream, even though the client

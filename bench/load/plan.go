@@ -55,6 +55,11 @@ type Plan struct {
 	// Chromium's codec lists in each m-line, and WebSocket compression. Otherwise every second participant uses two
 	// peer connections, and offers list four codecs.
 	Chromium bool `json:"chromium"`
+	// BuiltInPage makes every participant behave like that page: it has two peer connections, and subscribes only to the
+	// videos on screen and to open microphones.
+	BuiltInPage bool `json:"built_in_page,omitempty"`
+	// Link is a guest link of the meeting service, by which participants enter instead of using Key and their group's room.
+	Link string `json:"link,omitempty"`
 	// MutedLast gives the muted tracks to the participants that join last, so that they join while media is flowing.
 	MutedLast bool `json:"muted_last,omitempty"`
 	// The mean intervals at which each participant leaves and rejoins (Return), switches to the next page of its layout

@@ -142,7 +142,11 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 	if o.Published, err = c.PublishEncodings(ctx, o.tracks, req); err != nil {
 		return err
 	}
-	return s.attach(o)
+	err = s.attach(o)
+	if early := c.Quality(o.Info.Sid); early != nil {
+		s.subscribed(early, codec)
+	}
+	return err
 }
 
 // layers describes the spatial layers or simulcast encodings of a camera, smallest first.

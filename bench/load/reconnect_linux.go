@@ -16,7 +16,7 @@ func (p *participant) reconnect(ctx context.Context, c *client.Client) *client.C
 	if ctx.Err() != nil {
 		return nil
 	}
-	p.run.dropped()
+	p.run.dropped(p.dropReason)
 	migrated := func() bool { return c.SentAway() || p.moved.Load() }
 	if !migrated() && p.resume(ctx, c) {
 		return c

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/url"
 	"strings"
 	"sync"
 	"time"
 
+	"maille/bench/load/client"
 	"maille/bench/load/result"
 	"maille/proto/livekit"
 )
@@ -20,6 +22,7 @@ type run struct {
 	participants []*participant
 	collector    *collector
 	sender       *sender
+	roster       client.Roster
 	// unbatched turns off the batching that saves CPU time here, but also on the servers; see Plan.Steady.
 	unbatched bool
 
@@ -32,6 +35,8 @@ type run struct {
 	// before is the resource usage at the end of the ramp. It is nil during the ramp, when overload does not yet count
 	// against the results.
 	before *baseline
+	// duringRamp is the last snapshot before that. It stands in if this process stalls when the ramp ends.
+	duringRamp *baseline
 }
 
 // counts is a snapshot of the running totals.
@@ -125,7 +130,7 @@ func (r *run) newParticipant(g *Group, n int, talks map[string]*conversation) (*
 		}
 	}
 	one := &participant{
-		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: p.Chromium || n%2 == 1,
+		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: p.Chromium || n%2 == 1 && !p.BuiltInPage,
 		rand: rand.New(rand.NewPCG(p.Seed, uint64(region)<<32|uint64(n))), changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1),
 		turn: make(chan struct{}, 1),
 	}
@@ -174,7 +179,8 @@ func (r *run) measure(ctx context.Context, progress func(result.Snapshot)) error
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
 	ramp := r.plan.Ramp
-	ramped, end := time.After(ramp), time.After(ramp+r.plan.Duration)
+	ramped, deadline := time.After(ramp), time.Now().Add(ramp+r.plan.Duration)
+	var end <-chan time.Time // set later, so that the two cannot swap after a stall
 	for {
 		select {
 		case <-ctx.Done():
@@ -182,11 +188,15 @@ func (r *run) measure(ctx context.Context, progress func(result.Snapshot)) error
 		case <-end:
 			return nil
 		case <-ramped:
+			end = time.After(time.Until(deadline))
 			if err := r.startMeasuring(); err != nil {
 				return err
 			}
-		case now := <-second.C:
-			s, err := r.second(now)
+		case <-second.C:
+			if n := len(r.results.Seconds); n > 0 && r.results.Seconds[n-1].Unix == time.Now().Add(r.phase).Unix() {
+				continue // the previous tick was late
+			}
+			s, err := r.second(time.Now()) // later than the tick, if this process has stalled
 			if err != nil {
 				return err
 			}
@@ -203,6 +213,9 @@ func (r *run) startMeasuring() error {
 	if err != nil {
 		return err
 	}
+	if last := r.duringRamp; last != nil && time.Since(r.results.Begun) > r.plan.Ramp+time.Second {
+		before.machine, before.generator, before.overload = last.machine, last.generator, last.overload
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.before, r.results.Paths = &before, nil
@@ -212,18 +225,18 @@ func (r *run) startMeasuring() error {
 	return nil
 }
 
-// maxMissed limits how many seconds of the timeline are filled in after the machine was suspended.
-const maxMissed = 60
-
 // second appends the past second to the timeline and returns a snapshot of it.
 func (r *run) second(now time.Time) (s result.Snapshot, err error) {
+	start := time.Now()
 	_, used, tainted, err := r.assess()
 	if err != nil {
 		return s, err
 	}
 	generator := used.generator
+	if r.before == nil && time.Since(r.results.Begun) < r.plan.Ramp {
+		r.duringRamp = &used
+	}
 	s.Tainted = tainted
-	s.Unix = now.Add(r.phase).Unix()
 	for _, p := range r.participants {
 		if p.connected.Load() {
 			s.People++
@@ -232,6 +245,7 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 	r.mu.Lock() // always locked before collector.mu
 	defer r.mu.Unlock()
 	r.collector.mu.Lock()
+	s.Unix = now.Add(r.phase + time.Since(start)).Unix() // the counts include the wait for an overloaded collector
 	t := r.collector.totals
 	sum := r.collector.sum()
 	sum.generator = generator
@@ -254,13 +268,7 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 	if err := s.Delay.Pack(); err != nil {
 		return s, err
 	}
-	all := &r.results.Seconds
-	if n := len(*all); n > 0 { // fill in the seconds that a busy machine skipped, assuming that no participant left
-		for u := max((*all)[n-1].Unix+1, s.Unix-maxMissed); u < s.Unix; u++ {
-			*all = append(*all, result.Second{Unix: u, People: s.People, Frozen: s.Frozen, Watched: s.Watched})
-		}
-	}
-	*all = append(*all, s.Second)
+	s.Second = r.results.AppendSecond(s.Second)
 	s.Planned = r.results.People.Planned
 	for _, n := range r.results.People.Errors {
 		s.Errors += n
@@ -284,6 +292,7 @@ func (r *run) finish() error {
 		out.Tainted = []string{"the run ended before all participants had joined"}
 		return nil
 	}
+	out.GeneratorBehind = len(r.overloadUntil(after).reasons()) > 0
 	out.Machines = []result.Machine{m}
 	out.Sound.Sent, out.Video.Sent = after.sent[0]-r.before.sent[0], after.sent[1]-r.before.sent[1]
 	out.Events.Keyframes = after.keyframes - r.before.keyframes
@@ -317,17 +326,25 @@ func (r *run) failed(err error) {
 	text := reason(err)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.results.People.Errors == nil {
-		r.results.People.Errors = make(map[string]int)
+	countReason(&r.results.People.Errors, text)
+}
+
+func countReason(counts *map[string]int, text string) {
+	if *counts == nil {
+		*counts = make(map[string]int)
 	}
-	if len(r.results.People.Errors) < maxReasons {
-		r.results.People.Errors[text]++
+	if (*counts)[text] == 0 && len(*counts) >= maxReasons {
+		text = "other reasons"
 	}
+	(*counts)[text]++
 }
 
 // reason returns the text of err without the URL, which differs between participants because it contains a token or an
 // offer.
 func reason(err error) string {
+	if socket, ok := errors.AsType[*net.OpError](err); ok && socket.Source != nil { // so does the local port
+		return socket.Err.Error()
+	}
 	var to *url.Error
 	if errors.As(err, &to) {
 		return to.Err.Error()
@@ -336,13 +353,14 @@ func reason(err error) string {
 	return strings.TrimPrefix(text, "client: ")
 }
 
-// maxReasons limits the number of distinct join errors in the results.
+// maxReasons limits the number of distinct reasons in the results.
 const maxReasons = 20
 
-func (r *run) dropped() {
+func (r *run) dropped(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.results.People.Dropped++
+	countReason(&r.results.People.Disconnections, why)
 }
 
 func (r *run) resumed() {

@@ -25,6 +25,8 @@ const (
 	// sendInterval batches sends, which avoids a wake-up for every packet. This delays media by half the interval on
 	// average, but the delay occurs before the send time is stamped.
 	sendInterval = 10 * time.Millisecond
+	// backlogLimit is how late a frame is still sent. Catching up with all of them would prolong an overload.
+	backlogLimit = 500 * time.Millisecond
 	// unbatchedSendInterval replaces sendInterval where the servers' CPU time is measured.
 	unbatchedSendInterval = time.Millisecond
 )
@@ -55,6 +57,9 @@ func (d *sender) run(ctx context.Context, r *rand.Rand) {
 				d.ticks.Add(1)
 				if now.Sub(s.due) > s.interval+d.interval {
 					d.late.Add(1)
+				}
+				if s.isVideo() && now.Sub(s.due) > backlogLimit {
+					continue
 				}
 				s.tick(s.due, d.start, r, buf)
 			}

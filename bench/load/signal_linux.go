@@ -11,6 +11,7 @@ import (
 
 // signal handles a signalling message from the server. It runs on the goroutine that reads the WebSocket.
 func (p *participant) signal(m *livekit.SignalResponse) {
+	p.heardAt.Store(time.Now().UnixNano())
 	switch m := m.Message.(type) {
 	case *livekit.SignalResponse_Offer:
 		p.detectMigration(&p.offers, m.Offer.Sdp)
@@ -22,8 +23,6 @@ func (p *participant) signal(m *livekit.SignalResponse) {
 		}
 	case *livekit.SignalResponse_Reconnect:
 		notify(p.resumed)
-	case *livekit.SignalResponse_PongResp, *livekit.SignalResponse_Pong:
-		p.pong.Store(time.Now().UnixNano())
 	case *livekit.SignalResponse_SubscribedQualityUpdate:
 		for _, s := range p.sources {
 			s.subscribed(m.SubscribedQualityUpdate, p.run.plan.Codec)
@@ -63,28 +62,35 @@ func (p *participant) detectMigration(known *string, sdp string) {
 
 // updateVideos records the video tracks that the other participants publish.
 func (p *participant) updateVideos(all []*livekit.ParticipantInfo) {
+	if p.run.plan.Layout == "none" { // a client sends no settings for tracks that it has not subscribed to
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, other := range all {
-		if other.Identity == p.identity {
+		name := nameOf(other)
+		if name == p.identity {
 			continue
+		}
+		if p.run.plan.BuiltInPage {
+			p.noteMicrophone(name, other)
 		}
 		var videos []remoteVideo
 		if other.State != livekit.ParticipantInfo_DISCONNECTED {
 			for _, t := range other.Tracks {
 				if t.Type == livekit.TrackType_VIDEO {
-					videos = append(videos, remoteVideo{t.Sid, other.Identity, t.Source == livekit.TrackSource_SCREEN_SHARE, t.Muted})
+					videos = append(videos, remoteVideo{t.Sid, name, t.Source == livekit.TrackSource_SCREEN_SHARE, t.Muted})
 				}
 			}
 		}
 		if len(videos) > 0 {
-			p.names[other.Sid] = other.Identity
+			p.names[other.Sid] = name
 		}
 		if other.DisconnectReason == livekit.DisconnectReason_CLIENT_INITIATED {
-			p.left = append(p.left, p.videos[other.Identity]...)
+			p.left = append(p.left, p.videos[name]...)
 		}
-		if !slices.Equal(p.videos[other.Identity], videos) {
-			p.videos[other.Identity] = videos
+		if !slices.Equal(p.videos[name], videos) {
+			p.videos[name] = videos
 			notify(p.changed)
 		}
 	}

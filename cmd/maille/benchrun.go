@@ -92,9 +92,9 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *loadtest.Scenario) error {
 
 func benchRunCommand() *cobra.Command {
 	var (
-		flags   benchFlags
-		out     string
-		targets []string
+		flags     benchFlags
+		out, link string
+		targets   []string
 	)
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO|FILE",
@@ -120,6 +120,15 @@ Exit codes:
 			if err := flags.apply(cmd, s); err != nil {
 				return err
 			}
+			if link != "" {
+				origin, _, _, err := load.ParseLink(link)
+				if err != nil {
+					return err
+				}
+				if s.Link, s.BuiltInPage = link, true; len(targets) == 0 {
+					targets = []string{"ws" + strings.TrimPrefix(origin, "http")}
+				}
+			}
 			to, err := parseTargets(targets, flags)
 			if err != nil {
 				return err
@@ -140,6 +149,7 @@ Exit codes:
 	}
 	flags.register(cmd)
 	cmd.Flags().StringVar(&out, "out", "", "directory for summary.json, series.csv, report.html and logs")
+	cmd.Flags().StringVar(&link, "link", "", "guest link of a meeting on a running server, which participants enter like the built-in page")
 	cmd.Flags().StringSliceVar(&targets, "target", nil, "URLs of running servers, one in total or one per region, to use instead of starting nodes")
 	return cmd
 }
@@ -211,10 +221,10 @@ func commandLine(args []string) string {
 	words := []string{"maille"}
 	for i, a := range args {
 		switch {
-		case i > 0 && args[i-1] == "--api-secret":
+		case i > 0 && (args[i-1] == "--api-secret" || args[i-1] == "--link"):
 			a = "..."
-		case strings.HasPrefix(a, "--api-secret="):
-			a = "--api-secret=..."
+		case strings.HasPrefix(a, "--api-secret="), strings.HasPrefix(a, "--link="):
+			a = a[:strings.Index(a, "=")] + "=..."
 		default:
 			a = urlSecret.ReplaceAllString(a, "$1:...@")
 		}
@@ -245,6 +255,9 @@ func reportResult(cmd *cobra.Command, s *loadtest.Scenario, r *result.Result, ou
 		return err
 	}
 	fmt.Fprintln(w)
+	if v.Cause != "" {
+		fmt.Fprintf(w, "cause    %s\n", v.Cause)
+	}
 	for _, t := range r.Tainted {
 		fmt.Fprintf(w, "TAINTED  %s\n", t)
 	}

@@ -51,10 +51,10 @@ func TestUsageErrors(t *testing.T) {
 		"bench versus ws://192.0.2.1":                   "two URLs",
 		"bench versus ws://a ws://b --metrics a:1":      "one for each",
 		"bench versus ws://192.0.2.1 here":              "ws://127.0.0.1:7880",
-		"bench versus ws://a ws://b --scenario nothing": "use one of chaos-cut",
+		"bench versus ws://a ws://b --scenario nothing": "use one of cameras-150, chaos-cut",
 		"bench versus ws://a ws://b --rounds 0":         "--rounds",
 		"bench compare /nowhere /nowhere":               "maille bench run --out",
-		"bench sample nothing":                          "use one of chaos-cut",
+		"bench sample nothing":                          "use one of cameras-150, chaos-cut",
 	} {
 		if _, err := run(strings.Fields(line)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("maille %s: %v, want it to say %q", line, err, want)

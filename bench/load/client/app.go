@@ -67,7 +67,7 @@ func (a *App) join(ctx context.Context, c *Client) error {
 	if err := c.dial(ctx, false); err != nil {
 		return err
 	}
-	first, err := readResponse(ctx, c.ws.Load())
+	first, err := readResponse(ctx, c.ws.Load(), nil)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (a *App) startReading(c *Client, formerOffer *livekit.SessionDescription) {
 	c.wg.Go(func() {
 		defer c.reading.Done()
 		for {
-			m, err := readResponse(c.ctx, ws)
+			m, err := readResponse(c.ctx, ws, nil)
 			switch {
 			case websocket.CloseStatus(err) != -1 && a.model.needsBothCloseFrames:
 				s.closeFrame.Store(true)

@@ -31,7 +31,7 @@ func (a *App) resume(ctx context.Context) error {
 	if err := c.dial(ctx, true); err != nil {
 		return err
 	}
-	first, err := readResponse(ctx, c.ws.Load())
+	first, err := readResponse(ctx, c.ws.Load(), nil)
 	if err != nil {
 		return fmt.Errorf("client: resume: %w", err)
 	}

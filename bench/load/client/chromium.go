@@ -30,10 +30,10 @@ func chromiumSection(name string) string {
 // from 0.
 const firstReceivingMid = 100
 
-// chromiumOffers generates offers with the size and structure of Chromium's. pion spends CPU time on every m-line in
-// every negotiation, which would limit a load test to 45 participants with 90 tracks on two cores. pion is therefore
-// given only the data and sending m-lines, and the receiving m-lines exist only as text.
+// chromiumOffers generates offers with the structure of Chromium's. pion gets only the data and sending m-lines.
 type chromiumOffers struct {
+	audio, videoReceive, videoSend string // templates
+
 	sections []offeredSection // in offer order; append-only (RFC 8829 section 5.2.2)
 	latest   webrtc.SessionDescription
 }
@@ -51,9 +51,9 @@ func (c *chromiumOffers) addReceiving(audio, video int) {
 		c.sections = append(c.sections, offeredSection{mid: "0"})
 	}
 	for i := range audio + video {
-		s := offeredSection{mid: strconv.Itoa(firstReceivingMid + len(c.sections)), template: chromiumAudio}
+		s := offeredSection{mid: strconv.Itoa(firstReceivingMid + len(c.sections)), template: c.audio}
 		if i >= audio {
-			s.template = chromiumVideoReceive
+			s.template = c.videoReceive
 		}
 		c.sections = append(c.sections, s)
 	}
@@ -63,7 +63,7 @@ func (c *chromiumOffers) addReceiving(audio, video int) {
 func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 	c.latest = offer
 	session, own := splitSDP(offer.SDP)
-	transport := linesOf(session+own[0], "a=ice-ufrag:", "a=ice-pwd:", "a=fingerprint:", "a=setup:")
+	transport := transportOf(session + own[0])
 	byMid := make(map[string]string, len(own))
 	for _, text := range own {
 		mid := midOf(text)
@@ -72,7 +72,7 @@ func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 			c.sections = append(c.sections, offeredSection{mid: mid})
 		}
 	}
-	mids, size := make([]string, len(c.sections)), len(offer.SDP)+len(own)*len(chromiumVideoSend)
+	mids, size := make([]string, len(c.sections)), len(offer.SDP)+len(own)*len(c.videoSend)
 	for i, s := range c.sections {
 		const midAndDirection = 32 // bytes, including the mid's entry in the BUNDLE group
 		mids[i] = s.mid
@@ -87,14 +87,14 @@ func (c *chromiumOffers) expand(offer webrtc.SessionDescription) string {
 	}
 	write(withBundle(session, mids))
 	for _, s := range c.sections {
-		text, template := byMid[s.mid], chromiumVideoSend
+		text, template := byMid[s.mid], c.videoSend
 		switch {
 		case s.template != "":
 			write(s.template, transport, "a=recvonly\r\na=mid:", s.mid, "\r\n")
-		case strings.HasPrefix(text, "m=application"):
+		case isData(text):
 			write(text)
 		case strings.HasPrefix(text, "m=audio"):
-			template = chromiumAudio
+			template = c.audio
 			fallthrough
 		default: // pion adopts the payload types and extension IDs in the answer
 			write(template, transport, linesOf(text, "a=mid:", "a=send", "a=recvonly", "a=inactive", "a=msid:", "a=ssrc", "a=rid:", "a=simulcast:"))

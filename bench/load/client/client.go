@@ -38,6 +38,8 @@ type Options struct {
 	Relay bool
 	// NoAutoSubscribe makes the client subscribe only to the tracks given to Subscribe.
 	NoAutoSubscribe bool
+	// AdaptiveStream announces that the client reports the size of each video, which then starts at its lowest layer.
+	AdaptiveStream bool
 	// Trailers adds LiveKit's packet trailers to the VP8 frames that the client sends, and advertises support for
 	// receiving them.
 	Trailers bool
@@ -57,6 +59,10 @@ type Options struct {
 	// WebSocket offers compression. It requires Single. pion does not see the receiving m-lines, so the caller must
 	// read media from the socket.
 	Chromium bool
+	// RawMedia also hides the receiving m-lines from pion, but with these capabilities, and for either kind of connection.
+	RawMedia *Capabilities
+	// Roster, if set, decodes the participants in signalling messages.
+	Roster *Roster
 	// After is an earlier client whose session this client resumes, on any node. Use Republish to continue its tracks.
 	After *Client
 	// SDK is the SDK that the client reports; Go if unset.
@@ -98,6 +104,7 @@ type Client struct {
 	reading sync.WaitGroup
 	cut     atomic.Bool
 
+	answers   *textAnswers // owned by the goroutine that reads the WebSocket
 	pub, sub  *webrtc.PeerConnection
 	joined    chan struct{} // closed on JoinResponse
 	ready     chan struct{} // closed when the peer connection that receives media is connected
@@ -139,8 +146,13 @@ func newClient(o Options) *Client {
 		announced: make(map[string]*livekit.TrackInfo),
 		changed:   make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
 	}
-	if o.Chromium {
-		c.nego.chromium = new(chromiumOffers)
+	switch raw := o.RawMedia; {
+	case o.Chromium:
+		c.nego.chromium = &chromiumOffers{audio: chromiumAudio, videoReceive: chromiumVideoReceive, videoSend: chromiumVideoSend}
+	case raw != nil && o.Single:
+		c.nego.chromium = &chromiumOffers{audio: raw.restrict(chromiumAudio), videoReceive: raw.restrict(chromiumVideoReceive), videoSend: raw.restrict(chromiumVideoSend)}
+	case raw != nil:
+		c.answers = &textAnswers{Capabilities: raw}
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
@@ -221,6 +233,9 @@ func (c *Client) joinQuery(q url.Values, resume bool) {
 	q.Set("auto_subscribe", "1")
 	if c.opts.NoAutoSubscribe {
 		q.Set("auto_subscribe", "0")
+	}
+	if c.opts.AdaptiveStream {
+		q.Set("adaptive_stream", "1")
 	}
 	if c.opts.Trailers {
 		q.Set("capabilities", livekit.ClientInfo_CAP_PACKET_TRAILER.String())
@@ -314,7 +329,7 @@ func (c *Client) startReading() {
 
 func (c *Client) read(ws *websocket.Conn) {
 	for {
-		m, err := readResponse(c.ctx, ws)
+		m, err := readResponse(c.ctx, ws, c.opts.Roster)
 		if err != nil && c.cut.Load() {
 			return
 		}

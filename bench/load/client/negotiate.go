@@ -51,7 +51,7 @@ var gzipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 func (c *Client) joinRequest(q url.Values, resume bool) error {
 	req := &livekit.JoinRequest{
 		ClientInfo:         &livekit.ClientInfo{Sdk: c.sdk(), Browser: c.opts.Browser, Version: "0.0.1", Protocol: c.singleProtocol()},
-		ConnectionSettings: &livekit.ConnectionSettings{AutoSubscribe: !c.opts.NoAutoSubscribe, SubscriberAllowPause: &c.opts.AllowPause},
+		ConnectionSettings: &livekit.ConnectionSettings{AutoSubscribe: !c.opts.NoAutoSubscribe, AdaptiveStream: c.opts.AdaptiveStream, SubscriberAllowPause: &c.opts.AllowPause},
 	}
 	if c.opts.Trailers {
 		req.ClientInfo.Capabilities = []livekit.ClientInfo_Capability{livekit.ClientInfo_CAP_PACKET_TRAILER}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/pion/webrtc/v4"
-	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
 )
@@ -20,7 +19,7 @@ import (
 // readBuffers is shared by all clients, because an answer in a large meeting is hundreds of kB.
 var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-func readResponse(ctx context.Context, ws *websocket.Conn) (*livekit.SignalResponse, error) {
+func readResponse(ctx context.Context, ws *websocket.Conn, roster *Roster) (*livekit.SignalResponse, error) {
 	_, r, err := ws.Reader(ctx)
 	if err != nil {
 		return nil, err
@@ -31,8 +30,7 @@ func readResponse(ctx context.Context, ws *websocket.Conn) (*livekit.SignalRespo
 	if _, err := b.ReadFrom(r); err != nil {
 		return nil, err
 	}
-	m := new(livekit.SignalResponse)
-	return m, proto.Unmarshal(b.Bytes(), m)
+	return roster.decode(b.Bytes())
 }
 
 func (c *Client) handle(m *livekit.SignalResponse) error {
@@ -138,24 +136,37 @@ func (c *Client) relay(servers []*livekit.ICEServer) error {
 }
 
 // answer answers an offer from the server.
-func (c *Client) answer(o *livekit.SessionDescription) error {
-	if err := c.sub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: o.Sdp}); err != nil {
-		return fmt.Errorf("subscriber offer: %w", err)
+func (c *Client) answer(o *livekit.SessionDescription) (err error) {
+	var sdp string
+	if c.answers != nil {
+		sdp, err = c.answers.answer(o.Sdp, c.applyOffer)
+	} else {
+		sdp, err = c.applyOffer(o.Sdp)
+	}
+	if err != nil {
+		return err
+	}
+	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Answer{
+		Answer: &livekit.SessionDescription{Type: "answer", Sdp: sdp, Id: o.Id},
+	}})
+}
+
+func (c *Client) applyOffer(offer string) (answer string, _ error) {
+	if err := c.sub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: offer}); err != nil {
+		return "", fmt.Errorf("subscriber offer: %w", err)
 	}
 	if err := c.flush(c.sub, &c.earlySub); err != nil {
-		return err
+		return "", err
 	}
 	a, err := c.sub.CreateAnswer(nil)
 	if err != nil {
-		return fmt.Errorf("subscriber answer: %w", err)
+		return "", fmt.Errorf("subscriber answer: %w", err)
 	}
 	if err := c.sub.SetLocalDescription(a); err != nil {
-		return fmt.Errorf("subscriber answer: %w", err)
+		return "", fmt.Errorf("subscriber answer: %w", err)
 	}
 	c.nominate(c.sub)
-	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Answer{
-		Answer: &livekit.SessionDescription{Type: "answer", Sdp: a.SDP, Id: o.Id},
-	}})
+	return a.SDP, nil
 }
 
 func (c *Client) trickle(t *livekit.TrickleRequest) error {

@@ -49,6 +49,9 @@ func (r *run) complete(out *result.Result) {
 		}
 	}
 	out.Servers, out.Links = servers(nodes), r.links(nodes, needed)
+	r.mesh.mu.Lock()
+	out.Emulation = r.mesh.ownAfter - r.mesh.ownBefore
+	r.mesh.mu.Unlock()
 	l := r.net.Load()
 	l.Packets, l.Late, l.Processor = l.Packets-r.before.Packets, l.Late-r.before.Late, l.Processor-r.before.Processor
 	if l.Packets > 0 {

@@ -3,6 +3,7 @@ package loadtest
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"syscall"
@@ -10,6 +11,7 @@ import (
 
 	"maille/bench/load/netpath"
 	"maille/bench/load/result"
+	"maille/bench/load/usage"
 	"maille/bench/load/wan"
 )
 
@@ -175,11 +177,16 @@ func (m *mesh) sample(ctx context.Context, start, end time.Time) {
 			}
 			n.mu.Unlock()
 		}
+		m.mu.Lock()
 		if !last.IsZero() {
-			m.mu.Lock()
 			m.cores = used.Seconds() / now.Sub(last).Seconds()
-			m.mu.Unlock()
 		}
+		if own, err := usage.Process(os.Getpid()); err == nil {
+			if m.ownAfter = own; !due.After(start) {
+				m.ownBefore = own
+			}
+		}
+		m.mu.Unlock()
 		last, due = now, next
 		select {
 		case <-time.After(time.Until(next)):

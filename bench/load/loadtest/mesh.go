@@ -48,6 +48,8 @@ type mesh struct {
 	small     []string   // regions whose nodes have small disks
 	restartMu sync.Mutex // held during a restart
 	cores     float64    // cores in use by all nodes at the latest sample
+	// This process's CPU time, mostly for the WAN emulation, after the ramp and at the latest sample.
+	ownBefore, ownAfter time.Duration
 }
 
 func newMesh(binary, dir, logs string, n *wan.Network) (*mesh, error) {

@@ -26,7 +26,7 @@ func NewResizable(ctx context.Context, s Scenario, targets []Target, joinInterva
 	if len(s.Faults) > 0 || s.Return > 0 || s.Mute > 0 || s.Page > 0 {
 		return nil, fmt.Errorf("%s uses faults, return, mute or page, whose effects look like shed video; choose another scenario, such as office", s.Name)
 	}
-	if err := checkTargets(ctx, targets, s.Room+"-1"); err != nil {
+	if err := checkTargets(ctx, targets, s.Room+"-1", true); err != nil {
 		return nil, err
 	}
 	s.Rooms = 1

@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 		if len(r.s.Faults) > 0 {
 			return nil, fmt.Errorf("%s injects faults, so it must start its own nodes; leave out --target, or choose another scenario", r.s.Name)
 		}
-		if err := checkTargets(ctx, o.Targets, r.s.FirstRoom()); err != nil {
+		if err := checkTargets(ctx, o.Targets, r.s.FirstRoom(), r.s.Link == ""); err != nil {
 			return nil, err
 		}
 		return r.execute(ctx)
@@ -259,7 +259,8 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 	}
 	return load.Plan{
 		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.WarmUp(), Settle: s.Settle, Duration: s.Duration,
-		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady, Chromium: s.Chromium,
+		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady,
+		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link,
 		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
 		// Participants take turns only within their own region, so each region gets a share of the speaking time.
 		Talk: float64(r.Microphones) / float64(max(microphones, 1)),

@@ -47,8 +47,10 @@ type Scenario struct {
 	Rooms       int      `yaml:"rooms"`
 	Room        string   `yaml:"-"`
 	NoSimulcast bool     `yaml:"no_simulcast"`
-	Steady      bool     `yaml:"steady"`     // see load.Plan
-	Chromium    bool     `yaml:"chromium"`   // see load.Plan
+	Steady      bool     `yaml:"steady"`        // see load.Plan
+	Chromium    bool     `yaml:"chromium"`      // see load.Plan
+	BuiltInPage bool     `yaml:"built_in_page"` // see load.Plan
+	Link        string   `yaml:"-"`
 	MutedLast   bool     `yaml:"muted_last"` // see load.Plan
 	Regions     []Region `yaml:"regions"`
 	// Return, Mute and Chat are the mean intervals between rejoins, mute toggles and chat messages, counted across all

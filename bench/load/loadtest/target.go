@@ -41,9 +41,9 @@ func (t Target) read(ctx context.Context) (reading, error) {
 }
 
 // checkTargets checks that the servers accept participants and that their metrics can be read.
-func checkTargets(ctx context.Context, targets []Target, room string) error {
+func checkTargets(ctx context.Context, targets []Target, room string, needsKey bool) error {
 	for _, t := range targets {
-		if err := t.Reachable(ctx, room); err != nil {
+		if err := t.Reachable(ctx, room); err != nil && needsKey {
 			return err
 		}
 		if _, err := t.read(ctx); err != nil {

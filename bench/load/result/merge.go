@@ -3,6 +3,7 @@ package result
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // AddPath merges latencies into the histogram for the path between two regions.
@@ -35,7 +36,7 @@ func (r *Result) Merge(o *Result) {
 	if o.Ended.After(r.Ended) {
 		r.Ended = o.Ended
 	}
-	r.Ramp = max(r.Ramp, o.Ramp)
+	r.Ramp, r.GeneratorBehind = max(r.Ramp, o.Ramp), r.GeneratorBehind || o.GeneratorBehind
 	r.People.merge(&o.People)
 	for i := range o.Paths {
 		r.AddPath(o.Paths[i].From, o.Paths[i].To, &o.Paths[i].Delay)
@@ -69,7 +70,7 @@ func (r *Result) Merge(o *Result) {
 
 func (p *People) merge(o *People) {
 	p.Planned, p.Joined, p.Dropped, p.Rejoined = p.Planned+o.Planned, p.Joined+o.Joined, p.Dropped+o.Dropped, p.Rejoined+o.Rejoined
-	p.Resumed += o.Resumed
+	p.Resumed, p.Disconnections = p.Resumed+o.Resumed, sum(p.Disconnections, o.Disconnections)
 	p.Errors, p.Regions = sum(p.Errors, o.Errors), sum(p.Regions, o.Regions)
 }
 
@@ -95,18 +96,41 @@ func (e *Events) merge(o *Events) {
 }
 
 // addMachine merges the CPU times reported by load generators on the same machine. Each reports the whole machine's
-// times, so only Generator is summed.
+// times, so only Generator is summed. It is scaled, because a stalled process measures a longer period than the others.
 func (r *Result) addMachine(m Machine) {
 	for i := range r.Machines {
 		if have := &r.Machines[i]; have.Name == m.Name {
 			if m.All > have.All {
-				have.All, have.Idle, have.Stolen = m.All, m.Idle, m.Stolen
+				*have, m = m, *have
 			}
-			have.Generator += m.Generator
+			have.Generator += time.Duration(float64(m.Generator) * float64(have.All) / float64(max(m.All, 1)))
 			return
 		}
 	}
 	r.Machines = append(r.Machines, m)
+}
+
+// maxSkipped limits how many seconds of the timeline are filled in after the machine was suspended.
+const maxSkipped = 60
+
+// AppendSecond adds what one process has counted since its last entry. After a stall, it spreads the counts over the
+// skipped seconds. It returns the last second.
+func (r *Result) AppendSecond(s Second) Second {
+	skipped := int64(0)
+	if n := len(r.Seconds); n > 0 {
+		skipped = min(s.Unix-r.Seconds[n-1].Unix-1, maxSkipped)
+	}
+	for ; skipped > 0; skipped-- {
+		n := skipped + 1
+		share := Second{
+			Unix: s.Unix - skipped, People: s.People, Frozen: s.Frozen, Watched: s.Watched,
+			Received: s.Received / n, Lost: s.Lost / n, Bytes: s.Bytes / n, Generator: s.Generator / time.Duration(n),
+		}
+		s.Received, s.Lost, s.Bytes, s.Generator = s.Received-share.Received, s.Lost-share.Lost, s.Bytes-share.Bytes, s.Generator-share.Generator
+		r.Seconds = append(r.Seconds, share)
+	}
+	r.Seconds = append(r.Seconds, s)
+	return s
 }
 
 func (r *Result) addSecond(s Second) {

@@ -48,6 +48,10 @@ type Result struct {
 
 	// Tainted lists the reasons why the results are unreliable. It is empty for a valid run.
 	Tainted []string `json:"tainted"`
+	// Emulation is the CPU time of the emulated network after the ramp. Shares counts it with the participants'.
+	Emulation time.Duration `json:"emulation,omitempty"`
+	// GeneratorBehind is true if a load generator sent or read packets late.
+	GeneratorBehind bool `json:"generator_behind,omitempty"`
 }
 
 // Rooms compares the nodes' final room records with each other and with the records from before the faults.
@@ -69,6 +73,8 @@ type People struct {
 	Rejoined int `json:"rejoined"`
 	// Errors counts failed join attempts by reason.
 	Errors map[string]int `json:"errors,omitempty"`
+	// Disconnections counts Dropped by reason.
+	Disconnections map[string]int `json:"disconnections,omitempty"`
 	// Regions counts the participants that joined, by region.
 	Regions map[string]int `json:"regions,omitempty"`
 }

@@ -1,7 +1,10 @@
 package result
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 )
 
@@ -19,6 +22,8 @@ type Verdict struct {
 	// Passed is true if all goals were met and the run is not tainted.
 	Passed bool    `json:"passed"`
 	Checks []Check `json:"checks"`
+	// Cause says whether the generator or the servers gave way. It is empty if the goals were met.
+	Cause string `json:"cause,omitempty"`
 	// Findings describe the bottlenecks of the run in full sentences.
 	Findings []string `json:"findings"`
 }
@@ -31,7 +36,20 @@ func (r *Result) Verdict(goals []Goal) Verdict {
 		v.Checks = append(v.Checks, c)
 		v.Passed = v.Passed && c.Met
 	}
+	if slices.ContainsFunc(v.Checks, func(c Check) bool { return !c.Met }) {
+		v.Cause = r.cause()
+	}
 	return v
+}
+
+func (r *Result) cause() string {
+	switch {
+	case r.GeneratorBehind:
+		return "The load generator gave way, so this run does not show the servers' limit."
+	case len(r.Tainted) > 0:
+		return "The load generator kept up, but the run was disturbed, so the servers may not be at fault."
+	}
+	return "The servers or the network gave way. The load generator kept up after the ramp."
 }
 
 // Share is one consumer's share of the CPU time of all machines.
@@ -53,6 +71,7 @@ func (r *Result) Shares() []Share {
 	if all <= 0 {
 		return nil
 	}
+	generator += r.Emulation
 	others := max(all-idle-stolen-generator-servers, 0)
 	rest := "other processes"
 	if len(r.Servers) == 0 {
@@ -97,6 +116,14 @@ func (r *Result) findings() []string {
 	}
 	if late := r.People.Planned - r.People.Joined; late > 0 {
 		out = append(out, fmt.Sprintf("%d of %d participants failed to join.", late, r.People.Planned))
+	}
+	return slices.Concat(out, listReasons("Failed join attempts", r.People.Errors), listReasons("Disconnections", r.People.Disconnections))
+}
+
+// listReasons starts with the most frequent one.
+func listReasons(what string, counts map[string]int) (out []string) {
+	for _, why := range slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) }) {
+		out = append(out, fmt.Sprintf("%s (%d): %q.", what, counts[why], why))
 	}
 	return out
 }

@@ -36,6 +36,10 @@ steady: false
 # and offers list four codecs.
 chromium: false
 
+# Makes every participant subscribe like the built-in page: only to the videos on screen, and to open microphones. It
+# overrides chromium, and --link implies it.
+built_in_page: false
+
 # The approximate number of cores that the nodes and participants need in total, or 0 if unknown. On a smaller machine,
 # maille bench run prints a warning, and --fit removes rooms or participants that only subscribe.
 cores: 1
