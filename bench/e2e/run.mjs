@@ -69,6 +69,7 @@ import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
 import turnProxy from "./cases/turnproxy.mjs";
 import watch from "./cases/watch.mjs";
+import webinar from "./cases/webinar.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import soak from "./soak/meeting.mjs";
@@ -119,6 +120,7 @@ const after = [
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...service,
+  webinar,
   ...proxies,
   ...failover,
   hungNode,

@@ -82,6 +82,7 @@ func TestMeetingControls(t *testing.T) {
 		checkHands(host, ann, eve)
 		checkMute(host, ann, eve)
 		checkScreens(host, ann, eve)
+		checkWebinar(host, ann, eve)
 		checkCohost(host, ann)
 
 		host.act("remove", object{"identity": eve.ownIdentity})
@@ -183,6 +184,30 @@ func checkScreens(host, ann, eve *visitor) {
 	host.act("screen", object{"identity": eve.ownIdentity, "on": true})
 	if !eve.shareScreen() || !host.shareScreen() || ann.shareScreen() {
 		t.Error("only the host and the chosen guest should be able to share")
+	}
+}
+
+func checkWebinar(host, ann, eve *visitor) {
+	t, before := host.c.t, eve.Token()
+	ann.expect("forbidden", "POST webinar", object{"on": true})
+	host.act("webinar", object{"on": true})
+	if len(host.sees(ann).Tracks)+len(host.sees(eve).Tracks) > 0 || len(ann.sees(host).Tracks) == 0 {
+		t.Error("only the host should have tracks in a webinar")
+	}
+	if eve.reload().connects(before, "?region=paris"); eve.shareScreen() {
+		t.Error("a token from before the webinar allows publishing")
+	}
+	eve.gets("guest").act("hand", object{"raised": true})
+	eve.expect("forbidden", "POST floor", object{"identity": eve.ownIdentity, "on": true})
+	host.act("floor", object{"identity": eve.ownIdentity, "on": true})
+	if host.sees(eve).Attributes["handRaisedAt"] != "" || !eve.shareScreen() || host.sees(ann).Permission.CanPublish {
+		t.Error("the floor should lower one guest's hand, and let only them publish")
+	}
+	if host.act("floor", object{"identity": eve.ownIdentity, "on": false}); len(host.sees(eve).Tracks) > 0 {
+		t.Error("a guest who is back in the audience still publishes")
+	}
+	if host.act("webinar", object{"on": false}); !host.sees(ann).Permission.CanPublish {
+		t.Error("a guest cannot publish after the webinar")
 	}
 }
 

@@ -35,11 +35,13 @@ const (
 	aboutLock      = "lock"
 	aboutScreening = "screening"
 	aboutScreens   = "screens"
+	aboutWebinar   = "webinar"
 	aboutReopening = "reopened"
 	// These are followed by an attendee.
 	aboutRemoval  = "removed/"
 	aboutCohost   = "cohost/"
 	aboutScreen   = "screen/"
+	aboutFloor    = "floor/"
 	aboutPresence = "present/"
 	// aboutFinish is followed by the SID of a room that has closed.
 	aboutFinish = "finished/"
@@ -82,7 +84,7 @@ func (ds *decisions) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
 func (ds *decisions) controls(m *meetpb.Meeting) admission.Controls {
 	c := admission.Controls{
 		Meeting: m, Lock: ds.get(m, aboutLock), Screening: ds.get(m, aboutScreening), Screen: ds.get(m, aboutScreens),
-		Reopened: ds.get(m, aboutReopening) != nil,
+		Webinar: ds.get(m, aboutWebinar), Reopened: ds.get(m, aboutReopening) != nil,
 	}
 	for _, finish := range ds.table.List(roundKey(m, aboutFinish)) {
 		c.FinishedMs = max(c.FinishedMs, finish.Value.MadeMs)
@@ -99,12 +101,13 @@ func (ds *decisions) standing(m *meetpb.Meeting, a admission.Attendee) admission
 	return admission.Standing{
 		Attendee: a, FormerHost: isFormerHost(m, a), Admission: ds.admission(m, a), Presence: ds.get(m, aboutPresence+string(a)),
 		Removal: ds.get(m, aboutRemoval+string(a)), Cohost: ds.get(m, aboutCohost+string(a)), Screen: ds.get(m, aboutScreen+string(a)),
+		Floor: ds.get(m, aboutFloor+string(a)),
 	}
 }
 
 // stamp returns the current time, or else a time after the decisions in c, which another node's clock may have dated.
 func (ds *decisions) stamp(c admission.Controls) int64 {
-	return max(ds.now().UnixMilli(), c.FinishedMs+1, c.Screening.GetMadeMs()+1, c.Screen.GetMadeMs()+1)
+	return max(ds.now().UnixMilli(), c.FinishedMs+1, c.Screening.GetMadeMs()+1, c.Screen.GetMadeMs()+1, c.Webinar.GetMadeMs()+1)
 }
 
 func (ds *decisions) put(c admission.Controls, subject string, on bool, present ...string) error {

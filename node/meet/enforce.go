@@ -103,11 +103,10 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 		if outdated(m, p) || controls.Decide(standing, proof, s.now()) != admission.Admitted {
 			return s.disconnect(ctx, m.Id, p.Identity)
 		}
-		role, allowed := string(controls.Role(standing)), sources(controls, standing)
-		if p.Attributes[roleAttribute] == role && slices.Equal(p.Permission.CanPublishSources, allowed) {
+		role := string(controls.Role(standing))
+		if changed := permit(p.Permission, controls, standing); !changed && p.Attributes[roleAttribute] == role {
 			return nil
 		}
-		p.Permission.CanPublishSources = allowed
 		_, err := s.deps.Call(ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
 			Room: directory.RoomName(m.Id), Identity: p.Identity, Permission: p.Permission, Attributes: map[string]string{roleAttribute: role},
 		})

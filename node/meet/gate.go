@@ -53,9 +53,9 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	}
 	j.Claims = j.Claims.Clone()
 	grant(j.Claims, controls, standing)
-	role, allowed := string(controls.Role(standing)), sources(controls, standing)
 	j.Amend = func(p *livekit.ParticipantInfo) {
-		p.Attributes[roleAttribute], p.Permission.CanPublishSources = role, allowed
+		p.Attributes[roleAttribute] = string(controls.Role(standing))
+		permit(p.Permission, controls, standing)
 	}
 	s.watched.add(id, time.Now())
 	return nil

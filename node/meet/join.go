@@ -171,6 +171,7 @@ func (s *Service) state(c *call) (any, error) {
 	}
 	return map[string]any{
 		"meeting": s.viewFor(c, c.meeting), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting, "removed": s.removals(c),
+		"webinar":               c.controls.InForce(c.controls.Webinar),
 		"interrupted_recording": recordings.Interrupted(s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room()}).GetItems()),
 	}, nil
 }

@@ -57,6 +57,8 @@ func (s *Service) serveAPI() {
 	s.route("POST /readmit", moderators, s.readmit)
 	s.route("POST /lock", moderators, s.lock)
 	s.route("POST /screen", moderators, s.allowScreen)
+	s.route("POST /webinar", moderators, s.setWebinar)
+	s.route("POST /floor", moderators, s.giveFloor)
 	s.route("POST /end", moderators, s.end)
 	s.route("POST /cohost", hosts, s.nameCohost)
 	s.route("POST /revoke", hosts, s.revokeOwn)

@@ -2,6 +2,7 @@ package meet
 
 import (
 	"fmt"
+	"slices"
 
 	"maille/node/auth"
 	"maille/node/meet/admission"
@@ -48,18 +49,22 @@ func seatOf(attributes map[string]string) (s seat, ok bool) {
 	return s, err == nil
 }
 
-// sources returns what an attendee may publish. The empty list allows everything.
-func sources(c admission.Controls, s admission.Standing) []livekit.TrackSource {
-	if c.MayShare(s) {
-		return nil
+// permit makes p say what an attendee may publish, and reports whether that has changed it.
+func permit(p *livekit.ParticipantPermission, c admission.Controls, s admission.Standing) (changed bool) {
+	could, sources := p.CanPublish, p.CanPublishSources
+	if p.CanPublishSources = nil; !c.MayShare(s) { // the empty list allows everything
+		p.CanPublishSources = []livekit.TrackSource{livekit.TrackSource_CAMERA, livekit.TrackSource_MICROPHONE}
 	}
-	return []livekit.TrackSource{livekit.TrackSource_CAMERA, livekit.TrackSource_MICROPHONE}
+	if c.Webinar != nil { // in other meetings, it is left to the server API
+		p.CanPublish = c.MayPublish(s)
+	}
+	return p.CanPublish != could || !slices.Equal(p.CanPublishSources, sources)
 }
 
 // grant gives claims an attendee's current role and permissions.
 func grant(claims *auth.Claims, c admission.Controls, s admission.Standing) {
 	permission := claims.Video.Permission()
-	permission.CanPublishSources = sources(c, s)
+	permit(permission, c, s)
 	claims.Video.SetPermission(permission)
 	claims.Attributes[roleAttribute] = string(c.Role(s))
 }

@@ -2,12 +2,13 @@
 // The nodes record to their own disks, or to a bucket if the MAILLE_RECORD_S3_* variables are set.
 import { readdir } from "node:fs/promises";
 import path from "node:path";
-import { launchFirefox, open } from "../lib/browser.mjs";
+import { launchFirefox } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { cli, nodes } from "../lib/cluster.mjs";
 import { need } from "../lib/program.mjs";
 import { signIn, startProvider } from "../lib/provider.mjs";
 import { interfaceAddress, Served } from "../lib/served.mjs";
+import { openPanel, shows, visit } from "../lib/visit.mjs";
 
 const inBucket = Boolean(process.env.MAILLE_RECORD_S3_BUCKET);
 
@@ -22,19 +23,6 @@ async function start(ctx, address, regions, options) {
   ctx.undo.push(() => ctx.served.stop());
   await ctx.served.start(40);
   ctx.host = await visit(ctx, ctx.browser, "host", `${nodes.paris.http}/m/`);
-}
-
-async function visit(ctx, browser, name, url) {
-  const view = await open(browser, name, url, ctx.out);
-  view.page.setDefaultTimeout(60_000);
-  ctx.guests.push({ view });
-  return view.page;
-}
-
-/** Waits until exactly count elements are visible, in either browser. */
-function shows(page, selector, count = 1) {
-  return until(`the page shows ${count} of ${selector}`, 10, () => page.evaluate(([selector, count]) =>
-    [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility()).length === count || document.body.innerText, [selector, count]));
 }
 
 /** A user who may not create meetings signs in and out, and then the host signs in. */
@@ -90,10 +78,6 @@ async function knock(ctx, browser, name, region) {
   await enter(page, region);
   await shows(page, "#waiting");
   return page;
-}
-
-async function openPanel(host, id) {
-  if (!(await host.isVisible(`#${id}`))) await host.click(`#${id}-toggle`);
 }
 
 async function admit(host, guest) {

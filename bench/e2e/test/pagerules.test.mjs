@@ -64,5 +64,6 @@ test("the user is told which permissions have changed", () => {
   const may = (canPublish, ...canPublishSources) => ({ permission: { canPublish, canPublishSources } });
   assert.equal(permissionChanges(may(true), may(true, 1, 2)), text("screenForbidden"));
   assert.equal(permissionChanges(may(false), may(true, 2)), text("microphoneAllowed"));
+  assert.equal(permissionChanges(may(true), may(false)), text("floorTaken"));
   assert.equal(permissionChanges(may(true), may(true, 1, 2, 3)), "");
 });

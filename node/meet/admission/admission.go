@@ -59,15 +59,16 @@ type Controls struct {
 	// Screening cancels the earlier tokens of those who are not present. If it is on, new guests also need approval.
 	Screening *meetpb.Decision
 	Screen    *meetpb.Decision // screen sharing
-	Reopened  bool             // a host has joined since the meeting was ended
+	Webinar   *meetpb.Decision
+	Reopened  bool // a host has joined since the meeting was ended
 	// FinishedMs is when the room last closed. Earlier decisions and tokens have lapsed.
 	FinishedMs int64
 }
 
 // Standing holds the hosts' decisions about one attendee.
 type Standing struct {
-	Attendee                           Attendee
-	Admission, Removal, Cohost, Screen *meetpb.Decision
+	Attendee                                  Attendee
+	Admission, Removal, Cohost, Screen, Floor *meetpb.Decision
 	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
 	Presence *meetpb.Decision
 	// FormerHost makes a user of a host who has been replaced.
@@ -117,6 +118,11 @@ func (c Controls) MayShare(s Standing) bool {
 		d = s.Screen
 	}
 	return c.Role(s).Moderates() || !c.valid(d) || d.On
+}
+
+// MayPublish is false for the audience of a webinar. A floor that was given in an earlier webinar does not count.
+func (c Controls) MayPublish(s Standing) bool {
+	return !c.InForce(c.Webinar) || c.Role(s).Moderates() || s.Floor.GetOn() && s.Floor.MadeMs > c.Webinar.MadeMs
 }
 
 // Decide returns whether an attendee may be in the meeting now.

@@ -62,3 +62,25 @@ func TestGuestsCannotCrowdOutUsers(t *testing.T) {
 		t.Error("the places above guestLimit should be for users only, and limited")
 	}
 }
+
+func TestWhoPublishesInAWebinar(t *testing.T) {
+	on := func(ms int64) *meetpb.Decision { return &meetpb.Decision{On: true, MadeMs: ms} }
+	for name, tt := range map[string]struct {
+		standing Standing
+		want     bool
+	}{
+		"audience":                    {Standing{}, false},
+		"co-host":                     {Standing{Cohost: on(1)}, true},
+		"given the floor":             {Standing{Floor: on(3)}, true},
+		"floor taken back":            {Standing{Floor: &meetpb.Decision{MadeMs: 3}}, false},
+		"floor of an earlier webinar": {Standing{Floor: on(1)}, false},
+	} {
+		tt.standing.Attendee = "guest-a"
+		if got := (Controls{Webinar: on(2)}).MayPublish(tt.standing); got != tt.want {
+			t.Errorf("%s: MayPublish = %t", name, got)
+		}
+		if !(Controls{Webinar: on(2), FinishedMs: 4}).MayPublish(tt.standing) {
+			t.Errorf("%s: cannot publish in the next meeting", name)
+		}
+	}
+}

@@ -17,6 +17,7 @@ export class HostPanel {
     () => this.#command(this.#recording ? "/recording/stop" : "/recording/start"));
   #lock = this.#switch("lock", (on) => this.#command("/lock", { on }));
   #screen = this.#switch("allow-screen", (on) => this.#command("/screen", { on }));
+  #webinar = this.#switch("webinar", (on) => this.#command("/webinar", { on }));
   // Minutes need a transcript, and a transcript needs subtitles.
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
@@ -37,7 +38,8 @@ export class HostPanel {
       box("row spread", title, button("", { className: "plain", icon: "close", ariaLabel: t("close") }, () => fold(this.root))),
       box("stack tight",
         this.#feedback.root, this.#record, hint(t("recordHint")),
-        box("group", choice(this.#lock, t("lock"), t("lockHint")), choice(this.#screen, t("screenForAll"), t("screenForAllHint"))),
+        box("group", choice(this.#lock, t("lock"), t("lockHint")), choice(this.#screen, t("screenForAll"), t("screenForAllHint")),
+          choice(this.#webinar, t("webinar"), t("webinarHint"))),
         session.subtitles && box("group",
           field(t("spokenLanguage"), this.#language),
           choice(this.#subtitles, t("liveSubtitles"), t("liveSubtitlesHint")),
@@ -110,6 +112,7 @@ export class HostPanel {
     const running = transcription.state !== "stopped";
     this.#report(this.#lock, state.locked);
     this.#report(this.#screen, state.screen_share);
+    this.#report(this.#webinar, Boolean(state.webinar));
     this.#report(this.#subtitles, running);
     this.#report(this.#transcript, running && transcription.transcript);
     this.#report(this.#minutes, running && transcription.minutes);

@@ -21,6 +21,7 @@ import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
  * @property {import("./api.js").Meeting} meeting
  * @property {boolean} locked
  * @property {boolean} screen_share
+ * @property {boolean} [webinar]
  * @property {import("./waitingroom.js").Visitor[]} waiting
  * @property {import("./waitingroom.js").Visitor[]} [removed]
  */
@@ -143,7 +144,9 @@ export class InCall {
     const offer = (label, route, on) => actions.push({ label: t(label), run: () => this.#send(route, { identity, on }, t(`${label}Done`, { name })) });
     if (!microphoneOff(person)) offer("muteOne", "/mute");
     if (person.hand) offer("lowerOne", "/lower");
-    if (!role && !person.phone) {
+    const hasFloor = mayPublish(person, Source.MICROPHONE);
+    if (!role && this.#state.webinar) offer(hasFloor ? "takeFloor" : "giveFloor", "/floor", !hasFloor);
+    if (!role && !person.phone && hasFloor) {
       const allowed = mayPublish(person, Source.SCREEN_SHARE);
       offer(allowed ? "forbidScreen" : "allowScreen", "/screen", !allowed);
     }

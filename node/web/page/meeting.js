@@ -148,7 +148,7 @@ export class Meeting {
     if (self === before) return;
     this.self = self;
     for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input, on: mayPublish(self, SOURCES[input]) });
-    if (!before) return;
+    if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.people.size });
     const lowered = before.hand && !self.hand && !this.lowering;
     const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
     if (text) this.notice(text);

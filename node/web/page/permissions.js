@@ -24,7 +24,10 @@ function permissionText(source, allowed) {
  * @returns {string}
  */
 export function permissionChanges(before, now) {
-  return [Source.MICROPHONE, Source.CAMERA, Source.SCREEN_SHARE]
-    .filter((source) => mayPublish(before, source) !== mayPublish(now, source))
-    .map((source) => permissionText(source, mayPublish(now, source))).join(" ");
+  const changed = [Source.MICROPHONE, Source.CAMERA, Source.SCREEN_SHARE].filter((source) => mayPublish(before, source) !== mayPublish(now, source));
+  const speaks = mayPublish(now, Source.MICROPHONE);
+  if (changed.includes(Source.MICROPHONE) && changed.includes(Source.CAMERA) && speaks === mayPublish(now, Source.CAMERA)) {
+    return t(speaks ? "floorGiven" : "floorTaken");
+  }
+  return changed.map((source) => permissionText(source, mayPublish(now, source))).join(" ");
 }

@@ -39,6 +39,8 @@ export const strings = {
     shortcutsHint: "M microphone, V camera, S screen, H hand, R react, T subtitles, P participants, C chat, G view, N network.",
     pages: "Pages of participants", pageOf: "Page {n} of {total}", previousPage: "Previous page", nextPage: "Next page",
     // Moderation.
+    mutedOnEntry: "You joined muted because this is a large meeting. Unmute when you want to speak.",
+    floorGiven: "You can now use your microphone and camera.", floorTaken: "You are in the audience. Raise your hand to ask to speak.",
     mutedByHost: "A moderator muted you. Unmute when you want to speak.", askedToUnmute: "A moderator asks you to unmute.",
     cameraOffByHost: "A moderator turned your camera off. You can turn it on again.", askedForCamera: "A moderator asks you to turn your camera on.",
     microphoneForbidden: "You need a moderator’s permission to use your microphone.", microphoneAllowed: "You can now use your microphone.",
@@ -159,6 +161,8 @@ export const strings = {
     shortcuts: "Les touches seules actionnent les boutons",
     shortcutsHint: "M micro, V caméra, S écran, H main, R réagir, T sous-titres, P participants, C discussion, G vue, N réseau.",
     pages: "Pages de participants", pageOf: "Page {n} sur {total}", previousPage: "Page précédente", nextPage: "Page suivante",
+    mutedOnEntry: "Votre micro est coupé, car les participants sont nombreux. Activez-le pour prendre la parole.",
+    floorGiven: "Vous pouvez utiliser votre micro et votre caméra.", floorTaken: "Vous êtes dans le public. Levez la main pour demander la parole.",
     mutedByHost: "Un modérateur a coupé votre micro. Réactivez-le pour prendre la parole.", askedToUnmute: "Un modérateur vous demande d’activer votre micro.",
     cameraOffByHost: "Un modérateur a coupé votre caméra. Vous pouvez la réactiver.", askedForCamera: "Un modérateur vous demande d’activer votre caméra.",
     microphoneForbidden: "Il vous faut l’autorisation d’un modérateur pour utiliser votre micro.", microphoneAllowed: "Vous pouvez maintenant utiliser votre micro.",

@@ -29,6 +29,7 @@
  *   | {type: "openFailed", input: InputName, problem: string}
  *   | {type: "captureEnded", input: InputName, capture: number}
  *   | {type: "allowed", input: InputName, on: boolean}
+ *   | {type: "entered", input: "microphone", participants: number}
  *   | {type: "moderated", input: InputName, muted: boolean}
  *   | {type: "unpublished", input: InputName, refused: boolean}} InputEvent
  */
@@ -37,6 +38,8 @@
 export const INPUTS = ["microphone", "camera", "screen"];
 /** A device that ends LOSS_LIMIT times within LOSS_INTERVAL ms is broken, and is not opened again. */
 const LOSS_LIMIT = 4, LOSS_INTERVAL = 5000;
+/** In participants. Each open microphone adds noise, and a negotiation for everybody. */
+const MUTED_ENTRY_ABOVE = 30;
 const MUTED_BY_HOST = { microphone: "mutedByHost", camera: "cameraOffByHost", screen: "screenOffByHost" };
 const ASKED_BY_HOST = { microphone: "askedToUnmute", camera: "askedForCamera", screen: "" };
 
@@ -150,6 +153,9 @@ function applyToInput({ inputs, chosen, now, view }, event, effects) {
     case "allowed":
       if (event.on && !input.allowed) input.problem = "";
       input.allowed = event.on;
+      break;
+    case "entered":
+      if (event.participants > MUTED_ENTRY_ABOVE) turnOff(input, "mutedOnEntry");
       break;
     case "moderated":
       if (event.muted) turnOff(input, MUTED_BY_HOST[name]);
