@@ -247,7 +247,7 @@ ssh root@paris-1 "set -ex; $commands" | tee said
 awk '/^(Host|Guest) link:/ { print $3 }' said >&"${browsers[1]}"
 meeting
 link=$(awk '/^Guest link:/ { print $3 }' said)
-ssh root@paris-1 'set -e; maille cluster snapshot save saved; systemctl stop maille; maille cluster snapshot restore -c /etc/maille/node.yaml saved --yes' | tee said
+ssh root@paris-1 'set -e; maille cluster snapshot save saved; systemctl stop maille; maille cluster snapshot restore -c /etc/maille/node.yaml --yes saved' | tee said
 ssh root@paris-1 "set -e; $(sed -n 's/^Start this node first: *//p' said); maille meeting list; maille meeting revoke $link; ! find /var/lib/maille -user root | grep ."
 all 'dpkg -i maille_*.deb' >/dev/null # purge expects the package on every machine
 purge
