@@ -117,7 +117,8 @@ func (r *Result) findings() []string {
 	if late := r.People.Planned - r.People.Joined; late > 0 {
 		out = append(out, fmt.Sprintf("%d of %d participants failed to join.", late, r.People.Planned))
 	}
-	return slices.Concat(out, listReasons("Failed join attempts", r.People.Errors), listReasons("Disconnections", r.People.Disconnections))
+	out = append(out, listReasons("Failed join attempts", r.People.Errors)...)
+	return append(out, listReasons("Disconnections", r.People.Disconnections)...)
 }
 
 // listReasons starts with the most frequent one.
