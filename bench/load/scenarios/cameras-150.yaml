@@ -1,5 +1,5 @@
 about: 150 participants with every camera on, who page through the grid
-cores: 2
+cores: 3
 ramp: 40s
 settle: 10s
 duration: 20s
