@@ -24,7 +24,7 @@ test("every text and every error code is translated", () => {
     assert.deepEqual(places(strings.fr[key]), places(text), key);
     assert.ok(!(key in callStrings.en), `${key} replaces a text of the call`);
   }
-  const codes = scan(/(?<!_test)\.go$/, /\{http\.Status\w+, "([a-z_]+)"/g).map((code) => `error_${code}`);
+  const codes = scan(/(?<!_test|application)\.go$/, /\{http\.Status\w+, "([a-z_]+)"/g).map((code) => `error_${code}`); // no page calls the application API
   assert.deepEqual([...codes, ...scan(/\.js$/, /\bt\("(\w+)"/g)].filter((key) => !(key in strings.en || key in callStrings.en)), []);
 });
 

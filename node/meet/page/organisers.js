@@ -35,7 +35,7 @@ export function organisers({ client, meeting, navigate }, redraw) {
     const action = (label, run) => feedback.button(t(label), { className: `${label} plain small`, ariaLabel: t("actionOn", { action: t(label), name }) }, () => run(host));
     return element("li", { className: "row spread" },
       box("lines", element("strong", {}, name), hint([t(i ? "organiser" : "owner"), host.email].filter(Boolean).join(" · "))),
-      box("row", i > 0 && meeting.owns && action("handOver", handOver), i > 0 && (meeting.owns || host.id === meeting.user) && action("dismiss", dismiss)));
+      box("row", i > 0 && meeting.owns && action("handOver", handOver), i > 0 && (meeting.owns || host.id === meeting.user) && action("removeOrganiser", dismiss)));
   });
   const address = element("input", { id: "organiser", name: "email", inputMode: "email", required: true, autocomplete: "off" });
   return box("card stack wide", heading("h2", t("organisers")), hint(t("organisersHint")),
