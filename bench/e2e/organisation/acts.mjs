@@ -60,7 +60,7 @@ async function organise(ctx) {
     await owner.press("#confirm-yes");
     await owner.sees("#settings:not(:has(#delete))");
   }
-  await deputy.press(".dismiss");
+  await deputy.press(".removeOrganiser");
   await deputy.sees("#home", "no meetings");
 }
 
