@@ -59,6 +59,9 @@ async function run(ctx) {
 
   await shows(view.page, "#mirror");
   await says(/Your name/, () => xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus"));
+  // Orca can stay in browse mode on a field that got the focus while the page loaded, and would take the name for commands.
+  await says(/Microphone check box/, key("Tab"));
+  await says(/Focus mode/, key("shift+Tab"));
   await xdotool("type", "Guest");
   await says(/Camera check box checked/, () => tabTo("with-camera"));
   await says(/not checked/, key("space"));
