@@ -203,20 +203,26 @@ func (c slowConn) WriteTo(b []byte, to net.Addr) (int, error) {
 }
 
 // startSlow starts a node that measures how long its packets wait.
-func startSlow(t *testing.T) (c *Cluster, cost *atomic.Int64) {
+func startSlow(t *testing.T, shards int) (c *Cluster, cost *atomic.Int64) {
 	cost = new(atomic.Int64)
 	return StartOn(t, sim.New(453), 0, func(o *node.Options) {
 		o.Net, o.PacketWait = slowNet{o.Net, cost}, nil
-		o.Shards = 1 // a second one would double the capacity
+		o.Shards = shards
 	}, "paris"), cost
 }
 
-// Three viewers need 390 packets per second, and the node can send 333.
+// Three viewers need 390 packets per second, and a loop can send 333. With two shards, the node may start a second loop
+// instead of shedding.
 func TestShedWhenPacketsWait(t *testing.T) {
+	t.Run("one shard", func(t *testing.T) { overloadShards(t, 1) })
+	t.Run("two shards", func(t *testing.T) { overloadShards(t, 2) })
+}
+
+func overloadShards(t *testing.T, shards int) {
 	// Slow writes can look like congestion to the estimator. Video then waits up to 700 ms more in the pacer.
 	const audioLatency, videoLatency = 300 * time.Millisecond, time.Second
 	synctest.Test(t, func(t *testing.T) {
-		c, cost := startSlow(t)
+		c, cost := startSlow(t, shards)
 		p := newPanel(c)
 		c.Join("paris", "panel", "second")
 		c.Join("paris", "panel", "third")
@@ -227,7 +233,7 @@ func TestShedWhenPacketsWait(t *testing.T) {
 				t.Errorf("%s has a latency of %v", p.viewer.Track(sid).Mime, latency)
 			}
 		}
-		if c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`] == 0 {
+		if shards == 1 && c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`] == 0 {
 			t.Error("no video was shed")
 		}
 		cost.Store(0)
@@ -238,7 +244,7 @@ func TestShedWhenPacketsWait(t *testing.T) {
 // The node can send 5,000 packets per second, and a publisher in another room sends twice as many.
 func TestShedStopsFloodingPublisher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, cost := startSlow(t)
+		c, cost := startSlow(t, 1)
 		p := newPanel(c)
 		flood := c.Join("paris", "other", "flooder").PublishVideo(1, 30, 100)
 		c.Join("paris", "other", "watcher").WaitPackets(flood.Info.Sid, 10)

@@ -12,9 +12,9 @@ const (
 	// videoSlice is how long a shard forwards video before its loop looks for audio again. It is half an audio frame,
 	// and longer than the turns of a loop that keeps up.
 	videoSlice = int64(10 * time.Millisecond)
-	// The slice is enforced as a number of packets to subscribers, because most of their cost arises later, when they
-	// are written. minQuota guarantees progress, and maxQuota is more than a fast core sends in videoSlice.
-	minQuota, maxQuota = 16, 8192
+	// The slice is enforced in steps of a number of packets to subscribers, because most of their cost arises when they
+	// are written. Every turn starts with minQuota and measures that cost, which can rise a hundredfold between turns.
+	minQuota = 16
 )
 
 // backlog holds the video that a shard has yet to forward, so that audio can overtake it. Except for length, it is
@@ -22,7 +22,6 @@ const (
 type backlog struct {
 	queue  fifo.Queue[track.Delivery]
 	length atomic.Int32 // of queue, after the latest call to forward
-	quota  int
 }
 
 // forward runs deliveries until they have reached quota subscribers, and returns that number. It completes a run of
@@ -37,13 +36,9 @@ func (b *backlog) forward(quota int) (used int) {
 	return used
 }
 
-// adapt sets the next quota from the time that forwarding and writing took.
-func (b *backlog) adapt(used int, took int64) {
-	if took > videoSlice {
-		b.quota = max(int(int64(used)*videoSlice/took), minQuota)
-	} else {
-		b.quota = min(2*b.quota, maxQuota)
-	}
+// nextQuota returns how many more packets fit in the slice, given the time that the packets so far have taken.
+func nextQuota(used int, took int64) int {
+	return int(int64(used) * (videoSlice - took) / max(took, int64(time.Microsecond)))
 }
 
 // oldest returns since when the first packet has been waiting, or Never.

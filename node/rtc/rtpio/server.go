@@ -72,7 +72,7 @@ func NewServer(cfg Config) *Server {
 		s.wildcard = a.IP.IsUnspecified() || len(a.IP) == 0
 	}
 	for i, queue := range s.port.Queues {
-		shard := &shard{sender: sender{server: s, queue: queue}, video: backlog{quota: maxQuota}, byAddr: make(map[netip.AddrPort]*Client)}
+		shard := &shard{sender: sender{server: s, queue: queue}, byAddr: make(map[netip.AddrPort]*Client)}
 		shard.timers.next.Store(Never)
 		s.shards, s.loops = append(s.shards, shard), append(s.loops, &loop{server: s, index: i, queue: queue})
 	}

@@ -82,15 +82,12 @@ func (s *shard) run(now int64, hurry bool) (sent int, oldest int64) {
 		}
 		clear(s.batch)
 	}
-	clock, quota := s.sender.server.now, s.video.quota
-	if hurry {
-		quota = minQuota
-	}
-	start := clock()
-	used := s.video.forward(quota)
-	s.sender.flush()
-	if used >= minQuota && !hurry {
-		s.video.adapt(used, clock()-start)
+	clock := s.sender.server.now
+	for start, used, quota := clock(), 0, minQuota; quota > 0; quota = nextQuota(used, clock()-start) {
+		used += s.video.forward(quota)
+		if s.sender.flush(); hurry || s.video.queue.Len() == 0 {
+			break
+		}
 	}
 	return int(s.sender.sent.Swap(0)), s.video.oldest()
 }
