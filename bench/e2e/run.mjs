@@ -29,6 +29,7 @@ import background from "./cases/background.mjs";
 import broadcast from "./cases/broadcast.mjs";
 import codecs from "./cases/codecs.mjs";
 import components from "./cases/components.mjs";
+import crowd from "./cases/crowd.mjs";
 import doors, { early } from "./cases/doors.mjs";
 import operator from "./cases/console.mjs";
 import haste from "./cases/haste.mjs";
@@ -121,6 +122,7 @@ const after = [
   { name: "kamailio", cases: kamailio },
   ...service,
   webinar,
+  crowd,
   ...proxies,
   ...failover,
   hungNode,

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
+	"strings"
 
 	"maille/bench/load/client"
 	"maille/node/auth"
@@ -15,13 +15,14 @@ import (
 // This file has what a participant does differently with Plan.BuiltInPage. It follows node/web/page/subscriptions.js.
 
 const (
-	// mutedLimit is the number of muted microphones that stay subscribed.
+	// mutedLimit is the number of microphones up to which all are subscribed. Beyond it, the page requests shared audio
+	// or, from a server without it, keeps this many muted ones.
 	mutedLimit = 16
 	// urgentPriority makes the node negotiate without waiting for more changes.
 	urgentPriority = 1
 )
 
-// subscribeAsPage subscribes to the videos on screen and to the open microphones, and to nothing else.
+// subscribeAsPage subscribes to the videos on screen and to audio.
 func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 	var dropped []string
 	added := make(map[tile][]string)
@@ -33,17 +34,10 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 		}
 		p.requested[sid] = size
 	}
-	p.mu.Lock()
-	open := slices.Sorted(maps.Values(p.microphones))
-	p.mu.Unlock()
-	for _, sid := range open {
-		if !slices.Contains(p.heard, sid) {
-			added[tile{}] = append(added[tile{}], sid)
-		}
+	heard, unheard := p.hear(c.Join().GetServerInfo().GetDebugInfo())
+	if dropped = append(dropped, unheard...); len(heard) > 0 {
+		added[tile{}] = heard
 	}
-	muted := slices.DeleteFunc(p.heard, func(sid string) bool { return slices.Contains(open, sid) })
-	excess := max(0, len(muted)-mutedLimit)
-	dropped, p.heard = append(dropped, muted[:excess]...), slices.Concat(muted[excess:], open)
 
 	// A closed connection is detected elsewhere.
 	if len(dropped) > 0 {
@@ -57,13 +51,37 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 	}
 }
 
+// hear returns the changes to the audio subscriptions, given the extensions that the server offers.
+func (p *participant) hear(extensions string) (added, dropped []string) {
+	if p.shared {
+		return nil, nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	few := len(p.microphones) <= mutedLimit && !strings.Contains(extensions, livekit.FullRoster)
+	if p.shared = !few && strings.Contains(extensions, livekit.SharedAudio); p.shared {
+		return []string{livekit.SharedAudio}, nil
+	}
+	var wanted []string
+	for _, t := range p.microphones {
+		if few || !t.Muted {
+			wanted = append(wanted, t.Sid)
+		}
+	}
+	added = slices.DeleteFunc(slices.Clone(wanted), func(sid string) bool { return slices.Contains(p.heard, sid) })
+	muted := slices.DeleteFunc(p.heard, func(sid string) bool { return slices.Contains(wanted, sid) })
+	excess := max(0, len(muted)-mutedLimit)
+	p.heard = slices.Concat(muted[excess:], wanted)
+	return added, muted[:excess]
+}
+
 // noteMicrophone must be called with mu held.
 func (p *participant) noteMicrophone(name string, other *livekit.ParticipantInfo) {
-	i := slices.IndexFunc(other.Tracks, func(t *livekit.TrackInfo) bool { return t.Type == livekit.TrackType_AUDIO && !t.Muted })
+	i := slices.IndexFunc(other.Tracks, func(t *livekit.TrackInfo) bool { return t.Type == livekit.TrackType_AUDIO })
 	if i < 0 {
 		delete(p.microphones, name)
-	} else if sid := other.Tracks[i].Sid; p.microphones[name] != sid {
-		p.microphones[name] = sid
+	} else if t, old := other.Tracks[i], p.microphones[name]; old.GetSid() != t.Sid || old.Muted != t.Muted {
+		p.microphones[name] = t
 		notify(p.changed)
 	}
 }

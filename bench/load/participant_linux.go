@@ -69,9 +69,9 @@ type participant struct {
 	mu          sync.Mutex // guards the fields below, which the signal method updates
 	videos      map[string][]remoteVideo
 	speaker     string
-	names       map[string]string // identities by sid
-	left        []remoteVideo     // tracks whose publishers left deliberately since the last updateLayout
-	microphones map[string]string // the sids of those that are open, by identity
+	names       map[string]string             // identities by sid
+	left        []remoteVideo                 // tracks whose publishers left deliberately since the last updateLayout
+	microphones map[string]*livekit.TrackInfo // by identity
 
 	// The remaining fields are owned by the goroutine that calls simulate.
 	page       int
@@ -79,6 +79,7 @@ type participant struct {
 	token      string          // latest token of a dropped session; SDKs rejoin with it
 	guest      guest
 	heard      []string // subscribed microphones, the most recently open last
+	shared     bool     // livekit.SharedAudio has been requested
 	dropReason string   // why attend has returned
 }
 
@@ -180,13 +181,13 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	p.offers, p.answers = "", ""
 	p.moved.Store(false)
 	p.mu.Lock()
-	p.requested, p.heard = make(map[string]tile), nil
+	p.requested, p.heard, p.shared = make(map[string]tile), nil, false
 	if after == nil {
-		p.videos, p.names, p.microphones = make(map[string][]remoteVideo), make(map[string]string), make(map[string]string)
+		p.videos, p.names, p.microphones = make(map[string][]remoteVideo), make(map[string]string), make(map[string]*livekit.TrackInfo)
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
-		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium,
+		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium, BuiltInPage: p.run.plan.BuiltInPage,
 		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal, RawMedia: p.run.plan.capabilities(), Roster: &p.run.roster,
 		NoAutoSubscribe: p.run.plan.Layout == "none" || p.run.plan.BuiltInPage || p.run.plan.Steady && len(p.sources) > 0,
 		After:           after, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,

@@ -96,6 +96,7 @@ must have the same secret in MAILLE_BENCH_SECRET.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if listen == "" {
+				useHugePages(0)
 				return loadtest.Agent(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
 			}
 			binary, err := os.Executable()

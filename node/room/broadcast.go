@@ -61,23 +61,30 @@ func (r *Room) writeUpdates(list []clientview.Update, write func(*livekit.Signal
 	if len(list) == 0 {
 		return
 	}
-	var ordinary []signal.Conn
+	var full, short []signal.Conn
 	for _, p := range r.local {
 		switch {
 		case p.conn == nil:
-		case p.quietUntil.IsZero() && clientview.Shared(list, p.viewer()):
-			ordinary = append(ordinary, p.conn)
-		default:
+		case !p.quietUntil.IsZero() || !clientview.Shared(list, p.viewer()):
 			p.sendUpdates(list)
+		case p.shortRoster:
+			short = append(short, p.conn)
+		default:
+			full = append(full, p.conn)
 		}
 	}
 	for _, m := range clientview.Messages(list, clientview.Viewer{}) {
-		write(m, ordinary)
+		write(m, full)
+	}
+	if len(short) > 0 {
+		for _, m := range clientview.Messages(list, clientview.Viewer{Short: true}) {
+			write(m, short)
+		}
 	}
 }
 
 func (p *Participant) viewer() clientview.Viewer {
-	return clientview.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids)}
+	return clientview.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids), Short: p.shortRoster}
 }
 
 func (p *Participant) sendUpdates(list []clientview.Update) {
@@ -90,8 +97,17 @@ func (p *Participant) sendUpdates(list []clientview.Update) {
 }
 
 // introduce immediately notifies local clients that a participant has joined, if that update is still queued for the
-// next batch.
-func (r *Room) introduce(identity string) { r.sendUpdates(r.participantView.Introduce(identity)) }
+// next batch, or their roster is short.
+func (r *Room) introduce(identity string) {
+	r.sendUpdates(r.participantView.Introduce(identity))
+	if promoted := r.participantView.Promote(identity); promoted != nil {
+		for _, p := range r.local {
+			if p.shortRoster {
+				p.sendUpdates(promoted)
+			}
+		}
+	}
+}
 
 // Introduce implements media.Participant.
 func (p *Participant) Introduce(identity string) {
@@ -108,23 +124,11 @@ func Describe(record *meshpb.Room) *livekit.Room {
 	}
 }
 
-func isRecorder(m *roster.Member) bool {
-	return m.Info.GetPermission().GetRecorder() || m.Info.Kind == livekit.ParticipantInfo_EGRESS
-}
-
 func (r *Room) info() *livekit.Room {
 	out := Describe(r.exchange.Record())
-	out.ActiveRecording = r.transcriber.Recording
-	for _, m := range r.roster.Members() {
-		out.ActiveRecording = out.ActiveRecording || isRecorder(m)
-		if m.Hidden {
-			continue
-		}
-		out.NumParticipants++
-		if len(m.Info.Tracks) > 0 {
-			out.NumPublishers++
-		}
-	}
+	totals := r.roster.Totals()
+	out.ActiveRecording = r.transcriber.Recording || totals.Recorders > 0
+	out.NumParticipants, out.NumPublishers = uint32(totals.Visible), uint32(totals.Publishers)
 	return out
 }
 

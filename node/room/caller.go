@@ -3,7 +3,6 @@ package room
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -231,14 +230,14 @@ func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo
 }
 
 func (r *Room) notifyCallers() {
-	recorded := sync.OnceValue(func() bool { return slices.ContainsFunc(r.roster.Members(), isRecorder) })
+	recorded := r.roster.Totals().Recorders > 0
 	for _, f := range r.forwarded {
 		if c := f.from.caller; c != nil && c.Hear != nil {
 			tracks := r.tracks.Hear(f.info, &f.loudest, f.canHear)
 			_ = c.unit.Do(func() { c.Hear(tracks) })
 		}
 		if c := f.from.caller; c != nil && c.Captured != nil {
-			_ = c.unit.Do(func() { c.Captured(recorded(), r.transcribed()) })
+			_ = c.unit.Do(func() { c.Captured(recorded, r.transcribed()) })
 		}
 	}
 }

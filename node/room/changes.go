@@ -79,6 +79,11 @@ func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*r
 
 // subscribe handles a client's own subscription request, which replaces the server API's choice for those tracks.
 func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
+	if p.shortRoster && slices.Contains(u.TrackSids, livekit.FullRoster) {
+		p.shortRoster = false
+		_, here := p.room.participantView.Everything(p.member().Info)
+		p.sendUpdates(here)
+	}
 	urgent := p.subscriber.Urgent(u)
 	p.subscriber.Choose(u)
 	p.subscriber.Update()

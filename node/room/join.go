@@ -276,7 +276,11 @@ const maxJoinRosterSize = 2 << 20
 // sendJoinResponse sends the JoinResponse, followed by updates for the participants that do not fit in it.
 func (p *Participant) sendJoinResponse() {
 	r := p.room
-	listed, others := takeUpTo(r.participantView.Others(p.identity), maxJoinRosterSize, r.rosterEncoder.Size)
+	list := r.participantView.Others
+	if p.shortRoster = p.quirks.Has(quirks.PageExtensions) && r.participantView.Crowded(); p.shortRoster {
+		list = r.participantView.Foreground
+	}
+	listed, others := takeUpTo(list(p.identity), maxJoinRosterSize, r.rosterEncoder.Size)
 	if err := r.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
 	}
@@ -319,8 +323,19 @@ func (p *Participant) serverInfo() *livekit.ServerInfo {
 	}
 	return &livekit.ServerInfo{
 		Edition: livekit.ServerInfo_Standard, Version: r.env.Version(), Protocol: protocol,
-		Region: r.env.Region(), NodeId: "ND_" + r.env.Self(), AgentProtocol: 1,
+		Region: r.env.Region(), NodeId: "ND_" + r.env.Self(), AgentProtocol: 1, DebugInfo: p.extensions(),
 	}
+}
+
+// extensions lists what the built-in page may request.
+func (p *Participant) extensions() string {
+	switch {
+	case p.shortRoster:
+		return livekit.SharedAudio + " " + livekit.FullRoster
+	case p.quirks.Has(quirks.PageExtensions):
+		return livekit.SharedAudio
+	}
+	return ""
 }
 
 func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
@@ -343,6 +358,7 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 		p.Tell(leaveRequest(reason, action))
 	}
 	p.closeSocket(signal.CloseSessionEnded, reason.String()) // clients ignore close code 1000
+	delete(r.resumed, p)
 	p.endForwards()
 	p.subscriber.Close()
 	p.publisher.Close()

@@ -1,6 +1,7 @@
 package room
 
 import (
+	"maps"
 	"slices"
 
 	"maille/node/room/clientview"
@@ -27,8 +28,8 @@ func (p *Participant) orderAfterEarlierSessions() {
 // sendMissedDepartures sends resumed clients the departures that this node has learned of from tombstones.
 func (r *Room) sendMissedDepartures() {
 	missed := r.participantView.Missed(r.env.Now())
-	for _, p := range r.local {
-		if len(missed) > 0 && p.join.Reconnect {
+	for p := range r.resumed {
+		if len(missed) > 0 {
 			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool { return u.Identity() == p.identity }))
 		}
 		p.sendUnlisted()
@@ -47,18 +48,23 @@ func (r *Room) sendChanges(all, own []clientview.Update) {
 	for _, u := range slices.Concat(all, own) {
 		added = append(added, u.AddedTracks...)
 	}
-	for _, p := range r.local {
+	for p := range r.resumed {
 		if p.sendUnlisted(); len(added) > 0 {
 			p.sub.Dropped(added)
 		}
 	}
 	r.sendUpdates(all)
 	listed := r.participantView.Listed()
-	for _, p := range r.local {
+	concerned := maps.Keys(r.resumed)
+	if listed != nil || r.listsInTokens {
+		concerned = maps.Values(r.local)
+	}
+	for p := range concerned {
 		if p.setListing(listed) {
 			p.refreshToken()
 		}
 	}
+	r.listsInTokens = listed != nil
 	for _, u := range own {
 		if p := r.local[u.Identity()]; p != nil {
 			p.sendUpdates([]clientview.Update{u})

@@ -92,6 +92,7 @@ func (p *Participant) restart() {
 
 // resendState sends a resumed client the full state, in the order that the SDKs require.
 func (p *Participant) resendState() {
+	p.room.resumed[p], p.shortRoster = true, false
 	p.Tell(&livekit.ReconnectResponse{
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})

@@ -124,6 +124,7 @@ type Room struct {
 	tracks          *media.Tracks
 	data            *data.Hub
 	participantView *clientview.Participants
+	listsInTokens   bool // the last result of participantView.Listed was not empty
 	rosterEncoder   signal.RosterEncoder
 	activity        *events.Room
 	speakers        *clientview.Speakers
@@ -133,6 +134,7 @@ type Room struct {
 	health          health
 
 	local      map[string]*Participant   // by identity
+	resumed    map[*Participant]bool     // those in local that have resumed at least once
 	recorders  map[string]*Recorder      // by identity
 	forwarded  map[string]*forwarded     // forwarded participants and callers, by identity
 	lastInfo   *livekit.Room             // room info last sent to clients
@@ -162,7 +164,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 		roster: roster.New(), speakers: clientview.NewSpeakers(speakersTTL(env.Audio())), qualities: rating.NewReports(),
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
-		forwarded: make(map[string]*forwarded), waiters: make(waiters),
+		forwarded: make(map[string]*forwarded), waiters: make(waiters), resumed: make(map[*Participant]bool),
 		health: health{links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)},
 	}
 	r.opened.Store(new(env.Now()))

@@ -158,6 +158,7 @@ type Down struct {
 	CutTrailer bool
 	Class      allocate.Class // priority under limited bandwidth; see Subscriber.Rank
 	Keep       bool           // never pause the video for lack of bandwidth
+	shared     bool           // a stream of SharedAudio
 }
 
 // Sentinel errors that callers can match with errors.Is. All other errors are informational.

@@ -12,8 +12,12 @@ func (s *Subscriber) joinRanking() {
 	s.filter = audio.NewFilter(s.down.Loudest, gate)
 }
 
-// suppressed reports whether p is withheld because the client hears louder tracks. The caller holds mu.
+// suppressed reports whether p is withheld because the client hears louder tracks, or hears p on a shared stream. The
+// caller holds mu.
 func (s *Subscriber) suppressed(p *relay.Packet) bool {
+	if s.peer.shared.carries(s.down.Sid, p) {
+		return true
+	}
 	pass, resumed := s.filter.Pass(p)
 	switch {
 	case !pass:

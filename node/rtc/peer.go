@@ -40,6 +40,7 @@ type Peer struct {
 	awake     awakeList
 	traffic   [2]trafficCounters // by relay.Kind
 	readings  readings
+	shared    *SharedAudio // nil without ShareAudio
 
 	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
 

@@ -84,7 +84,9 @@ func (s *Subscriber) start() {
 	if b := s.bound.Load(); b == nil || !b.usable || waits {
 		return
 	}
-	if t, demand, watched := s.prepare(now); t != nil {
+	if t, demand, watched := s.prepare(now); t != nil && s.down.shared {
+		s.peer.shared.voices.follow(s.peer.shared)
+	} else if t != nil {
 		s.attach(t, demand, watched)
 	}
 }
@@ -100,6 +102,7 @@ func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.L
 	s.started = true
 	s.wake(now)
 	s.joinRanking()
+	s.peer.shared.started(s, now)
 	t = s.track
 	if e := t.Stats().Encodings; s.out.svc && e[1].Packets+e[2].Packets > 0 {
 		s.out.simulcast(now)
@@ -227,8 +230,12 @@ func (s *Subscriber) end() {
 	tap := s.tap
 	s.ended = true
 	s.filter.Leave()
+	s.peer.shared.ended(s)
 	s.sleep()
 	s.mu.Unlock()
+	if s.down.shared {
+		s.peer.shared.voices.follow(s.peer.shared)
+	}
 	if tap != nil {
 		tap.Detach()
 	}

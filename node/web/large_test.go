@@ -92,7 +92,8 @@ func TestSubscriptions(t *testing.T) {
 		equal(watch(320, "c1", "c9"), "-c2 c9!320 +c9");
 		equal(watch(0, "c1", "c9"), "c1,c9!paused");
 		equal(subscriptions.state, { trackSids: ["m7", "m150", "c1", "c9"], subscribe: true });
-		equal(show(subscriptions.resumed(["c1", "c2", "m7"].map((sid) => ({ sid })))), "-c2 c1,c9!paused");
+		const resumed = () => show(subscriptions.resumed(roster.remoteTracks().filter(({ sid }) => /^(c1|c2|m3|m7|m150)$/.test(sid))));
+		equal(resumed(), "-c2,m3 c1,c9!paused");
 
 		// The microphones of the last 16 speakers stay subscribed.
 		for (let n = 40; n > 20; n--) {
@@ -104,7 +105,16 @@ func TestSubscriptions(t *testing.T) {
 
 		// A small meeting needs no negotiation to unmute.
 		roster.reset(info(0), [info(1), info(2)]);
-		equal(hear(), "+m1,m2");`)
+		equal(hear(), "+m1,m2");
+
+		// A node that offers shared audio takes over in a large meeting. An earlier release cannot.
+		subscriptions.connected({ offers: (extension) => extension === "TR_shared_audio" });
+		equal(hear(), "");
+		for (let n = 3; n < 20; n++) change(n, { open: n === 7 });
+		equal([hear(), hear(), resumed()], ["+TR_shared_audio", "", "-c2 c1,c9!paused"]);
+		ok(subscriptions.state.trackSids.includes("TR_shared_audio"));
+		subscriptions.connected({ offers: () => false });
+		equal(hear(), "+m7");`)
 }
 
 func TestParticipantSearch(t *testing.T) {

@@ -30,28 +30,32 @@ func (f *Filter) Pass(p *relay.Packet) (pass, resumed bool) {
 	}
 	before := f.position
 	if fresh, _ := f.position.advance(p); !fresh {
-		return !f.suppressed && f.selects(p, 0), false
-	}
-	var loud int64
-	if p.HasLevel {
-		loud = loudness(p.Level)
+		return !f.suppressed && f.ranking.selects(f.gate, p, 0), false
 	}
 	// When a subscriber starts to receive the Silent layer, its first packet does not count the omitted ones.
 	widened := p.Temporal != Loud && p.Seq != before.newest+1 && (f.layer == Loud || p.Arrived-before.arrived > tail)
-	pass = f.selects(p, loud)
+	pass = f.ranking.Selects(f.gate, p)
 	resumed = pass && (f.suppressed || widened)
 	f.suppressed, f.layer = !pass, p.Temporal
 	return pass, resumed
 }
 
-func (f *Filter) selects(p *relay.Packet, loud int64) bool {
-	switch g := f.gate; {
+// Selects is like Filter.Pass for a subscriber that keeps no state for each track.
+func (r *Ranking) Selects(g *Gate, p *relay.Packet) bool {
+	if !p.HasLevel {
+		return r.selects(g, p, 0)
+	}
+	return r.selects(g, p, loudness(p.Level))
+}
+
+func (r *Ranking) selects(g *Gate, p *relay.Packet, loud int64) bool {
+	switch {
 	case g == nil || !g.ranked.Load():
 		return p.Temporal == Loud // an unranked track is Silent only while it is muted
 	case p.Temporal != Loud && g.muted.Load():
 		return false
 	}
-	return f.ranking.offer(f.gate.voice, p.Arrived, loud)
+	return r.offer(g.voice, p.Arrived, loud)
 }
 
 // Leave frees the track's slot when the subscription is paused or ends.

@@ -67,6 +67,8 @@ type Options struct {
 	After *Client
 	// SDK is the SDK that the client reports; Go if unset.
 	SDK livekit.ClientInfo_SDK
+	// BuiltInPage makes the client report that it is the built-in page. It excludes Single.
+	BuiltInPage bool
 	// Browser is the browser that the client reports, in lower case.
 	Browser string
 	// NoTransportCC disables transport-wide congestion control. The caller sends REMB instead.
@@ -230,6 +232,10 @@ func (c *Client) joinQuery(q url.Values, resume bool) {
 	q.Set("protocol", strconv.Itoa(cmp.Or(c.opts.protocol, 17)))
 	q.Set("sdk", strings.ToLower(c.sdk().String()))
 	q.Set("version", "0.0.1")
+	if c.opts.BuiltInPage {
+		q.Set("other_sdks", "maille-page")
+		q.Set("version", "1.1.0")
+	}
 	q.Set("auto_subscribe", "1")
 	if c.opts.NoAutoSubscribe {
 		q.Set("auto_subscribe", "0")

@@ -56,6 +56,9 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 		if c.opts.Single {
 			return c.firstOffer()
 		}
+		if !m.Join.SubscriberPrimary { // the server makes no offer until it has a track to send
+			c.readyOnce.Do(func() { close(c.ready) })
+		}
 	case *livekit.SignalResponse_RefreshToken:
 		c.mu.Lock()
 		c.token = m.RefreshToken

@@ -68,7 +68,7 @@ func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes
 	cmd := exec.Command(binary, "bench", "agent")
 	// When all cores are shared, extra threads cost more in wake-ups than they save, and frequent garbage collections
 	// also waste CPU. The inherited environment comes last, so it overrides these settings.
-	cmd.Env = append([]string{fmt.Sprintf("GOMAXPROCS=%d", max(1, runtime.NumCPU()/max(processes, 1))), "GOGC=200"}, os.Environ()...)
+	cmd.Env = append([]string{fmt.Sprintf("GOMAXPROCS=%d", max(1, runtime.NumCPU()/max(processes, 1))), "GOGC=400"}, os.Environ()...)
 	a := &agent{name: name, log: filepath.Join(logs, "people-"+name+".log"), kill: func() { _ = cmd.Process.Kill() }, wait: cmd.Wait}
 	log, err := os.Create(a.log)
 	if err != nil {

@@ -37,7 +37,7 @@ func TestMutedArrivalsAreBatchedInACrowd(t *testing.T) {
 	if !report("ann", false) || !report("ann", true) {
 		t.Error("unmuting or muting was batched")
 	}
-	if batch := p.Due(now.Add(QuietInterval)); len(batch) != 20 {
+	if batch := p.Due(now.Add(crowdInterval)); len(batch) != 20 {
 		t.Errorf("%d updates in the batch, want 20", len(batch))
 	}
 	if len(p.Introduce(fmt.Sprint(crowdSize))) != 1 {

@@ -22,6 +22,8 @@ const (
 	// crowdSize is the number of participants from which all changes of those who send no media are batched. An arrival
 	// is about five changes, and each would be one socket write per client.
 	crowdSize = 200
+	// crowdInterval replaces QuietInterval in a crowd, where a batch is a socket write to each of hundreds of clients.
+	crowdInterval = 3 * time.Second
 	// leftRetention is how long departed participants are remembered for resuming clients, which return within a
 	// minute.
 	leftRetention = 2 * time.Minute
@@ -32,11 +34,12 @@ const (
 
 // Update is a change to one participant that is to be sent to clients.
 type Update struct {
-	info      *livekit.ParticipantInfo
-	hidden    bool
-	before    *livekit.ParticipantInfo // final state of the session that info replaces; nil if none
-	vanished  *livekit.ParticipantInfo // sent to the others when a participant becomes hidden
-	selfKnows bool                     // already sent to the participant itself
+	info       *livekit.ParticipantInfo
+	hidden     bool
+	before     *livekit.ParticipantInfo // final state of the session that info replaces; nil if none
+	vanished   *livekit.ParticipantInfo // sent to the others when a participant becomes hidden
+	selfKnows  bool                     // already sent to the participant itself
+	background bool                     // omitted from short rosters
 	// AddedTracks has the sids of the tracks that this node's previous update about the identity lacked. A client that had
 	// one of them has dropped it.
 	AddedTracks []string
@@ -54,6 +57,7 @@ type Participants struct {
 	newest        map[string]newestSession // by identity
 	unlistedSince map[string]time.Time     // by sid; see Missed
 	absent        map[string]absentee      // by identity
+	foreground    map[string]bool          // by identity
 }
 
 type left struct {
@@ -72,13 +76,14 @@ func NewParticipants(r *roster.Roster) *Participants {
 	return &Participants{
 		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]sentVersion),
 		newest: make(map[string]newestSession), unlistedSince: make(map[string]time.Time), absent: make(map[string]absentee),
+		foreground: make(map[string]bool),
 	}
 }
 
 // Change converts roster changes to updates. The updates in all must be sent to every client. The updates in own must
 // be sent to the affected participant now, and reach the other clients in a later batch.
 func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own []Update) {
-	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= QuietInterval
+	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= p.batchInterval()
 	for _, c := range p.withholdDepartures(changes, now) {
 		u := p.update(c, now)
 		identity := u.info.Identity
@@ -121,6 +126,13 @@ func (p *Participants) quiet(c roster.Change) bool {
 // Crowded reports whether the room is large enough for a batch to be written gradually, within QuietInterval.
 func (p *Participants) Crowded() bool { return len(p.roster.Members()) >= crowdSize }
 
+func (p *Participants) batchInterval() time.Duration {
+	if p.Crowded() {
+		return crowdInterval
+	}
+	return QuietInterval
+}
+
 func publishes(info *livekit.ParticipantInfo) bool { return len(info.Tracks)+len(info.DataTracks) > 0 }
 
 func muted(m *roster.Member) bool {
@@ -131,7 +143,7 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 	identity := c.Identity()
 	delete(p.sending, identity)
 	if c.New == nil {
-		u := Update{info: ended(c.Old, c.Reason), hidden: c.Old.Hidden}
+		u := Update{info: ended(c.Old, c.Reason), hidden: c.Old.Hidden, background: p.inBackground(c)}
 		visible := p.left[identity].visible
 		if !u.hidden {
 			u.info = p.asNewest(u.info, now)
@@ -140,7 +152,7 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 		p.left[identity] = left{u.info, visible, now}
 		return u
 	}
-	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden, AddedTracks: p.addedTracks(c)}
+	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden, background: p.inBackground(c), AddedTracks: p.addedTracks(c)}
 	p.versions[u.info.Sid] = sentVersion{u.info.Version, now}
 	if c.Old != nil && c.Old.Info.Sid != c.New.Info.Sid {
 		u.before = ended(c.Old, livekit.DisconnectReason_DUPLICATE_IDENTITY)
@@ -181,10 +193,13 @@ func (p *Participants) Expire(now time.Time) {
 	maps.DeleteFunc(p.newest, func(identity string, n newestSession) bool {
 		return now.Sub(n.at) > leftRetention && p.roster.Get(identity) == nil && p.absent[identity].member == nil
 	})
+	maps.DeleteFunc(p.foreground, func(identity string, _ bool) bool {
+		return p.roster.Get(identity) == nil && p.absent[identity].member == nil && p.left[identity].at.IsZero()
+	})
 }
 
 func (p *Participants) Due(now time.Time) []Update {
-	if now.Sub(p.lastBatchAt) < QuietInterval {
+	if now.Sub(p.lastBatchAt) < p.batchInterval() {
 		return nil
 	}
 	if p.sending = nil; len(p.waiting) == 0 {
@@ -231,7 +246,7 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []U
 	}
 	for identity, a := range p.absent {
 		if identity != self.Identity {
-			here = append(here, Update{info: p.withValidJoinTime(p.withValidVersion(a.member.Info))})
+			here = append(here, Update{info: p.listed(a.member)})
 		}
 	}
 	for _, info := range append(p.Others(self.Identity), p.withValidVersion(self)) {
@@ -243,22 +258,27 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []U
 func (p *Participants) Others(identity string) (out []*livekit.ParticipantInfo) {
 	for _, m := range p.roster.Members() {
 		if m.Info.Identity != identity && !m.Hidden {
-			out = append(out, p.withValidJoinTime(p.withValidVersion(m.Info)))
+			out = append(out, p.listed(m))
 		}
 	}
 	return out
 }
 
+func (p *Participants) listed(m *roster.Member) *livekit.ParticipantInfo {
+	return p.withValidJoinTime(p.withValidVersion(m.Info))
+}
+
 type Viewer struct {
 	Identity  string
 	KnowsSids bool // see quirks.KnowsSids
+	Short     bool // lists only the foreground
 }
 
 // Shared reports whether a client can be sent the same messages as the other clients for these updates, or needs
 // messages built specifically for it.
 func Shared(list []Update, to Viewer) bool {
 	for _, u := range list {
-		if (u.hidden || u.selfKnows) && u.info.Identity == to.Identity || u.before != nil && to.KnowsSids {
+		if (u.hidden || u.selfKnows || u.background && to.Short) && u.info.Identity == to.Identity || u.before != nil && to.KnowsSids {
 			return false
 		}
 	}
@@ -284,7 +304,7 @@ func Messages(list []Update, to Viewer) (out []*livekit.SignalResponse) {
 	}
 	for _, u := range list {
 		self := u.info.Identity == to.Identity
-		if self && u.selfKnows {
+		if self && u.selfKnows || !self && u.background && to.Short {
 			continue
 		}
 		if u.hidden && !self {

@@ -48,8 +48,8 @@ type Reception struct {
 // Receptions iterates over what the client receives. It does not visit idle subscriptions.
 func (s *Subscriber) Receptions(yield func(Reception) bool) {
 	for sid, sender := range s.peer.Awake {
-		sub := s.subs[sid]
-		if sub == nil || sub.sub != sender || sub.info.Muted {
+		sub := s.subscriptionOf(sid, sender)
+		if sub == nil || sub.info.Muted {
 			continue
 		}
 		r := Reception{Publisher: sub.publisher, Origin: sub.node, Video: kindOf(sub.info) == relay.Video}

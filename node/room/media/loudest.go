@@ -38,8 +38,11 @@ func (t *Tracks) setLoudest(n int) {
 	t.loudest = n
 	t.voices.SetLimit(audio.ShortlistSize(n))
 	for s := range t.subscribers {
-		s.hearing.ranking.SetLimit(n)
+		if s.hearing.ranking.SetLimit(n); s.listens {
+			s.Update()
+		}
 	}
+	t.shareAll()
 }
 
 // ranked reports whether a track competes for a slot. Video and screen share audio are always forwarded.
@@ -74,7 +77,7 @@ func (s *Subscriber) countExcluded(identity string, m *roster.Member) {
 	h, n := &s.hearing, 0
 	if m != nil {
 		for _, info := range m.Info.Tracks {
-			if openMicrophone(info) && s.excludes(info.Sid) {
+			if openMicrophone(info) && !s.hearsShared(m, info) && s.excludes(info.Sid) {
 				n++
 			}
 		}

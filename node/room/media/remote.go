@@ -191,7 +191,7 @@ func (t *Tracks) Route() {
 			delete(r.avoid, r.current.node) // the new upstream works; reset its backoff
 		}
 		switch {
-		case r.track.Sinks() > 0 || t.awaited(id):
+		case r.track.Sinks() > 0 || t.shared.Has(id) || t.awaited(id):
 			r.idleSince = time.Time{}
 		case r.idleSince.IsZero():
 			r.idleSince = now

@@ -62,6 +62,9 @@ type slots struct {
 
 func (s *Subscriber) limit(kind relay.Kind) int {
 	limit := rtc.SubscriptionLimits(s.p.Quirks().Has(quirks.SmallBundle))[kind]
+	if s.shared != nil && kind == relay.Audio {
+		limit -= rtc.SharedStreams
+	}
 	if configured := s.tracks.SubscriptionLimits[kind]; configured > 0 {
 		return int(min(configured, uint32(limit)))
 	}

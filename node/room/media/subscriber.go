@@ -34,6 +34,8 @@ type Subscriber struct {
 	p          Participant
 	peer       *rtc.Peer
 	clientView *clientview.Client
+	shared     *rtc.SharedAudio // nil if the client cannot use it
+	listens    bool             // shared is started
 
 	choices  map[string]bool // explicit subscribe (true) or unsubscribe (false) requests, by sid
 	settings map[string]*livekit.UpdateTrackSettings
@@ -51,12 +53,16 @@ type Subscriber struct {
 }
 
 func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *clientview.Client) *Subscriber {
-	return &Subscriber{
+	s := &Subscriber{
 		tracks: t, p: p, peer: peer, clientView: clientView, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
 		hearing: hearing{excluded: make(map[string]int)},
 	}
+	if p.Quirks().Has(quirks.PageExtensions) {
+		s.shared = peer.ShareAudio(t.shared, &s.hearing.ranking)
+	}
+	return s
 }
 
 func (s *Subscriber) Open() {
@@ -71,6 +77,11 @@ func (s *Subscriber) Hold() { s.held = true }
 func (s *Subscriber) Close() {
 	s.open = false
 	delete(s.tracks.subscribers, s)
+	s.updateShared()
+	s.tracks.interests.remove(anyTrack, s)
+	for sid := range s.choices {
+		s.tracks.interests.remove(sid, s)
+	}
 	for sid := range s.subs {
 		s.unsubscribe(sid)
 	}
@@ -96,6 +107,11 @@ func (s *Subscriber) Choose(u *livekit.UpdateSubscription) {
 			continue
 		}
 		s.choices[sid] = u.Subscribe
+		if s.shared != nil && (sid == livekit.SharedAudio || sid == livekit.FullRoster) {
+			continue
+		}
+		s.tracks.interests.add(sid, s)
+		s.excludeIfDeclined(sid)
 		delete(s.missing, sid)
 		if u.Subscribe && !s.tracks.published(sid) && len(s.missing) < maxMissing {
 			s.missing[sid] = s.tracks.node.Now()
@@ -110,7 +126,8 @@ const urgentPriority = 1
 // priority. Such a track, for example a new speaker's camera, must not wait for a batched negotiation.
 func (s *Subscriber) Urgent(u *livekit.UpdateSubscription) bool {
 	return s.open && !s.held && u.GetSubscribe() && slices.ContainsFunc(u.GetTrackSids(), func(sid string) bool {
-		return s.settings[sid].GetPriority() == urgentPriority && s.subs[relay.TrackID(sid)] == nil && s.tracks.published(sid)
+		return sid == livekit.SharedAudio && s.shared != nil && !s.listens ||
+			s.settings[sid].GetPriority() == urgentPriority && s.subs[relay.TrackID(sid)] == nil && s.tracks.published(sid)
 	})
 }
 
@@ -123,6 +140,7 @@ func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 	for _, sid := range u.GetTrackSids() {
 		if MayChoose(s.tracks.node, s.settings, sid) {
 			s.settings[sid] = kept
+			s.excludeIfDeclined(sid)
 			s.apply(sid)
 			if m, info := s.tracks.roster.Track(sid); s.open && m != nil && ranked(info) {
 				s.countExcluded(m.Info.Identity, m)
@@ -152,6 +170,10 @@ func (s *Subscriber) Update() {
 	if !s.open {
 		return
 	}
+	if s.p.Join().AutoSubscribe {
+		s.tracks.interests.add(anyTrack, s)
+	}
+	s.updateShared()
 	want := make(map[relay.TrackID]bool)
 	var added []candidate
 	members := s.tracks.roster.Members()
@@ -201,7 +223,7 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 		return nil
 	}
 	for _, info := range m.Info.Tracks {
-		if m.Mime(info.Sid) == "" || !s.wants(info) {
+		if !s.wants(m, info) || m.Mime(info.Sid) == "" {
 			continue
 		}
 		allowed := m.Permits(s.p.Info(), info.Sid)
@@ -229,9 +251,9 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 	return added
 }
 
-func (s *Subscriber) wants(info *livekit.TrackInfo) bool {
+func (s *Subscriber) wants(m *roster.Member, info *livekit.TrackInfo) bool {
 	chosen, ok := s.choices[info.Sid]
-	return s.p.Info().Permission.CanSubscribe && (chosen || !ok && s.p.Join().AutoSubscribe)
+	return s.p.Info().Permission.CanSubscribe && (chosen || !ok && (s.p.Join().AutoSubscribe || s.needsOwnAudio(m, info)))
 }
 
 func (s *Subscriber) Resumed() {
@@ -244,15 +266,15 @@ func (s *Subscriber) Resumed() {
 // m's audio, is m, or is a WHEP client, which gets updates for all speakers.
 func (s *Subscriber) Hears(m *roster.Member) bool {
 	return m.Info.Identity == s.p.Info().Identity || s.p.Quirks().Has(quirks.OneOffer) || slices.ContainsFunc(m.Info.Tracks, func(t *livekit.TrackInfo) bool {
-		return t.Type == livekit.TrackType_AUDIO && s.subs[relay.TrackID(t.Sid)] != nil
+		return t.Type == livekit.TrackType_AUDIO && s.subs[relay.TrackID(t.Sid)] != nil || s.hearsShared(m, t)
 	})
 }
 
 // AddStats adds the RTT that the client has reported for the subscriptions that carry media.
 func (s *Subscriber) AddStats(to *rating.Stats) {
 	for sid, sender := range s.peer.Awake {
-		sub := s.subs[sid]
-		if sub == nil || sub.sub != sender {
+		sub := s.subscriptionOf(sid, sender)
+		if sub == nil {
 			continue
 		}
 		to.Paused = to.Paused || sub.paused

@@ -92,6 +92,9 @@ func (s *Subscriber) subscribed(sid relay.TrackID, sub *subscription, got *rtc.S
 func (s *Subscriber) add(sub *subscription) {
 	s.subs[relay.TrackID(sub.info.Sid)] = sub
 	s.slots.used[kindOf(sub.info)]++
+	if s.listens {
+		s.tracks.interests.add(sub.info.Sid, s)
+	}
 }
 
 func (s *Subscriber) unsubscribe(sid relay.TrackID) {
@@ -100,6 +103,9 @@ func (s *Subscriber) unsubscribe(sid relay.TrackID) {
 		return
 	}
 	delete(s.subs, sid)
+	if !s.choices[string(sid)] {
+		s.tracks.interests.remove(string(sid), s)
+	}
 	s.slots.used[kindOf(sub.info)]--
 	s.slots.changed = true
 	s.p.Do(func() { s.peer.Unsubscribe(sid) })

@@ -98,6 +98,9 @@ type Tracks struct {
 	remote      map[relay.TrackID]*remote
 	speaking    map[string]bool // identities of the most recent active speakers
 	subscribers map[*Subscriber]bool
+	interests   interests
+	shared      *rtc.Voices
+	listeners   int // subscribers that receive shared
 
 	local sync.Map // maps relay.TrackID to a local struct; also read by other goroutines
 }
@@ -139,6 +142,7 @@ func NewTracks(node Node, record *meshpb.Room, members *roster.Roster, x *exchan
 		node: node, log: log, name: record.Name, roster: members, exchange: x, post: post, trailer: Trailer(record.Sid),
 		loudest: loudest, voices: audio.NewRanking(audio.ShortlistSize(loudest)), codecs: EnabledCodecs(record.Settings),
 		remote: make(map[relay.TrackID]*remote), subscribers: make(map[*Subscriber]bool),
+		interests: make(interests), shared: rtc.NewVoices(),
 	}
 }
 
@@ -212,10 +216,12 @@ func (t *Tracks) Follow(changes []roster.Change) {
 			continue
 		}
 		c.New = t.roster.Get(c.Identity()) // handling an earlier change may have updated the roster again
-		for s := range t.subscribers {
+		for s := range t.concerned(c) {
 			s.follow(c)
 		}
 		t.follow(c)
+		t.share(c.Old)
+		t.share(c.New)
 	}
 }
 

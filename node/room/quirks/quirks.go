@@ -81,6 +81,8 @@ const (
 	DataReceipts
 	// OffersOnRequest: the built-in page answers a MediaSectionsRequirement with an offer, although it has two peer connections.
 	OffersOnRequest
+	// PageExtensions: the built-in page knows livekit.SharedAudio and livekit.FullRoster.
+	PageExtensions
 )
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
@@ -106,6 +108,7 @@ var table = []struct {
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
 	{SyncStreams | DataReceipts | OffersOnRequest, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
+	{PageExtensions, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) && version(c.GetVersion()) > 1 }},
 	{ShortResend, func(c *livekit.ClientInfo, _ bool) bool {
 		// Version 1 does not resend at all. The built-in page reports it too, and resends everything immediately.
 		return c.GetSdk() == livekit.ClientInfo_JS && !strings.HasPrefix(c.GetVersion(), "1.")

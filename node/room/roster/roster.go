@@ -44,6 +44,7 @@ type Roster struct {
 	// first. The value is the deadline, which is zero until Expire sets it.
 	migrating  map[string]time.Time
 	tombstones tombstones
+	totals     Totals
 	touched    map[string]bool // see Touched
 }
 
@@ -228,6 +229,7 @@ func (r *Roster) index(identity string, old, now *Member) {
 		r.sorted[at] = now
 	}
 	if old != nil {
+		r.totals.add(old, -1)
 		delete(r.byIdentity, identity)
 		forget(r.bySid, old.Info.Sid, old)
 		for _, t := range old.Tracks {
@@ -235,6 +237,7 @@ func (r *Roster) index(identity string, old, now *Member) {
 		}
 	}
 	if now != nil {
+		r.totals.add(now, 1)
 		r.byIdentity[identity], r.bySid[now.Info.Sid] = now, now
 		for _, t := range now.Tracks {
 			r.byTrack[t.Sid] = now

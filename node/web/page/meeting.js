@@ -1,7 +1,6 @@
 // The meeting: the controls, messages for the user, and the code that connects the session
 // to the tiles and the chat.
 import { t, failure } from "./i18n.js";
-import { TrackType } from "./messages.js";
 import { AudioOutput } from "./browser/playback.js";
 import { SOURCES } from "./browser/publications.js";
 import { keepAwake } from "./browser/wakelock.js";
@@ -148,7 +147,7 @@ export class Meeting {
     if (self === before) return;
     this.self = self;
     for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input, on: mayPublish(self, SOURCES[input]) });
-    if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.people.size });
+    if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.count });
     const lowered = before.hand && !self.hand && !this.lowering;
     const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
     if (text) this.notice(text);
@@ -199,7 +198,7 @@ export class Meeting {
     $("lobby").hidden = true;
     $("meeting").hidden = false;
     this.drawTitle();
-    const alone = first && this.session.roster.people.size === 1;
+    const alone = first && this.session.roster.count === 1;
     this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
     if (first) {
       $("meeting-name").focus();
@@ -207,10 +206,7 @@ export class Meeting {
     }
   }
 
-  play() {
-    const { roster, media, subscriptions } = this.session;
-    this.sounds.play(roster.remoteTracks().flatMap(({ sid, type }) => (type === TrackType.AUDIO && subscriptions.has(sid) && media.get(sid)) || []));
-  }
+  play() { this.sounds.play(this.session.subscriptions.audible(this.session.media)); }
 
   advise() {
     const { stats, quality, paused, subscriptions, recovering } = this.session;
@@ -248,7 +244,7 @@ export class Meeting {
   toggle(input) { this.controller.dispatch({ type: "want", input, on: !this.controller.state.inputs[input].wanted }); }
 
   came(joined, left) {
-    if (this.session.roster.people.size > ARRIVAL_NOTICE_LIMIT) return;
+    if (this.session.roster.count > ARRIVAL_NOTICE_LIMIT) return;
     const lines = [
       ...joined.map((p) => t("cameIn", { name: p.name })), ...left.map((p) => t("wentOut", { name: p.name })),
     ];
@@ -296,7 +292,8 @@ export class Meeting {
       this.privacy.draw(notices(recording, transcription));
       this.spokenLanguage.announce(this.session);
       this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
-      this.participants.draw(roster.list(), roster.me);
+      this.participants.draw(roster.list(), roster.me, roster.count);
+      if (!$("people").hidden || this.grid.seating.page > 0) this.session.listAll();
       this.grid.draw(this.session, this.controller);
       this.play();
       this.drawControls();

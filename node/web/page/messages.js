@@ -37,7 +37,7 @@ message("JoinResponse", `1 room Room; 2 participant ParticipantInfo; 3 otherPart
   12 serverInfo ServerInfo; 15 fastPublish bool`);
 message("ReconnectResponse", "1 iceServers []ICEServer; 3 serverInfo ServerInfo; 4 lastMessageSeq int");
 message("Room", "1 sid string; 2 name string; 9 numParticipants int; 10 activeRecording bool");
-message("ServerInfo", "2 version string; 4 region string; 5 nodeId string");
+message("ServerInfo", "2 version string; 4 region string; 5 nodeId string; 6 debugInfo string");
 message("ICEServer", "1 urls []string; 2 username string; 3 credential string");
 message("ParticipantInfo", `1 sid string; 2 identity string; 3 state int; 4 tracks []TrackInfo; 9 name string;
   10 version int; 11 permission ParticipantPermission; 12 region string; 14 kind int; 15 attributes map;
@@ -78,6 +78,8 @@ message("DataStream.ByteHeader", "1 name string");
 message("DataStream.Chunk", "1 streamId string; 2 chunkIndex int; 3 content bytes; 4 version int");
 message("DataStream.Trailer", "1 streamId string; 2 reason string; 3 attributes map");
 
+// See proto/livekit/page.go.
+export const Extension = { SHARED_AUDIO: "TR_shared_audio", FULL_ROSTER: "TR_full_roster" };
 export const Target = { PUBLISHER: 0, SUBSCRIBER: 1 };
 export const TrackType = { AUDIO: 0, VIDEO: 1 };
 export const Source = { CAMERA: 1, MICROPHONE: 2, SCREEN_SHARE: 3, SCREEN_SHARE_AUDIO: 4 };

@@ -69,9 +69,10 @@ export class ParticipantList {
   /**
    * @param {Person[]} people
    * @param {string} me
+   * @param {number} count includes those that a short roster omits
    */
-  draw(people, me) {
-    put(byId("people-count"), String(people.length));
+  draw(people, me, count) {
+    put(byId("people-count"), String(count));
     if (byId("people").hidden) return;
     const found = search(people, me, this.#query.value);
     this.#rows = new Map(found.map((person) => {

@@ -1,4 +1,4 @@
-// The participants. The node sends a complete list after the join, and then updates.
+// The participants. The node sends a list after the join, and then updates.
 import { Kind, ParticipantState, TrackType, Source, LinkQuality } from "./messages.js";
 import { raisedAt } from "./floor.js";
 
@@ -8,7 +8,11 @@ export class Roster {
   constructor() {
     this.people = new Map(); // by identity; sids change when somebody rejoins
     this.me = null;
+    this.short = false; // in a crowd, people lacks those who only listen
+    this.total = 0; // as the node counts them
   }
+
+  get count() { return Math.max(this.people.size, this.short ? this.total : 0); }
 
   // reset sets the list after a join. The caller must redraw everything.
   reset(me, others) {

@@ -1,5 +1,5 @@
 // One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
-import { Action, Target } from "./messages.js";
+import { Action, Extension, Target } from "./messages.js";
 import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
@@ -108,11 +108,14 @@ export class Session {
     this.terms = join;
     this.sid = join.participant.sid;
     this.roster.reset(join.participant, join.otherParticipants);
+    this.roster.short = socket.offers(Extension.FULL_ROSTER);
+    this.roster.total = (join.room?.numParticipants ?? 0) + 1;
     this.recording = Boolean(join.room?.activeRecording);
     this.transcription = STOPPED;
     this.media.clear();
     this.paused.clear();
     this.subscriptions = new Subscriptions();
+    this.subscriptions.connected(socket);
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
     this.outbox.see(this.roster.people.keys(), Date.now());
@@ -200,7 +203,7 @@ export class Session {
     else if (m.mediaSectionsRequirement) this.publisher.negotiate();
     else if (m.trickle) this.trickled(m.trickle);
     else if (m.update) this.updated(m.update.participants);
-    else if (m.roomUpdate) this.recording = Boolean(m.roomUpdate.room?.activeRecording);
+    else if (m.roomUpdate) this.roomUpdated(m.roomUpdate.room);
     else if (m.trackPublished) this.publications.confirmed(m.trackPublished);
     else if (m.leave) this.told(m.leave);
     else if (m.mute) this.publications.moderated(m.mute);
@@ -212,6 +215,18 @@ export class Session {
     else if (m.trackUnpublished) this.publications.unpublished(m.trackUnpublished.trackSid);
     else if (m.requestResponse) this.responded(m.requestResponse);
     this.on.change();
+  }
+
+  roomUpdated(room) {
+    this.recording = Boolean(room?.activeRecording);
+    this.roster.total = room?.numParticipants ?? 0;
+  }
+
+  // listAll completes a short roster.
+  listAll() {
+    if (!this.roster.short) return;
+    this.roster.short = false;
+    this.send({ subscription: { trackSids: [Extension.FULL_ROSTER], subscribe: true } });
   }
 
   responded({ requestId, reason, message, addTrack }) {
@@ -333,6 +348,8 @@ export class Session {
       if (leave.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
       return false;
     }
+    this.roster.short = false;
+    this.subscriptions.connected(socket);
     if (!reconnect) this.receive(socket.first);
     socket.keepAlive(this.terms.pingInterval, this.terms.pingTimeout);
     const { offer, answer } = this.subscriber.last || {};
@@ -349,7 +366,8 @@ export class Session {
     if (reconnect) for (const p of [this.publisher, this.subscriber]) p.configure(reconnect.iceServers);
     this.publisher.negotiate(true);
     this.publications.resumed();
-    this.send(...this.subscriptions.resumed(this.roster.remoteTracks()));
+    const tracks = this.roster.remoteTracks();
+    this.send(...this.subscriptions.hear(tracks), ...this.subscriptions.resumed(tracks));
     await new Promise((resolve) => setTimeout(resolve, 300)); // an ICE restart shows in the state only once checks begin
     if (socket.ended) throw new Refused("unreachable");
     await this.up();

@@ -16,7 +16,7 @@ export class Refused extends Error {
 // query returns the parameters of /rtc (LiveKit signalling, version 0).
 export function query(token, region, resume) {
   const q = new URLSearchParams({
-    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.0.0", other_sdks: "maille-page",
+    access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.1.0", other_sdks: "maille-page",
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
   if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");
@@ -107,6 +107,9 @@ export class Socket {
 
   // node is the name of the media node.
   get node() { return (this.first.join || this.first.reconnect)?.serverInfo?.nodeId.replace(/^ND_/, ""); }
+
+  // offers returns whether the media node has an Extension. A node of an earlier release has none.
+  offers(extension) { return Boolean((this.first.join || this.first.reconnect)?.serverInfo?.debugInfo.includes(extension)); }
 
   send(request) {
     if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(request));

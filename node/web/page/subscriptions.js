@@ -1,9 +1,12 @@
 // @ts-check
-// Decides which tracks to receive: the video on screen and every open microphone. Each subscription takes an m-line and a
-// decoder, and slows every later negotiation, so a large meeting cannot subscribe to everything.
-import { TrackType } from "./messages.js";
+// Decides which tracks to receive: the video on screen, and audio. Each subscription takes an m-line and a decoder, and
+// slows every later negotiation, so in a large meeting the node switches the speakers onto a few shared streams.
+import { Extension, TrackType } from "./messages.js";
 
-/** Muted microphones that stay subscribed. Any other is heard one negotiation after it is unmuted. */
+/**
+ * With more audio tracks, the page requests shared streams. On a node without them, it subscribes to the open microphones
+ * and keeps this many muted ones.
+ */
 const MUTED_LIMIT = 16;
 /** The track priority for which the node negotiates immediately, instead of waiting for more changes. */
 const URGENT = 1;
@@ -21,6 +24,27 @@ export class Subscriptions {
   #known = null;
   /** @type {Map<string, Size>} */
   #video = new Map();
+  #sharable = false;
+  #crowded = false;
+  #shared = false;
+
+  /**
+   * Call this for each new socket, before hear.
+   * @param {{offers: (extension: string) => boolean}} node
+   */
+  connected(node) {
+    this.#sharable = node.offers(Extension.SHARED_AUDIO);
+    this.#crowded = node.offers(Extension.FULL_ROSTER);
+    this.#shared &&= this.#sharable;
+  }
+
+  /**
+   * @param {Map<string, MediaStreamTrack>} media the negotiated tracks, by sid
+   * @returns {MediaStreamTrack[]} those to play
+   */
+  audible(media) {
+    return [...media].filter(([sid, { kind }]) => kind === "audio" && (this.#shared || this.#audio.has(sid))).map(([, track]) => track);
+  }
 
   /** @param {string} sid */
   has(sid) {
@@ -32,7 +56,10 @@ export class Subscriptions {
    * @returns {object[]}
    */
   hear(tracks) {
+    if (this.#shared) return [];
     const audio = tracks.filter((track) => track.type === TrackType.AUDIO), before = this.#audio;
+    this.#shared = this.#sharable && (this.#crowded || audio.length > MUTED_LIMIT);
+    if (this.#shared) return subscription([Extension.SHARED_AUDIO], true);
     const open = audio.filter((track) => !track.muted).map((track) => track.sid);
     const muted = new Set(audio.filter((track) => track.muted).map((track) => track.sid));
     const spare = audio.length <= MUTED_LIMIT ? muted : [...before].filter((sid) => muted.has(sid)).slice(-MUTED_LIMIT);
@@ -65,7 +92,7 @@ export class Subscriptions {
 
   /** The subscription field of a SyncState. */
   get state() {
-    return { trackSids: [...this.#audio, ...this.#video.keys()], subscribe: true };
+    return { trackSids: [...this.#shared ? [Extension.SHARED_AUDIO] : [], ...this.#audio, ...this.#video.keys()], subscribe: true };
   }
 
   /**
@@ -74,7 +101,9 @@ export class Subscriptions {
    * @returns {object[]}
    */
   resumed(tracks) {
-    return [...subscription(tracks.map((track) => track.sid).filter((sid) => !this.has(sid)), false), ...settings([...this.#video])];
+    // Unsubscribing from a microphone would keep it off the shared streams, now or later.
+    const unwanted = tracks.filter(({ sid, type }) => !this.has(sid) && !(this.#sharable && type === TrackType.AUDIO));
+    return [...subscription(unwanted.map((track) => track.sid), false), ...settings([...this.#video])];
   }
 }
 
