@@ -169,6 +169,10 @@ bench-link: ## count video stalls on a lossy link, compare on-time delivery unde
 bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
 	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
 
+bench-janus: build ## find the capacity of Janus (Debian's package) and of a node, with the same media and BUDGET; requires root
+	go build -o bin/janus-bridge ./bench/janus
+	for peer in janus ''; do PEER=$$peer BUDGET='$(BUDGET)' bench/capacity.sh bench/janus/office.yaml $(ARGS) || exit; done
+
 bench-peer: build ## compare packets sent to clients per CPU second with PEER=/path/to/livekit-server and with the kernel alone; ARGS='5:0:20 --rounds 1' runs one meeting
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Finds the capacity of a maille node, or of LiveKit's server if $PEER names its binary, with $BUDGET percent of core 0. The load
-# generator runs on the other cores. Arguments are passed to maille bench capacity. Requires root, for the cgroup.
+# Finds the capacity of a maille node with $BUDGET percent of core 0, or that of $PEER: janus, or the binary of LiveKit's server.
+# The load generator runs on the other cores. Arguments are passed to maille bench capacity. Requires root, for the cgroup.
 source "$(dirname "$0")/alone.sh"
 # In microseconds. A server that has used its quota waits for the next period, so the default of 100 ms would decide the latency.
 period=10000
@@ -27,7 +27,18 @@ limited() {
 	echo 0 > "$group/cgroup.procs"
 	exec taskset -c 0 "$@" > /dev/null
 }
-if [ -n "${PEER:-}" ]; then
+others=1-$(($(nproc) - 1))
+if [ "${PEER:-}" = janus ]; then
+	address=192.0.2.1 # Janus ignores loopback interfaces
+	ip link add janus up type veth peer name unused
+	ip link set unused up
+	ip address add $address/32 dev janus
+	limited janus --configs-folder bench/janus/config &
+	taskset -c "$others" bin/janus-bridge -listen :7980 &
+	listening 8188
+	listening 7980
+	server=(--target ws://$address:7980)
+elif [ -n "${PEER:-}" ]; then
 	limited "$PEER" --config-body "$peer_config" &
 	listening 7980
 	server=(--target "ws://$key:$secret@127.0.0.1:7980" --metrics 127.0.0.1:7989)
@@ -38,4 +49,4 @@ else
 	server=(--target ws://127.0.0.1:7880 --metrics 127.0.0.1:6789)
 fi
 # On a single core, a garbage collection pauses the generator, and the burst that follows overloads the server.
-GOGC=off GOMEMLIMIT=4GiB taskset -c "1-$(($(nproc) - 1))" bin/maille bench capacity "${server[@]}" "$@"
+GOGC=off GOMEMLIMIT=4GiB taskset -c "$others" bin/maille bench capacity "${server[@]}" "$@"

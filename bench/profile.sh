@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Writes to a file what a node spends its processor time on in the meetings of peer.sh, for go build -pgo.
+# Writes a node's CPU profile to a file, for go build -pgo. The load is as high as a 2-core machine can generate: small
+# meetings first, and then a large one with every camera on. bin/maille must be built with -trimpath.
 source "$(dirname "$0")/alone.sh"
 mount --bind bin /usr/local/sbin # the profile has the path of the program
-/usr/local/sbin/maille dev --regions paris > /dev/null &
+MAILLE_CAPACITY_OVERLOAD=serve /usr/local/sbin/maille dev --regions paris > /dev/null &
 listening 7880
-curl -fsS -o "$1.new" "http://127.0.0.1:6789/debug/pprof/profile?seconds=$((20 * ${#usual[@]}))" &
-for meeting in "${usual[@]}"; do
-	bin/maille bench run "$(scenario_of "$meeting")" --target ws://127.0.0.1:7880 --ramp 4s --duration 15s $(flags_of "$meeting") > /dev/null || [ $? = 4 ] # a busy machine
-done
+curl -fsS -o "$1.new" "http://127.0.0.1:6789/debug/pprof/profile?seconds=80" &
+run() { bin/maille bench run "$@" --target ws://127.0.0.1:7880 --slo 'joined>=100%' > /dev/null || [ $? = 4 ]; } # 4: a busy machine
+run <(sed 's/^rooms:.*/rooms: 32/' bench/load/scenarios/office.yaml) --ramp 10s --duration 25s
+run cameras-150 --ramp 25s --duration 5s
 wait $!
 mv "$1.new" "$1"
