@@ -16,7 +16,10 @@ type remoteVideo struct {
 }
 
 // tile is the displayed size of a video, in pixels. The zero value means hidden.
-type tile struct{ width, height uint32 }
+type tile struct {
+	width, height uint32
+	fps           uint32 // 0 for all frames
+}
 
 // sideTiles is the number of thumbnails next to the speaker.
 const sideTiles = 5
@@ -46,14 +49,14 @@ func tileSizes(layout string, page int, all []remoteVideo, speaker string) map[s
 	}
 	if layout == "all" {
 		for _, p := range shown {
-			sizes[p.sid] = tile{windowWidth, windowHeight}
+			sizes[p.sid] = tile{width: windowWidth, height: windowHeight}
 		}
 		return sizes
 	}
 	if layout == "speaker" {
-		sizes[shown[0].sid] = tile{windowWidth * 3 / 4, windowHeight * 3 / 4}
+		sizes[shown[0].sid] = tile{width: windowWidth * 3 / 4, height: windowHeight * 3 / 4}
 		for _, p := range shown[1:min(len(shown), 1+sideTiles)] {
-			sizes[p.sid] = tile{windowWidth * 3 / 16, windowHeight * 3 / 16}
+			sizes[p.sid] = tile{width: windowWidth * 3 / 16, height: windowHeight * 3 / 16}
 		}
 		return sizes
 	}
@@ -61,7 +64,7 @@ func tileSizes(layout string, page int, all []remoteVideo, speaker string) map[s
 	pages := (len(shown) + side*side - 1) / (side * side)
 	first := page % pages * side * side
 	for _, p := range shown[first:min(len(shown), first+side*side)] {
-		sizes[p.sid] = tile{uint32(windowWidth / side), uint32(windowHeight / side)}
+		sizes[p.sid] = tile{width: uint32(windowWidth / side), height: uint32(windowHeight / side)}
 	}
 	return sizes
 }

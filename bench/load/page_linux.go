@@ -18,12 +18,15 @@ const (
 	// mutedLimit is the number of microphones up to which all are subscribed. Beyond it, the page requests shared audio
 	// or, from a server without it, keeps this many muted ones.
 	mutedLimit = 16
+	// listenerFrameRate is requested for muted participants when the tiles fill several pages, as in grid.js.
+	listenerFrameRate = 15
 	// urgentPriority makes the node negotiate without waiting for more changes.
 	urgentPriority = 1
 )
 
 // subscribeAsPage subscribes to the videos on screen and to audio.
 func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
+	p.slowListeners(sizes)
 	var dropped []string
 	added := make(map[tile][]string)
 	for sid, size := range sizes {
@@ -45,9 +48,30 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 	}
 	for size, sids := range added {
 		_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
-			TrackSids: sids, Width: size.width, Height: size.height, Priority: urgentPriority,
+			TrackSids: sids, Width: size.width, Height: size.height, Fps: size.fps, Priority: urgentPriority,
 		}}})
 		_ = c.Subscribe(true, sids...)
+	}
+}
+
+func (p *participant) slowListeners(sizes map[string]tile) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var listeners []string
+	paged := false
+	for name, videos := range p.videos {
+		for _, v := range videos {
+			if sizes[v.sid] == (tile{}) {
+				paged = paged || !v.muted
+			} else if microphone := p.microphones[name]; !v.screen && (microphone == nil || microphone.Muted) {
+				listeners = append(listeners, v.sid)
+			}
+		}
+	}
+	for i := 0; paged && i < len(listeners); i++ {
+		size := sizes[listeners[i]]
+		size.fps = listenerFrameRate
+		sizes[listeners[i]] = size
 	}
 }
 
