@@ -36,17 +36,20 @@ help:
 build: ## build bin/maille
 	go build -buildvcs=auto $(BUILDFLAGS) -o bin/maille ./cmd/maille
 
+effects: ## download the libraries for background blur and the noise filter, which later builds then contain
+	go run ./deploy/release effects
+
 generate: ## regenerate every .pb.go from its .proto (requires protoc)
 	sh proto/generate.sh
 
 docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
 	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
 
-picture: build $(NODE_MODULES) ## regenerate the README's screenshot, docs/meeting.jpg, using Chromium and three nodes
-	node bench/e2e/picture.mjs --maille bin/maille --out docs/meeting.jpg
+picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the README and the user guide (requires root)
+	node bench/e2e/pictures.mjs bin/maille
 
 clean: ## delete what the other targets have built or installed in this directory
-	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv
+	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv node/web/effects/libraries/*.gz
 
 ##@ Check a change (.ci/run runs all of these, with a part of e2e)
 

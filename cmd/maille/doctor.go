@@ -21,6 +21,7 @@ import (
 	"maille/node/egress/compose"
 	"maille/node/https/certificate"
 	"maille/node/util/ffmpeg"
+	"maille/node/web/effects"
 )
 
 func doctorCommand() *cobra.Command {
@@ -73,6 +74,7 @@ func thisMachine(ctx context.Context, cfg config.Config) doctor.Machine {
 		Lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		},
+		Effects: effects.Included(),
 		FFmpeg: func(ctx context.Context) error {
 			return ffmpeg.Require(ctx, append(compose.Components(), ffmpeg.Encoder.Named("libx264", "libvpx", "libopus")...)) // the latter for ingress
 		},

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path"
 	"slices"
+
+	"maille/node/web/effects"
 )
 
 // asset is third-party work that is not a Go module.
@@ -51,7 +53,8 @@ var assets = []asset{
 var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
 	"maille/docs", "maille/node/admin/console/page", "maille/node/meet/page", "maille/node/web/page",
-	"maille/node/web/page/browser", "maille/node/web/page/model",
+	"maille/node/web/page/browser", "maille/node/web/page/model", "maille/node/web/page/effects", "maille/node/meet/page/guide",
+	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 
 // embeddedAssets returns the assets in pkgs. It fails if this repository embeds a directory of unknown origin.

@@ -21,6 +21,7 @@ type component struct {
 	name, version string
 	purl          string // package URL, if it has one
 	sum           string // of a Go module, as in go.sum
+	sha256        string // of a downloaded archive
 	source        string // URL
 	licences      []string
 	texts         []file // licences, notices and credits

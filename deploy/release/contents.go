@@ -28,6 +28,7 @@ func (r release) contents(p platform) (c contents, err error) {
 	if err != nil {
 		return c, err
 	}
+	components = append(components, r.effects...)
 	if c.binary, err = p.compile(r.Build); err != nil {
 		return c, err
 	}

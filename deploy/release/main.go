@@ -7,6 +7,7 @@
 //	package  an archive for each platform and, with nfpm, a deb and an rpm for Linux
 //	release  the same, and SHA256SUMS
 //	image    the binary, licence, notices and SBOM for the container image
+//	effects  download the libraries for blur and the noise filter, which the actions above do too
 //	check    type-check the code and check the licences, without compiling
 //
 // The output depends only on the commit, the version and the Go release.
@@ -29,6 +30,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"maille/node/util/version"
+	"maille/node/web/effects"
 )
 
 func main() {
@@ -38,7 +40,7 @@ func main() {
 	out := flag.String("out", "bin", "output directory")
 	flag.Parse()
 	if flag.NArg() == 0 {
-		log.Fatal("specify an action: package, release, image or check")
+		log.Fatal("specify an action: package, release, image, effects or check")
 	}
 	if err := run(flag.Arg(0), flag.Args()[1:], *override, *out); err != nil {
 		log.Fatal(err)
@@ -53,6 +55,10 @@ func run(action string, names []string, override, out string) error {
 	if action == "check" {
 		return check(targets)
 	}
+	libraries, err := installEffects(effects.Dir, effects.Libraries)
+	if err != nil || action == "effects" {
+		return err
+	}
 	checkout, err := version.FromGit(".")
 	if err != nil && override == "" && action != "image" { // a package without its commit's time would sort below its predecessors
 		return fmt.Errorf("cannot identify the commit: %w; outside a clone, specify a version:  make %s VERSION=%s", err, action, version.Release)
@@ -61,6 +67,7 @@ func run(action string, names []string, override, out string) error {
 	if err != nil {
 		return err
 	}
+	r.effects = libraries
 	switch action {
 	case "image":
 		return r.writeImageFiles(targets[0])
@@ -96,8 +103,9 @@ func check(targets []platform) error {
 // release is what the files of one release have in common.
 type release struct {
 	version.Build
-	time time.Time // of every file
-	out  string    // directory
+	time    time.Time // of every file
+	out     string    // directory
+	effects []component
 }
 
 // versionLimit is the longest version that a node can announce by gossip, in bytes.

@@ -52,6 +52,9 @@ func (c component) cycloneDX() object {
 	if c.source != "" {
 		o["externalReferences"] = []object{{"type": "website", "url": c.source}}
 	}
+	if c.sha256 != "" {
+		o["hashes"] = []object{{"alg": "SHA-256", "content": c.sha256}}
+	}
 	if c.sum != "" { // not in "hashes", because it is the digest of a list of files and not of a download
 		o["properties"] = []object{{"name": "maille:go.sum", "value": c.sum}}
 	}

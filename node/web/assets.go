@@ -2,12 +2,15 @@ package web
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"embed"
 	"fmt"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -46,18 +49,40 @@ func read(files embed.FS, name string) []byte {
 }
 
 type asset struct {
-	name, etag string
-	body       []byte
+	name, version string
+	body          []byte
+	gzipped       func() []byte
 }
 
 func newAsset(name string, body []byte) asset {
-	return asset{name, fmt.Sprintf(`"%.12x"`, sha256.Sum256(body)), body}
+	return asset{name, fmt.Sprintf("%.12x", sha256.Sum256(body)), body, sync.OnceValue(func() []byte {
+		var b bytes.Buffer
+		z := gzip.NewWriter(&b)
+		_, _ = z.Write(body) // a Buffer cannot fail
+		_ = z.Close()
+		return b.Bytes()
+	})}
 }
 
 func (a asset) serve(w http.ResponseWriter, r *http.Request) {
-	h := w.Header()
+	body := a.body
+	if describeAsset(w.Header(), a.version, acceptsGzip(r)); acceptsGzip(r) {
+		body = a.gzipped()
+	}
+	http.ServeContent(w, r, a.name, time.Time{}, bytes.NewReader(body))
+}
+
+// acceptsGzip is false if the coding has a weight, which may be 0. Browsers give it none.
+func acceptsGzip(r *http.Request) bool {
+	return slices.Contains(strings.Fields(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), ",", " ")), "gzip")
+}
+
+func describeAsset(h http.Header, version string, gzipped bool) {
+	if h.Add("Vary", "Accept-Encoding"); gzipped {
+		h.Set("Content-Encoding", "gzip")
+		version += "-gzip"
+	}
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-cache") // revalidate with the ETag
-	h.Set("ETag", a.etag)
-	http.ServeContent(w, r, a.name, time.Time{}, bytes.NewReader(a.body))
+	h.Set("ETag", `"`+version+`"`)
 }

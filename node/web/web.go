@@ -6,7 +6,6 @@
 package web
 
 import (
-	"bytes"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"strings"
 
 	"maille/node/signal"
+	"maille/node/web/effects"
 )
 
 //go:embed page
@@ -99,6 +99,7 @@ func Handler(opts Options) http.Handler {
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
 	mux.Handle("GET /assets/{name...}", Assets(files))
+	mux.HandleFunc("GET /assets/libraries/{name}", serveLibrary)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
 	mux.HandleFunc("GET /unresponsive.json", p.serveUnresponsive)
@@ -122,7 +123,11 @@ func Page(regions func() []Region, script, stylesheet string) http.Handler {
 }
 
 func indexWith(old, replacement string) asset {
-	return newAsset(indexName, bytes.Replace(read(files, indexName), []byte(old), []byte(replacement), 1))
+	index := strings.Replace(string(read(files, indexName)), old, replacement, 1)
+	if effects.Included() {
+		index = strings.Replace(index, "<body>", "<body data-effects>", 1)
+	}
+	return newAsset(indexName, []byte(index))
 }
 
 // rootTag returns the start of the html tag, whose attributes pass the options to the page's scripts.

@@ -1,8 +1,10 @@
 package web
 
 import (
+	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"io"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -70,7 +72,7 @@ func TestStuckNode(t *testing.T) {
 
 func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	w := get(t, Options{Regions: func() []Region { return regions }}, "GET", "/", "Accept", "text/html")
-	want := "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
+	want := "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self'; " +
 		"media-src 'self' blob: https://paris.example http://127.0.0.1:7890; " +
 		"connect-src 'self' ws://example.com wss://example.com " +
 		"https://paris.example ws://paris.example wss://paris.example " +
@@ -120,6 +122,17 @@ func TestPageWithAnotherScript(t *testing.T) {
 		if got := w.Header().Get(name); (got == plain.Get(name)) != same {
 			t.Errorf("%s is %q, and %q for the plain page", name, got, plain.Get(name))
 		}
+	}
+}
+
+func TestAssetsAreCompressed(t *testing.T) {
+	plain, packed := get(t, Options{}, "GET", "/assets/app.js", "Accept-Encoding", "gzip;q=0"), get(t, Options{}, "GET", "/assets/app.js", "Accept-Encoding", "br, gzip")
+	z, err := gzip.NewReader(packed.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if body, _ := io.ReadAll(z); string(body) != plain.Body.String() || packed.Header().Get("ETag") == plain.Header().Get("ETag") {
+		t.Error("the two codings differ in content, or share an ETag")
 	}
 }
 

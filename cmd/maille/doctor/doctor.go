@@ -45,6 +45,8 @@ type Machine struct {
 	Synchronised func() (bool, error)
 	// FFmpeg returns an error if ffmpeg is missing or lacks something that a node uses.
 	FFmpeg func(context.Context) error
+	// Effects is true if this build contains the libraries for background blur and the noise filter.
+	Effects bool
 	// Running is true if a node answers on the configured admin port.
 	Running bool
 	// Peers is the number of other nodes that this node knew when it last ran.
@@ -74,6 +76,7 @@ func Examine(ctx context.Context, cfg config.Config, m Machine) []Finding {
 		{"clock", e.clock},
 		{"buffers", e.buffers},
 		{"ffmpeg", e.ffmpeg},
+		{"effects", e.effects},
 		{"sign-in", e.signIn},
 		{"speech", e.speech},
 		{"minutes", e.minutes},

@@ -125,6 +125,7 @@ func newFixture(t *testing.T) *fixture {
 	f.Machine = Machine{
 		Now: time.Now(), Net: network.Host(domain, "paris", public), Roots: x509.NewCertPool(),
 		Synchronised: func() (bool, error) { return true, nil },
+		Effects:      true,
 		FFmpeg:       func(context.Context) error { return nil },
 		ReadFile: func(name string) ([]byte, error) {
 			if text, ok := f.files[name]; ok {
@@ -187,6 +188,7 @@ func TestExamine(t *testing.T) {
 		"wrong speech key":    {func(f *fixture) { f.serveModels(0, "wrong", "right") }, "speech", Warning, "check the key"},
 		"slow speech server":  {func(f *fixture) { f.serveModels(8*time.Second, "right", "right") }, "speech", Warning, "will be late"},
 		"wrong chat key":      {func(f *fixture) { f.serveModels(0, "right", "wrong") }, "minutes", Warning, "check the key"},
+		"no effects":          {func(f *fixture) { f.Effects, f.cfg.Meetings.Enabled = false, true }, "effects", Warning, "blur"},
 		"no ffmpeg":           {func(f *fixture) { f.FFmpeg = func(context.Context) error { return errors.New("no libx264") } }, "ffmpeg", Warning, "no libx264"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -51,3 +51,13 @@ func (e *examination) ffmpeg(ctx context.Context) {
 	}
 	e.report(OK, "", "ffmpeg has the codecs, formats and filters for recordings and ingress")
 }
+
+func (e *examination) effects(context.Context) {
+	switch {
+	case !e.cfg.Meetings.On():
+	case e.Effects:
+		e.report(OK, "", "this build contains background blur and the noise filter")
+	default:
+		e.report(Warning, "install a package, or run in the source tree:  make effects build", "this build lacks background blur and the noise filter")
+	}
+}

@@ -5,6 +5,7 @@ import { choose, use, t, translate, failure } from "./i18n.js";
 import { Lobby } from "./lobby.js";
 import { Meeting } from "./meeting.js";
 import { memory } from "./names.js";
+import { connectOptions } from "./options.js";
 import { order } from "./regions.js";
 import { Session } from "./session.js";
 
@@ -34,6 +35,7 @@ import { Session } from "./session.js";
  *   the user left
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
+ * @property {(message: import("./model/outbox.js").Message) => void} [sent] a node has acknowledged the user's chat message
  * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
  */
 
@@ -50,6 +52,7 @@ for (const template of document.querySelectorAll("template")) translate(template
  */
 export function prepare(extension) {
   const controller = new Controller(), lobby = new Lobby(extension, controller, join);
+  connectOptions(controller);
   return lobby;
 
   /** @param {Choice} choice */

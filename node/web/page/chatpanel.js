@@ -38,8 +38,9 @@ export class ChatPanel {
     put(toggle.querySelector("span"), this.unread ? t("unreadChat", { n: this.unread }) : t("showChat"));
   }
 
-  add({ id, from, text, timestamp, edited, delivery }, name, marks, mine) {
+  add({ id, from, text, timestamp, edited, delivery, earlier }, name, marks, mine) {
     const key = `${from}/${id}`, log = $("messages");
+    if (earlier && this.rows.has(key)) return;
     if (delivery && this.rows.has(key)) return this.mark(this.rows.get(key), delivery);
     const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
     const row = this.rows.get(key) || document.createElement("div");
@@ -55,12 +56,13 @@ export class ChatPanel {
     row.replaceChildren(head, body);
     row.classList.toggle("mine", mine);
     if (delivery) this.mark(row, delivery);
-    if (!row.isConnected) log.append(row);
+    const later = earlier && [...log.children].find((other) => other.querySelector("time").dateTime > when.dateTime);
+    if (!row.isConnected) log.insertBefore(row, later || null);
     this.rows.set(key, row);
     while (log.children.length > KEPT) {
-      const [first] = this.rows.keys();
+      const [[first, oldest]] = this.rows;
       this.rows.delete(first);
-      log.firstElementChild.remove();
+      oldest.remove();
     }
     $("chat-empty").hidden = true;
     if (atEnd || mine) log.scrollTop = log.scrollHeight;

@@ -1,8 +1,8 @@
 // Cameras, microphones and speakers, and which of them the user has selected.
 import { t } from "./i18n.js";
 import { memory } from "./names.js";
-import { canChooseSpeaker, route } from "./browser/playback.js";
-import { preferred, speaker } from "./model/inputs.js";
+import { canChooseSpeaker } from "./browser/playback.js";
+import { preferred } from "./model/inputs.js";
 
 const LOUD = 0.35; // of full scale; normal speech fills the meter
 
@@ -38,7 +38,11 @@ export class Choosers {
 
 // Meter shows the level of a microphone.
 export class Meter {
-  constructor(element) { this.element = element; }
+  /**
+   * @param {object} element
+   * @param {(level: number) => void} [onLevel] gets each reading, unsmoothed
+   */
+  constructor(element, onLevel) { Object.assign(this, { element, onLevel }); }
 
   follow(track) {
     this.stop();
@@ -50,6 +54,7 @@ export class Meter {
       analyser.getFloatTimeDomainData(samples);
       const rms = Math.sqrt(samples.reduce((sum, x) => sum + x * x, 0) / samples.length);
       this.element.value = Math.max(Math.min(1, rms / LOUD), (this.element.value || 0) * 0.8);
+      this.onLevel?.(rms / LOUD);
     }, 80);
   }
 
@@ -59,24 +64,4 @@ export class Meter {
     this.context = null;
     this.element.value = 0;
   }
-}
-
-// chime plays a short tone on the selected speaker.
-export async function chime(controller) {
-  const context = new AudioContext(), gain = context.createGain(), tone = context.createOscillator();
-  const out = context.createMediaStreamDestination(), audio = new Audio();
-  tone.frequency.value = 660;
-  gain.gain.setValueAtTime(0.2, context.currentTime);
-  gain.gain.exponentialRampToValueAtTime(0.001, context.currentTime + 0.8);
-  tone.connect(gain).connect(out);
-  try {
-    await route(audio, speaker(controller.state));
-    audio.srcObject = out.stream;
-    tone.start();
-    tone.stop(context.currentTime + 0.9);
-    await audio.play();
-  } catch (err) {
-    console.warn("no test tone", err);
-  }
-  setTimeout(() => context.close(), 1500);
 }

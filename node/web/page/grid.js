@@ -9,6 +9,7 @@ import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
 import { Tile, put } from "./tile.js";
 import { Presentation } from "./presentation.js";
+import { FloatingWindow } from "./floating.js";
 import { caption, memory } from "./names.js";
 
 const $ = (id) => document.getElementById(id);
@@ -30,6 +31,7 @@ export class Grid {
     this.pinned = "";
     this.lowBandwidth = false; // receives no cameras
     this.presentation = new Presentation(redraw, gone);
+    this.floating = new FloatingWindow(redraw, gone);
     const sizes = new ResizeObserver(redraw);
     sizes.observe($("grid"));
     gone.addEventListener("abort", () => sizes.disconnect());
@@ -82,9 +84,9 @@ export class Grid {
   }
 
   // videos returns the size to request for each remote video on the page, by track sid. It is 0 in a background
-  // tab, and behind a panel that covers the grid.
+  // tab, and behind a panel that covers the grid, unless the floating window is open.
   videos(subscriptions) {
-    const visible = document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
+    const visible = this.floating.open || document.visibilityState === "visible" && getComputedStyle($("grid")).visibility === "visible";
     const sizes = new Map();
     for (const [key, { video, element }] of this.tiles) {
       const { person, sid, screen, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;

@@ -10,6 +10,7 @@ export class Lobby {
   constructor(extension, controller, onJoin) {
     const { wish, needsToken, fixed = [] } = extension;
     this.fixed = fixed;
+    this.controller = controller;
     this.nodes = [];
     this.regions = [];
     this.wanted = wish.region || "";

@@ -21,11 +21,15 @@ import { marks, place } from "./names.js";
 import { hands, reactions, reactionKeys } from "./floor.js";
 import { announce, element } from "./dom.js";
 import { put } from "./tile.js";
+import { cue } from "./cues.js";
+import { MutedSpeech } from "./mutedspeech.js";
+import { isOn } from "./options.js";
 import { Demo } from "./demo.js";
 
 const $ = (id) => document.getElementById(id);
 const NOTICE = 7000; // ms that a passing message stays
 const DRAW_INTERVAL = 20; // ms
+const SENDER_TIMEOUT = 1000; // ms; in a short roster, a message can overtake the update that names its sender
 const ARRIVAL_NOTICE_LIMIT = 20; // participants; in a larger meeting, arrivals would drown every other notice
 
 export class Meeting {
@@ -50,6 +54,7 @@ export class Meeting {
     this.subtitles = new Subtitles(signal);
     this.spokenLanguage = new SpokenLanguage(() => this.draw(), signal);
     this.privacy = new PrivacyNotices(signal);
+    this.mutedSpeech = new MutedSpeech(() => this.notice(t("mutedHint"), true));
     this.demo = "console" in document.documentElement.dataset ? new Demo(room, signal) : null;
   }
 
@@ -108,6 +113,7 @@ export class Meeting {
         this.saveBandwidth(true);
         $("more").focus();
       },
+      floating: () => this.attempt(() => this.grid.floating.toggle()),
       copy: () => this.copy(),
       view: () => this.turnView(),
       "subtitles-toggle": () => this.toggleSubtitles(),
@@ -191,6 +197,7 @@ export class Meeting {
     const { state } = this.controller, before = this.phase;
     this.phase = state.connection.phase;
     this.sounds.use(speaker(state), state.devices.map(({ id }) => id).join());
+    this.mutedSpeech.follow(!state.inputs.microphone.wanted && isOn("muted-hint") ? this.controller.device("microphone") : null);
     this.drawControls(); // immediately, so that a button never contradicts its device
     this.draw();
     if (this.phase !== "connected" || before === "connected") return;
@@ -261,10 +268,16 @@ export class Meeting {
     return queued;
   }
 
-  heard(message) {
+  // cue plays a sound for an event. In a large meeting, only hosts get one.
+  cue(name) { if (this.session.self.role || this.session.roster.count <= ARRIVAL_NOTICE_LIMIT) cue(name, this.controller); }
+
+  heard(message, waited = false) {
     const { roster } = this.session;
     const p = roster.people.get(message.from);
+    if (!p && roster.short && !waited) return void setTimeout(() => this.signal.aborted || this.heard(message, true), SENDER_TIMEOUT);
     const mine = message.from === roster.me;
+    if (message.delivery === "sent") this.extension.sent?.(message);
+    if (!mine && ($("chat").hidden || document.hidden)) this.cue("message");
     const name = p ? p.name : message.from;
     this.panel.add(message, p ? p.shortName : name, p ? marks(p) : "", mine);
     if (!mine && $("chat").hidden) this.notice(t("said", { name, text: message.text.slice(0, 80) }));
@@ -302,6 +315,7 @@ export class Meeting {
       if (this.demo) this.demo.draw(this.session);
       this.drawPlace();
       this.drawFloor(roster);
+      this.grid.floating.draw();
       this.extension.changed?.(this);
     }, DRAW_INTERVAL);
   }
@@ -343,6 +357,7 @@ export class Meeting {
     const up = new Map(waiting.map((p) => [p.identity, p.name]));
     const fresh = [...up].filter(([identity]) => this.up && !this.up.has(identity)).map(([, name]) => name);
     if (fresh.length) this.notice(t("raised", { name: fresh.slice(0, 3).join(", ") }));
+    if ([...up.keys()].some((identity) => identity !== roster.me && this.up && !this.up.has(identity))) this.cue("hand");
     this.up = up;
     const presenters = people.filter((p) => p.identity !== roster.me && pictures(p)[0].screen);
     const started = presenters.find((p) => !this.presenters?.has(p.identity));
@@ -360,6 +375,7 @@ export class Meeting {
     this.banner("");
     this.grid.clear();
     this.sounds.close();
+    this.mutedSpeech.follow(null);
     this.panel.clear();
     this.network.clear();
   }

@@ -2,7 +2,8 @@
 // The preview before joining: the camera, the microphone's level, and the choice of devices.
 import { isGranted } from "./browser/capture.js";
 import { showVideo } from "./browser/playback.js";
-import { Choosers, Meter, chime } from "./devices.js";
+import { chime } from "./cues.js";
+import { Choosers, Meter } from "./devices.js";
 import { byId } from "./dom.js";
 import { t } from "./i18n.js";
 import { memory } from "./names.js";
@@ -54,7 +55,7 @@ export class Preview {
     if (this.#metered !== microphone) this.#meter.follow(this.#metered = microphone);
     byId("mirror").hidden = !camera;
     byId("preview-off").hidden = Boolean(camera);
-    put(byId("preview-off"), t(inputs.camera.wanted ? "previewWaits" : "previewOff"));
+    put(byId("preview-off"), t(!inputs.camera.wanted ? "previewOff" : inputs.camera.filtered && inputs.camera.opening ? "blurLoading" : "previewWaits"));
     byId("preview-start").hidden = !DEVICES.some((input) => inputs[input].wanted && !inputs[input].mayPrompt);
     byId("level-part").hidden = !microphone;
     const problems = new Set(DEVICES.map((input) => inputs[input].problem).filter(Boolean));

@@ -30,6 +30,7 @@ export class Tile {
     showVideo(this.video, track || null);
     const { classList } = this.element, silent = microphoneOff(person) && !screen;
     classList.toggle("mirror", Boolean(mine && !screen));
+    classList.toggle("own", mine);
     this.reveal();
     classList.toggle("speaking", person.speaking && !screen);
     classList.toggle("weak", quality === "poor");

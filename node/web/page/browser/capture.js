@@ -10,6 +10,10 @@ import { platform } from "./platform.js";
  * @property {MediaStreamTrack} [audio] of a shared screen
  * @property {number} width at the start; later, a track reports the size to which an encoder has reduced it
  * @property {number} height
+ * @property {MediaStreamTrack} [source] the device's own track, if track is filtered
+ * @property {() => void} [release] stops the filter
+ *
+ * @typedef {(capture: Capture, failed: (err: unknown) => void) => Capture} Filter
  */
 
 const CAMERA = { width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } };
@@ -54,6 +58,21 @@ export async function open(input, device) {
   if (platform.ios) await firstFrame(stream);
   const { width, height } = video.getSettings();
   return { track: video, audio, width: width || CAMERA.width.ideal, height: height || CAMERA.height.ideal };
+}
+
+/**
+ * Loads background blur or the noise filter.
+ * @param {InputName} input
+ * @returns {Promise<Filter>}
+ */
+export async function loadFilter(input) {
+  return (await (input === "camera" ? import("../effects/blur.js") : import("../effects/denoise.js"))).load();
+}
+
+/** @param {Capture} capture */
+export function close({ track, audio, source, release }) {
+  for (const each of [track, audio, source]) each?.stop();
+  release?.();
 }
 
 /**

@@ -3,7 +3,7 @@
 import { INPUTS } from "../model/inputs.js";
 import { initialState, step } from "../model/model.js";
 import { memory } from "../names.js";
-import { listDevices, open, problemOf } from "./capture.js";
+import { close, listDevices, loadFilter, open, problemOf } from "./capture.js";
 import { platform } from "./platform.js";
 
 /** @import { Effect, Event, Failure, InputName, State } from "../model/model.js" */
@@ -51,6 +51,7 @@ export class Controller {
     const [microphone, camera] = REMEMBERED.map((name) => (tabStorage()?.getItem(`maille.${name}`) ?? memory.get(name)) !== "off");
     const chosen = (/** @type {string} */ kind) => memory.get(`${kind}-id`) ?? "";
     this.state = initialState({ microphone, camera }, { microphone: chosen("microphone"), camera: chosen("camera"), speaker: chosen("speaker") });
+    for (const name of REMEMBERED) this.state.inputs[name].filtered = memory.get(`${name}-filter`) === "on";
     navigator.mediaDevices?.addEventListener("devicechange", () => this.listDevices());
     addEventListener("pagehide", () => this.dispatch({ type: "leave" }));
     addEventListener("online", () => {
@@ -58,7 +59,7 @@ export class Controller {
       this.dispatch({ type: "online" });
     });
     document.addEventListener("visibilitychange", () => {
-      const interrupted = REMEMBERED.filter((name) => this.#capture(name)?.track.muted);
+      const interrupted = REMEMBERED.filter((name) => this.device(name)?.muted);
       if (platform.mobile) this.dispatch({ type: "suspended", on: document.hidden, interrupted });
     });
     this.listDevices();
@@ -78,6 +79,12 @@ export class Controller {
    * @returns {MediaStreamTrack | null} null unless the input is on
    */
   track(name) { return (this.state.inputs[name].wanted && this.#capture(name)?.track) || null; }
+
+  /**
+   * @param {InputName} name
+   * @returns {MediaStreamTrack | null} the open device without its filter, even while it is muted. It must stay on this computer.
+   */
+  device(name) { return this.#capture(name)?.source ?? this.#capture(name)?.track ?? null; }
 
   /** @param {InputName} name */
   #capture(name) { return this.#captures.get(this.state.inputs[name].capture); }
@@ -131,9 +138,8 @@ export class Controller {
       case "open":
         return this.#open(effect);
       case "close": {
-        const { track, audio } = this.#captures.get(effect.capture) ?? {};
-        track?.stop();
-        audio?.stop();
+        const capture = this.#captures.get(effect.capture);
+        if (capture) close(capture);
         return this.#captures.delete(effect.capture);
       }
       case "notice":
@@ -152,11 +158,23 @@ export class Controller {
   }
 
   /** @param {Extract<Effect, {type: "open"}>} effect */
-  async #open({ input, capture, device }) {
+  async #open({ input, capture, device, filtered }) {
+    const filterFailed = (/** @type {unknown} */ err) => {
+      console.info(`the ${input}'s filter failed`, err);
+      this.dispatch({ type: "filterFailed", input, capture });
+    };
+    // The device stays closed during the download.
+    const filter = filtered && await loadFilter(input).catch(filterFailed);
+    if (filtered && !filter) return;
     try {
       const opened = await open(input, device), { track } = opened;
       const ended = track.onended = () => this.dispatch({ type: "captureEnded", input, capture });
-      this.#captures.set(capture, opened);
+      try {
+        this.#captures.set(capture, filter ? filter(opened, filterFailed) : opened);
+      } catch (err) {
+        close(opened);
+        return filterFailed(err);
+      }
       this.dispatch({ type: "opened", input, device: track.getSettings().deviceId ?? "", label: track.label });
       if (track.readyState === "ended") ended();
     } catch (err) {

@@ -9,6 +9,7 @@
  * @property {number} wantedAt
  * @property {boolean} mayPrompt the browser has the permission, or the user expects its question
  * @property {boolean} allowed by the moderators
+ * @property {boolean} filtered by background blur or the noise filter
  * @property {number} opening the capture that the browser is working on, or 0. Some cameras cannot be opened twice.
  * @property {number} capture the open capture, or 0
  * @property {string} device of the open capture
@@ -21,6 +22,8 @@
  *   | {type: "want", input: InputName, on: boolean}
  *   | {type: "granted", input: InputName}
  *   | {type: "choose", kind: DeviceKind, device: string}
+ *   | {type: "filter", input: InputName, on: boolean}
+ *   | {type: "filterFailed", input: InputName, capture: number}
  *   | {type: "dismiss"}
  *   | {type: "devices", devices: Device[]}
  *   | {type: "speakerFailed", device: string}
@@ -38,7 +41,7 @@
 export const INPUTS = ["microphone", "camera", "screen"];
 /** A device that ends LOSS_LIMIT times within LOSS_INTERVAL ms is broken, and is not opened again. */
 const LOSS_LIMIT = 4, LOSS_INTERVAL = 5000;
-/** In participants. Each open microphone adds noise, and a negotiation for everybody. */
+/** In participants. Each open microphone adds noise. */
 const MUTED_ENTRY_ABOVE = 30;
 const MUTED_BY_HOST = { microphone: "mutedByHost", camera: "cameraOffByHost", screen: "screenOffByHost" };
 const ASKED_BY_HOST = { microphone: "askedToUnmute", camera: "askedForCamera", screen: "" };
@@ -48,7 +51,7 @@ const ASKED_BY_HOST = { microphone: "askedToUnmute", camera: "askedForCamera", s
  * @returns {Input}
  */
 export const closedInput = (wanted) => ({
-  wanted, wantedAt: 0, mayPrompt: false, allowed: true, opening: 0, capture: 0, device: "", stale: false, switched: false, losses: [], problem: "",
+  wanted, wantedAt: 0, mayPrompt: false, allowed: true, filtered: false, opening: 0, capture: 0, device: "", stale: false, switched: false, losses: [], problem: "",
 });
 
 /**
@@ -126,6 +129,16 @@ function applyToInput({ inputs, chosen, now, view }, event, effects) {
       break;
     case "granted":
       input.mayPrompt = true;
+      break;
+    case "filter":
+      Object.assign(input, { filtered: event.on, stale: true });
+      break;
+    case "filterFailed":
+      if (event.capture !== (input.opening || input.capture)) break;
+      Object.assign(input, { opening: 0, stale: true });
+      // Noise is only a nuisance, but a background may be private.
+      if (input.filtered && name === "camera") turnOff(input, "blurFailed");
+      else if (input.filtered) Object.assign(input, { filtered: false, problem: "denoiseFailed" });
       break;
     case "opened":
       Object.assign(input, { capture: input.opening, opening: 0, device: event.device });
@@ -212,7 +225,7 @@ export function reconcileInputs(state, effects) {
     }
     if (needed && !input.capture && !input.opening && !state.suspended) {
       Object.assign(input, { opening: ++state.captures, stale: false });
-      effects.push({ type: "open", input: name, capture: input.opening, device: name === "screen" ? "" : state.chosen[name] });
+      effects.push({ type: "open", input: name, capture: input.opening, device: name === "screen" ? "" : state.chosen[name], filtered: input.filtered });
     }
   }
 }

@@ -22,7 +22,7 @@ import { applyToInputs, closedInput, INPUTS, reconcileInputs, turnOff } from "./
  *
  * @typedef {import("./inputs.js").InputEvent | import("./connection.js").ConnectionEvent | {type: "tick"}} Event
  *
- * @typedef {{type: "open", input: InputName, capture: number, device: string}
+ * @typedef {{type: "open", input: InputName, capture: number, device: string, filtered: boolean}
  *   | {type: "close", capture: number}
  *   | {type: "notice", key: string, label?: string}
  *   | {type: "connect", resume: boolean}

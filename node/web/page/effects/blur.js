@@ -1,0 +1,122 @@
+// @ts-check
+// Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
+import { element } from "../dom.js";
+
+/** @import { Capture, Filter } from "../browser/capture.js" */
+
+/**
+ * @typedef {object} Segmenter MediaPipe's SelfieSegmentation
+ * @property {(listener: (results: {segmentationMask: ImageBitmap}) => void) => void} onResults
+ * @property {(input: {image: HTMLCanvasElement}) => Promise<void>} send
+ */
+
+const LIBRARIES = "/assets/libraries/";
+/** In ms. */
+const FRAME_INTERVAL = 40, STALL_TIMEOUT = 20_000, LOAD_TIMEOUT = 180_000;
+/** The widths through which the background is scaled, in pixels. Safari has no canvas filter, and larger steps flicker. */
+const WIDTHS = [320, 160, 80, 40, 20, 50, 160];
+
+/** @type {Promise<Segmenter> | undefined} */
+let loading;
+/** The segmenter takes one frame at a time, and a closed camera may still have one in it. */
+let idle = Promise.resolve();
+
+/** @returns {Promise<Filter>} */
+export async function load() {
+  try {
+    const segmenter = await (loading ??= within(LOAD_TIMEOUT, createSegmenter()));
+    return (capture, failed) => blur(segmenter, capture, failed);
+  } catch (err) {
+    loading = undefined;
+    throw err;
+  }
+}
+
+/**
+ * @template T
+ * @param {number} ms
+ * @param {Promise<T>} promise
+ * @returns {Promise<T>}
+ */
+function within(ms, promise) {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error("the segmenter does not respond")), ms);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/** @returns {Promise<Segmenter>} */
+async function createSegmenter() {
+  if (!element("canvas").getContext("webgl2")) throw new Error("WebGL is not available"); // the library would call alert
+  await new Promise((onload, onerror) => { document.head.append(element("script", { src: `${LIBRARIES}selfie_segmentation.js`, onload, onerror })); });
+  const segmenter = new (Reflect.get(window, "SelfieSegmentation"))({ locateFile: (/** @type {string} */ name) => LIBRARIES + name });
+  // Virtual desktops emulate the GPU, where inference would be far slower than on the CPU.
+  segmenter.setOptions({ modelSelection: 1, useCpuInference: true });
+  await segmenter.initialize();
+  return segmenter;
+}
+
+const newCanvas = () => /** @type {CanvasRenderingContext2D} */ (element("canvas").getContext("2d"));
+
+/**
+ * @param {CanvasRenderingContext2D} target
+ * @param {CanvasImageSource} image
+ * @param {GlobalCompositeOperation} [operation]
+ */
+function cover(target, image, operation = "copy") {
+  target.globalCompositeOperation = operation;
+  target.drawImage(image, 0, 0, target.canvas.width, target.canvas.height);
+  return target.canvas;
+}
+
+class Composer {
+  output = newCanvas();
+  #person = newCanvas();
+  #steps = WIDTHS.map(newCanvas);
+
+  /**
+   * @param {Segmenter} segmenter
+   * @param {HTMLVideoElement} video its size changes when a phone is turned
+   */
+  async draw(segmenter, video) {
+    const { videoWidth: width, videoHeight: height } = video;
+    if (!width) return;
+    if (this.output.canvas.width !== width || this.output.canvas.height !== height) {
+      for (const { canvas } of [this.output, this.#person]) Object.assign(canvas, { width, height });
+      this.#steps.forEach(({ canvas }, i) => Object.assign(canvas, { width: WIDTHS[i], height: Math.ceil(WIDTHS[i] * height / width) }));
+    }
+    const background = this.#steps.reduce((image, step) => cover(step, image), cover(this.#person, video));
+    segmenter.onResults(({ segmentationMask }) => {
+      cover(this.#person, segmentationMask, "destination-in");
+      cover(this.output, background);
+      cover(this.output, this.#person.canvas, "source-over");
+    });
+    await segmenter.send({ image: this.#steps[0].canvas });
+  }
+}
+
+/**
+ * @param {Segmenter} segmenter
+ * @param {Capture} capture
+ * @param {(err: unknown) => void} failed
+ * @returns {Capture}
+ */
+function blur(segmenter, capture, failed) {
+  const video = element("video", { muted: true, playsInline: true, srcObject: new MediaStream([capture.track]) });
+  const composer = new Composer(), clock = new Worker("/assets/effects/clock.js");
+  clock.onerror = failed;
+  clock.onmessage = () => {
+    const start = performance.now();
+    idle = idle.then(() => within(STALL_TIMEOUT, composer.draw(segmenter, video))).then(() => {
+      const took = performance.now() - start; // a slow computer lowers the frame rate, and keeps time for the meeting
+      clock.postMessage(Math.max(FRAME_INTERVAL - took, took / 2));
+    }, (err) => {
+      loading = undefined;
+      failed(err);
+    });
+  };
+  video.play().then(() => clock.postMessage(0), failed);
+  const [track] = composer.output.canvas.captureStream().getTracks();
+  track.contentHint = "motion"; // a canvas would be encoded like a screen
+  return { ...capture, track, source: capture.track, release: () => clock.terminate() };
+}

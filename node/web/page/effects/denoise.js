@@ -1,0 +1,39 @@
+// @ts-check
+// Passes a microphone through RNNoise, which also removes the typing and traffic that browsers' own filters leave.
+
+/** @import { Filter } from "../browser/capture.js" */
+
+const LIBRARIES = "/assets/libraries/";
+/** In Hz; the only rate that RNNoise takes. */
+const SAMPLE_RATE = 48000;
+/** In ms. The user cannot be heard meanwhile. */
+const LOAD_TIMEOUT = 15_000, START_TIMEOUT = 3000;
+
+/** @type {AudioContext | undefined} reused, because closing a context with a worklet leaks its memory */
+let shared;
+
+/** @returns {Promise<Filter>} */
+export async function load() {
+  const context = shared ??= new AudioContext({ sampleRate: SAMPLE_RATE });
+  const wasmBinary = await (await fetch(`${LIBRARIES}rnnoise_simd.wasm`, { signal: AbortSignal.timeout(LOAD_TIMEOUT) })).arrayBuffer();
+  // The worklet would report no error, and output silence.
+  await WebAssembly.compile(wasmBinary);
+  const [{ RnnoiseWorkletNode }] = await Promise.all([import(`${LIBRARIES}index.js`), context.audioWorklet.addModule(`${LIBRARIES}workletProcessor.js`)]);
+  return (capture, failed) => {
+    const input = context.createMediaStreamSource(new MediaStream([capture.track]));
+    const filter = Object.assign(new RnnoiseWorkletNode(context, { maxChannels: 1, wasmBinary }), { channelCount: 1, channelCountMode: "explicit", onprocessorerror: failed });
+    const output = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
+    input.connect(filter).connect(output);
+    context.resume();
+    const watchdog = setInterval(() => context.state === "running" || failed(new Error(`the audio context is ${context.state}`)), START_TIMEOUT);
+    return {
+      ...capture, track: output.stream.getTracks()[0], source: capture.track,
+      release() {
+        clearInterval(watchdog);
+        input.disconnect();
+        filter.disconnect();
+        filter.destroy();
+      },
+    };
+  };
+}
