@@ -36,6 +36,7 @@ const (
 	aboutScreening = "screening"
 	aboutScreens   = "screens"
 	aboutWebinar   = "webinar"
+	aboutChat      = "chat" // late joiners see earlier messages
 	aboutReopening = "reopened"
 	// These are followed by an attendee.
 	aboutRemoval  = "removed/"
@@ -168,8 +169,12 @@ func (ds *decisions) admit(ctx context.Context, c admission.Controls, attendees 
 }
 
 // finish makes a meeting's decisions lapse when its room closes, so that the next meeting on the same link starts afresh.
-func (ds *decisions) finish(m *meetpb.Meeting, sid string) error {
+// That includes chat which an unreachable node has kept.
+func (ds *decisions) finish(m *meetpb.Meeting, sid string, hadChat bool) error {
 	c := ds.controls(m)
+	if hadChat {
+		return ds.put(c, aboutFinish+sid, true)
+	}
 	for _, row := range append(ds.table.List(roundKey(m, "")), ds.admissions.List(roundKey(m, ""))...) {
 		if row.Value.MadeMs > c.FinishedMs {
 			return ds.put(c, aboutFinish+sid, true)

@@ -27,12 +27,15 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 	if _, seated := seatOf(e.Participant.GetAttributes()); seated || e.Participant == nil {
 		s.usage.Event(e, time.Now())
 	}
+	if e.Event == events.Joined || e.Event == events.Left {
+		s.noteVisit(id, e)
+	}
 	switch e.Event {
 	case events.Joined, events.TrackPublished:
 		s.watched.add(id, time.Now())
 	case events.RoomFinished:
 		if m := s.directory.Get(id); m != nil {
-			if err := s.decisions.finish(m, e.Room.Sid); err != nil {
+			if err := s.decisions.finish(m, e.Room.Sid, s.eraseChat(id)); err != nil {
 				s.deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", e.Room.Name, "err", err)
 			}
 			s.decisions.release(id, m)

@@ -32,6 +32,7 @@ var (
 	errRefused      = &failure{http.StatusForbidden, "refused", "a host has declined your request to join"}
 	errQuota        = &failure{http.StatusConflict, "quota", "you have too many meetings; delete one first"}
 	errNotStarted   = &failure{http.StatusConflict, "not_started", "nobody is in the meeting; join it first"}
+	errRestricted   = &failure{http.StatusConflict, "restricted", "this would be stored on all nodes, but room_regions restricts the meeting"}
 	errRateLimited  = &failure{http.StatusTooManyRequests, "rate_limited", "too many requests; retry in a few seconds"}
 	errUnavailable  = &failure{http.StatusServiceUnavailable, "unavailable", "the service is temporarily unavailable; retry"}
 	errStorageFull  = &failure{http.StatusInsufficientStorage, "storage_full", "the service's storage is full; notify your administrator"}

@@ -34,10 +34,11 @@ func (s *Service) deleted(room string) bool {
 	return ok && s.directory.Deleted(id)
 }
 
-// notices tells a visitor who has not joined yet whether the meeting is being recorded or transcribed.
+// notices tells a visitor who has not joined yet whether the meeting is being recorded or transcribed, or lists its
+// participants.
 func (s *Service) notices(c *call) (any, error) {
 	active := s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room(), Active: true}).GetItems()
-	out := map[string]bool{"recording": slices.ContainsFunc(active, recordings.Running)}
+	out := map[string]bool{"recording": slices.ContainsFunc(active, recordings.Running), "attendance": c.meeting.Attendance}
 	if s.deps.Config.Transcribe.Enabled() {
 		o, on := s.opts.Transcriber.Requested(c.room())
 		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes
@@ -74,13 +75,16 @@ func (s *Service) stopRecording(c *call) (any, error) {
 
 func (s *Service) listFiles(c *call) (any, error) {
 	items, err := s.recordings.List(c.ctx, c.room(), meetingsPath+"/"+c.meeting.Id+"/files/")
-	return map[string]any{"retention_days": s.cfg.RecordingRetentionDays, "items": items}, err
+	return map[string]any{
+		"retention_days": s.cfg.RecordingRetentionDays, "items": items,
+		"shares": s.shareViews(c.meeting), "attendance": s.visits.Count(c.meeting.Id) > 0,
+	}, err
 }
 
 // serveFile audits every request, because any range reveals a part of the meeting.
 func (s *Service) serveFile(c *call) (any, error) {
 	name := c.r.PathValue("name")
-	err := fileFailure(s.recordings.Serve(c.w, c.r, c.room(), name))
+	err := fileFailure(s.recordings.Serve(c.w, c.r, c.room(), name, recordings.Hosts))
 	if err != errNoFile {
 		s.audit(c, "GET /files/"+name, err)
 	}

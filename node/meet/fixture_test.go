@@ -22,10 +22,12 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -90,6 +92,11 @@ type reply struct {
 	NoHost                bool   `json:"no_host"`
 	Waiting, Removed      []waitingView
 	Meetings              []meetingView
+	Messages              []*meetpb.ChatMessage
+	Entered               string
+	Visits                []*meetpb.Visit
+	Shares                []shareView
+	Items                 []recordings.Item
 	cookies               []*http.Cookie
 }
 

@@ -118,6 +118,9 @@ func (s *Service) enter(c *call) (any, error) {
 	if p.Affiliation != "" {
 		claims.Attributes[affiliationAttribute] = p.Affiliation
 	}
+	if c.meeting.Attendance {
+		claims.Attributes[listedAttribute] = "true"
+	}
 	grant(claims, c.controls, c.standing)
 	token, err := s.sign(claims)
 	if err != nil {
@@ -172,6 +175,7 @@ func (s *Service) state(c *call) (any, error) {
 	return map[string]any{
 		"meeting": s.viewFor(c, c.meeting), "locked": locked, "screen_share": c.controls.MayShare(admission.Standing{}), "waiting": waiting, "removed": s.removals(c),
 		"webinar":               c.controls.InForce(c.controls.Webinar),
+		"chat_history":          s.chatIsOpen(c),
 		"interrupted_recording": recordings.Interrupted(s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.room()}).GetItems()),
 	}, nil
 }

@@ -3,9 +3,11 @@ package meet
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
+	"maille/mesh/view"
 	"maille/node/meet/directory"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -29,6 +31,12 @@ func (s *Service) parseAccess(name string) (meetpb.Access, error) {
 	default:
 		return access, nil
 	}
+}
+
+// restricted reports whether the content of a meeting must stay out of the store, which reaches all regions.
+func (s *Service) restricted(m *meetpb.Meeting) bool {
+	allowed := s.deps.Config.Current().AllowedRegions(directory.RoomName(m.Id))
+	return allowed != nil && slices.ContainsFunc(s.deps.Cluster.Members().Nodes, func(n view.Node) bool { return !slices.Contains(allowed, n.Region) })
 }
 
 func guestPath(m *meetpb.Meeting) string { return HomePath + m.Id + "/" + directory.LinkKey(m) }
@@ -67,6 +75,7 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 		return err
 	}
 	s.closeRoom(ctx, m.Id)
+	s.eraseAttendance(m.Id)
 	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
 }
 
@@ -74,6 +83,7 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 // If not, their own nodes disconnect them.
 func (s *Service) closeRoom(ctx context.Context, id string) bool {
 	s.decisions.release(id, s.directory.Get(id))
+	s.eraseChat(id)
 	_, err := s.deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
 	return err == nil
 }

@@ -13,16 +13,18 @@ import (
 
 // meetingView is a meeting as the page receives it.
 type meetingView struct {
-	ID       string         `json:"id"`
-	Title    string         `json:"title"`
-	Access   string         `json:"access"`
-	Path     string         `json:"path"`
-	Created  time.Time      `json:"created"`
-	Expires  time.Time      `json:"expires"`
-	DialIn   *dialInView    `json:"dial_in"`
-	Role     admission.Role `json:"role"`
-	HostPath string         `json:"host_path,omitempty"`
-	Pass     string         `json:"pass,omitempty"`
+	ID         string           `json:"id"`
+	Title      string           `json:"title"`
+	Access     string           `json:"access"`
+	Path       string           `json:"path"`
+	Created    time.Time        `json:"created"`
+	Expires    time.Time        `json:"expires"`
+	DialIn     *dialInView      `json:"dial_in"`
+	Role       admission.Role   `json:"role"`
+	HostPath   string           `json:"host_path,omitempty"`
+	Pass       string           `json:"pass,omitempty"`
+	Schedule   *meetpb.Schedule `json:"schedule,omitempty"`
+	Attendance bool             `json:"attendance"`
 	// Colleague, User and Owner describe the caller. Only hosts get the last two fields.
 	Colleague bool       `json:"colleague"`
 	User      string     `json:"user,omitempty"`
@@ -39,7 +41,7 @@ type dialInView struct {
 func (s *Service) view(m *meetpb.Meeting, role admission.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
-		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(m.ExpiresS, 0).UTC(),
+		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(m.ExpiresS, 0).UTC(), Schedule: m.Schedule, Attendance: m.Attendance,
 	}
 	if s.takesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}
@@ -137,7 +139,11 @@ func (s *Service) createOwn(c *call) (any, error) {
 }
 
 func (s *Service) updateOwn(c *call) (any, error) {
-	m, err := s.update(c, func(*meetpb.Meeting) {})
+	change, err := s.requestedInvitation(c)
+	if err != nil {
+		return nil, err
+	}
+	m, err := s.update(c, change)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package meet
 import (
 	"embed"
 	"net/http"
+	"strings"
 
 	"maille/node/web"
 )
@@ -12,14 +13,22 @@ var pageFiles embed.FS
 
 const assetsPath = HomePath + "assets/"
 
-// servePages serves the same page for every link, so that only the JSON API has to check links.
+// servePages serves the same page for every link, so that only the JSON API has to check links. The page repairs a link that a
+// mail client has changed.
 func (s *Service) servePages() {
 	page := web.Page(s.opts.Regions, assetsPath+"main.js", assetsPath+"service.css")
 	unlisted := func(w http.ResponseWriter, r *http.Request) {
+		if r.PathValue("id") == "api" {
+			http.NotFound(w, r)
+			return
+		}
 		w.Header().Set("X-Robots-Tag", "noindex")
 		page.ServeHTTP(w, r)
 	}
 	s.deps.HTTP.Handle("GET "+HomePath+"{$}", page)
-	s.deps.HTTP.HandleFunc("GET "+HomePath+"{id}/{link}", unlisted)
-	s.deps.HTTP.Handle("GET "+assetsPath+"{name}", web.Assets(pageFiles))
+	s.deps.HTTP.Handle("GET "+HomePath+"guide", page)
+	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
+		s.deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
+	}
+	s.deps.HTTP.Handle("GET "+assetsPath+"{name...}", web.Assets(pageFiles))
 }

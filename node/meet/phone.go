@@ -36,9 +36,13 @@ func (s *Service) AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispat
 		return nil, verdict == admission.Ended, true
 	}
 	queue.leave(a)
+	attributes := seat{a, m.Round, s.decisions.stamp(controls)}.attributes()
+	if m.Attendance { // the invitation announces it
+		attributes[listedAttribute] = "true"
+	}
 	direct := &livekit.SIPDispatchRuleDirect{RoomName: directory.RoomName(m.Id), Pin: pin}
 	return &livekit.SIPDispatchRuleInfo{
 		Rule:            &livekit.SIPDispatchRule{Rule: &livekit.SIPDispatchRule_DispatchRuleDirect{DispatchRuleDirect: direct}},
-		HidePhoneNumber: true, Attributes: seat{a, m.Round, s.decisions.stamp(controls)}.attributes(),
+		HidePhoneNumber: true, Attributes: attributes,
 	}, false, true
 }

@@ -39,14 +39,21 @@ func (s *Service) serveAPI() {
 	s.handle("GET "+meetingsPath, s.listOwn)
 	s.handle("POST "+meetingsPath, s.createOwn)
 	s.handle("POST "+meetingsPath+"/{id}/forget", s.forgetHost)
+	s.handle("GET "+meetingsPath+"/{id}/shared/{key}", s.listShared)
+	s.handle("GET "+meetingsPath+"/{id}/shared/{key}/{name}", s.serveShared)
 	s.deps.HTTP.HandleFunc("OPTIONS "+meetingsPath+"/", allowPass)
 
 	s.route("POST /open", invitees, s.open)
 	s.route("POST /join", invitees, s.join)
 	s.route("POST /leave", invitees, s.leave)
 	s.route("GET /notices", invitees, s.notices)
+	s.route("GET /calendar", invitees, s.calendarFile)
+	s.route("POST /test", invitees, s.testConnection)
 	s.route("GET /state", members, s.state)
 	s.route("POST /hand", members, s.raiseHand)
+	s.route("GET /chat", members, s.listMessages)
+	s.route("POST /chat", members, s.keepMessage)
+	s.route("POST /chat/history", moderators, s.openChat)
 	s.route("POST /subtitles", members, s.startSubtitles)
 	s.route("POST /transcription", moderators, s.setTranscription)
 	s.route("POST /admit", moderators, s.admit)
@@ -74,6 +81,10 @@ func (s *Service) serveAPI() {
 	s.route("GET /files/{name}", hosts, s.serveFile)
 	s.route("DELETE /files/{item}", hosts, s.deleteFile)
 	s.route("POST /files/{item}/retry", hosts, s.retryMinutes)
+	s.route("POST /shares", hosts, s.share)
+	s.route("DELETE /shares/{item}", hosts, s.unshare)
+	s.route("GET /attendance", hosts, s.listAttendance)
+	s.route("DELETE /attendance", hosts, s.deleteAttendance)
 }
 
 // call is one request to the JSON API.

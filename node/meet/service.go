@@ -54,6 +54,9 @@ type Service struct {
 	usage     *monthly.Counter
 	desk      *helpdesk.Desk
 	removed   *store.Table[*meetpb.Knock]
+	chat      *store.Table[*meetpb.ChatMessage]
+	visits    *store.Table[*meetpb.Visit]
+	shares    *store.Table[*meetpb.Share]
 	presence  presence
 	user      func(*http.Request) *signin.User
 	directory *directory.Directory
@@ -92,6 +95,7 @@ func New(d feature.Deps, o Options) *Service {
 		deps: d, cfg: d.Config.Meetings, opts: o, metrics: NewMetrics(),
 		directory: directory.Open(d.Store), decisions: openDecisions(d.Store, d.Cluster.Now), waiting: openWaitingRooms(d.Store),
 		usage: monthly.Open(d.Store), removed: store.NewTable[*meetpb.Knock](d.Store, removedKind, nil),
+		chat: store.NewTable[*meetpb.ChatMessage](d.Store, chatKind, nil), visits: openVisits(d.Store), shares: store.NewTable[*meetpb.Share](d.Store, shareKind, nil),
 		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: limiterSize},
 		writes:  leaky.Keyed{Rate: writeRate, Burst: writeBurst, MaxKeys: limiterSize},
 	}

@@ -227,6 +227,13 @@ func (t *Table[M]) Share(id string, m M) error {
 	return err
 }
 
+// Unshare deletes a shared entry. A node that is unreachable for longer than tombstoneLife keeps it until it expires.
+func (t *Table[M]) Unshare(id string) {
+	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // cannot fail for the ID of an existing entry
+		t.store.put(e, false)
+	}
+}
+
 // Merge takes the result of Entries on another node, and stores each entry that is newer than the local one as a
 // provisional entry. It is intended for a node that is reachable neither through Raft nor through a link. Use it only
 // on tables whose entries are never deleted.

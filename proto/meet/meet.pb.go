@@ -145,12 +145,14 @@ type Meeting struct {
 	Secret []byte                 `protobuf:"bytes,5,opt,name=secret,proto3" json:"secret,omitempty"` // the links and passes are derived from it
 	Pin    uint32                 `protobuf:"varint,6,opt,name=pin,proto3" json:"pin,omitempty"`      // the digits that follow the shard's
 	// Counts how often the meeting was ended or revoked. Tokens, passes and decisions belong to one round.
-	Round         uint32   `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
-	CreatedS      int64    `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
-	ExpiresS      int64    `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
-	EndedS        int64    `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
-	Organisers    []string `protobuf:"bytes,11,rep,name=organisers,proto3" json:"organisers,omitempty"`        // the users who host beside the owner
-	Scope         string   `protobuf:"bytes,12,opt,name=scope,proto3" json:"scope,omitempty"`                  // of the API key that created the meeting
+	Round         uint32    `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
+	CreatedS      int64     `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
+	ExpiresS      int64     `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
+	EndedS        int64     `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
+	Organisers    []string  `protobuf:"bytes,11,rep,name=organisers,proto3" json:"organisers,omitempty"`        // the users who host beside the owner
+	Scope         string    `protobuf:"bytes,12,opt,name=scope,proto3" json:"scope,omitempty"`                  // of the API key that created the meeting
+	Schedule      *Schedule `protobuf:"bytes,13,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	Attendance    bool      `protobuf:"varint,14,opt,name=attendance,proto3" json:"attendance,omitempty"` // the meeting announces and keeps an attendance list
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,6 +271,311 @@ func (x *Meeting) GetScope() string {
 	return ""
 }
 
+func (x *Meeting) GetSchedule() *Schedule {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+func (x *Meeting) GetAttendance() bool {
+	if x != nil {
+		return x.Attendance
+	}
+	return false
+}
+
+// The date on the invitation. The link works at any time. See package calendar for the values.
+type Schedule struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         string                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
+	Zone          string                 `protobuf:"bytes,2,opt,name=zone,proto3" json:"zone,omitempty"`
+	Minutes       uint32                 `protobuf:"varint,3,opt,name=minutes,proto3" json:"minutes,omitempty"`
+	Repeat        string                 `protobuf:"bytes,4,opt,name=repeat,proto3" json:"repeat,omitempty"`
+	Until         string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Schedule) Reset() {
+	*x = Schedule{}
+	mi := &file_meet_meet_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Schedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Schedule) ProtoMessage() {}
+
+func (x *Schedule) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
+func (*Schedule) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Schedule) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *Schedule) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Schedule) GetMinutes() uint32 {
+	if x != nil {
+		return x.Minutes
+	}
+	return 0
+}
+
+func (x *Schedule) GetRepeat() string {
+	if x != nil {
+		return x.Repeat
+	}
+	return ""
+}
+
+func (x *Schedule) GetUntil() string {
+	if x != nil {
+		return x.Until
+	}
+	return ""
+}
+
+type ChatMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // chosen by the sender
+	Identity      string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Role          string                 `protobuf:"bytes,4,opt,name=role,proto3" json:"role,omitempty"`
+	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	SentMs        int64                  `protobuf:"varint,6,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"` // Unix time
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChatMessage) Reset() {
+	*x = ChatMessage{}
+	mi := &file_meet_meet_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChatMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChatMessage) ProtoMessage() {}
+
+func (x *ChatMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChatMessage.ProtoReflect.Descriptor instead.
+func (*ChatMessage) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ChatMessage) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ChatMessage) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *ChatMessage) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChatMessage) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *ChatMessage) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *ChatMessage) GetSentMs() int64 {
+	if x != nil {
+		return x.SentMs
+	}
+	return 0
+}
+
+// One session in an attendance list.
+type Visit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attendee      string                 `protobuf:"bytes,1,opt,name=attendee,proto3" json:"attendee,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	JoinedS       int64                  `protobuf:"varint,3,opt,name=joined_s,json=joinedS,proto3" json:"joined_s,omitempty"` // Unix time
+	LeftS         int64                  `protobuf:"varint,4,opt,name=left_s,json=leftS,proto3" json:"left_s,omitempty"`       // 0 if unknown
+	Meeting       string                 `protobuf:"bytes,5,opt,name=meeting,proto3" json:"meeting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Visit) Reset() {
+	*x = Visit{}
+	mi := &file_meet_meet_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Visit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Visit) ProtoMessage() {}
+
+func (x *Visit) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Visit.ProtoReflect.Descriptor instead.
+func (*Visit) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Visit) GetAttendee() string {
+	if x != nil {
+		return x.Attendee
+	}
+	return ""
+}
+
+func (x *Visit) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Visit) GetJoinedS() int64 {
+	if x != nil {
+		return x.JoinedS
+	}
+	return 0
+}
+
+func (x *Visit) GetLeftS() int64 {
+	if x != nil {
+		return x.LeftS
+	}
+	return 0
+}
+
+func (x *Visit) GetMeeting() string {
+	if x != nil {
+		return x.Meeting
+	}
+	return ""
+}
+
+// Files that anyone with a link can read.
+type Share struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nonce         string                 `protobuf:"bytes,1,opt,name=nonce,proto3" json:"nonce,omitempty"` // the link is derived from it
+	Items         []string               `protobuf:"bytes,2,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Share) Reset() {
+	*x = Share{}
+	mi := &file_meet_meet_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Share) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Share) ProtoMessage() {}
+
+func (x *Share) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Share.ProtoReflect.Descriptor instead.
+func (*Share) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Share) GetNonce() string {
+	if x != nil {
+		return x.Nonce
+	}
+	return ""
+}
+
+func (x *Share) GetItems() []string {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
 // A user as of a sign-in. Its key is the user's ID.
 type User struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -284,7 +591,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_meet_meet_proto_msgTypes[2]
+	mi := &file_meet_meet_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -296,7 +603,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[2]
+	mi := &file_meet_meet_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -309,7 +616,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{2}
+	return file_meet_meet_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *User) GetName() string {
@@ -366,7 +673,7 @@ type Decision struct {
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -378,7 +685,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[3]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -391,7 +698,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{3}
+	return file_meet_meet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Decision) GetOn() bool {
@@ -430,7 +737,7 @@ type Knock struct {
 
 func (x *Knock) Reset() {
 	*x = Knock{}
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +749,7 @@ func (x *Knock) String() string {
 func (*Knock) ProtoMessage() {}
 
 func (x *Knock) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +762,7 @@ func (x *Knock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Knock.ProtoReflect.Descriptor instead.
 func (*Knock) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{4}
+	return file_meet_meet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Knock) GetName() string {
@@ -511,7 +818,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xbb\x02\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8e\x03\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -527,7 +834,33 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"organisers\x18\v \x03(\tR\n" +
 	"organisers\x12\x14\n" +
-	"\x05scope\x18\f \x01(\tR\x05scope\"\xb2\x01\n" +
+	"\x05scope\x18\f \x01(\tR\x05scope\x121\n" +
+	"\bschedule\x18\r \x01(\v2\x15.maille.meet.ScheduleR\bschedule\x12\x1e\n" +
+	"\n" +
+	"attendance\x18\x0e \x01(\bR\n" +
+	"attendance\"|\n" +
+	"\bSchedule\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
+	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
+	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
+	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\"\x8e\x01\n" +
+	"\vChatMessage\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
+	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
+	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
+	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\"\x83\x01\n" +
+	"\x05Visit\x12\x1a\n" +
+	"\battendee\x18\x01 \x01(\tR\battendee\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\bjoined_s\x18\x03 \x01(\x03R\ajoinedS\x12\x15\n" +
+	"\x06left_s\x18\x04 \x01(\x03R\x05leftS\x12\x18\n" +
+	"\ameeting\x18\x05 \x01(\tR\ameeting\"3\n" +
+	"\x05Share\x12\x14\n" +
+	"\x05nonce\x18\x01 \x01(\tR\x05nonce\x12\x14\n" +
+	"\x05items\x18\x02 \x03(\tR\x05items\"\xb2\x01\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12#\n" +
@@ -568,25 +901,30 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_meet_meet_proto_goTypes = []any{
-	(Access)(0),      // 0: maille.meet.Access
-	(*Shard)(nil),    // 1: maille.meet.Shard
-	(*Meeting)(nil),  // 2: maille.meet.Meeting
-	(*User)(nil),     // 3: maille.meet.User
-	(*Decision)(nil), // 4: maille.meet.Decision
-	(*Knock)(nil),    // 5: maille.meet.Knock
-	nil,              // 6: maille.meet.Shard.DeletedEntry
+	(Access)(0),         // 0: maille.meet.Access
+	(*Shard)(nil),       // 1: maille.meet.Shard
+	(*Meeting)(nil),     // 2: maille.meet.Meeting
+	(*Schedule)(nil),    // 3: maille.meet.Schedule
+	(*ChatMessage)(nil), // 4: maille.meet.ChatMessage
+	(*Visit)(nil),       // 5: maille.meet.Visit
+	(*Share)(nil),       // 6: maille.meet.Share
+	(*User)(nil),        // 7: maille.meet.User
+	(*Decision)(nil),    // 8: maille.meet.Decision
+	(*Knock)(nil),       // 9: maille.meet.Knock
+	nil,                 // 10: maille.meet.Shard.DeletedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
-	2, // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	6, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
-	0, // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
+	10, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
+	3,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_meet_meet_proto_init() }
@@ -600,7 +938,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -110,7 +110,7 @@ func MeetingID(room string) (id string, ok bool) {
 
 // ParseID returns the ID in a meeting's link or room name. Any other text is returned unchanged.
 func ParseID(text string) string {
-	if _, path, ok := strings.Cut(text, "/m/"); ok {
+	if _, path, ok := strings.Cut(strings.ToLower(text), "/m/"); ok {
 		text, _, _ = strings.Cut(path, "/")
 	}
 	return strings.TrimPrefix(text, RoomPrefix)

@@ -23,6 +23,8 @@
  * @property {string} expires
  * @property {{number: string, pin: string} | null} dial_in
  * @property {"host" | "cohost" | "user" | "guest"} role
+ * @property {import("./schedule.js").Schedule} [schedule]
+ * @property {boolean} [attendance]
  * @property {boolean} [colleague] like user and owns, this describes the caller
  * @property {string} [user]
  * @property {boolean} [owns]

@@ -25,7 +25,7 @@ export class FileCard {
   #subtitled = new Set();
 
   /**
-   * @param {import("./main.js").MeetingContext} context
+   * @param {import("./main.js").Context & {client: import("./api.js").MeetingClient, meeting: {title: string, created: string}}} context
    * @param {Item} item
    * @param {{expanded: boolean, refresh: () => Promise<void>}} options whether to show a text immediately, and how to reload the list
    */
@@ -40,7 +40,7 @@ export class FileCard {
       await refresh();
       context.shell.feedback.confirm(t("fileDeleted"));
     };
-    const retryable = kind === "minutes" && state === "failed";
+    const retryable = item.deletable && kind === "minutes" && state === "failed";
     const facts = [
       kind === "recording" && item.duration_s && formatDuration(item.duration_s),
       kind === "recording" && item.formats?.length && formatSize(item.formats[0].size),

@@ -27,5 +27,5 @@ export function formatSize(bytes) {
   return (bytes / scale).toLocaleString(locale(), { style: "unit", unit, maximumSignificantDigits: 2 });
 }
 
-/** @param {import("./api.js").Meeting} meeting */
+/** @param {{title: string, created: string}} meeting */
 export const titleOf = (meeting) => meeting.title || t("untitled", { date: formatDate(meeting.created) });

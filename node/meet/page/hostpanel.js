@@ -18,6 +18,7 @@ export class HostPanel {
   #lock = this.#switch("lock", (on) => this.#command("/lock", { on }));
   #screen = this.#switch("allow-screen", (on) => this.#command("/screen", { on }));
   #webinar = this.#switch("webinar", (on) => this.#command("/webinar", { on }));
+  #chat = this.#switch("chat-history", (on) => this.#command("/chat/history", { on }));
   // Minutes need a transcript, and a transcript needs subtitles.
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
@@ -39,7 +40,7 @@ export class HostPanel {
       box("stack tight",
         this.#feedback.root, this.#record, hint(t("recordHint")),
         box("group", choice(this.#lock, t("lock"), t("lockHint")), choice(this.#screen, t("screenForAll"), t("screenForAllHint")),
-          choice(this.#webinar, t("webinar"), t("webinarHint"))),
+          choice(this.#webinar, t("webinar"), t("webinarHint")), choice(this.#chat, t("chatHistory"), t("chatHistoryHint"))),
         session.subtitles && box("group",
           field(t("spokenLanguage"), this.#language),
           choice(this.#subtitles, t("liveSubtitles"), t("liveSubtitlesHint")),
@@ -113,6 +114,7 @@ export class HostPanel {
     this.#report(this.#lock, state.locked);
     this.#report(this.#screen, state.screen_share);
     this.#report(this.#webinar, Boolean(state.webinar));
+    this.#report(this.#chat, Boolean(state.chat_history));
     this.#report(this.#subtitles, running);
     this.#report(this.#transcript, running && transcription.transcript);
     this.#report(this.#minutes, running && transcription.minutes);

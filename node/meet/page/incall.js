@@ -1,16 +1,18 @@
 // @ts-check
 // What the service adds to a running call: the invitation, and the controls of hosts and co-hosts.
-import { chime } from "/assets/devices.js";
+import { chime, cue } from "/assets/cues.js";
 import { byId, fold } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
+import { ChatHistory } from "./chathistory.js";
 import { titleOf } from "./format.js";
 import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
 import { InterruptionAlert } from "./recordingnotices.js";
 import { Removals } from "./removals.js";
+import { GUIDE } from "./shell.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
 
@@ -22,6 +24,7 @@ import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
  * @property {boolean} locked
  * @property {boolean} screen_share
  * @property {boolean} [webinar]
+ * @property {boolean} [chat_history]
  * @property {import("./waitingroom.js").Visitor[]} waiting
  * @property {import("./waitingroom.js").Visitor[]} [removed]
  */
@@ -50,6 +53,7 @@ export class InCall {
   constructor({ client, meeting, session, signal }, call) {
     this.#client = client;
     this.#call = call;
+    this.chat = new ChatHistory(client, call);
     this.#role = call.session.self.role;
     this.#state = { meeting, locked: false, screen_share: true, waiting: [] };
 
@@ -60,7 +64,7 @@ export class InCall {
     };
     const feedback = new Feedback();
     this.#panel = new HostPanel(session, command);
-    this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"), () => chime(call.controller));
+    this.#waitingRoom = new WaitingRoom(command, feedback, () => call.aside("people"), () => cue("knock", call.controller));
     this.#removals = new Removals(feedback, (id, name) => command("/readmit", { ids: [id] }).then(() => call.notice(t("readmitDone", { name }))));
     this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, this.#removals.root, box("row fill",
       feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
@@ -74,9 +78,11 @@ export class InCall {
     this.#mount("meeting", this.#panel.root);
     this.#mount("more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
       fold(byId("more-menu"));
-      openInvitation(this.#state.meeting);
+      openInvitation(this.#state.meeting, client);
     }));
+    this.#mount("more-extra", button(t("guide"), { icon: "info" }, () => { open(GUIDE, "_blank", "noopener"); }));
     signal.addEventListener("abort", () => call.leave(), { signal: call.signal });
+    if (call.session.self.attributes["maille.attendance"]) call.notice(t("attendanceNotice"), true);
     this.draw();
     this.#poll();
   }
@@ -123,6 +129,7 @@ export class InCall {
     const { self, recording, transcription } = this.#call.session;
     if (self.role !== this.#role) this.#call.notice(t(self.role ? "youAreCohost" : "youAreNotCohost"));
     this.#role = self.role;
+    this.chat.follow();
     keepingFocus(() => {
       for (const part of [this.#moderation, this.#panel.toggle, this.#panel.root]) part.hidden = !this.#role;
       this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);

@@ -1,11 +1,12 @@
 // @ts-check
-// The invitation to a meeting: its link, and the dial-in number and PIN.
+// The invitation to a meeting: its link, its date, and the dial-in number and PIN.
 import { element, icon } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { language, t } from "/assets/i18n.js";
 import { titleOf } from "./format.js";
-import { Feedback, box, button, field, hint, openDialog } from "./widgets.js";
+import { describeSchedule } from "./schedule.js";
+import { Feedback, box, button, field, hint, openDialog, saveFile } from "./widgets.js";
 
-/** @import { Meeting } from "./api.js" */
+/** @import { Meeting, MeetingClient } from "./api.js" */
 
 /** @param {Meeting} meeting */
 export const invitationURL = (meeting) => location.origin + meeting.path;
@@ -47,21 +48,30 @@ export function dialIn({ dial_in: phone }) {
 
 /**
  * @param {Meeting} meeting
+ * @param {MeetingClient} client
  * @param {Feedback} feedback
  */
-export function invitation(meeting, feedback) {
-  const lines = [t("invitationText", { title: titleOf(meeting) }), invitationURL(meeting)];
+export function invitation(meeting, client, feedback) {
+  const lines = [t("invitationText", { title: titleOf(meeting) }), invitationURL(meeting)], date = meeting.schedule && describeSchedule(meeting.schedule);
+  if (date) lines.push("", date);
+  if (meeting.attendance) lines.push("", t("attendanceNotice"));
+  const download = async () => saveFile(`${titleOf(meeting)}.ics`, await (await client.fetch("GET", `/m/api/meetings/${meeting.id}/calendar?language=${language}`)).blob());
   if (meeting.dial_in) lines.push("", `${t("dialIn")} ${meeting.dial_in.number}`, `${t("dialPIN")} ${formatPIN(meeting.dial_in.pin)}`);
   return box("stack",
     linkField("invite-link", t("invitationLink"), invitationURL(meeting), feedback),
     hint(t(`access_${meeting.access}_hint`)),
+    date && element("p", { className: "dial-in" }, icon("clock"), date),
     dialIn(meeting),
-    box("row", button(t("copyInvitation"), { id: "copy-invitation", icon: "document" }, () => copy(lines.join("\n"), feedback))));
+    box("row", button(t("copyInvitation"), { id: "copy-invitation", icon: "document" }, () => copy(lines.join("\n"), feedback)),
+      date && feedback.button(t("calendarFile"), { id: "calendar-file", icon: "download" }, download)));
 }
 
-/** @param {Meeting} meeting */
-export function openInvitation(meeting) {
+/**
+ * @param {Meeting} meeting
+ * @param {MeetingClient} client
+ */
+export function openInvitation(meeting, client) {
   const feedback = new Feedback();
-  const dialog = openDialog(t("invite"), invitation(meeting, feedback), feedback.root,
+  const dialog = openDialog(t("invite"), invitation(meeting, client, feedback), feedback.root,
     box("row end", button(t("close"), { className: "primary" }, () => { dialog.close(); })));
 }

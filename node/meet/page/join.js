@@ -1,16 +1,18 @@
 // @ts-check
 // The way into a call: the pre-join form of node/web, and the wait for admission.
 import { prepare } from "/assets/call.js";
+import { cue } from "/assets/cues.js";
 import { byId, element, icon } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
+import { ApiError, POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { InCall } from "./incall.js";
 import { dialIn, invitationURL } from "./invitation.js";
 import { leave } from "./leaving.js";
 import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
 import { joinNotice } from "./recordingnotices.js";
+import { describeSchedule } from "./schedule.js";
 import { box, button, heading, hint, link } from "./widgets.js";
 
 /** @import { MeetingContext } from "./main.js" */
@@ -42,7 +44,12 @@ export function showJoin(context) {
   const extra = box("stack tight",
     hint(waits ? `${role} ${t("joinWillWait")}` : role),
     waits && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
+    meeting.schedule && hint(describeSchedule(meeting.schedule)),
     dialIn(meeting),
+    box("row", shell.feedback.button(t("testConnection"), { id: "test-connection", icon: "network" }, async () => {
+      const { testConnection } = await import("./connectiontest.js").catch(() => { throw new ApiError("unreachable"); });
+      testConnection(context, lobby);
+    })),
     host && box("row",
       link(t("settings"), { id: "open-settings", icon: "devices" }, `${meeting.path}#settings`),
       link(t("recordings"), { icon: "recorder" }, `${meeting.path}#recordings`)));
@@ -69,6 +76,7 @@ function createLobby({ session }) {
       else inCall = new InCall(joined, call);
     },
     leave: (call) => leave(call, joined.client),
+    sent: (message) => inCall?.chat.keep(message),
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),
@@ -104,6 +112,7 @@ async function admit(context, name) {
   try {
     const answer = await client.post("/join", body);
     const token = answer.token ?? await wait(context, body, waitingReason(answer));
+    if (token && !answer.token) cue("admitted", lobby.controller);
     return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting), renew: () => readmit(context, body) } : null;
   } catch (err) {
     if (signal.aborted) return null;

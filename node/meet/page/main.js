@@ -7,10 +7,11 @@ import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
 import { showHome } from "./home.js";
 import { installIcons } from "./icons.js";
 import { showJoin } from "./join.js";
+import { repair } from "./links.js";
 import { showFailure } from "./outcome.js";
 import { showRecordings } from "./recordings.js";
 import { showSettings } from "./settings.js";
-import { HOME, Shell } from "./shell.js";
+import { GUIDE, HOME, Shell } from "./shell.js";
 import { strings } from "./strings.js";
 
 /**
@@ -39,7 +40,7 @@ let shownRoute = "";
 
 /** Other fragments, such as the target of the call's skip link, do not change the screen. */
 const currentRoute = () => location.pathname + (hostScreens.has(location.hash) ? location.hash : "");
-const hostKey = () => new URLSearchParams(location.hash.slice(1)).get("host") ?? undefined;
+const hostKey = () => new URLSearchParams(repair(location).split("#")[1]).get("host") ?? undefined;
 
 /** @param {string} url */
 function navigate(url) {
@@ -56,10 +57,21 @@ async function render() {
     session ??= /** @type {import("./api.js").Session} */ (await request("GET", "/m/api/session"));
     shell.drawFrame(session);
     if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
-    await (location.pathname === HOME ? showHome : showMeeting)({ ...context, session });
+    await (await screenAt(location.pathname))({ ...context, session });
   } catch (err) {
     if (!context.signal.aborted) showFailure({ ...context, session }, err);
   }
+}
+
+/**
+ * The guide and shared files open in their own tab, so other screens need not load them.
+ * @param {string} path
+ * @returns {Promise<(context: Context) => unknown>}
+ */
+async function screenAt(path) {
+  if (path === GUIDE) return (await import("./guide/guide.js")).showGuide;
+  if (path.startsWith(`${HOME}shared/`)) return (await import("./sharedfiles.js")).showSharedFiles;
+  return path === HOME ? showHome : showMeeting;
 }
 
 /** @param {Context} context */
@@ -84,12 +96,12 @@ addEventListener("popstate", () => {
 addEventListener("click", (event) => {
   const anchor = event.target instanceof Element ? event.target.closest("a") : null;
   const href = anchor?.getAttribute("href");
-  if (!href?.startsWith(HOME) || anchor?.download || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  if (!href?.startsWith(HOME) || anchor?.download || anchor?.target || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   navigate(href);
 });
 
 const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
-history.replaceState(null, "", location.pathname + location.hash);
+history.replaceState(null, "", repair(location));
 await render();
 if (signInError in strings.en) shell.feedback.error(t(signInError));

@@ -12,15 +12,15 @@ import { button } from "./widgets.js";
  * @param {import("./main.js").MeetingContext} context
  * @returns {HTMLElement}
  */
-export function joinNotice({ client, signal }) {
-  const notice = element("p", { id: "join-notice", className: "alert", role: "status" });
+export function joinNotice({ client, meeting, signal }) {
+  const notice = element("p", { id: "join-notice", className: "alert", role: "status" }, meeting.attendance ? t("attendanceNotice") : "");
   const poll = async () => {
     for (; !signal.aborted; await sleep(POLL_INTERVAL, signal)) {
       if (!byId("meeting").hidden) continue; // the call shows its own notices
       const state = await client.request("GET", "/notices", { timeout: POLL_TIMEOUT }).catch(() => null);
       if (!state) continue;
       const { recording, transcribing } = notices(state.recording, { ...state, state: state.subtitles ? "running" : "stopped" });
-      put(notice, `${recording} ${transcribing}`.trim());
+      put(notice, `${recording} ${transcribing} ${state.attendance ? t("attendanceNotice") : ""}`.trim());
     }
   };
   poll();

@@ -4,20 +4,24 @@ import { element, icon } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
+import { attendanceCard } from "./attendance.js";
 import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
+import { shareControl, sharesOf } from "./sharing.js";
 import { groupByCall } from "./timeline.js";
-import { KeyedList, box, heading, hint } from "./widgets.js";
+import { KeyedList, box, heading, hint, keepingFocus } from "./widgets.js";
 
 /** @import { Item } from "./timeline.js" */
+/** @import { Share } from "./sharing.js" */
 
 /** @param {Item[]} items of one call */
 function callSection(items) {
   const title = heading("h2", formatDateTime(items[0].started));
   /** @type {KeyedList<FileCard>[]} */
   const [videos, texts] = [new KeyedList(box("stack"), title), new KeyedList(box("stack"), title)];
-  return { videos, texts, root: box("stack", title, box("columns", videos.root, texts.root)) };
+  const links = new KeyedList(box("stack"), title);
+  return { videos, texts, links, root: box("stack", title, links.root, box("columns", videos.root, texts.root)) };
 }
 
 /**
@@ -30,9 +34,13 @@ export async function showRecordings(context) {
   /** @type {KeyedList<ReturnType<typeof callSection>>} */
   const calls = new KeyedList(box("stack loose"), status);
   const empty = box("card centred", box("emblem", icon("recorder")), heading("h2", t("noRecordings")), hint(t("noRecordingsHint")));
+  const list = attendanceCard(context, refresh);
 
-  /** @param {Item[]} items */
-  function draw(items) {
+  /**
+   * @param {Item[]} items
+   * @param {Share[]} shares
+   */
+  function draw(items, shares) {
     empty.hidden = items.length > 0;
     const groups = groupByCall(items);
     calls.update(groups, (group) => group[0].started, callSection).forEach((section, i) => {
@@ -41,19 +49,21 @@ export async function showRecordings(context) {
         (item) => `${item.id} ${item.state} ${item.formats?.length}`, (item) => new FileCard(context, item, { expanded: i === 0, refresh }));
       const transcripts = fill(section.texts, ["minutes", "transcript"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
       for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
+      section.links.update(sharesOf(groups[i], shares), (share) => JSON.stringify(share), (share) => ({ root: shareControl(context, share, refresh) }));
     });
   }
 
   async function refresh() {
-    /** @type {{items: Item[], retention_days: number}} */
-    const { items, retention_days: n } = await client.request("GET", "/files", { timeout: POLL_TIMEOUT });
-    draw(items);
+    /** @type {{items: Item[], retention_days: number, shares?: Share[], attendance?: boolean}} */
+    const { items, retention_days: n, shares = [], attendance } = await client.request("GET", "/files", { timeout: POLL_TIMEOUT });
+    draw(items, shares);
+    keepingFocus(() => { list.hidden = !attendance; }, () => status);
     put(status, items.some((item) => item.state === "processing") ? t("filesProcessing") : t(n === 1 ? "retentionOneDay" : "retention", { n }));
   }
 
   await refresh();
   if (signal.aborted) return;
-  shell.show("recordings", `${t("recordings")} – ${titleOf(meeting)}`, meetingHeader(context), status, empty, calls.root);
+  shell.show("recordings", `${t("recordings")} – ${titleOf(meeting)}`, meetingHeader(context), status, list, empty, calls.root);
   for (;;) {
     await sleep(POLL_INTERVAL, signal);
     if (signal.aborted) return;

@@ -5,6 +5,7 @@ import { t } from "/assets/i18n.js";
 import { formatDate, titleOf } from "./format.js";
 import { invitation, linkField } from "./invitation.js";
 import { forgetButton, organisers } from "./organisers.js";
+import { scheduleCard } from "./schedule.js";
 import { HOME } from "./shell.js";
 import { box, button, choice, confirmed, field, heading, hint, link } from "./widgets.js";
 
@@ -54,14 +55,17 @@ export function showSettings(context) {
   function redraw(changed, confirmation) {
     if (signal.aborted) return;
     history.replaceState(null, "", `${changed.path}#settings`);
-    showSettings({ ...context, meeting: { ...meeting, ...changed } });
+    showSettings({ ...context, meeting: { ...meeting, schedule: undefined, ...changed } });
     feedback.confirm(confirmation);
   }
 
-  /** @param {object} body */
-  async function save(body) {
+  /**
+   * @param {object} body
+   * @param {string} focus the ID of the form's button
+   */
+  async function save(body, focus) {
     redraw(await client.request("PATCH", "", { body }), t("saved"));
-    document.getElementById("save")?.focus();
+    document.getElementById(focus)?.focus();
   }
 
   async function revoke() {
@@ -78,9 +82,12 @@ export function showSettings(context) {
   shell.show("settings", `${t("settings")} – ${titleOf(meeting)}`, meetingHeader(context), box("columns",
     meeting.host_path && box("card stack wide", element("p", { className: "alert calm" }, t("hostLinkHint")),
       linkField("host-link", t("hostLink"), location.origin + meeting.host_path, feedback)),
-    box("card stack", heading("h2", t("invite")), invitation(meeting, feedback), hint(t("meetingExpires", { date: formatDate(meeting.expires) }))),
+    box("card stack", heading("h2", t("invite")), invitation(meeting, client, feedback), hint(t("meetingExpires", { date: formatDate(meeting.expires) }))),
     box("card stack", heading("h2", t("titleAndAccess")),
-      feedback.form(save, ...meetingFields(session, meeting), box("row", button(t("save"), { id: "save", className: "tonal" })))),
+      feedback.form((fields) => save({ ...fields, attendance: "attendance" in fields }, "save"), ...meetingFields(session, meeting),
+        choice(element("input", { type: "checkbox", role: "switch", name: "attendance", checked: meeting.attendance }), t("attendance"), t("attendanceHint")),
+        box("row", button(t("save"), { id: "save", className: "tonal" })))),
+    scheduleCard(context, (body) => save(body, "save-date")),
     organisers(context, redraw),
     box("card stack wide", heading("h2", t("revokeOrDelete")),
       box("row spread", hint(t("revokeHint")), feedback.button(t("revoke"), { id: "revoke", className: "caution" }, revoke)),

@@ -7,7 +7,7 @@ import { request } from "./api.js";
 import { applyBrand } from "./brand.js";
 import { Feedback, box, button, link } from "./widgets.js";
 
-export const HOME = "/m/";
+export const HOME = "/m/", GUIDE = "/m/guide";
 
 /**
  * Returns a link that signs in and returns to the current page.
@@ -49,6 +49,7 @@ export class Shell {
   /** @param {import("./api.js").Session} session */
   drawFrame({ provider, user, brand = {} }) {
     applyBrand(brand, this.#logo, this.#footer);
+    this.#footer.prepend(element("a", { href: GUIDE, target: "_blank" }, t("guide")));
     this.#account.replaceChildren(languageButton());
     if (user) {
       const signOut = async () => location.assign((await request("POST", "/auth/signout")).redirect);

@@ -46,8 +46,8 @@ export class WaitingRoom {
   /** @param {Visitor[]} visitors */
   draw(visitors) {
     const n = visitors.length;
-    // A host who is presenting another tab cannot see the alert.
-    if (n > 0 && this.#visitors.length === 0 && document.hidden) this.#chime();
+    const known = new Set(this.#visitors.map(({ id }) => id));
+    if (visitors.some(({ id }) => !known.has(id))) this.#chime();
     this.#visitors = visitors;
     this.root.hidden = this.#open.hidden = n === 0;
     put(this.#title, t("waitingRoomCount", { n }));

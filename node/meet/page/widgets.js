@@ -207,3 +207,14 @@ export function keepingFocus(change, fallback) {
   change();
   if (hadFocus && !hasFocus()) fallback().focus();
 }
+
+/**
+ * Offers a file to the user as a download.
+ * @param {string} name
+ * @param {Blob} content
+ */
+export function saveFile(name, content) {
+  const href = URL.createObjectURL(content);
+  element("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}

@@ -64,8 +64,24 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	items, stored := []Item{}, make(map[string]bool)
-	list := s.files.List(room)
+	items, stored := s.itemsOf(ctx, s.files.List(room), base)
+	for _, info := range recordings {
+		if IsOwn(info) {
+			items = append(items, slices.DeleteFunc(unfinished(info), func(item Item) bool { return stored[item.ID] })...)
+		}
+	}
+	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
+	return items, nil
+}
+
+// Shared is like List for those of the given items that are stored, in no particular order.
+func (s *Service) Shared(ctx context.Context, room, base string, ids []string) []Item {
+	items, _ := s.itemsOf(ctx, slices.DeleteFunc(s.files.List(room), func(f *filespb.File) bool { return !slices.Contains(ids, files.Item(f)) }), base)
+	return items
+}
+
+func (s *Service) itemsOf(ctx context.Context, list []*filespb.File, base string) (items []Item, stored map[string]bool) {
+	items, stored = []Item{}, make(map[string]bool)
 	for i, state := range s.states(ctx, list) { // the formats of an item are adjacent
 		f := list[i]
 		if !stored[files.Item(f)] {
@@ -78,13 +94,7 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 		}
 		item.Deletable = item.State != processing
 	}
-	for _, info := range recordings {
-		if IsOwn(info) {
-			items = append(items, slices.DeleteFunc(unfinished(info), func(item Item) bool { return stored[item.ID] })...)
-		}
-	}
-	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
-	return items, nil
+	return items, stored
 }
 
 const (

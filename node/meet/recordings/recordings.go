@@ -1,6 +1,6 @@
 // Package recordings records meetings through the Egress API, and presents their files to hosts. It has no state of
 // its own: egress knows the recordings in progress, and package files the finished ones. Callers must check that the
-// user is a host of the room. Errors are gRPC status errors unless they are declared here.
+// user may read the room's files. Errors are gRPC status errors unless they are declared here.
 package recordings
 
 import (
@@ -35,7 +35,7 @@ type Service struct {
 	files     *files.Service
 	faults    *fault.Monitor
 	starting  singleflight.Group // by room
-	transfers transfers
+	transfers [2]transfers       // by Readers
 }
 
 // New returns a Service that reaches the server API through call.

@@ -17,8 +17,18 @@ const (
 	// transferLimit caps a node's concurrent downloads, each of which holds one block of its file in memory.
 	// roomTransferLimit keeps one meeting's hosts from taking them all; a player opens two or three.
 	transferLimit, roomTransferLimit = 256, 16
+	// publicTransferLimit replaces roomTransferLimit for shared files, which a whole team opens together.
+	publicTransferLimit = 64
 	// stallTimeout ends a transfer that the client has stopped reading. A paused player requests the rest later.
 	stallTimeout = time.Minute
+)
+
+// Readers have separate limits, so that a popular link does not shut out the hosts.
+type Readers int
+
+const (
+	Hosts Readers = iota
+	Public
 )
 
 // contentTypes has no type that a browser executes, because participants and a model choose the text of some files.
@@ -28,15 +38,15 @@ var contentTypes = map[string]string{
 }
 
 // Serve sends one of a room's files, or the requested range of it. If it returns an error, it has written nothing.
-func (s *Service) Serve(w http.ResponseWriter, r *http.Request, room, name string) error {
+func (s *Service) Serve(w http.ResponseWriter, r *http.Request, room, name string, who Readers) error {
 	f, err := s.files.Get(room, name)
 	if err != nil {
 		return err
 	}
-	if !s.transfers.acquire(room) {
+	if !s.transfers[who].acquire(room, [...]int{Hosts: roomTransferLimit, Public: publicTransferLimit}[who]) {
 		return status.Error(codes.Unavailable, "too many downloads are in progress; retry later")
 	}
-	defer s.transfers.release(room)
+	defer s.transfers[who].release(room)
 	content, err := s.files.Open(r.Context(), f)
 	if err != nil {
 		return err
@@ -76,10 +86,10 @@ type transfers struct {
 	byRoom map[string]int
 }
 
-func (t *transfers) acquire(room string) bool {
+func (t *transfers) acquire(room string, limit int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.total >= transferLimit || t.byRoom[room] >= roomTransferLimit {
+	if t.total >= transferLimit || t.byRoom[room] >= limit {
 		return false
 	}
 	if t.byRoom == nil {

@@ -1,0 +1,26 @@
+// @ts-check
+// The hosts' card for the attendance list.
+import { language, t } from "/assets/i18n.js";
+import { attendanceRows, csv } from "./attendancefile.js";
+import { titleOf } from "./format.js";
+import { box, confirmed, heading, saveFile } from "./widgets.js";
+
+/**
+ * @param {import("./main.js").MeetingContext} context
+ * @param {() => Promise<void>} refresh
+ */
+export function attendanceCard({ client, meeting, shell: { feedback } }, refresh) {
+  const name = t("attendance");
+  async function download() {
+    const { visits, incomplete } = await client.request("GET", "/attendance");
+    const rows = [t("attendanceColumns").split(","), ...attendanceRows(visits, (kind) => t(kind === "host" ? "markHost" : `visitor_${kind}`))];
+    saveFile(`${titleOf(meeting)} - ${name}.csv`, new Blob([csv(rows, language === "fr" ? ";" : ",")], { type: "text/csv" }));
+    if (incomplete) feedback.error(t("attendanceIncomplete"));
+  }
+  async function remove() {
+    if (await confirmed(t("delete_attendance"), t("deleteFileConsequence"), t("delete"))) await client.request("DELETE", "/attendance").then(refresh);
+  }
+  return box("card row spread", heading("h2", name), box("row",
+    feedback.button("CSV", { id: "attendance-file", className: "small", icon: "download", ariaLabel: t("downloadAs", { name, format: "CSV" }) }, download),
+    feedback.button(t("delete"), { className: "plain caution small", icon: "trash", ariaLabel: t("actionOn", { action: t("delete"), name }) }, remove)));
+}

@@ -1,0 +1,44 @@
+package meet
+
+import (
+	"path"
+	"testing"
+
+	"maille/node/files"
+	"maille/node/meet/directory"
+	filespb "maille/proto/files"
+)
+
+func TestSharedLink(t *testing.T) {
+	run(t, withProvider, func(t *testing.T, f *fixture) {
+		m, _ := f.hostMeeting()
+		f.base += "/" + m.ID
+		for _, kind := range []filespb.Kind{filespb.Kind_MINUTES, filespb.Kind_TRANSCRIPT} {
+			if _, _, err := f.opts.Files.Write(t.Context(), files.Draft{Room: directory.RoomName(m.ID), Group: "a", Kind: kind, Extension: "json"}, []byte("{}")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		const minutes = `{"items":["a-minutes"]}`
+		share := func() (key string) {
+			f.expect("", "user=host", "POST /shares", minutes)
+			return path.Base(f.expect("", "user=host", "GET /files", "").Shares[0].Path)
+		}
+		f.expect("forbidden", "Bearer "+f.expect("", "", "POST /join", joinBody(m)).Pass, "POST /shares", minutes)
+		f.expect("not_found", "user=host", "POST /shares", `{"items":["b-minutes"]}`)
+
+		key := share()
+		if items := f.expect("", "", "GET /shared/"+key, "").Items; len(items) != 1 || share() != key {
+			t.Errorf("shared %+v, or a retry has changed the link", items)
+		}
+		f.expect("", "", "GET /shared/"+key+"/a-minutes.json", "")
+		f.expect("not_found", "", "GET /shared/"+key+"/a-transcript.json", "")
+		f.expect("not_found", "", "GET /shared/"+path.Base(m.Path), "")
+		f.expect("not_found", "", "POST /open", `{"link":"`+key+`"}`)
+
+		f.expect("", "user=host", "DELETE /shares/a-minutes", "")
+		second := share()
+		f.expect("not_found", "", "GET /shared/"+key+"/a-minutes.json", "")
+		f.expect("", "user=host", "POST /revoke", "")
+		f.expect("not_found", "", "GET /shared/"+second, "")
+	})
+}
