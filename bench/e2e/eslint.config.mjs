@@ -5,7 +5,7 @@ import globals from "globals";
 
 /** Files that predate the linter, by directory. Do not add to this list. */
 const exempt = {
-  "bench/e2e": ["picture.mjs", "run.mjs"],
+  "bench/e2e": ["run.mjs"],
   "bench/e2e/cases": [
     "again.mjs", "agent.mjs", "alerts.mjs", "backend.mjs", "broadcast.mjs", "codecs.mjs", "components.mjs", "console.mjs",
     "demo.mjs", "doors.mjs", "drain.mjs", "ffmpeg.mjs", "figures.mjs", "firefox.mjs", "gestures.mjs", "haste.mjs", "join.mjs",

@@ -73,6 +73,8 @@ import watch from "./cases/watch.mjs";
 import webinar from "./cases/webinar.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
+import effects from "./firstweek/effects.mjs";
+import invitation from "./firstweek/invitation.mjs";
 import soak from "./soak/meeting.mjs";
 import organisation from "./organisation/acts.mjs";
 import workday from "./workday/acts.mjs";
@@ -123,6 +125,7 @@ const after = [
   ...service,
   webinar,
   crowd,
+  ...["chromium", "firefox"].flatMap((browser) => [effects(browser), invitation(browser)]),
   ...proxies,
   ...failover,
   hungNode,

@@ -1,19 +1,13 @@
 // Every screen of the meeting service, by keyboard alone, checked with axe-core. The host uses English on a desktop, and
 // the guests French on a narrow phone. With SCREENSHOTS=1 the languages are then swapped, and each screen is saved at
-// both sizes.
-import { execFile } from "node:child_process";
-import { once } from "node:events";
+// each size.
 import { readFile } from "node:fs/promises";
-import { createServer } from "node:http";
-import path from "node:path";
-import { buffer } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { strings as serviceStrings } from "../../../node/meet/page/strings.js";
 import { strings as callStrings } from "../../../node/web/page/strings.js";
 import { DESKTOP, KeyboardUser, REFLOW_VIEWPORT } from "../lib/accessibility.mjs";
 import { launch, open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
+import { speakingMicrophone, startModels } from "../lib/models.mjs";
 import { startProvider } from "../lib/provider.mjs";
 import { Served } from "../lib/served.mjs";
 
@@ -21,20 +15,7 @@ const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
 // The node advertises 127.0.0.1, so the page takes it for a second node to fail over to.
 const ORIGIN = "http://localhost:7880";
 const TITLE = "Budget <u>2027</u>", NAME = "<u>Guest</u>", SENTENCE = "The <u>budget</u> is approved.";
-
-/** Stands in for the speech server and the language model, which refuses requests until writesMinutes is set. */
-async function startModels() {
-  const minutes = { summary: SENTENCE, decisions: ["Renovate the library."], actions: ["Publish the tender by March."] };
-  const server = createServer(async (request, response) => {
-    await buffer(request);
-    const speech = request.url.endsWith("/transcriptions");
-    response.writeHead(speech || models.writesMinutes ? 200 : 400, { "Content-Type": "application/json" });
-    response.end(JSON.stringify(speech ? { text: SENTENCE } : { choices: [{ message: { content: JSON.stringify(minutes) }, finish_reason: "stop" }] }));
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const models = { url: `http://127.0.0.1:${server.address().port}/v1`, writesMinutes: false, close: () => server.close().closeAllConnections() };
-  return models;
-}
+const MINUTES = { summary: SENTENCE, decisions: ["Renovate the library."], actions: ["Publish the tender by March."] };
 
 /** Runs in a guest's page. The browser's flags grant every permission. */
 function refuseCamera() {
@@ -45,7 +26,7 @@ function refuseCamera() {
 }
 
 async function start(ctx, hostLanguage, guestLanguage) {
-  const provider = await startProvider([ORIGIN]), models = await startModels();
+  const provider = await startProvider([ORIGIN]), models = await startModels(SENTENCE, MINUTES);
   ctx.undo.push(provider.close, models.close);
   const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris"], () => ({
     room: { max_participants: 2 },
@@ -55,11 +36,7 @@ async function start(ctx, hostLanguage, guestLanguage) {
   ctx.undo.push(() => served.stop());
   const findings = new Set();
   async function openUsers() {
-    // Chromium's own microphone only beeps, which is not transcribed.
-    const speech = path.join(ctx.out, "screens-speech.wav");
-    const prompt = fileURLToPath(new URL("../../../node/sip/prompts/en/joined.opus", import.meta.url));
-    await promisify(execFile)("ffmpeg", ["-y", "-i", prompt, "-t", "2.2", "-af", "atrim=0:1.2,apad", speech]);
-    const browser = await launch({ more: [`--use-file-for-fake-audio-capture=${speech}`] });
+    const browser = await launch({ more: [await speakingMicrophone(ctx.out)] });
     ctx.undo.push(() => browser.close());
     await ready;
     return Promise.all(["host", "guest", "latecomer"].map(async (name) => {
@@ -90,8 +67,13 @@ async function create({ host, guest }) {
   await host.press("#create");
   await guest.page.goto(await host.page.inputValue("#invite-link"));
   await Promise.all([guest.check("sign-in-required", "#outcome #sign-in-provider"), host.press("[name=access]:checked", "ArrowUp")]);
+  await host.press("[name=attendance]", "Space");
   await host.press("#save");
   await host.sees(".toast", host.texts.saved);
+  await host.page.fill("#schedule-start", `${new Date().getFullYear() + 1}-03-22T10:00`);
+  await host.press("#schedule-repeat", "End");
+  await host.press("#save-date");
+  await host.sees("#calendar-file");
 }
 
 async function browse({ host }) {
@@ -104,6 +86,10 @@ async function browse({ host }) {
   await host.check("prejoin-host", "#mirror");
   // Encoding video would take most of the test's CPU time.
   await host.press("#with-camera", "Space");
+  await host.press("#test-connection");
+  await host.press("dialog[open] summary");
+  await host.check("connection-test", "#test-result[data-result]");
+  await host.escapeTo("#test-connection");
 }
 
 async function knock({ guest, latecomer }) {
@@ -222,7 +208,7 @@ async function moderate({ host, guest }) {
   await host.check("ended", "#outcome[data-reason=ended]");
 }
 
-async function replay({ host, models }) {
+async function replay({ host, latecomer, models }) {
   await host.press("#open-recordings");
   await host.sees(".play");
   await host.check("minutes-failed", ".retry");
@@ -235,7 +221,12 @@ async function replay({ host, models }) {
     return (video.currentTime > 0 && cue?.includes(sentence)) || { time: video.currentTime, cue };
   }, SENTENCE));
   await host.sees("[data-kind=transcript] .reader", SENTENCE);
+  await host.press(".share");
+  await latecomer.page.goto(await host.page.inputValue(".share-link input"));
   await host.check("recordings", "[data-kind=minutes] .reader", SENTENCE);
+  await latecomer.check("shared", "[data-kind=minutes] .reader", SENTENCE);
+  await latecomer.page.goto(`${ORIGIN}/m/guide`);
+  await latecomer.check("guide", "#guide img");
 
   await host.page.route(`${ORIGIN}/**`, (route) => route.abort());
   const [download] = await Promise.all([host.page.waitForEvent("download"), host.press("[data-kind=recording] .download")]);

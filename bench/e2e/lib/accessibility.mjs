@@ -13,6 +13,7 @@ const SCREEN_TIMEOUT = 60_000;
 export const REFLOW_VIEWPORT = { width: 320, height: 640 };
 export const DESKTOP = { viewport: { width: 1280, height: 800 }, colorScheme: "light" };
 const PHONE = { viewport: { width: 390, height: 844 }, colorScheme: "dark" };
+const SIDEWAYS = { viewport: { width: 844, height: 390 }, colorScheme: "light" };
 
 /** Runs in the page. Returns the key that leads to the target, if it lacks the focus, and what is wrong with the focus. */
 function inspectFocus(target) {
@@ -44,7 +45,7 @@ export class KeyboardUser {
   /**
    * @param {{page: import("playwright-core").Page}} view
    * @param {Set<string>} findings collects the faults, so that one run reports all of them
-   * @param {string} [gallery] a directory; if set, each screen is also checked and saved at desktop and phone size
+   * @param {string} [gallery] a directory; if set, each screen is also checked and saved on a desktop, and on a phone in both orientations
    */
   constructor(view, findings, gallery) {
     Object.assign(this, { view, page: view.page, findings, gallery });
@@ -97,7 +98,7 @@ export class KeyboardUser {
     if (!loaded) await page.evaluate(`${axeSource}\n;0`);
     if (!this.gallery) note(await page.evaluate(runAxe));
     const original = page.viewportSize();
-    for (const [size, { viewport, colorScheme }] of Object.entries(this.gallery ? { desktop: DESKTOP, phone: PHONE } : {})) {
+    for (const [size, { viewport, colorScheme }] of Object.entries(this.gallery ? { desktop: DESKTOP, phone: PHONE, sideways: SIDEWAYS } : {})) {
       await page.setViewportSize(viewport);
       await page.emulateMedia({ colorScheme });
       note(await page.evaluate(runAxe));

@@ -29,9 +29,9 @@ export async function launch({ executable = process.env.CHROMIUM || "/usr/bin/ch
 }
 
 /** Starts Chromium with Puppeteer, so that background tabs are hidden and throttled. Playwright keeps every tab visible. */
-export function launchWithTabs() {
+export function launchWithTabs({ executable = process.env.CHROMIUM || "/usr/bin/chromium", more = [] } = {}) {
   const ignoreDefaultArgs = ["--disable-background-timer-throttling", "--disable-backgrounding-occluded-windows"];
-  return puppeteer.launch({ executablePath: process.env.CHROMIUM || "/usr/bin/chromium", args: [...args, "--accept-lang=en"], ignoreDefaultArgs });
+  return puppeteer.launch({ executablePath: executable, pipe: true, args: [...args, "--accept-lang=en", ...more], ignoreDefaultArgs });
 }
 
 const firefoxPrefs = {
@@ -62,7 +62,7 @@ export async function launchFirefox({ executable = process.env.FIREFOX || "/usr/
 
 /** A profile of its own in either browser: {page, close}. */
 async function profile(browser, url, options) {
-  if (browser.isFirefox) {
+  if (browser.createBrowserContext) { // Puppeteer
     const context = await browser.createBrowserContext();
     const page = await context.newPage();
     page.setDefaultTimeout(15_000);

@@ -2,7 +2,7 @@
 // New cases start their nodes with this launcher.
 import { mkdir } from "node:fs/promises";
 import path from "node:path";
-import { launch, launchFirefox, open } from "../lib/browser.mjs";
+import { launch, launchFirefox, launchWithTabs, open } from "../lib/browser.mjs";
 import { BuiltInPage } from "../lib/builtin.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { cli } from "../lib/cluster.mjs";
@@ -150,7 +150,7 @@ export class Deployment {
    * @param {"chromium" | "firefox"} name
    * @param {string} participant
    * @param {string} [siteName]
-   * @param {object} [options] of launch in lib/browser.mjs
+   * @param {object} [options] of launch in lib/browser.mjs; tabs selects launchWithTabs
    * @returns {Promise<import("playwright-core").Browser | import("puppeteer-core").Browser>}
    */
   async launch(name, participant, siteName = name, options = {}) {
@@ -165,7 +165,7 @@ export class Deployment {
         env: { ...process.env, ...this.firefoxEnv },
         prefs: { "dom.securecontext.allowlist": origins.map((origin) => new URL(origin).hostname).join(), "media.peerconnection.ice.loopback": false, ...this.firefoxPrefs },
       })
-      : await launch({
+      : await (options.tabs ? launchWithTabs : launch)({
         ...options,
         executable: await site.launcher(script, process.env.CHROMIUM || "/usr/bin/chromium"),
         more: [`--unsafely-treat-insecure-origin-as-secure=${origins}`, ...this.chromiumFlags],

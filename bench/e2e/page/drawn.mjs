@@ -1,5 +1,5 @@
-/** Runs in a page before its scripts: the camera shows a drawn person who breathes, and the microphone is silent. */
-export function drawn({ wall, shelf, shirt, skin, hair, long }) {
+/** Runs in a page before its scripts: the camera shows a drawn person who breathes, and the microphone is silent unless it speaks. */
+export function drawn({ wall, shelf, shirt, skin, hair, long, speaks }) {
   const canvas = Object.assign(document.createElement("canvas"), { width: 640, height: 360 });
   const g = canvas.getContext("2d");
   const shape = (colour, draw) => {
@@ -33,7 +33,9 @@ export function drawn({ wall, shelf, shirt, skin, hair, long }) {
   };
   paint();
   setInterval(paint, 150);
+  const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
   navigator.mediaDevices.getUserMedia = async ({ audio, video }) => {
+    if (audio && speaks) return open({ audio });
     const tracks = video ? canvas.captureStream(7).getVideoTracks() : [];
     if (audio) tracks.push(new AudioContext().createMediaStreamDestination().stream.getAudioTracks()[0]);
     return new MediaStream(tracks);

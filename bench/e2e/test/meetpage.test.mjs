@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 import { MeetingClient, failoverOrder } from "../../../node/meet/page/api.js";
+import { strings as testStrings } from "../../../node/meet/page/diagnosis.js";
 import { strings } from "../../../node/meet/page/strings.js";
 import { cues, groupByCall } from "../../../node/meet/page/timeline.js";
 import { strings as callStrings } from "../../../node/web/page/strings.js";
@@ -25,7 +26,7 @@ test("every text and every error code is translated", () => {
     assert.ok(!(key in callStrings.en), `${key} replaces a text of the call`);
   }
   const codes = scan(/(?<!_test|application)\.go$/, /\{http\.Status\w+, "([a-z_]+)"/g).map((code) => `error_${code}`); // no page calls the application API
-  assert.deepEqual([...codes, ...scan(/\.js$/, /\bt\("(\w+)"/g)].filter((key) => !(key in strings.en || key in callStrings.en)), []);
+  assert.deepEqual([...codes, ...scan(/\.js$/, /\bt\("(\w+)"/g)].filter((key) => !(key in strings.en || key in testStrings.en || key in callStrings.en)), []);
 });
 
 /** Returns a client whose requests get the given responses in turn, and the log of those requests. Timers fire immediately. */

@@ -15,6 +15,7 @@ const changing = (change) => ({ step: (state, event, now) => step(state, { ...ev
 const defects = {
   "consent: a moderator's mute is ignored": ignoring("moderated"),
   "consent: sleep goes unnoticed": { step: (state, event, now) => step({ ...state, now }, event, now) },
+  "blur: a failure falls back to the plain camera": changing((event) => event.type === "filterFailed" && { type: "filter", on: false }),
   "speaker: the choice is ignored": changing((event) => event.kind === "speaker" && { device: "" }),
   "fallback: an ended track is kept": ignoring("captureEnded"),
   "return: the token is never renewed": changing(() => ({ renewable: false })),

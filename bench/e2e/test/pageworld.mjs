@@ -9,7 +9,7 @@ import { strings } from "../../../node/web/page/strings.js";
 import { seeded } from "../lib/random.mjs";
 
 const KINDS = ["microphone", "camera", "speaker"];
-const ACTIONS = { finish: 16, wait: 5, press: 8, choose: 3, replug: 3, network: 3, say: 3, crash: 2, sleep: 1, moderate: 1, forbid: 1, background: 1, glitch: 1, jam: 1 };
+const ACTIONS = { finish: 16, wait: 5, press: 8, choose: 3, replug: 3, network: 3, say: 3, crash: 2, sleep: 1, moderate: 1, forbid: 1, background: 1, glitch: 1, jam: 1, filter: 2, breakFilter: 1 };
 const STEPS = 120, SETTLE_S = 12;
 
 class World {
@@ -18,6 +18,7 @@ class World {
   /** When the user turned each input on. Whatever must turn it off deletes the entry. */
   consent = { microphone: 0, camera: 0 };
   chosen = {};
+  filters = {};
   present = ["laptop", "dock"];
   tracks = new Map();
   /** The devices that the user has selected or been told of. */
@@ -55,6 +56,7 @@ class World {
       assert(!problem.endsWith("Busy") || this.faulty, `fallback: a working ${name} was given up`);
       delete this.consent[name];
     }
+    assert(!this.filters.camera || [...this.tracks.values()].every(({ input, filtered }) => input !== "camera" || filtered), "blur: a camera runs without it");
     assert.equal(speaker(state) || "laptop", this.expected("speaker"), "speaker: audio plays elsewhere");
   }
 
@@ -66,11 +68,12 @@ class World {
 
   // The model's effects.
 
-  open({ input, capture, device }) {
+  open({ input, capture, device, filtered }) {
     this.operations.push(() => {
+      if (this.jammed && filtered) return this.dispatch({ type: "filterFailed", input, capture });
       if (this.jammed) return this.dispatch({ type: "openFailed", input, problem: `${input}Busy` });
       if (!this.present.includes(device)) device = "laptop";
-      this.tracks.set(capture, { input, device });
+      this.tracks.set(capture, { input, device, filtered });
       this.dispatch({ type: "opened", input, device, label: device });
       const substitute = this.tracks.has(capture) && input in this.consent && device !== (this.chosen[input] ?? "laptop");
       assert(!substitute || this.announced[input] === device, `fallback: no notice names the new ${input}`);
@@ -156,6 +159,15 @@ class World {
     if (input === "screen") delete this.consent.screen;
     this.faulty = true;
     this.dispatch({ type: "captureEnded", input, capture });
+  }
+
+  filter() {
+    const input = this.random.pick(["camera", "microphone"]);
+    this.dispatch({ type: "filter", input, on: this.filters[input] = !this.filters[input] });
+  }
+
+  breakFilter() {
+    for (const [capture, { input, filtered }] of [...this.tracks]) if (filtered) this.dispatch({ type: "filterFailed", input, capture });
   }
 
   jam() { Object.assign(this, { jammed: !this.jammed, faulty: true }); }

@@ -1,0 +1,76 @@
+// What the users of these acts do, with Puppeteer in either browser.
+import { until } from "../lib/check.mjs";
+import { need, start } from "../lib/program.mjs";
+import { visit } from "../lib/visit.mjs";
+import { startAudioServer } from "../soak/audioserver.mjs";
+import { openOffice, shows } from "../workday/office.mjs";
+import { recordOutput } from "./page/devices.mjs";
+
+/** Even headless, Firefox has WebGL only with an X display. */
+async function startDisplay(ctx) {
+  need("Xvfb", "xvfb");
+  const server = start(ctx, "xvfb", "Xvfb", ["-displayfd", "1"]), number = () => server.printed.match(/^\d+$/m)?.[0];
+  await until("Xvfb listens", 5, () => Boolean(number()) || server.printed);
+  return `:${number()}`;
+}
+
+/** Starts a node, the browser under test and a Chromium for the other participant. Their network has no other hosts. */
+export async function setUp(ctx, browser, access) {
+  const office = await openOffice(ctx, {
+    access, chromiumFlags: ["--enable-unsafe-swiftshader"],
+    firefoxEnv: browser === "firefox" && { ...await startAudioServer(ctx), DISPLAY: await startDisplay(ctx) },
+    firefoxPrefs: { "webgl.force-enabled": true, "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
+    settings: () => ({ meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" } }),
+  });
+  const [tested, other] = await Promise.all([office.deployment.launch(browser, "tested", "home", { tabs: true }), office.deployment.chromium()]);
+  ctx.office = { ...office, tested, other, hostURL: new URL(office.meeting.host, office.guestURL).href };
+  return ctx.office;
+}
+
+export async function press(page, ...selectors) {
+  for (const selector of selectors) {
+    await shows(page, selector);
+    await page.click(selector);
+  }
+}
+
+/** Prepares the form, with the camera and the microphone off. */
+export async function fillIn(page, name) {
+  await shows(page, "#name");
+  await page.evaluate(recordOutput);
+  await page.evaluate((name) => {
+    document.getElementById("name").value = name;
+    for (const box of document.querySelectorAll("#with-camera:checked, #with-microphone:checked")) box.click();
+  }, name);
+  return page;
+}
+
+export const arrive = async (ctx, browser, name, url) => fillIn(await visit(ctx, browser, name, url), name);
+
+export async function join(page) {
+  await press(page, "#go");
+  await shows(page, "#meeting");
+  return page;
+}
+
+export const setOption = (page, id) => press(page, "#more", "#devices-open", id, "#devices-close");
+
+export async function download(page, selector) {
+  await page.evaluate(() => { window.saved = ""; });
+  await press(page, selector);
+  await until("a file is saved", 5, () => page.evaluate(() => Boolean(window.saved)));
+  return page.evaluate(() => window.saved);
+}
+
+/** Runs an action while another tab hides the page. */
+export async function inBackground(page, action) {
+  const cover = await page.browserContext().newPage();
+  try {
+    await cover.bringToFront();
+    await until("the tab is hidden", 5, () => page.evaluate(() => document.hidden));
+    await action();
+  } finally {
+    await cover.close();
+    await page.bringToFront();
+  }
+}
