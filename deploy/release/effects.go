@@ -27,9 +27,13 @@ const (
 )
 
 // effectLicences includes those of the code that is compiled into each library.
-var effectLicences = map[string][]string{
-	"@mediapipe/selfie_segmentation":   {"Apache-2.0"},
-	"@sapphi-red/web-noise-suppressor": {"Apache-2.0", "BSD-3-Clause", "MIT"}, // rnnoise-wasm, RNNoise, its own
+var effectLicences = map[string]struct {
+	ids   []string
+	texts []string // files of this repository, for the texts that the library's package lacks
+}{
+	"@mediapipe/selfie_segmentation": {[]string{"Apache-2.0"}, []string{"LICENSE"}},
+	// rnnoise-wasm, RNNoise and its own
+	"@sapphi-red/web-noise-suppressor": {[]string{"Apache-2.0", "BSD-3-Clause", "MIT"}, []string{"deploy/release/RNNoise-LICENSE"}},
 }
 
 // installEffects replaces the libraries in dir with verified ones, and describes them.
@@ -44,8 +48,13 @@ func installEffects(dir string, libraries []effects.Library) (out []component, e
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.Name, err)
 		}
+		licences := effectLicences[l.Name]
+		more, err := readFiles(".", licences.texts...)
+		if err != nil {
+			return nil, err
+		}
 		files, out = append(files, served...), append(out, component{
-			kind: "library", name: l.Name, version: l.Version, sha256: l.SHA256, licences: effectLicences[l.Name], texts: texts,
+			kind: "library", name: l.Name, version: l.Version, sha256: l.SHA256, licences: licences.ids, texts: append(texts, more...),
 			purl: "pkg:npm/" + strings.ReplaceAll(l.Name, "@", "%40") + "@" + l.Version, source: "https://www.npmjs.com/package/" + l.Name,
 		})
 	}
