@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/url"
 	"strings"
+	"runtime"
 	"sync"
 	"time"
 
@@ -74,6 +75,12 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 			}
 		})
 	}
+	others.Go(func() {
+		// Collecting the garbage of many joins delays the sender for up to a second, so do it before the measurement.
+		if p.Settle > 0 && wait(meeting, p.Ramp-p.Settle*3/4) {
+			runtime.GC()
+		}
+	})
 	err := r.measure(meeting, progress)
 	if err == nil {
 		err = r.finish()
