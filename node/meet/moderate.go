@@ -113,7 +113,10 @@ func (s *Service) mute(c *call) (any, error) {
 				_, err := s.deps.Call(c.ctx, "RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{
 					Room: c.room(), Identity: p.Identity, TrackSid: t.Sid, Muted: true,
 				})
-				failed = cmp.Or(failed, unlessGone(err))
+				if all {
+					err = unlessGone(err)
+				}
+				failed = cmp.Or(failed, err)
 			}
 		}
 		return failed

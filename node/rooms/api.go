@@ -46,13 +46,16 @@ func (m apiMesh) Allows(key, room string) bool {
 	return m.s.cfg.Config.Current().Scopes.Allows(key, room)
 }
 
+// commitWindow is how long a peer's room can stay provisional after an election, with a margin for retries.
+const commitWindow = 5 * time.Second
+
 func (m apiMesh) Provisional(ctx context.Context, name string) *meshpb.Room {
 	record := m.s.Unrecorded(name)
-	if record == nil && !m.s.mesh.Quorum() {
+	if record == nil && m.s.mesh.Raft().Stable() < commitWindow {
 		record, _ = m.s.ask(ctx, name, m.s.mesh.Peers())
 	}
-	if record.GetEpoch() > 0 { // its node may have missed the closing
-		return nil
+	if record.GetEpoch() > 0 { // it has just been committed, or its node has missed the closing
+		return m.Room(name)
 	}
 	return record
 }

@@ -85,6 +85,7 @@ type Consensus struct {
 	watchers          []*watcher    // guarded by mu
 
 	leaderless *stopwatch // measures how long no leader has been known
+	stable     *stopwatch // restarts when leadership changes
 	commits    commits
 }
 
@@ -117,6 +118,7 @@ func Open(cfg Config) (*Consensus, error) {
 		leadershipChanged: make(chan struct{}),
 
 		leaderless: newStopwatch(),
+		stable:     newStopwatch(),
 		commits:    commits{signal: make(chan struct{}, 1)},
 	}
 	c.leaderless.start()

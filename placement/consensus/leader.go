@@ -37,6 +37,14 @@ func (c *Consensus) Leaderless() time.Duration {
 	return max(c.leaderless.elapsed(), 1)
 }
 
+// Stable returns the time since leadership last changed, or 0 without a quorum.
+func (c *Consensus) Stable() time.Duration {
+	if !c.Quorum() || c.leaderless.elapsed() > 0 {
+		return 0
+	}
+	return c.stable.elapsed()
+}
+
 // Changes returns a channel that is closed when leadership changes, or when Raft shuts down.
 func (c *Consensus) Changes() <-chan struct{} {
 	c.mu.Lock()
@@ -67,6 +75,7 @@ func (c *Consensus) observeLeadership() {
 	for {
 		select {
 		case <-ch:
+			c.stable.start()
 			if c.Leader() != "" {
 				c.leaderless.stop()
 			} else if c.leaderless.elapsed() == 0 {
