@@ -41,6 +41,7 @@ type reply struct {
 	Recording, Transcript         bool
 	Interrupted                   string `json:"interrupted_recording"`
 	Waiting                       []struct{ ID, Name string }
+	Visits                        []struct{ Attendee string }
 	Items                         []struct {
 		ID, State string
 		Formats   []struct{}
@@ -51,13 +52,14 @@ func (r *run) createMeeting() {
 	m := must(r.running()[0].node.Admin().CreateMeeting(context.Background(), new(adminpb.CreateMeetingRequest)))
 	link, hostKey, _ := strings.Cut(m.HostLink, "#host=")
 	r.room, r.meeting = m.Room, meeting{m.Id, path.Base(link), hostKey}
+	r.request(r.running()[0].Name(), schedule.Host, "PATCH", object{"attendance": true})
 	time.Sleep(time.Second) // for replication
 }
 
 // request sends a request such as "POST lock" with a user's cookies. If it fails, the reply has a Code.
 func (r *run) request(node, user, request string, body object) (out reply) {
 	method, route, _ := strings.Cut(request, " ")
-	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s/%s", node, r.meeting.id, route)
+	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s", node, path.Join(r.meeting.id, route))
 	req := must(http.NewRequest(method, url, bytes.NewReader(must(json.Marshal(body)))))
 	req.AddCookie(&http.Cookie{Name: "maille-browser", Value: user})
 	if user == schedule.Host || user == newcomer { // the newcomer must get past a lock
@@ -148,7 +150,10 @@ func (r *run) observeService(node string) history.Event {
 		e.Entries["file/"+item.ID] = item.State
 		e.Unlisted -= len(item.Formats)
 	}
+	visits := ask("attendance").Visits
 	for name, u := range r.users {
+		listed := slices.ContainsFunc(visits, func(v struct{ Attendee string }) bool { return strings.HasPrefix(u.identity, v.Attendee+"-") })
+		e.Entries["listed/"+u.identity] = fmt.Sprint(listed)
 		e.Entries["user/"+u.identity] = verdict(name)
 	}
 	return e

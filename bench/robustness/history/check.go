@@ -30,6 +30,7 @@ const (
 	Controls     Invariant = "controls"     // a lock, recording or transcript lasts until it is stopped, or the host is told
 	Notice       Invariant = "notice"       // participants and visitors know of a recording
 	Files        Invariant = "files"        // every stored file is listed, and every listed file is stored
+	Attendance   Invariant = "attendance"   // every participant is on the attendance list
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 

@@ -33,6 +33,9 @@ func (c *checker) checkService() {
 			}
 		}
 		for _, v := range c.events[View] {
+			if c.checked(Attendance); v.Error == "" && s.Entries["listed/"+v.Identity] == "false" {
+				c.violated(Attendance, "%s does not list %s", s.Node, v.Identity)
+			}
 			if c.checked(Notice); v.Error == "" && fmt.Sprint(v.Recorded) != s.Entries[Recording] {
 				c.violated(Notice, "%s shows a recording: %v; %s reports one: %s", v.Page, v.Recorded, s.Node, s.Entries[Recording])
 			}

@@ -11,21 +11,22 @@ func TestServiceInvariants(t *testing.T) {
 		change change
 		want   []Invariant
 	}{
-		"healthy":            {with(), nil},
-		"stranger enters":    {edit(Service, func(e *Event) { e.Reason = "admitted" }), []Invariant{Admission}},
-		"guest is stranded":  {with(Event{Kind: Stranded}), []Invariant{Admission}},
-		"removal is lost":    {set("user/eve", "admitted"), []Invariant{Admission}},
-		"recording vanishes": {set(Recording, "false"), []Invariant{Controls}},
-		"host is told":       {edit(Service, func(e *Event) { e.Entries[Recording], e.ID = "false", "EG_1" }), nil},
-		"no notice":          {with(Event{Kind: View}), []Invariant{Notice}},
-		"file is missing":    {set("file/a", "missing"), []Invariant{Files}},
-		"file is not listed": {edit(Service, func(e *Event) { e.Unlisted = 1 }), []Invariant{Files}},
+		"healthy":             {with(), nil},
+		"stranger enters":     {edit(Service, func(e *Event) { e.Reason = "admitted" }), []Invariant{Admission}},
+		"guest is stranded":   {with(Event{Kind: Stranded}), []Invariant{Admission}},
+		"removal is lost":     {set("user/eve", "admitted"), []Invariant{Admission}},
+		"recording vanishes":  {set(Recording, "false"), []Invariant{Controls}},
+		"host is told":        {edit(Service, func(e *Event) { e.Entries[Recording], e.ID = "false", "EG_1" }), nil},
+		"no notice":           {with(Event{Kind: View}), []Invariant{Notice}},
+		"guest is not listed": {with(Event{Kind: View, Identity: "bob", Recorded: true}), []Invariant{Attendance}},
+		"file is missing":     {set("file/a", "missing"), []Invariant{Files}},
+		"file is not listed":  {edit(Service, func(e *Event) { e.Unlisted = 1 }), []Invariant{Files}},
 	} {
 		c := &checker{Report{Counts: make(Counts)}, make(map[Kind][]Event)}
 		for _, e := range tc.change([]Event{
 			{Kind: Call, Name: Toggle, Key: Recording, Value: "true"},
 			{Kind: Call, Name: "RemoveParticipant", Identity: "eve"},
-			{Kind: Service, Reason: "approval", Entries: map[string]string{Recording: "true", "user/eve": "removed", "file/a": "ready"}},
+			{Kind: Service, Reason: "approval", Entries: map[string]string{Recording: "true", "user/eve": "removed", "file/a": "ready", "listed/bob": "false"}},
 		}) {
 			c.events[e.Kind] = append(c.events[e.Kind], e)
 		}
