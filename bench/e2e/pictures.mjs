@@ -52,6 +52,7 @@ async function hold(ctx, language) {
     await page.addInitScript(drawn, LOOKS[i]);
     await page.goto(link);
     await page.fill("#name", names[i]);
+    await page.setChecked("#with-microphone", Boolean(LOOKS[i].speaks));
     return page;
   }
   async function shoot(page, name) {
