@@ -4,11 +4,13 @@ import path from "node:path";
 import { assert, Skip, until } from "../lib/check.mjs";
 import { shows } from "../workday/office.mjs";
 import { countFrames, level, stageDevices } from "./page/devices.mjs";
-import { arrive, inBackground, join, press, setOption, setUp } from "./users.mjs";
+import { arrive, inBackground, join, LOCAL_NAME, press, setOption, setUp } from "./users.mjs";
 
 async function enter(ctx, browser) {
   const { tested, other, guestURL } = await setUp(ctx, browser);
-  ctx.user = await arrive(ctx, tested, "user", guestURL);
+  const url = new URL(guestURL);
+  if (!tested.isFirefox) url.hostname = LOCAL_NAME;
+  ctx.user = await arrive(ctx, tested, "user", url.href);
   if (!await ctx.user.evaluate(() => "effects" in document.body.dataset)) throw new Skip("this build lacks the libraries; run make effects");
   await ctx.user.evaluate(stageDevices);
   ctx.viewer = await join(await arrive(ctx, other, "viewer", guestURL));
@@ -68,9 +70,7 @@ async function denoise({ user, viewer }) {
   await hears("a muted microphone", (dB) => dB < -60);
 }
 
-async function float(ctx) {
-  // Puppeteer leaves Chromium's floating window paused in the debugger, so that browser's user is Playwright's.
-  const [user, viewer] = ctx.office.tested.isFirefox ? [ctx.user, ctx.viewer] : [ctx.viewer, ctx.user];
+async function float({ user, viewer, office, out }) {
   await press(viewer, "#camera.off");
   await press(user, "#more", "#floating");
   await user.evaluate(() => { // browsers differ in whether such a tab counts as hidden
@@ -82,7 +82,7 @@ async function float(ctx) {
     if (video && !video.counting) video.counting = video.requestVideoFrameCallback(function count() { video.counting = video.requestVideoFrameCallback(count); });
     return video?.counting > 30 || video?.counting;
   }));
-  await user.context?.().pages().at(-1).screenshot({ path: path.join(ctx.out, "floating.png") });
+  if (!office.tested.isFirefox) await (await user.browserContext().pages()).at(-1).screenshot({ path: path.join(out, "floating.png") });
   await user.evaluate(() => window.documentPictureInPicture.window.document.getElementById("microphone").click());
   await shows(user, "#microphone:not(.off)");
 }

@@ -6,6 +6,9 @@ import { startAudioServer } from "../soak/audioserver.mjs";
 import { openOffice, shows } from "../workday/office.mjs";
 import { recordOutput } from "./page/devices.mjs";
 
+/** A name of the node in Chromium, which floats a window only for HTTPS and localhost. */
+export const LOCAL_NAME = "meet.localhost";
+
 /** Even headless, Firefox has WebGL only with an X display. */
 async function startDisplay(ctx) {
   need("Xvfb", "xvfb");
@@ -22,6 +25,7 @@ export async function setUp(ctx, browser, access) {
     firefoxPrefs: { "webgl.force-enabled": true, "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
     settings: () => ({ meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" } }),
   });
+  office.deployment.chromiumFlags.push(`--host-resolver-rules=MAP ${LOCAL_NAME} ${new URL(office.guestURL).hostname}`);
   const [tested, other] = await Promise.all([office.deployment.launch(browser, "tested", "home", { tabs: true }), office.deployment.chromium()]);
   ctx.office = { ...office, tested, other, hostURL: new URL(office.meeting.host, office.guestURL).href };
   return ctx.office;

@@ -71,25 +71,26 @@ async function openSpeakers(served) {
 }
 
 /** Runs in the page. Returns when a participant is first heard, and first has a decoded frame on screen, in Unix ms. */
-async function perceive({ identity, timeoutMs, join }) {
+async function perceive({ identity, timeoutMs, mutes, join }) {
   const POLL_MS = 25, AUDIBLE = 0.01, start = Date.now();
   if (join) document.getElementById("go").click();
-  const first = async (source, done) => {
+  const own = (source) => [globalThis.client.remote(identity, source).element];
+  const first = async (elements, done) => {
     while (Date.now() - start < timeoutMs) {
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-      const { element } = globalThis.client.remote(identity, source);
-      if (element && !element.paused && done(element)) return Date.now();
+      if (elements().some((element) => element && !element.paused && done(element))) return Date.now();
     }
     return Infinity;
   };
   const { audioContext } = globalThis, analyser = audioContext.createAnalyser(), samples = new Float32Array(analyser.fftSize);
-  let input;
-  const audio = first("microphone", (element) => {
-    input ??= audioContext.createMediaStreamSource(element.srcObject);
-    input.connect(analyser).getFloatTimeDomainData(samples);
+  const inputs = new Map();
+  // A shared stream does not name its speaker, so it counts only if all others are muted.
+  const audio = first(() => mutes ? [...document.querySelectorAll("audio")] : own("microphone"), (element) => {
+    if (!inputs.has(element)) inputs.set(element, audioContext.createMediaStreamSource(element.srcObject));
+    inputs.get(element).connect(analyser).getFloatTimeDomainData(samples);
     return samples.some((sample) => sample > AUDIBLE);
-  }).finally(() => input?.disconnect());
-  const video = first("camera", (element) => element.videoWidth > 0 && element.getVideoPlaybackQuality().totalVideoFrames > 0 &&
+  }).finally(() => inputs.forEach((input) => input.disconnect()));
+  const video = first(() => own("camera"), (element) => element.videoWidth > 0 && element.getVideoPlaybackQuality().totalVideoFrames > 0 &&
     element.checkVisibility({ visibilityProperty: true }) && element.getBoundingClientRect().bottom <= innerHeight);
   return { start, audio: await audio, video: await video };
 }
@@ -104,13 +105,13 @@ async function visit(browser, served, speakers, screen) {
   await speakers.join(CHAIR);
   await speakers.speak();
   await sleep(PAUSE_MS);
-  const joined = await page.evaluate(perceive, { identity: CHAIR, timeoutMs: TIMEOUT_MS, join: true });
+  const joined = await page.evaluate(perceive, { identity: CHAIR, timeoutMs: TIMEOUT_MS, mutes, join: true });
   const heard = [], seen = [], early = [];
   for (const identity of SPEAKERS) {
     await speakers.join(identity);
     await sleep(PAUSE_MS);
     if ((await page.textContent("#grid")).includes(identity)) early.push(identity);
-    const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS }), speakers.speak()]);
+    const [times, start] = await Promise.all([page.evaluate(perceive, { identity, timeoutMs: TIMEOUT_MS, mutes }), speakers.speak()]);
     heard.push(times.audio - start);
     seen.push(times.video - start);
   }
