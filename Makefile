@@ -148,10 +148,11 @@ bench-year: build ## simulate a year of the meeting service for 200,000 users, a
 # $(call scenarios,NAMES,DIRECTORY,FLAGS) runs load tests, and sets status if one misses its goals. 4 means met, but tainted.
 scenarios = status=0; for name in $(1); do bin/maille bench run $$name $(3) --out $(2)/$$name || [ $$? = 4 ] || status=1; done
 
-RESULTS := visio-150 meeting-30 meeting-150 kill-node lossy-wan lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
-bench-results: build ## run the scenarios of bench/RESULTS.md, and compare them with its figures (15 min); RESULTS=drain selects scenarios
+PUBLISHED := cameras-150 visio-150 meeting-30 lossy-wan
+RESULTS := $(PUBLISHED) meeting-150 kill-node lose-quorum drain flash-crowd scale-out webinar-1000 hour-start speaker-1000 regions-10
+bench-results: build ## run the meeting scenarios, and compare those in bench/RESULTS.md with its figures (15 min); RESULTS=drain selects scenarios
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
-		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(RESULTS:%=bench/out/results/%) && exit $$status
+		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
 
 CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart restart-spare
 chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
@@ -182,6 +183,9 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
 	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
+
+bench-crowd: build ## measure a meeting of four while 1,000 participants join it (2 min, requires root)
+	bench/crowd.sh
 
 bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants
 	bench/joins.sh

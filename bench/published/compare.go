@@ -11,8 +11,9 @@ import (
 
 // The columns of the published table.
 const (
-	joinColumn    = "Join p50/p95 (ms)"
-	latencyColumn = "Latency p50/p99 (ms)"
+	joinColumn    = "Join p95 (ms)"
+	medianColumn  = "Median latency (ms)"
+	latencyColumn = "Latency p99 (ms)"
 	gapColumn     = "Gap p95 (ms)"
 	frozenColumn  = "Video frozen"
 	coresColumn   = "Nodes' cores"
@@ -26,7 +27,7 @@ const (
 )
 
 // figures holds the numbers of one run, by column. Lower is better.
-type figures map[string][]float64
+type figures map[string]float64
 
 // compare returns an error for each figure that is much worse than the scenario's row on the page, or is missing from it.
 func compare(page, scenario string, measured figures) error {
@@ -37,20 +38,12 @@ func compare(page, scenario string, measured figures) error {
 		if at < 0 || at >= len(row) {
 			return fmt.Errorf("%s: no figure is published for %q", scenario, column)
 		}
-		if strings.HasPrefix(row[at], "[") { // a link to another table
-			continue
-		}
-		numbers := strings.NewReplacer(",", "", "%", "").Replace(row[at])
-		for _, got := range measured[column] {
-			var number string
-			number, numbers, _ = strings.Cut(numbers, "/")
-			published, err := strconv.ParseFloat(number, 64)
-			switch {
-			case err != nil:
-				return fmt.Errorf("%s: cannot read %q under %q", scenario, row[at], column)
-			case got > tolerance*published && (column != frozenColumn || got > frozenFloor):
-				failures = append(failures, fmt.Errorf("%s: %s: measured %.2f, published %v", scenario, column, got, published))
-			}
+		published, err := strconv.ParseFloat(strings.NewReplacer(",", "", "%", "").Replace(row[at]), 64)
+		switch got := measured[column]; {
+		case err != nil:
+			return fmt.Errorf("%s: cannot read %q under %q", scenario, row[at], column)
+		case got > tolerance*published && (column != frozenColumn || got > frozenFloor):
+			failures = append(failures, fmt.Errorf("%s: %s: measured %.2f, published %v", scenario, column, got, published))
 		}
 	}
 	return errors.Join(failures...)

@@ -52,7 +52,7 @@ func figuresOf(r *result.Result) figures {
 		}
 	}
 	return figures{
-		joinColumn: {ms("join", 50), ms("join", 95)}, latencyColumn: {ms("e2e", 50), ms("e2e", 99)}, gapColumn: {ms("gap", 95)},
-		frozenColumn: {100 * r.Events.FrozenShare()}, coresColumn: {cores},
+		joinColumn: ms("join", 95), medianColumn: ms("e2e", 50), latencyColumn: ms("e2e", 99), gapColumn: ms("gap", 95),
+		frozenColumn: 100 * r.Events.FrozenShare(), coresColumn: cores,
 	}
 }

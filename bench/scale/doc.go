@@ -5,5 +5,5 @@
 //   - The other tests run the real gossip, Raft, QUIC links, gRPC, store, webhook outbox and egress service with stub
 //     rooms. They check webhooks and recordings while nodes restart, and the traffic per store write.
 //
-// The default sizes are small enough for every test run. bench/RESULTS.md has the flags and figures of the large ones.
+// The default sizes are small enough for every test run. bench/README.md has the commands for the large ones.
 package scale
