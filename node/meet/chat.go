@@ -27,8 +27,8 @@ const (
 
 // keepMessage takes the sender's name from the room, so that only a participant who may chat can add a message.
 func (s *Service) keepMessage(c *call) (any, error) {
-	var q struct{ ID, Text string }
-	if err := c.decode(&q); err != nil || q.ID == "" || len(q.ID) > messageIDLimit {
+	var q struct{ ID, Text, Follows string }
+	if err := c.decode(&q); err != nil || q.ID == "" || max(len(q.ID), len(q.Follows)) > messageIDLimit {
 		return nil, cmp.Or(err, invalid("a message needs an ID of at most %d bytes", messageIDLimit))
 	}
 	if s.restricted(c.meeting) {
@@ -45,15 +45,29 @@ func (s *Service) keepMessage(c *call) (any, error) {
 	if _, repeated := s.chat.Get(key); repeated {
 		return nil, nil
 	}
-	size := len(q.Text)
-	for i, row := range s.messages(c.meeting) {
+	size, rows := len(q.Text), s.messages(c.meeting)
+	for i, row := range rows {
 		if size += len(row.Value.Text); i+1 >= chatLimit || size > chatSizeLimit {
 			s.chat.Unshare(row.ID)
 		}
 	}
 	return nil, s.chat.Share(key, &meetpb.ChatMessage{
-		Id: q.ID, Identity: p.Identity, Name: p.Name, Role: string(c.role()), Text: q.Text, SentMs: s.decisions.stamp(c.controls),
+		Id: q.ID, Identity: p.Identity, Name: p.Name, Role: string(c.role()), Text: q.Text,
+		Follows: q.Follows, SentMs: sentAt(q.ID, q.Follows, rows, s.decisions.stamp(c.controls)),
 	})
+}
+
+// sentAt dates a message before any answer whose copy has overtaken it, but after the message that it follows.
+func sentAt(id, follows string, rows []store.Row[*meetpb.ChatMessage], nowMs int64) int64 {
+	earliest, latest := int64(0), nowMs
+	for _, row := range rows {
+		if m := row.Value; m.Id == follows {
+			earliest = m.SentMs + 1
+		} else if m.Follows == id {
+			latest = min(latest, m.SentMs-1)
+		}
+	}
+	return max(earliest, latest)
 }
 
 // messages returns the newest first.

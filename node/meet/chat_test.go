@@ -29,10 +29,11 @@ func TestChatHistory(t *testing.T) {
 			return "Bearer " + f.expect("", "user="+user, "POST /join", joinBody(m)).Pass
 		}
 		host := join("host")
-		say := func(text string) {
-			f.expect("", host, "POST /chat", fmt.Sprintf(`{"id":%.10q,"text":%q}`, text, text))
+		answer := func(text, follows string) {
+			f.expect("", host, "POST /chat", fmt.Sprintf(`{"id":%.10q,"text":%q,"follows":%q}`, text, text, follows))
 			time.Sleep(time.Second)
 		}
+		say := func(text string) { answer(text, "") }
 		reads := func(pass, entered, want string) string {
 			t.Helper()
 			got, r := "", f.expect("", pass, "GET /chat?entered="+entered, "")
@@ -55,6 +56,10 @@ func TestChatHistory(t *testing.T) {
 		f.expect("", host, "POST /chat/history", `{"on":true}`)
 		reads(join("bob"), "", "ab")
 		f.expect("forbidden", "Bearer "+f.expect("", "", "POST /open", joinBody(m)).Pass, "GET /chat", "")
+
+		answer("2", "1")
+		answer("1", "b")
+		reads(host, "", "ab12")
 
 		for _, letter := range "cdefg" {
 			say(strings.Repeat(string(letter), 15_000))

@@ -370,6 +370,7 @@ type ChatMessage struct {
 	Role          string                 `protobuf:"bytes,4,opt,name=role,proto3" json:"role,omitempty"`
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	SentMs        int64                  `protobuf:"varint,6,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"` // Unix time
+	Follows       string                 `protobuf:"bytes,7,opt,name=follows,proto3" json:"follows,omitempty"`              // the id of the previous message on the sender's page
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,6 +445,13 @@ func (x *ChatMessage) GetSentMs() int64 {
 		return x.SentMs
 	}
 	return 0
+}
+
+func (x *ChatMessage) GetFollows() string {
+	if x != nil {
+		return x.Follows
+	}
+	return ""
 }
 
 // One session in an attendance list.
@@ -844,14 +852,15 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
 	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
 	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\tR\x05until\"\x8e\x01\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\"\xa8\x01\n" +
 	"\vChatMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
-	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\"\x83\x01\n" +
+	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\x12\x18\n" +
+	"\afollows\x18\a \x01(\tR\afollows\"\x83\x01\n" +
 	"\x05Visit\x12\x1a\n" +
 	"\battendee\x18\x01 \x01(\tR\battendee\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +

@@ -6,6 +6,8 @@ import { POLL_INTERVAL, codeOf, isTransient, sleep } from "./api.js";
 
 /** In characters, which fit a request at three bytes each. */
 const TEXT_LIMIT = 5000;
+/** Other clients can send any ID. */
+const STORABLE_ID = /^[\w-]{1,40}$/;
 
 export class ChatHistory {
   #client;
@@ -26,7 +28,9 @@ export class ChatHistory {
 
   /** @param {{id: string, text: string}} message */
   keep({ id, text }) {
-    const body = { id, text: text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text };
+    const shown = [...this.#call.panel.rows.keys()].map((key) => key.split("/").at(-1)).concat(id);
+    const follows = shown[shown.indexOf(id) - 1]?.match(STORABLE_ID)?.[0];
+    const body = { id, follows, text: text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text };
     this.#sending = this.#sending.then(() => this.#client.request("POST", "/chat", { body, keepalive: true })).catch((err) => {
       if (!this.#warned && codeOf(err) !== "restricted") this.#call.notice(t("chatNotKept"), true);
       this.#warned = true;
