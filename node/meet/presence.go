@@ -21,7 +21,13 @@ const (
 type presence struct {
 	mu       sync.Mutex // guards the fields below
 	since    time.Time
-	meetings map[string]func() bool
+	meetings map[string]*presenceQuery
+}
+
+// presenceQuery is awaited on a channel, because waiting for a sync.Once stops the clock of a test in virtual time.
+type presenceQuery struct {
+	done     chan struct{}
+	hostless bool
 }
 
 // hostless reports whether a meeting is known to have nobody who could admit a guest.
@@ -29,18 +35,20 @@ func (s *Service) hostless(id string) bool {
 	p := &s.presence
 	p.mu.Lock()
 	if time.Since(p.since) >= presenceInterval {
-		p.since, p.meetings = time.Now(), make(map[string]func() bool)
+		p.since, p.meetings = time.Now(), make(map[string]*presenceQuery)
 	}
-	answer := p.meetings[id]
-	if answer == nil {
-		answer = sync.OnceValue(func() bool {
-			ctx, cancel := context.WithTimeout(s.ctx, presenceTimeout)
-			defer cancel()
-			seated, err := s.seated(ctx, id)
-			return err == nil && !slices.ContainsFunc(seated, func(p *livekit.ParticipantInfo) bool { return admission.Role(p.Attributes[roleAttribute]).Moderates() })
-		})
-		p.meetings[id] = answer
+	if q := p.meetings[id]; q != nil {
+		p.mu.Unlock()
+		<-q.done
+		return q.hostless
 	}
+	q := &presenceQuery{done: make(chan struct{})}
+	defer close(q.done)
+	p.meetings[id] = q
 	p.mu.Unlock()
-	return answer()
+	ctx, cancel := context.WithTimeout(s.ctx, presenceTimeout)
+	defer cancel()
+	seated, err := s.seated(ctx, id)
+	q.hostless = err == nil && !slices.ContainsFunc(seated, func(p *livekit.ParticipantInfo) bool { return admission.Role(p.Attributes[roleAttribute]).Moderates() })
+	return q.hostless
 }
