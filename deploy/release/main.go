@@ -55,8 +55,8 @@ func run(action string, names []string, override, out string) error {
 	if action == "check" {
 		return check(targets)
 	}
-	libraries, err := installEffects(effects.Dir, effects.Libraries)
-	if err != nil || action == "effects" {
+	if action == "effects" {
+		_, err := installEffects(effects.Dir, effects.Libraries)
 		return err
 	}
 	checkout, err := version.FromGit(".")
@@ -67,7 +67,9 @@ func run(action string, names []string, override, out string) error {
 	if err != nil {
 		return err
 	}
-	r.effects = libraries
+	if r.effects, err = installEffects(effects.Dir, effects.Libraries); err != nil {
+		return err
+	}
 	switch action {
 	case "image":
 		return r.writeImageFiles(targets[0])
