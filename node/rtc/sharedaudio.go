@@ -29,7 +29,7 @@ type SharedAudio struct {
 	peer     *Peer
 	voices   *Voices
 	ranking  *audio.Ranking
-	audience *audience // guarded by Voices.mu
+	audience *shardAudience // guarded by Voices.mu
 
 	mu       sync.Mutex // guards the fields below; taken after Subscriber.mu and Voices.mu
 	streams  []sharedStream

@@ -19,7 +19,7 @@ type Voices struct {
 
 	mu        sync.Mutex // guards the maps and voice.taps, and writes to an audience
 	voices    map[relay.TrackID]*voice
-	audiences map[track.Queue]*audience
+	audiences map[track.Queue]*shardAudience
 }
 
 type voice struct {
@@ -28,13 +28,13 @@ type voice struct {
 	taps  []*track.Tap
 }
 
-// audience is the listeners on one shard. The slice is copy-on-write.
-type audience struct{ atomic.Pointer[[]*SharedAudio] }
+// shardAudience is the listeners on one shard. The slice is copy-on-write.
+type shardAudience struct{ atomic.Pointer[[]*SharedAudio] }
 
 func NewVoices() *Voices {
 	return &Voices{
 		silence: track.New("", relay.Audio, webrtc.MimeTypeOpus),
-		voices:  make(map[relay.TrackID]*voice), audiences: make(map[track.Queue]*audience),
+		voices:  make(map[relay.TrackID]*voice), audiences: make(map[track.Queue]*shardAudience),
 	}
 }
 
@@ -68,7 +68,7 @@ func (vs *Voices) Has(sid relay.TrackID) bool {
 	return vs.voices[sid] != nil
 }
 
-func (v *voice) attach(q track.Queue, a *audience) {
+func (v *voice) attach(q track.Queue, a *shardAudience) {
 	v.taps = append(v.taps, v.track.AttachVia(q, voiceSink{v, a}, relay.UpTo(0, audio.Loud)))
 }
 
@@ -86,10 +86,10 @@ func (vs *Voices) follow(l *SharedAudio) {
 	}
 }
 
-func (vs *Voices) audienceOf(q track.Queue) *audience {
+func (vs *Voices) audienceOf(q track.Queue) *shardAudience {
 	a := vs.audiences[q]
 	if a == nil {
-		a = new(audience)
+		a = new(shardAudience)
 		a.Store(new([]*SharedAudio))
 		vs.audiences[q] = a
 		for _, v := range vs.voices {
@@ -101,7 +101,7 @@ func (vs *Voices) audienceOf(q track.Queue) *audience {
 
 type voiceSink struct {
 	voice    *voice
-	audience *audience
+	audience *shardAudience
 }
 
 func (s voiceSink) Push(p *relay.Packet) {
