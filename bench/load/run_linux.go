@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/url"
-	"strings"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 

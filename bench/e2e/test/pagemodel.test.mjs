@@ -17,7 +17,7 @@ const defects = {
   "consent: sleep goes unnoticed": { step: (state, event, now) => step({ ...state, now }, event, now) },
   "blur: a failure falls back to the plain camera": changing((event) => event.type === "filterFailed" && { type: "filter", on: false }),
   "speaker: the choice is ignored": changing((event) => event.kind === "speaker" && { device: "" }),
-  "fallback: an ended track is kept": ignoring("captureEnded"),
+  "fallback: a device's ended track is kept": changing((event) => event.type === "captureEnded" && event.input !== "screen" && { type: "tick" }),
   "return: the token is never renewed": changing(() => ({ renewable: false })),
   "chat: a message counts as sent once it is written": { optimistic: true },
   "errors: the browser's exception is shown": changing(() => ({ problem: "NotReadableError" })),
