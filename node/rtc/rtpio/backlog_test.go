@@ -1,44 +1,90 @@
 package rtpio
 
 import (
+	"net"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"maille/node/rtc/srtp"
 	"maille/relay"
 	"maille/relay/track"
 )
 
-// costlySink advances a clock for each packet.
-type costlySink struct{ now, cost int64 }
+// slowWriter takes a millisecond for each packet, like a starved process.
+type slowWriter struct{ written, lastAt atomic.Int64 }
 
-func (s *costlySink) Push(*relay.Packet) { s.now += s.cost }
-func (*costlySink) Clock(relay.Clock)    {}
-func (*costlySink) Close()               {}
+func (w *slowWriter) WriteTo(b []byte, _ net.Addr) (int, error) {
+	time.Sleep(time.Millisecond)
+	w.written.Add(1)
+	w.lastAt.Store(relay.Now())
+	return len(b), nil
+}
 
-// Audio waits for as long as a turn lasts, so a turn must not rely on the speed of the previous one.
-func TestBurstAfterASlowdownYieldsToAudio(t *testing.T) {
-	const burst = 100
-	sink, video, seq := &costlySink{now: 1}, track.New("TR_video", relay.Video, "video/VP8"), uint16(0)
-	defer video.Close()
-	s := &shard{sender: sender{server: &Server{now: func() int64 { return sink.now }}}}
-	s.loop.Store(new(loop))
-	video.AttachVia(s, sink, relay.UpTo(0, 0))
-	turn := func(cost time.Duration) (forwarded int64) {
-		for range burst {
-			p := relay.NewPacket()
-			seq++
-			p.Seq, p.Timestamp, p.Arrived = seq, uint32(seq), sink.now
-			video.Push(p)
+// slowTrack returns a track's only subscriber, and a function that publishes one frame.
+func slowTrack(t *testing.T, s *Server, kind relay.Kind) (w *slowWriter, push func()) {
+	w, tr, v := new(slowWriter), track.New("TR_x", kind, ""), &viewer{client: s.NewClient(nil, nil, 0)}
+	t.Cleanup(tr.Close)
+	if err := v.client.SetKeys(srtp.AEADAES128GCM, make([]byte, srtp.AEADAES128GCM.KeyMaterial()), true); err != nil {
+		t.Fatal(err)
+	}
+	v.client.SetRoute(Route{To: clientAddr.AddrPort(), Over: w})
+	tr.AttachVia(v.client.Queue(), v, relay.AllLayers)
+	var seq uint16
+	return w, func() {
+		seq++
+		p := relay.NewPacket()
+		p.Seq, p.Timestamp, p.Arrived, p.Payload = seq, uint32(seq), relay.Now(), p.Buffer()[:80]
+		tr.Push(p)
+	}
+}
+
+func TestAudioOvertakesWaitingVideo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewServer(Config{UDP: &wire{done: make(chan struct{})}, Now: relay.Now, Shards: 1})
+		defer s.Close()
+		video, pushVideo := slowTrack(t, s, relay.Video)
+		audio, pushAudio := slowTrack(t, s, relay.Audio)
+		const frames = 2000
+		for range frames {
+			pushVideo()
+			time.Sleep(time.Millisecond / 2)
 		}
-		start := sink.now
-		sink.cost = int64(cost)
-		s.run(start, false)
-		return (sink.now - start) / sink.cost
-	}
-	if n := turn(10 * time.Microsecond); n != burst {
-		t.Errorf("a fast turn forwarded %d of %d packets", n, burst)
-	}
-	if n := turn(3 * time.Millisecond); n != minQuota {
-		t.Errorf("a slow turn forwarded %d packets, want %d", n, minQuota)
+		s.Pressure()
+		sent := relay.Now()
+		pushAudio()
+		time.Sleep(100 * time.Millisecond)
+		if took := time.Duration(audio.lastAt.Load() - sent); audio.written.Load() != 1 || took > 40*time.Millisecond {
+			t.Errorf("%d audio packets, after %v", audio.written.Load(), took)
+		}
+		if p, ok := s.Pressure(); !ok || p.Wait < 450*time.Millisecond || p.Wait > 550*time.Millisecond || p.Busy < 80*time.Millisecond {
+			t.Errorf("half a second behind: %+v, %v", p, ok)
+		}
+		time.Sleep(time.Second)
+		if p, ok := s.Pressure(); !ok || p.Wait > 20*time.Millisecond || video.written.Load() != frames {
+			t.Errorf("after catching up: %+v, %v, %d video packets", p, ok, video.written.Load())
+		}
+	})
+}
+
+func TestFloodIsNotOverload(t *testing.T) {
+	const inSocket = int64(time.Second)
+	a, b, c := new(Client), new(Client), new(Client)
+	for name, tt := range map[string]struct {
+		senders []*Client
+		want    int64
+	}{
+		"meetings":   {[]*Client{a, a, a, b, b, b, c, c, c, nil}, inSocket},
+		"one client": {[]*Client{b, a, a, a, a, c, a, a, a, a}, 0},
+		"strangers":  {[]*Client{a, nil, nil, nil, nil}, 0},
+	} {
+		in := intake{more: true}
+		for i := range 500 {
+			in.add(tt.senders[i%len(tt.senders)], 1)
+		}
+		if got := in.wait(Never, 1+inSocket); got != tt.want {
+			t.Errorf("%s: the wait is %v", name, time.Duration(got))
+		}
 	}
 }
