@@ -71,7 +71,8 @@ func (s *session) read(ctx context.Context) (e event, err error) {
 	return e, err
 }
 
-// call returns the ID in the response. It is for use before any event can arrive.
+// call sends a request, and returns the ID that Janus has assigned. It takes the next message for the response, so it
+// must run before Janus starts to send events.
 func (s *session) call(ctx context.Context, handle uint64, request object) (uint64, error) {
 	if err := s.send(ctx, handle, request); err != nil {
 		return 0, err
