@@ -42,6 +42,9 @@ func (l *loop) run() {
 		for i := l.index; l.index < active && i < len(s.shards); i += active {
 			sent, since := s.shards[i].run(start, hurry)
 			packets, oldest = packets+sent, min(oldest, since)
+			if owner := s.shards[i].loop.Load(); owner != l {
+				owner.notify()
+			}
 		}
 		end, due := s.now(), in.first
 		if l.pace.ticking {
@@ -85,6 +88,9 @@ func (l *loop) wait() error {
 	}
 	active := int(s.active.Load())
 	for i := l.index; l.index < active && i < len(s.shards); i += active {
+		if s.shards[i].running.Load() {
+			continue // its previous loop notifies this one when it has finished
+		}
 		if until = min(until, s.shards[i].timers.next.Load()); !ticking && s.shards[i].pending() {
 			return nil
 		}

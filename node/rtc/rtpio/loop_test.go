@@ -4,7 +4,9 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -167,6 +169,25 @@ func TestMovingShardsKeepsPacketsInOrder(t *testing.T) {
 		}
 		if len(shards) != 8 {
 			t.Errorf("40 clients are on %d of 8 shards", len(shards))
+		}
+	})
+}
+
+// A loop that spins until the previous one has finished would stop virtual time.
+func TestNewLoopWaitsForARunningShard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const work = 30 * time.Millisecond
+		a := newAudience(t)
+		v := a.viewers[slices.IndexFunc(a.viewers, func(v *viewer) bool { return v.client.shard.Load() == a.server.shards[7] })]
+		v.client.NewJob(1, func(int64) int64 { time.Sleep(work); return Never }).RunAt(relay.Now())
+		synctest.Wait()
+		a.server.activate(8)
+		var ran atomic.Bool
+		v.client.NewJob(1, func(int64) int64 { ran.Store(true); return Never }).RunAt(relay.Now())
+		time.Sleep(work)
+		synctest.Wait()
+		if !ran.Load() {
+			t.Error("the new loop did not take over when the previous one had finished")
 		}
 	})
 }

@@ -17,7 +17,7 @@ const maxDeliveries = 1 << 15
 // loop at a time runs it. Any goroutine may add work.
 type shard struct {
 	loop    atomic.Pointer[loop] // the loop that runs the shard
-	running sync.Mutex           // held while a loop runs the shard, because two loops overlap when it is reassigned
+	running atomic.Bool          // set while a loop runs the shard, because two loops overlap when it is reassigned
 	sender  sender
 	timers  timers
 	batch   []track.Delivery // guarded by running
@@ -63,10 +63,10 @@ func (s *shard) pending() bool {
 // run does the work that is due, and returns the number of packets sent and backlog.oldest. With hurry, it forwards as
 // little video as possible.
 func (s *shard) run(now int64, hurry bool) (sent int, oldest int64) {
-	if !s.pending() && s.timers.next.Load() > now || !s.running.TryLock() {
+	if !s.pending() && s.timers.next.Load() > now || s.running.Swap(true) {
 		return 0, Never
 	}
-	defer s.running.Unlock()
+	defer s.running.Store(false)
 	s.timers.run(now)
 	if s.queued.Load() {
 		s.mu.Lock()
