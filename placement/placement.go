@@ -161,6 +161,7 @@ type Service struct {
 	// updates is a read-write lock for the leader's UpdateRoom commands; see propose.
 	updates  *semaphore.Weighted
 	stopping atomic.Bool // set by Resign
+	draining atomic.Bool // the latest call of SetState asked for it
 	// waiting holds the reason why this node is not in a cluster yet. It is nil once the node has joined.
 	waiting atomic.Pointer[string]
 	// unverified tracks new nodes that failed identity verification. Only leadLoop uses it.

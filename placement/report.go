@@ -16,7 +16,6 @@ func (s *Service) reportLoop(ctx context.Context) {
 	tick := time.NewTicker(reportInterval)
 	defer tick.Stop()
 	empty := map[uint64]time.Time{} // by room epoch: when an assigned room was first seen empty on this node
-	synced := false
 	for {
 		changes := s.log.Changes()
 		s.log.SetRTT(longestVoterRTT(s.cfg.View(), s.log.Servers()))
@@ -28,7 +27,7 @@ func (s *Service) reportLoop(ctx context.Context) {
 			s.recordProvisional(ctx, provisional)
 			s.report(ctx, leader, empty)
 			s.flushPending(ctx)
-			synced = s.syncOwnState(ctx, synced)
+			s.syncOwnState(ctx)
 		}
 		select {
 		case <-tick.C:
@@ -156,25 +155,18 @@ func (s *Service) flushPending(ctx context.Context) {
 	})...)
 }
 
-// syncOwnState reconciles this node's state with its record in Raft. After startup, or if the record says that the node
-// has left, the node first commits its state as serving. If the record later changes to draining, an operator has
-// drained the node. syncOwnState returns true once it has seen the record in the serving state.
-func (s *Service) syncOwnState(ctx context.Context, synced bool) bool {
-	self, ok := s.cfg.View().Node(s.cfg.Self)
+// syncOwnState commits this node's state as serving if its record says otherwise, unless this process has asked to drain.
+// The drain that preceded a restart can appear at any time while the log is replayed.
+func (s *Service) syncOwnState(ctx context.Context) {
 	rec := s.log.State().Node(s.cfg.Self)
+	self, ok := s.cfg.View().Node(s.cfg.Self)
 	if !ok || self.State != view.Serving || rec.GetIncarnation() != s.log.Incarnation() {
-		return synced
+		return
 	}
-	switch rec.GetState() {
-	case meshpb.NodeState_NODE_STATE_SERVING:
-		return true
-	case meshpb.NodeState_NODE_STATE_DRAINING:
-		if synced {
-			return true
-		}
+	if recorded := view.State(rec.GetState()); recorded == view.Serving || recorded == view.Draining && s.draining.Load() {
+		return
 	}
 	if err := s.withCommitTimeout(ctx, func(ctx context.Context) error { return s.SetState(ctx, view.Serving) }); err != nil {
 		s.logger.Warn("failed to commit the node state", "err", err)
 	}
-	return synced
 }

@@ -235,6 +235,7 @@ func (s *Service) apply(ctx context.Context, cmd *meshpb.Command) (*meshpb.Resul
 
 // SetState records the state of this node in Raft.
 func (s *Service) SetState(ctx context.Context, st view.State) error {
+	s.draining.Store(st == view.Draining)
 	self, _ := s.cfg.View().Node(s.cfg.Self)
 	_, err := s.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_SetNode{SetNode: &meshpb.SetNode{
 		Node:        s.cfg.Self,
