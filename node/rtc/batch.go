@@ -34,7 +34,13 @@ const (
 func (p *Peer) batchDelay(minDelay time.Duration) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.down.unassigned) > firstVideoBatch/2 { // the batch is already large; this also covers video deferred by videoInBatch
+	// A large batch, such as the video that videoInBatch has deferred, does not wait. Kinds count separately, or a few joins
+	// during a slow negotiation would start the next one, and keep a busy client or node busy.
+	var waiting [2]int
+	for _, s := range p.down.unassigned {
+		waiting[s.down.Kind]++
+	}
+	if slices.Max(waiting[:]) > firstVideoBatch/2 {
 		return minDelay
 	}
 	pause := p.negotiationPause()

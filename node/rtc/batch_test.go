@@ -44,3 +44,19 @@ func TestMutedTracksWaitLongerInALargeMeeting(t *testing.T) {
 		after(600*time.Millisecond, 306)
 	})
 }
+
+func TestOnlyALargeBatchSkipsThePause(t *testing.T) {
+	for joins, want := range map[int]time.Duration{12: maxPause, 20: offerInterval} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestEnv(t)
+			defer w.close()
+			c := newSlowClient(w, 50*time.Millisecond)
+			subscribeToParticipants(t, c.peer, 0, 150)
+			c.run(time.Second)
+			subscribeToParticipants(t, c.peer, 150, 150+joins)
+			if got := c.peer.batchDelay(offerInterval); got > want || got < want-time.Second {
+				t.Errorf("%d joins wait for %v, want about %v", joins, got, want)
+			}
+		})
+	}
+}
