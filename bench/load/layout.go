@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The size of the simulated browser window, in pixels.
@@ -36,13 +37,16 @@ func tileSizes(layout string, page int, all []remoteVideo, speaker string) map[s
 		switch {
 		case p.screen:
 			return 0
-		case p.identity == speaker && layout == "speaker":
+		case layout == "speaker" && p.identity == speaker:
 			return 1
 		}
 		return 2
 	}
 	slices.SortFunc(shown, func(a, b remoteVideo) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.identity, b.identity), cmp.Compare(a.sid, b.sid))
+		if order := cmp.Or(rank(a)-rank(b), strings.Compare(a.identity, b.identity)); order != 0 {
+			return order
+		}
+		return strings.Compare(a.sid, b.sid)
 	})
 	if len(shown) == 0 || layout == "none" {
 		return sizes

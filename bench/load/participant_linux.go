@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -75,6 +76,7 @@ type participant struct {
 
 	// The remaining fields are owned by the goroutine that calls simulate.
 	page       int
+	layout     []remoteVideo   // scratch space of updateLayout
 	requested  map[string]tile // sizes last sent to the server
 	token      string          // latest token of a dropped session; SDKs rejoin with it
 	guest      guest
@@ -279,7 +281,7 @@ func (p *participant) afterRandom(mean time.Duration) <-chan time.Time {
 // updateLayout sends the displayed size of each video track to the server, as livekit-client does with adaptiveStream.
 func (p *participant) updateLayout(c *client.Client) {
 	p.mu.Lock()
-	var all []remoteVideo
+	all := p.layout[:0]
 	for _, videos := range p.videos {
 		for _, one := range videos {
 			if size, known := p.requested[one.sid]; !one.muted || !known || size != (tile{}) { // most tracks are muted and already hidden
@@ -288,12 +290,16 @@ func (p *participant) updateLayout(c *client.Client) {
 		}
 	}
 	speaker, left := p.speaker, p.left
-	p.left = nil
+	p.left, p.layout = nil, all
 	p.mu.Unlock()
 	sizes := tileSizes(p.run.plan.Layout, p.page, all, speaker)
 	now := time.Now().UnixNano()
 	p.run.collector.mu.Lock()
-	for _, one := range append(left, all...) { // a publisher that has rejoined is in both lists
+	stillHidden := func(one remoteVideo) bool {
+		size, known := p.requested[one.sid]
+		return known && size == tile{} && sizes[one.sid] == tile{}
+	}
+	for _, one := range append(left, slices.DeleteFunc(all, stillHidden)...) { // a publisher that has rejoined is in both lists
 		source := livekit.TrackSource_CAMERA
 		if one.screen {
 			source = livekit.TrackSource_SCREEN_SHARE

@@ -76,8 +76,9 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 		})
 	}
 	others.Go(func() {
-		// Collecting the garbage of many joins delays the sender for up to a second, so do it before the measurement.
-		if p.Settle > 0 && wait(meeting, p.Ramp-p.Settle*3/4) {
+		// Collecting the garbage of many joins delays the sender for up to a second. Halfway through the settling time,
+		// it disturbs neither the last joins nor the measurement.
+		if p.Settle > 0 && wait(meeting, p.Ramp-p.Settle/2) {
 			runtime.GC()
 		}
 	})

@@ -315,13 +315,17 @@ func (c *Client) createPeerConnections() error {
 	return nil
 }
 
+// writeBuffers saves a copy of each description, which takes hundreds of kilobytes in a large meeting.
+var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // Send sends a signalling request.
-func (c *Client) Send(m *livekit.SignalRequest) error {
-	b, err := proto.Marshal(m)
-	if err != nil {
+func (c *Client) Send(m *livekit.SignalRequest) (err error) {
+	b := writeBuffers.Get().(*[]byte)
+	defer writeBuffers.Put(b)
+	if *b, err = (proto.MarshalOptions{}).MarshalAppend((*b)[:0], m); err != nil {
 		return err
 	}
-	return c.ws.Load().Write(c.ctx, websocket.MessageBinary, b)
+	return c.ws.Load().Write(c.ctx, websocket.MessageBinary, *b)
 }
 
 func (c *Client) startReading() {

@@ -57,7 +57,7 @@ type Format struct {
 func ParseFormat(text string) *Format {
 	f := &Format{Repaired: make(map[uint32]uint32)}
 	for line := range strings.Lines(text) {
-		name, rest, _ := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
+		name, rest, _ := strings.Cut(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"), ":")
 		switch name {
 		case "a=rtpmap":
 			number, codec, _ := strings.Cut(rest, " ")
