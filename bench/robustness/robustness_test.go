@@ -29,7 +29,7 @@ var (
 	exemptInSeeds     = map[history.Invariant]float64{history.Acknowledged: 1, history.Delivery: 8.1, history.Sessions: 21}
 	exemptInSchedules = map[history.Invariant]float64{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
 	// Single servers and meetings that open without a quorum meet more double faults.
-	exemptInServiceSeeds = map[history.Invariant]float64{history.Acknowledged: 6, history.Delivery: 6, history.Sessions: 12}
+	exemptInServiceSeeds = map[history.Invariant]float64{history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the shares in exemptInSeeds.
@@ -63,7 +63,7 @@ func TestSeeds(t *testing.T) {
 	}
 	usesService := func(j job) bool { return j.UsesService() }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked")
-	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds, "controls: checked", "files: checked")
+	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds, "controls: checked", "files: checked", "chat history: checked")
 }
 
 func runSeeds(t *testing.T, jobs []job, exempt map[history.Invariant]float64, exercised ...string) {

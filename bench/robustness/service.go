@@ -37,12 +37,13 @@ type object = map[string]any
 
 // reply has the fields of all responses of the meeting service.
 type reply struct {
-	Code, Reason, Token, Identity string
-	Recording, Transcript         bool
-	Interrupted                   string `json:"interrupted_recording"`
-	Waiting                       []struct{ ID, Name string }
-	Visits                        []struct{ Attendee string }
-	Items                         []struct {
+	Code, Reason, Token, Identity  string
+	Recording, Transcript, Webinar bool
+	Messages, Shares               []struct{ ID string }
+	Interrupted                    string `json:"interrupted_recording"`
+	Waiting                        []struct{ ID, Name string }
+	Visits                         []struct{ Attendee string }
+	Items                          []struct {
 		ID, State string
 		Formats   []struct{}
 	}
@@ -53,6 +54,7 @@ func (r *run) createMeeting() {
 	link, hostKey, _ := strings.Cut(m.HostLink, "#host=")
 	r.room, r.meeting = m.Room, meeting{m.Id, path.Base(link), hostKey}
 	r.request(r.running()[0].Name(), schedule.Host, "PATCH", object{"attendance": true})
+	r.request(r.running()[0].Name(), schedule.Host, "POST chat/history", object{"on": true})
 	time.Sleep(time.Second) // for replication
 }
 
@@ -102,7 +104,7 @@ func (r *run) moderate(s schedule.Step) bool {
 	}
 	v, _ := r.view(s.Target)
 	e := history.Event{Kind: history.Call, Since: r.now(), Node: r.balance(r.random(s), "").Name(), Room: r.room}
-	on := s.Op != schedule.StopRecording && s.Op != schedule.StopTranscript
+	on := !slices.Contains([]schedule.Op{schedule.StopRecording, schedule.StopTranscript, schedule.StopWebinar, schedule.Unshare}, s.Op)
 	route := ""
 	switch s.Op {
 	case schedule.HostMute:
@@ -120,6 +122,12 @@ func (r *run) moderate(s schedule.Step) bool {
 		route, e.Key = "recording/stop", history.Recording
 	case schedule.Transcribe, schedule.StopTranscript:
 		route, e.Key = "transcription", history.Transcript
+	case schedule.Webinar, schedule.StopWebinar:
+		route, e.Key = "webinar", history.Webinar
+	case schedule.Share, schedule.Unshare:
+		e.Key = history.Shared
+	case schedule.KeepMessage:
+		route, e.Name, e.ID = "chat", history.KeepMessage, s.At.String()
 	default:
 		return false
 	}
@@ -127,10 +135,25 @@ func (r *run) moderate(s schedule.Step) bool {
 		e.Name, e.Value = history.Toggle, fmt.Sprint(on)
 	}
 	r.steps.Go(func() {
-		e.Error = r.request(e.Node, schedule.Host, "POST "+route, object{"identity": v.Identity, "on": on, "transcript": true}).Code
+		if e.Key == history.Shared {
+			e.Error = r.share(e.Node, on)
+		} else {
+			e.Error = r.request(e.Node, schedule.Host, "POST "+route, object{"identity": v.Identity, "on": on, "transcript": true, "id": e.ID}).Code
+		}
 		r.record(e)
 	})
 	return true
+}
+
+// share creates or revokes a link to one of the files that a node lists, and returns the code of a failure.
+func (r *run) share(node string, on bool) string {
+	switch listing := r.request(node, schedule.Host, "GET files", nil); {
+	case on && len(listing.Items) > 0:
+		return r.request(node, schedule.Host, "POST shares", object{"items": []string{listing.Items[0].ID}}).Code
+	case !on && len(listing.Shares) > 0:
+		return r.request(node, schedule.Host, "DELETE shares/"+listing.Shares[0].ID, nil).Code
+	}
+	return "nothing is listed"
 }
 
 // observeService returns what a node tells the host, the guests and a stranger.
@@ -144,6 +167,10 @@ func (r *run) observeService(node string) history.Event {
 	e := history.Event{Kind: history.Service, Node: node, ID: state.Interrupted, Reason: verdict(stranger), Error: cmp.Or(notices.Code, state.Code, listing.Code)}
 	e.Entries = map[string]string{
 		history.Recording: fmt.Sprint(notices.Recording), history.Transcript: fmt.Sprint(notices.Transcript), history.Locked: fmt.Sprint(e.Reason == "locked"),
+		history.Webinar: fmt.Sprint(state.Webinar), history.Shared: fmt.Sprint(len(listing.Shares) > 0),
+	}
+	for _, m := range ask("chat").Messages {
+		e.Entries["message/"+m.ID] = "kept"
 	}
 	e.Unlisted = r.storedFiles()
 	for _, item := range listing.Items {

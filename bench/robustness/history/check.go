@@ -27,10 +27,12 @@ const (
 	Fallback     Invariant = "fallback"     // clients leave a node whose media they cannot reach
 	Sessions     Invariant = "history"      // ended sessions are in the session history
 	Admission    Invariant = "admission"    // exactly those enter whom the host has admitted and not removed
-	Controls     Invariant = "controls"     // a lock, recording or transcript lasts until it is stopped, or the host is told
+	Controls     Invariant = "controls"     // what a host starts lasts until it is stopped, or the host is told
 	Notice       Invariant = "notice"       // participants and visitors know of a recording
 	Files        Invariant = "files"        // every stored file is listed, and every listed file is stored
 	Attendance   Invariant = "attendance"   // every participant is on the attendance list
+	Audience     Invariant = "audience"     // the audience of a webinar publishes nothing
+	ChatHistory  Invariant = "chat history" // every node returns the messages that were accepted
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 

@@ -68,8 +68,8 @@ const (
 	Stored Kind = "stored"
 	// Recorded is the session history as queried on Node. Its Entries hold an identity for each "SID@NODE".
 	Recorded Kind = "recorded"
-	// Service is what the meeting service says on Node. Its Entries hold each Toggle, the state of each "file/ID", and the
-	// answer to each "user/IDENTITY" who asks to join. Reason is the answer to a stranger, ID the recording that the host is
+	// Service is what the meeting service says on Node. Its Entries hold each Toggle and "message/ID", the state of each "file/ID",
+	// and the answer to each "user/IDENTITY" who asks to join. Reason is the answer to a stranger, ID the recording that the host is
 	// told was interrupted, and Unlisted the number of files on disk minus the number that the host can download.
 	Service Kind = "service"
 	// Restored has the Entries of a new cluster that was started from a snapshot.

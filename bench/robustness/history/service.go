@@ -8,11 +8,16 @@ import (
 // Toggle is the Name of a host's Call that sets one of the Keys below to "true" or "false".
 const Toggle = "Toggle"
 
+// KeepMessage is the Name of a Call that adds the message ID to the chat history.
+const KeepMessage = "KeepMessage"
+
 // What a host can switch.
 const (
 	Locked     = "locked"
 	Recording  = "recording"
 	Transcript = "transcript"
+	Webinar    = "webinar"
+	Shared     = "shared" // a file has a link
 )
 
 func (c *checker) checkService() {
@@ -41,6 +46,19 @@ func (c *checker) checkService() {
 			}
 		}
 		c.checkFiles(s)
+		if s.Entries[Webinar] == "true" {
+			c.checkAudience()
+		}
+	}
+}
+
+func (c *checker) checkAudience() {
+	for _, v := range c.events[View] {
+		for _, p := range v.Participants {
+			if c.checked(Audience); v.Error == "" && strings.HasPrefix(p.Identity, "guest-") && len(p.Muted)+len(p.Cameras) > 0 {
+				c.violated(Audience, "%s shows a track of %s during a webinar", v.Page, p.Identity)
+			}
+		}
 	}
 }
 
@@ -52,7 +70,14 @@ func (c *checker) checkHostAction(call, s Event) {
 		if c.checked(Admission); present || answer != "removed" {
 			c.violated(Admission, "%s was removed at %d, but %s answers %q; present: %v", call.Identity, call.At, s.Node, answer, present)
 		}
+	case KeepMessage:
+		if s.Entries["message/"+call.ID] != "" {
+			c.checked(ChatHistory)
+		} else if c.applies(ChatHistory, c.forgotten(call)) {
+			c.violated(ChatHistory, "%s lacks the message that %s accepted at %d", s.Node, call.Node, call.At)
+		}
 	case Toggle:
+		c.Counts["controls: "+call.Key]++
 		switch c.checked(Controls); {
 		case c.explains(call, s.Entries[call.Key]):
 		case call.Key == Recording && s.ID != "":
@@ -61,6 +86,26 @@ func (c *checker) checkHostAction(call, s Event) {
 			c.violated(Controls, "%s was set to %s at %d, but is %s on %s", call.Key, call.Value, call.At, s.Entries[call.Key], s.Node)
 		}
 	}
+}
+
+// forgotten returns why a message may be missing from the chat history, which nodes keep only in memory.
+func (c *checker) forgotten(call Event) string {
+	for _, f := range c.events[Fault] {
+		available := func(s Event) bool {
+			return !c.has(Fault, func(o Event) bool { return o.Node == s.Node && o.disrupts(f.At, f.At) })
+		}
+		isolation := func(o Event) bool {
+			return o.Name == Unreachable && o.Node == f.Node && o.At <= call.At && o.Until >= f.At
+		}
+		switch {
+		case f.Name != Down && f.Name != Stopping || f.Until < call.Since:
+		case !c.has(Service, available):
+			return "all nodes failed"
+		case f.Node == call.Node && c.has(Fault, isolation):
+			return "its node failed behind a partition"
+		}
+	}
+	return ""
 }
 
 // lockedOut reports whether the host locked the meeting before a page joined, or while a fault had ended its session.

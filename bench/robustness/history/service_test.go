@@ -19,6 +19,9 @@ func TestServiceInvariants(t *testing.T) {
 		"host is told":        {edit(Service, func(e *Event) { e.Entries[Recording], e.ID = "false", "EG_1" }), nil},
 		"no notice":           {with(Event{Kind: View}), []Invariant{Notice}},
 		"guest is not listed": {with(Event{Kind: View, Identity: "bob", Recorded: true}), []Invariant{Attendance}},
+		"message is lost":     {with(Event{Kind: Call, Name: KeepMessage, ID: "1"}), []Invariant{ChatHistory}},
+		"server restarts":     {with(Event{Kind: Call, Name: KeepMessage, ID: "1"}, Event{Kind: Fault, Name: Down}), nil},
+		"audience publishes":  {with(Event{Kind: View, Recorded: true, Participants: []Participant{{Identity: "guest-a", Cameras: []string{"TR_1"}}}}), []Invariant{Audience}},
 		"file is missing":     {set("file/a", "missing"), []Invariant{Files}},
 		"file is not listed":  {edit(Service, func(e *Event) { e.Unlisted = 1 }), []Invariant{Files}},
 	} {
@@ -26,7 +29,7 @@ func TestServiceInvariants(t *testing.T) {
 		for _, e := range tc.change([]Event{
 			{Kind: Call, Name: Toggle, Key: Recording, Value: "true"},
 			{Kind: Call, Name: "RemoveParticipant", Identity: "eve"},
-			{Kind: Service, Reason: "approval", Entries: map[string]string{Recording: "true", "user/eve": "removed", "file/a": "ready", "listed/bob": "false"}},
+			{Kind: Service, Reason: "approval", Entries: map[string]string{Recording: "true", Webinar: "true", "user/eve": "removed", "file/a": "ready", "listed/bob": "false"}},
 		}) {
 			c.events[e.Kind] = append(c.events[e.Kind], e)
 		}

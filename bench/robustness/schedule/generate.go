@@ -83,6 +83,7 @@ func Generate(seed uint64) Schedule {
 	case seed >= FirstOverloadSeed:
 		at, g.singleFault = g.overload(at), g.oneIn(2)
 	}
+	first := at
 	for range 1 + g.rand.IntN(3) {
 		g.incident(at)
 		at += g.between(100, 5000)
@@ -93,6 +94,9 @@ func Generate(seed uint64) Schedule {
 		}
 	}
 	g.cameras(at)
+	if g.UsesService() {
+		g.hosting(first-time.Second, at)
+	}
 	slices.SortStableFunc(g.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return g.Schedule
 }

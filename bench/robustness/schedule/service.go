@@ -16,6 +16,11 @@ const (
 	StopRecording  Op = "stop-recording"
 	Transcribe     Op = "transcribe"
 	StopTranscript Op = "stop-transcript"
+	Webinar        Op = "webinar"
+	StopWebinar    Op = "stop-webinar"
+	Share          Op = "share" // a link to a file
+	Unshare        Op = "unshare"
+	KeepMessage    Op = "keep-message" // in the chat history
 )
 
 // UsesService reports whether the meeting service is on.
@@ -52,4 +57,24 @@ func (g *generator) service(at time.Duration) time.Duration {
 		}
 	}
 	return at + g.between(1000, 7000) // some recordings have stored a chunk by then
+}
+
+// hosting spreads the host's other actions over the incidents.
+func (g *generator) hosting(from, until time.Duration) {
+	after := func(at time.Duration) time.Duration { return at + g.between(0, int((until-at).Milliseconds())+2000) }
+	for range 3 {
+		g.add(Step{At: after(from), Op: KeepMessage})
+	}
+	for _, toggle := range []struct {
+		on, off Op
+		oneIn   int
+	}{{Share, Unshare, 1}, {Webinar, StopWebinar, 4}} { // a webinar leaves few tracks to check
+		if !g.oneIn(toggle.oneIn) {
+			continue
+		}
+		at := after(from)
+		if g.add(Step{At: at, Op: toggle.on}); g.oneIn(2) {
+			g.add(Step{At: after(at), Op: toggle.off})
+		}
+	}
 }
