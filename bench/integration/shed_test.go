@@ -211,8 +211,7 @@ func startSlow(t *testing.T, shards int) (c *Cluster, cost *atomic.Int64) {
 	}, "paris"), cost
 }
 
-// Three viewers need 390 packets per second, and a loop can send 333. With two shards, the node may start a second loop
-// instead of shedding.
+// Each shard has three viewers on average. They need 390 packets per second, and a loop can send 333.
 func TestShedWhenPacketsWait(t *testing.T) {
 	t.Run("one shard", func(t *testing.T) { overloadShards(t, 1) })
 	t.Run("two shards", func(t *testing.T) { overloadShards(t, 2) })
@@ -224,8 +223,9 @@ func overloadShards(t *testing.T, shards int) {
 	synctest.Test(t, func(t *testing.T) {
 		c, cost := startSlow(t, shards)
 		p := newPanel(c)
-		c.Join("paris", "panel", "second")
-		c.Join("paris", "panel", "third")
+		for i := 1; i < 3*shards; i++ {
+			c.Join("paris", "panel", fmt.Sprint("viewer-", i))
+		}
 		cost.Store(int64(3 * time.Millisecond))
 		time.Sleep(10 * time.Second)
 		for sid, limit := range map[string]time.Duration{p.audio: audioLatency, p.main: videoLatency} {
@@ -233,7 +233,7 @@ func overloadShards(t *testing.T, shards int) {
 				t.Errorf("%s has a latency of %v", p.viewer.Track(sid).Mime, latency)
 			}
 		}
-		if shards == 1 && c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`] == 0 {
+		if c.Metrics("paris")[`maille_shed_seconds_total{cause="cpu"}`] == 0 {
 			t.Error("no video was shed")
 		}
 		cost.Store(0)
