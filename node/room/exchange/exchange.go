@@ -275,7 +275,7 @@ func (e *Exchange) Receive(node string, m *roompb.RoomMessage) {
 	if p == nil {
 		return
 	}
-	p.lastReceived, p.standby, p.confirms = e.node.Now(), m.Standby, m.Confirms
+	p.lastReceived, p.relinked, p.standby, p.confirms = e.node.Now(), false, m.Standby, m.Confirms
 	if m = p.assemble(m); m == nil {
 		return
 	}

@@ -42,7 +42,7 @@ func (e *Exchange) Linked(node string) {
 		}
 		return
 	}
-	p.synced, p.resyncState = false, resyncState{lastReceived: e.node.Now()}
+	p.synced, p.resyncState = false, resyncState{relinked: true, lastReceived: e.node.Now()}
 	e.renew(p)
 	if e.node.Linked(node) {
 		e.greet(p)

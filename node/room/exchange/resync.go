@@ -20,6 +20,7 @@ const (
 type resyncState struct {
 	missed       bool            // a message to the peer was not sent
 	orders       []*roompb.Order // unsent orders, oldest first
+	relinked     bool            // the peer has sent nothing for the room on this link
 	lastReceived time.Time
 	lastProbe    time.Time
 }
@@ -79,11 +80,16 @@ func (e *Exchange) isSilent(p *peer, now time.Time) bool {
 }
 
 // handleNotServed handles a node's reply that it does not serve the room. If the node is a peer that has gone silent,
-// its Bye was lost, so it is removed. Other nodes are kept, because they may be about to open the room.
+// its Bye was lost, so it is removed. On a new link, it has restarted before gossip noticed, and its participants are
+// gone. Other nodes are kept, because they may be about to open the room.
 func (e *Exchange) handleNotServed(node string) {
 	delete(e.asked, node)
-	if p := e.peers[node]; p != nil && e.isSilent(p, e.node.Now()) {
+	switch p := e.peers[node]; {
+	case p == nil:
+	case e.isSilent(p, e.node.Now()):
 		e.remove(node)
 		e.forget(node)
+	case p.relinked && e.roster.Knows(node):
+		e.Lost(node)
 	}
 }

@@ -198,6 +198,20 @@ func TestParticipantsAreRemovedAfterARefusedBye(t *testing.T) {
 	}
 }
 
+func TestParticipantsAreRemovedAfterAQuickRestart(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		n := newTwoNodes(t)
+		n.a.join("ann")
+		n.run(time.Second)
+		n.a.closed = restarted
+		n.b.Exchange.Linked("a")
+		n.run(time.Second)
+		if listed := n.b.roster.Get("ann") != nil; listed == restarted {
+			t.Errorf("restarted: %v, listed: %v", restarted, listed)
+		}
+	}
+}
+
 func TestPendingOrdersAreLimited(t *testing.T) {
 	n := newTwoNodes(t)
 	n.a.space = 0
