@@ -315,7 +315,7 @@ func (c *Client) createPeerConnections() error {
 	return nil
 }
 
-// writeBuffers saves a copy of each description, which takes hundreds of kilobytes in a large meeting.
+// writeBuffers saves an allocation for each description, which takes hundreds of kilobytes in a large meeting.
 var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Send sends a signalling request.
