@@ -8,7 +8,7 @@
 # Both together take 8 minutes.
 set -eu
 cd "$(dirname "$0")/.."
-released=${1:-747d563f}
+released=${1:-80d6eff2}
 
 old=$(mktemp -d)
 trap 'rm -rf "$old"' EXIT
