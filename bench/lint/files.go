@@ -64,6 +64,7 @@ var pure = []string{
 	"relay/packet", "relay/codec", "relay/ring", "relay/rewrite", "relay/layer", "relay/audio", "relay/bwe", "relay/twcc", "relay/allocate",
 	"relay/wire", "relay/backoff", "relay/leaky", "placement/policy", "placement/state", "mesh/view", "node/agent/jobplan", "node/config/migrate", "node/sip/dsp", "bench/load/netpath",
 	"relay/link/fec", "node/steering/nearest/estimate", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
+	"bench/load/script", "bench/load/ledger",
 }
 
 // isPure reports whether the package in dir must take the current time as an argument.

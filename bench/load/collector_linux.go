@@ -45,6 +45,13 @@ type receiver struct {
 	nextFeedback time.Time // when transport-wide feedback is next due
 	// dialledAt is when the participant first dialled, in Unix ns, or 0 if no camera was on at that time.
 	dialledAt int64
+	gaps      arrivalGaps // at the end of the measurement
+}
+
+// arrivalGaps is the result of receive.Subscriber.Gaps.
+type arrivalGaps struct {
+	audio, video       time.Duration
+	hasAudio, hasVideo bool
 }
 
 // collector reads the sockets of all receivers from a single goroutine, because their statistics are not safe for
@@ -54,6 +61,8 @@ type collector struct {
 
 	mu          sync.Mutex // guards the fields below and the receivers
 	receivers   []*receiver
+	rooms       []*localRoom
+	readAt      time.Time // when the latest read of all sockets started
 	totals      *receive.Totals
 	longestWait time.Duration // longest interval between two reads
 	overflowed  int           // datagrams that the released sockets dropped
@@ -107,7 +116,7 @@ func (l *receiver) addSocket(s *mediaio.Socket) {
 
 // run polls the sockets until done is closed.
 func (h *collector) run(done <-chan struct{}) {
-	last, due := time.Now(), time.Now()
+	last, due, auditDue := time.Now(), time.Now(), time.Now()
 	joining := false
 	for {
 		select {
@@ -138,7 +147,13 @@ func (h *collector) run(done <-chan struct{}) {
 		}
 		if all {
 			h.longestWait = max(h.longestWait, now.Sub(last))
-			last, due = now, h.epoch.next(now, readInterval)
+			h.readAt, last, due = now, now, h.epoch.next(now, readInterval)
+		}
+		if all && !now.Before(auditDue) {
+			auditDue = h.epoch.next(now, auditInterval)
+			for _, r := range h.rooms {
+				r.audit(now)
+			}
 		}
 		h.mu.Unlock()
 	}
@@ -282,13 +297,8 @@ func (h *collector) finish(out *result.Result, regions []string, now time.Time) 
 		}
 	}
 	for _, l := range h.receivers {
-		audio, video, hasAudio, hasVideo := l.stats.Gaps(now.UnixNano())
-		if hasAudio {
-			out.SoundGaps.Add(audio)
-		}
-		if hasVideo {
-			out.PictureGaps.Add(video)
-		}
+		g := &l.gaps
+		g.audio, g.video, g.hasAudio, g.hasVideo = l.stats.Gaps(now.UnixNano())
 		if first := l.stats.FirstPicture; first > 0 && l.dialledAt > 0 {
 			out.Picture.Add(time.Duration(first - l.dialledAt))
 		}

@@ -2,99 +2,62 @@ package load
 
 import (
 	"encoding/json"
-	"math"
-	"math/rand/v2"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"maille/bench/load/result"
+	"maille/bench/load/script"
 )
 
-func TestParticipantsTakeTurns(t *testing.T) {
-	for _, share := range []float64{1, .33} {
-		c := &conversation{rand: rand.New(rand.NewPCG(1, 2)), speakers: 4, share: share, speaker: -1}
-		var spoke [4]time.Duration
-		changes, last := 0, -1
-		const step, length = 20 * time.Millisecond, 10 * time.Hour
-		for at := time.Duration(0); at < length; at += step {
-			who := c.at(at)
-			if who >= 0 {
-				spoke[who] += step
-			}
-			if who != last {
-				last = who
-				changes++
-			}
-		}
-		sum := 0.
-		for i, d := range spoke {
-			part := float64(d) / float64(length)
-			if sum += part; math.Abs(part-share/4) > .03 {
-				t.Errorf("speaker %d of 4 speaks for %.2f of the time, want %.2f", i, part, share/4)
-			}
-		}
-		if want := share * float64(meanTurn) / float64(meanTurn+meanPause); math.Abs(sum-want) > .03 {
-			t.Errorf("speech fills %.2f of the time, want %.2f", sum, want)
-		}
-		if changes < 1000 {
-			t.Errorf("%d changes", changes)
-		}
+// sourcesOf returns what the only participant of a plan publishes.
+func sourcesOf(t *testing.T, p Plan, g Group, toggled chan struct{}) []*source {
+	t.Helper()
+	g.Region, g.URL, g.People = "paris", "ws://127.0.0.1:7880", 1
+	p.Key, p.Groups, p.Duration = Key{"key", "secret"}, []Group{g}, time.Hour
+	if err := p.check(); err != nil {
+		t.Fatal(err)
 	}
+	sources, err := newSources(p.rooms()[0], 0, &p, toggled)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sources
 }
 
 // Frame numbers advance while a publisher is disconnected, so that subscribers see a gap. They do not advance while it
 // is muted or has left deliberately.
 func TestFrameNumbersAdvanceWhileDisconnected(t *testing.T) {
-	var cut, away, muted source
-	away.away.Store(true)
-	muted.muted.Store(true)
-	for _, s := range []*source{&cut, &away, &muted} {
-		s.tick(time.Now(), time.Now(), nil, nil)
+	disconnected := sourcesOf(t, Plan{}, Group{Cameras: 1}, nil)[0]
+	away := sourcesOf(t, Plan{Return: 10 * time.Millisecond}, Group{Cameras: 1}, nil)[0]
+	muted := sourcesOf(t, Plan{}, Group{Cameras: 1, MutedCameras: 1}, nil)[0]
+	for _, s := range []*source{disconnected, away, muted} {
+		s.tick(s.room.start.Add(time.Second), nil, nil)
 	}
-	if cut.number != 1 || away.number != 0 || muted.number != 0 {
-		t.Errorf("%d, %d and %d frames, want 1, 0 and 0", cut.number, away.number, muted.number)
+	if disconnected.number != 1 || away.number != 0 || muted.number != 0 {
+		t.Errorf("%d, %d and %d frames, want 1, 0 and 0", disconnected.number, away.number, muted.number)
 	}
 }
 
-func TestLayouts(t *testing.T) {
-	var all []remoteVideo
-	for _, name := range strings.Split("abcdefghijkl", "") {
-		all = append(all, remoteVideo{sid: name, identity: name})
+// Each process must know what the participants of the others do.
+func TestProcessesAgreeOnTheScript(t *testing.T) {
+	paris := Group{Region: "paris", URL: "ws://a", Rooms: 2, People: 3, Cameras: 2, Microphones: 3, MutedMicrophones: 1}
+	lyon := Group{Region: "lyon", URL: "ws://b", Rooms: 2, People: 2, Cameras: 1, Microphones: 1}
+	var scripts [2][]*script.Script
+	for i, groups := range [][2]Group{{paris, lyon}, {lyon, paris}} {
+		p := plan()
+		p.Regions, p.Groups, p.Remote = []string{"paris", "lyon"}, groups[:1], groups[1:]
+		p.Ramp, p.Duration, p.Return, p.Mute, p.Chat = 5*time.Second, time.Minute, time.Minute, time.Minute, time.Second
+		if err := p.check(); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range p.rooms() {
+			scripts[i] = append(scripts[i], r.script)
+		}
 	}
-	all[3].muted = true
-	screen := append([]remoteVideo{{sid: "screen", identity: "z", screen: true}}, all...)
-	for name, tc := range map[string]struct {
-		layout string
-		page   int
-		all    []remoteVideo
-		shown  string // visible sids; width applies to the first
-		width  uint32
-	}{
-		"speaker":        {"speaker", 0, all, "g a b c e f", 960},
-		"screen first":   {"speaker", 0, screen, "screen g a b c e", 960},
-		"grid":           {"3x3", 0, all, "a b c e f g h i j", 426},
-		"second page":    {"3x3", 1, all, "k l", 426},
-		"after the last": {"3x3", 2, all, "a b c e f g h i j", 426},
-		"everybody":      {"5x5", 7, all, "a b c e f g h i j k l", 256},
-		"all":            {"all", 0, all, "a b c e f g h i j k l", 1280},
-		"none":           {"none", 0, all, "", 0},
-		"nobody":         {"4x4", 0, nil, "", 0},
-	} {
-		sizes := tileSizes(tc.layout, tc.page, tc.all, "g")
-		if len(sizes) != len(tc.all) {
-			t.Errorf("%s: %d of %d videos have a size", name, len(sizes), len(tc.all))
-		}
-		shown := strings.Fields(tc.shown)
-		for sid, size := range sizes {
-			if size != (tile{}) != slices.Contains(shown, sid) {
-				t.Errorf("%s: %s has the size %v", name, sid, size)
-			}
-		}
-		if len(shown) > 0 && sizes[shown[0]].width != tc.width {
-			t.Errorf("%s: %s has the size %v", name, shown[0], sizes[shown[0]])
-		}
+	if len(scripts[0]) != 2 || len(scripts[0][1].Members) != 5 || !reflect.DeepEqual(scripts[0], scripts[1]) {
+		t.Errorf("paris follows %+v, but lyon %+v", scripts[0], scripts[1])
 	}
 }
 
@@ -128,7 +91,7 @@ func TestPlanValidation(t *testing.T) {
 		`URL "http://x"; use a URL such as ws://`:      func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
 		"one process can simulate 1 to 10000":          func(p *Plan) { p.Groups[0].Rooms = 1e6 },
 		"the plan has 0 participants":                  func(p *Plan) { p.Groups = nil },
-		"it must be greater than 0 and at most 1":      func(p *Plan) { p.Talk = math.NaN() },
+		"the limit is 20000":                           func(p *Plan) { p.Remote = []Group{{People: 1e9, Rooms: 1e9}} },
 	} {
 		p := plan()
 		change(&p)
@@ -162,29 +125,23 @@ func TestTaintReasons(t *testing.T) {
 // A microphone that is published muted asks to be unmuted each time it is its turn to speak, and sends speech only
 // after it has been unmuted.
 func TestMutedMicrophonesUnmuteForTheirTurns(t *testing.T) {
-	talk := &conversation{rand: rand.New(rand.NewPCG(1, 2)), share: .5, speaker: -1}
-	s, err := newMicrophone("a", 0, talk)
-	if err != nil {
-		t.Fatal(err)
-	}
-	changed := make(chan struct{}, 1)
-	s.turnChanged = changed
-	s.muted.Store(true)
-	start, turns := time.Unix(0, 0), 0
+	toggled := make(chan struct{}, 1)
+	s := sourcesOf(t, Plan{}, Group{Microphones: 1, MutedMicrophones: 1}, toggled)[0]
 	var unmuted time.Duration
-	for at := time.Duration(0); at < 2*time.Minute; at += audioInterval {
+	turns := 0
+	for at := time.Duration(0); at < 2*time.Minute; at += script.SlotLength {
 		before := s.number
-		s.tick(start.Add(at), start, nil, nil)
-		if s.number != before && (s.muted.Load() || at-unmuted < unmuteLead) {
-			t.Fatalf("speech at %s; muted %t, unmuted at %s", at, s.muted.Load(), unmuted)
-		}
+		s.tick(s.room.start.Add(at), nil, nil)
 		select {
-		case <-changed:
-			if s.mute(nil, !s.hasTurn.Load()); !s.muted.Load() {
+		case <-toggled:
+			if !s.muted.Load() {
 				unmuted = at
 				turns++
 			}
 		default:
+		}
+		if s.number != before && (s.muted.Load() || at-unmuted < 450*time.Millisecond) {
+			t.Fatalf("speech at %s; muted %t, unmuted at %s", at, s.muted.Load(), unmuted)
 		}
 	}
 	if turns < 5 || s.number < 1000 {

@@ -4,21 +4,22 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"runtime"
 	"sync"
 	"time"
 
 	"maille/bench/load/result"
+	"maille/bench/load/script"
 )
 
 // Meetings is a load that grows while it runs. Each meeting has the participants of all groups of a plan. Its methods
 // must be called from one goroutine.
 type Meetings struct {
 	// The meetings are spread over several runs, because the sender and the collector of one can use only two cores.
-	runs   []*run
-	count  int
-	videos int // displayed by all participants together
+	runs  []*run
+	count int
 
 	ctx                   context.Context // ends when the participants are to leave
 	leave, stop           context.CancelFunc
@@ -30,6 +31,7 @@ func StartMeetings(p Plan) (*Meetings, error) {
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
+	p.Independent = true
 	for i := range p.Groups {
 		p.Groups[i].Rooms = MaxParticipants // so that rooms are numbered
 	}
@@ -37,7 +39,7 @@ func StartMeetings(p Plan) (*Meetings, error) {
 	m := &Meetings{stop: stop}
 	m.ctx, m.leave = context.WithCancel(working)
 	for i := range max(runtime.GOMAXPROCS(0)/2, 1) {
-		r := newRun(p, true)
+		r := newRun(p)
 		m.runs = append(m.runs, r)
 		m.workers.Go(func() { r.collector.run(working.Done()) })
 		m.workers.Go(func() { r.sender.run(working, rand.New(rand.NewPCG(p.Seed, uint64(i)))) })
@@ -54,70 +56,63 @@ func (m *Meetings) Grow(ctx context.Context, n int, interval time.Duration) erro
 		r.mu.Unlock()
 	}
 	for due := time.Now(); m.count < n; m.count++ {
-		added, err := m.runs[m.count%len(m.runs)].addMeeting(m.count)
+		if !wait(ctx, time.Until(due)) {
+			return ctx.Err()
+		}
+		room, err := m.runs[m.count%len(m.runs)].addMeeting(m.count, interval)
 		if err != nil {
 			return fmt.Errorf("bench: %w", err)
 		}
-		m.videos += displayedVideos(added)
-		for _, one := range added {
-			if !wait(ctx, time.Until(due)) {
-				return ctx.Err()
-			}
-			due = due.Add(interval)
+		for _, one := range room.participants {
 			m.participants.Go(func() { one.simulate(m.ctx) })
+		}
+		due = due.Add(interval * time.Duration(len(room.participants)))
+		if !wait(ctx, time.Until(due.Add(-interval))) { // the last one's arrival
+			return ctx.Err()
 		}
 	}
 	return nil
 }
 
-// addMeeting creates the participants of the meeting with the given index.
-func (r *run) addMeeting(index int) ([]*participant, error) {
-	r.sender.mu.Lock()
-	defer r.sender.mu.Unlock()
-	first, talks := len(r.participants), make(map[string]*conversation)
-	for i := range r.plan.Groups {
-		g := &r.plan.Groups[i]
+// addMeeting starts the meeting with the given index, whose participants arrive one per interval.
+func (r *run) addMeeting(index int, interval time.Duration) (*localRoom, error) {
+	var seats []seat
+	for _, g := range r.plan.cast() {
 		for n := range g.People {
-			one, err := r.newParticipant(g, index*g.People+n, talks)
-			if err != nil {
-				return nil, err
-			}
-			r.participants = append(r.participants, one)
+			seats = append(seats, seat{g, index*g.People + n})
 		}
 	}
-	return r.participants[first:], nil
+	arrival := func(member int, _ seat) time.Duration { return time.Duration(member) * interval }
+	room, err := r.populate(r.plan.newRoom(seats[0].group.roomName(index), index, seats, arrival, 0))
+	if err == nil {
+		r.open(room, time.Now())
+	}
+	return room, err
 }
 
-// displayedVideos returns how many videos the participants of a meeting display in total. It does not depend on what the
-// server announces, so that a track that is never offered counts as missing.
-func displayedVideos(meeting []*participant) (n int) {
-	for _, viewer := range meeting {
-		plan := &viewer.run.plan
-		if plan.Steady && len(viewer.sources) > 0 {
-			continue
-		}
-		var all []remoteVideo
-		for _, other := range meeting {
-			for _, s := range other.sources {
-				if other != viewer && s.isVideo() {
-					all = append(all, remoteVideo{sid: other.identity + s.kind.String(), muted: s.muted.Load()})
-				}
-			}
-		}
-		for _, size := range tileSizes(plan.Layout, 0, all, "") {
-			if size != (tile{}) {
-				n++
+// measureFrom restarts the ledgers. It returns how many videos the participants should display in total.
+func (h *collector) measureFrom(start time.Time, layout script.Layout) (videos int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, r := range h.rooms {
+		at := start.Sub(r.start)
+		r.ledger.Measure(at, math.MaxInt64)
+		on := r.script.Videos(nil, layout, at)
+		for member, p := range r.participants {
+			if tiles, _ := layout.Tiles(on, member, 0); p.subscribes() {
+				videos += len(tiles)
 			}
 		}
 	}
-	return n
+	return videos
 }
 
 // Measure returns what the participants receive during the next d. Join times, join errors and disconnections count
 // from the last call of Grow.
 func (m *Meetings) Measure(ctx context.Context, d time.Duration) (*result.Window, error) {
-	start := time.Now()
+	start, w := time.Now(), new(result.Window)
 	for _, r := range m.runs {
+		w.Videos += r.collector.measureFrom(start, script.Layout(r.plan.Layout))
 		if _, err := r.second(start); err != nil { // removes the earlier latencies from the collector
 			return nil, err
 		}
@@ -128,7 +123,6 @@ func (m *Meetings) Measure(ctx context.Context, d time.Duration) (*result.Window
 	if !wait(ctx, d) {
 		return nil, ctx.Err()
 	}
-	w := &result.Window{Videos: m.videos}
 	for _, r := range m.runs {
 		if err := r.addTo(w); err != nil {
 			return nil, err
@@ -153,9 +147,12 @@ func (r *run) addTo(w *result.Window) error {
 	part := result.Result{People: r.results.People, Join: r.results.Join.Clone(), Paths: r.results.Paths}
 	part.People.Disconnections = maps.Clone(part.People.Disconnections)
 	part.People.Errors, part.People.Regions = maps.Clone(part.People.Errors), nil
+	part.People.Elsewhere = maps.Clone(part.People.Elsewhere)
 	r.mu.Unlock()
 	part.People.Planned, part.People.Joined = len(r.participants), last.People
 	r.collector.finish(&part, r.plan.Regions, now)
+	r.collector.auditRosters(now)
+	r.collector.closeAccounts(&part, r.plan.Regions)
 	w.Merge(&part)
 	w.Machines, w.Tainted = []result.Machine{machine}, machineReasons(machine) // the same for all runs
 	if w.Behind == nil {

@@ -25,12 +25,12 @@ const (
 )
 
 // subscribeAsPage subscribes to the videos on screen and to audio.
-func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
+func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]request) {
 	p.slowListeners(sizes)
 	var dropped []string
-	added := make(map[tile][]string)
+	added := make(map[request][]string)
 	for sid, size := range sizes {
-		if before := p.requested[sid]; size != before && size == (tile{}) {
+		if before := p.requested[sid]; size != before && size == (request{}) {
 			dropped = append(dropped, sid)
 		} else if size != before {
 			added[size] = append(added[size], sid)
@@ -39,7 +39,7 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 	}
 	heard, unheard := p.hear(c.Join().GetServerInfo().GetDebugInfo())
 	if dropped = append(dropped, unheard...); len(heard) > 0 {
-		added[tile{}] = heard
+		added[request{}] = heard
 	}
 
 	// A closed connection is detected elsewhere.
@@ -48,22 +48,23 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]tile) {
 	}
 	for size, sids := range added {
 		_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
-			TrackSids: sids, Width: size.width, Height: size.height, Fps: size.fps, Priority: urgentPriority,
+			TrackSids: sids, Width: size.Width, Height: size.Height, Fps: size.fps, Priority: urgentPriority,
 		}}})
 		_ = c.Subscribe(true, sids...)
 	}
 }
 
-func (p *participant) slowListeners(sizes map[string]tile) {
+func (p *participant) slowListeners(sizes map[string]request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var listeners []string
 	paged := false
 	for name, videos := range p.videos {
 		for _, v := range videos {
-			if sizes[v.sid] == (tile{}) {
+			if sizes[v.sid] == (request{}) {
 				paged = paged || !v.muted
-			} else if microphone := p.microphones[name]; !v.screen && (microphone == nil || microphone.Muted) {
+			} else if microphone := p.microphones[name]; v.source != livekit.TrackSource_SCREEN_SHARE &&
+				(microphone == nil || microphone.Muted) {
 				listeners = append(listeners, v.sid)
 			}
 		}
@@ -119,12 +120,16 @@ func nameOf(p *livekit.ParticipantInfo) string {
 func (p *participant) newToken(ctx context.Context) (string, error) {
 	plan := &p.run.plan
 	if plan.Link == "" {
-		return auth.Mint(plan.Key.ID, plan.Key.Secret, &auth.Claims{Identity: p.identity, Name: p.identity, Video: &auth.Grants{RoomJoin: true, Room: p.room}}, auth.DefaultTTL)
+		grants := &auth.Grants{RoomJoin: true, Room: p.room.name}
+		claims := &auth.Claims{Identity: p.identity, Name: p.identity, Video: grants}
+		return auth.Mint(plan.Key.ID, plan.Key.Secret, claims, auth.DefaultTTL)
 	}
+	p.stage.Store(&stageAsking)
 	for {
 		if err := p.guest.ask(ctx, plan.Link, p.identity); err != nil || p.guest.Token != "" {
 			return p.guest.Token, err
 		}
+		p.stage.Store(&stageWaiting)
 		if !wait(ctx, admissionPollInterval) {
 			return "", errors.New("still in the waiting room")
 		}

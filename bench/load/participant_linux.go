@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,7 +14,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/bench/load/client"
-	"maille/bench/load/stamp"
+	"maille/bench/load/ledger"
 	"maille/proto/livekit"
 )
 
@@ -38,61 +37,102 @@ const (
 // repeated.
 var retryDelays = [...]time.Duration{0, 300 * time.Millisecond, 1200 * time.Millisecond, 2700 * time.Millisecond, 4800 * time.Millisecond, 7 * time.Second}
 
+// The steps of a join attempt, as the reason why a participant has not joined yet.
+var (
+	stageAsking     = "the meeting service has not answered"
+	stageWaiting    = "in the waiting room; admit the guests, or use a link that needs no admission"
+	stageConnecting = "signalling or media has not connected"
+	stagePublishing = "the server has not accepted the tracks"
+)
+
 // participant is one simulated participant.
 type participant struct {
 	run      *run
 	group    *Group
-	room     string
+	room     *room
+	member   int // index in the room's script
 	identity string
 	single   bool // joins with one peer connection for both directions
 	rand     *rand.Rand
 	sources  []*source
 	receiver *receiver
+	account  *ledger.Subscriber // guarded by collector.mu
 	// connected is read by other goroutines.
 	connected atomic.Bool
 	heardAt   atomic.Int64 // Unix ns; any signalling message resets livekit-client's ping timeout
-	// changed is signalled when the video tracks or the active speaker have changed since the last updateLayout.
+	// changed is signalled when the tracks or the tiles have changed since the last updateLayout.
 	changed chan struct{}
 	// moved is set when another node has taken over the session.
 	moved atomic.Bool
 	// resumed is signalled when the server accepts a resume.
 	resumed chan struct{}
-	// turn is signalled when it becomes, or stops being, this participant's turn to speak. It is used only for
-	// microphones that are otherwise muted.
-	turn    chan struct{}
-	cameras atomic.Bool // a camera was on when the participant joined
-	joined  bool        // guarded by run.mu
+	// toggled is signalled when the script mutes or unmutes a source.
+	toggled chan struct{}
+	// outbox holds the IDs of the chat messages to send.
+	outbox chan int
+	// stage is the step of the join attempt that is in progress, or nil.
+	stage    atomic.Pointer[string]
+	cameras  atomic.Bool // a camera was on when the participant joined
+	joined   bool        // guarded by run.mu
+	servedBy []string    // the other regions that have served it; guarded by run.mu
 
 	// Fingerprints of the server's certificates, as seen in its offers and in its answers. These fields are owned by
 	// the goroutine that calls signal.
 	offers, answers string
 
 	mu          sync.Mutex // guards the fields below, which the signal method updates
-	videos      map[string][]remoteVideo
-	speaker     string
-	names       map[string]string             // identities by sid
-	left        []remoteVideo                 // tracks whose publishers left deliberately since the last updateLayout
+	roster      roster
+	videos      map[string][]remoteVideo      // by identity
 	microphones map[string]*livekit.TrackInfo // by identity
 
 	// The remaining fields are owned by the goroutine that calls simulate.
-	page       int
-	layout     []remoteVideo   // scratch space of updateLayout
-	requested  map[string]tile // sizes last sent to the server
-	token      string          // latest token of a dropped session; SDKs rejoin with it
+	requested  map[string]request // last sent to the server, by sid
+	expected   map[uint32]bool    // the displayed videos, by the ID in their stamps
+	token      string             // latest token of a dropped session; SDKs rejoin with it
 	guest      guest
 	heard      []string // subscribed microphones, the most recently open last
 	shared     bool     // livekit.SharedAudio has been requested
 	dropReason string   // why attend has returned
 }
 
-// simulate keeps the participant in the meeting until ctx is done.
+// simulate keeps the participant in the meeting until ctx is done, except while the script has it absent.
 func (p *participant) simulate(ctx context.Context) {
-	for attempt := 0; ctx.Err() == nil; attempt++ {
-		if !wait(ctx, retryDelays[min(attempt, len(retryDelays)-1)]) {
+	for p.awaitEntry(ctx) {
+		departure, leaves := p.room.script.NextDeparture(p.member, time.Since(p.room.start))
+		if !leaves {
+			p.stay(ctx)
 			return
 		}
-		dialled := time.Now()
+		visit, leave := context.WithDeadline(ctx, p.room.start.Add(departure))
+		p.stay(visit)
+		leave()
+		if ctx.Err() == nil {
+			p.receiver.leave()
+			p.token = ""
+		}
+	}
+}
+
+// awaitEntry waits until the script has the participant present. It returns false if ctx is done first.
+func (p *participant) awaitEntry(ctx context.Context) bool {
+	for ctx.Err() == nil {
+		since, present := p.room.script.Present(p.member, time.Since(p.room.start))
+		if present {
+			return true
+		}
+		wait(ctx, time.Until(p.room.start.Add(since)))
+	}
+	return false
+}
+
+// stay joins the meeting, and rejoins it whenever the session is lost, until ctx is done.
+func (p *participant) stay(ctx context.Context) {
+	dialled := time.Now() // the first attempt, because a user also waits through the failed ones
+	for attempt := 0; wait(ctx, retryDelays[min(attempt, len(retryDelays)-1)]); attempt++ {
 		c, err := p.join(ctx, attempt)
+		if ctx.Err() == nil { // otherwise the result reports the stage
+			p.stage.Store(nil)
+		}
 		if err != nil {
 			if strings.Contains(err.Error(), "HTTP 401") {
 				p.token = "" // a real application would fetch a new token
@@ -103,36 +143,22 @@ func (p *participant) simulate(ctx context.Context) {
 			}
 			continue
 		}
-		p.run.joined(p, dialled, time.Now(), p.cameras.Load())
 		joinedAt := time.Now()
-		away := p.attend(ctx, c)
-		for away == 0 {
-			next := p.reconnect(ctx, c)
-			if next == nil {
-				break
-			}
+		p.run.joined(p, dialled, joinedAt, p.cameras.Load())
+		for next := c; next != nil; next = p.reconnect(ctx, c) {
 			c = next
-			away = p.attend(ctx, c)
+			p.attend(ctx, c)
 		}
 		for _, s := range p.sources {
-			s.away.Store(away > 0)
 			s.detach()
 		}
-		if ctx.Err() != nil || away > 0 {
+		if ctx.Err() != nil {
 			_ = c.Close()
 		} else {
 			_ = c.Drop()
 		}
 		p.receiver.reset()
-		if away > 0 {
-			p.receiver.leave()
-			p.token = ""
-		} else {
-			p.token = c.Token()
-		}
-		if !wait(ctx, away) {
-			return
-		}
+		p.token, dialled = c.Token(), time.Now()
 		if time.Since(joinedAt) > stableSession {
 			attempt = -1
 		}
@@ -161,10 +187,12 @@ func (p *participant) join(ctx context.Context, attempt int) (*client.Client, er
 	if err != nil {
 		return nil, err
 	}
+	p.stage.Store(&stageConnecting)
 	c, err := p.connect(ctx, attempt, cmp.Or(p.token, token), nil)
 	if err != nil {
 		return nil, err
 	}
+	p.stage.Store(&stagePublishing)
 	for _, s := range p.sources {
 		if err := s.publish(ctx, c, plan.Codec); err != nil {
 			return nil, errors.Join(fmt.Errorf("publish: %w", err), c.Drop())
@@ -183,16 +211,17 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	p.offers, p.answers = "", ""
 	p.moved.Store(false)
 	p.mu.Lock()
-	p.requested, p.heard, p.shared = make(map[string]tile), nil, false
+	p.requested, p.heard, p.shared = make(map[string]request), nil, false
 	if after == nil {
-		p.videos, p.names, p.microphones = make(map[string][]remoteVideo), make(map[string]string), make(map[string]*livekit.TrackInfo)
+		p.videos, p.microphones = make(map[string][]remoteVideo), make(map[string]*livekit.TrackInfo)
+		clear(p.roster)
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
 		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium, BuiltInPage: p.run.plan.BuiltInPage,
 		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal, RawMedia: p.run.plan.capabilities(), Roster: &p.run.roster,
-		NoAutoSubscribe: p.run.plan.Layout == "none" || p.run.plan.BuiltInPage || p.run.plan.Steady && len(p.sources) > 0,
-		After:           after, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
+		NoAutoSubscribe: !p.subscribes() || p.run.plan.BuiltInPage, OnData: p.readChat,
+		After: after, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
 	})
 	if err != nil {
 		return nil, err
@@ -201,9 +230,10 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	return c, nil
 }
 
-// attend runs the participant's activities until the connection closes or ctx is done. If the participant leaves
-// temporarily, it returns how long to stay away.
-func (p *participant) attend(ctx context.Context, c *client.Client) (away time.Duration) {
+func (p *participant) subscribes() bool { return p.room.script.Members[p.member].Subscribes }
+
+// attend runs the participant's activities until the connection closes or ctx is done.
+func (p *participant) attend(ctx context.Context, c *client.Client) {
 	p.heardAt.Store(time.Now().UnixNano())
 	p.connected.Store(true)
 	defer p.connected.Store(false)
@@ -215,48 +245,43 @@ func (p *participant) attend(ctx context.Context, c *client.Client) (away time.D
 	defer pongTimer.Stop()
 	var debounce <-chan time.Time
 	changed := p.changed
-	leave, page, mute, chat := p.afterRandom(p.run.plan.Return), p.afterRandom(p.run.plan.Page), p.afterRandom(p.run.plan.Mute), p.afterRandom(p.run.plan.Chat)
+	page := p.afterRandom(p.run.plan.Page)
+	notify(p.changed) // a new connection has requested nothing yet
 	for {
 		select {
 		case <-ctx.Done():
-			return 0
+			return
 		case <-c.Left():
 			p.dropReason = reason(c.Err())
-			return 0
-		case <-leave:
-			return awayTime
+			return
 		case <-pongTimer.C: // like livekit-client, time out without waiting for the next ping
 			left := timeout - time.Since(time.Unix(0, p.heardAt.Load()))
 			if left <= 0 {
 				p.dropReason = "no pong within " + timeout.String()
-				return 0
+				return
 			}
 			pongTimer.Reset(left)
 		case <-ping.C:
 			if c.Subscriber().ConnectionState() >= webrtc.PeerConnectionStateFailed {
 				p.dropReason = "the media connection failed"
-				return 0
+				return
 			}
 			_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_PingReq{PingReq: &livekit.Ping{Timestamp: time.Now().UnixMilli()}}})
 		case <-page:
-			p.page++
-			notify(p.changed)
+			p.run.collector.mu.Lock()
+			p.account.Page++
+			p.run.collector.mu.Unlock()
 			page = p.afterRandom(p.run.plan.Page)
-		case <-mute:
+		case <-p.toggled:
 			for _, s := range p.sources {
-				s.mute(c, !s.muted.Load())
+				s.reportMute(c)
 			}
-			mute = p.afterRandom(p.run.plan.Mute)
-		case <-p.turn:
-			microphone := p.sources[0]
-			microphone.mute(c, !microphone.hasTurn.Load())
-		case <-chat:
-			_ = c.SendData(true, []byte("hello from "+p.identity))
-			chat = p.afterRandom(p.run.plan.Chat)
+		case id := <-p.outbox:
+			p.sendChat(ctx, c, id)
 		case <-changed:
 			if p.moved.Load() {
 				p.dropReason = "another node took the session over"
-				return 0
+				return
 			}
 			changed, debounce = nil, time.After(layoutDebounce)
 		case <-debounce:
@@ -266,9 +291,6 @@ func (p *participant) attend(ctx context.Context, c *client.Client) (away time.D
 	}
 }
 
-// awayTime is how long a participant that leaves temporarily stays away.
-const awayTime = 5 * time.Second
-
 // afterRandom returns a channel that fires after an exponentially distributed delay with the given mean. If mean is 0,
 // it never fires.
 func (p *participant) afterRandom(mean time.Duration) <-chan time.Time {
@@ -276,48 +298,4 @@ func (p *participant) afterRandom(mean time.Duration) <-chan time.Time {
 		return nil
 	}
 	return time.After(time.Duration(p.rand.ExpFloat64() * float64(mean)))
-}
-
-// updateLayout sends the displayed size of each video track to the server, as livekit-client does with adaptiveStream.
-func (p *participant) updateLayout(c *client.Client) {
-	p.mu.Lock()
-	all := p.layout[:0]
-	for _, videos := range p.videos {
-		for _, one := range videos {
-			if size, known := p.requested[one.sid]; !one.muted || !known || size != (tile{}) { // most tracks are muted and already hidden
-				all = append(all, one)
-			}
-		}
-	}
-	speaker, left := p.speaker, p.left
-	p.left, p.layout = nil, all
-	p.mu.Unlock()
-	sizes := tileSizes(p.run.plan.Layout, p.page, all, speaker)
-	now := time.Now().UnixNano()
-	p.run.collector.mu.Lock()
-	stillHidden := func(one remoteVideo) bool {
-		size, known := p.requested[one.sid]
-		return known && size == tile{} && sizes[one.sid] == tile{}
-	}
-	for _, one := range append(left, slices.DeleteFunc(all, stillHidden)...) { // a publisher that has rejoined is in both lists
-		source := livekit.TrackSource_CAMERA
-		if one.screen {
-			source = livekit.TrackSource_SCREEN_SHARE
-		}
-		p.receiver.stats.Expect(stamp.Track(one.identity, int32(source)), sizes[one.sid] != tile{}, now)
-	}
-	p.run.collector.mu.Unlock()
-	if p.run.plan.BuiltInPage {
-		p.subscribeAsPage(c, sizes)
-		return
-	}
-	for sid, size := range sizes {
-		if known, ok := p.requested[sid]; ok && known == size {
-			continue
-		}
-		p.requested[sid] = size
-		_ = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_TrackSetting{TrackSetting: &livekit.UpdateTrackSettings{
-			TrackSids: []string{sid}, Disabled: size == tile{}, Width: size.width, Height: size.height,
-		}}})
-	}
 }

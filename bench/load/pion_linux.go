@@ -137,7 +137,7 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.SetNet(mediaio.Network{Net: n, Coalesced: !p.run.unbatched, Opened: p.receiver.addSocket})
+	s.SetNet(mediaio.Network{Net: n, Coalesced: !p.run.plan.Independent, Opened: p.receiver.addSocket})
 	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
 }
 

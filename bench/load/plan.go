@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"maille/bench/load/clip"
+	"maille/bench/load/result"
+	"maille/bench/load/script"
 )
 
 // Plan describes the work of one load generator process. It is sent to the process as JSON.
@@ -21,9 +24,8 @@ type Plan struct {
 	// Regions lists all regions of the run, in the same order in every process. It defaults to the regions of Groups.
 	Regions []string `json:"regions"`
 	Groups  []Group  `json:"groups"`
-	// Prefix is prepended to each identity. Processes that simulate participants in the same region need different
-	// prefixes.
-	Prefix string `json:"prefix"`
+	// Remote lists the groups that the other processes of the run simulate. Their URLs are not used.
+	Remote []Group `json:"remote,omitempty"`
 	// Participants join gradually during Ramp, except in its final Settle period. The measurement starts after Ramp and
 	// lasts for Duration.
 	Ramp     time.Duration `json:"ramp"`
@@ -36,21 +38,18 @@ type Plan struct {
 	// FrameRate is the frame rate of cameras and screen shares. The default and maximum is 30 fps. At lower rates, VP8
 	// and H264 keep their bitrate. The VP9 recording plays more slowly, so its bitrate falls in proportion.
 	FrameRate int `json:"frame_rate"`
-	// Talk is the fraction of time during which one of this process's participants is speaking in each room. The
-	// default and maximum is 1. The participants of a process take turns, so three processes with a Talk of 0.33
-	// produce as much speech as one process with a Talk of 1.
-	Talk float64 `json:"talk"`
 	// NoSimulcast makes cameras send a single encoding. VP9 always sends its layers in one stream.
 	NoSimulcast bool `json:"no_simulcast"`
 	// Steady produces a constant load, for comparing the resource usage of servers on identical traffic. All
 	// microphones send speech continuously, without the audio levels that servers use to select speakers, and
 	// publishers subscribe to nothing.
-	//
-	// Each camera and microphone sends within 1 ms of its own schedule, as independent clients do. By default they all
-	// send together every 10 ms, which uses less CPU both here and on the servers. UDP GRO is also disabled, so the
-	// cost of splitting a server's UDP_SEGMENT batches is charged to the server, as with a NIC that has no segmentation
-	// offload.
+	// It implies Independent.
 	Steady bool `json:"steady"`
+	// Independent makes each camera and microphone send within 1 ms of its own schedule, as real clients do. Otherwise
+	// they all send together every 10 ms, which uses less CPU both here and on the servers. It also disables UDP GRO,
+	// so the cost of splitting a server's UDP_SEGMENT batches is charged to the server, as with a NIC that has no
+	// segmentation offload.
+	Independent bool `json:"independent,omitempty"`
 	// Chromium makes every participant signal like livekit-client in Chromium: one peer connection, offers with
 	// Chromium's codec lists in each m-line, and WebSocket compression. Otherwise every second participant uses two
 	// peer connections, and offers list four codecs.
@@ -68,6 +67,15 @@ type Plan struct {
 	Page   time.Duration `json:"page"`
 	Mute   time.Duration `json:"mute"`
 	Chat   time.Duration `json:"chat"`
+}
+
+// Hooks connects a run to the process that started it. Both functions are optional.
+type Hooks struct {
+	// Ready is called when the run is prepared, which starts when it returns. The processes of one run must start
+	// together, because each follows the same script by its own clock.
+	Ready func() error
+	// Progress is called once a second.
+	Progress func(result.Snapshot)
 }
 
 // Key is an API key and secret for the servers under test.
@@ -98,7 +106,9 @@ type Group struct {
 // Limits of a plan.
 const (
 	MaxParticipants = 10_000 // each uses about 200 kB of memory and two sockets
-	maxRegions      = 255    // a stamp stores the region in one byte
+	// MaxRunParticipants limits all processes together, so that a typo cannot exhaust the machines.
+	MaxRunParticipants = 20_000
+	maxRegions         = 255 // a stamp stores the region in one byte
 )
 
 // The valid range of Plan.FrameRate. Below the minimum, receivers would mistake the interval between frames for a
@@ -106,14 +116,6 @@ const (
 const MinFrameRate, MaxFrameRate = 15, 30
 
 func (p *Plan) frameInterval() time.Duration { return time.Second / time.Duration(p.FrameRate) }
-
-// startsMuted reports whether track n of a room's tracks of one kind, in join order, is one of the muted ones.
-func (p *Plan) startsMuted(n, tracks, muted int) bool {
-	if p.MutedLast {
-		return n >= tracks-muted
-	}
-	return n < muted
-}
 
 // frameSizes returns the width and height of a camera's layers, smallest first.
 func (p *Plan) frameSizes() [3][2]int {
@@ -126,15 +128,11 @@ func (p *Plan) frameSizes() [3][2]int {
 // check validates the plan and fills in defaults.
 func (p *Plan) check() error {
 	p.Layout, p.Codec = cmp.Or(p.Layout, "speaker"), cmp.Or(p.Codec, "vp8")
-	p.Talk = cmp.Or(p.Talk, 1)
-	if !(p.Talk > 0 && p.Talk <= 1) {
-		return fmt.Errorf("invalid talk fraction %g; it must be greater than 0 and at most 1", p.Talk)
-	}
 	if p.FrameRate = cmp.Or(p.FrameRate, MaxFrameRate); p.FrameRate < MinFrameRate || p.FrameRate > MaxFrameRate {
 		return fmt.Errorf("invalid frame rate %d; it must be between %d and %d", p.FrameRate, MinFrameRate, MaxFrameRate)
 	}
-	if err := checkLayout(p.Layout); err != nil {
-		return err
+	if !slices.Contains(script.Layouts, p.Layout) {
+		return fmt.Errorf("unknown layout %q; use one of %s", p.Layout, strings.Join(script.Layouts, ", "))
 	}
 	if mimes[p.Codec] == "" {
 		return fmt.Errorf("unknown codec %q; use one of vp8, vp9, h264", p.Codec)
@@ -145,32 +143,53 @@ func (p *Plan) check() error {
 	if p.Duration <= 0 || p.Ramp < 0 {
 		return fmt.Errorf("invalid duration %s or ramp %s; use a positive duration such as 30s", p.Duration, p.Ramp)
 	}
-	participants := 0
-	p.Groups = slices.Clone(p.Groups)
-	for i := range p.Groups {
-		g := &p.Groups[i]
-		g.Rooms, g.Room = max(g.Rooms, 1), cmp.Or(g.Room, "bench")
-		participants += g.People * g.Rooms
-		if g.People <= 0 || g.Cameras < 0 || g.Microphones < 0 || g.Screens < 0 || max(g.Cameras, g.Microphones, g.Screens) > g.People {
-			return fmt.Errorf("region %s: %d participants cannot publish %d cameras, %d microphones and %d screens; each participant can publish at most one of each",
-				g.Region, g.People, g.Cameras, g.Microphones, g.Screens)
-		}
+	p.Independent = p.Independent || p.Steady
+	p.Groups, p.Remote = slices.Clone(p.Groups), slices.Clone(p.Remote)
+	participants, err := p.checkGroups(p.Groups)
+	if err != nil {
+		return err
+	}
+	if participants == 0 || participants > MaxParticipants {
+		return fmt.Errorf("the plan has %d participants; one process can simulate 1 to %d",
+			participants, MaxParticipants)
+	}
+	remote, err := p.checkGroups(p.Remote)
+	if err != nil {
+		return err
+	}
+	if participants+remote > MaxRunParticipants {
+		return fmt.Errorf("the run has %d participants; the limit is %d", participants+remote, MaxRunParticipants)
+	}
+	for _, g := range p.Groups {
 		for _, to := range append([]string{g.URL}, g.Others...) {
 			if u, err := url.Parse(to); err != nil || u.Scheme != "ws" && u.Scheme != "wss" || u.Host == "" {
 				return fmt.Errorf("region %s: invalid URL %q; use a URL such as ws://127.0.0.1:7880", g.Region, to)
 			}
 		}
-		if !slices.Contains(p.Regions, g.Region) {
-			p.Regions = append(slices.Clone(p.Regions), g.Region)
-		}
-	}
-	if participants == 0 || participants > MaxParticipants {
-		return fmt.Errorf("the plan has %d participants; one process can simulate 1 to %d", participants, MaxParticipants)
 	}
 	if len(p.Regions) > maxRegions {
 		return fmt.Errorf("the plan has %d regions; the limit is %d", len(p.Regions), maxRegions)
 	}
 	return nil
+}
+
+// checkGroups validates groups, fills in their defaults and returns the number of their participants.
+func (p *Plan) checkGroups(groups []Group) (participants int, err error) {
+	for i := range groups {
+		g := &groups[i]
+		g.Rooms, g.Room = max(g.Rooms, 1), cmp.Or(g.Room, "bench")
+		participants += min(g.People, MaxRunParticipants+1) * min(g.Rooms, MaxRunParticipants+1)
+		if g.People <= 0 || min(g.Cameras, g.Microphones, g.Screens) < 0 ||
+			max(g.Cameras, g.Microphones, g.Screens) > g.People {
+			return 0, fmt.Errorf("region %s: %d participants cannot publish %d cameras, %d microphones and %d screens; "+
+				"each participant can publish at most one of each",
+				g.Region, g.People, g.Cameras, g.Microphones, g.Screens)
+		}
+		if !slices.Contains(p.Regions, g.Region) {
+			p.Regions = append(slices.Clone(p.Regions), g.Region)
+		}
+	}
+	return participants, nil
 }
 
 // node returns the URL to use for a connection attempt. Attempts are numbered from 0.

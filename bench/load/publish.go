@@ -15,16 +15,13 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/clip"
-	"maille/bench/load/stamp"
+	"maille/bench/load/script"
 	"maille/proto/livekit"
 )
 
 const (
-	audioInterval = 20 * time.Millisecond
 	// silenceInterval is the packet interval of Opus during silence with DTX.
 	silenceInterval = 400 * time.Millisecond
-	// unmuteLead is how long a participant waits after unmuting before it starts to speak.
-	unmuteLead = 500 * time.Millisecond
 	// mutedFrames is how many frames a camera sends if it is published muted. LiveKit's server announces a track only
 	// after it has received media.
 	mutedFrames = 10
@@ -43,24 +40,18 @@ type source struct {
 	interval    time.Duration
 	due         time.Time
 	number      uint32
-	talk        *conversation // nil for video
-	speaker     int           // this participant's index in talk
-	lastAudioAt time.Time     // when the latest audio packet was sent
+	room        *room
+	member      int       // the publisher's index in the room's script
+	lastAudioAt time.Time // when the latest audio packet was sent
 	audio       *clip.Sound
-	video       []*clip.Video // by simulcast encoding
-	svc         *clip.SVC     // replaces video for VP9
-	sizes       []int         // mean frame size in bytes, by encoding
-	muted       atomic.Bool
-	away        atomic.Bool            // the participant left temporarily; subscribers must not count a gap
+	video       []*clip.Video          // by simulcast encoding
+	svc         *clip.SVC              // replaces video for VP9
+	sizes       []int                  // mean frame size in bytes, by encoding
+	muted       atomic.Bool            // follows the script
+	toggled     chan<- struct{}        // signalled when muted changes
 	out         atomic.Pointer[output] // nil while not connected
 	sent        atomic.Int64
 	requests    atomic.Int64 // keyframe requests received on earlier connections
-
-	// turnChanged is signalled when hasTurn changes. It is non-nil only for microphones that stay muted until it is
-	// their turn to speak.
-	turnChanged chan<- struct{}
-	hasTurn     atomic.Bool
-	turnStart   time.Time
 }
 
 // output is the published track that a source sends to on one connection.
@@ -73,26 +64,39 @@ type output struct {
 	keyframeRequests uint64 // keyframe request count as of the previous frame
 	sending          []bool // whether the previous frame was sent, by encoding
 	frames           int    // frames sent so far
+	muted            bool   // what the server was last told; owned by the participant's goroutine
 }
 
-func (s *source) isVideo() bool { return s.talk == nil }
+func (s *source) isVideo() bool { return s.kind != livekit.TrackSource_MICROPHONE }
 
-// newMicrophone creates a microphone and adds it to a conversation.
-func newMicrophone(identity string, region uint8, talk *conversation) (s *source, err error) {
-	s = &source{kind: livekit.TrackSource_MICROPHONE, interval: audioInterval, talk: talk, speaker: talk.speakers}
-	talk.speakers++
-	s.audio, err = clip.NewSound(stamp.Track(identity, int32(s.kind)), region)
-	return s, err
+// newSources creates what a member of a room publishes. They signal toggled when the script mutes or unmutes them.
+func newSources(r *room, member int, p *Plan, toggled chan<- struct{}) (sources []*source, err error) {
+	m, ids := &r.script.Members[member], r.tracks[member]
+	add := func(kind livekit.TrackSource, interval time.Duration, device script.Device) *source {
+		s := &source{kind: kind, interval: interval, room: r, member: member, toggled: toggled}
+		s.muted.Store(device == script.Muted)
+		sources = append(sources, s)
+		return s
+	}
+	region := uint8(m.Region)
+	if m.Microphone != script.None {
+		s := add(livekit.TrackSource_MICROPHONE, script.SlotLength, m.Microphone)
+		s.audio, err = clip.NewSound(ids.microphone, region)
+	}
+	if m.Camera != script.None && err == nil {
+		err = add(livekit.TrackSource_CAMERA, p.frameInterval(), m.Camera).loadVideo(ids.camera, region, p)
+	}
+	if m.Screen && err == nil {
+		err = add(livekit.TrackSource_SCREEN_SHARE, p.frameInterval(), script.On).loadVideo(ids.screen, region, p)
+	}
+	return sources, err
 }
 
-// newCamera creates a camera or screen share source.
-func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan) (*source, error) {
-	s := &source{kind: kind, interval: p.frameInterval()}
-	track := stamp.Track(identity, int32(kind))
+// loadVideo gives a camera or screen share its clips.
+func (s *source) loadVideo(track uint32, region uint8, p *Plan) (err error) {
 	if clip.Layered(p.Codec) {
-		var err error
 		s.svc, err = clip.NewSVC(track, region)
-		return s, err
+		return err
 	}
 	encodings := len(bitrates)
 	if p.NoSimulcast {
@@ -102,11 +106,11 @@ func newCamera(kind livekit.TrackSource, identity string, region uint8, p *Plan)
 		e := i + len(bitrates) - encodings
 		v, err := clip.NewVideo(p.Codec, uint8(e), track, region)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		s.video, s.sizes = append(s.video, v), append(s.sizes, bitrates[e]/8*int(s.interval)/int(time.Second))
 	}
-	return s, nil
+	return nil
 }
 
 // mimes maps codec names to MIME types.
@@ -125,7 +129,7 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 		req.Width, req.Height = largest.Width, largest.Height
 		req.SimulcastCodecs = []*livekit.SimulcastCodec{{Codec: codec, Cid: cid}}
 	}
-	o := &output{packets: make([]rtp.Packet, streams), sending: make([]bool, streams)}
+	o := &output{packets: make([]rtp.Packet, streams), sending: make([]bool, streams), muted: req.Muted}
 	o.wanted.Store(1<<streams - 1)
 	for i := range streams {
 		var opts []func(*webrtc.TrackLocalStaticRTP)
@@ -177,7 +181,6 @@ func (s *source) attach(o *output) error {
 		}
 	}
 	s.out.Store(o)
-	s.away.Store(false)
 	return nil
 }
 
@@ -189,6 +192,7 @@ func moveSources(ctx context.Context, c *client.Client, sources []*source) error
 	for _, s := range sources {
 		if o := s.detach(); o != nil {
 			next := &output{tracks: o.tracks, packets: make([]rtp.Packet, len(o.packets)), sending: make([]bool, len(o.sending))}
+			next.muted = o.muted
 			next.wanted.Store(o.wanted.Load())
 			moving, outputs, published = append(moving, s), append(outputs, next), append(published, o.Published)
 		}
@@ -235,10 +239,19 @@ func (s *source) detach() *output {
 	return o
 }
 
-// mute mutes or unmutes the source, and notifies the server.
-func (s *source) mute(c *client.Client, muted bool) {
-	if o := s.out.Load(); s.muted.Swap(muted) != muted && o != nil {
+// reportMute notifies the server if the source has been muted or unmuted.
+func (s *source) reportMute(c *client.Client) {
+	if o, muted := s.out.Load(), s.muted.Load(); o != nil && o.muted != muted {
+		o.muted = muted
 		_ = c.Mute(o.Info.Sid, muted) // a closed connection is detected elsewhere
+	}
+}
+
+// setMuted applies the script's state.
+func (s *source) setMuted(muted bool) {
+	if s.muted.Load() != muted {
+		s.muted.Store(muted)
+		notify(s.toggled)
 	}
 }
 
@@ -252,14 +265,16 @@ func (s *source) keyframes() int64 {
 }
 
 // tick sends the video frame or audio packet that is scheduled for now.
-func (s *source) tick(now, start time.Time, r *rand.Rand, buf []byte) {
-	if s.away.Load() {
-		return
+func (s *source) tick(now time.Time, r *rand.Rand, buf []byte) {
+	at := now.Sub(s.room.start)
+	if _, present := s.room.script.Present(s.member, at); !present {
+		return // subscribers must not count a gap
 	}
 	if !s.isVideo() {
-		s.speak(now, start, buf)
+		s.speak(now, int64(at/script.SlotLength), buf)
 		return
 	}
+	s.setMuted(s.kind == livekit.TrackSource_CAMERA && !s.room.script.CameraOn(s.member, at))
 	o := s.out.Load()
 	if s.muted.Load() && (o == nil || o.frames >= mutedFrames) {
 		return
@@ -307,16 +322,11 @@ func (s *source) send(o *output, stream int, payload []byte, marker bool) {
 }
 
 // speak sends 20 ms of audio, or an occasional DTX packet during silence. Browsers also send DTX packets while muted.
-func (s *source) speak(now, start time.Time, buf []byte) {
-	voice := s.talk.speaks(s.speaker, now.Sub(start))
-	if s.turnChanged != nil {
-		if s.hasTurn.Swap(voice) != voice {
-			s.turnStart = now
-			notify(s.turnChanged)
-		}
-		voice = voice && now.Sub(s.turnStart) >= unmuteLead
-	}
-	voice = voice && !s.muted.Load()
+func (s *source) speak(now time.Time, slot int64, buf []byte) {
+	at := time.Duration(slot) * script.SlotLength
+	_, open := s.room.script.MicrophoneOpen(s.member, at)
+	s.setMuted(!open)
+	voice := open && s.room.script.Speaks(s.member, at)
 	if voice {
 		s.number++
 	}
@@ -335,6 +345,7 @@ func (s *source) speak(now, start time.Time, buf []byte) {
 		level = speechLevel
 	}
 	if o.SetPacketLevel(p, level, voice) == nil {
+		s.audio.SetSlot(slot)
 		s.send(o, 0, s.audio.Packet(buf, s.number, voice, time.Now()), false)
 	}
 }

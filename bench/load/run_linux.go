@@ -2,19 +2,14 @@ package load
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
-	"net/url"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
 	"maille/bench/load/client"
 	"maille/bench/load/result"
-	"maille/proto/livekit"
 )
 
 // run is the state of a running plan.
@@ -24,8 +19,6 @@ type run struct {
 	collector    *collector
 	sender       *sender
 	roster       client.Roster
-	// unbatched turns off the batching that saves CPU time here, but also on the servers; see Plan.Steady.
-	unbatched bool
 
 	mu      sync.Mutex // guards results
 	results result.Result
@@ -46,15 +39,30 @@ type counts struct {
 	generator             time.Duration
 }
 
-// Run executes the plan and returns the measurements. It calls progress once a second. If ctx is cancelled, it returns
-// the measurements taken so far.
-func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.Result, error) {
+// Run executes the plan and returns the measurements. If ctx is cancelled, it returns the measurements taken so far.
+func Run(ctx context.Context, p Plan, hooks Hooks) (*result.Result, error) {
 	if err := p.check(); err != nil {
 		return nil, fmt.Errorf("bench: %w", err)
 	}
-	r := newRun(p, p.Steady)
-	if err := r.createParticipants(); err != nil {
-		return nil, fmt.Errorf("bench: %w", err)
+	r := newRun(p)
+	var rooms []*localRoom
+	for _, room := range p.rooms() {
+		local, err := r.populate(room)
+		if err != nil {
+			return nil, fmt.Errorf("bench: %w", err)
+		}
+		room.ledger.Measure(p.Ramp, p.Ramp+p.Duration)
+		rooms = append(rooms, local)
+	}
+	if hooks.Ready != nil {
+		if err := hooks.Ready(); err != nil {
+			return nil, err
+		}
+	}
+	out := &r.results
+	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.participants)
+	for _, room := range rooms {
+		r.open(room, out.Begun)
 	}
 	// The participants must leave before the collector and the sender stop.
 	done := make(chan struct{})
@@ -66,14 +74,8 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 	defer stop()
 	others.Go(func() { r.sender.run(senderCtx, rand.New(rand.NewPCG(p.Seed, 1))) })
 
-	out := &r.results
-	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.participants)
-	for i, one := range r.participants {
-		participants.Go(func() {
-			if wait(meeting, (p.Ramp-p.Settle)*time.Duration(i)/time.Duration(len(r.participants))) {
-				one.simulate(meeting)
-			}
-		})
+	for _, one := range r.participants {
+		participants.Go(func() { one.simulate(meeting) })
 	}
 	others.Go(func() {
 		// Collecting the garbage of many joins delays the sender for up to a second. Halfway through the settling time,
@@ -82,9 +84,18 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 			runtime.GC()
 		}
 	})
-	err := r.measure(meeting, progress)
+	err := r.measure(meeting, hooks.Progress)
 	if err == nil {
 		err = r.finish()
+	}
+	if err == nil && r.before != nil {
+		if meeting.Err() == nil { // otherwise the participants are already leaving
+			r.collector.auditRosters(time.Now())
+		}
+		wait(meeting, time.Until(out.Begun.Add(p.Ramp+p.Duration+p.linger())))
+		r.mu.Lock()
+		r.collector.closeAccounts(out, p.Regions)
+		r.mu.Unlock()
 	}
 	end()
 	participants.Wait()
@@ -95,90 +106,60 @@ func Run(ctx context.Context, p Plan, progress func(result.Snapshot)) (*result.R
 	return out, err
 }
 
-func newRun(p Plan, unbatched bool) *run {
+func newRun(p Plan) *run {
 	start := time.Now()
 	s := &sender{start: start, interval: sendInterval}
-	if unbatched {
-		s.interval = unbatchedSendInterval
+	if p.Independent {
+		s.interval = independentSendInterval
 	}
-	return &run{plan: p, collector: newCollector(len(p.Regions), epoch(start)), sender: s, unbatched: unbatched}
+	return &run{plan: p, collector: newCollector(len(p.Regions), epoch(start)), sender: s}
 }
 
-// createParticipants creates the participants, interleaving the groups so that they join in round-robin order.
-func (r *run) createParticipants() error {
-	p := &r.plan
-	talks := make(map[string]*conversation) // by room
-	for n := 0; ; n++ {
-		before := len(r.participants)
-		for i := range p.Groups {
-			g := &p.Groups[i]
-			if n >= g.People*g.Rooms {
-				continue
-			}
-			one, err := r.newParticipant(g, n, talks)
-			if err != nil {
-				return err
-			}
-			r.participants = append(r.participants, one)
-		}
-		if len(r.participants) == before {
-			return nil
-		}
-	}
-}
-
-// newParticipant creates participant n of a group. Every second participant uses a single peer connection. If
-// Plan.Chromium is set, they all do.
-func (r *run) newParticipant(g *Group, n int, talks map[string]*conversation) (*participant, error) {
-	p := &r.plan
-	region := 0
-	for i, name := range p.Regions {
-		if name == g.Region {
-			region = i
-		}
-	}
-	one := &participant{
-		run: r, group: g, room: g.Room, identity: fmt.Sprintf("%s%s-%d", p.Prefix, g.Region, n), single: p.Chromium || n%2 == 1 && !p.BuiltInPage,
-		rand: rand.New(rand.NewPCG(p.Seed, uint64(region)<<32|uint64(n))), changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1),
-		turn: make(chan struct{}, 1),
-	}
-	if g.Rooms > 1 {
-		one.room = fmt.Sprintf("%s-%d", g.Room, n/g.People+1)
-	}
-	one.receiver = r.collector.add(region, one.rand.Uint32())
-	one.receiver.stats.FrameInterval = p.frameInterval()
-	for _, k := range []struct {
-		kind        livekit.TrackSource
-		have, muted int
-	}{
-		{livekit.TrackSource_MICROPHONE, g.Microphones, g.MutedMicrophones},
-		{livekit.TrackSource_CAMERA, g.Cameras, g.MutedCameras},
-		{livekit.TrackSource_SCREEN_SHARE, g.Screens, 0},
-	} {
-		if n%g.People >= k.have {
+// populate creates the participants of a room that this process simulates.
+func (r *run) populate(room *room) (*localRoom, error) {
+	local := &localRoom{room: room, participants: make(map[int]*participant)}
+	for member, seat := range room.seats {
+		if !r.plan.simulates(seat.group) {
 			continue
 		}
-		var s *source
-		var err error
-		if k.kind == livekit.TrackSource_MICROPHONE {
-			if talks[one.room] == nil {
-				talks[one.room] = &conversation{rand: rand.New(rand.NewPCG(p.Seed, one.rand.Uint64())), share: p.Talk, all: p.Steady, speaker: -1}
-			}
-			s, err = newMicrophone(one.identity, uint8(region), talks[one.room])
-		} else {
-			s, err = newCamera(k.kind, one.identity, uint8(region), p)
-		}
+		one, err := r.newParticipant(room, member)
 		if err != nil {
 			return nil, err
 		}
-		if p.startsMuted(n%g.People, k.have, k.muted) {
-			s.muted.Store(true)
-			s.turnChanged = one.turn
-		}
-		r.sender.add(s, one.rand)
-		one.sources = append(one.sources, s)
+		local.participants[member], r.participants = one, append(r.participants, one)
 	}
-	return one, nil
+	return local, nil
+}
+
+// open starts a room's script.
+func (r *run) open(room *localRoom, start time.Time) {
+	room.start = start
+	for _, one := range room.participants {
+		for _, s := range one.sources {
+			r.sender.add(s, one.rand)
+		}
+	}
+	r.collector.mu.Lock()
+	defer r.collector.mu.Unlock()
+	r.collector.rooms = append(r.collector.rooms, room)
+}
+
+// newParticipant creates a member of a room. Every second participant uses a single peer connection. If Plan.Chromium
+// is set, they all do.
+func (r *run) newParticipant(room *room, member int) (one *participant, err error) {
+	p, m, seat := &r.plan, &room.script.Members[member], room.seats[member]
+	one = &participant{
+		run: r, group: seat.group, room: room, member: member, identity: m.Identity,
+		single:  p.Chromium || seat.number%2 == 1 && !p.BuiltInPage,
+		rand:    rand.New(rand.NewPCG(p.Seed, uint64(m.Region)<<32|uint64(seat.number))),
+		changed: make(chan struct{}, 1), resumed: make(chan struct{}, 1), toggled: make(chan struct{}, 1),
+		outbox: make(chan int, outboxLimit), roster: make(roster, len(room.seats)), expected: make(map[uint32]bool),
+	}
+	one.receiver = r.collector.add(m.Region, one.rand.Uint32())
+	one.receiver.stats.FrameInterval = p.frameInterval()
+	one.account = room.ledger.Add(member, one, func() { notify(one.changed) })
+	one.sources, err = newSources(room, member, p, one.toggled)
+	return one, err
 }
 
 // measure reports progress once a second until the run is over.
@@ -249,6 +230,9 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 		if p.connected.Load() {
 			s.People++
 		}
+		if p.stage.Load() == &stageWaiting {
+			s.Waiting++
+		}
 	}
 	r.mu.Lock() // always locked before collector.mu
 	defer r.mu.Unlock()
@@ -294,7 +278,13 @@ func (r *run) finish() error {
 	defer r.mu.Unlock()
 	out := &r.results
 	out.Ended, out.Tainted = time.Now(), tainted
-	// The other regions' participants leave at the planned end. If this process is late, their absence is not a freeze.
+	for _, p := range r.participants {
+		if stage := p.stage.Load(); stage != nil && !p.joined {
+			countReason(&out.People.Pending, *stage)
+		}
+	}
+	// The other regions' participants leave after the planned end. If this process is late, their absence is not a
+	// freeze.
 	r.collector.finish(out, r.plan.Regions, out.Begun.Add(min(out.Ended.Sub(out.Begun), r.plan.Ramp+r.plan.Duration)))
 	if r.before == nil {
 		out.Tainted = []string{"the run ended before all participants had joined"}
@@ -305,74 +295,4 @@ func (r *run) finish() error {
 	out.Sound.Sent, out.Video.Sent = after.sent[0]-r.before.sent[0], after.sent[1]-r.before.sent[1]
 	out.Events.Keyframes = after.keyframes - r.before.keyframes
 	return nil
-}
-
-func (r *run) joined(p *participant, dialled, now time.Time, cameras bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	out := &r.results.People
-	r.results.Join.Add(now.Sub(dialled))
-	if p.joined {
-		out.Rejoined++
-		return
-	}
-	p.joined = true
-	out.Joined++
-	if out.Regions == nil {
-		out.Regions = make(map[string]int)
-	}
-	out.Regions[p.group.Region]++
-	if cameras {
-		r.collector.mu.Lock()
-		p.receiver.dialledAt = dialled.UnixNano()
-		r.collector.mu.Unlock()
-	}
-}
-
-// failed records a failed join attempt.
-func (r *run) failed(err error) {
-	text := reason(err)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	countReason(&r.results.People.Errors, text)
-}
-
-func countReason(counts *map[string]int, text string) {
-	if *counts == nil {
-		*counts = make(map[string]int)
-	}
-	if (*counts)[text] == 0 && len(*counts) >= maxReasons {
-		text = "other reasons"
-	}
-	(*counts)[text]++
-}
-
-// reason returns the text of err without the URL, which differs between participants because it contains a token or an
-// offer.
-func reason(err error) string {
-	if socket, ok := errors.AsType[*net.OpError](err); ok && socket.Source != nil { // so does the local port
-		return socket.Err.Error()
-	}
-	var to *url.Error
-	if errors.As(err, &to) {
-		return to.Err.Error()
-	}
-	text, _, _ := strings.Cut(err.Error(), "\n")
-	return strings.TrimPrefix(text, "client: ")
-}
-
-// maxReasons limits the number of distinct reasons in the results.
-const maxReasons = 20
-
-func (r *run) dropped(why string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.results.People.Dropped++
-	countReason(&r.results.People.Disconnections, why)
-}
-
-func (r *run) resumed() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.results.People.Resumed++
 }

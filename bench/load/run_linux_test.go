@@ -1,7 +1,11 @@
 package load
 
 import (
+	"context"
+	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -28,7 +32,7 @@ func TestUnreachableServers(t *testing.T) {
 			p.Groups[i].URL = "ws://" + address
 		}
 		seconds := 0
-		r, err := Run(t.Context(), p, func(s result.Snapshot) { seconds++ })
+		r, err := Run(t.Context(), p, Hooks{Progress: func(result.Snapshot) { seconds++ }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +47,32 @@ func TestUnreachableServers(t *testing.T) {
 		if len(r.People.Errors) != 1 {
 			t.Errorf("%d reasons", len(r.People.Errors))
 		}
+		if v := r.Verdict(nil); len(v.Checks) == 0 || v.Checks[0].Met || r.PictureGaps.Max() < time.Second {
+			t.Errorf("nothing arrived, but the longest gap is %v and the verdict %+v", r.PictureGaps.Max(), v)
+		}
 	})
+}
+
+func TestWaitingRoomIsNamed(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"pass": "waiting"}`)
+	}))
+	defer service.Close()
+	p := plan()
+	p.Link, p.Duration = service.URL+"/m/1234abcdefghij/key", time.Hour
+	r, err := Run(ctx, p, Hooks{Progress: func(s result.Snapshot) {
+		if s.Waiting == 3 || s.Errors > 0 {
+			stop()
+		}
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(r.Verdict(nil).Findings, "\n"); !strings.Contains(got, `(3): "in the waiting room`) {
+		t.Errorf("the findings do not name the waiting room:\n%s", got)
+	}
 }
 
 // The timeline contains each second exactly once, even if the process was starved of CPU.

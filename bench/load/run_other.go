@@ -13,7 +13,7 @@ import (
 var errNotLinux = errors.New("simulating participants requires Linux, which provides kernel timestamps for received packets")
 
 // Run is supported only on Linux.
-func Run(context.Context, Plan, func(result.Snapshot)) (*result.Result, error) {
+func Run(context.Context, Plan, Hooks) (*result.Result, error) {
 	return nil, errNotLinux
 }
 

@@ -17,7 +17,7 @@ type sender struct {
 	ticks    atomic.Int64
 	late     atomic.Int64 // ticks that ran more than one interval late
 
-	mu      sync.Mutex // guards sources and their conversations, once run has started
+	mu      sync.Mutex // guards sources
 	sources []*source
 }
 
@@ -27,8 +27,8 @@ const (
 	sendInterval = 10 * time.Millisecond
 	// backlogLimit is how late a frame is still sent. Catching up with all of them would prolong an overload.
 	backlogLimit = 500 * time.Millisecond
-	// unbatchedSendInterval replaces sendInterval where the servers' CPU time is measured.
-	unbatchedSendInterval = time.Millisecond
+	// independentSendInterval replaces sendInterval with Plan.Independent.
+	independentSendInterval = time.Millisecond
 )
 
 // epoch is the start time of the process. All loops wake up at multiples of their intervals after the epoch, so that
@@ -40,8 +40,11 @@ func (b epoch) next(now time.Time, interval time.Duration) time.Time {
 	return now.Add(interval - now.Sub(time.Time(b))%interval)
 }
 
+// add starts a source at a random phase. Its room must have a start time.
 func (d *sender) add(s *source, r *rand.Rand) {
-	s.due = time.Now().Add(time.Duration(r.Int64N(int64(s.interval))))
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s.due = s.room.start.Add(time.Duration(r.Int64N(int64(s.interval))))
 	d.sources = append(d.sources, s)
 }
 
@@ -61,7 +64,7 @@ func (d *sender) run(ctx context.Context, r *rand.Rand) {
 				if s.isVideo() && now.Sub(s.due) > backlogLimit {
 					continue
 				}
-				s.tick(s.due, d.start, r, buf)
+				s.tick(s.due, r, buf)
 			}
 		}
 		d.mu.Unlock()

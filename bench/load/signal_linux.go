@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/bench/load/mediaio"
+	"maille/bench/load/stamp"
 	"maille/proto/livekit"
 )
 
@@ -22,25 +23,18 @@ func (p *participant) signal(m *livekit.SignalResponse) {
 			p.receiver.format.Store(mediaio.ParseFormat(m.Answer.Sdp))
 		}
 	case *livekit.SignalResponse_Reconnect:
+		p.run.served(p, m.Reconnect.GetServerInfo().GetRegion())
 		notify(p.resumed)
 	case *livekit.SignalResponse_SubscribedQualityUpdate:
 		for _, s := range p.sources {
 			s.subscribed(m.SubscribedQualityUpdate, p.run.plan.Codec)
 		}
 	case *livekit.SignalResponse_Join:
-		p.updateVideos(m.Join.OtherParticipants)
+		p.run.served(p, m.Join.GetServerInfo().GetRegion())
+		p.updateRoster(m.Join.OtherParticipants)
 		p.cameras.Store(slices.ContainsFunc(m.Join.OtherParticipants, sendsVideo))
 	case *livekit.SignalResponse_Update:
-		p.updateVideos(m.Update.Participants)
-	case *livekit.SignalResponse_SpeakersChanged:
-		p.mu.Lock()
-		for _, s := range m.SpeakersChanged.Speakers {
-			if name := p.names[s.Sid]; s.Active && name != "" && p.run.plan.Layout == "speaker" {
-				p.speaker = name
-				notify(p.changed)
-			}
-		}
-		p.mu.Unlock()
+		p.updateRoster(m.Update.Participants)
 	}
 }
 
@@ -60,16 +54,35 @@ func (p *participant) detectMigration(known *string, sdp string) {
 	*known = now
 }
 
-// updateVideos records the video tracks that the other participants publish.
-func (p *participant) updateVideos(all []*livekit.ParticipantInfo) {
-	if p.run.plan.Layout == "none" { // a client sends no settings for tracks that it has not subscribed to
-		return
+// roster holds a fingerprint of the session of each member of the script that the server lists, and 0 for the others.
+// With the sids themselves, a room of 10,000 would need gigabytes.
+type roster []uint16
+
+// update applies an announcement, and reports whether it is about the member's latest session. A server can report the
+// end of an earlier session after the start of the next.
+func (r roster) update(member int, info *livekit.ParticipantInfo) (latest bool) {
+	session := uint16(stamp.Track(info.Sid, 0)) | 1
+	switch {
+	case info.State != livekit.ParticipantInfo_DISCONNECTED:
+		r[member] = session
+	case r[member] == session:
+		r[member] = 0
+	default:
+		return false
 	}
+	return true
+}
+
+// updateRoster records the other participants and the tracks that they publish.
+func (p *participant) updateRoster(all []*livekit.ParticipantInfo) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, other := range all {
-		name := nameOf(other)
-		if name == p.identity {
+		name, latest := nameOf(other), true
+		if member, scripted := p.room.members[name]; scripted {
+			latest = p.roster.update(member, other)
+		}
+		if !latest || name == p.identity || !p.subscribes() {
 			continue
 		}
 		if p.run.plan.BuiltInPage {
@@ -77,17 +90,7 @@ func (p *participant) updateVideos(all []*livekit.ParticipantInfo) {
 		}
 		var videos []remoteVideo
 		if other.State != livekit.ParticipantInfo_DISCONNECTED {
-			for _, t := range other.Tracks {
-				if t.Type == livekit.TrackType_VIDEO {
-					videos = append(videos, remoteVideo{t.Sid, name, t.Source == livekit.TrackSource_SCREEN_SHARE, t.Muted})
-				}
-			}
-		}
-		if len(videos) > 0 {
-			p.names[other.Sid] = name
-		}
-		if other.DisconnectReason == livekit.DisconnectReason_CLIENT_INITIATED {
-			p.left = append(p.left, p.videos[name]...)
+			videos = announcedVideos(name, other)
 		}
 		if !slices.Equal(p.videos[name], videos) {
 			p.videos[name] = videos

@@ -43,6 +43,11 @@ func printRatios(w io.Writer, a, b string, both [2][]*result.Result) error {
 			if len(r.Tainted) > 0 {
 				fmt.Fprintf(w, "TAINTED  run %d of %c: %s\n", n+1, 'A'+i, r.Tainted[0])
 			}
+			for _, c := range r.Verdict(nil).Checks {
+				if !c.Met {
+					fmt.Fprintf(w, "MISSED   run %d of %c: %s: %s\n", n+1, 'A'+i, c.Goal, c.Measured)
+				}
+			}
 		}
 	}
 	fmt.Fprintln(w)
@@ -68,7 +73,8 @@ func benchVersusCommand() *cobra.Command {
 		Use:   "versus URL1 URL2",
 		Short: "Benchmark two running servers alternately under the same load",
 		Long: `Benchmark two running servers alternately (A B A B) under the same load, so that changing machine
-conditions affect both. The flags --slo, --wan and --older have no effect here.
+conditions affect both. Each camera and microphone sends on its own schedule, as real clients do.
+The flags --slo, --wan and --older have no effect here.
 A URL may include the API key and secret: ws://key:secret@host:7880`,
 		Example: `  maille bench versus ws://127.0.0.1:7880 ws://key:secret@192.0.2.10:7880
   maille bench versus ws://127.0.0.1:7880 ws://127.0.0.1:7980 --scenario cost --metrics 127.0.0.1:6789,127.0.0.1:7989    # packets per CPU second`,
@@ -84,6 +90,7 @@ A URL may include the API key and secret: ws://key:secret@host:7880`,
 			if err := flags.apply(cmd, s); err != nil {
 				return err
 			}
+			s.Independent = true // senders in step would favour a server that batches its writes
 			to, err := parseTargets(args, flags)
 			if err != nil {
 				return err

@@ -75,8 +75,12 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *loadtest.Scenario) error {
 			set()
 		}
 	}
-	if given("video-publishers") || given("audio-publishers") || given("subscribers") {
+	spread := given("video-publishers") || given("audio-publishers") || given("subscribers")
+	if spread {
 		s.Spread(f.video, f.audio, f.subscribers)
+	}
+	if (spread || given("layout")) && !given("slo") {
+		s.DropUnmeasurableGoals()
 	}
 	if f.fit {
 		s.Fit(runtime.NumCPU())

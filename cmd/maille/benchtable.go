@@ -78,6 +78,9 @@ func printResult(w io.Writer, r *result.Result) error {
 			}
 		}
 	})
+	if err == nil && r.Delivery != nil {
+		err = printDelivery(w, r.Delivery)
+	}
 	fmt.Fprintf(w, "\njoined   %d of %d, %d disconnected\n", r.People.Joined, r.People.Planned, r.People.Dropped)
 	fmt.Fprintf(w, "lost     %.2f%% of audio, %.2f%% of video\n", 100*r.Sound.Loss(), 100*r.Video.Loss())
 	fmt.Fprintf(w, "freezes  %d, %s in total (%.2f%% of the viewing time); %d keyframe requests\n",

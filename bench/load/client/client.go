@@ -85,6 +85,8 @@ type Options struct {
 	Forget bool
 	// OnSignal is called with every signalling message from the server, on the goroutine that reads them.
 	OnSignal func(*livekit.SignalResponse)
+	// OnData is called with every data packet, on the goroutine of its data channel.
+	OnData func(*livekit.DataPacket)
 
 	// StartApp sets the following fields.
 	protocol    int  // the protocol version reported to /rtc, if not the default

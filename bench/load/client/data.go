@@ -84,7 +84,13 @@ func (c *Client) listen(dc *webrtc.DataChannel) {
 
 func (c *Client) onData(m webrtc.DataChannelMessage) {
 	p := new(livekit.DataPacket)
-	if c.opts.Forget || proto.Unmarshal(m.Data, p) != nil {
+	if proto.Unmarshal(m.Data, p) != nil {
+		return
+	}
+	if c.opts.OnData != nil {
+		c.opts.OnData(p)
+	}
+	if c.opts.Forget {
 		return
 	}
 	c.mu.Lock()

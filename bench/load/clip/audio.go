@@ -29,6 +29,9 @@ func NewSound(track uint32, region uint8) (*Sound, error) {
 	return &Sound{clip: clips[0], stamp: stamp.Stamp{Track: track, Region: region, Parts: 1}}, nil
 }
 
+// SetSlot sets the script slot that the next packets are stamped with.
+func (s *Sound) SetSlot(slot int64) { s.stamp.Base = uint16(slot) }
+
 // Packet writes 20 ms of speech to buf or, if voice is false, the DTX packet that Opus sends every 400 ms during
 // silence. number is the count of speech packets so far.
 func (s *Sound) Packet(buf []byte, number uint32, voice bool, now time.Time) []byte {

@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"maille/bench/load"
 	"maille/bench/load/result"
@@ -24,28 +26,50 @@ const (
 	maxOutputSize = 4 << 30
 )
 
-// message is one line of an agent's output: a snapshot of the latest second or, at the end, the result or an error.
+// prepareTimeout limits the time for all agents to prepare their participants, which takes about a second for 10,000.
+const prepareTimeout = time.Minute
+
+// order is an agent's input.
+type order struct {
+	load.Plan
+	// AwaitStart makes the agent report Ready, and then wait for any JSON value.
+	AwaitStart bool `json:"await_start,omitempty"`
+}
+
+// message is one line of an agent's output: that it is ready, a snapshot of the latest second or, at the end, the
+// result or an error.
 type message struct {
+	Ready    bool             `json:"ready,omitempty"`
 	Snapshot *result.Snapshot `json:"snapshot,omitempty"`
 	Result   *result.Result   `json:"result,omitempty"`
 	Error    string           `json:"error,omitempty"`
 }
 
-// Agent reads a load.Plan as JSON from in, runs it, and writes messages to out as JSON lines. If in is closed, it stops
+// Agent reads an order as JSON from in, runs it, and writes messages to out as JSON lines. If in is closed, it stops
 // early and still writes the result.
 func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
-	var p load.Plan
-	if err := json.NewDecoder(io.LimitReader(in, maxPlanSize)).Decode(&p); err != nil {
+	var o order
+	dec, enc := json.NewDecoder(io.LimitReader(in, maxPlanSize)), json.NewEncoder(out)
+	if err := dec.Decode(&o); err != nil {
 		return fmt.Errorf("reading the plan from standard input: %w; this command is meant to be started by maille bench run", err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // returns when in is closed, which happens on parent exit if not before
-		_, _ = io.Copy(io.Discard, in)
-		cancel()
-	}()
-	enc := json.NewEncoder(out)
-	r, err := load.Run(ctx, p, func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }) // if the parent has exited, in is closed too
+	ready := func() error {
+		if o.AwaitStart {
+			_ = enc.Encode(message{Ready: true}) // if the parent has exited, in is closed too
+			if err := dec.Decode(new(any)); err != nil {
+				return fmt.Errorf("waiting for the start: %w", err)
+			}
+		}
+		go func() { // returns when in is closed, which happens on parent exit if not before
+			_, _ = io.Copy(io.Discard, in)
+			cancel()
+		}()
+		return nil
+	}
+	progress := func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }
+	r, err := load.Run(ctx, o.Plan, load.Hooks{Ready: ready, Progress: progress})
 	if err != nil {
 		return enc.Encode(message{Error: err.Error()})
 	}
@@ -55,16 +79,16 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 // agent is a local or remote process that simulates the participants of one region.
 type agent struct {
 	name string
-	log  string    // log file of a local agent
-	in   io.Closer // closing it makes the participants leave
-	out  io.Reader
+	log  string         // log file of a local agent
+	in   io.WriteCloser // closing it makes the participants leave
+	out  *json.Decoder
 	kill func()
 	wait func() error
 }
 
 // startAgent starts a local agent, inside region r if r is not nil. processes is the number of agents that share this
 // machine.
-func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes int) (*agent, error) {
+func startAgent(binary, name, logs string, r *wan.Region, o order, processes int) (*agent, error) {
 	cmd := exec.Command(binary, "bench", "agent")
 	// When all cores are shared, extra threads cost more in wake-ups than they save, and frequent garbage collections
 	// also waste CPU. The inherited environment comes last, so it overrides these settings.
@@ -80,10 +104,11 @@ func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes
 	if err != nil {
 		return nil, err
 	}
-	if a.out, err = cmd.StdoutPipe(); err != nil {
+	out, err := cmd.StdoutPipe()
+	if err != nil {
 		return nil, err
 	}
-	a.in = in
+	a.in, a.out = in, newOutput(out)
 	setProcessGroup(cmd)
 	start := cmd.Start // outside a region, the agent exits when its standard input is closed
 	if r != nil {
@@ -92,11 +117,51 @@ func startAgent(binary, name, logs string, r *wan.Region, p load.Plan, processes
 	if err := start(); err != nil {
 		return nil, fmt.Errorf("starting the load agent for %s: %w", name, err)
 	}
-	if err := json.NewEncoder(in).Encode(p); err != nil {
+	if err := json.NewEncoder(in).Encode(o); err != nil {
 		a.kill()
 		return nil, errors.Join(a.failure(err), a.wait())
 	}
 	return a, nil
+}
+
+func newOutput(r io.Reader) *json.Decoder { return json.NewDecoder(io.LimitReader(r, maxOutputSize)) }
+
+// next returns the agent's next message, or the error that it reports.
+func (a *agent) next() (m message, err error) {
+	if err := a.out.Decode(&m); err != nil {
+		return m, a.failure(err)
+	}
+	if m.Error != "" {
+		return m, fmt.Errorf("load agent for %s: %s", a.name, m.Error)
+	}
+	return m, nil
+}
+
+// startTogether waits until all agents are ready, and then starts them. It returns the names of those from a release
+// that does not wait.
+func startTogether(ctx context.Context, agents []*agent) (older []string, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("the load agents did not get ready in time"))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		for _, a := range agents {
+			a.kill()
+		}
+	})()
+	for _, a := range agents {
+		m, err := a.next()
+		if err != nil {
+			return nil, cmp.Or(context.Cause(ctx), err)
+		}
+		if !m.Ready {
+			older = append(older, a.name)
+		}
+	}
+	for _, a := range agents {
+		if _, err := io.WriteString(a.in, "{}\n"); err != nil {
+			return nil, a.failure(err)
+		}
+	}
+	return older, nil
 }
 
 // read calls snapshot for each second that the agent reports, waits for the agent to exit, and returns its result.
@@ -105,15 +170,11 @@ func (a *agent) read(snapshot func(*result.Snapshot)) (*result.Result, error) {
 		_ = a.in.Close()
 		_ = a.wait() // the agent's output is more informative than its exit code
 	}()
-	dec := json.NewDecoder(io.LimitReader(a.out, maxOutputSize))
 	for {
-		var m message
-		if err := dec.Decode(&m); err != nil {
-			return nil, a.failure(err)
-		}
+		m, err := a.next()
 		switch {
-		case m.Error != "":
-			return nil, fmt.Errorf("load agent for %s: %s", a.name, m.Error)
+		case err != nil:
+			return nil, err
 		case m.Result != nil:
 			return m.Result, nil
 		case m.Snapshot != nil:

@@ -2,10 +2,11 @@ package loadtest
 
 import (
 	"bytes"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,10 +14,16 @@ import (
 	"maille/bench/load/result"
 )
 
+// input records what an agent is sent.
+type input struct{ bytes.Buffer }
+
+func (*input) Close() error { return nil }
+
 // exitedAgent returns an agent that has exited after writing out to its standard output and log to its log file.
 func exitedAgent(t *testing.T, out, log string) *agent {
 	t.Helper()
-	a := &agent{name: "lyon", log: filepath.Join(t.TempDir(), "log"), in: io.NopCloser(nil), out: io.NopCloser(strings.NewReader(out))}
+	a := &agent{name: "lyon", log: filepath.Join(t.TempDir(), "log"), in: new(input)}
+	a.out = newOutput(strings.NewReader(out))
 	if err := os.WriteFile(a.log, []byte(log), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -61,6 +68,34 @@ func TestTimelineEndsWithFirstAgent(t *testing.T) {
 	})
 	if err != nil || len(out.Seconds) != 2 || out.Seconds[1].People != 3 {
 		t.Errorf("%+v, %v", out, err)
+	}
+}
+
+func TestAgentsStartTogether(t *testing.T) {
+	const ready = `{"ready":true}`
+	first, failed := exitedAgent(t, ready, ""), exitedAgent(t, `{"error":"no clip"}`, "")
+	if _, err := startTogether(t.Context(), []*agent{first, failed}); err == nil || first.in.(*input).Len() > 0 {
+		t.Errorf("%v, and the first agent was sent %q before the second was ready", err, first.in)
+	}
+	agents := []*agent{exitedAgent(t, ready, ""), exitedAgent(t, `{"snapshot":{}}`, "")}
+	agents[1].name = "nice"
+	older, err := startTogether(t.Context(), agents)
+	if err != nil || !slices.Equal(older, []string{"nice"}) || agents[0].in.(*input).Len() == 0 {
+		t.Errorf("%v, with the older agents %q; the first was sent %q", err, older, agents[0].in)
+	}
+}
+
+func TestAgentWaitsForTheStart(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("participants are simulated only on Linux")
+	}
+	in := `{"await_start": true, "key": {"id": "a", "secret": "b"}, "duration": 1,
+		"groups": [{"region": "lyon", "url": "ws://127.0.0.1:1", "people": 1}]}`
+	var out strings.Builder
+	err := Agent(t.Context(), strings.NewReader(in), &out)
+	const want = `{"ready":true}` + "\n" + `{"error":"waiting for the start: EOF"}` + "\n"
+	if err != nil || out.String() != want {
+		t.Errorf("%v, and it wrote %s", err, &out)
 	}
 }
 

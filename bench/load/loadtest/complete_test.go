@@ -2,6 +2,8 @@ package loadtest
 
 import (
 	"fmt"
+	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,7 +83,26 @@ func TestPlansOfRegionsAddUpToTheScenario(t *testing.T) {
 		t.Fatal(err)
 	}
 	a, b := s.planOf(s.Regions[0], Target{URL: "ws://a"}), s.planOf(s.Regions[1], Target{URL: "ws://b"})
-	if a.Return != 10*time.Second || a.Page != 7*time.Second || a.Talk != 0.75 || b.Talk != 0.25 {
-		t.Errorf("Return is %v, Page is %v, Talk is %v and %v", a.Return, a.Page, a.Talk, b.Talk)
+	if a.Return != 10*time.Second || a.Page != 7*time.Second {
+		t.Errorf("Return is %v, and Page is %v", a.Return, a.Page)
+	}
+	if b.Groups[0].URL = ""; len(a.Remote) != 1 || !reflect.DeepEqual(a.Remote, b.Groups) {
+		t.Errorf("a expects %+v, but b simulates %+v", a.Remote, b.Groups)
+	}
+}
+
+func TestGoalsAboutRemovedMediaAreDropped(t *testing.T) {
+	goals := []string{"joined>=100%", "loss<1%", "frozen<1%", "sound_gap.p95<1s"}
+	for _, tc := range []struct {
+		cameras, microphones int
+		want                 []string
+	}{
+		{1, 1, goals}, {1, 0, goals[:3]}, {0, 1, []string{goals[0], goals[1], goals[3]}}, {0, 0, goals[:1]},
+	} {
+		s := Scenario{Goals: slices.Clone(goals), Regions: []Region{{Name: "a", People: 1}}}
+		s.Spread(tc.cameras, tc.microphones, 5)
+		if s.DropUnmeasurableGoals(); !slices.Equal(s.Goals, tc.want) {
+			t.Errorf("%+v: got %q", tc, s.Goals)
+		}
 	}
 }

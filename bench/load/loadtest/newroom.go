@@ -28,7 +28,7 @@ func (r *run) openRoom(ctx context.Context, a Action, wg *sync.WaitGroup) error 
 	p := load.Plan{Seed: r.s.Seed, Key: r.mesh.key, Regions: r.s.RegionNames(), Duration: openRoomTimeout, Groups: []load.Group{{
 		Region: a.Region, URL: "ws://" + r.balancers[i].addr(), Room: name, People: 1,
 	}}}
-	joiner, err := startAgent(r.o.Binary, name, r.o.Logs, r.net.Region(a.Region), p, 1)
+	joiner, err := startAgent(r.o.Binary, name, r.o.Logs, r.net.Region(a.Region), order{Plan: p}, 1)
 	if err != nil {
 		return err
 	}

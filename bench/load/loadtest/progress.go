@@ -81,10 +81,11 @@ const progressHeader = "  time  connected  Mbit/s   lost  latency p50, p99 (ms) 
 // using.
 func progressLine(at time.Duration, all []*result.Snapshot, nodes string) string {
 	var sum result.Second
-	planned, failed := 0, 0
+	planned, failed, waiting := 0, 0, 0
 	for _, s := range all {
 		planned += s.Planned
 		failed += s.Errors
+		waiting += s.Waiting
 		sum.People += s.People
 		sum.Received += s.Received
 		sum.Lost += s.Lost
@@ -100,6 +101,9 @@ func progressLine(at time.Duration, all []*result.Snapshot, nodes string) string
 		fmt.Sprintf("%d/%d", sum.Frozen, sum.Watched), sum.Generator.Seconds(), nodes)
 	if failed > 0 {
 		text += fmt.Sprintf("  %d failed to join", failed)
+	}
+	if waiting > 0 {
+		text += fmt.Sprintf("  %d in the waiting room", waiting)
 	}
 	return text
 }

@@ -18,8 +18,6 @@ import (
 	"os/exec"
 	"sync"
 	"time"
-
-	"maille/bench/load"
 )
 
 // SecretVariable names the environment variable that holds the secret shared by remote agents and the machine that
@@ -130,7 +128,7 @@ func serveRun(ctx context.Context, c *tls.Conn, binary string) {
 }
 
 // callAgent sends a plan to an agent on another machine.
-func callAgent(ctx context.Context, addr, secret, name string, p load.Plan) (*agent, error) {
+func callAgent(ctx context.Context, addr, secret, name string, o order) (*agent, error) {
 	conf, err := secretTLS(secret)
 	if err != nil {
 		return nil, err
@@ -144,11 +142,12 @@ func callAgent(ctx context.Context, addr, secret, name string, p load.Plan) (*ag
 	if err != nil {
 		return nil, fmt.Errorf("agent at %s: %w; start it on that machine with:  maille bench agent --listen %s", addr, err, addr)
 	}
-	if err := json.NewEncoder(c).Encode(p); err != nil {
+	if err := json.NewEncoder(c).Encode(o); err != nil {
 		_ = c.Close()
 		return nil, fmt.Errorf("agent at %s: %w", addr, err)
 	}
-	return &agent{name: name, in: halfClosed{c.(*tls.Conn)}, out: c, kill: func() { _ = c.Close() }, wait: c.Close}, nil
+	kill := func() { _ = c.Close() }
+	return &agent{name: name, in: halfClosed{c.(*tls.Conn)}, out: newOutput(c), kill: kill, wait: c.Close}, nil
 }
 
 // halfClosed closes only the write side of a connection, so that the agent can still send its result.

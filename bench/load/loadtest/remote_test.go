@@ -36,7 +36,7 @@ func listen(t *testing.T, secret string) string {
 
 func TestRemoteAgent(t *testing.T) {
 	addr := listen(t, secret)
-	a, err := callAgent(t.Context(), addr, secret, "lyon", load.Plan{Seed: 42})
+	a, err := callAgent(t.Context(), addr, secret, "lyon", order{Plan: load.Plan{Seed: 42}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,8 @@ func TestAgentsNeedTheSecret(t *testing.T) {
 		"short":             "head -c 16",
 		"another-secret-of": "the peer uses a different MAILLE_BENCH_SECRET",
 	} {
-		if _, err := callAgent(t.Context(), addr, wrong, "lyon", load.Plan{}); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := callAgent(t.Context(), addr, wrong, "lyon", order{})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", wrong, err, want)
 		}
 	}

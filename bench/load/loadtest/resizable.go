@@ -68,7 +68,7 @@ func (r *Resizable) plan() (p load.Plan) {
 			groups = append(groups, p.Groups...)
 		}
 	}
-	p.Groups, p.Talk = groups, 1
+	p.Groups, p.Remote = groups, nil
 	return p
 }
 

@@ -90,13 +90,14 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 
 // run is a running scenario.
 type run struct {
-	o         Options
-	s         *Scenario
-	net       *wan.Network // this and the next four fields are unset if Targets is used
-	mesh      *mesh
-	balancers []*balancer
-	measured  []wan.Measured
-	before    wan.Load // emulator load before any participant joined
+	o           Options
+	s           *Scenario
+	net         *wan.Network // this and the next four fields are unset if Targets is used
+	mesh        *mesh
+	balancers   []*balancer
+	measured    []wan.Measured
+	before      wan.Load // emulator load before any participant joined
+	olderAgents []string // the regions whose agents do not follow the script
 
 	mu      sync.Mutex // guards the fields below
 	marks   []result.Mark
@@ -217,6 +218,12 @@ func (r *run) execute(ctx context.Context) (*result.Result, error) {
 
 // startAgents starts an agent for each region that has participants.
 func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
+	defer func() {
+		for i := 0; err != nil && i < len(agents); i++ {
+			agents[i].kill()
+			_ = agents[i].wait()
+		}
+	}()
 	populated := 0
 	for _, region := range r.s.Regions {
 		populated += min(region.People, 1)
@@ -233,42 +240,45 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 			to = r.o.Targets[i%len(r.o.Targets)]
 		}
 		var a *agent
+		o := order{Plan: r.s.planOf(region, to), AwaitStart: true}
 		if n := len(r.o.Agents); n > 0 {
-			a, err = callAgent(ctx, r.o.Agents[i%n], r.o.Secret, region.Name, r.s.planOf(region, to))
+			a, err = callAgent(ctx, r.o.Agents[i%n], r.o.Secret, region.Name, o)
 		} else {
-			a, err = startAgent(r.o.Binary, region.Name, r.o.Logs, at, r.s.planOf(region, to), populated)
+			a, err = startAgent(r.o.Binary, region.Name, r.o.Logs, at, o, populated)
 		}
 		if err != nil {
-			for _, a := range agents {
-				a.kill()
-				_ = a.wait()
-			}
-			return nil, err
+			return agents, err
 		}
 		agents = append(agents, a)
 	}
-	return agents, nil
+	r.olderAgents, err = startTogether(ctx, agents)
+	return agents, err
 }
 
 // planOf returns the plan for the participants of one region.
 func (s *Scenario) planOf(r Region, to Target) load.Plan {
 	// A plan's intervals apply to each participant, whereas a scenario's apply to the run as a whole.
-	participants, microphones := time.Duration(s.People()), 0
-	for _, r := range s.Regions {
-		microphones += r.Microphones
-	}
-	return load.Plan{
+	participants := time.Duration(s.People())
+	p := load.Plan{
 		Seed: s.Seed, Key: to.Key, Regions: s.RegionNames(), Ramp: s.WarmUp(), Settle: s.Settle, Duration: s.Duration,
 		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady,
-		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link,
+		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link, Independent: s.Independent,
 		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
-		// Participants take turns only within their own region, so each region gets a share of the speaking time.
-		Talk: float64(r.Microphones) / float64(max(microphones, 1)),
-		Groups: []load.Group{{
-			Region: r.Name, URL: to.URL, Room: s.Room, Rooms: s.Rooms, People: r.People, Cameras: r.Cameras, Microphones: r.Microphones, Screens: r.Screens,
-			MutedCameras: r.MutedCameras, MutedMicrophones: r.MutedMicrophones,
-		}},
 	}
+	for _, other := range s.Regions {
+		g := load.Group{
+			Region: other.Name, Room: s.Room, Rooms: s.Rooms, People: other.People, Cameras: other.Cameras,
+			Microphones: other.Microphones, Screens: other.Screens, MutedCameras: other.MutedCameras,
+			MutedMicrophones: other.MutedMicrophones,
+		}
+		if other.Name == r.Name {
+			g.URL = to.URL
+			p.Groups = append(p.Groups, g)
+		} else if other.People > 0 {
+			p.Remote = append(p.Remote, g)
+		}
+	}
+	return p
 }
 
 // collect reads from all agents until they exit, and merges their results.

@@ -13,6 +13,7 @@ import (
 
 	"maille/bench/load"
 	"maille/bench/load/result"
+	"maille/bench/load/script"
 	"maille/bench/load/wan"
 )
 
@@ -20,7 +21,7 @@ import (
 // the machine's resources.
 const (
 	maxFileSize     = 64 << 10
-	maxParticipants = 20_000
+	maxParticipants = load.MaxRunParticipants
 	maxNodes        = 32
 	maxRegions      = wan.MaxRegions
 	maxFaults       = 1000
@@ -48,6 +49,7 @@ type Scenario struct {
 	Room        string   `yaml:"-"`
 	NoSimulcast bool     `yaml:"no_simulcast"`
 	Steady      bool     `yaml:"steady"`        // see load.Plan
+	Independent bool     `yaml:"independent"`   // see load.Plan
 	Chromium    bool     `yaml:"chromium"`      // see load.Plan
 	BuiltInPage bool     `yaml:"built_in_page"` // see load.Plan
 	Link        string   `yaml:"-"`
@@ -185,8 +187,7 @@ func (s *Scenario) RegionNames() (out []string) {
 }
 
 var (
-	layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "none"}
-	codecs  = []string{"vp8", "vp9", "h264"}
+	codecs = []string{"vp8", "vp9", "h264"}
 	// regionName excludes hyphens, because a hyphen separates the two regions in "cut paris-lyon".
 	regionName = regexp.MustCompile(`^[a-z][a-z0-9]{0,30}$`)
 )
@@ -241,8 +242,8 @@ func (s *Scenario) Check() error {
 		return fmt.Errorf("wan: %w", err)
 	}
 	switch {
-	case !slices.Contains(layouts, s.Layout):
-		return fmt.Errorf("layout: unknown layout %q; use one of %s", s.Layout, strings.Join(layouts, ", "))
+	case !slices.Contains(script.Layouts, s.Layout):
+		return fmt.Errorf("layout: unknown layout %q; use one of %s", s.Layout, strings.Join(script.Layouts, ", "))
 	case !slices.Contains(codecs, s.Codec):
 		return fmt.Errorf("codec: unknown codec %q; use one of %s", s.Codec, strings.Join(codecs, ", "))
 	case s.FrameRate < load.MinFrameRate || s.FrameRate > load.MaxFrameRate:
@@ -334,4 +335,18 @@ func (s *Scenario) checkFault(f *Fault) (err error) {
 // ParsedGoals parses the scenario's goals.
 func (s *Scenario) ParsedGoals() ([]result.Goal, error) {
 	return result.ParseSLO(strings.Join(s.Goals, ","))
+}
+
+// DropUnmeasurableGoals removes the goals about media that no participant publishes or subscribes to. Flags that remove
+// a scenario's cameras or microphones would otherwise make it fail.
+func (s *Scenario) DropUnmeasurableGoals() {
+	audio, video := false, false
+	for _, r := range s.Regions {
+		audio, video = audio || r.Microphones > 0, video || r.Cameras+r.Screens > r.MutedCameras
+	}
+	subscribes := s.Layout != "none"
+	s.Goals = slices.DeleteFunc(s.Goals, func(text string) bool {
+		goals, err := result.ParseSLO(text)
+		return err == nil && len(goals) == 1 && !goals[0].Measurable(audio && subscribes, video && subscribes)
+	})
 }

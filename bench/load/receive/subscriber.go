@@ -148,6 +148,7 @@ func (s *Subscriber) SenderReport(ssrc, sent uint32, at int64) {
 func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 	if !m.Video {
 		if m.Voice {
+			t.hear(m.Base)
 			t.show(m, at)
 		}
 		if t.stream != nil {
@@ -241,8 +242,8 @@ func (s *Subscriber) End(at int64) {
 }
 
 // Gaps returns the longest gap in any audio track and in any video track. Video gaps that are still in progress are
-// included. Audio gaps in progress are not, because they cannot be distinguished from silence. hasSound and hasPicture
-// report whether a track of that kind was received.
+// included. Audio gaps in progress are not, because only package ledger can tell them from silence. hasSound and
+// hasPicture report whether a track of that kind was received.
 func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPicture bool) {
 	for _, t := range s.tracks {
 		switch {

@@ -32,6 +32,7 @@ type track struct {
 	longest time.Duration // longest gap
 	packets history
 	counted [4]*arrivals // see Totals.addNeeded
+	speech  *slots       // nil until speech arrives
 
 	// The remaining fields apply only to video.
 	frameInterval time.Duration

@@ -20,8 +20,10 @@ type Summary struct {
 	RampMS   float64 `json:"ramp_ms"`
 
 	Participants result.People `json:"participants"`
-	// JoinMS is the time from dialling until media can flow. PictureMS is the time from dialling until the first
-	// complete keyframe.
+	// Delivery compares what arrived with what should have. It is absent if that was not counted.
+	Delivery *Delivery `json:"delivery,omitempty"`
+	// JoinMS is the time from the first attempt until media can flow. PictureMS is the time from the first attempt
+	// until the first complete keyframe.
 	JoinMS    Times `json:"join_ms"`
 	PictureMS Times `json:"picture_ms"`
 	// E2EMS is the one-way packet latency. AddedMS is the latency that the servers add on top of the idle network's
@@ -131,7 +133,7 @@ func Summarize(r *result.Result, goals []result.Goal) *Summary {
 		JoinMS: times(&r.Join), PictureMS: times(&r.Picture), E2EMS: times(&all), AddedMS: times(&added), AddedWithinMS: times(&within), AddedBetweenMS: times(&between),
 		JitterMS: times(&r.Jitter),
 		Paths:    []Path{}, Loss: Loss{r.Sound.Loss(), r.Video.Loss()}, GapMS: Gaps{times(&r.SoundGaps), times(&r.PictureGaps)},
-		Sound: r.Sound, Video: r.Video,
+		Sound: r.Sound, Video: r.Video, Delivery: summarizeDelivery(r.Delivery),
 		Events: Events{r.Events.Freezes, ms(r.Events.Frozen), r.Events.Switches, r.Events.PLI, r.Events.NACK, r.Events.Keyframes},
 		Links:  []Link{}, Servers: []Server{}, Machines: append([]result.Machine{}, r.Machines...), Marks: append([]result.Mark{}, r.Marks...),
 		Tainted: append([]string{}, r.Tainted...), Verdict: r.Verdict(goals),

@@ -3,7 +3,6 @@ package result
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,24 +54,38 @@ func (e *Events) FrozenShare() float64 {
 	return float64(e.Frozen) / float64(max(e.Watched, e.Frozen, 1))
 }
 
+// metric is a measured value, together with the number of samples that it rests on.
+type metric struct {
+	value   float64
+	samples int64
+}
+
 // fractions returns the metrics that goals express as percentages. numbers returns the plain counts.
-func (r *Result) fractions() map[string]float64 {
+func (r *Result) fractions() map[string]metric {
 	both := r.Sound
 	both.merge(&r.Video)
-	return map[string]float64{
-		"loss": both.Loss(), "sound_loss": r.Sound.Loss(), "video_loss": r.Video.Loss(), "frozen": r.Events.FrozenShare(),
-		"joined": float64(r.People.Joined) / float64(max(r.People.Planned, 1)),
+	loss := func(c Count) metric { return metric{c.Loss(), c.Received + c.Lost} }
+	return map[string]metric{
+		"loss": loss(both), "sound_loss": loss(r.Sound), "video_loss": loss(r.Video),
+		"frozen": {r.Events.FrozenShare(), int64(r.Events.Watched)},
+		"joined": {float64(r.People.Joined) / float64(max(r.People.Planned, 1)), int64(r.People.Planned)},
 	}
 }
 
-func (r *Result) numbers() map[string]float64 {
-	rooms := Rooms{Lost: unknown, Wrong: unknown, Refused: unknown}
+func (r *Result) numbers() map[string]metric {
+	rooms, checked := Rooms{}, int64(0)
 	if r.Rooms != nil {
-		rooms = *r.Rooms
+		rooms, checked = *r.Rooms, 1
 	}
-	return map[string]float64{
-		"rooms_lost": float64(rooms.Lost), "rooms_wrong": float64(rooms.Wrong), "rooms_refused": float64(rooms.Refused), "dropped": float64(r.People.Dropped), "freezes": float64(r.Events.Freezes),
-		"corrupted": float64(r.Sound.Corrupted + r.Video.Corrupted), "repeated": float64(r.Sound.Repeated + r.Video.Repeated),
+	corrupted := r.Sound.Corrupted + r.Video.Corrupted
+	packets := r.Sound.Received + r.Video.Received + corrupted
+	return map[string]metric{
+		"rooms_lost": {float64(rooms.Lost), checked}, "rooms_wrong": {float64(rooms.Wrong), checked},
+		"rooms_refused": {float64(rooms.Refused), checked},
+		"dropped":       {float64(r.People.Dropped), int64(r.People.Joined)},
+		"freezes":       {float64(r.Events.Freezes), int64(r.Events.Watched)},
+		"corrupted":     {float64(corrupted), packets},
+		"repeated":      {float64(r.Sound.Repeated + r.Video.Repeated), packets},
 	}
 }
 
@@ -81,6 +94,7 @@ const (
 	isTime = iota
 	isFraction
 	isNumber
+	isDelivery // a fraction of a Kind
 )
 
 // Goal is a limit for a measured value.
@@ -90,15 +104,13 @@ type Goal struct {
 	name    string
 	kind    int
 	percent float64 // percentile of a duration metric, or the constant mean
+	role    string  // selects the worst participant of a Kind; empty for the total
 	above   bool    // the value must be above the limit instead of below it
 	equal   bool    // a value equal to the limit meets the goal
 	limit   float64 // nanoseconds, a fraction or a number
 }
 
 const mean = -1
-
-// unknown stands for a count that was not measured. It is large enough to fail any upper limit.
-const unknown = math.MaxInt32
 
 // maxGoalsSize is the length limit for a list of goals, in bytes.
 const maxGoalsSize = 4096
@@ -147,10 +159,17 @@ func parseGoal(text string) (g Goal, err error) {
 	}
 	_, fraction := none.fractions()[g.name]
 	_, number := none.numbers()[g.name]
+	g.kind = isFraction
 	switch {
+	case slices.Contains(Kinds, Kind(g.name)):
+		if part != "" && part != worstSubscriber && part != worstPublisher {
+			return g, fmt.Errorf("%q must be %s or %s, which judge the worst one", part, worstSubscriber, worstPublisher)
+		}
+		g.kind, g.role = isDelivery, part
 	case !fraction && !number:
-		return g, fmt.Errorf("unknown metric %q; use a duration (%s), a percentage (%s) or a count (%s)",
-			g.name, names(none.Times()), names(none.fractions()), names(none.numbers()))
+		return g, fmt.Errorf("unknown metric %q; use a duration (%s), a percentage (%s), a share of what should "+
+			"have arrived %v or a count (%s)",
+			g.name, names(none.Times()), names(none.fractions()), Kinds, names(none.numbers()))
 	case part != "":
 		return g, fmt.Errorf("only durations have percentiles; the durations are %s", names(none.Times()))
 	}
@@ -166,7 +185,7 @@ func parseGoal(text string) (g Goal, err error) {
 	if !found || err != nil {
 		return g, fmt.Errorf("%q is not a percentage; use a value such as 1%%", limit)
 	}
-	g.kind, g.limit = isFraction, value/100
+	g.limit = value / 100
 	return g, nil
 }
 
@@ -187,35 +206,50 @@ func parseStatistic(text string) (float64, error) {
 	return percent, nil
 }
 
-// check returns the measured value and whether it meets the goal. A goal without any measurements is not met.
+// check returns the measured value and whether it meets the goal. A goal with nothing to measure is not met.
 func (g *Goal) check(r *Result) Check {
-	c := Check{Goal: g.Text}
-	switch g.kind {
-	case isFraction:
-		c.Value = r.fractions()[g.name]
-	case isNumber:
-		c.Value = r.numbers()[g.name]
-	default:
-		h := r.Times()[g.name]
-		if h.Count() == 0 {
-			c.Measured = "not measured"
-			return c
-		}
-		d := h.Mean()
-		if g.percent != mean {
-			d = h.At(g.percent)
-		}
-		c.Value = float64(d)
+	m, text := g.measure(r)
+	if m.samples == 0 {
+		return Check{Goal: g.Text, Measured: "not measured"}
 	}
+	c := Check{Goal: g.Text, Value: m.value, Measured: text}
 	c.Met = c.Value < g.limit != g.above && c.Value != g.limit || g.equal && c.Value == g.limit
-	switch g.kind {
-	case isFraction:
-		c.Measured = fmt.Sprintf("%.2f%%", 100*c.Value)
-	case isNumber:
-		c.Measured = fmt.Sprintf("%g", c.Value)
-	default:
-		c.Measured = time.Duration(c.Value).Round(100 * time.Microsecond).String()
+	if g.kind == isTime {
 		c.Value /= float64(time.Millisecond)
 	}
 	return c
+}
+
+// measure returns the goal's metric, in the unit of its limit and as text.
+func (g *Goal) measure(r *Result) (metric, string) {
+	switch g.kind {
+	case isFraction:
+		m := r.fractions()[g.name]
+		return m, fmt.Sprintf("%.2f%%", 100*m.value)
+	case isNumber:
+		m := r.numbers()[g.name]
+		return m, fmt.Sprintf("%g", m.value)
+	case isDelivery:
+		a := g.amount(r.Delivery)
+		return metric{a.Share(), a.Expected}, a.Percent()
+	}
+	h := r.Times()[g.name]
+	d := h.Mean()
+	if g.percent != mean {
+		d = h.At(g.percent)
+	}
+	return metric{float64(d), h.Count()}, d.Round(100 * time.Microsecond).String()
+}
+
+// Measurable reports whether the goal can have anything to measure in a run that has or lacks audio and video.
+func (g *Goal) Measurable(audio, video bool) bool {
+	switch name, _, _ := strings.Cut(g.name, "@"); name {
+	case "sound_gap", "sound_loss", string(Audio):
+		return audio
+	case "picture", "picture_gap", "video_loss", "frozen", "freezes", string(Video), string(Resolution):
+		return video
+	case "e2e", "added", "jitter", "gap", "loss", "corrupted", "repeated":
+		return audio || video
+	}
+	return true
 }

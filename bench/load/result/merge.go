@@ -38,6 +38,10 @@ func (r *Result) Merge(o *Result) {
 	}
 	r.Ramp, r.GeneratorBehind = max(r.Ramp, o.Ramp), r.GeneratorBehind || o.GeneratorBehind
 	r.People.merge(&o.People)
+	if o.Delivery != nil {
+		r.Delivery = cmp.Or(r.Delivery, new(Delivery))
+		r.Delivery.Merge(o.Delivery)
+	}
 	for i := range o.Paths {
 		r.AddPath(o.Paths[i].From, o.Paths[i].To, &o.Paths[i].Delay)
 	}
@@ -72,6 +76,7 @@ func (p *People) merge(o *People) {
 	p.Planned, p.Joined, p.Dropped, p.Rejoined = p.Planned+o.Planned, p.Joined+o.Joined, p.Dropped+o.Dropped, p.Rejoined+o.Rejoined
 	p.Resumed, p.Disconnections = p.Resumed+o.Resumed, sum(p.Disconnections, o.Disconnections)
 	p.Errors, p.Regions = sum(p.Errors, o.Errors), sum(p.Regions, o.Regions)
+	p.Pending, p.Elsewhere = sum(p.Pending, o.Pending), sum(p.Elsewhere, o.Elsewhere)
 }
 
 func sum(a, b map[string]int) map[string]int {

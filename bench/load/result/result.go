@@ -16,8 +16,10 @@ type Result struct {
 	Ramp  time.Duration `json:"ramp"` // the initial period in which participants joined
 
 	People People `json:"people"`
-	// Join is the time from dialling until media can flow. Picture is the time from dialling until the first complete
-	// keyframe.
+	// Delivery is nil if the run ended during the ramp, or if a release that does not count it took part.
+	Delivery *Delivery `json:"delivery,omitempty"`
+	// Join is the time from the first attempt until media can flow. Picture is the time from the first attempt until
+	// the first complete keyframe.
 	Join    Hist `json:"join"`
 	Picture Hist `json:"picture"`
 	// Paths holds the one-way latency between each pair of regions.
@@ -38,6 +40,8 @@ type Result struct {
 	Servers   []Server  `json:"servers"`
 	Links     []Link    `json:"links"`
 	Marks     []Mark    `json:"marks"`
+	// Faults is the number of faults in the scenario.
+	Faults int `json:"faults,omitempty"`
 	// Starved lists the periods in which a fault took CPU time from a node.
 	Starved []Period `json:"starved,omitempty"`
 	// RegionGaps holds the combined audio and video gaps of the participants in each region.
@@ -77,6 +81,11 @@ type People struct {
 	Disconnections map[string]int `json:"disconnections,omitempty"`
 	// Regions counts the participants that joined, by region.
 	Regions map[string]int `json:"regions,omitempty"`
+	// Pending counts the participants whose first join was still in progress at the end, by what it waited for.
+	Pending map[string]int `json:"pending,omitempty"`
+	// Elsewhere counts the participants that were served by another region than their own, by keys like "lyon by
+	// paris".
+	Elsewhere map[string]int `json:"served_elsewhere,omitempty"`
 }
 
 // Count holds the packet counters for audio or for video.
@@ -184,5 +193,6 @@ type Snapshot struct {
 	Second
 	Planned int      `json:"planned"`
 	Errors  int      `json:"errors"`
+	Waiting int      `json:"waiting,omitempty"` // participants in the waiting room
 	Tainted []string `json:"tainted"`
 }

@@ -28,15 +28,20 @@ type Verdict struct {
 	Findings []string `json:"findings"`
 }
 
-// Verdict checks the goals.
+// Verdict checks the goals, and the default goals for what should have arrived.
 func (r *Result) Verdict(goals []Goal) Verdict {
-	v := Verdict{Passed: len(r.Tainted) == 0, Checks: []Check{}, Findings: r.findings()}
-	for i := range goals {
-		c := goals[i].check(r)
+	v := Verdict{Checks: []Check{}}
+	var missed []Goal
+	for _, g := range r.withDefaults(goals) {
+		c := g.check(r)
 		v.Checks = append(v.Checks, c)
-		v.Passed = v.Passed && c.Met
+		if !c.Met {
+			missed = append(missed, g)
+		}
 	}
-	if slices.ContainsFunc(v.Checks, func(c Check) bool { return !c.Met }) {
+	v.Passed = len(r.Tainted) == 0 && len(missed) == 0
+	v.Findings = append(r.findings(), r.deliveryFindings(missed)...)
+	if len(missed) > 0 {
 		v.Cause = r.cause()
 	}
 	return v
@@ -117,6 +122,8 @@ func (r *Result) findings() []string {
 	if late := r.People.Planned - r.People.Joined; late > 0 {
 		out = append(out, fmt.Sprintf("%d of %d participants failed to join.", late, r.People.Planned))
 	}
+	out = append(out, listReasons("Still joining at the end", r.People.Pending)...)
+	out = append(out, listReasons("Served by another region", r.People.Elsewhere)...)
 	out = append(out, listReasons("Failed join attempts", r.People.Errors)...)
 	return append(out, listReasons("Disconnections", r.People.Disconnections)...)
 }

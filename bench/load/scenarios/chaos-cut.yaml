@@ -10,4 +10,5 @@ faults:
   - {at: 7s, do: open room paris}
   - {at: 7s, do: open room lyon}
   - {at: 15s, do: heal paris-lyon}
-goals: [gap.p95<1500ms, gap@marseille.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, rooms_refused<1, frozen<5%]
+goals: [gap.p95<1500ms, gap@marseille.p95<500ms, joined>=100%, rooms_lost<1,
+        rooms_wrong<1, rooms_refused<1, frozen<5%, sound_gap.p95<1500ms]

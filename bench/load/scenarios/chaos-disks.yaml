@@ -11,4 +11,5 @@ faults:
   - {at: 6s, do: damage disk marseille}
   - {at: 7s, do: start node marseille}
   - {at: 25s, do: free disk paris}
-goals: [gap@marseille.p95<1500ms, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, frozen<3%]
+goals: [gap@marseille.p95<1500ms, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%,
+        rooms_lost<1, rooms_wrong<1, frozen<3%, sound_gap.p95<1500ms]

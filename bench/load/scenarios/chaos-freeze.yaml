@@ -7,4 +7,5 @@ regions:
   - {name: marseille, people: 10}
 faults:
   - {at: 5s, do: freeze node marseille}
-goals: [gap@marseille.p95<6s, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, frozen<8%]
+goals: [gap@marseille.p95<6s, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%,
+        rooms_lost<1, rooms_wrong<1, frozen<8%, sound_gap.p95<6s]

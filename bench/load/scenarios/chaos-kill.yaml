@@ -8,4 +8,5 @@ regions:
 faults:
   - {at: 5s, do: kill node marseille}
   - {at: 8s, do: start node marseille}
-goals: [gap@marseille.p95<1500ms, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, frozen<3%]
+goals: [gap@marseille.p95<1500ms, gap@paris.p95<500ms, gap@lyon.p95<500ms, joined>=100%,
+        rooms_lost<1, rooms_wrong<1, frozen<3%, sound_gap.p95<1500ms]

@@ -8,4 +8,4 @@ regions:
 faults:
   - {at: 5s, do: kill leader}
   - {at: 8s, do: start node}
-goals: [gap.p95<1500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, frozen<5%]
+goals: [gap.p95<1500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, frozen<5%, sound_gap.p95<1500ms]

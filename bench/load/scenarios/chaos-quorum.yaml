@@ -11,4 +11,4 @@ faults:
   - {at: 5s, do: open room paris}
   - {at: 12s, do: start node lille}
   - {at: 12s, do: start node nice}
-goals: [gap.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, rooms_refused<1, frozen<0.5%]
+goals: [gap.p95<500ms, joined>=100%, rooms_lost<1, rooms_wrong<1, rooms_refused<1, frozen<0.5%, sound_gap.p95<500ms]

@@ -7,4 +7,4 @@ regions:
   - {name: marseille, people: 8, cameras: 1, microphones: 3}
 faults:
   - {at: 10s, do: drain node paris}
-goals: [join.p95<3s, gap.p95<500ms, gap.max<2s, frozen<2%]
+goals: [join.p95<3s, gap.p95<500ms, gap.max<2s, frozen<2%, sound_gap.p95<500ms]

@@ -7,4 +7,4 @@ regions:
   - {name: paris, people: 1, microphones: 1}
   - {name: lyon, people: 1, microphones: 1}
   - {name: marseille}
-goals: [join.p95<3s, join.p99<5s]
+goals: [join.p95<3s, join.p99<5s, sound_gap.p95<500ms]

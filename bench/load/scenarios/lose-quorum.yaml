@@ -11,4 +11,4 @@ faults:
   - {at: 10s, do: kill node lille}
   - {at: 10s, do: kill node nantes}
   - {at: 10s, do: kill node nice}
-goals: [join.p95<3s, gap.max<500ms, loss<0.5%, frozen<0.5%]
+goals: [join.p95<3s, gap.max<500ms, loss<0.5%, frozen<0.5%, sound_gap.p95<500ms]

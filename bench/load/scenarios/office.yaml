@@ -6,4 +6,4 @@ rooms: 10
 cores: 2
 regions:
   - {name: paris, people: 4, cameras: 4, microphones: 4}
-goals: [loss<1%, joined>=100%, frozen<0.5%]
+goals: [loss<1%, joined>=100%, frozen<0.5%, sound_gap.p95<500ms]

@@ -13,4 +13,4 @@ regions:
   - {name: toulouse, people: 5, cameras: 1, microphones: 1}
   - {name: strasbourg, people: 5, cameras: 1, microphones: 1}
   - {name: dijon, people: 5, cameras: 1, microphones: 1}
-goals: [joined>=100%, join.p95<3s, e2e.p99<300ms, loss<1%, frozen<2%]
+goals: [joined>=100%, join.p95<3s, e2e.p99<300ms, loss<1%, frozen<2%, sound_gap.p95<500ms]

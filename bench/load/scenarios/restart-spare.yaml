@@ -10,4 +10,4 @@ faults:
   - {at: 15s, do: restart node paris}
   - {at: 16s, do: restart node lyon}
   - {at: 17s, do: restart node marseille}
-goals: [joined>=100%, gap.p95<1s, rooms_lost<1, rooms_wrong<1, frozen<3%]
+goals: [joined>=100%, gap.p95<1s, rooms_lost<1, rooms_wrong<1, frozen<3%, sound_gap.p95<1s]

@@ -9,4 +9,4 @@ faults:
   - {at: 3s, do: restart node paris}
   - {at: 4s, do: restart node lyon}
   - {at: 5s, do: restart node marseille}
-goals: [joined>=100%, gap.p95<1s, rooms_lost<1, rooms_wrong<1, frozen<3%]
+goals: [joined>=100%, gap.p95<1s, rooms_lost<1, rooms_wrong<1, frozen<3%, sound_gap.p95<1s]

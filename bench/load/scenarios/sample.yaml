@@ -31,6 +31,10 @@ frame_rate: 30
 # A constant load for measuring server CPU usage: all microphones send speech continuously, and publishers subscribe to
 # nothing.
 steady: false
+# Makes each camera and microphone send on its own schedule, as real clients do, and charges the servers for splitting
+# their batched writes. Otherwise all send together every 10 ms, which takes less CPU time on both sides. steady implies
+# it, and so do maille bench versus and maille bench capacity.
+independent: false
 # Makes every participant signal like livekit-client in Chromium: one peer connection, offers with Chromium's codec
 # lists (850 kB at 300 tracks), and WebSocket compression. Otherwise every second participant uses two peer connections,
 # and offers list four codecs.
@@ -82,7 +86,10 @@ faults:
 # The goals that the run must meet to pass. --slo overrides them. A goal such as gap@lyon.p95 covers the participants of
 # one region. rooms_lost, rooms_wrong and rooms_refused count lost rooms, inconsistent room records and failures to
 # open a room. frozen is the share of the viewing time during which video was frozen.
+# participants, audio, video, resolution and chat are shares of what should have arrived, in total or for the worst
+# .subscriber or .publisher. Each has default goals, which any goal of yours on the same one replaces.
 goals:
+  - audio.subscriber>=80%
   - join.p95<3s
   - gap.p95<6s
   - frozen<10%

@@ -11,4 +11,4 @@ faults:
   - {at: 5s, do: add node lyon}
   - {at: 9s, do: add node marseille}
 return: 2s
-goals: [join.p95<3s, gap.p95<1s, frozen<2%]
+goals: [join.p95<3s, gap.p95<1s, frozen<2%, sound_gap.p95<1s]

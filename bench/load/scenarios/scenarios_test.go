@@ -27,6 +27,10 @@ func TestScenarios(t *testing.T) {
 		if video && !slices.ContainsFunc(s.Goals, func(goal string) bool { return strings.HasPrefix(goal, "frozen<") }) {
 			t.Errorf("%s: want a goal that limits frozen video", name)
 		}
+		audio := slices.ContainsFunc(s.Regions, func(r loadtest.Region) bool { return r.Microphones > 0 })
+		if audio && !strings.Contains(strings.Join(s.Goals, ","), "sound_gap.") {
+			t.Errorf("%s: want a goal that limits audio gaps", name)
+		}
 	}
 	if _, err := loadtest.Parse("sample.yaml", Sample()); err != nil {
 		t.Error(err)

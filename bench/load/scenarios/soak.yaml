@@ -17,4 +17,4 @@ faults:
   - {at: 51m, do: heal paris-lyon}
   - {at: 80m, do: cut paris-marseille}
   - {at: 81m, do: heal paris-marseille}
-goals: [join.p95<3s, gap.p95<6s, loss<1%, frozen<2%]
+goals: [join.p95<3s, gap.p95<6s, loss<1%, frozen<2%, sound_gap.p95<6s]

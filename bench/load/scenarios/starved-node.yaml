@@ -8,4 +8,5 @@ regions:
   - {name: paris, people: 10, cameras: 10, microphones: 10}
 faults:
   - {at: 6s, do: starve node paris 1/10}
-goals: [sound_loss<1%, e2e.p95<300ms, dropped<1, recovery.max<5s, joined>=100%, frozen<55%]
+goals: [sound_loss<1%, e2e.p95<300ms, dropped<1, recovery.max<5s, joined>=100%,
+        frozen<55%, sound_gap.p95<1s, video.subscriber>=40%, resolution>=40%]

@@ -12,4 +12,4 @@ faults:
   - {at: 50s, do: downgrade node paris}
   - {at: 51s, do: downgrade node lyon}
   - {at: 52s, do: downgrade node marseille}
-goals: [joined>=100%, gap.max<15s, rooms_lost<1, rooms_wrong<1, frozen<20%]
+goals: [joined>=100%, gap.max<15s, rooms_lost<1, rooms_wrong<1, frozen<20%, sound_gap.p95<6s]

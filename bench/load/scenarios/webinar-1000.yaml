@@ -6,4 +6,4 @@ regions:
   - {name: paris, people: 400, cameras: 3, microphones: 3, screens: 1}
   - {name: lyon, people: 300}
   - {name: marseille, people: 300}
-goals: [join.p95<5s, e2e.p99<300ms, loss<1%, gap.p95<2s, frozen<2%]
+goals: [join.p95<5s, e2e.p99<300ms, loss<1%, gap.p95<2s, frozen<2%, sound_gap.p95<1s]

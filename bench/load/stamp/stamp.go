@@ -26,6 +26,7 @@ type Stamp struct {
 	Packet uint16 // packet counter within one encoding
 	// Encoding is 0 for a camera's lowest encoding. Base counts that encoding's frames in temporal layer 0. If Layered
 	// is set, Base is instead the distance in pictures to the frame's reference, and Key applies to all spatial layers.
+	// In audio, Base is the low bits of the packet's slot in its room's script.
 	Encoding, Temporal uint8
 	Base               uint16
 	// Part is the packet's zero-based index within its frame, and Parts is the number of packets in the frame.

@@ -1,0 +1,48 @@
+package load
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"maille/bench/load/client"
+	"maille/proto/livekit"
+)
+
+const (
+	// outboxLimit caps the messages that wait for a participant's connection. Later ones are dropped, and count as
+	// missing for everyone else.
+	outboxLimit = 64
+	// openDataTimeout limits the wait for the data channels, during which the participant does nothing else.
+	openDataTimeout = 5 * time.Second
+)
+
+// chatPrefix starts the text of the messages that a member of a script writes. The message's ID follows.
+func chatPrefix(identity string) string { return "hello from " + identity + " #" }
+
+// sendChat sends a message of the script. Like livekit-client, a participant that publishes nothing connects its
+// publisher peer connection for the first one. A failure shows in what the others receive.
+func (p *participant) sendChat(ctx context.Context, c *client.Client, id int) {
+	ctx, cancel := context.WithTimeout(ctx, openDataTimeout)
+	defer cancel()
+	if c.OpenData(ctx) == nil {
+		_ = c.SendData(true, []byte(chatPrefix(p.identity)+strconv.Itoa(id)))
+	}
+}
+
+// readChat counts a data packet if it is a message of the room's script.
+func (p *participant) readChat(packet *livekit.DataPacket) {
+	prefix, number, _ := strings.Cut(string(packet.GetUser().GetPayload()), "#")
+	id, err := strconv.Atoi(number)
+	if err != nil {
+		return
+	}
+	author, ok := p.room.script.Author(id)
+	if !ok || prefix+"#" != chatPrefix(p.room.script.Members[author].Identity) {
+		return // from another run in the same room, or from another room
+	}
+	p.run.collector.mu.Lock()
+	defer p.run.collector.mu.Unlock()
+	p.room.ledger.Read(p.account, id)
+}

@@ -1,0 +1,219 @@
+// Package ledger compares what the participants of a room receive with what the room's script says they should.
+//
+// Nothing that the server announces changes what is expected. The package uses no socket and no clock: times are
+// arguments, relative to the start of the script.
+package ledger
+
+import (
+	"slices"
+	"time"
+
+	"maille/bench/load/result"
+	"maille/bench/load/script"
+)
+
+// How long a healthy server may take. What is still missing afterwards counts.
+const (
+	// joinGrace is the time for a participant to join, publish and subscribe. It is the built-in scenarios' join goal.
+	joinGrace = 3 * time.Second
+	// rosterGrace adds the 3 s for which maille and LiveKit batch updates about participants that publish nothing.
+	rosterGrace = joinGrace + 3*time.Second
+	// AudioDeadline is the age at which speech no longer counts as received. Audio is audited that long after it is
+	// sent.
+	AudioDeadline = time.Second
+	// tileGrace is the time for a video to start, or to change its resolution: a subscription, a keyframe request that
+	// servers limit to one or two a second, and a keyframe.
+	tileGrace = 2 * time.Second
+)
+
+// Receiver reports what one participant has received.
+type Receiver interface {
+	// Heard reports whether a member's speech packet of a recent slot has arrived.
+	Heard(member int, slot int64) bool
+	// Playing returns the frame height of a video, or 0 if it is stalled or has not started.
+	Playing(v script.Video) (height int)
+	// Lists reports whether a member is in the participant's roster.
+	Lists(member int) bool
+}
+
+// Options describes how the participants of a room subscribe.
+type Options struct {
+	Layout script.Layout
+	// Heights are the frame heights that each video is published in, lowest first.
+	Heights []int
+	// ShortRoster is set if a participant need not be sent the members whose camera and microphone are off.
+	ShortRoster bool
+}
+
+// Ledger keeps the accounts of one room, for the subscribers in one process. It is not safe for concurrent use.
+type Ledger struct {
+	script      *script.Script
+	options     Options
+	subscribers []*Subscriber
+
+	from, until time.Duration // the measurement
+	audited     time.Duration // the time of the last call of Audit
+	nextSlot    int64         // the first audio slot that has not been audited
+	videos      []script.Video
+	scratch     []script.Video
+	publishers  []result.Tally // by member
+	routes      map[route]*result.Tally
+}
+
+// route holds the regions of a publisher and a subscriber.
+type route struct{ from, to int }
+
+// Subscriber is the account of one participant.
+type Subscriber struct {
+	// Page is the page of its layout that the participant displays.
+	Page int
+
+	member   int
+	receiver Receiver
+	changed  func()
+	tally    result.Tally
+
+	tiles        []tile
+	others, page int // the number of videos on all pages, and the page that tiles holds
+	audio, video gaps
+	silence      time.Duration // the current audio gap
+	chat         inbox
+}
+
+// New returns a ledger that counts nothing until Measure is called.
+func New(s *script.Script, o Options) *Ledger {
+	return &Ledger{
+		script: s, options: o, publishers: make([]result.Tally, len(s.Members)), routes: make(map[route]*result.Tally),
+	}
+}
+
+// Add opens the account of a member. Audit calls changed when its tiles have changed.
+func (l *Ledger) Add(member int, r Receiver, changed func()) *Subscriber {
+	s := &Subscriber{member: member, receiver: r, changed: changed}
+	l.subscribers = append(l.subscribers, s)
+	return s
+}
+
+// Measure discards the counts, and counts what is due from one time until another.
+func (l *Ledger) Measure(from, until time.Duration) {
+	l.from, l.until = from, until
+	clear(l.publishers)
+	clear(l.routes)
+	for _, s := range l.subscribers {
+		s.tally, s.audio, s.video, s.silence, s.chat.missing = result.Tally{}, gaps{}, gaps{}, 0, nil
+		for i := range s.tiles {
+			s.tiles[i].missing = 0
+		}
+	}
+}
+
+// Audit updates the subscribers' tiles, and counts what has fallen due since the last call. Video is sampled, so the
+// interval between calls is the resolution of its gaps.
+func (l *Ledger) Audit(now time.Duration) {
+	if now <= l.audited {
+		return
+	}
+	l.arrange(now)
+	if elapsed := min(now, l.until) - max(l.audited, l.from); elapsed > 0 {
+		l.auditVideo(now, elapsed)
+	}
+	l.auditAudio(now - AudioDeadline)
+	l.auditChat(l.audited-AudioDeadline, now-AudioDeadline)
+	l.audited = now
+}
+
+// count adds an amount that a subscriber should have received from a publisher.
+func (l *Ledger) count(k result.Kind, publisher int, s *Subscriber, expected int64, arrived bool) {
+	a := result.Amount{Expected: expected}
+	if arrived {
+		a.Received = expected
+	}
+	l.add(k, publisher, s, a)
+}
+
+func (l *Ledger) add(k result.Kind, publisher int, s *Subscriber, a result.Amount) {
+	r := route{l.script.Members[publisher].Region, l.script.Members[s.member].Region}
+	if l.routes[r] == nil {
+		l.routes[r] = new(result.Tally)
+	}
+	l.routes[r].Add(k, a)
+	l.publishers[publisher].Add(k, a)
+	s.tally.Add(k, a)
+}
+
+// settled reports whether a member has had time to join, and stays long enough for packets in flight to arrive.
+func (l *Ledger) settled(member int, at time.Duration) bool {
+	return l.script.PresentDuring(member, at-joinGrace, at+AudioDeadline)
+}
+
+// AuditRosters counts who is missing from each roster. Call it once, at the end of the measurement.
+func (l *Ledger) AuditRosters(now time.Duration) {
+	var present, listed []int
+	for i, m := range l.script.Members {
+		if !l.script.PresentDuring(i, now-rosterGrace, now+AudioDeadline) {
+			continue
+		}
+		present = append(present, i)
+		if !l.options.ShortRoster || m.Screen || l.publishes(i, now-rosterGrace) && l.publishes(i, now) {
+			listed = append(listed, i)
+		}
+	}
+	for _, s := range l.subscribers {
+		if _, ok := slices.BinarySearch(present, s.member); !ok {
+			continue
+		}
+		for _, other := range listed {
+			if other != s.member {
+				l.count(result.Participants, other, s, 1, s.receiver.Lists(other))
+			}
+		}
+	}
+}
+
+// publishes reports whether a member's camera is on, or its microphone has been open for a while.
+func (l *Ledger) publishes(member int, at time.Duration) bool {
+	since, open := l.script.MicrophoneOpen(member, at)
+	return l.script.CameraOn(member, at) || open && at-since >= tileGrace
+}
+
+// Delivery returns the accounts. regions names the regions of the members.
+func (l *Ledger) Delivery(regions []string) *result.Delivery {
+	d := new(result.Delivery)
+	for r, tally := range l.routes {
+		d.Routes = append(d.Routes, result.Route{From: regions[r.from], To: regions[r.to], Tally: *tally})
+	}
+	for _, s := range l.subscribers {
+		m := &l.script.Members[s.member]
+		d.Subscribers = append(d.Subscribers, result.Account{Identity: m.Identity, Tally: s.tally})
+		if m.Microphone != script.None {
+			d.Microphones++
+		}
+	}
+	for i, tally := range l.publishers {
+		if tally != (result.Tally{}) {
+			d.Publishers = append(d.Publishers, result.Account{Identity: l.script.Members[i].Identity, Tally: tally})
+		}
+	}
+	return d
+}
+
+// gaps tracks the longest period in which what was due did not arrive.
+type gaps struct {
+	measured bool // something was due
+	longest  time.Duration
+}
+
+// note ends or extends the current gap.
+func (g *gaps) note(current *time.Duration, due time.Duration, arrived bool) {
+	*current += due
+	if arrived {
+		*current = 0
+	}
+	g.measured, g.longest = true, max(g.longest, *current)
+}
+
+// Gaps returns the longest periods in which due audio, and one due video, did not arrive. They include a gap that is
+// still open. hasAudio and hasVideo report whether anything of that kind was due.
+func (s *Subscriber) Gaps() (audio, video time.Duration, hasAudio, hasVideo bool) {
+	return s.audio.longest, s.video.longest, s.audio.measured, s.video.measured
+}

@@ -1,0 +1,94 @@
+package ledger
+
+import (
+	"slices"
+	"time"
+
+	"maille/bench/load/result"
+	"maille/bench/load/script"
+)
+
+// heightTolerance is how much smaller than its tile a frame may be. It is LiveKit's layerSelectionTolerance.
+const heightTolerance = 0.9
+
+// tile is a video that a subscriber displays.
+type tile struct {
+	script.Tile
+	shown, resized time.Duration // when it appeared, and when it got its size
+	missing        time.Duration // the current gap
+}
+
+// Tiles returns the videos that the subscriber displays, and the number of videos on all of its pages.
+func (s *Subscriber) Tiles() (tiles []script.Tile, others int) {
+	for _, t := range s.tiles {
+		tiles = append(tiles, t.Tile)
+	}
+	return tiles, s.others
+}
+
+// arrange updates the tiles of each subscriber whose page has changed, or of all if the room's videos have.
+func (l *Ledger) arrange(now time.Duration) {
+	l.scratch = l.script.Videos(l.scratch[:0], l.options.Layout, now)
+	changed := !slices.Equal(l.scratch, l.videos)
+	l.videos, l.scratch = l.scratch, l.videos
+	for _, s := range l.subscribers {
+		if l.script.Members[s.member].Subscribes && (changed || s.page != s.Page) {
+			l.arrangeFor(s, now)
+		}
+	}
+}
+
+func (l *Ledger) arrangeFor(s *Subscriber, now time.Duration) {
+	tiles, others := l.options.Layout.Tiles(l.videos, s.member, s.Page)
+	s.page, s.others = s.Page, others
+	if slices.EqualFunc(tiles, s.tiles, func(a script.Tile, b tile) bool { return a == b.Tile }) {
+		return
+	}
+	before := make(map[script.Video]tile, len(s.tiles))
+	for _, t := range s.tiles {
+		before[t.Video] = t
+	}
+	s.tiles = s.tiles[:0]
+	for _, wanted := range tiles {
+		t, known := before[wanted.Video]
+		if !known {
+			t.shown = now
+		}
+		if t.Tile != wanted {
+			t.Tile, t.resized = wanted, now
+		}
+		s.tiles = append(s.tiles, t)
+	}
+	s.changed()
+}
+
+// auditVideo takes each tile's current state for the time that has elapsed since the last sample.
+func (l *Ledger) auditVideo(now, elapsed time.Duration) {
+	for _, s := range l.subscribers {
+		if !l.settled(s.member, now) {
+			continue
+		}
+		for i := range s.tiles {
+			t := &s.tiles[i]
+			if now-t.shown < tileGrace || !l.settled(t.Member, now) {
+				continue
+			}
+			height := s.receiver.Playing(t.Video)
+			l.count(result.Video, t.Member, s, elapsed.Milliseconds(), height > 0)
+			s.video.note(&t.missing, elapsed, height > 0)
+			if height > 0 && now-t.resized >= tileGrace {
+				l.count(result.Resolution, t.Member, s, elapsed.Milliseconds(), height >= l.wantedHeight(t.Size))
+			}
+		}
+	}
+}
+
+// wantedHeight returns the height of the smallest published layer that fills a tile, or else of the largest.
+func (l *Ledger) wantedHeight(tile script.Size) (height int) {
+	for _, height = range l.options.Heights {
+		if float64(height) >= heightTolerance*float64(tile.Height) {
+			break
+		}
+	}
+	return height
+}

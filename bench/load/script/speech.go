@@ -1,0 +1,92 @@
+package script
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Participants speak one at a time, because servers usually limit the number of speakers that they forward and would
+// deliberately drop the others. Turns are short, so that a short run tests several microphones.
+const (
+	minTurn   = 2 * time.Second
+	maxTurn   = 6 * time.Second
+	meanPause = 300 * time.Millisecond
+	// unmuteLead is how long a participant waits after unmuting before it starts to speak.
+	unmuteLead = 500 * time.Millisecond
+)
+
+// SlotLength is the duration of one audio packet. Slot n starts n times this long after the room.
+const SlotLength = 20 * time.Millisecond
+
+type turn struct {
+	speaker int
+	length  time.Duration
+}
+
+// drawTurns passes the floor from region to region, and within a region to every microphone before any gets it again.
+// Every path between regions thus carries speech within a few turns.
+func (s *Script) drawTurns(r *rand.Rand, period time.Duration) timeline[turn] {
+	turns := timeline[turn]{period: period}
+	var regions [][]int
+	for _, member := range s.microphones {
+		region := s.Members[member].Region
+		i := slices.IndexFunc(regions, func(members []int) bool { return s.Members[members[0]].Region == region })
+		if i < 0 {
+			i, regions = len(regions), append(regions, nil)
+		}
+		regions[i] = append(regions[i], member)
+	}
+	for _, members := range regions {
+		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	}
+	for n, at := 0, time.Duration(0); at < period && len(regions) > 0; n++ {
+		members := regions[n%len(regions)]
+		length := minTurn + time.Duration(r.Int64N(int64(maxTurn-minTurn)))
+		turns.add(at, turn{speaker: members[n/len(regions)%len(members)], length: length})
+		at += length + time.Duration(r.ExpFloat64()*float64(meanPause))
+	}
+	return turns
+}
+
+// floor returns whose turn it is and when it started. ok is false during a pause.
+func (s *Script) floor(at time.Duration) (speaker int, since time.Duration, ok bool) {
+	since, t, ok := s.turns.latest(at)
+	return t.speaker, since, ok && at < since+t.length
+}
+
+// MicrophoneOpen reports whether a member's microphone is unmuted, and since when.
+func (s *Script) MicrophoneOpen(member int, at time.Duration) (since time.Duration, open bool) {
+	microphone := s.Members[member].Microphone
+	since, toggled := s.toggled(member, at)
+	if microphone != Muted || toggled {
+		return since, microphone != None && (microphone == On) != toggled
+	}
+	speaker, turnStart, ok := s.floor(at)
+	return max(since, turnStart), s.steady || ok && speaker == member
+}
+
+// Speaks reports whether a member sends speech.
+func (s *Script) Speaks(member int, at time.Duration) bool {
+	if speaker, _, ok := s.floor(at); !s.steady && (!ok || speaker != member) {
+		return false
+	}
+	since, open := s.MicrophoneOpen(member, at)
+	_, present := s.Present(member, at)
+	return present && open && at-since >= unmuteLead
+}
+
+// Speakers appends the members that send speech to out.
+func (s *Script) Speakers(out []int, at time.Duration) []int {
+	candidates := s.microphones
+	if !s.steady {
+		speaker, _, _ := s.floor(at)
+		candidates = []int{speaker}
+	}
+	for _, member := range candidates {
+		if s.Speaks(member, at) {
+			out = append(out, member)
+		}
+	}
+	return out
+}
