@@ -98,6 +98,9 @@ bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 ran
 upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
+broken-test: build ## check that maille bench fails on eleven broken deployments, and passes on a healthy one (1 min)
+	go test ./bench/broken -count=1 -v -parallel 6 -maille $(CURDIR)/bin/maille
+
 install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
 	@deploy/install-test.sh
 
