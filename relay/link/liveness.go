@@ -91,9 +91,11 @@ func (l *liveness) noteReceived(now int64) {
 	}
 }
 
-// quietAt returns the time from which a silent peer is probed every quietProbeInterval.
+// quietAt returns the time from which a silent peer is probed every quietProbeInterval. A link with streams is always
+// watched, because its nodes share a room and one of them must take over the other's clients. That costs no probes
+// while media flows.
 func (l *liveness) quietAt() int64 {
-	if l.early.watchers.Load() > 0 {
+	if l.early.watchers.Load() > 0 || l.s.incoming.count() > 0 || l.s.outgoing.count() > 0 {
 		return l.lastReceived.Load() + int64(quietProbeInterval)
 	}
 	return l.lastReceived.Load() + int64(quietThreshold)

@@ -36,8 +36,8 @@ func (s *Session) Overdue() bool { return s.liveness.early.isOverdue() }
 // OverdueChanged returns a channel that receives when Overdue may have changed. It supports one receiver.
 func (s *Session) OverdueChanged() <-chan struct{} { return s.liveness.early.changed }
 
-// Watch makes the session probe a silent peer more often, until stop is called. Overdue then reports a failure up to
-// 150 ms sooner.
+// Watch makes the session probe a silent peer more often, as it does while it has streams, until stop is called.
+// Overdue then reports a failure up to 150 ms sooner.
 func (s *Session) Watch() (stop func()) {
 	s.liveness.early.watchers.Add(1)
 	s.wake()
