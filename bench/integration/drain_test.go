@@ -115,7 +115,7 @@ func TestDrainPacesMigrations(t *testing.T) {
 		for _, at := range []struct {
 			wait time.Duration
 			want int
-		}{{1100 * time.Millisecond, 1}, {800 * time.Millisecond, 2}, {800 * time.Millisecond, 3}} {
+		}{{2400 * time.Millisecond, 1}, {2 * time.Second, 2}, {2 * time.Second, 3}} {
 			time.Sleep(at.wait)
 			if got := len(asked); got != at.want {
 				t.Errorf("%d clients were asked, want %d", got, at.want)

@@ -19,6 +19,9 @@ const (
 	// batchTimeout is how long a drain waits for one batch before it starts the next. Joins are slow on a busy machine,
 	// and more concurrent joins would disrupt everyone's media.
 	batchTimeout = 750 * time.Millisecond
+	// slowBatchTimeout replaces batchTimeout while the drain has time to spare. livekit-client waits for up to 500 ms
+	// before it resumes, and a resume takes about five round trips, so a healthy client can exceed batchTimeout.
+	slowBatchTimeout = 2 * time.Second
 	// settleDelay is how long the media of a client that has moved takes to return: a DTLS handshake and a keyframe. If the
 	// next client moved meanwhile, the two would lose each other for twice as long.
 	settleDelay = 500 * time.Millisecond
@@ -42,7 +45,7 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 	s.log.Info("draining", "participants", initial)
 	pause, lastAsked, batch := gossipDelay, time.Now(), batchSize(initial, limit)
 	round := lastAsked.UnixNano()
-	// Waiting for media to return may take a quarter of the time, and none of what the batches need.
+	// Waiting for slow clients and for media may take a quarter of the time, and none of what the batches need.
 	spare := min(limit/4, limit-gossipDelay-time.Duration((initial+batch-1)/batch)*batchTimeout)
 	settled := true
 	for s.Clients() > 0 && s.mesh.OthersServing() {
@@ -52,10 +55,13 @@ func (s *Service) Drain(ctx context.Context, limit time.Duration) {
 		case <-time.After(pause):
 		}
 		pause = moveInterval
-		if moving := asked - (initial - s.Clients()); moving > 0 && time.Since(lastAsked) < batchTimeout {
+		switch moving, waited := asked > initial-s.Clients(), time.Since(lastAsked); {
+		case moving && waited < batchTimeout:
 			continue
-		}
-		if moved := asked <= initial-s.Clients(); moved && !settled && spare >= settleDelay {
+		case moving && waited < slowBatchTimeout && spare >= moveInterval:
+			spare -= moveInterval
+			continue
+		case !moving && !settled && spare >= settleDelay:
 			pause, spare, settled = settleDelay, spare-settleDelay, true
 			continue
 		}
