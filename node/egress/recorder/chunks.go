@@ -17,7 +17,6 @@ func (r *Recorder) maybeCut(now int64) {
 	if r.since == 0 { // this node is continuing another node's recording
 		r.since, r.drafted = now, now
 	}
-	age := time.Duration(now - r.since)
 	if r.cfg.Live {
 		if time.Duration(now-r.keyframeAt) >= chunkDuration { // the compositor decodes from the last keyframe
 			r.keyframeAt = now
@@ -25,12 +24,14 @@ func (r *Recorder) maybeCut(now int64) {
 				in.reader.Keyframe()
 			}
 		}
-		if age >= liveChunkDuration {
+		// Clips end on a fixed schedule. If chunks drifted against it, clips would be ready up to a chunk later than
+		// the first one, which would use up the delay that a stream keeps for slow encoding.
+		if length := int64(liveChunkDuration); (now-r.origin)/length > (r.since-r.origin)/length {
 			r.cut(now, true)
 		}
 		return
 	}
-	switch {
+	switch age := time.Duration(now - r.since); {
 	case age >= chunkDuration:
 		r.cut(now, true)
 	case age >= keyframeAfter:
