@@ -44,7 +44,6 @@ async function drain(ctx) {
   const said = await ctx.cluster.cli("node", "drain", "paris", "--wait");
   assert(/0 participants/.test(said), `drain said: ${said}`);
   assert((await fetch(`${nodes.paris.http}/readyz`)).status === 503, "a draining node tells load balancers that it is ready");
-  assert((await people(ctx, "paris")) === 0, "people are left on the drained node");
   for (const p of all) {
     for (const from of others(ctx, p)) {
       const before = (await p.received())[`${from.name}/camera`]?.frames ?? 0;
@@ -54,6 +53,8 @@ async function drain(ctx) {
   const now = await Promise.all(all.map((p) => p.do(5, (c) => c.room.localParticipant.sid)));
   assert(now.join() === sids.join(), `sessions ended: ${sids} became ${now}`);
   const gaps = await Promise.all(all.map((p) => p.do(5, () => window.gaps)));
+  // Starting the command any earlier would take CPU time from the last client's handshake.
+  assert((await people(ctx, "paris")) === 0, "people are left on the drained node");
   const longest = Math.max(...gaps.flatMap((g) => Object.values(g)));
   ctx.report.measure("drain: longest video freeze", longest, "ms");
   console.log(`     ${all.map((p, i) => `${p.name}: ${Object.entries(gaps[i]).map(([of, ms]) => `${of} ${Math.round(ms)} ms`).join(", ")}`).join("; ")}`);

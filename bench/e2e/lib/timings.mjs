@@ -3,7 +3,9 @@ import { assert } from "./check.mjs";
 
 /** By act, the maximum of each measurement, in the unit in which the act passes it to Report.measure. */
 export const limits = {
-  drain: { "drain: longest video freeze": 500 },
+  // A drain may freeze a 30 fps camera for 500 ms. A freeze is the interruption plus up to one frame interval on each
+  // side of it, which leaves 433 ms for ICE, DTLS and a keyframe. The test camera has 8 fps: 433 + 2 * 125 ms.
+  drain: { "drain: longest video freeze": 683 },
   newcomers: {},
   live: { "new subscriber: median time from receiving a frame to showing it": 100 },
   sharp: { "camera: first frame to full width": 2, "screen_share: first frame to full width": 2 },
