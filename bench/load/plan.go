@@ -181,8 +181,8 @@ func (p *Plan) checkGroups(groups []Group) (participants int, err error) {
 		participants += min(g.People, MaxRunParticipants+1) * min(g.Rooms, MaxRunParticipants+1)
 		if g.People <= 0 || min(g.Cameras, g.Microphones, g.Screens) < 0 ||
 			max(g.Cameras, g.Microphones, g.Screens) > g.People {
-			return 0, fmt.Errorf("region %s: %d participants cannot publish %d cameras, %d microphones and %d screens; "+
-				"each participant can publish at most one of each",
+			return 0, fmt.Errorf("region %s: %d participants cannot publish %d cameras, %d microphones and "+
+				"%d screens; each participant can publish at most one of each",
 				g.Region, g.People, g.Cameras, g.Microphones, g.Screens)
 		}
 		if !slices.Contains(p.Regions, g.Region) {

@@ -18,7 +18,8 @@ const shortRosterSize = 200
 // room is one meeting of a run, with the participants of all processes.
 type room struct {
 	name    string
-	start   time.Time // of the script; set before anything else uses the room
+	start   time.Time     // of the script; set before anything else uses the room
+	length  time.Duration // until the end of the measurement, or 0 if unknown
 	script  *script.Script
 	members map[string]int // by identity
 	tracks  []trackIDs     // by member
@@ -78,7 +79,7 @@ func (p *Plan) rooms() (rooms []*room) {
 		return time.Duration(float64(p.Ramp-p.Settle) * float64(s.number) / float64(s.group.People*s.group.Rooms))
 	}
 	for i, name := range names {
-		rooms = append(rooms, p.newRoom(name, i, seats[name], arrival, p.Ramp+p.Duration+p.linger()))
+		rooms = append(rooms, p.newRoom(name, i, seats[name], arrival, p.Ramp+p.Duration))
 	}
 	return rooms
 }
@@ -95,10 +96,12 @@ func (p *Plan) linger() time.Duration {
 func (p *Plan) newRoom(
 	name string, number int, seats []seat, arrival func(member int, s seat) time.Duration, length time.Duration,
 ) *room {
-	r := &room{name: name, seats: seats, members: make(map[string]int)}
+	r := &room{name: name, seats: seats, length: length, members: make(map[string]int)}
 	spec := script.Spec{
-		Seed: p.Seed, Number: uint64(number), Length: length,
-		Return: p.Return, Mute: p.Mute, Chat: p.Chat, Steady: p.Steady,
+		Seed: p.Seed, Number: uint64(number), Return: p.Return, Mute: p.Mute, Chat: p.Chat, Steady: p.Steady,
+	}
+	if length > 0 {
+		spec.Length = length + p.linger()
 	}
 	for i, s := range seats {
 		m := p.member(s)

@@ -75,6 +75,9 @@ func (r roster) update(member int, info *livekit.ParticipantInfo) (latest bool) 
 
 // updateRoster records the other participants and the tracks that they publish.
 func (p *participant) updateRoster(all []*livekit.ParticipantInfo) {
+	if p.room.length > 0 && time.Since(p.room.start) > p.room.length {
+		return // the others are leaving as planned, which a process that is late must not count against the server
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, other := range all {

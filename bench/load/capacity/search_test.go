@@ -63,6 +63,10 @@ func TestVerdicts(t *testing.T) {
 		{Connections, "21 of 24 participants were not connected; HTTP 503", func(w *result.Window) {
 			w.People.Joined, w.People.Errors, w.Frames = 3, map[string]int{"HTTP 503": 21}, 0
 		}},
+		{Goal, "(audio.subscriber>=95%: 0.00%;", func(w *result.Window) {
+			silent := result.Tally{Audio: result.Amount{Expected: 5000}}
+			w.Delivery = &result.Delivery{Routes: []result.Route{{Tally: silent}}}
+		}},
 		{Connections, "2 connections were dropped", func(w *result.Window) { w.People.Dropped = 2 }},
 		{Generator, "the load generator was the limit (late)", func(w *result.Window) { w.Behind = []string{"late"} }},
 		{Generator, "(late; loss", func(w *result.Window) { w.Behind, w.Video.Lost = []string{"late"}, 100 }},

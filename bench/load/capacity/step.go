@@ -75,14 +75,25 @@ func judge(meetings int, w *result.Window, goals []result.Goal, full Quality) St
 	if w.People.Dropped > 0 {
 		s.fail(Connections, "%d connections were dropped", w.People.Dropped)
 	}
-	for _, c := range w.Verdict(goals).Checks {
+	checks := w.Verdict(goals).Checks
+	s.failGoals(checks[:len(goals)])
+	s.failShedding(w, full)
+	s.failGoals(checks[len(goals):]) // the defaults, which shed video misses too
+	return s
+}
+
+func (s *Step) failGoals(checks []result.Check) {
+	for _, c := range checks {
 		if !c.Met {
 			s.fail(Goal, "%s: %s", c.Goal, c.Measured)
 		}
 	}
+}
+
+func (s *Step) failShedding(w *result.Window, full Quality) {
 	if w.Videos > 0 && w.Frames == 0 {
 		s.fail(Shed, "no video could be decoded")
-		return s
+		return
 	}
 	if s.FrameRate < minQuality*full.FrameRate {
 		s.fail(Shed, "the mean frame rate fell from %.1f to %.1f fps", full.FrameRate, s.FrameRate)
@@ -90,7 +101,6 @@ func judge(meetings int, w *result.Window, goals []result.Goal, full Quality) St
 	if s.Height < minQuality*full.Height {
 		s.fail(Shed, "the mean resolution fell from %.0fp to %.0fp", full.Height, s.Height)
 	}
-	return s
 }
 
 func (s *Step) fail(l Limit, format string, args ...any) {

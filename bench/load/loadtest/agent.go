@@ -140,7 +140,7 @@ func (a *agent) next() (m message, err error) {
 // startTogether waits until all agents are ready, and then starts them. It returns the names of those from a release
 // that does not wait.
 func startTogether(ctx context.Context, agents []*agent) (older []string, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("the load agents did not get ready in time"))
+	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("the load agents were not ready in time"))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		for _, a := range agents {

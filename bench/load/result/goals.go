@@ -163,7 +163,7 @@ func parseGoal(text string) (g Goal, err error) {
 	switch {
 	case slices.Contains(Kinds, Kind(g.name)):
 		if part != "" && part != worstSubscriber && part != worstPublisher {
-			return g, fmt.Errorf("%q must be %s or %s, which judge the worst one", part, worstSubscriber, worstPublisher)
+			return g, fmt.Errorf("%q must be %s or %s, for the worst one", part, worstSubscriber, worstPublisher)
 		}
 		g.kind, g.role = isDelivery, part
 	case !fraction && !number:

@@ -28,7 +28,7 @@ type Verdict struct {
 	Findings []string `json:"findings"`
 }
 
-// Verdict checks the goals, and the default goals for what should have arrived.
+// Verdict checks the goals, and then the default goals for what should have arrived.
 func (r *Result) Verdict(goals []Goal) Verdict {
 	v := Verdict{Checks: []Check{}}
 	var missed []Goal
