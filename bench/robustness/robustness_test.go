@@ -23,27 +23,6 @@ var (
 	out       = flag.String("out", "", "a directory that receives the log and the schedule of each failure")
 )
 
-// The percentage of each invariant's cases that the checker exempts; 0 if it is not listed. Lower a figure when the product
-// improves. Raising one weakens a guarantee.
-var (
-	exemptInSeeds     = map[history.Invariant]float64{history.Acknowledged: 1, history.Delivery: 8.1, history.Sessions: 21}
-	exemptInSchedules = map[history.Invariant]float64{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
-	// Single servers and meetings that open without a quorum meet more double faults.
-	exemptInServiceSeeds = map[history.Invariant]float64{history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12}
-)
-
-// representativeSeeds is the size from which any range of seeds has about the shares in exemptInSeeds.
-const representativeSeeds = 200
-
-func checkExemptions(t *testing.T, counts history.Counts, runs int, accepted map[history.Invariant]float64) {
-	t.Helper()
-	for _, e := range counts.Exemptions() {
-		if e.Exceeds(accepted[e.Invariant], runs) {
-			t.Errorf("%v, up from %v%%: the nodes lose more, or the checker excuses more", e, accepted[e.Invariant])
-		}
-	}
-}
-
 // job is a schedule to run, and the arguments that select it.
 type job struct {
 	schedule.Schedule
@@ -70,10 +49,12 @@ func runSeeds(t *testing.T, jobs []job, exempt map[history.Invariant]float64, ex
 	if len(jobs) == 0 {
 		return
 	}
-	counts := runAll(t, jobs)
-	if len(jobs) >= representativeSeeds || *seeds == flag.Lookup("seeds").DefValue {
-		checkExemptions(t, counts, len(jobs), exempt)
+	runs := runAll(t, jobs)
+	representative := len(jobs) >= representativeSeeds || *seeds == flag.Lookup("seeds").DefValue
+	for _, problem := range excessExemptions(runs, exempt, representative) {
+		t.Error(problem)
 	}
+	counts := total(runs)
 	for _, name := range append(exercised, "sessions: taken over", "delivery: checked", "webhooks: checked", "playback: audio tracks", "playback: video tracks") {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
@@ -91,37 +72,39 @@ func TestSchedules(t *testing.T) {
 	if len(jobs) == 0 {
 		t.Fatalf("no file matches %s", *schedules)
 	}
-	counts := runAll(t, jobs)
+	runs := runAll(t, jobs)
 	if *schedules == flag.Lookup("schedules").DefValue {
-		checkExemptions(t, counts, len(jobs), exemptInSchedules)
+		for _, problem := range excessExemptions(runs, exemptInSchedules, true) {
+			t.Error(problem)
+		}
 	}
+	counts := total(runs)
 	if len(jobs) >= 10 && counts["faults: overload"] > 0 && counts["overload: sessions moved"] == 0 {
 		t.Error("no overload moved a meeting")
 	}
 }
 
-// runAll runs the jobs on all cores, and reports the failures and the totals.
-func runAll(t *testing.T, jobs []job) history.Counts {
+// runAll runs the jobs on all cores, and reports the failures and the totals. It returns the counts of each job.
+func runAll(t *testing.T, jobs []job) []history.Counts {
 	if testing.Short() {
 		t.Skip("each schedule takes about half a second")
 	}
 	var (
-		mu     sync.Mutex // guards counts and failed
-		counts = make(history.Counts)
+		mu     sync.Mutex // guards runs and failed
+		runs   = make([]history.Counts, len(jobs))
 		failed int
 		wg     sync.WaitGroup
 	)
 	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
-	for _, j := range slices.Repeat(jobs, *repeat) {
+	for i, j := range slices.Repeat(jobs, *repeat) {
 		cores <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-cores }()
 			report, log := execute(j.Schedule, *out != "")
 			violations := slices.CompactFunc(report.Violations, func(a, b history.Violation) bool { return a.Invariant == b.Invariant })
 			mu.Lock()
-			for name, n := range report.Counts {
-				counts[name] += n
-			}
+			counts := total([]history.Counts{runs[i%len(jobs)], report.Counts})
+			runs[i%len(jobs)] = counts
 			for _, v := range violations {
 				counts["VIOLATED: "+string(v.Invariant)]++
 			}
@@ -134,11 +117,22 @@ func runAll(t *testing.T, jobs []job) history.Counts {
 		})
 	}
 	wg.Wait()
+	counts := total(runs)
 	t.Logf("%d of %d runs failed\n%v", failed, len(jobs)**repeat, counts)
 	for _, e := range counts.Exemptions() {
 		t.Log(e)
 	}
-	return counts
+	return runs
+}
+
+func total(runs []history.Counts) history.Counts {
+	sum := make(history.Counts)
+	for _, run := range runs {
+		for name, n := range run {
+			sum[name] += n
+		}
+	}
+	return sum
 }
 
 // explain describes a failure, and saves it if -out is set.
