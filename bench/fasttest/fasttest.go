@@ -1,5 +1,6 @@
-// Package fasttest tunes a test process for simulations in virtual time. Call its functions from TestMain. They do nothing
-// when benchmarks run, and leave alone whatever the environment sets.
+// Package fasttest keeps go test fast. It leaves slow variants of tests to an acceptance group, and tunes a test
+// process for simulations in virtual time. Call the Use functions from TestMain. They do nothing when benchmarks run,
+// and leave alone whatever the environment sets.
 package fasttest
 
 import (
@@ -7,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"strconv"
 
 	"maille/mesh/filesystem"
 )
@@ -16,6 +18,9 @@ const (
 	gcPercent = 400
 	// memoryLimit, in bytes, keeps gcPercent from multiplying the largest heaps.
 	memoryLimit = 3 << 30
+
+	// testsPerCore suits tests that use a core for about a quarter of their time.
+	testsPerCore = 4
 
 	memoryDir = "/dev/shm"
 	// minFreeSize is in bytes. It rules out a container's default of 64 MB, which a node would take for a full disk.
@@ -48,9 +53,18 @@ func UseOneThread() {
 	}
 }
 
-func benchmarking() bool {
+// UseOverlap runs more parallel tests at a time than there are cores, for tests that mostly wait in real time.
+func UseOverlap() {
+	if flagValue("test.parallel") == flag.Lookup("test.parallel").DefValue {
+		_ = flag.Set("test.parallel", strconv.Itoa(testsPerCore*runtime.GOMAXPROCS(0))) // the value is valid
+	}
+}
+
+func benchmarking() bool { return flagValue("test.bench") != "" }
+
+func flagValue(name string) string {
 	if !flag.Parsed() {
 		flag.Parse()
 	}
-	return flag.Lookup("test.bench").Value.String() != ""
+	return flag.Lookup(name).Value.String()
 }
