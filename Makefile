@@ -67,7 +67,7 @@ lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/e
 lint-py: ## run ruff on every Python file that .ci/python/exempt.txt does not list, and mypy --strict on those that are not tests
 	@.ci/python/lint
 
-test: ## run all Go tests (no browser)
+test: ## run the Go tests (no browser); FULL_TESTS=1 adds the slow ones
 	go test ./...
 
 test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of the browser test runner
@@ -88,6 +88,10 @@ e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS
 
 acceptance: ## run the acceptance groups listed below, which install their tools (requires root); ONLY='phones upgrade' selects groups
 	@.ci/acceptance $(ONLY)
+
+# The tests run in single-threaded worker processes, so -cpu 1 (see the target race) still uses all cores.
+race-nodes: ## run the tests of complete nodes in bench/integration with the race detector (10 min); ARGS='-run Drain' selects some
+	GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -timeout 1h $(ARGS) ./bench/integration
 
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --group timings --timings $(ARGS)
@@ -119,16 +123,16 @@ minutes-test: build
 ##@ Search for rare bugs
 
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
-	.ci/steady.py $(ARGS)
+	FULL_TESTS=1 .ci/steady.py $(ARGS)
 
 SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
-exhaustive: ## run at full size what go test only samples: every API boundary, more seeds, 21 nodes and a long webhook outage
-	EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
-	GOMAXPROCS=2 go test -count=1 ./bench/attack ./bench/scale ./mesh/gossip ./relay/link
-	go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
+exhaustive: ## run at full size what the group full only samples: every API boundary, more seeds and a long webhook outage
+	FULL_TESTS=1 EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
+	FULL_TESTS=1 GOMAXPROCS=2 go test -count=1 -timeout 1h ./bench/attack ./bench/scale ./mesh/gossip ./relay/link
+	FULL_TESTS=1 go test -count=1 -timeout 1h -run '^TestOutageAtScale$$' ./node/webhook -webhook.full
 
 FUZZTIME ?= 1m
 fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folders
@@ -136,7 +140,7 @@ fuzz: ## run each fuzz target for FUZZTIME; ARGS='relay node/sip' selects folder
 
 CASES ?= 10000
 explore: ## run each property test on CASES new cases; a failure prints the seed that reproduces it
-	RAPID_SEED=0 RAPID_CHECKS=$(CASES) go test -count=1 -run "^($$(git grep -h -e '^func Test' -e 'rapid\.Check(' -- '*_test.go' | \
+	FULL_TESTS=1 RAPID_SEED=0 RAPID_CHECKS=$(CASES) go test -count=1 -run "^($$(git grep -h -e '^func Test' -e 'rapid\.Check(' -- '*_test.go' | \
 		awk '/^func/ { sub(/\(.*/, ""); name = $$2; next } { print name }' | sort -u | paste -sd '|'))$$" \
 		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
@@ -171,7 +175,7 @@ bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on 
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
-	go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
+	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
 
 bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
 	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)
@@ -198,7 +202,7 @@ bench-serial: ## measure the largest share of a 16-shard node's CPU time that on
 
 SCALE_NODES := 10,100
 bench-scale: ## measure the control plane in virtual time with 80 rooms per node: a rush of joins, a node's death, and all rooms ending; SCALE_NODES=10,33 selects the cluster sizes
-	GOGC=100 GOMAXPROCS=2 go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
+	FULL_TESTS=1 GOGC=100 GOMAXPROCS=2 go test -count=1 -v -timeout 2h -run '^TestWorkingDay$$' ./bench/scale -day-nodes $(SCALE_NODES) -day-rooms 80
 
 bench-placement: ## compare participant placement with three simple strategies (nearest node, first participant's node, any node) over a working day of 200,000 users
 	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000

@@ -26,6 +26,7 @@ func TestMain(m *testing.M) {
 	if testing.Short() {
 		return // every test here runs complete nodes
 	}
+	fasttest.UseWorkers()
 	fasttest.UseMemory()
 	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)

@@ -11,6 +11,7 @@ import (
 	"github.com/pion/rtcp"
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/bench/integration"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
@@ -64,6 +65,7 @@ func TestKeyframeStormAcrossNodes(t *testing.T) {
 
 // 149 subscribers on one node simultaneously request a keyframe from a publisher on another node.
 func TestKeyframeCrowdAcrossNodes(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttackOn(t, mesh, func(s *fixture) {
 		const crowd = 149
 		type one struct {
@@ -102,6 +104,7 @@ func TestKeyframeCrowdAcrossNodes(t *testing.T) {
 
 // A node rate-limits a flood of data messages before relaying them to other nodes.
 func TestDataFloodAcrossNodes(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttackOn(t, mesh, func(s *fixture) {
 		probe := s.newDataProbe()
 		eve := s.join(victims, "eve")
@@ -132,6 +135,7 @@ func TestDataFloodAcrossNodes(t *testing.T) {
 // A client changes its metadata continuously. Other nodes and their clients receive only some of the updates, always
 // including the last one.
 func TestUpdateFloodAcrossNodes(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttackOn(t, mesh, func(s *fixture) {
 		signalledBytes := func() uint64 {
 			return s.c.Net.Stats("node-lyon", "client-1").StreamBytes + s.c.Net.Stats("node-brest", "client-2").StreamBytes

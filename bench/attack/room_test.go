@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/integration"
 	"maille/node/auth"
 	"maille/node/signal"
@@ -106,6 +107,7 @@ func TestOversizedFields(t *testing.T) {
 
 // A client announces 10,000 tracks without sending media. Some have an unknown kind, and one has a 1 MB description.
 func TestPendingTrackFlood(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttack(t, func(s *fixture) {
 		eve := s.join(victims, "eve")
 		for i := range 10000 {

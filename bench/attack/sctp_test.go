@@ -8,6 +8,7 @@ import (
 	"time"
 	"unsafe"
 
+	"maille/bench/fasttest"
 	"maille/bench/integration"
 
 	"github.com/pion/dtls/v3"
@@ -80,7 +81,7 @@ func (a *association) fragment(flags byte, stream uint16, message, part uint32, 
 // A client sends SCTP fragments, lists and requests that are expensive to process. The node limits the cost, and closes
 // the session if the client persists.
 func TestChunks(t *testing.T) {
-	for name, packet := range map[string]func(a *association, i uint32) [][]byte{
+	for name, packet := range fasttest.SampleMap("empty chunks", map[string]func(a *association, i uint32) [][]byte{
 		"one-byte fragments": func(a *association, i uint32) (out [][]byte) {
 			for j := range uint32(45) {
 				out = append(out, a.fragment(0, 1, 0, 1+45*i+j, 1))
@@ -128,7 +129,7 @@ func TestChunks(t *testing.T) {
 			}
 			return [][]byte{chunkOf(sack, 0, v)}
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			runAttack(t, func(s *fixture) {
 				probe := s.newDataProbe()

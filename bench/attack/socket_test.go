@@ -20,6 +20,7 @@ import (
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/fasttest"
 	"maille/node/auth"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -103,6 +104,7 @@ func TestFrameLengths(t *testing.T) {
 // A client sends an endless message in one-byte fragments, or endless pings. Neither ever forms a complete message, so
 // the node must also limit the rate at which it reads bytes.
 func TestFrameFlood(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttack(t, func(s *fixture) {
 		for name, frame := range map[string][]byte{
 			"fragments": clientFrame(0, false, 1, []byte{0}),

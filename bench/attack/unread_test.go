@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/fasttest"
 	"maille/bench/integration"
 	"maille/node/auth"
 	"maille/proto/livekit"
@@ -21,6 +22,7 @@ import (
 // connections. The node buffers only a little data for them and then closes their sessions. The other participants
 // receive all messages.
 func TestSocketsLeftUnread(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	runAttackOn(t, mesh, func(s *fixture) {
 		const stalled, loud, seconds = 20, 6, 20
 		var unread []net.Conn

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/proto/livekit"
@@ -14,7 +15,7 @@ import (
 // The server API changes sessions whose clients have no signalling connection, and their node fails immediately
 // afterwards. The clients return with the tokens from before the calls.
 func TestAcknowledgedCallsSurvive(t *testing.T) {
-	for _, tt := range []struct {
+	for _, tt := range fasttest.Sample(2, []struct {
 		name    string
 		regions string // a restricted room relies on its standby alone
 		rejoin  bool
@@ -25,7 +26,7 @@ func TestAcknowledgedCallsSurvive(t *testing.T) {
 		{"full reconnect after a stop", "paris,lyon,brest", true, func(c *Cluster) { c.Stop(c.Nodes["paris"]) }},
 		{"the standby fails later", "paris,lyon,brest", false, func(c *Cluster) { c.Crash("paris"); time.Sleep(time.Second); c.Crash("lyon") }},
 		{"the standby fails too", "", false, func(c *Cluster) { c.Crash("paris"); c.Crash("lyon") }},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const room = "board" // its first choice of standby is lyon

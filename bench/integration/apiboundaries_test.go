@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/proto/livekit"
 )
@@ -178,6 +179,7 @@ func sample(oneIn uint32) func(method string, m mutation) bool {
 
 // Every field of every API method is driven through its boundary values, and accepted requests take effect. Each
 // request gets a result or a clear refusal, and affects nobody else. The nodes have no ffmpeg, which needs real time.
+// Unless fasttest.Full, only the valid request of each method is sent.
 func TestAPIBoundaries(t *testing.T) {
 	withoutDNS(t)
 	t.Setenv("PATH", "")
@@ -208,7 +210,8 @@ func TestAPIBoundaries(t *testing.T) {
 					if strings.HasPrefix(method, "Egress/") {
 						batch = 16
 					}
-					if exhaustive || refusedWithoutFFmpeg[method] == "" { // leave shared fields to a method that uses them
+					// A sample leaves shared fields to a method that uses them.
+					if exhaustive || fasttest.Full() && refusedWithoutFFmpeg[method] == "" {
 						p.drive(method, valid, batch, func(m mutation) bool { return selected(method, m) })
 					}
 				}
@@ -220,8 +223,8 @@ func TestAPIBoundaries(t *testing.T) {
 }
 
 // The same for the recordings that need ffmpeg, with real media in real time. By default, it sets each number to 1.
-func TestLongAPIBoundariesWithFFmpeg(t *testing.T) {
-	onlyIfLong(t)
+func TestAPIBoundariesWithFFmpeg(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	encoded.Need(t)
 	withoutDNS(t)
 	const composite, participant = "Egress/StartRoomCompositeEgress", "Egress/StartParticipantEgress"

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/fasttest"
 	"maille/node/auth"
 	"maille/proto/livekit"
 )
@@ -20,16 +21,16 @@ func (c *Cluster) adminOf(entry, room string) *backend {
 // A node has failed, but placement has not removed it yet. The other nodes answer read requests within 3 s, whether or
 // not they share a room with the failed node. Writes that need the failed node return an error that names it.
 func TestServerAPIAfterANodeFails(t *testing.T) {
-	for _, tt := range []struct {
+	for _, tt := range fasttest.Sample(2, []struct {
 		name   string
 		leader bool
 		fail   func(*Cluster, string)
 	}{
 		{"follower is killed", false, (*Cluster).Crash},
+		{"leader vanishes", true, (*Cluster).Kill},
 		{"leader is killed", true, (*Cluster).Crash},
 		{"follower vanishes", false, (*Cluster).Kill},
-		{"leader vanishes", true, (*Cluster).Kill},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := Start(t, 74, 20*time.Millisecond, "paris", "lyon", "brest")

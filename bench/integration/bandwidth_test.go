@@ -10,6 +10,7 @@ import (
 
 	"github.com/pion/rtcp"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/proto/livekit"
@@ -110,11 +111,11 @@ func TestLimitedBandwidthKeepsAudio(t *testing.T) {
 // subscriber's node receives only the layers that it requests.
 func TestLimitedBandwidthSkipsHigherLayers(t *testing.T) {
 	const long = 8 * time.Second
-	for _, tt := range []struct { // pairwise combinations of the parameters
+	for _, tt := range fasttest.Sample(2, []struct { // pairwise combinations of the parameters
 		temporals int
 		declared  bool
 		seen      time.Duration
-	}{{1, false, 0}, {1, true, long}, {2, false, long}, {2, true, 0}, {3, false, 0}, {3, true, long}} {
+	}{{1, false, 0}, {1, true, long}, {2, false, long}, {2, true, 0}, {3, false, 0}, {3, true, long}}) {
 		t.Run(fmt.Sprintf("%+v", tt), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testLayerAttempts(t, tt.temporals, tt.declared, tt.seen) })
 		})

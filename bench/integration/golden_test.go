@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "update the golden files")
 // TestSignallingGoldens compares all messages that two clients on two nodes receive during a fixed scenario with golden
 // files. Any difference is a client-visible protocol change.
 func TestSignallingGoldens(t *testing.T) {
-	inBothModes(t, func(t *testing.T, start starter) {
+	inModes(t, []bool{true, false}, func(t *testing.T, start starter) {
 		c := start(31, 20*time.Millisecond, "paris", "lyon")
 		time.Sleep(10 * time.Second) // let the new cluster agree on its token key, which triggers a token refresh
 		g := newTranscript(t)

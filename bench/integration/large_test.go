@@ -8,6 +8,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
 )
@@ -16,6 +17,7 @@ import (
 // resumes. Firefox stays within its limit of 128 m-lines. To keep the test short, each publishing connection carries
 // the tracks of ten participants.
 func TestSixHundredTracks(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 21, 10*time.Millisecond, "paris", "lyon")
 		const publishers, tracksEach = 30, 20

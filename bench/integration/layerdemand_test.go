@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
 )
@@ -12,6 +13,7 @@ import (
 // Participants publish in every region, and the subscribers on each region's two nodes request different layers. Each
 // region receives exactly one copy of every layer that it subscribes to, and no other layers.
 func TestOneCopyOfEachLayerDemanded(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 17, 20*time.Millisecond, "paris/1", "paris/2", "lyon/1", "lyon/2", "brest/1", "brest/2")
 		clients := c.Spread("standup")

@@ -13,19 +13,14 @@ import (
 	"github.com/pion/interceptor/pkg/nack"
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
 )
 
-// slideInterval returns how long each slide is shown. The counters wrap either way, but only with -long over two hours.
-func slideInterval() time.Duration {
-	if *long {
-		return 3 * time.Minute
-	}
-	return 10 * time.Second
-}
-
 const (
+	// slideInterval is how long each slide is shown, which stretches the meeting over two hours.
+	slideInterval = 3 * time.Minute
 	// A frame is one packet, so the packet rate of moving video needs a high frame rate.
 	stillFPS, movingFPS = 1, 500
 	// screenPayloadSize makes the screen's datagrams larger than any other that longMeeting drops.
@@ -95,7 +90,7 @@ func (m *longMeeting) present(packets uint64) {
 		m.loseBurst(m.slides % 3)
 		time.Sleep(2 * time.Second)
 		m.screen.SetFrameRate(stillFPS)
-		time.Sleep(slideInterval() + time.Second/2)
+		time.Sleep(slideInterval + time.Second/2)
 		unsent, requests := int64(sent.Load()-got.Packets.Load())-behind, m.screen.Keyframes.Load()-keyframes
 		if got.Missing.Load() != 0 || unsent > 1 || requests != 0 || got.Corrupt.Load()+got.Disorder.Load() != 0 {
 			m.logDrops()
@@ -136,6 +131,7 @@ func (m *longMeeting) interrupt(track *client.Published, rate time.Duration, set
 
 // Sequence numbers, picture IDs and transport-cc numbers wrap on every hop, with no keyframe for a whole cycle.
 func TestLongMeetingWrapsCounters(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 431, 20*time.Millisecond, "paris", "lyon")
 		c.Single = true

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/placement"
@@ -340,9 +341,7 @@ func TestPresenterWithTwoAudioTracks(t *testing.T) {
 
 // Listeners hear the loudest of the tracks that they chose, although those are on no node's shortlist.
 func TestInterpretersOnOtherNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes several seconds")
-	}
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 27, 20*time.Millisecond, "paris", "lyon", "brest")
 		const room = "summit"

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/node/auth"
@@ -117,11 +118,9 @@ func (c *modelCall) resumeThrough(entry string) {
 	c.recovers(1500*time.Millisecond, false, func() { _ = (*c.socket.Load()).Close() })
 }
 
-func forEachModel(t *testing.T, f func(c *modelCall, name string)) {
-	if testing.Short() {
-		t.Skip("starts a cluster for each model")
-	}
-	for name, m := range models {
+// forEachModel runs f with the model named sample and, if fasttest.Full, with the others too.
+func forEachModel(t *testing.T, sample string, f func(c *modelCall, name string)) {
+	for name, m := range fasttest.SampleMap(sample, models) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { f(startModelCall(t, m), name) })
 		})
@@ -129,11 +128,11 @@ func forEachModel(t *testing.T, f func(c *modelCall, name string)) {
 }
 
 func TestModelResumesOnSameNode(t *testing.T) {
-	forEachModel(t, func(c *modelCall, _ string) { c.resumeThrough("paris") })
+	forEachModel(t, "Swift", func(c *modelCall, _ string) { c.resumeThrough("paris") })
 }
 
 func TestModelLeavesDrainingNode(t *testing.T) {
-	forEachModel(t, func(c *modelCall, _ string) {
+	forEachModel(t, "Safari", func(c *modelCall, _ string) {
 		drained := make(chan struct{})
 		defer func() { <-drained }()
 		c.recovers(2500*time.Millisecond, true, func() {
@@ -147,7 +146,7 @@ func TestModelLeavesDrainingNode(t *testing.T) {
 
 // The host resets the signalling connection, so ann resumes before the other nodes have noticed the crash.
 func TestModelSurvivesNodeCrash(t *testing.T) {
-	forEachModel(t, func(c *modelCall, _ string) {
+	forEachModel(t, "Android", func(c *modelCall, _ string) {
 		c.entry.Store(c.Nodes["brest"])
 		c.recovers(2*time.Second, true, func() { c.Crash("paris") })
 	})
@@ -155,7 +154,7 @@ func TestModelSurvivesNodeCrash(t *testing.T) {
 
 // The entry node notices that the media node's host has failed, and closes the signalling connection.
 func TestModelSurvivesHostFailureBehindEntryNode(t *testing.T) {
-	forEachModel(t, func(c *modelCall, _ string) {
+	forEachModel(t, "Swift", func(c *modelCall, _ string) {
 		c.resumeThrough("brest")
 		c.recovers(3*time.Second, true, func() { c.Kill("paris") })
 	})
@@ -165,7 +164,7 @@ func TestModelSurvivesHostFailureBehindEntryNode(t *testing.T) {
 // arrives at the new node with a disconnected transport.
 func TestModelSurvivesHostFailure(t *testing.T) {
 	limits := map[string]time.Duration{"Swift": 9 * time.Second, "Android": 19 * time.Second, "Flutter": 6 * time.Second, "Safari": 6 * time.Second}
-	forEachModel(t, func(c *modelCall, name string) {
+	forEachModel(t, "Flutter", func(c *modelCall, name string) {
 		c.resumeThrough("paris")
 		c.entry.Store(c.Nodes["brest"])
 		c.recovers(limits[name], true, func() { c.Kill("paris") })

@@ -7,14 +7,21 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/proto/livekit"
 )
 
-// inBothModes runs a test twice: with clients that use two peer connections, and with clients that use a single one.
+// inBothModes runs a test with clients that use a single peer connection and, if fasttest.Full, with clients that use
+// two. Most other tests use two.
 func inBothModes(t *testing.T, f func(t *testing.T, start starter)) {
-	for name, single := range map[string]bool{"two connections": false, "one connection": true} {
-		t.Run(name, func(t *testing.T) {
+	inModes(t, fasttest.IfFull([]bool{true, false}, []bool{true}), f)
+}
+
+// inModes runs a test once for each of the given values of Cluster.Single.
+func inModes(t *testing.T, modes []bool, f func(t *testing.T, start starter)) {
+	for _, single := range modes {
+		t.Run(map[bool]string{false: "two connections", true: "one connection"}[single], func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f(t, func(seed uint64, delay time.Duration, names ...string) *Cluster {
 					c := Start(t, seed, delay, names...)

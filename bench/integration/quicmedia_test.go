@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/node/config"
 )
@@ -21,10 +22,10 @@ func TestMediaInsideQUIC(t *testing.T) {
 		seconds   = 20
 		stall     = 200 * time.Millisecond
 	)
-	for name, path := range map[string]sim.Path{
+	for name, path := range fasttest.SampleMap("5% loss", map[string]sim.Path{
 		"1% loss": {Delay: delay, Loss: .01},
 		"5% loss": {Delay: delay, Loss: .05, Burst: 2},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := StartWith(t, 1, delay, func(c *config.Config) { c.Links.Media = config.QUIC }, "paris", "reunion")

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/node/config"
 	adminpb "maille/proto/admin"
@@ -32,6 +33,7 @@ func checkConnected(clients map[string]*Client) {
 // checkAllHear publishes audio from speaker and checks that all other clients receive it.
 func checkAllHear(clients map[string]*Client, speaker string) {
 	a := clients[speaker].PublishAudio(20)
+	defer a.Stop() // minutes of audio would cost more CPU time than the rest of a test
 	for name, c := range clients {
 		if name != speaker {
 			c.WaitPackets(a.Info.Sid, 50)
@@ -103,6 +105,7 @@ func TestRoomsOpenedWithoutQuorumMerge(t *testing.T) {
 // Two of five nodes are left without a quorum. Participants who open the same new room on both nodes see each other
 // immediately.
 func TestParticipantsMeetWithoutQuorum(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 32, 20*time.Millisecond, "paris", "lyon", "brest", "lille", "nice")
 		away := []string{"node-brest", "node-lille", "node-nice"}
@@ -180,6 +183,7 @@ func TestRegionCutOffFromLeaderOpensRooms(t *testing.T) {
 // a new one with the same name. When the partition heals, all participants end up in one room, and nobody is
 // disconnected.
 func TestMeetingSurvivesLongPartition(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	for _, reopened := range []bool{false, true} {
 		t.Run(fmt.Sprintf("reopened=%v", reopened), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

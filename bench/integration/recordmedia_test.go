@@ -11,6 +11,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/proto/livekit"
 )
@@ -91,6 +92,7 @@ func maxAVOffset(t *testing.T, path string, minCount int) (worst time.Duration) 
 // Ann's camera and microphone reach Paris with 2% packet loss and are recorded in Lyon, after another 2% loss between
 // the nodes. There are two recordings: one of ann and an audio-only one of the room.
 func TestRecordingOfRealMediaWithLoss(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	encoded.Need(t)
 	const length = 20 * time.Second
 	video, audio := encoded.Make(t, webrtc.MimeTypeVP8, length), encoded.Make(t, webrtc.MimeTypeOpus, length)
@@ -132,8 +134,8 @@ func TestRecordingOfRealMediaWithLoss(t *testing.T) {
 
 // Ann publishes VP9, bob publishes H.264 and cleo has no camera. The recording shows them side by side with their
 // names, and the file is ready soon after the recording is stopped.
-func TestLongRoomCompositeRecordingWithVideo(t *testing.T) {
-	onlyIfLong(t)
+func TestRoomCompositeRecordingWithVideo(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	encoded.Need(t)
 	const length = 15 * time.Second
 	audio := encoded.Make(t, webrtc.MimeTypeOpus, length)
@@ -180,6 +182,7 @@ func TestLongRoomCompositeRecordingWithVideo(t *testing.T) {
 // Ann loses her connection mid-stream and rejoins with new tracks after 4 s. Later, the node in Lyon that records her
 // fails. The result is a single file with audio and video in sync.
 func TestRecordingThroughReconnectAndFailure(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	encoded.Need(t)
 	const length, away = 10 * time.Second, 4 * time.Second
 	video, audio := encoded.Make(t, webrtc.MimeTypeVP8, length), encoded.Make(t, webrtc.MimeTypeOpus, length)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/placement"
 	"maille/proto/livekit"
@@ -65,8 +66,8 @@ func TestBusyNodeSharesItsMeeting(t *testing.T) {
 
 // One meeting grows until every node is full. Each node has 2 Mbit/s, enough for 7 viewers of the speaker. Six nodes
 // must serve at least 1.8 times as many participants as three.
-func TestLongTwiceTheNodesCarryALargerMeeting(t *testing.T) {
-	onlyIfLong(t)
+func TestTwiceTheNodesCarryALargerMeeting(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	carried := func(names ...string) (viewers int) {
 		synctest.Test(t, func(t *testing.T) {
 			c := StartWith(t, 23, 5*time.Millisecond, func(c *config.Config) { c.BandwidthMbit = 2 }, names...)

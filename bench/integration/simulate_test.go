@@ -47,7 +47,7 @@ type faultFixture struct {
 	bob *Client
 }
 
-// runFaultTest runs f in both single and dual peer connection mode.
+// runFaultTest runs f in the peer connection modes of inBothModes.
 func runFaultTest(t *testing.T, f func(*faultFixture)) {
 	inBothModes(t, func(t *testing.T, start starter) {
 		c := start(71, 20*time.Millisecond, "paris", "lyon")

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	adminpb "maille/proto/admin"
 )
 
@@ -43,9 +44,7 @@ func TestStatusOfRoomsElsewhere(t *testing.T) {
 
 // The smallest cluster that gets a summary. A missing node is still counted in its region.
 func TestStatusSummary(t *testing.T) {
-	if !exhaustive {
-		t.Skip("21 nodes take 10 s of CPU time; run make exhaustive")
-	}
+	fasttest.OnlyIfFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		var names []string
 		for i := range 21 {

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	document "maille/node/transcribe/transcript"
 	"maille/proto/livekit"
 )
@@ -51,6 +52,9 @@ func (c *speechCluster) awaitNoJournals() {
 func TestTranscriptUnderRandomFaults(t *testing.T) {
 	for seed := range *transcriptSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if seed > 0 {
+				fasttest.OnlyIfFull(t)
+			}
 			synctest.Test(t, func(t *testing.T) { transcribeUnderFaults(t, seed) })
 		})
 	}

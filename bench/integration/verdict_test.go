@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/node/config"
@@ -54,7 +55,7 @@ func TestVerdictNamesTheCause(t *testing.T) {
 	}
 	uplink := [3]string{"UPLINK ada", "SPEAKER_UPLINK ada", "SPEAKER_UPLINK ada"}
 	onlyBob := func(verdict string) [3]string { return [3]string{"NONE", verdict, "NONE"} }
-	for name, tt := range map[string]struct {
+	for name, tt := range fasttest.SampleMap("congested link", map[string]struct {
 		video  bool
 		impair func(*Cluster)
 		want   [3]string
@@ -67,7 +68,7 @@ func TestVerdictNamesTheCause(t *testing.T) {
 		"congested downlink":    {true, path("node-lyon", bob, narrow), onlyBob("DOWNLINK bob")},
 		"congested link":        {true, path("paris", "lyon", sim.Path{Delay: delay, Rate: 250e3}), onlyBob("REGION_LINK paris to lyon")},
 		"overloaded node":       {true, func(c *Cluster) { c.Nodes["lyon"].PacketWait.Store(int64(time.Second)) }, onlyBob("NODE_OVERLOAD lyon")},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := Start(t, 46, delay, "paris", "lyon")

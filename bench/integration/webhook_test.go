@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"maille/bench/fasttest"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/proto/livekit"
@@ -198,6 +199,7 @@ func TestBackendLearnsThatRecordingsStart(t *testing.T) {
 // A node restarts while more than 8 MiB of events are queued for a backend that is down. The backlog does not break the
 // node's links, and every event arrives once and in order when the backend recovers.
 func TestWebhookBacklogSurvivesRestart(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("takes seconds")
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"maille/bench/fasttest"
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/schedule"
 )
@@ -64,6 +65,10 @@ func runSeeds(t *testing.T, jobs []job, exempt map[history.Invariant]float64, ex
 
 // The schedules that have failed in the past are stored as text, so that they do not depend on the generator.
 func TestSchedules(t *testing.T) {
+	all := *schedules == flag.Lookup("schedules").DefValue
+	if all {
+		fasttest.OnlyIfFull(t)
+	}
 	var jobs []job
 	for _, file := range must(filepath.Glob(*schedules)) {
 		s := must(schedule.Parse(string(must(os.ReadFile(file)))))
@@ -73,7 +78,7 @@ func TestSchedules(t *testing.T) {
 		t.Fatalf("no file matches %s", *schedules)
 	}
 	runs := runAll(t, jobs)
-	if *schedules == flag.Lookup("schedules").DefValue {
+	if all {
 		for _, problem := range excessExemptions(runs, exemptInSchedules, true) {
 			t.Error(problem)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 )
 
@@ -46,6 +47,7 @@ func (c *testCluster) measure(operation func(n *node, i int) error) traffic {
 
 // The traffic of a store write grows at most linearly with the number of nodes, and that of an event does not grow.
 func TestNetworkCost(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	entry := &livekit.Room{Metadata: metadata(typicalSize)}
 	operations := []struct {
 		name   string

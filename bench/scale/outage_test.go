@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 )
 
@@ -113,6 +114,7 @@ func (c *testCluster) expectIdleRaft(when string) {
 
 // Nodes restart while recordings run and the webhook receiver is down.
 func TestOutage(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	inCluster(t, *nodeCount, func(t *testing.T, c *testCluster) {
 		ids := c.startRecordings(*recordingCount)
 		c.expectRecordings(ids, livekit.EgressStatus_EGRESS_ACTIVE, 1)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/mesh/view"
 )
 
@@ -42,6 +43,7 @@ const (
 
 // Rooms open in a rush, the fullest node dies, and then all rooms end together.
 func TestWorkingDay(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	stop := make(chan struct{})

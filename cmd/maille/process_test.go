@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"maille/bench/fasttest"
 	"maille/bench/load/client"
 	"maille/node/auth"
 	adminpb "maille/proto/admin"
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	exitOn(protectInstalledNode())
+	fasttest.UseOverlap()
 	goleak.VerifyTestMain(withStateHome{m})
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/mesh/view"
 )
@@ -39,6 +40,7 @@ func TestDeadNodeIsDetectedWithinSeconds(t *testing.T) {
 
 // When a UDP probe gets no response, memberlist falls back to TCP before it suspects the node.
 func TestPacketLossDoesNotRemoveNodes(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -41,6 +41,7 @@ var steps = strings.Fields(`open open end join join join leave dispatch delete s
 
 // After any sequence of joins, crashes and reconnects, every required job eventually runs exactly once.
 func TestEveryJobRunsOnce(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -23,6 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	fasttest.UseWorkers()
 	fasttest.UseMemory()
 	fasttest.UseOneThread()
 	goleak.VerifyTestMain(m)

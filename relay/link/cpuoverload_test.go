@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maille/bench/fasttest"
 )
 
 // cpuLoad simulates CPU overload by pausing the processes of nodes a and b.
@@ -39,6 +41,7 @@ func (c cpuLoad) start(p *pair) {
 // CPU overload must not be mistaken for congestion: no layer is shed, no rate limit is set, and the measured RTT is the
 // network RTT.
 func TestCPUOverloadIsNotCongestion(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -242,6 +243,7 @@ var allBaselines = flag.Bool("all-baselines", false, "compare every case of Test
 
 // TestDeliveryUnderLoss sends 24 Mbit/s over a lossy path with a 100 ms RTT. `make bench-link` prints its measurements.
 func TestDeliveryUnderLoss(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -297,6 +299,7 @@ func TestDeliveryUnderLoss(t *testing.T) {
 // With DATAGRAM frames, throughput is limited by QUIC's congestion control. On a lossless path everything is delivered.
 // On a lossy path little video gets through, but audio does.
 func TestDeliveryInQUIC(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -329,6 +332,7 @@ func TestDeliveryInQUIC(t *testing.T) {
 
 // When the bottleneck rate is below the offered rate, audio is still delivered and the bottleneck queue stays short.
 func TestDeliveryThroughBottleneck(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

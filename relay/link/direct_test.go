@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay/udp"
 )
 
@@ -276,6 +277,7 @@ func FuzzDirect(f *testing.F) {
 // Two links share a bottleneck, each using either direct datagrams or QUIC. Neither is starved, and the bottleneck
 // queue stays short.
 func TestLinksShareAPath(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

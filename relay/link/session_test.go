@@ -10,11 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 )
 
 // A thousand network outages leak no goroutines and no memory.
 func TestReconnectsDoNotLeak(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

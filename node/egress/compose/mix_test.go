@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/egress/file"
 	"maille/relay/codec"
 )
@@ -19,6 +20,7 @@ func TestMain(m *testing.M) {
 
 // Three participants speak during a 20 s recording, two of them at the same time.
 func TestMix(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/egress/file"
 	"maille/relay/codec"
 )
@@ -77,6 +78,7 @@ func probe(t *testing.T, path string) (out string) {
 
 // A single participant whose camera turns on after two seconds is converted to a widely playable MP4.
 func TestSingleAsMP4(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}

@@ -129,24 +129,24 @@ func TestRecordRealMedia(t *testing.T) {
 	}
 	encoded.Need(t)
 	audio := encoded.Make(t, "audio/opus", length)
-	for _, tc := range []struct {
+	for _, tc := range fasttest.Sample(2, []struct {
 		mime string
 		wish file.Kind
 		loss float64
 		want string
 	}{
-		{mime: "video/VP8", want: "b.webm"},
+		{mime: "video/H264", want: "b.mp4"},
 		{mime: "video/VP8", want: "b.webm", loss: 0.02},
+		{mime: "video/VP8", want: "b.webm"},
 		{mime: "video/VP9", want: "b.webm"},
 		{mime: "video/AV1", want: "b.webm"},
 		{mime: "video/AV1", want: "b.mp4", wish: file.MP4},
-		{mime: "video/H264", want: "b.mp4"},
 		{mime: "video/H264", want: "b.mp4", loss: 0.02},
 		{mime: "video/H265", want: "b.mp4"},
 		{want: "b.ogg"},
 		{want: "b.ogg", loss: 0.02},
 		{want: "b.mp4", wish: file.MP4},
-	} {
+	}) {
 		name := tc.mime + " " + tc.want
 		if tc.loss > 0 {
 			name += " lossy"

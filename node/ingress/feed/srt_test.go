@@ -9,6 +9,7 @@ import (
 
 	gosrt "github.com/datarhei/gosrt"
 
+	"maille/bench/fasttest"
 	"maille/mesh"
 	"maille/node/util/srtdial"
 )
@@ -43,6 +44,7 @@ func TestSRTURL(t *testing.T) {
 
 // The SRT library opens its own sockets, so this test cannot run in virtual time.
 func TestSRTLimitsPendingConnections(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("each rejection takes seconds")
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/pion/logging"
 	"github.com/pion/sctp"
 	"go.uber.org/goleak"
+
+	"maille/bench/fasttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -185,6 +187,7 @@ func (w *guardedPair) entries() (n int) {
 // However a client fragments its messages, the number of chunks that the library queues is bounded. The test sends
 // valid chunks with the association's real TSNs.
 func TestEntriesAreBounded(t *testing.T) {
+	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("takes 5 s")
 	}
