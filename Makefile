@@ -90,7 +90,7 @@ acceptance: ## run the acceptance groups listed below, which install their tools
 	@.ci/acceptance $(ONLY)
 
 # The tests run in single-threaded worker processes, so -cpu 1 (see the target race) still uses all cores.
-race-nodes: ## run the tests of complete nodes in bench/integration with the race detector (10 min); ARGS='-run Drain' selects some
+race-nodes: ## run bench/integration with the race detector (10 min); ARGS='-run Drain' selects tests
 	GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -timeout 1h $(ARGS) ./bench/integration
 
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts

@@ -135,7 +135,8 @@ func (p *pool) execute(names []string) (out, accessLog []byte, err error) {
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()
-	out, err = p.command("-test.run=^("+strings.Join(names, "|")+")$", "-"+accessLogFlag+"="+file.Name()).CombinedOutput()
+	pattern := "^(" + strings.Join(names, "|") + ")$"
+	out, err = p.command("-test.run="+pattern, "-"+accessLogFlag+"="+file.Name()).CombinedOutput()
 	if err != nil {
 		return out, nil, err
 	}

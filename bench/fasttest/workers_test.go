@@ -58,7 +58,8 @@ func TestUseWorkers(t *testing.T) {
 				}
 			}
 			log, err := os.ReadFile(accessLog)
-			if !strings.HasPrefix(string(log), accessLogHeader) || !strings.Contains(string(log), "getenv "+sampleVariable) {
+			header, entries, _ := strings.Cut(string(log), "\n")
+			if header+"\n" != accessLogHeader || !strings.Contains(entries, "getenv "+sampleVariable) {
 				t.Errorf("the go command would not see what the tests read: %q, %v", log, err)
 			}
 		})

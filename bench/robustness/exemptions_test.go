@@ -7,13 +7,18 @@ import (
 	"maille/bench/robustness/history"
 )
 
-// The percentage of each invariant's cases that the checker exempts; 0 if it is not listed. Lower a figure when the product
-// improves. Raising one weakens a guarantee.
+// shares holds a percentage for each invariant.
+type shares map[history.Invariant]float64
+
+// The percentage of each invariant's cases that the checker exempts; 0 if it is not listed. Lower a figure when the
+// product improves. Raising one weakens a guarantee.
 var (
-	exemptInSeeds     = map[history.Invariant]float64{history.Acknowledged: 1, history.Delivery: 8.1, history.Sessions: 21}
-	exemptInSchedules = map[history.Invariant]float64{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
+	exemptInSeeds     = shares{history.Acknowledged: 1, history.Delivery: 8.1, history.Sessions: 21}
+	exemptInSchedules = shares{history.Acknowledged: 8.3, history.Delivery: 10.4, history.Sessions: 31}
 	// Single servers and meetings that open without a quorum meet more double faults.
-	exemptInServiceSeeds = map[history.Invariant]float64{history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12}
+	exemptInServiceSeeds = shares{
+		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12,
+	}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the accepted shares.
@@ -21,7 +26,7 @@ const representativeSeeds = 200
 
 // excessExemptions describes the invariants with more exempt cases than accepted. If the runs are not representative,
 // the choice of seeds could explain an excess, so it must also be statistically significant.
-func excessExemptions(runs []history.Counts, accepted map[history.Invariant]float64, representative bool) []string {
+func excessExemptions(runs []history.Counts, accepted shares, representative bool) []string {
 	var problems []string
 	for _, e := range total(runs).Exemptions() {
 		percent := accepted[e.Invariant]
@@ -48,7 +53,7 @@ func TestExcessExemptionsInServiceSeeds(t *testing.T) {
 		{name: "every run loses 9%", runs: 40, affected: 40, exempt: 9, fails: true},
 		{name: "twice the accepted share", runs: 40, affected: 20, exempt: 24, fails: true},
 		{name: "four unlucky seeds", runs: 40, affected: 4, exempt: 100},
-		{name: "the same in a representative set", runs: 40, affected: 4, exempt: 100, representative: true, fails: true},
+		{name: "the same if representative", runs: 40, affected: 4, exempt: 100, representative: true, fails: true},
 		{name: "the replay of one seed", runs: 1, affected: 1, exempt: 100},
 	} {
 		runs := make([]history.Counts, tt.runs)

@@ -46,7 +46,7 @@ func TestSeeds(t *testing.T) {
 	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds, "controls: checked", "files: checked", "chat history: checked")
 }
 
-func runSeeds(t *testing.T, jobs []job, exempt map[history.Invariant]float64, exercised ...string) {
+func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
 	if len(jobs) == 0 {
 		return
 	}
