@@ -37,7 +37,8 @@ if [ "${PEER:-}" = janus ]; then
 	taskset -c "$others" bin/janus-bridge -listen :7980 &
 	listening 8188
 	listening 7980
-	server=(--target ws://$address:7980)
+	# The bridge relays media, but no roster.
+	server=(--target ws://$address:7980 --slo 'loss<0.1%,e2e.p99<50ms,participants>=0%')
 elif [ -n "${PEER:-}" ]; then
 	limited "$PEER" --config-body "$peer_config" &
 	listening 7980

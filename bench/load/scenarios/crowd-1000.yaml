@@ -1,5 +1,5 @@
 about: 1,000 participants enter in a minute, hear a panel, watch a camera and chat
-cores: 2
+cores: 5
 built_in_page: true
 ramp: 60s
 settle: 5s
