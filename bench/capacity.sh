@@ -33,7 +33,8 @@ if [ "${PEER:-}" = janus ]; then
 	ip link add janus up type veth peer name unused
 	ip link set unused up
 	ip address add $address/32 dev janus
-	limited janus --configs-folder bench/janus/config &
+	# Janus creates html/recordings in its working directory.
+	limited env -C bin janus --configs-folder "$PWD/bench/janus/config" &
 	taskset -c "$others" bin/janus-bridge -listen :7980 &
 	listening 8188
 	listening 7980
