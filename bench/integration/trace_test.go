@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"log/slog"
@@ -88,7 +87,7 @@ func (c *collector) id(identity string) string {
 func TestJoinIsOneTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spans := new(collector)
-		var log bytes.Buffer
+		var log logBuffer
 		c := start(t, 71, 20*time.Millisecond, func(o *node.Options) { o.Spans, o.Log = spans, slog.New(slog.NewTextHandler(&log, nil)) }, "paris", "lyon", "brest")
 		leader, rest := c.Leader()
 		entry, media := rest[0], rest[1]
@@ -122,7 +121,7 @@ func TestJoinIsOneTrace(t *testing.T) {
 		}
 		for _, line := range []string{"signalling proxied.* node=" + entry, "participant joined.* node=" + media} {
 			line += ".* identity=ann .*trace_id=" + spans.id("ann")
-			if !regexp.MustCompile(line).Match(log.Bytes()) {
+			if !regexp.MustCompile(line).MatchString(log.String()) {
 				t.Errorf("no line like %s in the log:\n%s", line, log.String())
 			}
 		}

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"sync"
 	"testing"
 	"time"
 
@@ -16,9 +17,12 @@ func TestTrackUpdatesWaitForPublisher(t *testing.T) {
 		c := start(411, 20*time.Millisecond, "paris", "lyon")
 		c.Join("paris", "standup", "bob")
 		c.Join("lyon", "standup", "cleo")
+		var mu sync.Mutex             // guards the variables below
 		var answered, early time.Time // times of the last answer and of the first premature message
 		what, updates := "", 0
 		ann := c.JoinWith("paris", "standup", "ann", client.Options{OnSignal: func(m *livekit.SignalResponse) {
+			mu.Lock()
+			defer mu.Unlock()
 			switch m.Message.(type) {
 			case *livekit.SignalResponse_Answer:
 				answered = time.Now()
@@ -30,6 +34,8 @@ func TestTrackUpdatesWaitForPublisher(t *testing.T) {
 		}})
 		ann.PublishVideo(3, 30, 600)
 		time.Sleep(5 * time.Second)
+		mu.Lock()
+		defer mu.Unlock()
 		if !early.IsZero() {
 			t.Errorf("%v after the answer: %s", early.Sub(answered), what)
 		}
