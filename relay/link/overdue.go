@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// overdueTimeout is how long probes may go unanswered on a link without recent delays. Failover has 1.2 s, of
-	// which confirming the failure takes 0.15 s, livekit-client's random delay up to 0.5 s, and the resume 0.2 s.
+	// overdueTimeout is how long probes may go unanswered on a link without recent delays. It is a quarter of the
+	// audio gap of a failover, whose parts bench/e2e/lib/timings.mjs lists.
 	overdueTimeout = 275 * time.Millisecond
 	// Packet loss and CPU starvation cause short delays more often than long ones. The timeout is therefore at least
 	// delayFactor times the longest recent delay, whose weight halves every delayHalfLife.

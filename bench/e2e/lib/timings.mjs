@@ -1,6 +1,19 @@
 // The limits of `make bench-timings`. They hold on an idle machine only, so `make e2e` just prints these measurements.
 import { assert } from "./check.mjs";
 
+/**
+ * The parts of the audio gap when a node is lost without a TCP reset, in ms.
+ * - Detection: a probe after 50 ms of silence, 275 ms without an answer, and a TCP probe of 100 ms and four round trips.
+ * - Signalling: the page's poll, the new WebSocket, and an offer and its answer.
+ * - Chromium regards the lost path as healthy, so it checks the new one only at the next tick of a 250 ms timer. Its
+ *   ClientHello meanwhile goes to the lost node, and is repeated 50, 150 and 350 ms after the first.
+ * - Media: the rest of the handshake, and the jitter buffer.
+ */
+const DETECTION = 500, SIGNALLING = 250, CHROMIUM = 350, MEDIA = 100;
+const PAGE_FAILOVER = DETECTION + SIGNALLING + CHROMIUM + MEDIA;
+/** livekit-client also waits for a random time of up to 500 ms. */
+const SDK_FAILOVER = PAGE_FAILOVER + 500;
+
 /** By act, the maximum of each measurement, in the unit in which the act passes it to Report.measure. */
 export const limits = {
   // A drain may freeze a 30 fps camera for 500 ms. A freeze is the interruption plus up to one frame interval on each
@@ -28,12 +41,12 @@ export const limits = {
   "proxy-traefik": { "traefik, node killed: longest audio gap": 1500 },
   // 1.5 s, and the random delay of up to 500 ms before livekit-client reconnects.
   "proxy-frozen": { "haproxy, node frozen: longest audio gap": 2000 },
-  "failover-unplugged-1pc": { "node unplugged: audio gap, 1pc": 1200 },
-  "failover-unplugged-2pc": { "node unplugged: audio gap, 2pc": 1200 },
-  "failover-unplugged-page": { "node unplugged: audio gap, page": 1000 },
-  "failover-frozen-1pc": { "node frozen: audio gap, 1pc": 1200 },
-  "failover-frozen-2pc": { "node frozen: audio gap, 2pc": 1200 },
-  "failover-frozen-page": { "node frozen: audio gap, page": 1000 },
+  "failover-unplugged-1pc": { "node unplugged: audio gap, 1pc": SDK_FAILOVER },
+  "failover-unplugged-2pc": { "node unplugged: audio gap, 2pc": SDK_FAILOVER },
+  "failover-unplugged-page": { "node unplugged: audio gap, page": PAGE_FAILOVER },
+  "failover-frozen-1pc": { "node frozen: audio gap, 1pc": SDK_FAILOVER },
+  "failover-frozen-2pc": { "node frozen: audio gap, 2pc": SDK_FAILOVER },
+  "failover-frozen-page": { "node frozen: audio gap, page": PAGE_FAILOVER },
   "failover-twice": { "destination lost: audio gap, 1pc": 3000, "destination lost: audio gap, 2pc": 3000 },
   "failover-false-alarms": {},
 };
