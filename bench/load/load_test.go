@@ -81,17 +81,17 @@ func TestPlanValidation(t *testing.T) {
 		t.Errorf("%+v %v", p, err)
 	}
 	for want, change := range map[string]func(*Plan){
-		"use one of speaker, 3x3, 4x4, 5x5, all, none": func(p *Plan) { p.Layout = "2x2" },
-		"use one of vp8, vp9, h264":                    func(p *Plan) { p.Codec = "av1" },
-		"it must be between 15 and 30":                 func(p *Plan) { p.FrameRate = 60 },
-		"missing API key or secret":                    func(p *Plan) { p.Key.Secret = "" },
-		"use a positive duration such as 30s":          func(p *Plan) { p.Duration = 0 },
-		"at most one of each":                          func(p *Plan) { p.Groups[0].Cameras = 3 },
-		"use a URL such as ws://127.0.0.1:7880":        func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
-		`URL "http://x"; use a URL such as ws://`:      func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
-		"one process can simulate 1 to 10000":          func(p *Plan) { p.Groups[0].Rooms = 1e6 },
-		"the plan has 0 participants":                  func(p *Plan) { p.Groups = nil },
-		"the limit is 20000":                           func(p *Plan) { p.Remote = []Group{{People: 1e9, Rooms: 1e9}} },
+		"4x4, 5x5, all, audio, none":              func(p *Plan) { p.Layout = "2x2" },
+		"use one of vp8, vp9, h264":               func(p *Plan) { p.Codec = "av1" },
+		"it must be between 15 and 30":            func(p *Plan) { p.FrameRate = 60 },
+		"missing API key or secret":               func(p *Plan) { p.Key.Secret = "" },
+		"use a positive duration such as 30s":     func(p *Plan) { p.Duration = 0 },
+		"at most one of each":                     func(p *Plan) { p.Groups[0].Cameras = 3 },
+		"use a URL such as ws://127.0.0.1:7880":   func(p *Plan) { p.Groups[1].URL = "127.0.0.1:7880" },
+		`URL "http://x"; use a URL such as ws://`: func(p *Plan) { p.Groups[1].Others = []string{"http://x"} },
+		"one process can simulate 1 to 10000":     func(p *Plan) { p.Groups[0].Rooms = 1e6 },
+		"the plan has 0 participants":             func(p *Plan) { p.Groups = nil },
+		"the limit is 20000":                      func(p *Plan) { p.Remote = []Group{{People: 1e9, Rooms: 1e9}} },
 	} {
 		p := plan()
 		change(&p)

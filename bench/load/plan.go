@@ -31,8 +31,8 @@ type Plan struct {
 	Ramp     time.Duration `json:"ramp"`
 	Settle   time.Duration `json:"settle"`
 	Duration time.Duration `json:"duration"`
-	// Layout is the video layout of each participant: speaker, 3x3, 4x4, 5x5, all (every video at full size) or none
-	// (no subscriptions).
+	// Layout is the video layout of each participant: speaker, 3x3, 4x4, 5x5, all (every video at full size), audio
+	// (no video) or none (no subscriptions).
 	Layout string `json:"layout"`
 	Codec  string `json:"codec"` // vp8, vp9 or h264
 	// FrameRate is the frame rate of cameras and screen shares. The default and maximum is 30 fps. At lower rates, VP8

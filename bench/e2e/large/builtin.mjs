@@ -38,7 +38,7 @@ const { values: options } = parseArgs({
 const mutes = !options["open-microphones"];
 const ctx = { out: path.resolve(options.out), room: ROOM, undo: [] };
 
-/** Fills the meeting with bots that take turns to speak. They only publish, which leaves the CPU to Chromium. */
+/** Fills the meeting with bots that take turns to speak. They listen, but watch no video, which leaves the CPU to Chromium. */
 async function addAudience(served) {
   const count = PARTICIPANTS - [VIEWER, CHAIR].length;
   const regions = REGIONS.map((name, i) => {
@@ -46,7 +46,9 @@ async function addAudience(served) {
     return { name, people, cameras: people, microphones: people, muted_cameras: people - CAMERAS_PER_REGION, muted_microphones: mutes ? people : 0 };
   });
   const scenario = path.join(ctx.out, "audience.yaml");
-  await writeFile(scenario, JSON.stringify({ ramp: "5s", duration: "10m", layout: "none", codec: "vp9", frame_rate: 20, regions }));
+  await writeFile(scenario, JSON.stringify({
+    ramp: "10s", duration: "10m", layout: "audio", built_in_page: true, codec: "vp9", frame_rate: 20, regions,
+  }));
   await addBots(ctx, served, "bots", count, [scenario]);
 }
 

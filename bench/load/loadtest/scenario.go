@@ -344,9 +344,9 @@ func (s *Scenario) DropUnmeasurableGoals() {
 	for _, r := range s.Regions {
 		audio, video = audio || r.Microphones > 0, video || r.Cameras+r.Screens > r.MutedCameras
 	}
-	subscribes := s.Layout != "none"
+	listens, watches := s.Layout != "none", s.Layout != "none" && s.Layout != "audio"
 	s.Goals = slices.DeleteFunc(s.Goals, func(text string) bool {
 		goals, err := result.ParseSLO(text)
-		return err == nil && len(goals) == 1 && !goals[0].Measurable(audio && subscribes, video && subscribes)
+		return err == nil && len(goals) == 1 && !goals[0].Measurable(audio && listens, video && watches)
 	})
 }

@@ -17,8 +17,9 @@ const (
 // Layout is how a participant arranges the videos.
 type Layout string
 
-// Layouts lists the valid layouts. In all, every video has the full size. In none, a participant subscribes to nothing.
-var Layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "none"}
+// Layouts lists the valid layouts. In all, every video has the full size. In audio, a participant only listens. In
+// none, it subscribes to nothing.
+var Layouts = []string{"speaker", "3x3", "4x4", "5x5", "all", "audio", "none"}
 
 // Size is the displayed size of a video, in pixels. The zero value means hidden.
 type Size struct{ Width, Height uint32 }
@@ -33,7 +34,7 @@ func (l Layout) Size(index, count, page int) Size {
 		return Size{windowWidth * 3 / 4, windowHeight * 3 / 4}
 	case l == "speaker" && index <= thumbnails:
 		return Size{windowWidth * 3 / 16, windowHeight * 3 / 16}
-	case l == "speaker" || l == "none":
+	case l == "speaker" || l == "audio" || l == "none":
 		return Size{}
 	}
 	side := int(l[0] - '0')

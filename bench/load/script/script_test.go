@@ -98,6 +98,7 @@ func TestLayouts(t *testing.T) {
 		"one page":       {"5x5", 7, members, "a b c e f g h i j k l", 256},
 		"all":            {"all", 0, members, "a b c e f g h i j k l", 1280},
 		"none":           {"none", 0, members, "", 0},
+		"audio":          {"audio", 0, members, "", 0},
 		"alone":          {"4x4", 0, nil, "", 0},
 		"not arrived":    {"4x4", 0, []Member{{Identity: "late", Camera: On, Arrival: time.Minute}}, "", 0},
 	} {
