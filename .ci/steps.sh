@@ -43,6 +43,23 @@ step() { # step NAME SECONDS COMMAND...
 	return $rc
 }
 
+background_pids=() background_logs=()
+in_background() { # in_background COMMAND...: runs beside the following steps, until await_background
+	local log
+	log=$(mktemp)
+	("$@") >"$log" 2>&1 </dev/null &
+	background_pids+=($!) background_logs+=("$log")
+}
+
+await_background() { # prints the output of these commands, and fails if one has failed
+	local pid rc=0
+	for pid in "${background_pids[@]}"; do wait "$pid" || rc=$?; done
+	cat "${background_logs[@]}"
+	rm "${background_logs[@]}"
+	background_pids=() background_logs=()
+	return $rc
+}
+
 debian() { # debian PACKAGE...: installs those that are missing
 	local package missing=() as_root=()
 	for package; do
