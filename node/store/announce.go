@@ -30,14 +30,15 @@ func (s *Store) announceAll(peer string) {
 
 // encodeAnnouncement encodes the current entry for a key. It does so even if the entry has been committed since it was
 // queued, because Raft may have stalled on the peer while its links still work.
-func (s *Store) encodeAnnouncement(_, key string) []byte {
+func (s *Store) encodeAnnouncement(peer, key string) []byte {
 	s.mu.Lock()
+	t := s.tableOf(key)
 	a := &meshpb.Announcement{Entry: s.live.Entry(key), Index: s.live.Index()}
 	if o := s.overlay[key]; o != nil {
 		a = &meshpb.Announcement{Entry: o.Entry, Provisional: o.provisional, Index: o.index}
 	}
 	s.mu.Unlock()
-	if a.Entry == nil {
+	if a.Entry == nil || t != nil && t.kind.Reaches != nil && !t.kind.Reaches(key[len(t.kind.Prefix):], peer) {
 		return nil
 	}
 	b, _ := proto.Marshal(&meshpb.Announcements{Announcements: []*meshpb.Announcement{a}}) // cannot fail; see addOverlay

@@ -32,7 +32,12 @@ func (s *Store) wakeCommitter() {
 // a few commands.
 func (s *Store) commitLoop() {
 	for {
+		scrub := s.scrubDue.Swap(false) // before the batch, which then has the deletions that precede the request
 		batch, waiting := s.nextBatch()
+		if scrub && (len(batch) > 0 || !s.commitScrub()) {
+			s.scrubDue.Store(true)
+			waiting = true
+		}
 		wake, retry := s.wake, (<-chan time.Time)(nil)
 		if len(batch) > 0 {
 			if s.commit(batch) {

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -45,6 +46,7 @@ type Store struct {
 	divert   func(*meshpb.Entry) bool // see Divert
 	switchBy time.Time                // see ExpectSwitch
 	locks    keyLock
+	scrubDue atomic.Bool // see Scrub
 
 	mu          sync.Mutex   // guards the fields below, and the contents of the tables
 	base        *state.State // the Raft state, or Config.Stored until Raft has caught up

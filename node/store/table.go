@@ -31,6 +31,8 @@ type Kind struct {
 	Operator bool
 	// Relay makes peers pass shared entries on to nodes that connect later, if the writer may have failed.
 	Relay bool
+	// Reaches limits the nodes to which shared entries are sent, if it is not nil. It must not use the Store.
+	Reaches func(id, node string) bool
 	// Life is how long an entry lasts after its last write.
 	Life time.Duration
 }
@@ -177,14 +179,14 @@ func (t *Table[M]) CommitDelete(ctx context.Context, id string) error {
 }
 
 // CommitErase is like CommitDelete, but each node then also removes all deleted entries from its Raft log and snapshots,
-// even one that returns later. The journal is not covered, so the entry must never have been written with Put.
+// even one that returns later.
 func (t *Table[M]) CommitErase(ctx context.Context, id string) error {
 	e, err := t.store.newEntry(t.index, id, nil, tombstoneLife)
 	if err != nil {
 		return err
 	}
-	scrub := &meshpb.Entry{Key: state.ScrubKey, Node: e.Node, Version: e.Version, ExpiresMs: time.Now().Add(Forever).UnixMilli()}
-	return t.store.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{scrub, e}, Overwrite: true})
+	entries := []*meshpb.Entry{t.store.scrubEntry(), e}
+	return t.store.commitLast(ctx, &meshpb.WriteEntries{Entries: entries, Overwrite: true})
 }
 
 // Put writes a provisional entry. It never blocks and needs no quorum.
@@ -222,7 +224,7 @@ func (t *Table[M]) AwaitCommit(ctx context.Context, id string) bool {
 func (t *Table[M]) Share(id string, m M) error {
 	e, err := t.entry(id, m, t.index.kind.Life)
 	if err == nil {
-		t.store.put(e, false)
+		t.share(e)
 	}
 	return err
 }
@@ -230,8 +232,17 @@ func (t *Table[M]) Share(id string, m M) error {
 // Unshare deletes a shared entry. A node that is unreachable for longer than tombstoneLife keeps it until it expires.
 func (t *Table[M]) Unshare(id string) {
 	if e, err := t.store.newEntry(t.index, id, nil, tombstoneLife); err == nil { // cannot fail for the ID of an existing entry
-		t.store.put(e, false)
+		t.share(e)
 	}
+}
+
+// share keeps an entry with Kind.Reaches from store format 1, which sends all entries to all nodes.
+func (t *Table[M]) share(e *meshpb.Entry) {
+	if t.index.kind.Reaches == nil {
+		t.store.put(e, false)
+		return
+	}
+	t.store.announce(&overlayEntry{Entry: e, source: t.store.cfg.Cluster.Self()})
 }
 
 // Merge takes the result of Entries on another node, and stores each entry that is newer than the local one as a

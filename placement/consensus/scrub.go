@@ -1,15 +1,12 @@
 package consensus
 
 import (
-	"errors"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
 
-	"maille/mesh/filesystem"
+	"maille/mesh/boltfile"
 	"maille/placement/state"
 )
 
@@ -22,8 +19,6 @@ const (
 	// scrubShare limits scrubbing to a hundredth of the time, because a large snapshot takes seconds.
 	scrubShare         = 100
 	scrubRetryInterval = time.Minute
-	// rewriteBatchSize is the size of a transaction that copies the log, in bytes.
-	rewriteBatchSize = 16 << 20
 )
 
 // keyScrubbed holds the version of the request that this store has fulfilled.
@@ -80,22 +75,9 @@ func (c *Consensus) scrub(index uint64) error {
 }
 
 // rewrite replaces the file with a copy that has no free pages.
-func (b *boltStore) rewrite(dir string) error {
+func (b *boltStore) rewrite(dir string) (err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	temporary := filepath.Join(dir, dbFile+".tmp")
-	_ = os.Remove(temporary) // of an attempt that a crash interrupted
-	next, err := bbolt.Open(temporary, 0o600, boltOptions(false))
-	if err != nil {
-		return err
-	}
-	if err = bbolt.Compact(next, b.db, rewriteBatchSize); err == nil {
-		err = os.Rename(temporary, filepath.Join(dir, dbFile))
-	}
-	if err != nil {
-		return errors.Join(err, next.Close(), os.Remove(temporary))
-	}
-	previous := b.db
-	b.db = next
-	return errors.Join(filesystem.SyncDir(dir), previous.Close())
+	b.db, err = boltfile.Rewrite(b.db, filepath.Join(dir, dbFile), boltOptions(false))
+	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"maille/mesh/boltfile"
 	"maille/relay/fault"
 )
 
@@ -27,14 +28,21 @@ const (
 	lockTimeout = 3 * time.Second
 	// retryInterval is the delay before a failed write is retried, for example when the disk is full.
 	retryInterval = 5 * time.Second
+	// scrubInterval is how long a deleted record, which may name a person, stays in the file's free pages. scrubShare
+	// extends it for a large file, which is then rewritten for at most a hundredth of the time.
+	scrubInterval = 30 * time.Second
+	scrubShare    = 100
 )
 
 // Journal is an open journal file. It is safe for concurrent use.
 type Journal struct {
-	db      *bbolt.DB
+	path    string
+	db      *bbolt.DB     // owned by run, until it ends
 	wake    chan struct{} // capacity 1
 	closing chan struct{}
 	done    chan error // result of the last write
+	// hasDeleted is true if the free pages may have a record. It is owned by run.
+	hasDeleted bool
 
 	mu      sync.Mutex        // guards the fields below
 	changed map[string][]byte // a nil value deletes the record
@@ -50,7 +58,7 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	j := &Journal{
-		db: db, wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan error, 1),
+		path: path, db: db, wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan error, 1),
 		changed: make(map[string][]byte), format: formats[0],
 	}
 	err = db.View(func(tx *bbolt.Tx) error {
@@ -68,6 +76,10 @@ func Open(path string, formats []string, visit func(key string, value []byte) er
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, errors.Join(err, db.Close()))
+	}
+	if j.stored != "" { // the previous process may have left deleted records
+		j.hasDeleted = true
+		j.wake <- struct{}{}
 	}
 	fault.Critical(nil, j.run)
 	return j, nil
@@ -104,8 +116,8 @@ func (j *Journal) update(fn func()) {
 }
 
 func (j *Journal) run() {
-	var retry <-chan time.Time
-	for {
+	var retry, scrub <-chan time.Time
+	for pause := scrubInterval; ; {
 		select {
 		case <-j.closing:
 			j.done <- j.write()
@@ -115,11 +127,25 @@ func (j *Journal) run() {
 				continue
 			}
 		case <-retry:
+		case <-scrub:
+			scrub, pause = nil, max(scrubInterval, scrubShare*j.scrub())
 		}
-		if retry = nil; j.write() != nil {
+		retry = nil
+		if j.write() != nil {
 			retry = time.After(retryInterval)
 		}
+		if scrub == nil && j.hasDeleted {
+			scrub = time.After(pause)
+		}
 	}
+}
+
+// scrub rewrites the file, and returns how long that took. After a failure, such as a full disk, it is due again.
+func (j *Journal) scrub() time.Duration {
+	start := time.Now()
+	db, err := boltfile.Rewrite(j.db, j.path, &bbolt.Options{Timeout: lockTimeout})
+	j.db, j.hasDeleted = db, err != nil
+	return time.Since(start)
 }
 
 // write stores all changes in one transaction. If that fails, they stay queued.
@@ -140,6 +166,9 @@ func (j *Journal) write() error {
 		return err
 	}
 	j.stored = format
+	for _, value := range changed {
+		j.hasDeleted = j.hasDeleted || value == nil
+	}
 	return nil
 }
 
@@ -169,5 +198,6 @@ func store(tx *bbolt.Tx, format string, changed map[string][]byte) error {
 // Close writes all queued changes and closes the file.
 func (j *Journal) Close() error {
 	close(j.closing)
-	return errors.Join(<-j.done, j.db.Close())
+	err := <-j.done
+	return errors.Join(err, j.db.Close())
 }

@@ -2,9 +2,12 @@ package journal
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestRecordsAndFormatSurviveClose(t *testing.T) {
@@ -44,4 +47,28 @@ func TestRecordsAndFormatSurviveClose(t *testing.T) {
 	if _, err := open("1"); err == nil || !strings.Contains(err.Error(), "needs a newer release") {
 		t.Errorf("opening a newer format: %v", err)
 	}
+}
+
+func TestDeletedRecordLeavesTheFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path, name := filepath.Join(t.TempDir(), "test.db"), strings.Repeat("Irene ", 10_000)
+		j, err := Open(path, []string{"1"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer j.Close()
+		j.Put("deleted", []byte(name))
+		j.Put("kept", []byte("Odile"))
+		synctest.Wait()
+		j.Delete("deleted")
+		time.Sleep(scrubInterval + time.Second)
+		j.Put("later", []byte("Paul"))
+		synctest.Wait()
+		content, err := os.ReadFile(path)
+		for text, want := range map[string]bool{"Irene": false, "Odile": true, "Paul": true} {
+			if err != nil || strings.Contains(string(content), text) != want {
+				t.Errorf("%s: want in the file: %t; %v", text, want, err)
+			}
+		}
+	})
 }
