@@ -207,7 +207,7 @@ region_learning: move
 # connect without one. See docs/mesh.md.
 # proxy_protocol: turn.tls_port, https.port
 
-# Proxy for webhooks, and for speech and chat servers. It is not used for loopback addresses,
+# Proxy for webhooks, sign-in, and speech and chat servers. It is not used for loopback addresses,
 # or for the hosts in the NO_PROXY environment variable.
 # outbound_proxy: http://proxy.example.org:3128
 

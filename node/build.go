@@ -94,7 +94,7 @@ func (b *builder) build() (*Node, error) {
 		},
 	})
 	b.keep(b.meetings)
-	phone.UseMeetings(b.meetings)
+	phone.UseMeetings(b.meetings.Admission())
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}
@@ -351,7 +351,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	n.joins = join.New(join.Config{
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
 		Nearest: regions.Choose, HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
-		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied, CheckMeeting: b.meetings.CheckJoin,
+		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
+		CheckMeeting: b.meetings.Admission().CheckJoin,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Current().Room.EnabledCodecs),

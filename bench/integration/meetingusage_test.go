@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,7 +22,8 @@ func TestUsageAndSearchByMeeting(t *testing.T) {
 		time.Sleep(monthly.FlushInterval + propagation)
 		admin := c.Nodes["marseille"].Node.Admin()
 		report, err := admin.Usage(t.Context(), new(adminpb.UsageRequest))
-		if err != nil || len(report.Csv) != 2 || report.Csv[1] != time.Now().UTC().Format("2006-01")+",1,2,2,0.0" {
+		if err != nil || len(report.Csv) != 2 || report.Csv[1] != time.Now().UTC().Format("2006-01")+",1,2,2,0.0" ||
+			!strings.HasSuffix(report.CsvFr[1], ";1;2;2;0,0") {
 			t.Errorf("usage: %v, %v", report, err)
 		}
 		for _, room := range []string{"CÖUNCIL", m.Id, m.GuestLink} {

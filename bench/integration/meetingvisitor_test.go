@@ -53,7 +53,15 @@ type meetingReply struct {
 	Locked                                                 bool
 	Waiting                                                []struct{ ID, Name string }
 	Meetings                                               []struct{ Title string }
-	header                                                 http.Header
+	DialIn                                                 struct{ PIN string } `json:"dial_in"`
+	Items                                                  []struct{ Formats []struct{ URL string } }
+	Shares                                                 []struct{ Path string }
+	Visits                                                 []struct {
+		Name, User string
+		JoinedS    int64 `json:"joined_s"`
+		LeftS      int64 `json:"left_s"`
+	}
+	header http.Header
 }
 
 func (c *Cluster) visit(node, name, link string) *visitor {

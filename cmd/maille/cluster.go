@@ -202,6 +202,7 @@ func fetchState(ctx context.Context, addr string, warnings io.Writer) (*state.St
 
 func snapshotRestoreCommand() *cobra.Command {
 	var o offlineFlags
+	var revoke revocationFlags
 	const example = "maille cluster snapshot restore -c node.yaml cluster.snapshot"
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -233,7 +234,8 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 			out := cmd.OutOrStdout()
 			if !o.yes {
 				fmt.Fprintf(out, "%s contains %d rooms. To replace the store of %s in %s, run:\n  maille cluster snapshot restore%s %s --yes\n",
-					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, configArg(o.file), args[0])
+					args[0], s.NumRooms(), cfg.Name, cfg.DataDir, configArg(o.file), args[0]+revoke.String())
+				revoke.warn(out, s, "would make", "add")
 				return nil
 			}
 			if cfg.Standalone() && len(cfg.APIKeys()) > 0 { // a store without an identity would be taken for that of a mesh member
@@ -246,13 +248,16 @@ This node's previous store is kept in the "damaged" subdirectory of its data_dir
 					return explainStore(err, cfg, o.file)
 				}
 			}
-			if err := legacy.Restore(cfg.Name, cfg.DataDir, s, time.Now()); err != nil {
+			if err := legacy.Restore(cfg.Name, cfg.DataDir, revoke.apply(s, time.Now()), time.Now()); err != nil {
 				return explainStore(err, cfg, o.file)
 			}
-			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n%s", cfg.Name, s.NumRooms(), restartHint(o.file))
+			fmt.Fprintf(out, "%s is now the only voter, with %d rooms.\n", cfg.Name, s.NumRooms())
+			revoke.warn(out, s, "has made", "restore again before you start the node, with")
+			fmt.Fprint(out, restartHint(o.file))
 			return nil
 		},
 	}
 	o.register(cmd)
+	revoke.register(cmd)
 	return cmd
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -64,7 +65,8 @@ func meetingListCommand() *cobra.Command {
 }
 
 func meetingUsageCommand() *cobra.Command {
-	return adminCommand(&cobra.Command{
+	var french bool
+	cmd := adminCommand(&cobra.Command{
 		Use:     "usage",
 		Short:   "Print the meetings, participants, minutes and share of poor calls of each month, as CSV",
 		Example: "  maille meeting usage > usage.csv",
@@ -72,9 +74,19 @@ func meetingUsageCommand() *cobra.Command {
 	}, func(ctx context.Context, c meshrpc.AdminClient, _ []string) (*adminpb.UsageResponse, error) {
 		return c.Usage(ctx, new(adminpb.UsageRequest))
 	}, func(w io.Writer, _ []string, res *adminpb.UsageResponse) error {
-		_, err := fmt.Fprintln(w, strings.Join(res.Csv, "\n"))
+		lines, end := res.Csv, "\n"
+		if french {
+			lines, end = res.CsvFr, "\r\n"
+		}
+		if len(lines) == 0 {
+			return errors.New("the node is too old for --french; upgrade it, or leave out the flag")
+		}
+		_, err := fmt.Fprint(w, strings.Join(lines, end), end)
 		return err
 	})
+	cmd.Flags().BoolVar(&french, "french", false,
+		"write semicolons, decimal commas and headings for a French spreadsheet")
+	return cmd
 }
 
 func oneMeetingCommand(

@@ -42,7 +42,8 @@ func userCommand() *cobra.Command {
 	transfer.Example += " --to deputy@example.org"
 	transfer.Flags().StringVar(&req.To, "to", "", "address or ID of the new owner")
 	_ = transfer.MarkFlagRequired("to") // the flag exists
-	erase := one("erase", "Sign a user out, and permanently erase their name, address and calls", meshrpc.AdminClient.EraseUser, printErasure)
+	erase := one("erase", "Sign a user out, and permanently erase their name, address, calls and attendance",
+		meshrpc.AdminClient.EraseUser, printErasure)
 	erase.Flags().BoolVar(&req.DeleteMeetings, "delete-meetings", false, "also delete the meetings that the user owns, with their files")
 	return cmd
 }
@@ -98,6 +99,7 @@ func printUser(w io.Writer, _ []string, r *adminpb.UserReport) error {
 	u := r.User
 	fmt.Fprintf(w, "User:       %s\nName:       %s\nAddress:    %s\nColleague:  %t\nCan create: %t\nSign-ins:   %d\n",
 		u.Id, cmp.Or(u.Name, "unknown until the next sign-in"), userAddress(u), u.Colleague, u.MayCreate, r.SignIns)
+	fmt.Fprintf(w, "Attendance: %d entries\n", len(r.Attendance))
 	err := printMeetingSection(w, r.Meetings)
 	fmt.Fprintln(w)
 	return cmp.Or(err, printSessions(w, &sessionspb.ListResponse{Sessions: r.Sessions, Coverage: r.Coverage}))
@@ -116,7 +118,8 @@ func printTransfer(w io.Writer, _ []string, r *adminpb.UserReport) error {
 }
 
 func printErasure(w io.Writer, _ []string, r *adminpb.UserReport) error {
-	fmt.Fprintf(w, "erased the name, address and calls (%d) of user %s%s\n", len(r.Sessions), r.User.Id, pendingErasure(r.Pending))
+	fmt.Fprintf(w, "erased the name, address, calls (%d) and attendance entries (%d) of user %s%s\n",
+		len(r.Sessions), len(r.Attendance), r.User.Id, pendingErasure(r.Pending))
 	if len(r.MeetingsWithFiles) > 0 {
 		fmt.Fprintf(w, "these meetings of the user have files, which their hosts can delete: %s\n", strings.Join(r.MeetingsWithFiles, ", "))
 	}

@@ -219,7 +219,8 @@ var meshFields = []Field{
 	},
 	{
 		Key: "outbound_proxy", Secret: true, Example: "http://proxy.example.org:3128", ptr: func(c *Config) any { return &c.OutboundProxy },
-		Doc: "Proxy for webhooks, and for speech and chat servers. It is not used for loopback addresses,\nor for the hosts in the NO_PROXY environment variable.",
+		Doc: "Proxy for webhooks, sign-in, and speech and chat servers. It is not used for loopback addresses,\n" +
+			"or for the hosts in the NO_PROXY environment variable.",
 	},
 	{
 		Key: "scopes", Secret: true, ptr: func(c *Config) any { return &c.Scopes },

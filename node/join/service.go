@@ -33,7 +33,7 @@ type Config struct {
 	Verifier    *auth.Verifier
 	Revocations *keys.Revocations
 	JobRoom     JobRoom
-	// CheckMeeting is meet.Service.CheckJoin.
+	// CheckMeeting is admission.Service.CheckJoin.
 	CheckMeeting func(*signal.Join) error
 	// Failed is fallback.Service.Failed.
 	Failed func(*signal.Join) []string

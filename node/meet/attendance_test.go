@@ -15,7 +15,7 @@ func TestAttendanceListsOnlyThoseWhoWereTold(t *testing.T) {
 		m, _ := f.hostMeeting()
 		f.base += "/" + m.ID
 		attend := func(user string) (leave func()) {
-			claims, err := f.deps.Keys.Verify(f.expect("", "user="+user, "POST /join", joinBody(m)).Token)
+			claims, err := f.api.Deps.Keys.Verify(f.expect("", "user="+user, "POST /join", joinBody(m)).Token)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -35,7 +35,7 @@ func TestAttendanceListsOnlyThoseWhoWereTold(t *testing.T) {
 		}
 		f.expect("forbidden", "Bearer "+f.expect("", "", "POST /join", joinBody(m)).Pass, "GET /attendance", "")
 		f.expect("", "user=host", "DELETE", "")
-		if late(); len(f.visits.List("")) > 0 {
+		if late(); f.attendance.Exists(m.ID) {
 			t.Error("the list outlasts its meeting")
 		}
 	})

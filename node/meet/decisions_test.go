@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"maille/node/auth"
+	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
+	"maille/node/meet/webapi"
 	"maille/node/room/events"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -14,7 +16,7 @@ import (
 
 func TestRemovedGuestCannotReturnBySigningIn(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
-		const browser = "__Host-" + browserCookie + "=laptop"
+		const browser = "__Host-" + webapi.BrowserCookie + "=laptop"
 		m := f.expect("", "user=ann", "POST", `{"access":"link"}`)
 		at := "POST /" + m.ID
 		guest := f.expect("", browser, at+"/join", joinBody(m))
@@ -40,8 +42,10 @@ func TestAdmissionsEndWithTheirMeeting(t *testing.T) {
 				f.expect("", "user=ann", "POST /"+id+"/admit", `{"ids":["guest-aaaaaaaaaaaaaaaa"]}`)
 			}
 			end(f, over)
-			if table := f.decisions.admissions; table.Len() != 1 || len(table.List(running)) != 1 {
-				t.Errorf("%s: the admissions are %v, want only that of %s", name, table.List(""), running)
+			kept := f.api.Decisions.Admitted(f.api.Decisions.Controls(f.api.Directory.Get(running)),
+				"guest-aaaaaaaaaaaaaaaa")
+			if n := f.entries("meet/admitted/"); n != 1 || !kept {
+				t.Errorf("%s: there are %d admissions, want only that of %s", name, n, running)
 			}
 		})
 	}
@@ -55,11 +59,18 @@ func TestOnlyASessionThatOutlastedALockGetsPastIt(t *testing.T) {
 		time.Sleep(time.Second)
 		f.expect("", "user=ann", at+"/lock", `{"on":true}`) // the room does not list the guest
 		resume := func(tokenIssued time.Time) {
+			seat := credentials.Seat{
+				Attendee:   credentials.ParseAttendee(guest.Identity),
+				AdmittedMs: joined.UnixMilli(),
+			}
 			claims := &auth.Claims{
-				Attributes: seat{parseAttendee(guest.Identity), 0, joined.UnixMilli()}.attributes(), Video: new(auth.Grants),
+				Attributes: seat.Attributes(), Video: new(auth.Grants),
 				Session: &auth.Session{Joined: joined.UnixMilli()}, NotBefore: tokenIssued,
 			}
-			if err := f.CheckJoin(&signal.Join{Room: directory.RoomName(m.ID), Claims: claims, Reconnect: true}); err != nil {
+			if err := f.admission.CheckJoin(&signal.Join{
+				Room: directory.RoomName(m.ID), Claims: claims,
+				Reconnect: true,
+			}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -1,22 +1,19 @@
 // Package meet is the meeting service: permanent links, a waiting room and the hosts' controls, on top of ordinary rooms.
 // It changes rooms only through the server API, and browsers get no administrative grant.
 //
-// Two hooks are not part of that API. Package join calls Service.CheckJoin, because the API can only remove the holder of
-// an old token after it has joined and received media. Package sip calls Service.AdmitCaller, because a dispatch rule
-// cannot hold one caller and admit another, and the rules' quota is far below the number of meetings.
+// Package rights is the one policy of who may do and see what. Package webapi asks it for every route, with the
+// credentials of the caller and the decisions of the hosts. The parts then only act:
 //
-// A guest's path:
+//   - admission: joins, the waiting room and phone callers
+//   - controls: what hosts do to a running meeting, and its enforcement
+//   - chat: the history of messages
+//   - recordings and attendance: what remains of a meeting
 //
-//  1. routes.go and credentials.go turn a link and cookies into a signed pass, which every node accepts.
-//  2. join.go asks package admission, and returns a token or a place in the waiting room (waiting.go).
-//  3. gate.go asks package admission again whenever a token is used, because tokens outlive decisions. phone.go does the
-//     same for callers.
+// Two hooks are not part of the server API. Package join calls admission's CheckJoin, because the API can only remove
+// the holder of an old token after it has joined and received media. Package sip calls its AdmitCaller, because a
+// dispatch rule cannot hold one caller and admit another, and the rules' quota is far below the number of meetings.
 //
-// A host's action (moderate.go) stores a decision (decisions.go) and applies it to the room (enforce.go). Each node also
-// applies the decisions to its own participants, which covers concurrent joins, failed calls and healed partitions.
-//
-// Owners (owner.go, organisers.go), applications (application.go) and operators (operator.go, package helpdesk) manage meetings.
-//
-// Meetings (package directory) are committed through Raft. Decisions are provisional writes, which need no quorum. The
-// waiting room is only in the nodes' memory, so flooding it writes nothing to Raft.
+// This package manages the meetings themselves, for owners (owner.go, organisers.go), applications (application.go) and
+// operators (operator.go, package helpdesk). Meetings (package directory) are committed through Raft. Decisions are
+// provisional writes, which need no quorum.
 package meet

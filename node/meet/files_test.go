@@ -19,6 +19,7 @@ import (
 	"maille/node/files"
 	"maille/node/meet/directory"
 	"maille/node/meet/recordings"
+	"maille/node/meet/webapi"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 )
@@ -45,15 +46,16 @@ func (e *fakeEgress) call(_ context.Context, _ string, request proto.Message) (p
 // hostMeeting creates a meeting of the user "host", which anyone with the link can enter.
 func (f *fixture) hostMeeting() (reply, *fakeEgress) {
 	egress := new(fakeEgress)
-	f.recordings = recordings.New(egress.call, f.opts.Files, f.deps.Faults)
+	f.files.Recordings = recordings.New(egress.call, f.opts.Files, f.api.Deps.Faults)
 	f.opts.Recordings = func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return &egress.ListEgressResponse }
+	f.files.Egress = f.opts.Recordings
 	return f.expect("", "user=host", "POST", `{"access":"link"}`), egress
 }
 
 func (f *fixture) fetch(url, ranges string) *httptest.ResponseRecorder {
 	r, w := httptest.NewRequest("GET", url, nil), httptest.NewRecorder()
 	r.Header = http.Header{"Cookie": {"user=host"}, "Range": {ranges}}
-	f.deps.HTTP.ServeHTTP(w, r)
+	f.api.Deps.HTTP.ServeHTTP(w, r)
 	return w
 }
 
@@ -61,7 +63,7 @@ func (f *fixture) fetch(url, ranges string) *httptest.ResponseRecorder {
 func (f *fixture) listed(m reply, want string) []recordings.Item {
 	f.t.Helper()
 	var list struct{ Items []recordings.Item }
-	err := json.Unmarshal(f.fetch(meetingsPath+"/"+m.ID+"/files", "").Body.Bytes(), &list)
+	err := json.Unmarshal(f.fetch(webapi.MeetingsPath+"/"+m.ID+"/files", "").Body.Bytes(), &list)
 	var states []string
 	for _, item := range list.Items {
 		states = append(states, item.State)
@@ -109,7 +111,8 @@ func TestServeFile(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		m, _ := f.hostMeeting()
 		item := f.storeFile(m, filespb.Kind_MINUTES, "md")
-		if left := time.Until(item.Expires).Round(time.Hour); left != 30*day || f.retention("meeting-of-an-application") != 0 {
+		if left := time.Until(item.Expires).Round(time.Hour); left != 30*day ||
+			f.files.Retention("meeting-of-an-application") != 0 {
 			t.Errorf("the file is kept for %v, or an application's files expire", left)
 		}
 		for range 10 { // more requests than may run concurrently
@@ -148,7 +151,7 @@ func TestMissingFileIsNotListedAsReady(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		m, _ := f.hostMeeting()
 		f.storeFile(m, filespb.Kind_RECORDING, "mp4")
-		if err := os.RemoveAll(storage.DefaultDir(f.deps.Config)); err != nil {
+		if err := os.RemoveAll(storage.DefaultDir(f.api.Deps.Config)); err != nil {
 			t.Fatal(err)
 		}
 		f.listed(m, "missing")

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -22,8 +23,11 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/meet/admission"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
+	"maille/node/meet/webapi"
+	"maille/node/store"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
@@ -38,6 +42,7 @@ type fixture struct {
 	*Service
 	t    *testing.T
 	base string
+	call api.Invoker // the server API
 }
 
 func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixture)) {
@@ -52,11 +57,15 @@ func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixtu
 }
 
 func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
+	f := &fixture{t: t, base: webapi.MeetingsPath}
+	f.call = func(context.Context, string, proto.Message) (proto.Message, error) { return nil, nil }
 	d := feature.Deps{
 		Config: cfg, Log: slog.New(slog.DiscardHandler), Net: mesh.OS, Faults: node.Faults, Cluster: node.Cluster, Raft: node,
 		Store: storetest.Open(t, node, cfg.DataDir), Events: new(feature.Events), HTTP: http.NewServeMux(),
-		Keys:     &auth.Verifier{Keys: map[string]string{"key": "secret"}},
-		Call:     func(context.Context, string, proto.Message) (proto.Message, error) { return nil, nil },
+		Keys: &auth.Verifier{Keys: map[string]string{"key": "secret"}},
+		Call: func(ctx context.Context, method string, q proto.Message) (proto.Message, error) {
+			return f.call(ctx, method, q)
+		},
 		Problems: func(func() []*adminpb.Problem) {}, Metrics: func(...prometheus.Collector) {},
 	}
 	stored, err := files.New(d)
@@ -67,8 +76,9 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 		CatchUp: func(context.Context) bool { return true }, AutoCreates: func(string) bool { return true }, Audit: func(api.Call) {}, Files: stored,
 		Recordings: func(*livekit.ListEgressRequest) *livekit.ListEgressResponse { return nil },
 	})
-	s.user = func(r *http.Request) *signin.User {
-		if name := cookie(r, "user"); name != "" {
+	s.api.User = func(r *http.Request) *signin.User {
+		if cookie, err := r.Cookie("user"); err == nil {
+			name := cookie.Value
 			address, staff := name+"@example.org", name != "visitor"
 			return &signin.User{ID: "id-" + name, Name: name, Email: address, Address: address, MayCreate: staff, Colleague: staff, SignedIn: time.Now()}
 		}
@@ -76,10 +86,17 @@ func start(t *testing.T, node *clustertest.Node, cfg config.Config) *fixture {
 	}
 	node.Start()
 	synctest.Wait() // for the store to follow Raft
-	return &fixture{s, t, meetingsPath}
+	f.Service = s
+	return f
 }
 
-func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.deps.Store.Close() }
+// entries counts the entries of a table.
+func (f *fixture) entries(prefix string) int {
+	usage := f.api.Deps.Store.Usage()
+	return usage[slices.IndexFunc(usage, func(u store.Usage) bool { return u.Prefix == prefix })].Entries
+}
+
+func (f *fixture) stop() { _, _, _ = f.Close(), f.opts.Files.Close(), f.api.Deps.Store.Close() }
 
 func withProvider(cfg *config.Config) { cfg.Meetings.OIDC.Issuer = "https://id.example.org" }
 
@@ -90,12 +107,12 @@ type reply struct {
 	Recording             bool
 	Interrupted           string `json:"interrupted_recording"`
 	NoHost                bool   `json:"no_host"`
-	Waiting, Removed      []waitingView
+	Waiting, Removed      []admission.Visitor
 	Meetings              []meetingView
 	Messages              []*meetpb.ChatMessage
-	Entered               string
+	Ignored               []string `json:"ignored_fields"`
 	Visits                []*meetpb.Visit
-	Shares                []shareView
+	Shares                []recordings.ShareView
 	Items                 []recordings.Item
 	cookies               []*http.Cookie
 }
@@ -110,7 +127,7 @@ func (f *fixture) expect(code, credential, request, body string) (out reply) {
 	} else {
 		r.Header.Set("Cookie", credential)
 	}
-	f.deps.HTTP.ServeHTTP(w, r)
+	f.api.Deps.HTTP.ServeHTTP(w, r)
 	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil && w.Code != http.StatusNoContent || out.Code != code {
 		f.t.Fatalf("%s as %.20s: %d %s, want the error %q", request, credential, w.Code, w.Body, code)
 	}

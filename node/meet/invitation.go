@@ -8,34 +8,45 @@ import (
 
 	"maille/node/meet/calendar"
 	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
 )
 
-// requestedInvitation returns the change that a request's optional schedule and attendance fields make. A schedule without a
-// start removes the date.
-func (s *Service) requestedInvitation(c *call) (_ func(*meetpb.Meeting), err error) {
-	var q struct {
-		Schedule   *meetpb.Schedule
-		Attendance *bool
+// requestedSchedule returns the change that a request's optional schedule makes. One without a start removes the date.
+// An application's date makes the meeting an appointment, which then follows the hosts' changes too.
+func (s *Service) requestedSchedule(c *webapi.Call) (func(*meetpb.Meeting), error) {
+	var q struct{ Schedule *meetpb.Schedule }
+	if err := c.Decode(&q); err != nil || q.Schedule == nil {
+		return func(*meetpb.Meeting) {}, err
 	}
-	if err := c.decode(&q); err != nil {
-		return nil, err
+	if q.Schedule.Start == "" {
+		return func(m *meetpb.Meeting) { m.Schedule, m.AppointmentEndS = nil, 0 }, nil
 	}
-	if q.Attendance != nil && *q.Attendance && s.restricted(c.meeting) {
-		return nil, errRestricted
-	}
-	var start time.Time
-	if q.Schedule.GetStart() != "" {
-		if start, err = calendar.Start(q.Schedule, s.now()); err != nil {
-			return nil, &failure{http.StatusBadRequest, "invalid_schedule", err.Error()}
-		}
+	start, err := calendar.Start(q.Schedule, s.api.Now())
+	if err != nil {
+		return nil, webapi.Fail(http.StatusBadRequest, "invalid_schedule", err.Error())
 	}
 	return func(m *meetpb.Meeting) {
-		if !start.IsZero() {
-			m.Schedule, m.ExpiresS = q.Schedule, max(m.ExpiresS, start.AddDate(0, 0, int(s.cfg.ExpiryDays)).Unix())
-		} else if q.Schedule != nil {
-			m.Schedule = nil
+		m.Schedule, m.ExpiresS = q.Schedule, max(m.ExpiresS, start.AddDate(0, 0, int(s.cfg.ExpiryDays)).Unix())
+		if c.Proved == rights.Applications || m.AppointmentEndS != 0 {
+			m.AppointmentEndS = calendar.EndS(q.Schedule, start)
 		}
+	}, nil
+}
+
+// requestedInvitation returns the change that a request's optional schedule and attendance fields make.
+func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), error) {
+	var q struct{ Attendance *bool }
+	setSchedule, err := s.requestedSchedule(c)
+	if err := cmp.Or(err, c.Decode(&q)); err != nil {
+		return nil, err
+	}
+	if q.Attendance != nil && *q.Attendance && s.api.Restricted(c.Room) {
+		return nil, webapi.ErrRestricted
+	}
+	return func(m *meetpb.Meeting) {
+		setSchedule(m)
 		if q.Attendance != nil {
 			m.Attendance = *q.Attendance
 		}
@@ -47,26 +58,27 @@ var invitationTexts = map[string]struct{ untitled, join, dialIn, attendance stri
 	"fr": {"Réunion", "Rejoindre la réunion\u00a0:\n", "\n\nPar téléphone\u00a0: %s\nCode\u00a0: %s#", "\n\nLes organisateurs tiennent une liste de présence."},
 }
 
-func (s *Service) calendarFile(c *call) (any, error) {
-	m, texts := c.meeting, cmp.Or(invitationTexts[c.r.URL.Query().Get("language")], invitationTexts["en"])
+func (s *Service) calendarFile(c *webapi.Call) (any, error) {
+	m, texts := c.Meeting, cmp.Or(invitationTexts[c.R.URL.Query().Get("language")], invitationTexts["en"])
 	if m.Schedule == nil {
-		return nil, invalid("this meeting has no date")
+		return nil, webapi.Invalid("this meeting has no date")
 	}
-	url := s.origin(c.r) + guestPath(m)
+	url := s.api.Origin(c.R) + guestPath(m)
 	description := texts.join + url
-	if s.takesCalls(m) {
+	if s.admission.TakesCalls(m) {
 		description += fmt.Sprintf(texts.dialIn, s.cfg.DialInNumber, directory.PIN(m))
 	}
 	if m.Attendance {
 		description += texts.attendance
 	}
 	file, err := calendar.Event{
-		UID: c.room() + "@maille", Title: cmp.Or(m.Title, texts.untitled), URL: url, Description: description, Created: time.Unix(m.CreatedS, 0), Schedule: m.Schedule,
-	}.File(s.now())
+		UID: c.Room + "@maille", Title: cmp.Or(m.Title, texts.untitled), URL: url, Description: description,
+		Created: time.Unix(m.CreatedS, 0), Schedule: m.Schedule,
+	}.File(s.api.Now())
 	if err != nil {
 		return nil, err
 	}
-	c.w.Header().Set("Content-Type", "text/calendar; charset=utf-8")
-	_, _ = c.w.Write(file) // fails only if the client has gone
-	return written, nil
+	c.W.Header().Set("Content-Type", "text/calendar; charset=utf-8")
+	_, _ = c.W.Write(file) // fails only if the client has gone
+	return webapi.Written, nil
 }

@@ -3,12 +3,11 @@ package meet
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
-	"maille/mesh/view"
 	"maille/node/meet/directory"
+	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -19,24 +18,22 @@ const (
 	day = 24 * time.Hour
 	// expirySlack is added to a meeting's lifetime, so that using it costs at most one Raft write in that period.
 	expirySlack = day
+	// overrunSlack does the same for an appointment that is in use after its end.
+	overrunSlack = time.Hour
+	// scrubInterval is the longest time for which data that has expired, or a deleted meeting, stays on the disks.
+	scrubInterval = day
 )
 
 func (s *Service) parseAccess(name string) (meetpb.Access, error) {
 	value, ok := meetpb.Access_value[strings.ToUpper(name)]
 	switch access := meetpb.Access(value); {
 	case !ok:
-		return 0, invalid("access must be waiting_room, colleagues, signed_in or link")
+		return 0, webapi.Invalid("access must be waiting_room, colleagues, signed_in or link")
 	case (access == meetpb.Access_SIGNED_IN || access == meetpb.Access_COLLEAGUES) && s.cfg.OIDC.Issuer == "":
-		return 0, invalid("access %s requires an identity provider; set meetings.oidc.issuer", name)
+		return 0, webapi.Invalid("access %s requires an identity provider; set meetings.oidc.issuer", name)
 	default:
 		return access, nil
 	}
-}
-
-// restricted reports whether the content of a meeting must stay out of the store, which reaches all regions.
-func (s *Service) restricted(m *meetpb.Meeting) bool {
-	allowed := s.deps.Config.Current().AllowedRegions(directory.RoomName(m.Id))
-	return allowed != nil && slices.ContainsFunc(s.deps.Cluster.Members().Nodes, func(n view.Node) bool { return !slices.Contains(allowed, n.Region) })
 }
 
 func guestPath(m *meetpb.Meeting) string { return HomePath + m.Id + "/" + directory.LinkKey(m) }
@@ -46,24 +43,24 @@ func hostPath(m *meetpb.Meeting) string { return guestPath(m) + "#host=" + direc
 
 func (s *Service) expiry() time.Time { return time.Now().Add(time.Duration(s.cfg.ExpiryDays) * day) }
 
-// create completes and stores a meeting of which only the hosts are known.
+// create completes and stores a meeting of which only the hosts and the date are known.
 func (s *Service) create(ctx context.Context, m *meetpb.Meeting, title, access string) (_ *meetpb.Meeting, err error) {
-	m.CreatedS, m.ExpiresS = time.Now().Unix(), s.expiry().Add(expirySlack).Unix()
-	if m.Title, err = cleanText("title", title, titleLimit); err != nil {
+	m.CreatedS, m.ExpiresS = time.Now().Unix(), max(m.ExpiresS, s.expiry().Add(expirySlack).Unix())
+	if m.Title, err = webapi.CleanText("title", title, webapi.TitleLimit); err != nil {
 		return nil, err
 	}
 	if m.Access, err = s.parseAccess(cmp.Or(access, directory.AccessName(meetpb.Access_WAITING_ROOM))); err != nil {
 		return nil, err
 	}
-	if err := s.directory.Create(ctx, m, int(s.cfg.PerUser)); err != nil {
+	if err := s.api.Directory.Create(ctx, m, int(s.cfg.PerUser)); err != nil {
 		return nil, err
 	}
-	s.metrics.count(eventCreated)
+	s.api.Metrics.Count(webapi.EventCreated)
 	return m, nil
 }
 
 func (s *Service) revoke(ctx context.Context, old *meetpb.Meeting) (*meetpb.Meeting, error) {
-	m, err := s.directory.Revoke(ctx, old)
+	m, err := s.api.Directory.Revoke(ctx, old)
 	if err == nil {
 		s.closeRoom(ctx, m.Id)
 	}
@@ -71,38 +68,63 @@ func (s *Service) revoke(ctx context.Context, old *meetpb.Meeting) (*meetpb.Meet
 }
 
 func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
-	if err := s.directory.Delete(ctx, m); err != nil {
+	if err := s.api.Directory.Delete(ctx, m); err != nil {
 		return err
 	}
 	s.closeRoom(ctx, m.Id)
-	s.eraseAttendance(m.Id)
+	s.attendance.Erase(m.Id)
 	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
 }
 
 // closeRoom releases the decisions of a round that is over, disconnects its participants, and reports whether it could.
 // If not, their own nodes disconnect them.
 func (s *Service) closeRoom(ctx context.Context, id string) bool {
-	s.decisions.release(id, s.directory.Get(id))
-	s.eraseChat(id)
-	_, err := s.deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
+	s.api.Decisions.Release(id, s.api.Directory.Get(id))
+	s.chat.Erase(directory.RoomName(id))
+	_, err := s.api.Deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
 	return err == nil
+}
+
+// hasRecords reports whether a meeting has files or an attendance list, which would be lost with it.
+func (s *Service) hasRecords(id string) bool {
+	return len(s.opts.Files.List(directory.RoomName(id))) > 0 || s.attendance.Exists(id)
+}
+
+// occupied is controls.Options.Occupied.
+func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, local []*livekit.ParticipantInfo) error {
+	err := s.attendance.Beat(m.Id, local)
+	if len(local) == 0 {
+		return err
+	}
+	return cmp.Or(s.postponeExpiry(ctx, m), err)
 }
 
 // postponeExpiry is called while a meeting has participants.
 func (s *Service) postponeExpiry(ctx context.Context, m *meetpb.Meeting) error {
-	expiry := s.expiry()
-	if m.ExpiresS >= expiry.Unix() || !s.deps.Raft.Quorum() {
+	expiry, now := s.expiry(), time.Now()
+	overruns := func(m *meetpb.Meeting) bool { return m.AppointmentEndS != 0 && m.AppointmentEndS < now.Unix() }
+	if m.ExpiresS >= expiry.Unix() && !overruns(m) || !s.api.Deps.Raft.Quorum() {
 		return nil
 	}
-	_, err := s.directory.Update(ctx, m, func(m *meetpb.Meeting) { m.ExpiresS = expiry.Add(expirySlack).Unix() })
+	_, err := s.api.Directory.Update(ctx, m, func(m *meetpb.Meeting) {
+		m.ExpiresS = max(m.ExpiresS, expiry.Add(expirySlack).Unix())
+		if overruns(m) {
+			m.AppointmentEndS = now.Add(overrunSlack).Unix()
+		}
+	})
 	return err
 }
 
 func (s *Service) purge(now time.Time) {
-	if !s.deps.Raft.IsLeader() {
+	d := &s.api.Deps
+	if !d.Raft.IsLeader() || s.api.Directory.Empty() {
 		return
 	}
-	if err := s.directory.Purge(s.ctx, now); err != nil {
-		s.deps.Log.Info("expired meetings not erased yet", "err", err)
+	if err := s.api.Directory.Purge(s.ctx, now); err != nil {
+		d.Log.Info("expired meetings not erased yet", "err", err)
+	}
+	// A rolling upgrade or a restart is a bad moment to truncate the log.
+	if now.Sub(d.Store.Scrubbed()) >= scrubInterval && now.Sub(s.started) >= time.Hour {
+		d.Store.Scrub()
 	}
 }

@@ -59,7 +59,7 @@ func (s *Service) Delete(ctx context.Context, q *adminpb.MeetingRequest) (*admin
 
 // TestSignIn starts a test sign-in, or waits for its result.
 func (s *Service) TestSignIn(ctx context.Context, id string) (*adminpb.SignInTest, error) {
-	return s.signIn.Test(ctx, id, s.publicURL())
+	return s.api.Checker.SignIn.Test(ctx, id, s.api.Deps.Config.MeetingsURL())
 }
 
 // Usage returns the use of the service by month.
@@ -68,7 +68,7 @@ func (s *Service) Usage() (*adminpb.UsageResponse, error) { return s.usage.Repor
 func asOperator(ctx context.Context) context.Context { return api.OnBehalfOf(ctx, "operator", "") }
 
 func (s *Service) named(q *adminpb.MeetingRequest) (*meetpb.Meeting, error) {
-	if m := s.directory.Get(q.Id); m != nil {
+	if m := s.api.Directory.Get(q.Id); m != nil {
 		return m, nil
 	}
 	return nil, status.Errorf(codes.InvalidArgument, "there is no meeting %.100q; to find its ID, run:  maille meeting list", q.Id)
@@ -81,11 +81,11 @@ func forOperator(err error) error {
 
 func (s *Service) withLinks(m *meetpb.Meeting) *adminpb.Meeting {
 	out := s.desk.Describe(m)
-	out.GuestLink = s.publicURL() + guestPath(m)
+	out.GuestLink = s.api.Deps.Config.MeetingsURL() + guestPath(m)
 	if m.Owner == "" {
-		out.HostLink = s.publicURL() + hostPath(m)
+		out.HostLink = s.api.Deps.Config.MeetingsURL() + hostPath(m)
 	}
-	if s.takesCalls(m) {
+	if s.admission.TakesCalls(m) {
 		out.DialInNumber, out.Pin = s.cfg.DialInNumber, directory.PIN(m)
 	}
 	return out

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
-	"maille/node/meet/admission"
+	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
 )
 
@@ -16,9 +17,11 @@ import (
 const organiserLimit = 10
 
 var (
-	errUnknownUser = &failure{http.StatusNotFound, "unknown_user", "no user with this verified address has signed in yet; ask them to sign in once"}
-	errOrganisers  = &failure{http.StatusConflict, "too_many_organisers", fmt.Sprintf("a meeting can have %d co-organisers", organiserLimit)}
-	errCannotOwn   = &failure{http.StatusConflict, "cannot_own", "this user cannot create meetings, or has too many"}
+	errUnknownUser = webapi.Fail(http.StatusNotFound, "unknown_user",
+		"no user with this verified address has signed in yet; ask them to sign in once")
+	errOrganisers = webapi.Fail(http.StatusConflict, "too_many_organisers",
+		fmt.Sprintf("a meeting can have %d co-organisers", organiserLimit))
+	errCannotOwn = webapi.Fail(http.StatusConflict, "cannot_own", "this user cannot create meetings, or has too many")
 )
 
 type userView struct {
@@ -36,43 +39,31 @@ func (s *Service) hostViews(m *meetpb.Meeting) (out []userView) {
 	return out
 }
 
-// hasAccount reports whether a signed-in user owns a meeting. Otherwise its hosts are browsers.
-func hasAccount(m *meetpb.Meeting) bool {
-	return m.Owner != "" && !strings.HasPrefix(m.Owner, browserOwnerPrefix)
-}
-
-func hostAttendee(m *meetpb.Meeting, user string) admission.Attendee {
-	return newAttendee(m, admission.Host, userSubject+user)
-}
-
-// isFormerHost reports whether a pass or a token names a host who has been replaced since.
-func isFormerHost(m *meetpb.Meeting, a admission.Attendee) bool {
-	return a.Kind() == admission.Host && hasAccount(m) && !slices.ContainsFunc(directory.Hosts(m), func(user string) bool { return hostAttendee(m, user) == a })
-}
-
-func (c *call) isOwner() bool {
-	return c.role() == admission.Host && (!hasAccount(c.meeting) || c.pass.Attendee == hostAttendee(c.meeting, c.meeting.Owner))
+func hostAttendee(m *meetpb.Meeting, user string) rights.Attendee {
+	return credentials.UserAttendee(m, rights.Host, user)
 }
 
 // changeHosts applies a change that concerns the user whom the request names, by address or as a current co-organiser.
-func (s *Service) changeHosts(c *call, check func(user string) error, change func(m *meetpb.Meeting, user string)) (any, error) {
+func (s *Service) changeHosts(
+	c *webapi.Call, check func(user string) error, change func(m *meetpb.Meeting, user string),
+) (any, error) {
 	var q struct{ Email, ID string }
-	if err := cmp.Or(c.decode(&q), s.limitWrite(c.meeting)); err != nil {
+	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(c.Meeting)); err != nil {
 		return nil, err
 	}
-	if !hasAccount(c.meeting) {
-		return nil, invalid("this meeting has a host link instead of organisers")
+	if !directory.HasAccount(c.Meeting) {
+		return nil, webapi.Invalid("this meeting has a host link instead of organisers")
 	}
-	if c.target = q.ID; !slices.Contains(c.meeting.Organisers, q.ID) {
-		c.target = s.users.Holder(q.Email)
+	if c.Target = q.ID; !slices.Contains(c.Meeting.Organisers, q.ID) {
+		c.Target = s.users.Holder(q.Email)
 	}
-	if c.target == "" {
+	if c.Target == "" {
 		return nil, errUnknownUser
 	}
-	if err := check(c.target); err != nil {
+	if err := check(c.Target); err != nil {
 		return nil, err
 	}
-	m, err := s.directory.Update(c.ctx, c.meeting, func(m *meetpb.Meeting) { change(m, c.target) })
+	m, err := s.api.Directory.Update(c.Ctx, c.Meeting, func(m *meetpb.Meeting) { change(m, c.Target) })
 	if err != nil {
 		return nil, err
 	}
@@ -85,9 +76,9 @@ func addOrganiser(m *meetpb.Meeting, user string) {
 	}
 }
 
-func (s *Service) nameOrganiser(c *call) (any, error) {
+func (s *Service) nameOrganiser(c *webapi.Call) (any, error) {
 	return s.changeHosts(c, func(string) error {
-		if len(c.meeting.Organisers) >= organiserLimit {
+		if len(c.Meeting.Organisers) >= organiserLimit {
 			return errOrganisers
 		}
 		return nil
@@ -95,27 +86,27 @@ func (s *Service) nameOrganiser(c *call) (any, error) {
 }
 
 // dismissOrganiser also lets a co-organiser step down.
-func (s *Service) dismissOrganiser(c *call) (any, error) {
+func (s *Service) dismissOrganiser(c *webapi.Call) (any, error) {
 	return s.changeHosts(c, func(user string) error {
-		if !c.isOwner() && hostAttendee(c.meeting, user) != c.pass.Attendee {
-			return errForbidden
+		if !c.Standing.Owner && hostAttendee(c.Meeting, user) != c.Pass.Attendee {
+			return webapi.ErrForbidden
 		}
 		return nil
 	}, directory.Dismiss)
 }
 
 // handOver swaps the owner and a co-organiser.
-func (s *Service) handOver(c *call) (any, error) {
+func (s *Service) handOver(c *webapi.Call) (any, error) {
 	return s.changeHosts(c, func(user string) error {
-		if !slices.Contains(c.meeting.Organisers, user) {
-			return invalid("the new owner must be a co-organiser first")
+		if !slices.Contains(c.Meeting.Organisers, user) {
+			return webapi.Invalid("the new owner must be a co-organiser first")
 		}
-		if !s.users.Get(user).GetMayCreate() || s.directory.CountOwned(user) >= int(s.cfg.PerUser) {
+		if !s.users.Get(user).GetMayCreate() || s.api.Directory.CountOwned(user) >= int(s.cfg.PerUser) {
 			return errCannotOwn
 		}
 		return nil
 	}, func(m *meetpb.Meeting, user string) {
 		directory.HandOver(m, user)
-		addOrganiser(m, c.meeting.Owner)
+		addOrganiser(m, c.Meeting.Owner)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/config"
+	"maille/node/meet/webapi"
 	adminpb "maille/proto/admin"
 )
 
@@ -16,7 +17,7 @@ func (f *fixture) visit(names ...string) {
 	for _, name := range names {
 		r := httptest.NewRequest("GET", "/m/api/session", nil)
 		r.Header.Set("Cookie", "user="+name)
-		f.deps.HTTP.ServeHTTP(httptest.NewRecorder(), r)
+		f.api.Deps.HTTP.ServeHTTP(httptest.NewRecorder(), r)
 	}
 }
 
@@ -80,8 +81,9 @@ func TestHostCookieIsRenewedAndForgotten(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		m, _ := f.Create(t.Context(), new(adminpb.CreateMeetingRequest))
 		_, key, _ := strings.Cut(m.HostLink, "#host=")
-		for route, age := range map[string]int{"/open": int(cookieLife.Seconds()), "/forget": -1} {
-			if c := f.expect("", hostCookie+"="+key, "POST /"+m.Id+route, "").cookies[0]; c.Name != hostCookie || c.MaxAge != age {
+		for route, age := range map[string]int{"/open": int(webapi.CookieLife.Seconds()), "/forget": -1} {
+			if c := f.expect("", webapi.HostCookie+"="+key, "POST /"+m.Id+route,
+				"").cookies[0]; c.Name != webapi.HostCookie || c.MaxAge != age {
 				t.Errorf("%s sets %v", route, c)
 			}
 		}
@@ -93,7 +95,7 @@ func TestApplicationAPI(t *testing.T) {
 		withProvider(cfg)
 		cfg.Scopes = config.Scopes{{Name: "calendar", Keys: []string{"calendar"}, MeetingsFor: []string{"example.org"}}, {Name: "other", Keys: []string{"other"}, MeetingsFor: []string{"*"}}}
 	}, func(t *testing.T, f *fixture) {
-		f.deps.Verify = func(token string) (*auth.Claims, error) {
+		f.api.Deps.Verify = func(token string) (*auth.Claims, error) {
 			key, joins := strings.CutSuffix(token, " participant")
 			return &auth.Claims{Key: key, Video: &auth.Grants{RoomCreate: true, RoomJoin: joins}}, nil
 		}
@@ -113,9 +115,9 @@ func TestApplicationAPI(t *testing.T) {
 		if list := f.expect("", key, "GET ?owner=clerk@example.org", "").Meetings; len(list) != 1 || list[0].Title != "Budget" || list[0].Access != "colleagues" {
 			t.Errorf("the scope's meetings: %+v", list)
 		}
-		hosted := len(f.directory.HostedBy("id-deputy"))
-		if f.expect("", key, "DELETE /"+id, ""); hosted != 1 || f.directory.Get(id) != nil {
-			t.Errorf("the co-organiser had %d meetings, and %v is left", hosted, f.directory.Get(id))
+		hosted := len(f.api.Directory.HostedBy("id-deputy"))
+		if f.expect("", key, "DELETE /"+id, ""); hosted != 1 || f.api.Directory.Get(id) != nil {
+			t.Errorf("the co-organiser had %d meetings, and %v is left", hosted, f.api.Directory.Get(id))
 		}
 	})
 }
@@ -126,8 +128,10 @@ func TestOriginBehindProxy(t *testing.T) {
 		for seen, want := range map[string]string{
 			"http://meet.example.org": public, "https://MEET.example.org": public, "http://127.0.0.1:7880": public, "https://upstream": public,
 			"https://node.example.org:7880": public, "https://alias.example.org": "https://alias.example.org",
+			"https://visio/?host=visio": "https://visio", "https://192.0.2.7/?host=192.0.2.7": "https://192.0.2.7",
+			"https://upstream/?host=visio": public,
 		} {
-			if got := f.origin(httptest.NewRequest("GET", seen, nil)); got != want {
+			if got := f.api.Origin(httptest.NewRequest("GET", seen, nil)); got != want {
 				t.Errorf("%s: %s, want %s", seen, got, want)
 			}
 		}

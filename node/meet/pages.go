@@ -25,10 +25,10 @@ func (s *Service) servePages() {
 		w.Header().Set("X-Robots-Tag", "noindex")
 		page.ServeHTTP(w, r)
 	}
-	s.deps.HTTP.Handle("GET "+HomePath+"{$}", page)
-	s.deps.HTTP.Handle("GET "+HomePath+"guide", page)
+	s.api.Deps.HTTP.Handle("GET "+HomePath+"{$}", page)
+	s.api.Deps.HTTP.Handle("GET "+HomePath+"guide", page)
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
-		s.deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
+		s.api.Deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}
-	s.deps.HTTP.Handle("GET "+assetsPath+"{name...}", web.Assets(pageFiles))
+	s.api.Deps.HTTP.Handle("GET "+assetsPath+"{name...}", web.Assets(pageFiles))
 }

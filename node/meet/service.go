@@ -2,7 +2,6 @@ package meet
 
 import (
 	"context"
-	"net/http"
 	"sync"
 	"time"
 
@@ -10,22 +9,29 @@ import (
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/meet/admission"
+	"maille/node/meet/attendance"
 	"maille/node/meet/brand"
+	"maille/node/meet/chat"
+	"maille/node/meet/controls"
+	"maille/node/meet/credentials"
+	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/helpdesk"
 	"maille/node/meet/monthly"
+	"maille/node/meet/occupants"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/meet/users"
-	"maille/node/quality/connevent"
+	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
-	"maille/node/store"
 	"maille/node/transcribe"
 	"maille/node/web"
 	"maille/proto/livekit"
-	meetpb "maille/proto/meet"
-	"maille/relay/leaky"
 )
+
+// HomePath is the service's home page.
+const HomePath = webapi.HomePath
 
 // Options holds what the service needs from other parts of the node.
 type Options struct {
@@ -44,97 +50,111 @@ type Options struct {
 	Audit func(api.Call)
 }
 
-// Service is the meeting service of one node.
+// Service is the meeting service of one node. It connects the parts, and manages the meetings themselves.
 type Service struct {
-	deps      feature.Deps
-	cfg       config.Meetings
-	opts      Options
-	signIn    *signin.Service
-	users     *users.Registry
-	usage     *monthly.Counter
-	desk      *helpdesk.Desk
-	removed   *store.Table[*meetpb.Knock]
-	chat      *store.Table[*meetpb.ChatMessage]
-	visits    *store.Table[*meetpb.Visit]
-	shares    *store.Table[*meetpb.Share]
-	presence  presence
-	user      func(*http.Request) *signin.User
-	directory *directory.Directory
-	decisions *decisions
-	waiting   *waitingRooms
-	freshness freshness
-	watched   watchList
-	metrics   *Metrics
+	api   *webapi.Router
+	cfg   config.Meetings
+	opts  Options
+	users *users.Registry
+	usage *monthly.Counter
+	desk  *helpdesk.Desk
 
-	recordings *recordings.Service
+	admission  *admission.Service
+	controls   *controls.Service
+	chat       *chat.Service
+	files      *recordings.Routes
+	attendance *attendance.Service
 
-	actions, writes leaky.Keyed
-
-	ctx    context.Context // canceled by Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	started time.Time
+	ctx     context.Context // canceled by Close
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
 }
-
-// Rate limits of one node, in requests per second.
-const (
-	// Actions are limited per host, and per meeting and address for other participants. The burst is a show of hands
-	// behind one NAT.
-	actionRate  = 20
-	actionBurst = 200
-	// Writes go through Raft, and are limited per owner.
-	writeRate  = 1
-	writeBurst = 20
-	// limiterSize is the number of clients that a limiter tracks.
-	limiterSize = 50_000
-)
 
 // New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
 // participants that other nodes send to it.
 func New(d feature.Deps, o Options) *Service {
-	s := &Service{
-		deps: d, cfg: d.Config.Meetings, opts: o, metrics: NewMetrics(),
-		directory: directory.Open(d.Store), decisions: openDecisions(d.Store, d.Cluster.Now), waiting: openWaitingRooms(d.Store),
-		usage: monthly.Open(d.Store), removed: store.NewTable[*meetpb.Knock](d.Store, removedKind, nil),
-		chat: store.NewTable[*meetpb.ChatMessage](d.Store, chatKind, nil), visits: openVisits(d.Store), shares: store.NewTable[*meetpb.Share](d.Store, shareKind, nil),
-		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: limiterSize},
-		writes:  leaky.Keyed{Rate: writeRate, Burst: writeBurst, MaxKeys: limiterSize},
-	}
+	s := &Service{cfg: d.Config.Meetings, opts: o, usage: monthly.Open(d.Store), started: time.Now()}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.signIn, s.users = signin.New(d, s.origin), users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
-	s.user = s.signIn.User
-	s.desk = &helpdesk.Desk{Directory: s.directory, Users: s.users, SignIn: s.signIn, History: o.History, Files: o.Files, Call: d.Call, Delete: s.remove}
-	s.recordings = recordings.New(d.Call, o.Files, d.Faults)
-	o.Files.Manage(files.Manager{Retention: s.retention, Deleted: s.deleted, CatchUp: o.CatchUp})
-	s.directory.Watch(s.watched.shardChanged)
-	s.decisions.watch(s.watched.changed)
-	d.Events.Subscribe(s.observe)
-	d.Events.SubscribeConnections(func(e connevent.Event) {
-		if _, ok := directory.MeetingID(e.Join.Room); ok {
-			s.usage.Connection(e)
-		}
+	s.users = users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
+	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
+	s.api.Directory.KeepWhile(s.hasRecords)
+
+	rooms := occupants.Rooms{Call: d.Call, Faults: d.Faults}
+	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
+	s.controls = controls.New(s.api, controls.Options{
+		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRoom, Occupied: s.occupied,
 	})
-	d.Metrics(s.metrics)
+	s.admission = admission.New(s.ctx, s.api, admission.Options{
+		Rooms: rooms, AutoCreates: o.AutoCreates, Joining: s.controls.Watch,
+	})
+	s.files = &recordings.Routes{
+		API: s.api, Recordings: recordings.New(d.Call, o.Files, d.Faults), Files: o.Files, Transcriber: o.Transcriber,
+		Egress: o.Recordings, HasAttendance: s.attendance.Exists,
+	}
+	s.files.Open()
+	s.desk = &helpdesk.Desk{
+		Directory: s.api.Directory, Users: s.users, SignIn: s.api.Checker.SignIn, History: o.History, Files: o.Files,
+		Attendance: s.attendance, Call: d.Call, Delete: s.remove,
+	}
+
+	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
+	d.Events.Subscribe(s.observe)
+	d.Events.SubscribeConnections(s.observeConnection)
+	d.Metrics(s.api.Metrics)
 	if s.cfg.On() {
-		s.servePages()
-		s.serveAPI()
-		s.serveApplications()
-		brand.Serve(d)
+		s.serve()
 	}
 	return s
 }
 
+func newRouter(d feature.Deps, catchUp func() bool, audit func(api.Call)) *webapi.Router {
+	rt := &webapi.Router{
+		Deps: d, Directory: directory.Open(d.Store), Decisions: decisions.Open(d.Store, d.Cluster.Now),
+		Metrics: webapi.NewMetrics(), CatchUp: catchUp, AuditLog: audit,
+	}
+	signIn, sessionLife := signin.New(d, rt.Origin), time.Duration(d.Config.Meetings.OIDC.SessionS)*time.Second
+	rt.Checker = credentials.Checker{SignIn: signIn, UserPassLife: min(credentials.PassLife, sessionLife)}
+	rt.User, rt.Limits = signIn.User, webapi.NewLimits(d.Cluster.Now, rt.Metrics)
+	return rt
+}
+
+func (s *Service) serve() {
+	s.api.Deps.HTTP.HandleFunc("OPTIONS "+webapi.MeetingsPath+"/", webapi.AllowBearer)
+	s.servePages()
+	s.serveOwners()
+	s.serveApplications()
+	s.admission.Serve()
+	s.controls.Serve()
+	s.chat.Serve()
+	s.files.Serve()
+	s.attendance.Serve()
+	brand.Serve(s.api.Deps)
+}
+
+// Admission returns the part that joins and phone calls ask.
+func (s *Service) Admission() *admission.Service { return s.admission }
+
 // HelpDesk returns the operators' view of users and their calls.
 func (s *Service) HelpDesk() *helpdesk.Desk { return s.desk }
 
+// OwnsRecording reports whether a recording belongs to the hosts of a meeting.
+func (s *Service) OwnsRecording(info *livekit.EgressInfo) bool { return s.files.OwnsRecording(info) }
+
 // Start starts the background work.
 func (s *Service) Start() {
-	s.repeat("meeting controls", enforceInterval, s.enforceDue)
+	s.repeat("meeting controls", controls.EnforceInterval, func(now time.Time) {
+		s.controls.EnforceDue(s.ctx, &s.wg, now)
+	})
+	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
-	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) { _ = s.usage.Flush() }) // maille status reports a full quota
+	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
+		_ = s.usage.Flush() // maille status reports a full quota
+	})
 }
 
 func (s *Service) repeat(name string, interval time.Duration, fn func(now time.Time)) {
-	s.deps.Faults.Loop(s.ctx, &s.wg, name, func() {
+	s.api.Deps.Faults.Loop(s.ctx, &s.wg, name, func() {
 		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
@@ -154,5 +174,3 @@ func (s *Service) Close() error {
 	s.wg.Wait()
 	return s.usage.Flush()
 }
-
-func (s *Service) now() time.Time { return s.deps.Cluster.Now() }

@@ -12,8 +12,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/config"
-	"maille/node/meet/admission"
+	"maille/node/meet/credentials"
+	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -22,7 +25,7 @@ func joinBody(m reply) string { return fmt.Sprintf(`{"link":%q,"name":"ann"}`, p
 
 func TestSignedInUsers(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
-		f.cfg.PerUser, f.cfg.DialInNumber = 1, "+33199001234"
+		f.cfg.PerUser, f.api.Deps.Config.Meetings.DialInNumber = 1, "+33199001234"
 		f.expect("sign_in_required", "", "POST", "")
 		f.expect("forbidden", "user=visitor", "POST", "")
 		m := f.expect("", "user=ann", "POST", `{"access":"signed_in"}`)
@@ -30,7 +33,8 @@ func TestSignedInUsers(t *testing.T) {
 		if len(f.expect("", "user=ann", "GET", "").Meetings) != 1 || len(f.expect("", "user=bob", "GET", "").Meetings) != 0 {
 			t.Error("a meeting should be listed for its owner only")
 		}
-		if _, _, known := f.AdmitCaller(directory.PIN(f.directory.Get(m.ID)), "call", "Phone"); known || m.DialIn != nil {
+		if _, _, known := f.admission.AdmitCaller(directory.PIN(f.api.Directory.Get(m.ID)), "call", "Phone"); known ||
+			m.DialIn != nil {
 			t.Error("a meeting of signed-in users takes calls")
 		}
 		join := "POST /" + m.ID + "/join"
@@ -39,12 +43,13 @@ func TestSignedInUsers(t *testing.T) {
 		f.expect("forbidden", "user=bob", "DELETE /"+m.ID, joinBody(m))
 		bob := f.expect("", "user=bob", join, joinBody(m))
 		again := f.expect("", "Bearer "+bob.Pass, join, `{"name":"ann","tab":"2"}`)
-		claims, err := f.deps.Keys.Verify(again.Token)
-		if err != nil || claims.Name != "bob" || claims.Attributes[guestAttribute] != "" || again.Role != admission.User || again.Identity == bob.Identity {
+		claims, err := f.api.Deps.Keys.Verify(again.Token)
+		if err != nil || claims.Name != "bob" || claims.Attributes[credentials.GuestAttribute] != "" ||
+			again.Role != rights.User || again.Identity == bob.Identity {
 			t.Errorf("a user's second tab: %+v, %v", claims, err)
 		}
 
-		time.Sleep(passLife - time.Second)
+		time.Sleep(credentials.PassLife - time.Second)
 		renewed := f.expect("", "Bearer "+bob.Pass, join, "")
 		time.Sleep(time.Second)
 		f.expect("bad_pass", "Bearer "+renewed.Pass, join, "")
@@ -71,7 +76,7 @@ func TestBrowsersOwnMeetingsInDevelopment(t *testing.T) {
 		if !c.Secure || !c.HttpOnly || !strings.HasPrefix(c.Name, "__Host-") {
 			t.Errorf("the cookie is %s", c)
 		}
-		for cookies, want := range map[string]admission.Role{c.Name + "=" + c.Value: admission.Host, "": admission.Guest} {
+		for cookies, want := range map[string]rights.Role{c.Name + "=" + c.Value: rights.Host, "": rights.Guest} {
 			if got := f.expect("", cookies, "POST /"+m.ID+"/open", joinBody(m)).Role; got != want {
 				t.Errorf("with the cookies %q: %s", cookies, got)
 			}
@@ -82,12 +87,15 @@ func TestBrowsersOwnMeetingsInDevelopment(t *testing.T) {
 func TestOneOwnerCannotFillTheStore(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		var m reply
-		for range writeBurst {
+		for range webapi.WriteBurst {
 			m = f.expect("", "user=ann", "POST", "")
 		}
 		f.expect("rate_limited", "user=ann", "POST /"+m.ID+"/end", "")
-		for i := range shardDecisionLimit {
-			if err := f.decisions.table.Put(fmt.Sprint(m.ID, "/9/", i), new(meetpb.Decision)); err != nil {
+		over, cancel := context.WithCancel(t.Context())
+		cancel()
+		for i := range decisions.ShardLimit {
+			if err := f.api.Decisions.Repeat(over, &meetpb.Meeting{Id: m.ID, Round: 9}, fmt.Sprint(i),
+				new(meetpb.Decision)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -100,7 +108,7 @@ func TestUsePostponesExpiry(t *testing.T) {
 	run(t, func(cfg *config.Config) { cfg.Meetings.ExpiryDays = 1 }, func(t *testing.T, f *fixture) {
 		used, unused := f.expect("", "user=ann", "POST", ""), f.expect("", "user=ann", "POST", "")
 		time.Sleep(47 * time.Hour)
-		if err := f.postponeExpiry(t.Context(), f.directory.Get(used.ID)); err != nil {
+		if err := f.postponeExpiry(t.Context(), f.api.Directory.Get(used.ID)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
@@ -113,19 +121,21 @@ func TestOnlyAKnownDeletionClosesARoom(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
 		deleted := f.expect("", "user=ann", "POST", "").ID
 		f.expect("", "user=ann", "DELETE /"+deleted, "")
-		p := &livekit.ParticipantInfo{Attributes: seat{attendee: "guest-a"}.attributes()}
+		p := &livekit.ParticipantInfo{Attributes: credentials.Seat{Attendee: "guest-a"}.Attributes()}
 		livekit.SetNode(p, "a")
 		for id, want := range map[string]string{deleted: "RoomService/DeleteRoom", "0000aaaaaaaaaa": "RoomService/ListParticipants"} {
 			last := ""
-			f.deps.Call = func(_ context.Context, method string, _ proto.Message) (proto.Message, error) {
+			f.call = func(_ context.Context, method string, _ proto.Message) (proto.Message, error) {
 				last = method
 				return &livekit.ListParticipantsResponse{Participants: []*livekit.ParticipantInfo{p}}, nil
 			}
-			if _, err := f.enforceLocally(t.Context(), id); err != nil || last != want {
-				t.Errorf("the last call is %s, want %s; %v", last, want, err)
+			f.controls.Watch(id)
+			f.controls.EnforceDue(t.Context(), &f.wg, time.Now())
+			if f.wg.Wait(); last != want {
+				t.Errorf("the last call is %s, want %s", last, want)
 			}
 		}
-		f.opts.CatchUp = func(context.Context) bool { return false }
+		f.api.CatchUp = func() bool { return false }
 		f.expect("unavailable", "", "POST /0000aaaaaaaaaa/open", "")
 	})
 }
@@ -136,11 +146,13 @@ func FuzzClientText(f *testing.F) {
 	}
 	m, now := &meetpb.Meeting{Secret: []byte("secret")}, time.Unix(0, 0)
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := verifyPass(m, text, now); err != errNotFound {
+		if _, err := credentials.VerifyPass(m, text, now); err != credentials.ErrForged {
 			t.Errorf("an unsigned pass: %v", err)
 		}
-		p := pass{Name: truncate(oneLine(text), nameLimit), Tab: truncate(text, tabLimit), ExpiresS: 1}
-		if got, err := verifyPass(m, p.sign(m), now); err != nil || got != p {
+		p := credentials.Pass{
+			Name: webapi.Truncate(webapi.OneLine(text), webapi.NameLimit), Tab: webapi.Truncate(text, 64), ExpiresS: 1,
+		}
+		if got, err := credentials.VerifyPass(m, p.Sign(m), now); err != nil || got != p {
 			t.Errorf("%+v came back as %+v, %v", p, got, err)
 		}
 		if strings.ContainsFunc(p.Name, unicode.IsControl) || strings.ContainsRune(p.Name, '\u202e') {

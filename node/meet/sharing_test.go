@@ -26,7 +26,17 @@ func TestSharedLink(t *testing.T) {
 		f.expect("forbidden", "Bearer "+f.expect("", "", "POST /join", joinBody(m)).Pass, "POST /shares", minutes)
 		f.expect("not_found", "user=host", "POST /shares", `{"items":["b-minutes"]}`)
 
+		draft := files.Draft{Room: directory.RoomName(m.ID), Group: "c", Kind: filespb.Kind_MINUTES, Extension: "json"}
+		if err := f.opts.Files.Mark(draft, filespb.State_PENDING); err != nil {
+			t.Fatal(err)
+		}
+		f.expect("not_finished", "user=host", "POST /shares", `{"items":["c-minutes"]}`)
 		key := share()
+		f.expect("", "user=host", "POST /shares", `{"items":["a-minutes","c-minutes"]}`) // as the pages of v1.1.0 ask
+		if _, _, err := f.opts.Files.Write(t.Context(), draft, []byte("{}")); err != nil {
+			t.Fatal(err)
+		}
+		f.expect("not_found", "", "GET /shared/"+key+"/c-minutes.json", "")
 		if items := f.expect("", "", "GET /shared/"+key, "").Items; len(items) != 1 || share() != key {
 			t.Errorf("shared %+v, or a retry has changed the link", items)
 		}

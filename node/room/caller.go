@@ -31,6 +31,8 @@ type Caller struct {
 	Captured func(recorded, transcribed bool)
 	// Muted is called when one of the caller's tracks is muted or unmuted remotely.
 	Muted func(muted bool)
+	// Permitted is called when the caller regains the right to publish. If it is set, their audio then starts muted.
+	Permitted func()
 	// Move asks the caller to join another room.
 	Move func(room string)
 	// Key receives the DTMF digits that other participants send to the caller.
@@ -149,8 +151,12 @@ func (c *Call) inRoom(fn func(*forwarded)) {
 // permitted returns the tracks that a caller may publish.
 func permitted(tracks []media.Forwardable, p *livekit.ParticipantPermission) []media.Forwardable {
 	return slices.DeleteFunc(slices.Clone(tracks), func(t media.Forwardable) bool {
-		return !p.GetCanPublish() || len(p.CanPublishSources) > 0 && !slices.Contains(p.CanPublishSources, t.Info().Source)
+		return !mayPublishSource(p, t.Info().Source)
 	})
+}
+
+func mayPublishSource(p *livekit.ParticipantPermission, source livekit.TrackSource) bool {
+	return p.GetCanPublish() && (len(p.CanPublishSources) == 0 || slices.Contains(p.CanPublishSources, source))
 }
 
 // Press broadcasts a DTMF digit from the caller to the room. code is the RFC 4733 event code.
@@ -207,6 +213,12 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 		}
 		if q.Permission != nil {
 			info.Permission = changedPermission(info.Permission, q.Permission)
+		}
+		const microphone = livekit.TrackSource_MICROPHONE
+		if c.Permitted != nil && !mayPublishSource(m.Info.Permission, microphone) &&
+			mayPublishSource(info.Permission, microphone) {
+			f.from.mute(livekit.TrackType_AUDIO, true)
+			_ = c.unit.Do(c.Permitted)
 		}
 		f.from.update(func() { f.from.member = newMember(info) })
 		f.sync()

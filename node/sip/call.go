@@ -68,10 +68,12 @@ type call struct {
 	out               *outgoing   // nil for inbound calls
 	transferStatus    chan int    // final SIP status of a transfer; capacity 1
 	muted             atomic.Bool // persists when the caller changes rooms
+	held              atomic.Bool // a host has sent the caller to the waiting room
 	transferring      atomic.Bool // a transfer is in progress and the phone hears ringback
 
 	membership  *membership                                 // nil until the caller has joined a room
 	active      atomic.Pointer[membership]                  // same as membership once the call is answered; safe for any goroutine
+	joinErr     error                                       // why the join has failed; written before joinResult
 	joining     bool                                        // a join is in progress
 	joinResult  chan *membership                            // result of the join, nil on failure; capacity 1
 	retryJoinAt time.Time                                   // earliest time for the next join attempt
@@ -229,7 +231,7 @@ func (c *call) processFrame(now int64, frames int) {
 		v.speak(&in, heard, time.Now(), now)
 		v.mix.render(now, &out)
 	}
-	c.prompter.onHold = c.membership == nil && !c.menu.waitingSince.IsZero() && !c.hangUpAfterPrompt
+	c.prompter.onHold = (c.membership == nil && !c.menu.waitingSince.IsZero() || c.held.Load()) && !c.hangUpAfterPrompt
 	if c.prompter.mix(&out) && c.hangUpAfterPrompt {
 		c.cancel(errOver)
 	}
@@ -259,7 +261,7 @@ func (c *call) processFrame(now int64, frames int) {
 
 func (c *call) handleDigit(k byte) {
 	switch {
-	case c.hangUpAfterPrompt:
+	case c.hangUpAfterPrompt, c.held.Load():
 	case c.membership != nil:
 		c.membership.handleDigit(k)
 	default:

@@ -1,6 +1,10 @@
 package sip
 
 import (
+	"context"
+	"errors"
+
+	"maille/node/room"
 	"maille/node/sip/number"
 	"maille/proto/livekit"
 )
@@ -12,6 +16,61 @@ type Meetings interface {
 	// AdmitCaller returns the rule with which a caller joins. Without a rule, a caller who has entered a known PIN is
 	// either on hold, and asks again, or refused. AdmitCaller does not block.
 	AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispatchRuleInfo, hold, known bool)
+	// CheckCaller reports whether a caller was admitted by AdmitCaller, and then whether they must now wait or are
+	// refused. It sets their permissions in p, and does not block.
+	CheckCaller(room string, p *livekit.ParticipantInfo) (seated, hold, refuse bool)
+	// Crowded reports whether a meeting is so large that callers enter it muted.
+	Crowded(ctx context.Context, room string) bool
+}
+
+// The reasons for which the meeting service keeps a caller out.
+var (
+	errOnHold  = errors.New("the caller is in the meeting's waiting room")
+	errRefused = errors.New("the caller may no longer enter the meeting")
+)
+
+// checkCaller returns one of these errors, or reports whether the meeting service has admitted the caller.
+func (s *Service) checkCaller(room string, p *livekit.ParticipantInfo) (seated bool, _ error) {
+	meetings := s.meetings.Load()
+	if meetings == nil {
+		return false, nil
+	}
+	switch seated, hold, refuse := (*meetings).CheckCaller(room, p); {
+	case hold:
+		return true, errOnHold
+	case refuse:
+		return true, errRefused
+	default:
+		return seated, nil
+	}
+}
+
+// applyMeeting gives a caller who is about to join the meeting service's rights. From then on, only the caller opens
+// their microphone.
+func (v *membership) applyMeeting(ctx context.Context, who *room.Caller) error {
+	c := v.call
+	seated, err := c.service.checkCaller(v.room, who.Info)
+	if !seated || err != nil {
+		return err
+	}
+	who.Permitted = func() { // the prompt says how to unmute, also to a caller who was muted already
+		c.muted.Store(true)
+		v.notify(func(n *roomEvents) { n.muted = new(true) })
+	}
+	if !who.Info.Permission.CanPublish || !who.Returning && (*c.service.meetings.Load()).Crowded(ctx, v.room) {
+		c.muted.Store(true)
+	}
+	v.announceMuted = c.muted.Load() && (!who.Returning || c.held.Load())
+	return nil
+}
+
+// sentToWaitingRoom reports whether that is why the room has removed the caller.
+func (v *membership) sentToWaitingRoom() bool {
+	p := &livekit.ParticipantInfo{
+		Attributes: v.participant.Attributes(), Permission: new(livekit.ParticipantPermission),
+	}
+	_, err := v.call.service.checkCaller(v.room, p)
+	return err == errOnHold
 }
 
 // UseMeetings lets callers enter the PINs of the meeting service. Call it before Start.

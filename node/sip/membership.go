@@ -44,6 +44,8 @@ type membership struct {
 	leaveReason livekit.DisconnectReason // reason reported when leaving
 
 	recorded, transcribed privacyNotice
+	// announceMuted is true until the caller has heard that the meeting has muted them.
+	announceMuted bool
 
 	mu      sync.Mutex // guards pending, which the room's event loop writes
 	pending roomEvents
@@ -101,8 +103,11 @@ func (c *call) enterRoom(v *membership) {
 		next.attributes = c.membership.participant.Attributes()
 	}
 	c.start(func() {
-		if err := next.join(); err != nil {
-			c.log.Warn("caller failed to join the room", "room", next.room, "err", err)
+		c.joinErr = next.join()
+		if c.joinErr != nil && c.joinErr != errOnHold {
+			c.log.Warn("caller failed to join the room", "room", next.room, "err", c.joinErr)
+		}
+		if c.joinErr != nil {
 			next = nil
 		}
 		c.joinResult <- next
@@ -124,7 +129,7 @@ func (v *membership) join() (err error) {
 	who := &room.Caller{
 		Info: c.caller.participant(rule), Tracks: []media.Forwardable{media.Microphone(v.microphone.track)},
 		Hear:  func(tracks []media.Recordable) { _ = c.unit.Do(func() { v.mix.setTracks(tracks) }) },
-		Muted: func(muted bool) { v.notify(func(n *roomEvents) { n.muted = &muted }) },
+		Muted: v.setMuted,
 		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },
 		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
 		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
@@ -143,6 +148,10 @@ func (v *membership) join() (err error) {
 	if v.unique {
 		who.Info.Identity = c.caller.uniqueIdentity(rule)
 	}
+	if err := v.applyMeeting(ctx, who); err != nil {
+		v.mix.close()
+		return err
+	}
 	config := c.service.registry.RoomConfig(rule)
 	v.participant, err = c.service.deps.Rooms.AddCaller(ctx, v.room, config, who)
 	if status.Code(err) == codes.AlreadyExists && (c.out == nil || c.out.request.ParticipantIdentity == "") { // another caller uses the same number
@@ -157,6 +166,13 @@ func (v *membership) join() (err error) {
 	return err
 }
 
+// setMuted takes effect immediately. The prompt follows with the next room events.
+func (v *membership) setMuted(muted bool) {
+	if was := v.call.muted.Swap(muted); was != muted {
+		v.notify(func(n *roomEvents) { n.muted = &muted })
+	}
+}
+
 func (v *membership) notify(change func(*roomEvents)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -166,7 +182,13 @@ func (v *membership) notify(change func(*roomEvents)) {
 // finishJoin switches to a new membership and ends the previous one. v is nil if the join failed.
 func (c *call) finishJoin(v *membership) {
 	c.joining = false
-	if v == nil {
+	switch {
+	case c.joinErr == errRefused:
+		c.perform(action{say: prompts.Bye, end: true})
+		return
+	case c.joinErr == errOnHold && c.held.Load(): // the next tick asks again
+		return
+	case v == nil:
 		c.prompter.say(prompts.Wait)
 		c.retryJoinAt = time.Now().Add(joinRetryInterval)
 		return
@@ -178,6 +200,8 @@ func (c *call) finishJoin(v *membership) {
 		previous.leave()
 	} else {
 		c.service.counts.add(joined)
+	}
+	if wasHeld := c.held.Swap(false); previous == nil || wasHeld {
 		c.prompter.say(prompts.Joined)
 	}
 	if c.muted.Load() {
@@ -217,8 +241,12 @@ func (c *call) handleRoomEvents() {
 	n := v.pending
 	v.pending = roomEvents{}
 	v.mu.Unlock()
-	if n.muted != nil && c.muted.Swap(*n.muted) != *n.muted {
+	if n.muted != nil {
 		c.prompter.say(mutePrompt(*n.muted))
+	}
+	if v.announceMuted && c.prompter.idle() && !c.hangUpAfterPrompt {
+		v.announceMuted = false
+		c.prompter.say(mutePrompt(c.muted.Load()))
 	}
 	c.announce(&v.recorded, prompts.Recorded)
 	c.announce(&v.transcribed, prompts.Transcribed)
@@ -231,8 +259,16 @@ func (c *call) handleRoomEvents() {
 	if n.ended == nil {
 		return
 	}
+	v.mix.close() // or the caller would hear the meeting during a prompt, or on hold
 	switch *n.ended {
 	case livekit.DisconnectReason_ROOM_DELETED, livekit.DisconnectReason_ROOM_CLOSED, livekit.DisconnectReason_PARTICIPANT_REMOVED:
+		if *n.ended == livekit.DisconnectReason_PARTICIPANT_REMOVED && v.sentToWaitingRoom() {
+			v.lost = true
+			c.held.Store(true)
+			c.muted.Store(true)
+			c.prompter.say(prompts.Wait)
+			return
+		}
 		if c.out != nil { // on an outbound call, hang up without a prompt
 			c.cancel(errOver)
 			return

@@ -289,8 +289,9 @@ type UserReport struct {
 	Sessions []*sessions.Session    `protobuf:"bytes,4,rep,name=sessions,proto3" json:"sessions,omitempty"`
 	Coverage *sessions.Coverage     `protobuf:"bytes,5,opt,name=coverage,proto3" json:"coverage,omitempty"`
 	// The IDs of the user's meetings and calls that have recordings, transcripts or minutes.
-	MeetingsWithFiles []string `protobuf:"bytes,6,rep,name=meetings_with_files,json=meetingsWithFiles,proto3" json:"meetings_with_files,omitempty"`
-	Pending           []string `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
+	MeetingsWithFiles []string      `protobuf:"bytes,6,rep,name=meetings_with_files,json=meetingsWithFiles,proto3" json:"meetings_with_files,omitempty"`
+	Pending           []string      `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
+	Attendance        []*Attendance `protobuf:"bytes,8,rep,name=attendance,proto3" json:"attendance,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -374,6 +375,90 @@ func (x *UserReport) GetPending() []string {
 	return nil
 }
 
+func (x *UserReport) GetAttendance() []*Attendance {
+	if x != nil {
+		return x.Attendance
+	}
+	return nil
+}
+
+// One of a user's sessions in a meeting's attendance list.
+type Attendance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Meeting       string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"` // its ID
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	JoinedMs      int64                  `protobuf:"varint,4,opt,name=joined_ms,json=joinedMs,proto3" json:"joined_ms,omitempty"`
+	LeftMs        int64                  `protobuf:"varint,5,opt,name=left_ms,json=leftMs,proto3" json:"left_ms,omitempty"` // 0 if unknown
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Attendance) Reset() {
+	*x = Attendance{}
+	mi := &file_admin_users_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Attendance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Attendance) ProtoMessage() {}
+
+func (x *Attendance) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
+func (*Attendance) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Attendance) GetMeeting() string {
+	if x != nil {
+		return x.Meeting
+	}
+	return ""
+}
+
+func (x *Attendance) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *Attendance) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Attendance) GetJoinedMs() int64 {
+	if x != nil {
+		return x.JoinedMs
+	}
+	return 0
+}
+
+func (x *Attendance) GetLeftMs() int64 {
+	if x != nil {
+		return x.LeftMs
+	}
+	return 0
+}
+
 type SignInTest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // the only field of a request; empty starts a test
@@ -395,7 +480,7 @@ type SignInTest struct {
 
 func (x *SignInTest) Reset() {
 	*x = SignInTest{}
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -407,7 +492,7 @@ func (x *SignInTest) String() string {
 func (*SignInTest) ProtoMessage() {}
 
 func (x *SignInTest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -420,7 +505,7 @@ func (x *SignInTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInTest.ProtoReflect.Descriptor instead.
 func (*SignInTest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{5}
+	return file_admin_users_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SignInTest) GetId() string {
@@ -515,7 +600,7 @@ type UsageRequest struct {
 
 func (x *UsageRequest) Reset() {
 	*x = UsageRequest{}
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +612,7 @@ func (x *UsageRequest) String() string {
 func (*UsageRequest) ProtoMessage() {}
 
 func (x *UsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +625,7 @@ func (x *UsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRequest.ProtoReflect.Descriptor instead.
 func (*UsageRequest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{6}
+	return file_admin_users_proto_rawDescGZIP(), []int{7}
 }
 
 // Also stored, as one node's share of a month, so field numbers must not change.
@@ -558,7 +643,7 @@ type UsageMonth struct {
 
 func (x *UsageMonth) Reset() {
 	*x = UsageMonth{}
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +655,7 @@ func (x *UsageMonth) String() string {
 func (*UsageMonth) ProtoMessage() {}
 
 func (x *UsageMonth) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +668,7 @@ func (x *UsageMonth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageMonth.ProtoReflect.Descriptor instead.
 func (*UsageMonth) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{7}
+	return file_admin_users_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UsageMonth) GetMonth() string {
@@ -630,15 +715,16 @@ func (x *UsageMonth) GetPoorCalls() int64 {
 
 type UsageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Months        []*UsageMonth          `protobuf:"bytes,1,rep,name=months,proto3" json:"months,omitempty"` // oldest first
-	Csv           []string               `protobuf:"bytes,2,rep,name=csv,proto3" json:"csv,omitempty"`       // the same as lines, with a header
+	Months        []*UsageMonth          `protobuf:"bytes,1,rep,name=months,proto3" json:"months,omitempty"`            // oldest first
+	Csv           []string               `protobuf:"bytes,2,rep,name=csv,proto3" json:"csv,omitempty"`                  // the same as lines, with a header
+	CsvFr         []string               `protobuf:"bytes,3,rep,name=csv_fr,json=csvFr,proto3" json:"csv_fr,omitempty"` // for a French spreadsheet: a byte order mark, semicolons and decimal commas
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UsageResponse) Reset() {
 	*x = UsageResponse{}
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +736,7 @@ func (x *UsageResponse) String() string {
 func (*UsageResponse) ProtoMessage() {}
 
 func (x *UsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +749,7 @@ func (x *UsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageResponse.ProtoReflect.Descriptor instead.
 func (*UsageResponse) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{8}
+	return file_admin_users_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UsageResponse) GetMonths() []*UsageMonth {
@@ -676,6 +762,13 @@ func (x *UsageResponse) GetMonths() []*UsageMonth {
 func (x *UsageResponse) GetCsv() []string {
 	if x != nil {
 		return x.Csv
+	}
+	return nil
+}
+
+func (x *UsageResponse) GetCsvFr() []string {
+	if x != nil {
+		return x.CsvFr
 	}
 	return nil
 }
@@ -704,7 +797,7 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12'\n" +
-	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\xb9\x02\n" +
+	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\xf3\x02\n" +
 	"\n" +
 	"UserReport\x12&\n" +
 	"\x04user\x18\x01 \x01(\v2\x12.maille.admin.UserR\x04user\x121\n" +
@@ -713,7 +806,17 @@ const file_admin_users_proto_rawDesc = "" +
 	"\bsessions\x18\x04 \x03(\v2\x18.maille.sessions.SessionR\bsessions\x125\n" +
 	"\bcoverage\x18\x05 \x01(\v2\x19.maille.sessions.CoverageR\bcoverage\x12.\n" +
 	"\x13meetings_with_files\x18\x06 \x03(\tR\x11meetingsWithFiles\x12\x18\n" +
-	"\apending\x18\a \x03(\tR\apending\"\x87\x03\n" +
+	"\apending\x18\a \x03(\tR\apending\x128\n" +
+	"\n" +
+	"attendance\x18\b \x03(\v2\x18.maille.admin.AttendanceR\n" +
+	"attendance\"\x86\x01\n" +
+	"\n" +
+	"Attendance\x12\x18\n" +
+	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1b\n" +
+	"\tjoined_ms\x18\x04 \x01(\x03R\bjoinedMs\x12\x17\n" +
+	"\aleft_ms\x18\x05 \x01(\x03R\x06leftMs\"\x87\x03\n" +
 	"\n" +
 	"SignInTest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
@@ -742,10 +845,11 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vrated_calls\x18\x05 \x01(\x03R\n" +
 	"ratedCalls\x12\x1d\n" +
 	"\n" +
-	"poor_calls\x18\x06 \x01(\x03R\tpoorCalls\"S\n" +
+	"poor_calls\x18\x06 \x01(\x03R\tpoorCalls\"j\n" +
 	"\rUsageResponse\x120\n" +
 	"\x06months\x18\x01 \x03(\v2\x18.maille.admin.UsageMonthR\x06months\x12\x10\n" +
-	"\x03csv\x18\x02 \x03(\tR\x03csvB\x1cZ\x1amaille/proto/admin;adminpbb\x06proto3"
+	"\x03csv\x18\x02 \x03(\tR\x03csv\x12\x15\n" +
+	"\x06csv_fr\x18\x03 \x03(\tR\x05csvFrB\x1cZ\x1amaille/proto/admin;adminpbb\x06proto3"
 
 var (
 	file_admin_users_proto_rawDescOnce sync.Once
@@ -759,36 +863,38 @@ func file_admin_users_proto_rawDescGZIP() []byte {
 	return file_admin_users_proto_rawDescData
 }
 
-var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_admin_users_proto_goTypes = []any{
 	(*User)(nil),              // 0: maille.admin.User
 	(*SearchRequest)(nil),     // 1: maille.admin.SearchRequest
 	(*SearchResponse)(nil),    // 2: maille.admin.SearchResponse
 	(*UserRequest)(nil),       // 3: maille.admin.UserRequest
 	(*UserReport)(nil),        // 4: maille.admin.UserReport
-	(*SignInTest)(nil),        // 5: maille.admin.SignInTest
-	(*UsageRequest)(nil),      // 6: maille.admin.UsageRequest
-	(*UsageMonth)(nil),        // 7: maille.admin.UsageMonth
-	(*UsageResponse)(nil),     // 8: maille.admin.UsageResponse
-	nil,                       // 9: maille.admin.SignInTest.ClaimsEntry
-	(*Meeting)(nil),           // 10: maille.admin.Meeting
-	(*sessions.Session)(nil),  // 11: maille.sessions.Session
-	(*sessions.Coverage)(nil), // 12: maille.sessions.Coverage
+	(*Attendance)(nil),        // 5: maille.admin.Attendance
+	(*SignInTest)(nil),        // 6: maille.admin.SignInTest
+	(*UsageRequest)(nil),      // 7: maille.admin.UsageRequest
+	(*UsageMonth)(nil),        // 8: maille.admin.UsageMonth
+	(*UsageResponse)(nil),     // 9: maille.admin.UsageResponse
+	nil,                       // 10: maille.admin.SignInTest.ClaimsEntry
+	(*Meeting)(nil),           // 11: maille.admin.Meeting
+	(*sessions.Session)(nil),  // 12: maille.sessions.Session
+	(*sessions.Coverage)(nil), // 13: maille.sessions.Coverage
 }
 var file_admin_users_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.SearchResponse.users:type_name -> maille.admin.User
-	10, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
+	11, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
 	0,  // 2: maille.admin.UserReport.user:type_name -> maille.admin.User
-	10, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
-	11, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
-	12, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
-	9,  // 6: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
-	7,  // 7: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	11, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
+	12, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
+	13, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
+	5,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
+	10, // 7: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
+	8,  // 8: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_admin_users_proto_init() }
@@ -803,7 +909,7 @@ func file_admin_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_users_proto_rawDesc), len(file_admin_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -145,16 +145,18 @@ type Meeting struct {
 	Secret []byte                 `protobuf:"bytes,5,opt,name=secret,proto3" json:"secret,omitempty"` // the links and passes are derived from it
 	Pin    uint32                 `protobuf:"varint,6,opt,name=pin,proto3" json:"pin,omitempty"`      // the digits that follow the shard's
 	// Counts how often the meeting was ended or revoked. Tokens, passes and decisions belong to one round.
-	Round         uint32    `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
-	CreatedS      int64     `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
-	ExpiresS      int64     `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
-	EndedS        int64     `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
-	Organisers    []string  `protobuf:"bytes,11,rep,name=organisers,proto3" json:"organisers,omitempty"`        // the users who host beside the owner
-	Scope         string    `protobuf:"bytes,12,opt,name=scope,proto3" json:"scope,omitempty"`                  // of the API key that created the meeting
-	Schedule      *Schedule `protobuf:"bytes,13,opt,name=schedule,proto3" json:"schedule,omitempty"`
-	Attendance    bool      `protobuf:"varint,14,opt,name=attendance,proto3" json:"attendance,omitempty"` // the meeting announces and keeps an attendance list
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Round      uint32    `protobuf:"varint,7,opt,name=round,proto3" json:"round,omitempty"`
+	CreatedS   int64     `protobuf:"varint,8,opt,name=created_s,json=createdS,proto3" json:"created_s,omitempty"` // Unix time
+	ExpiresS   int64     `protobuf:"varint,9,opt,name=expires_s,json=expiresS,proto3" json:"expires_s,omitempty"`
+	EndedS     int64     `protobuf:"varint,10,opt,name=ended_s,json=endedS,proto3" json:"ended_s,omitempty"` // when a host last ended the meeting
+	Organisers []string  `protobuf:"bytes,11,rep,name=organisers,proto3" json:"organisers,omitempty"`        // the users who host beside the owner
+	Scope      string    `protobuf:"bytes,12,opt,name=scope,proto3" json:"scope,omitempty"`                  // of the API key that created the meeting
+	Schedule   *Schedule `protobuf:"bytes,13,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	Attendance bool      `protobuf:"varint,14,opt,name=attendance,proto3" json:"attendance,omitempty"` // the meeting announces and keeps an attendance list
+	// When an application's appointment is over, or 0. The meeting then expires early, unless it has files to keep.
+	AppointmentEndS int64 `protobuf:"varint,15,opt,name=appointment_end_s,json=appointmentEndS,proto3" json:"appointment_end_s,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Meeting) Reset() {
@@ -283,6 +285,13 @@ func (x *Meeting) GetAttendance() bool {
 		return x.Attendance
 	}
 	return false
+}
+
+func (x *Meeting) GetAppointmentEndS() int64 {
+	if x != nil {
+		return x.AppointmentEndS
+	}
+	return 0
 }
 
 // The date on the invitation. The link works at any time. See package calendar for the values.
@@ -454,6 +463,75 @@ func (x *ChatMessage) GetFollows() string {
 	return ""
 }
 
+// A session that has ended. It entitles its participant to the chat of that time.
+type Stay struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	JoinedMs      int64                  `protobuf:"varint,2,opt,name=joined_ms,json=joinedMs,proto3" json:"joined_ms,omitempty"` // Unix time
+	LeftMs        int64                  `protobuf:"varint,3,opt,name=left_ms,json=leftMs,proto3" json:"left_ms,omitempty"`
+	Reason        int32                  `protobuf:"varint,4,opt,name=reason,proto3" json:"reason,omitempty"` // a livekit.DisconnectReason
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stay) Reset() {
+	*x = Stay{}
+	mi := &file_meet_meet_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stay) ProtoMessage() {}
+
+func (x *Stay) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stay.ProtoReflect.Descriptor instead.
+func (*Stay) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Stay) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *Stay) GetJoinedMs() int64 {
+	if x != nil {
+		return x.JoinedMs
+	}
+	return 0
+}
+
+func (x *Stay) GetLeftMs() int64 {
+	if x != nil {
+		return x.LeftMs
+	}
+	return 0
+}
+
+func (x *Stay) GetReason() int32 {
+	if x != nil {
+		return x.Reason
+	}
+	return 0
+}
+
 // One session in an attendance list.
 type Visit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -462,13 +540,14 @@ type Visit struct {
 	JoinedS       int64                  `protobuf:"varint,3,opt,name=joined_s,json=joinedS,proto3" json:"joined_s,omitempty"` // Unix time
 	LeftS         int64                  `protobuf:"varint,4,opt,name=left_s,json=leftS,proto3" json:"left_s,omitempty"`       // 0 if unknown
 	Meeting       string                 `protobuf:"bytes,5,opt,name=meeting,proto3" json:"meeting,omitempty"`
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"` // the ID of a signed-in user, which hosts do not receive
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Visit) Reset() {
 	*x = Visit{}
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -480,7 +559,7 @@ func (x *Visit) String() string {
 func (*Visit) ProtoMessage() {}
 
 func (x *Visit) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[4]
+	mi := &file_meet_meet_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -493,7 +572,7 @@ func (x *Visit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visit.ProtoReflect.Descriptor instead.
 func (*Visit) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{4}
+	return file_meet_meet_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Visit) GetAttendee() string {
@@ -531,6 +610,66 @@ func (x *Visit) GetMeeting() string {
 	return ""
 }
 
+func (x *Visit) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+// The sessions of an attendance list that one node served recently. It dates their departure after a crash.
+type Heartbeat struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SeenS         int64                  `protobuf:"varint,1,opt,name=seen_s,json=seenS,proto3" json:"seen_s,omitempty"` // Unix time
+	Sids          []string               `protobuf:"bytes,2,rep,name=sids,proto3" json:"sids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Heartbeat) Reset() {
+	*x = Heartbeat{}
+	mi := &file_meet_meet_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Heartbeat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Heartbeat) ProtoMessage() {}
+
+func (x *Heartbeat) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
+func (*Heartbeat) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Heartbeat) GetSeenS() int64 {
+	if x != nil {
+		return x.SeenS
+	}
+	return 0
+}
+
+func (x *Heartbeat) GetSids() []string {
+	if x != nil {
+		return x.Sids
+	}
+	return nil
+}
+
 // Files that anyone with a link can read.
 type Share struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -542,7 +681,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_meet_meet_proto_msgTypes[5]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +693,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[5]
+	mi := &file_meet_meet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +706,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{5}
+	return file_meet_meet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Share) GetNonce() string {
@@ -599,7 +738,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_meet_meet_proto_msgTypes[6]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +750,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[6]
+	mi := &file_meet_meet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +763,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{6}
+	return file_meet_meet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *User) GetName() string {
@@ -673,15 +812,17 @@ func (x *User) GetSignedInS() int64 {
 type Decision struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
-	Present       []string               `protobuf:"bytes,2,rep,name=present,proto3" json:"present,omitempty"`              // the attendees to whom a restriction does not apply
-	MadeMs        int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"` // Unix time
+	Present       []string               `protobuf:"bytes,2,rep,name=present,proto3" json:"present,omitempty"`                              // the attendees to whom a restriction does not apply
+	MadeMs        int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`                 // Unix time
+	EarlierMs     []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
+	Waiting       bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Decision) Reset() {
 	*x = Decision{}
-	mi := &file_meet_meet_proto_msgTypes[7]
+	mi := &file_meet_meet_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -693,7 +834,7 @@ func (x *Decision) String() string {
 func (*Decision) ProtoMessage() {}
 
 func (x *Decision) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[7]
+	mi := &file_meet_meet_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -706,7 +847,7 @@ func (x *Decision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decision.ProtoReflect.Descriptor instead.
 func (*Decision) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{7}
+	return file_meet_meet_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Decision) GetOn() bool {
@@ -730,6 +871,20 @@ func (x *Decision) GetMadeMs() int64 {
 	return 0
 }
 
+func (x *Decision) GetEarlierMs() []int64 {
+	if x != nil {
+		return x.EarlierMs
+	}
+	return nil
+}
+
+func (x *Decision) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
+}
+
 // A request to be admitted from the waiting room.
 type Knock struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -745,7 +900,7 @@ type Knock struct {
 
 func (x *Knock) Reset() {
 	*x = Knock{}
-	mi := &file_meet_meet_proto_msgTypes[8]
+	mi := &file_meet_meet_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +912,7 @@ func (x *Knock) String() string {
 func (*Knock) ProtoMessage() {}
 
 func (x *Knock) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[8]
+	mi := &file_meet_meet_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +925,7 @@ func (x *Knock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Knock.ProtoReflect.Descriptor instead.
 func (*Knock) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{8}
+	return file_meet_meet_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Knock) GetName() string {
@@ -826,7 +981,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8e\x03\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xba\x03\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -846,7 +1001,8 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\bschedule\x18\r \x01(\v2\x15.maille.meet.ScheduleR\bschedule\x12\x1e\n" +
 	"\n" +
 	"attendance\x18\x0e \x01(\bR\n" +
-	"attendance\"|\n" +
+	"attendance\x12*\n" +
+	"\x11appointment_end_s\x18\x0f \x01(\x03R\x0fappointmentEndS\"|\n" +
 	"\bSchedule\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
@@ -860,13 +1016,22 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
 	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\x12\x18\n" +
-	"\afollows\x18\a \x01(\tR\afollows\"\x83\x01\n" +
+	"\afollows\x18\a \x01(\tR\afollows\"p\n" +
+	"\x04Stay\x12\x1a\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1b\n" +
+	"\tjoined_ms\x18\x02 \x01(\x03R\bjoinedMs\x12\x17\n" +
+	"\aleft_ms\x18\x03 \x01(\x03R\x06leftMs\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\x05R\x06reason\"\x97\x01\n" +
 	"\x05Visit\x12\x1a\n" +
 	"\battendee\x18\x01 \x01(\tR\battendee\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
 	"\bjoined_s\x18\x03 \x01(\x03R\ajoinedS\x12\x15\n" +
 	"\x06left_s\x18\x04 \x01(\x03R\x05leftS\x12\x18\n" +
-	"\ameeting\x18\x05 \x01(\tR\ameeting\"3\n" +
+	"\ameeting\x18\x05 \x01(\tR\ameeting\x12\x12\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\"6\n" +
+	"\tHeartbeat\x12\x15\n" +
+	"\x06seen_s\x18\x01 \x01(\x03R\x05seenS\x12\x12\n" +
+	"\x04sids\x18\x02 \x03(\tR\x04sids\"3\n" +
 	"\x05Share\x12\x14\n" +
 	"\x05nonce\x18\x01 \x01(\tR\x05nonce\x12\x14\n" +
 	"\x05items\x18\x02 \x03(\tR\x05items\"\xb2\x01\n" +
@@ -877,11 +1042,14 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
 	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
-	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"M\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\x86\x01\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
-	"\amade_ms\x18\x03 \x01(\x03R\x06madeMs\"\x9d\x01\n" +
+	"\amade_ms\x18\x03 \x01(\x03R\x06madeMs\x12\x1d\n" +
+	"\n" +
+	"earlier_ms\x18\x04 \x03(\x03R\tearlierMs\x12\x18\n" +
+	"\awaiting\x18\x05 \x01(\bR\awaiting\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +
@@ -910,23 +1078,25 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
 	(*Shard)(nil),       // 1: maille.meet.Shard
 	(*Meeting)(nil),     // 2: maille.meet.Meeting
 	(*Schedule)(nil),    // 3: maille.meet.Schedule
 	(*ChatMessage)(nil), // 4: maille.meet.ChatMessage
-	(*Visit)(nil),       // 5: maille.meet.Visit
-	(*Share)(nil),       // 6: maille.meet.Share
-	(*User)(nil),        // 7: maille.meet.User
-	(*Decision)(nil),    // 8: maille.meet.Decision
-	(*Knock)(nil),       // 9: maille.meet.Knock
-	nil,                 // 10: maille.meet.Shard.DeletedEntry
+	(*Stay)(nil),        // 5: maille.meet.Stay
+	(*Visit)(nil),       // 6: maille.meet.Visit
+	(*Heartbeat)(nil),   // 7: maille.meet.Heartbeat
+	(*Share)(nil),       // 8: maille.meet.Share
+	(*User)(nil),        // 9: maille.meet.User
+	(*Decision)(nil),    // 10: maille.meet.Decision
+	(*Knock)(nil),       // 11: maille.meet.Knock
+	nil,                 // 12: maille.meet.Shard.DeletedEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	2,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	10, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	12, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
 	3,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
 	4,  // [4:4] is the sub-list for method output_type
@@ -947,7 +1117,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,4 +1,4 @@
-// Small decisions of the page: repeated chat, advice, shortcuts and texts.
+// Small decisions of the page: pending chat, advice, shortcuts and texts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { failure, t as text } from "../../../node/web/page/i18n.js";
@@ -8,17 +8,19 @@ import { place } from "../../../node/web/page/names.js";
 import { permissionChanges } from "../../../node/web/page/permissions.js";
 import { buttonFor } from "../../../node/web/page/shortcuts.js";
 
-test("a page that rejoins gets the chat that it missed, once, and none from before it first joined", () => {
-  const packets = [], [sender, reader] = [0, 1].map(() => new Outbox((packet) => packets.push(packet), () => {}));
-  const say = (id, now) => sender.add(id, id, now) && sender.flush(now);
-  say("private", 1000);
-  sender.see(["reader"], 2000);
-  say("missed", 4000);
-  reader.rejoined(3000, 9000);
-  reader.flush(9000);
-  const request = packets.splice(0).at(-1);
-  for (const participantIdentity of ["stranger", "reader", "reader"]) sender.read({ ...request, participantIdentity, participantSid: "PA_2" }, 9100);
-  assert.deepEqual(packets.filter((p) => p.streamHeader).map((p) => [p.streamHeader.streamId, p.destinationIdentities]), [["missed", ["reader"]]]);
+test("a new session sends the pending messages again, dated by their first attempt, and no others", () => {
+  const packets = [], sent = [];
+  const outbox = new Outbox((packet) => packets.push(packet), (message) => sent.push({ ...message }));
+  const say = (id, now) => outbox.add(id, id, now) && outbox.flush(now);
+  say("acknowledged", 1000);
+  outbox.acknowledge(packets.length);
+  say("pending", 2000);
+  packets.length = 0;
+  outbox.rejoined();
+  outbox.flush(9000);
+  outbox.acknowledge(packets.length);
+  assert.deepEqual(packets.flatMap((p) => p.streamHeader?.streamId ?? []), ["pending"]);
+  assert.deepEqual([sent.at(-1).delivery, sent.at(-1).sentAt], ["sent", 2000]);
 });
 
 test("the outbox refuses more than it can keep, and reports what a moderator has forbidden", () => {

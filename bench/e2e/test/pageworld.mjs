@@ -92,7 +92,7 @@ class World {
       if (this.expired) return this.fail("token");
       if (!resume || this.crashed) {
         Object.assign(this, { sequence: 0, inFlight: [], crashed: false });
-        this.outbox.rejoined(this.lostAt, this.now);
+        this.outbox.rejoined();
       }
       this.lostAt = undefined;
       this.dispatch({ type: "connected" });

@@ -11,7 +11,7 @@ func (e *examination) signIn(ctx context.Context) {
 	if o.Issuer == "" {
 		return
 	}
-	if err := signin.Check(ctx, o, e.Net.DialContext, e.cfg.MeetingsURL()); err != nil {
+	if err := signin.Check(ctx, o, e.cfg.OutboundProxy, e.Net.DialContext, e.cfg.MeetingsURL()); err != nil {
 		e.report(Failed, "check the provider, and issuer, client_id and client_secret under meetings.oidc", "users cannot sign in with %s: %v", o.Issuer, err)
 	} else {
 		e.report(OK, "", "%s answers, and does not reject this client; to test an account, run:  maille meeting test-sign-in", o.Issuer)

@@ -48,6 +48,18 @@ func Start(s *meetpb.Schedule, now time.Time) (time.Time, error) {
 	return start, err
 }
 
+// EndS returns a Unix time by which the last occurrence is over, or 0 for a series without an end. start is from Start.
+func EndS(s *meetpb.Schedule, start time.Time) int64 {
+	length := time.Duration(s.Minutes) * time.Minute
+	switch {
+	case s.Repeat == "":
+		return start.Add(length).Unix()
+	case s.Until != "":
+		return lastMoment(s, start.Location()).Add(length).Unix()
+	}
+	return 0
+}
+
 // lastMoment returns the end of the day s.Until, or a time long ago if that is not a date.
 func lastMoment(s *meetpb.Schedule, zone *time.Location) time.Time {
 	day, _ := time.ParseInLocation(time.DateOnly, s.Until, zone)

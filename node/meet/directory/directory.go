@@ -11,6 +11,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -20,6 +21,7 @@ import (
 
 	"maille/node/store"
 	meetpb "maille/proto/meet"
+	meshpb "maille/proto/mesh"
 )
 
 // kind holds twenty meetings for each of 200,000 users. MaxEntries is out of reach, so that it raises no alert.
@@ -34,6 +36,9 @@ const shardLimit = store.BatchSize
 // tombstoneLife is several times the lifetime of a meeting's tokens.
 const tombstoneLife = time.Hour
 
+// appointmentLife is how long a meeting outlasts its appointment, which may have been postponed by a few hours.
+const appointmentLife = 24 * time.Hour
+
 // Other errors are the gRPC status errors of package store.
 var (
 	ErrNotFound = errors.New("no such meeting")
@@ -46,11 +51,38 @@ var (
 type Directory struct {
 	store *store.Store
 	table *store.Table[*meetpb.Shard]
+	keep  func(id string) bool
 }
 
 // Open declares the table of meetings.
 func Open(s *store.Store) *Directory {
-	return &Directory{s, store.NewEncodedTable[*meetpb.Shard](s, kind, decodeOutsiders)}
+	table := store.NewEncodedTable[*meetpb.Shard](s, kind, decodeOutsiders)
+	return &Directory{s, table, func(string) bool { return false }}
+}
+
+// KeepWhile sets the test for whether an appointment that is over must be kept. Call it before any other method.
+func (d *Directory) KeepWhile(keep func(id string) bool) { d.keep = keep }
+
+// Expiry returns the Unix time at which a meeting expires, unless it is used or its files are deleted.
+func (d *Directory) Expiry(m *meetpb.Meeting) int64 {
+	if m.AppointmentEndS == 0 || d.keep(m.Id) {
+		return m.ExpiresS
+	}
+	return min(m.ExpiresS, m.AppointmentEndS+int64(appointmentLife.Seconds()))
+}
+
+// expired asks keep only about appointments that are over, because a shard has many meetings.
+func (d *Directory) expired(m *meetpb.Meeting, nowS int64) bool {
+	return m.ExpiresS <= nowS || m.AppointmentEndS != 0 && m.AppointmentEndS < nowS && d.Expiry(m) <= nowS
+}
+
+// MeetingsIn returns the meetings in an entry of a snapshot, which may belong to any table.
+func MeetingsIn(e *meshpb.Entry, now time.Time) []*meetpb.Meeting {
+	shard := new(meetpb.Shard)
+	if !strings.HasPrefix(e.Key, kind.Prefix) || proto.Unmarshal(e.Value, shard) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(shard.Meetings, func(m *meetpb.Meeting) bool { return m.ExpiresS <= now.Unix() })
 }
 
 // Watch calls fn after any node has changed a shard.
@@ -63,7 +95,7 @@ func (d *Directory) read(name string) (shard *meetpb.Shard, expired bool) {
 		return new(meetpb.Shard), false
 	}
 	now, stored := time.Now().Unix(), len(shard.Meetings)
-	shard.Meetings = slices.DeleteFunc(shard.Meetings, func(m *meetpb.Meeting) bool { return m.ExpiresS <= now })
+	shard.Meetings = slices.DeleteFunc(shard.Meetings, func(m *meetpb.Meeting) bool { return d.expired(m, now) })
 	maps.DeleteFunc(shard.Deleted, func(_ string, expiresS int64) bool { return expiresS <= now })
 	return shard, len(shard.Meetings) < stored
 }
@@ -92,7 +124,8 @@ func (d *Directory) Get(id string) *meetpb.Meeting {
 		if field == meetingsField && bytes.Contains(rest[:size], wanted) {
 			one := new(meetpb.Shard)
 			_ = proto.Unmarshal(rest[:size], one) // each field of a shard is itself a valid shard
-			if m := find(one, func(m *meetpb.Meeting) bool { return m.Id == id && m.ExpiresS > time.Now().Unix() }); m != nil {
+			m := find(one, func(m *meetpb.Meeting) bool { return m.Id == id })
+			if m != nil && !d.expired(m, time.Now().Unix()) {
 				return m
 			}
 		}

@@ -3,6 +3,7 @@ package directory
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -14,6 +15,14 @@ import (
 
 // outsidersField is the field number of Shard.outsiders.
 const outsidersField = 3
+
+// BrowserOwnerPrefix starts the owner of a meeting in development mode.
+const BrowserOwnerPrefix = "browser-"
+
+// HasAccount reports whether a signed-in user owns a meeting. Otherwise its hosts are browsers.
+func HasAccount(m *meetpb.Meeting) bool {
+	return m.Owner != "" && !strings.HasPrefix(m.Owner, BrowserOwnerPrefix)
+}
 
 // Hosts returns the owner of a meeting and its co-organisers.
 func Hosts(m *meetpb.Meeting) []string {

@@ -118,3 +118,8 @@ func ParseID(text string) string {
 
 // AccessName returns an access mode as the APIs spell it.
 func AccessName(a meetpb.Access) string { return strings.ToLower(a.String()) }
+
+// RoundKey returns the key of a store entry that belongs to a meeting's current round.
+func RoundKey[Subject ~string](m *meetpb.Meeting, subject Subject) string {
+	return fmt.Sprintf("%s/%d/%s", m.Id, m.Round, subject)
+}

@@ -49,8 +49,22 @@ func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.U
 	for _, s := range r.Sessions {
 		attended[directory.ParseID(s.Room)] = true
 	}
+	for _, v := range d.Attendance.OfUser(ctx, id, identitiesOf(r)) {
+		attended[v.Meeting] = true
+		r.Attendance = append(r.Attendance, &adminpb.Attendance{
+			Meeting: v.Meeting, Title: d.Directory.Get(v.Meeting).GetTitle(), Name: v.Name,
+			JoinedMs: v.JoinedS * 1000, LeftMs: v.LeftS * 1000,
+		})
+	}
 	r.MeetingsWithFiles = d.withFiles(slices.Sorted(maps.Keys(attended)))
 	return r, nil
+}
+
+func identitiesOf(r *adminpb.UserReport) (identities []string) {
+	for _, s := range r.Sessions {
+		identities = append(identities, s.Identity)
+	}
+	return identities
 }
 
 func (d *Desk) withFiles(meetings []string) []string {
@@ -66,8 +80,11 @@ func (d *Desk) SignOutUser(ctx context.Context, q *adminpb.UserRequest) (*adminp
 	return r, d.signOut(ctx, r)
 }
 
+// signOut also disconnects the calls that it knows, because nodes of v1.1.0 do not do that by themselves.
 func (d *Desk) signOut(ctx context.Context, r *adminpb.UserReport) error {
-	d.SignIn.SignOut(r.User.Id)
+	if err := d.SignIn.SignOut(r.User.Id); err != nil {
+		return unfinished("end the user's sign-ins", err)
+	}
 	for _, s := range r.Sessions {
 		if !s.Live {
 			continue
@@ -127,6 +144,7 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 			return nil, unfinished("remove the user from a meeting", err)
 		}
 	}
+	d.Attendance.EraseUser(id, identitiesOf(r)) // before the calls, by which a repeated command finds older entries
 	erased, err := d.eraseCalls(ctx, id, nil, r.Sessions)
 	if err == nil {
 		err = d.Users.Erase(ctx, id)

@@ -9,6 +9,7 @@ import (
 
 	"maille/node/api"
 	"maille/node/files"
+	"maille/node/meet/attendance"
 	"maille/node/meet/directory"
 	"maille/node/meet/signin"
 	"maille/node/meet/users"
@@ -19,12 +20,13 @@ import (
 
 // Desk implements admin.HelpDesk.
 type Desk struct {
-	Directory *directory.Directory
-	Users     *users.Registry
-	SignIn    *signin.Service
-	History   *sessions.Service
-	Files     *files.Service
-	Call      api.Invoker
+	Directory  *directory.Directory
+	Users      *users.Registry
+	SignIn     *signin.Service
+	History    *sessions.Service
+	Files      *files.Service
+	Attendance *attendance.Service
+	Call       api.Invoker
 	// Delete deletes a meeting with its files.
 	Delete func(context.Context, *meetpb.Meeting) error
 }

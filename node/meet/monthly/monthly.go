@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -96,6 +97,9 @@ func (c *Counter) Flush() error {
 	return nil
 }
 
+// toFrench converts a line of numbers. A French spreadsheet reads a comma as the decimal point.
+var toFrench = strings.NewReplacer(",", ";", ".", ",")
+
 // Report sums the counts of all nodes.
 func (c *Counter) Report() (*adminpb.UsageResponse, error) {
 	if err := c.Flush(); err != nil {
@@ -122,5 +126,9 @@ func (c *Counter) Report() (*adminpb.UsageResponse, error) {
 		}
 		out.Csv = append(out.Csv, fmt.Sprintf("%s,%d,%d,%.0f,%s", m.Month, m.Meetings, m.Participants, float64(m.ParticipantSeconds)/60, share))
 	}
+	for _, line := range out.Csv {
+		out.CsvFr = append(out.CsvFr, toFrench.Replace(line))
+	}
+	out.CsvFr[0] = "\ufeffmois;réunions;participants;minutes de participation;appels de mauvaise qualité (%)"
 	return out, nil
 }

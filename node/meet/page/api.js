@@ -26,6 +26,7 @@
  * @property {import("./schedule.js").Schedule} [schedule]
  * @property {boolean} [attendance]
  * @property {boolean} [colleague] like user and owns, this describes the caller
+ * @property {boolean} [held] a host has sent the caller to the waiting room
  * @property {string} [user]
  * @property {boolean} [owns]
  * @property {Host[]} [hosts] the owner first

@@ -6,7 +6,6 @@ import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
-import { ChatHistory } from "./chathistory.js";
 import { titleOf } from "./format.js";
 import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
@@ -53,7 +52,6 @@ export class InCall {
   constructor({ client, meeting, session, signal }, call) {
     this.#client = client;
     this.#call = call;
-    this.chat = new ChatHistory(client, call);
     this.#role = call.session.self.role;
     this.#state = { meeting, locked: false, screen_share: true, waiting: [] };
 
@@ -129,7 +127,6 @@ export class InCall {
     const { self, recording, transcription } = this.#call.session;
     if (self.role !== this.#role) this.#call.notice(t(self.role ? "youAreCohost" : "youAreNotCohost"));
     this.#role = self.role;
-    this.chat.follow();
     keepingFocus(() => {
       for (const part of [this.#moderation, this.#panel.toggle, this.#panel.root]) part.hidden = !this.#role;
       this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);
@@ -159,9 +156,11 @@ export class InCall {
     }
     if (role === "host" || role === this.#role) return actions;
     if (this.#role === "host" && !person.phone) offer(role ? "demote" : "promote", "/cohost", !role);
+    const held = t(this.#state.chat_history ? "holdDoneShared" : "holdDone", { name });
+    const hold = () => this.#send("/hold", { identity, name }, held).then(() => this.#refresh());
     const remove = async () => {
       if (await confirmed(t("removeQuestion", { name }), t("removeConsequence"), t("remove"))) await this.#send("/remove", { identity, name }, t("removeDone", { name }));
     };
-    return [...actions, { label: t("remove"), run: remove, danger: true }];
+    return [...actions, { label: t("hold"), run: hold }, { label: t("remove"), run: remove, danger: true }];
   }
 }

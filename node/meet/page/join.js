@@ -4,6 +4,7 @@ import { prepare } from "/assets/call.js";
 import { cue } from "/assets/cues.js";
 import { byId, element, icon } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
+import { Reason } from "/assets/messages.js";
 import { put } from "/assets/tile.js";
 import { ApiError, POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
 import { titleOf } from "./format.js";
@@ -13,6 +14,7 @@ import { leave } from "./leaving.js";
 import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
 import { joinNotice } from "./recordingnotices.js";
 import { describeSchedule } from "./schedule.js";
+import { noteDeparture, tabID } from "./tab.js";
 import { box, button, heading, hint, link } from "./widgets.js";
 
 /** @import { MeetingContext } from "./main.js" */
@@ -76,29 +78,43 @@ function createLobby({ session }) {
       else inCall = new InCall(joined, call);
     },
     leave: (call) => leave(call, joined.client),
-    sent: (message) => inCall?.chat.keep(message),
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),
     startSubtitles: session.subtitles ? () => joined.client.post("/subtitles") : undefined,
     ended(why) {
       inCall = undefined;
-      if (!joined.signal.aborted) showCallEnd(joined, why);
+      if (!why) noteDeparture();
+      if (!joined.signal.aborted) leaveCall(joined, why);
     },
   });
 }
 
-/** @param {{reason: string, no_host?: boolean}} answer */
-const waitingReason = (answer) => (answer.reason === "approval" && answer.no_host ? "no_host" : answer.reason);
-
-/** Identifies this tab across reloads, so that a reload replaces its participant and a second tab adds one. */
-function tabID() {
-  const fresh = crypto.getRandomValues(new Uint32Array(2)).join("");
-  try {
-    return (sessionStorage["maille.tab"] ??= fresh);
-  } catch {
-    return fresh; // the browser blocks storage
+/**
+ * Shows why the call has ended, or the waiting room if a host has sent the user there.
+ * @param {MeetingContext} context
+ * @param {{kind: string, text?: string} | null} why
+ */
+async function leaveCall(context, why) {
+  const { client, meeting, signal } = context;
+  const removed = why?.kind === "left" && Number(why.text) === Reason.PARTICIPANT_REMOVED;
+  const options = { body: { link: meeting.path.split("/").pop() }, timeout: POLL_TIMEOUT };
+  const view = removed && await client.request("POST", "/open", options).catch(() => null);
+  if (signal.aborted) return;
+  const signedOut = view && meeting.user && view.user !== meeting.user;
+  if (!view?.held) return showCallEnd(context, signedOut ? { kind: "error_signed_out", text: "signed_out" } : why);
+  // The return can come at any time, so only the user may open these again.
+  for (const input of /** @type {const} */ (["microphone", "camera"])) {
+    lobby.controller.dispatch({ type: "want", input, on: false });
   }
+  lobby.show();
+  lobby.submit();
+}
+
+/** @param {{reason: string, no_host?: boolean, held?: boolean}} answer */
+function waitingReason({ reason, no_host: noHost, held }) {
+  if (held) return "held";
+  return reason === "approval" && noHost ? "no_host" : reason;
 }
 
 /**

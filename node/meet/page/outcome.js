@@ -25,6 +25,7 @@ const outcomes = {
   not_found: { symbol: "info" },
   bad_host_key: { symbol: "info" },
   sign_in_required: { symbol: "padlock", signIn: true },
+  signed_out: { symbol: "padlock", signIn: true },
   host_only: { symbol: "padlock", signIn: true },
   failed: { symbol: "info", again: "retry" },
 };

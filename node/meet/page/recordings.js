@@ -8,7 +8,7 @@ import { attendanceCard } from "./attendance.js";
 import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
-import { shareControl, sharesOf } from "./sharing.js";
+import { offerKey, shareControl, sharesOf } from "./sharing.js";
 import { groupByCall } from "./timeline.js";
 import { KeyedList, box, heading, hint, keepingFocus } from "./widgets.js";
 
@@ -49,7 +49,8 @@ export async function showRecordings(context) {
         (item) => `${item.id} ${item.state} ${item.formats?.length}`, (item) => new FileCard(context, item, { expanded: i === 0, refresh }));
       const transcripts = fill(section.texts, ["minutes", "transcript"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
       for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
-      section.links.update(sharesOf(groups[i], shares), (share) => JSON.stringify(share), (share) => ({ root: shareControl(context, share, refresh) }));
+      section.links.update(sharesOf(groups[i], shares), offerKey,
+        (offer) => ({ root: shareControl(context, offer, refresh) }));
     });
   }
 

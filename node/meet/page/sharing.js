@@ -6,28 +6,44 @@ import { box, hint } from "./widgets.js";
 
 /** @typedef {{id: string, path: string, items: string[]}} Share */
 
+/** @typedef {import("./timeline.js").Item} Item */
+/** @typedef {{share?: Share, shared: Item[], offered: Item[]}} Offer a link or none, and what it has and could have */
+
 /**
- * Returns the links to the files of a call, or the IDs that a new link would have.
- * @param {import("./timeline.js").Item[]} items of the call
+ * Returns the links to the files of a call, or an offer of a new link. Only finished files are offered.
+ * @param {Item[]} items of the call
  * @param {Share[]} shares of the meeting
- * @returns {(Share | string[])[]}
+ * @returns {Offer[]}
  */
 export function sharesOf(items, shares) {
-  const own = shares.filter((share) => items.some(({ id }) => share.items.includes(id)));
-  const ready = items.filter(({ kind, state }) => (kind === "recording" && state === "ready") || (kind === "minutes" && state !== "failed")).map(({ id }) => id);
-  return own.length || !ready.length ? own : [ready];
+  const ready = items.filter(({ kind, state }) => kind !== "transcript" && state === "ready");
+  const links = shares.map((share) => ({
+    share, shared: items.filter(({ id }) => share.items.includes(id)),
+    offered: ready.filter(({ id }) => !share.items.includes(id)),
+  })).filter(({ shared }) => shared.length);
+  return links.length || !ready.length ? links : [{ shared: [], offered: ready }];
 }
+
+/** @param {Offer} offer */
+export const offerKey = ({ share, offered }) => JSON.stringify([share, offered.map(({ id }) => id)]);
+
+/** @param {Item[]} items */
+const named = (items) => ({ files: [...new Set(items.map(({ kind }) => t(`kind_${kind}`).toLowerCase()))].join(", ") });
 
 /**
  * @param {import("./main.js").MeetingContext} context
- * @param {Share | string[]} share from sharesOf
+ * @param {Offer} offer
  * @param {() => Promise<void>} refresh
  */
-export function shareControl({ client, shell: { feedback } }, share, refresh) {
-  if (Array.isArray(share)) {
-    return box("row", feedback.button(t("share"), { className: "share tonal small", icon: "invite" }, () => client.post("/shares", { items: share }).then(refresh)));
-  }
+export function shareControl({ client, shell: { feedback } }, { share, shared, offered }, refresh) {
+  // The first item names the link.
+  const items = [...new Set([...share ? [share.id] : [], ...[...shared, ...offered].map(({ id }) => id)])];
+  const add = offered.length > 0 && feedback.button(t(share ? "shareMore" : "share", named(offered)),
+    { className: "share tonal small", icon: "invite" }, () => client.post("/shares", { items }).then(refresh));
+  if (!share) return box("row", add);
   const stop = () => client.request("DELETE", `/shares/${share.id}`).then(refresh).then(() => feedback.confirm(t("unshared")));
-  return box("share-link card stack tight", linkField(`share-${share.id}`, t("shareLink"), location.origin + share.path, feedback),
-    box("row spread", hint(t("shareHint")), feedback.button(t("unshare"), { className: "unshare caution small" }, stop)));
+  return box("share-link card stack tight",
+    linkField(`share-${share.id}`, t("shareLink", named(shared)), location.origin + share.path, feedback),
+    box("row spread", hint(t("shareHint")),
+      box("row", add, feedback.button(t("unshare"), { className: "unshare caution small" }, stop))));
 }

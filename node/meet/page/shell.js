@@ -14,7 +14,8 @@ export const HOME = "/m/", GUIDE = "/m/guide";
  * @param {string} label
  * @param {import("./widgets.js").Appearance} appearance
  */
-export const signInLink = (label, appearance) => link(label, appearance, `/auth/signin?${new URLSearchParams({ next: location.pathname })}`);
+export const signInLink = (label, appearance) =>
+  link(label, appearance, `/auth/signin?${new URLSearchParams({ next: location.pathname, host: location.host })}`);
 
 /** @param {{name: string}} provider */
 export function providerLink({ name }) {

@@ -5,7 +5,8 @@ import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
 import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.js";
 
-/** @typedef {{id: string, name: string, role: "guest" | "user" | "phone", external?: boolean}} Visitor */
+/** @typedef {"guest" | "user" | "phone"} Role */
+/** @typedef {{id: string, name: string, role: Role, external?: boolean, held?: boolean}} Visitor */
 
 export class WaitingRoom {
   #command;
@@ -33,8 +34,8 @@ export class WaitingRoom {
       reveal();
       this.#title.focus();
     });
-    // "All" means those on screen, not somebody who has arrived since the last poll.
-    const all = () => ({ ids: this.#visitors.map(({ id }) => id) });
+    // "All" means those on screen, not somebody who has arrived since the last poll, or who was sent out on purpose.
+    const all = () => ({ ids: this.#visitors.filter(({ held }) => !held).map(({ id }) => id) });
     this.#bulk = box("row fill",
       feedback.button(t("admitAll"), { id: "admit-all", className: "small" }, () => command("/admit", all())),
       feedback.button(t("refuseAll"), { id: "refuse-all", className: "small" }, () => command("/refuse", all())));
@@ -47,22 +48,26 @@ export class WaitingRoom {
   draw(visitors) {
     const n = visitors.length;
     const known = new Set(this.#visitors.map(({ id }) => id));
-    if (visitors.some(({ id }) => !known.has(id))) this.#chime();
+    if (visitors.some(({ id, held }) => !held && !known.has(id))) this.#chime();
     this.#visitors = visitors;
     this.root.hidden = this.#open.hidden = n === 0;
     put(this.#title, t("waitingRoomCount", { n }));
     put(this.#open.lastElementChild, t("waitingCount", { n }));
     put(this.#announcement, n > 1 ? t("severalWaiting", { n }) : n ? t("oneWaiting", { name: visitors[0].name }) : "");
-    keepingFocus(() => { this.#bulk.hidden = n < 2; }, () => this.#title);
-    this.#list.update(visitors, ({ id, name }) => `${id} ${name}`, (visitor) => ({ root: this.#row(visitor) }));
+    keepingFocus(() => { this.#bulk.hidden = visitors.filter(({ held }) => !held).length < 2; }, () => this.#title);
+    this.#list.update(visitors, ({ id, name, held }) => `${id} ${name} ${held}`,
+      (visitor) => ({ root: this.#row(visitor) }));
   }
 
   /** @param {Visitor} visitor */
-  #row({ id, name, role, external }) {
-    /** @type {(verb: string, style: string) => HTMLElement} */
-    const decision = (verb, style) => this.#feedback.button(t(verb),
-      { className: `${verb} ${style} small`, ariaLabel: t("actionOn", { action: t(verb), name }) }, () => this.#command(`/${verb}`, { ids: [id] }));
+  #row({ id, name, role, external, held }) {
+    /** @type {(verb: string, label: string, style: string) => HTMLElement} */
+    const decision = (verb, label, style) => this.#feedback.button(t(label),
+      { className: `${verb} ${style} small`, ariaLabel: t("actionOn", { action: t(label), name }) },
+      () => this.#command(`/${verb}`, { ids: [id] }));
     return element("li", { className: "row spread" },
-      box("lines", element("strong", {}, name), hint(t(`visitor_${external ? "external" : role}`))), box("row", decision("admit", "primary"), decision("refuse", "plain")));
+      box("lines", element("strong", {}, name), hint(t(`visitor_${held ? "held" : external ? "external" : role}`))),
+      box("row", decision("admit", held ? "bringBack" : "admit", "primary"),
+        decision("refuse", held ? "remove" : "refuse", "plain")));
   }
 }

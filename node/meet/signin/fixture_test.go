@@ -136,10 +136,11 @@ func (f *fixture) node(name string, cfg config.OIDC) *Service {
 	entries := storetest.Open(f.T, n, f.TempDir())
 	f.Cleanup(func() { _ = entries.Close() })
 	s := New(feature.Deps{
-		Log: slog.New(slog.DiscardHandler), Net: struct{ mesh.Net }{}, Store: entries, HTTP: http.NewServeMux(), Problems: func(func() []*adminpb.Problem) {},
+		Log: slog.New(slog.DiscardHandler), Net: struct{ mesh.Net }{}, Store: entries, Cluster: n.Cluster,
+		HTTP: http.NewServeMux(), Problems: func(func() []*adminpb.Problem) {},
 		Config: config.Config{Meetings: config.Meetings{OIDC: cfg}},
 	}, func(*http.Request) string { return site })
-	s.provider.client.Transport = transport{f.fakeProvider}
+	s.provider.direct.Transport = transport{f.fakeProvider}
 	n.Start()
 	return s
 }

@@ -38,14 +38,17 @@ const (
 
 // provider is the client of the OpenID provider.
 type provider struct {
-	cfg    config.OIDC
-	node   string
-	client *http.Client
+	cfg  config.OIDC
+	node string
+	// proxied uses outbound_proxy, and is nil if that does not apply to the issuer. direct uses only HTTPS_PROXY.
+	proxied, direct *http.Client
 
 	discovering singleflight.Group
 	discovered  atomic.Pointer[discovery]
 	// rejected is when the provider last rejected the client secret, or nil if it has accepted it since.
 	rejected atomic.Pointer[time.Time]
+	// malformed is when the provider last called a request with PKCE invalid, or nil if it has issued a token since.
+	malformed atomic.Pointer[time.Time]
 }
 
 // discovery is the provider's metadata, or the reason why it is not available.
@@ -54,12 +57,13 @@ type discovery struct {
 	LogoutURL   string   `json:"end_session_endpoint"`
 	AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
 
-	keys keySet
-	at   time.Time
-	err  error
+	client *http.Client // the one that has reached the provider
+	keys   keySet
+	at     time.Time
+	err    error
 }
 
-func newProvider(cfg config.OIDC, node string, dial destination.Dial) *provider {
+func newProvider(cfg config.OIDC, node, proxy string, dial destination.Dial) *provider {
 	scopes := []string{"profile", "email"}
 	if cfg.Profile == config.ProConnect { // it has one scope per claim, and does not require PKCE
 		scopes, cfg.DisablePKCE = []string{"given_name", "usual_name", "email", "uid", "siret"}, true
@@ -70,12 +74,21 @@ func newProvider(cfg config.OIDC, node string, dial destination.Dial) *provider 
 	if !slices.Contains(cfg.Scopes, oidc.ScopeOpenID) {
 		cfg.Scopes = append([]string{oidc.ScopeOpenID}, cfg.Scopes...)
 	}
-	client := httpclient.New(httpclient.Options{
-		Dial: dial, Proxy: http.ProxyFromEnvironment,
-		Redirects: httpclient.SameOrigin, Timeout: requestTimeout, HeaderLimit: responseLimit, NoKeepAlive: true,
-	})
-	client.Transport = transport{client.Transport}
-	return &provider{cfg: cfg, node: node, client: client}
+	newClient := func(through httpclient.Proxy) *http.Client {
+		client := httpclient.New(httpclient.Options{
+			Dial: dial, Proxy: through,
+			Redirects: httpclient.SameOrigin, Timeout: requestTimeout, HeaderLimit: responseLimit, NoKeepAlive: true,
+		})
+		client.Transport = transport{client.Transport}
+		return client
+	}
+	p := &provider{cfg: cfg, node: node, direct: newClient(http.ProxyFromEnvironment)}
+	if issuer, err := url.Parse(cfg.Issuer); err == nil {
+		if via, _ := httpclient.Through(proxy)(&http.Request{URL: issuer}); via != nil {
+			p.proxied = newClient(httpclient.Through(proxy))
+		}
+	}
+	return p
 }
 
 // transport limits the size of responses, and turns the statuses of an outage into errors.
@@ -99,9 +112,7 @@ func (p *provider) discover() (*discovery, error) {
 	shared, _, _ := p.discovering.Do("", func() (any, error) {
 		d := p.discovered.Load()
 		if d == nil || time.Since(d.at) >= discoveryTTL || d.err != nil && time.Since(d.at) >= retryInterval {
-			d = new(discovery)
-			d.err = p.fetch(d)
-			d.at = time.Now()
+			d = p.fetchByAnyRoute(d)
 			p.discovered.Store(d)
 		}
 		return d, nil
@@ -113,8 +124,39 @@ func (p *provider) discover() (*discovery, error) {
 	return d, nil
 }
 
+// fetchByAnyRoute starts with the route that worked last. A provider on the intranet may be unreachable through
+// outbound_proxy, which v1.1.0 did not use for it.
+func (p *provider) fetchByAnyRoute(last *discovery) (d *discovery) {
+	routes := slices.DeleteFunc([]*http.Client{p.proxied, p.direct}, func(c *http.Client) bool { return c == nil })
+	if last != nil && last.err == nil && last.client == p.direct {
+		slices.Reverse(routes)
+	}
+	var errs []error
+	for _, client := range routes {
+		d = &discovery{client: client}
+		d.err, d.at = p.fetch(d), time.Now()
+		if d.err == nil {
+			return d
+		}
+		errs = append(errs, d.err)
+	}
+	d.err = errors.Join(errs...)
+	return d
+}
+
+// suspectPKCE returns advice for an OAuth error code that a provider without PKCE sends, or "".
+func (p *provider) suspectPKCE(code string) string {
+	if code != "invalid_request" || p.cfg.DisablePKCE {
+		return ""
+	}
+	p.malformed.Store(new(time.Now()))
+	return " (" + pkceAdvice + ")"
+}
+
+const pkceAdvice = "if the provider does not support PKCE, set meetings.oidc.disable_pkce"
+
 func (p *provider) fetch(d *discovery) error {
-	ctx := oidc.ClientContext(context.Background(), p.client)
+	ctx := oidc.ClientContext(context.Background(), d.client)
 	found, err := oidc.NewProvider(ctx, p.cfg.Issuer)
 	if err != nil {
 		return err
@@ -201,6 +243,18 @@ func (p *provider) problems() []*adminpb.Problem {
 		return []*adminpb.Problem{{
 			Node: p.node, Text: "users cannot sign in: the identity provider rejects this client",
 			Next: "check meetings.oidc.client_id and meetings.oidc.client_secret",
+		}}
+	}
+	if at := p.malformed.Load(); at != nil && time.Since(*at) < problemTTL {
+		return []*adminpb.Problem{{
+			Node: p.node, Text: "a user could not sign in: the identity provider answers invalid_request",
+			Next: pkceAdvice,
+		}}
+	}
+	if d := p.discovered.Load(); d != nil && d.err == nil && p.proxied != nil && d.client == p.direct {
+		return []*adminpb.Problem{{
+			Node: p.node, Text: "sign-in bypasses outbound_proxy, through which the identity provider was unreachable",
+			Next: "add the provider's host to NO_PROXY, or allow it on the proxy, and restart the node",
 		}}
 	}
 	return nil

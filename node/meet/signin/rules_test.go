@@ -75,7 +75,9 @@ func TestOperatorSignsUserOut(t *testing.T) {
 	run(t, config.OIDC{}, func(f *fixture) {
 		r := f.signIn()
 		u := f.paris.User(r)
-		f.paris.SignOut(u.ID)
+		if err := f.paris.SignOut(u.ID); err != nil {
+			f.Fatal(err)
+		}
 		time.Sleep(time.Second)
 		if f.signedIn(r, false); !f.lyon.Ended(u.Session) {
 			f.Error("the session's passes stay valid")

@@ -6,6 +6,7 @@
 package signin
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -67,7 +68,8 @@ func New(d feature.Deps, origin func(*http.Request) string) *Service {
 	}
 	s := &Service{
 		deps: d, origin: origin, sessions: openSessions(d.Store, cfg), limiter: newLimiter(), trials: store.NewTable[*adminpb.SignInTest](d.Store, trialKind, nil),
-		provider: newProvider(cfg, d.Config.Name, destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext)),
+		provider: newProvider(cfg, d.Config.Name, d.Config.OutboundProxy,
+			destination.InUnit(d.Faults.Unit(fault.Service, nil), d.Net.DialContext)),
 	}
 	d.HTTP.Handle("GET "+signInPath, private(s.signIn))
 	d.HTTP.Handle("GET "+callbackPath, private(s.callback))
@@ -108,8 +110,13 @@ func (s *Service) User(r *http.Request) *User {
 }
 
 func (s *Service) signIn(w http.ResponseWriter, r *http.Request) {
-	a := attempt{Secret: rand.Text(), Next: localPath(r.URL.Query().Get("next")), Trial: s.trial(r.URL.Query().Get("test"))}
-	target, err := s.provider.signInURL(a, s.origin(r)+callbackPath, s.rules().ACR)
+	q, origin := r.URL.Query(), s.origin(r)
+	if target := detour(r, origin); target != "" {
+		redirect(w, target)
+		return
+	}
+	a := attempt{Secret: rand.Text(), Next: localPath(q.Get("next")), Trial: s.trial(q.Get("test")), Origin: origin}
+	target, err := s.provider.signInURL(a, origin+callbackPath, s.rules().ACR)
 	if err != nil {
 		s.fail(w, a.Next, err)
 		return
@@ -146,7 +153,8 @@ func (s *Service) authenticate(r *http.Request, a attempt) (*identity, error) {
 	case refusal == "server_error" || refusal == "temporarily_unavailable":
 		return nil, fmt.Errorf("%w: %s", errUnavailable, refusal)
 	case refusal != "":
-		return nil, fmt.Errorf("%w: %s: %s", errDenied, refusal, q.Get("error_description"))
+		return nil, fmt.Errorf("%w: %s%s: %s", errDenied, refusal, s.provider.suspectPKCE(refusal),
+			q.Get("error_description"))
 	case q.Has("iss") && q.Get("iss") != s.rules().Issuer: // RFC 9207
 		return nil, errors.New("the response comes from another issuer")
 	case q.Get("code") == "" || len(q.Get("code")) > codeLimit:
@@ -156,7 +164,7 @@ func (s *Service) authenticate(r *http.Request, a attempt) (*identity, error) {
 		return nil, fmt.Errorf("%w: too many attempts", errUnavailable)
 	}
 	defer s.limiter.release()
-	return s.provider.redeem(r.Context(), a, q.Get("code"), s.origin(r)+callbackPath)
+	return s.provider.redeem(r.Context(), a, q.Get("code"), cmp.Or(a.Origin, s.origin(r))+callbackPath)
 }
 
 func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt, id *identity) error {
@@ -170,12 +178,12 @@ func (s *Service) startSession(w http.ResponseWriter, r *http.Request, a attempt
 	case !may.create.ok && s.limiter.mayLog(time.Now()):
 		s.deps.Log.Info("a user has signed in, but cannot create meetings", "why", may.create.why, "next", "maille meeting test-sign-in")
 	}
-	value, err := s.sessions.start(userOf(cfg, id.claims), f, id.issued, a.nonce())
+	jar := s.cookies(w, r)
+	previous := s.sessions.find(r.Context(), jar.get(sessionCookie))
+	value, err := s.sessions.start(userOf(cfg, id.claims), f, id.issued, a.nonce(), previous)
 	if err != nil {
 		return err
 	}
-	jar := s.cookies(w, r)
-	s.sessions.end(r.Context(), jar.get(sessionCookie))
 	jar.set(sessionCookie, value, s.sessions.life)
 	if len(id.token) <= hintLimit {
 		jar.set(hintCookie, id.token, s.sessions.life)

@@ -23,6 +23,8 @@ const (
 	replicationTimeout = 2 * time.Second
 	// nonceKeySize is enough of a nonce to tell apart one user's sign-ins within a second.
 	nonceKeySize = 8
+	// sessionPrefix starts the store keys of sessions.
+	sessionPrefix = "signin/"
 )
 
 // session is the content of the session cookie. The store has only its hash, which proves that a node issued it.
@@ -52,17 +54,23 @@ func (s *session) current(cfg config.OIDC) *User {
 
 type sessions struct {
 	// hashes is keyed by the user, and the issue time and nonce of the ID token. A replayed token therefore finds its
-	// entry, which outlives the token's acceptance. The hash is empty after sign-out.
-	hashes *store.Table[*wrapperspb.StringValue]
-	cfg    config.OIDC
-	life   time.Duration
+	// entry, which outlives the token's acceptance. The hash is empty after sign-out; see also replacedBy.
+	hashes   *store.Table[*wrapperspb.StringValue]
+	signOuts *store.Table[*wrapperspb.Int64Value]
+	cfg      config.OIDC
+	life     time.Duration
 }
 
 func openSessions(s *store.Store, cfg config.OIDC) sessions {
 	life := time.Duration(cfg.SessionS) * time.Second
-	return sessions{cfg: cfg, life: life, hashes: store.NewTable[*wrapperspb.StringValue](s, store.Kind{ // an entry takes 72 bytes
-		Name: "sign-in sessions", Prefix: "signin/", MaxEntries: 600_000, MaxBytes: 48 << 20, Life: max(life, 2*tokenAgeLimit),
-	}, nil)}
+	kind := store.Kind{ // an entry takes 72 bytes
+		Name: "sign-in sessions", Prefix: sessionPrefix, MaxEntries: 600_000, MaxBytes: 48 << 20,
+		Life: max(life, 2*tokenAgeLimit),
+	}
+	return sessions{
+		cfg: cfg, life: life, hashes: store.NewTable[*wrapperspb.StringValue](s, kind, nil),
+		signOuts: store.NewTable[*wrapperspb.Int64Value](s, signOutKind, nil),
+	}
 }
 
 // hash covers the provider and the client, so that replacing either ends all sessions.
@@ -71,18 +79,20 @@ func (s sessions) hash(cookie string) string {
 }
 
 // keyAt sorts a user's sessions by age.
-func keyAt(user User, issued time.Time) string {
-	return fmt.Sprintf("%s/%010d", user.ID, issued.Unix())
+func keyAt(user string, issued time.Time) string {
+	return fmt.Sprintf("%s/%010d", user, issued.Unix())
 }
 
-// start returns the cookie of a new session. It needs no quorum.
-func (s sessions) start(user User, f facts, issued time.Time, nonce string) (cookie string, err error) {
-	now, key := time.Now(), keyAt(user, issued)+nonce[:nonceKeySize]
+// start returns the cookie of a new session, and ends the browser's previous one, which may be nil. It needs no quorum.
+func (s sessions) start(
+	user User, f facts, issued time.Time, nonce string, previous *session,
+) (cookie string, err error) {
+	now, key := time.Now(), keyAt(user.ID, issued)+nonce[:nonceKeySize]
 	if _, used := s.hashes.Get(key); used {
 		return "", errors.New("the ID token has been used before")
 	}
 	if others := s.hashes.List(user.ID + "/"); len(others) >= sessionLimit {
-		if others[0].ID >= keyAt(user, now.Add(-tokenAgeLimit)) { // this also limits the rate of one user's writes
+		if others[0].ID >= keyAt(user.ID, now.Add(-tokenAgeLimit)) { // this also limits the rate of one user's writes
 			return "", fmt.Errorf("%w: the user has signed in %d times within %v", errUnavailable, sessionLimit, tokenAgeLimit)
 		}
 		s.hashes.Delete(others[0].ID)
@@ -90,6 +100,11 @@ func (s sessions) start(user User, f facts, issued time.Time, nonce string) (coo
 	cookie = encode(session{User: user, Facts: &f, Key: key, Secret: rand.Text(), StartedMs: now.UnixMilli()})
 	if err := s.hashes.Put(key, wrapperspb.String(s.hash(cookie))); err != nil {
 		return "", fmt.Errorf("%w: %w", errUnavailable, err)
+	}
+	if previous != nil && previous.ID == user.ID {
+		_ = s.hashes.Put(previous.Key, wrapperspb.String(replacedBy+key)) // the quota applies only to new entries
+	} else if previous != nil {
+		s.revoke(previous.Key)
 	}
 	return cookie, nil
 }
@@ -120,37 +135,4 @@ func (s sessions) end(ctx context.Context, cookie string) bool {
 		s.revoke(found.Key)
 	}
 	return found != nil
-}
-
-// Ended reports whether this node knows that a User.Session was signed out.
-func (s *Service) Ended(session string) bool {
-	if s == nil || session == "" {
-		return false
-	}
-	stored, ok := s.sessions.hashes.Get(session)
-	return ok && stored.Value == ""
-}
-
-// Sessions lists a user's current sessions.
-func (s *Service) Sessions(user string) (keys []string) {
-	if s == nil {
-		return nil
-	}
-	for _, row := range s.sessions.hashes.List(user + "/") {
-		if row.Value.Value != "" {
-			keys = append(keys, row.ID)
-		}
-	}
-	return keys
-}
-
-// SignOut ends all sessions of a user. It needs no quorum.
-func (s *Service) SignOut(user string) {
-	for _, key := range s.Sessions(user) {
-		s.sessions.revoke(key)
-	}
-}
-
-func (s sessions) revoke(key string) {
-	_ = s.hashes.Put(key, new(wrapperspb.StringValue)) // an entry can always shrink
 }

@@ -56,7 +56,7 @@ func (p *provider) redeem(ctx context.Context, a attempt, code, callback string)
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := p.exchange(ctx, p.oauth(d, callback), a, code)
+	tokens, err := p.exchange(ctx, d, callback, a, code)
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +104,15 @@ func (p *provider) addRoles(ctx context.Context, d *discovery, accessToken strin
 // errUserInfoRefused is how AD FS answers a token that was issued for another resource.
 var errUserInfoRefused = errors.New("the provider refuses the userinfo request, so only the ID token's claims are used")
 
-func (p *provider) exchange(ctx context.Context, client *oauth2.Config, a attempt, code string) (*oauth2.Token, error) {
+func (p *provider) exchange(
+	ctx context.Context, d *discovery, callback string, a attempt, code string,
+) (*oauth2.Token, error) {
+	client := p.oauth(d, callback)
 	var options []oauth2.AuthCodeOption
 	if !p.cfg.DisablePKCE {
 		options = append(options, oauth2.VerifierOption(a.verifier()))
 	}
-	ctx = oidc.ClientContext(ctx, p.client)
+	ctx = oidc.ClientContext(ctx, d.client)
 	tokens, err := client.Exchange(ctx, code, options...)
 	if rejectsClient(err) && client.Endpoint.AuthStyle == oauth2.AuthStyleInHeader {
 		// Discovery does not say which method this client was registered with. oauth2.AuthStyleAutoDetect would retry
@@ -120,10 +123,15 @@ func (p *provider) exchange(ctx context.Context, client *oauth2.Config, a attemp
 	switch _, outage := errors.AsType[*url.Error](err); {
 	case err == nil:
 		p.rejected.Store(nil)
+		p.malformed.Store(nil)
 	case rejectsClient(err):
 		p.rejected.Store(new(time.Now()))
 	case outage:
 		err = fmt.Errorf("%w: %w", errUnavailable, err)
+	default:
+		if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+			err = fmt.Errorf("%w%s", err, p.suspectPKCE(refusal.ErrorCode))
+		}
 	}
 	return tokens, err
 }
@@ -164,7 +172,7 @@ func (p *provider) userInfo(ctx context.Context, d *discovery, tokens *oauth2.To
 		return nil, err
 	}
 	tokens.SetAuthHeader(request)
-	resp, err := p.client.Do(request)
+	resp, err := d.client.Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}

@@ -97,13 +97,13 @@ func (c claims) flatten(prefix string, into map[string]string) {
 }
 
 // Check tests what can be tested without a user: the provider's metadata, and whether it accepts the client's secret.
-func Check(ctx context.Context, cfg config.OIDC, dial destination.Dial, origin string) error {
-	p := newProvider(cfg, "", dial)
+func Check(ctx context.Context, cfg config.OIDC, proxy string, dial destination.Dial, origin string) error {
+	p := newProvider(cfg, "", proxy, dial)
 	d, err := p.discover()
 	if err != nil {
 		return errors.New(excerpt(err))
 	}
-	if _, err := p.exchange(ctx, p.oauth(d, origin+callbackPath), attempt{}, "unknown-code"); rejectsClient(err) {
+	if _, err := p.exchange(ctx, d, origin+callbackPath, attempt{}, "unknown-code"); rejectsClient(err) {
 		return errors.New("it rejects client_id or client_secret")
 	} else if errors.Is(err, errUnavailable) {
 		return errors.New(excerpt(err))

@@ -9,7 +9,7 @@ import (
 	"maille/node/egress/storage"
 	"maille/node/https"
 	"maille/node/ingress"
-	"maille/node/meet"
+	"maille/node/meet/webapi"
 	"maille/node/quality"
 	"maille/node/quality/sessions"
 	"maille/node/sip"
@@ -36,7 +36,7 @@ func (s sample) featureCollectors() []prometheus.Collector {
 		audit.NewMetrics(func() (written, dropped uint64) { return 7, 8 }),
 		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),
 		ingress.NewMetrics(returning(s.ingress)),
-		meet.NewMetrics(),
+		webapi.NewMetrics(),
 		nearest.NewMetrics(),
 		quality.NewMetrics(),
 		rebalance.NewMetrics(returning[uint64](2)),

@@ -35,7 +35,6 @@ import { Session } from "./session.js";
  *   the user left
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
- * @property {(message: import("./model/outbox.js").Message) => void} [sent] a node has acknowledged the user's chat message
  * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
  */
 

@@ -7,6 +7,7 @@ import { keepAwake } from "./browser/wakelock.js";
 import { Adviser, senderFaults } from "./model/advice.js";
 import { INPUTS, speaker } from "./model/inputs.js";
 import { Grid } from "./grid.js";
+import { ChatHistory } from "./chathistory.js";
 import { ChatPanel } from "./chatpanel.js";
 import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
@@ -49,6 +50,7 @@ export class Meeting {
     this.sounds = new AudioOutput($("sounds"), { blocked: () => this.draw(), failed: (device) => controller.dispatch({ type: "speakerFailed", device }) });
     this.panels = new Panels(() => this.draw(), signal);
     this.panel = new ChatPanel((text) => this.say(text), signal);
+    this.history = new ChatHistory(this);
     this.network = new NetworkPanel();
     this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
     this.subtitles = new Subtitles(signal);
@@ -276,7 +278,7 @@ export class Meeting {
     const p = roster.people.get(message.from);
     if (!p && roster.short && !waited) return void setTimeout(() => this.signal.aborted || this.heard(message, true), SENDER_TIMEOUT);
     const mine = message.from === roster.me;
-    if (message.delivery === "sent") this.extension.sent?.(message);
+    if (message.delivery === "sent") this.history.keep(message);
     if (!mine && ($("chat").hidden || document.hidden)) this.cue("message");
     const name = p ? p.name : message.from;
     this.panel.add(message, p ? p.shortName : name, p ? marks(p) : "", mine);
@@ -311,6 +313,7 @@ export class Meeting {
       this.play();
       this.drawControls();
       this.panel.drawToggle();
+      this.history.follow();
       this.network.draw(this.session);
       if (this.demo) this.demo.draw(this.session);
       this.drawPlace();

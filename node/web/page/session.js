@@ -118,9 +118,7 @@ export class Session {
     this.subscriptions.connected(socket);
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
-    this.outbox.see(this.roster.people.keys(), Date.now());
-    if (this.begun) this.outbox.rejoined(this.heardAt, Date.now());
-    else this.heardAt = Date.now();
+    this.outbox.rejoined();
     this.on.change(); // applies the permissions before anything is published
     this.connectPeers(join.iceServers, performance.now() - began);
     socket.keepAlive(join.pingInterval, join.pingTimeout);
@@ -195,7 +193,6 @@ export class Session {
   }
 
   receive(m) {
-    if (!this.recovering) this.heardAt = Date.now();
     if (this.socket.receipts && this.may.talk) this.data.retry();
     if (m.pongResp) return; // several arrive each second, and none needs a redraw
     if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
@@ -256,7 +253,6 @@ export class Session {
 
   updated(infos) {
     const { joined, left } = this.roster.update(infos);
-    this.outbox.see(joined.map((p) => p.identity), Date.now());
     if (!this.may.talk) this.outbox.forbid();
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     if (joined.length || left.length) this.on.came(joined, left);
@@ -277,7 +273,6 @@ export class Session {
       this.on.change();
     }
     if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
-    this.outbox.read(packet, Date.now());
     const message = this.chat.read(packet);
     if (message) this.on.chat(message);
     if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));

@@ -22,6 +22,7 @@ export const strings = {
     cameIn: "{name} joined", wentOut: "{name} left", enableSound: "Turn sound on",
     soundBlocked: "Your browser is blocking sound. Select “Turn sound on” in the controls.", dismiss: "Dismiss this message",
     presents: "{name} is sharing a screen.", screenOff: "Screen sharing has stopped.",
+    chatNotKept: "Your message was sent, but will be missing for those who reload or reconnect.",
     chatNotSent: "Not sent: there is no connection right now. Try again in a moment.",
     // Before joining.
     previewPicture: "Your video", previewOff: "Your camera is off.", previewWaits: "See and hear yourself before you join.",
@@ -153,6 +154,7 @@ export const strings = {
     cameIn: "{name} a rejoint la réunion", wentOut: "{name} a quitté la réunion", enableSound: "Activer le son",
     soundBlocked: "Votre navigateur bloque le son. Choisissez « Activer le son » dans les commandes.", dismiss: "Fermer ce message",
     presents: "{name} partage un écran.", screenOff: "Le partage d’écran est terminé.",
+    chatNotKept: "Votre message est envoyé, mais manquera après un rechargement ou une reconnexion.",
     chatNotSent: "Message non envoyé : pas de connexion pour le moment. Réessayez dans un instant.",
     previewPicture: "Votre image", previewOff: "Votre caméra est coupée.", previewWaits: "Vérifiez image et son avant de rejoindre.",
     previewStart: "Tester caméra et micro", level: "Niveau du micro", chooseDevices: "Choisir les appareils",

@@ -43,12 +43,18 @@ export async function userView(params) {
   };
 }
 
+/** @type {(lines: string[], end: string, label: string) => HTMLElement} */
+const download = (lines, end, label) => el("a", {
+  download: "usage.csv", href: `data:text/csv;charset=utf-8,${encodeURIComponent(lines.join(end) + end)}`,
+}, label);
+
 /** @returns {Promise<View>} */
 export async function usageView() {
-  const { csv } = await query("usage", {});
+  const { csv, csv_fr: french } = await query("usage", {});
   const rows = csv.slice(1).reverse().map((/** @type {string} */ line) => ({ key: line, cells: line.split(",") }));
   const report = el("section", null,
     el("div", { class: "wide", tabindex: 0 }, table(["Month (UTC)", "#Meetings", "#Participants", "#Participant minutes", "#Poor calls (%)"], rows)),
-    el("p", null, el("a", { download: "usage.csv", href: `data:text/csv,${encodeURIComponent(`${csv.join("\n")}\n`)}` }, "Download as CSV")));
+    el("p", null, download(csv, "\n", "Download as CSV")),
+    el("p", null, download(french, "\r\n", "Download for a French spreadsheet")));
   return { body: () => (rows.length ? report : emptyState("No meeting of the meeting service has been held yet")) };
 }

@@ -20,7 +20,7 @@ export const chapters = {
       steps: [
         "The bar switches your microphone (Ctrl+D), your camera (Ctrl+E) and {subtitles}. Press {raiseHand} to ask for the floor.",
         "While you share your screen, choose {more}, then {floating}, to keep seeing the others.",
-        "The chat survives a reload, and is erased when the meeting is over.",
+        "The chat survives a reload, and is erased when the meeting is over. You do not get what is written after you leave.",
         "On a poor connection, choose {more}, then {lowBandwidthStart}. After an outage, the page reconnects by itself.",
         "Blur and sounds are under {openDevices}.",
       ],
@@ -38,7 +38,7 @@ export const chapters = {
       title: "For hosts: run the meeting",
       alt: "The panel of host controls.",
       steps: [
-        "Under {participants}, admit those who wait, mute or remove a participant, or name a co-host.",
+        "Under {participants}, admit those who wait, mute a participant, send one to the waiting room, or name a co-host.",
         "Under {hostButton}, record, lock the meeting or make it a {webinar}. Participants are told of a recording.",
         "Turn on {chatHistory} for late joiners, and {writeMinutes} if your service offers it.",
       ],
@@ -70,7 +70,7 @@ export const chapters = {
       steps: [
         "La barre commande votre micro (Ctrl+D), votre caméra (Ctrl+E) et les {subtitles}. Choisissez {raiseHand} pour demander la parole.",
         "Pendant un partage d’écran, choisissez {more}, puis {floating}, pour continuer à voir les autres.",
-        "La discussion est conservée si vous rechargez la page, et effacée à la fin de la réunion.",
+        "La discussion est conservée si vous rechargez la page, et effacée à la fin de la réunion. Vous ne recevez pas ce qui s’écrit après votre départ.",
         "Si la connexion est mauvaise, choisissez {more}, puis {lowBandwidthStart}. Après une coupure, la page se reconnecte seule.",
         "Le flou et les sons se règlent dans {openDevices}.",
       ],
@@ -88,7 +88,7 @@ export const chapters = {
       title: "Organiser : animer",
       alt: "Le panneau des commandes de l’organisateur.",
       steps: [
-        "Dans {participants}, admettez les personnes en attente, coupez un micro, excluez quelqu’un ou nommez un co-organisateur.",
+        "Dans {participants}, admettez les personnes en attente, coupez un micro, placez quelqu’un en salle d’attente ou nommez un co-organisateur.",
         "Dans {hostButton}, enregistrez, verrouillez la réunion ou passez en {webinar}. Les participants sont informés d’un enregistrement.",
         "Activez {chatHistory} pour les retardataires, et {writeMinutes} si votre service le propose.",
       ],

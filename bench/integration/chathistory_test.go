@@ -1,0 +1,83 @@
+package integration
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/node/config"
+)
+
+// chatVia sends a request to a node with the client's token, and returns the texts in the response or its error code.
+func (p *Client) chatVia(node, method string, body object) (texts string) {
+	p.c.t.Helper()
+	content, err := json.Marshal(body)
+	check(p.c.t, err)
+	r, err := http.NewRequest(method, "http://"+p.c.Nodes[node].Host.IP().String()+":7880/rtc/chat",
+		bytes.NewReader(content))
+	check(p.c.t, err)
+	r.Header.Set("Authorization", "Bearer "+p.Token())
+	res, err := p.c.httpTransport(node).RoundTrip(r)
+	check(p.c.t, err)
+	defer res.Body.Close()
+	var reply struct {
+		Code     string
+		Messages []struct{ Text string }
+	}
+	_ = json.NewDecoder(res.Body).Decode(&reply) // the response to a POST is empty
+	for _, m := range reply.Messages {
+		texts += m.Text
+	}
+	time.Sleep(propagation)
+	return reply.Code + texts
+}
+
+// The built-in page also recovers chat outside the meeting service, and the copies stay in the room's regions.
+func TestChatHistoryOfARestrictedRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 7305, 10*time.Millisecond, func(cfg *config.Config) {
+			cfg.RoomRegions = config.RoomRegions{"board": {"lyon", "paris"}}
+		}, "paris", "lyon", "brest")
+		ann := c.Join("paris", "board", "ann")
+		say := func(text string) { ann.chatVia("paris", "POST", object{"id": text, "text": text}) }
+		reads := func(p *Client, node, want string) {
+			t.Helper()
+			if got := p.chatVia(node, "GET", nil); got != want {
+				t.Errorf("%s gives %q, want %q", node, got, want)
+			}
+		}
+		returns := func(goAway func() error, missed string) *Client {
+			check(t, goAway())
+			ann.Wait("the departure", func() bool { return len(ann.Participants()) == 0 })
+			say(missed)
+			defer time.Sleep(propagation)
+			return c.Join("lyon", "board", "bob")
+		}
+		say("a")
+		bob := c.Join("lyon", "board", "bob")
+		reads(bob, "lyon", "")
+		say("b")
+		bob = returns(bob.Drop, "c")
+		reads(bob, "lyon", "bc")
+		bob = returns(bob.Close, "d")
+		reads(bob, "paris", "bc")
+		reads(c.Join("paris", "other", "bob"), "paris", "")
+
+		reads(ann, "brest", "")
+		if got := ann.chatVia("brest", "POST", object{"id": "e", "text": "e"}); got != "restricted" {
+			t.Errorf("a node outside the regions answers %q", got)
+		}
+		stored := func(node string) float64 { return c.Metrics(node)[`maille_store_entries{table="chat/message"}`] }
+		if stored("lyon") != 4 || stored("brest") != 0 {
+			t.Errorf("lyon has %v messages, and brest %v", stored("lyon"), stored("brest"))
+		}
+		c.Part()
+		c.waitFor(2*time.Minute, "the chat to be erased", func() bool {
+			time.Sleep(5 * time.Second)
+			return stored("lyon")+stored("paris") == 0
+		})
+	})
+}

@@ -1,0 +1,36 @@
+package admission
+
+import (
+	"time"
+
+	"maille/node/auth"
+	"maille/node/meet/webapi"
+	"maille/proto/livekit"
+)
+
+const (
+	// testerLimit is the number of connection tests that a meeting's invitees can run at a time.
+	testerLimit = 100
+	// testRoomTimeout covers a join over a slow path.
+	testRoomTimeout = time.Minute
+)
+
+// testConnection returns a token with which an invitee can send video to a room beside the meeting's, and receive
+// nothing.
+func (s *Service) testConnection(c *webapi.Call) (any, error) {
+	if err := s.api.Limits.Test(c); err != nil {
+		return nil, err
+	}
+	grants := &auth.Grants{RoomJoin: true, Room: c.Room + "-test"}
+	grants.SetPermission(&livekit.ParticipantPermission{
+		CanPublish: true, CanPublishSources: []livekit.TrackSource{livekit.TrackSource_CAMERA},
+	})
+	room := &livekit.CreateRoomRequest{
+		Name: grants.Room, MaxParticipants: testerLimit, EmptyTimeout: uint32(testRoomTimeout.Seconds()),
+	}
+	if _, err := s.opts.Rooms.Call(c.Ctx, "RoomService/CreateRoom", room); err != nil {
+		return nil, err
+	}
+	token, err := s.sign(&auth.Claims{Identity: string(c.Pass.Attendee), User: c.Pass.User, Video: grants})
+	return map[string]string{"token": token}, err
+}

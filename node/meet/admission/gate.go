@@ -1,0 +1,73 @@
+package admission
+
+import (
+	"net/http"
+
+	"maille/node/meet/credentials"
+	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
+	"maille/node/signal"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+// meetingOf returns the meeting in which a seat is still valid. Its error is webapi.ErrUnavailable if this node is
+// behind.
+func (s *Service) meetingOf(id string, seat credentials.Seat) (*meetpb.Meeting, error) {
+	switch m := s.api.Directory.Get(id); {
+	case m == nil && s.api.Directory.Deleted(id):
+		return nil, webapi.ErrNotFound
+	case seat.Round < m.GetRound():
+		return nil, webapi.Refusal(rights.Ended)
+	case m == nil || seat.Round > m.Round:
+		return nil, webapi.ErrUnavailable
+	default:
+		return m, nil
+	}
+}
+
+// CheckJoin refuses a token of the meeting service whose holder may no longer enter. Otherwise it replaces the role and
+// permissions in j with the current ones. It ignores all other tokens.
+func (s *Service) CheckJoin(j *signal.Join) error {
+	id, isMeeting := directory.MeetingID(j.Room)
+	seat, seated := credentials.SeatOf(j.Claims.Attributes)
+	if !isMeeting || !seated {
+		return nil
+	}
+	refuse := func(why error) error {
+		s.api.Metrics.Count(webapi.EventTokenRefused)
+		return &signal.Error{Status: http.StatusForbidden, Text: why.Error()}
+	}
+	m, err := s.meetingOf(id, seat)
+	if err == webapi.ErrUnavailable {
+		return signal.Unavailable("this node has not received the meeting's latest state; retry", nil)
+	} else if err != nil {
+		return refuse(err)
+	}
+	c := s.api.Invitee(m, seat.Attendee, s.api.Checker.OfSeat(m, seat))
+	decide := func(p rights.Proof) rights.Verdict { return c.Controls.Decide(c.Standing, p, s.api.Now()) }
+	proof := c.Proof
+	if session := j.Claims.Session; session != nil {
+		proof.JoinedMs, proof.SeenMs, proof.Resuming = session.Joined, j.Claims.NotBefore.UnixMilli(), j.Reconnect
+	}
+	if err := webapi.Refusal(decide(proof)); err != nil {
+		return refuse(err)
+	}
+	// Sometimes only the token proves that its holder was present at a lock. That proof would end with the session. A
+	// request to resume proves nothing yet, because the session may have ended before the lock.
+	proof.Resuming = false
+	if decide(proof) == rights.Admitted && decide(c.Proof) != rights.Admitted {
+		if err := s.api.Decisions.NotePresence(c.Controls, seat.Attendee); err != nil {
+			s.api.Deps.Log.Warn("a participant of a locked meeting cannot rejoin", "room", j.Room, "err", err)
+		}
+	}
+	j.Claims = j.Claims.Clone()
+	credentials.Grant(j.Claims, c.Controls, c.Standing)
+	j.Amend = func(p *livekit.ParticipantInfo) {
+		p.Attributes[credentials.RoleAttribute] = string(c.Role())
+		credentials.Permit(p.Permission, c.Controls, c.Standing)
+	}
+	s.opts.Joining(id)
+	return nil
+}

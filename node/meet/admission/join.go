@@ -1,0 +1,191 @@
+package admission
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"maille/node/api"
+	"maille/node/auth"
+	"maille/node/config"
+	"maille/node/meet/credentials"
+	"maille/node/meet/decisions"
+	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+const (
+	// tokenLife covers connecting. The participant's node then refreshes the token.
+	tokenLife = 10 * time.Minute
+	// tabLimit fits a UUID, and languageLimit an ISO 639-1 code, in characters.
+	tabLimit      = 64
+	languageLimit = 2
+)
+
+var errRefused = webapi.Fail(http.StatusForbidden, "refused", "a host has declined your request to join")
+
+type joinResponse struct {
+	State    string      `json:"state"`
+	Reason   string      `json:"reason,omitempty"`
+	NoHost   bool        `json:"no_host,omitempty"`
+	Held     bool        `json:"held,omitempty"`
+	Token    string      `json:"token,omitempty"`
+	Room     string      `json:"room,omitempty"`
+	Identity string      `json:"identity,omitempty"`
+	Role     rights.Role `json:"role,omitempty"`
+	Pass     string      `json:"pass"`
+}
+
+// join returns a token, or says why the caller must wait and ask again.
+func (s *Service) join(c *webapi.Call) (any, error) {
+	if err := introduce(c); err != nil {
+		return nil, err
+	}
+	p, queue, now := &c.Pass, s.queue(c.Controls), s.api.Now()
+	verdict := c.Controls.Decide(c.Standing, c.Proof, now)
+	reason := string(verdict)
+	switch verdict {
+	case rights.Admitted:
+		queue.leave(p.Attendee)
+		return s.enter(c)
+	case rights.Ended:
+	case rights.Held: // the decision keeps the place
+		reason = string(rights.NeedsApproval)
+	case rights.NeedsApproval:
+		if queue.refused(p.Attendee) {
+			return nil, errRefused
+		}
+		p.WaitingMs = cmp.Or(p.WaitingMs, now.UnixMilli())
+		if !queue.knock(p.Attendee, p.Name, c.Source(), p.WaitingMs, p.Affiliation == credentials.External) {
+			s.api.Metrics.Count(webapi.EventQueueFull)
+			reason = "full"
+		}
+	default:
+		queue.leave(p.Attendee)
+		return nil, webapi.Refusal(verdict)
+	}
+	return &joinResponse{
+		State: "waiting", Reason: reason, NoHost: s.hostless(c.Room), Held: verdict == rights.Held,
+		Pass: p.Sign(c.Meeting),
+	}, nil
+}
+
+// introduce updates the caller's pass from a join request.
+func introduce(c *webapi.Call) (err error) {
+	p := &c.Pass
+	var q struct {
+		Name, Tab, Language string
+		Returning           bool // the page asks by itself, after an outage
+	}
+	if err := c.Decode(&q); err != nil {
+		return err
+	}
+	if !p.Verified {
+		if p.Name, err = webapi.CleanText("name", cmp.Or(q.Name, p.Name), webapi.NameLimit); err != nil {
+			return err
+		}
+	}
+	if p.Name == "" {
+		return webapi.Invalid("a name is required")
+	}
+	p.Tab = webapi.Truncate(cmp.Or(q.Tab, p.Tab), tabLimit)
+	p.Language = webapi.Truncate(cmp.Or(q.Language, p.Language), languageLimit)
+	switch {
+	case p.Round > c.Meeting.Round: // this node is behind
+		return webapi.ErrUnavailable
+	case p.Round < c.Meeting.Round && q.Returning:
+		return webapi.Refusal(rights.Ended)
+	case p.Round < c.Meeting.Round:
+		p.Round, p.WaitingMs, p.AdmittedMs, c.Proof.AdmittedMs = c.Meeting.Round, 0, 0, 0
+	}
+	if c.Standing.FormerHost {
+		p.Attendee, p.AdmittedMs = p.Attendee.As(rights.User), 0
+	}
+	return nil
+}
+
+// enter issues a token to a caller who may be in the meeting.
+func (s *Service) enter(c *webapi.Call) (any, error) {
+	if err := s.prepareRoom(c); err != nil {
+		return nil, err
+	}
+	p, m := c.Pass, c.Meeting
+	p.WaitingMs, p.AdmittedMs = 0, s.api.Decisions.Stamp(c.Controls)
+	seat := credentials.Seat{
+		Attendee: p.Attendee, Round: p.Round, AdmittedMs: p.AdmittedMs,
+		Affiliation: p.Affiliation, SignIn: credentials.SealSignIn(m, p.Session),
+	}
+	claims := &auth.Claims{
+		Identity: p.Identity(m), Name: p.Name, Attributes: seat.Attributes(),
+		Video: &auth.Grants{RoomJoin: true, Room: c.Room}, User: p.User,
+	}
+	claims.Attributes[credentials.NameAttribute] = p.Name
+	if p.Attendee.Kind() == rights.Guest {
+		claims.Name = markGuest(p.Name, p.Language)
+	}
+	if m.Attendance {
+		claims.Attributes[credentials.ListedAttribute] = "true"
+	}
+	credentials.Grant(claims, c.Controls, c.Standing)
+	token, err := s.sign(claims)
+	if err != nil {
+		return nil, err
+	}
+	s.api.Metrics.Count(webapi.EventAdmitted)
+	return &joinResponse{
+		State: "admitted", Token: token, Room: c.Room, Identity: claims.Identity, Role: c.Role(), Pass: p.Sign(m),
+	}, nil
+}
+
+// markGuest puts the mark in the name itself, which is all that recordings, transcripts and other clients show.
+func markGuest(name, language string) string {
+	if language == "fr" {
+		return name + " (invité)"
+	}
+	return name + " (guest)"
+}
+
+// prepareRoom reopens an ended meeting for its host, and creates the room where a join cannot.
+func (s *Service) prepareRoom(c *webapi.Call) error {
+	if c.Role() == rights.Host && c.Controls.Closed(s.api.Now()) {
+		err := s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutReopening, &meetpb.Decision{On: true})
+		if err != nil {
+			return err
+		}
+	}
+	if s.opts.AutoCreates(c.Room) {
+		return nil
+	}
+	if err := s.api.Limits.Action(c); err != nil {
+		return err
+	}
+	q := &livekit.ListRoomsRequest{Names: []string{c.Room}}
+	open, err := api.Invoke[*livekit.ListRoomsResponse](c.Ctx, s.opts.Rooms.Call, "RoomService/ListRooms", q)
+	if err == nil && len(open.Rooms) == 0 {
+		_, err = s.opts.Rooms.Call(c.Ctx, "RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: c.Room})
+	}
+	return err
+}
+
+// sign uses an API key of the room's own scope if there is one, and otherwise a key without a scope.
+func (s *Service) sign(claims *auth.Claims) (string, error) {
+	d := &s.api.Deps
+	scopes, keys := d.Config.Current().Scopes, d.Keys.ValidKeys()
+	for _, scope := range []*config.Scope{scopes.OfRoom(claims.Video.Room), nil} {
+		if i := slices.IndexFunc(keys, func(key string) bool { return scopes.OfKey(key) == scope }); i >= 0 {
+			return d.Keys.Mint(keys[i], claims, tokenLife)
+		}
+	}
+	return "", errors.New(
+		"no API key can sign tokens for the rooms " + directory.RoomPrefix + "*; add one with maille keys add")
+}
+
+func (s *Service) leave(c *webapi.Call) (any, error) {
+	s.queue(c.Controls).leave(c.Pass.Attendee)
+	return nil, nil
+}

@@ -1,0 +1,159 @@
+// Package attendance keeps the attendance lists of meetings.
+package attendance
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"time"
+
+	"maille/node/meet/credentials"
+	"maille/node/meet/occupants"
+	"maille/node/meet/rights"
+	"maille/node/meet/signin"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+const day = 24 * time.Hour
+
+// visitKind has an entry for each session, which lasts as long as a recording.
+var visitKind = store.Kind{
+	Name: "attendance lists", Prefix: "meet/visit/", MaxEntries: 500_000, MaxBytes: 64 << 20, Life: day,
+}
+
+const (
+	// visitLimit is the number of sessions in one meeting's list.
+	visitLimit = 10_000
+	// gapKey replaces the sid in the key of an entry that says that sessions are missing.
+	gapKey = "/gap"
+)
+
+// visitRow is keyed by the meeting and the session's sid.
+type visitRow = store.Row[*meetpb.Visit]
+
+// Service is safe for concurrent use.
+type Service struct {
+	api        *webapi.Router
+	rooms      occupants.Rooms
+	visits     *store.Table[*meetpb.Visit]
+	heartbeats *store.Table[*meetpb.Heartbeat]
+	run        string // tells this process's heartbeats from those before a crash
+}
+
+// New declares the tables.
+func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
+	byMeeting := func(v *meetpb.Visit) []string { return []string{v.Meeting} }
+	return &Service{
+		api: rt, rooms: rooms, run: rand.Text(),
+		visits:     store.NewTable(rt.Deps.Store, visitKind, byMeeting),
+		heartbeats: store.NewTable[*meetpb.Heartbeat](rt.Deps.Store, heartbeatKind, nil),
+	}
+}
+
+// Serve registers the routes.
+func (s *Service) Serve() {
+	s.api.Meeting("GET /attendance", s.list)
+	s.api.Meeting("DELETE /attendance", func(c *webapi.Call) (any, error) {
+		s.Erase(c.Meeting.Id)
+		return nil, nil
+	})
+}
+
+func (s *Service) retention() time.Duration {
+	return time.Duration(s.api.Deps.Config.Meetings.RecordingRetentionDays) * day
+}
+
+// Exists reports whether a meeting has a list.
+func (s *Service) Exists(id string) bool { return s.visits.Count(id) > 0 }
+
+// Note is called when a participant joins or leaves.
+func (s *Service) Note(id string, p *livekit.ParticipantInfo, left bool) {
+	if p.Attributes[credentials.ListedAttribute] == "" || s.api.Directory.Deleted(id) {
+		return
+	}
+	seat, _ := credentials.SeatOf(p.Attributes)
+	key, visit := id+"/"+p.Sid, &meetpb.Visit{
+		Meeting: id, Attendee: string(seat.Attendee), Name: cmp.Or(p.Attributes[credentials.NameAttribute], p.Name),
+		JoinedS: p.JoinedAt,
+	}
+	old, known := s.visits.Get(key)
+	if m := s.api.Directory.Get(id); m != nil {
+		if !known && s.api.Checker.OfSeat(m, seat).Revoked { // an erasure has overtaken the departure that it caused
+			return
+		}
+		visit.User = cmp.Or(old.GetUser(), signin.UserOf(seat.Session(m)))
+	}
+	if left {
+		visit.LeftS = s.departure(id, p.Sid)
+	}
+	if !known && s.visits.Count(id) >= visitLimit {
+		key, visit = id+gapKey, new(meetpb.Visit)
+	}
+	if err := s.visits.PutFor(key, visit, s.retention()); err != nil {
+		s.api.Deps.Log.Warn("a participant is missing from an attendance list", "meeting", id, "err", err)
+	}
+}
+
+func (s *Service) list(c *webapi.Call) (any, error) {
+	if err := s.api.Limits.Action(c); err != nil {
+		return nil, err
+	}
+	visits := []*meetpb.Visit{}
+	for _, row := range s.completed(c.Ctx, c.Meeting.Id, s.visits.Find(c.Meeting.Id)) {
+		row.Value.User = ""
+		visits = append(visits, row.Value)
+	}
+	_, incomplete := s.visits.Get(c.Meeting.Id + gapKey)
+	s.api.Audit(c, "GET /attendance", nil)
+	return map[string]any{"visits": visits, "incomplete": incomplete}, nil
+}
+
+// Erase deletes a meeting's list, also from the disks.
+func (s *Service) Erase(id string) { s.erase(s.visits.List(id + "/")) }
+
+func (s *Service) erase(rows []visitRow) {
+	for _, row := range rows {
+		s.visits.Delete(row.ID)
+	}
+	if len(rows) > 0 {
+		s.api.Deps.Store.Scrub()
+	}
+}
+
+// rowsOf reads all lists. Earlier releases stored no user ID, so it also recognizes the user's pseudonyms: the current
+// ones, and those in the given identities, which cover links that were revoked since.
+func (s *Service) rowsOf(user string, identities []string) []visitRow {
+	persons := make(map[string]bool)
+	for _, identity := range identities {
+		persons[credentials.ParseAttendee(identity).Person()] = true
+	}
+	rows, meeting := s.visits.List(""), ""
+	for _, row := range rows {
+		if row.Value.Meeting == meeting {
+			continue
+		}
+		meeting = row.Value.Meeting
+		if m := s.api.Directory.Get(meeting); m != nil {
+			persons[credentials.UserAttendee(m, rights.User, user).Person()] = true
+		}
+	}
+	delete(persons, "")
+	return slices.DeleteFunc(rows, func(row visitRow) bool {
+		return row.Value.User != user && !persons[rights.Attendee(row.Value.Attendee).Person()]
+	})
+}
+
+// OfUser returns a user's sessions in all lists. identities are those of their calls.
+func (s *Service) OfUser(ctx context.Context, user string, identities []string) (visits []*meetpb.Visit) {
+	for _, row := range s.rowsOf(user, identities) {
+		visits = append(visits, s.completed(ctx, row.Value.Meeting, []visitRow{row})[0].Value)
+	}
+	return visits
+}
+
+// EraseUser deletes the result of OfUser, also from the disks.
+func (s *Service) EraseUser(user string, identities []string) { s.erase(s.rowsOf(user, identities)) }

@@ -1,0 +1,167 @@
+// Package chat is the one way in which the built-in pages recover chat after a reload or a lost connection, in meetings
+// and in other rooms.
+//
+// Chat travels through the room. Each page also leaves a copy of its own messages here (history.go). The nodes note
+// when each participant was present (stays.go), and package rights selects from the copies what they may read.
+package chat
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"maille/node/meet/credentials"
+	"maille/node/meet/directory"
+	"maille/node/meet/occupants"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+	"maille/relay/leaky"
+)
+
+// roomPath takes a room's token. It is below the signalling path, which every reverse proxy forwards.
+const roomPath = "/rtc/chat"
+
+// All tables are shared, so that nothing reaches a disk. The keys of the last three start with roomKey, and their
+// entries reach only the regions that the room may use.
+var (
+	// meetingKind has the messages of unrestricted meetings, where v1.1.0 reads them.
+	meetingKind = store.Kind{
+		Name: "chat messages", Prefix: "meet/chat/", MaxEntries: 200_000, MaxBytes: 64 << 20,
+		Life:  credentials.PassLife,
+		Relay: true,
+	}
+	roomKind = store.Kind{
+		Name: "chat messages of other rooms", Prefix: "chat/message/", MaxEntries: 100_000, MaxBytes: 32 << 20,
+		Life: credentials.PassLife, Relay: true,
+	}
+	stayKind = store.Kind{
+		Name: "chat participants", Prefix: "chat/stay/", MaxEntries: 400_000, MaxBytes: 64 << 20,
+		Life: credentials.PassLife, Relay: true,
+	}
+	// pageKind marks the rooms that have messages in roomKind, or a page without a seat. Nodes note no stays for other
+	// rooms of applications.
+	pageKind = store.Kind{
+		Name: "rooms with chat", Prefix: "chat/room/", MaxEntries: 50_000, MaxBytes: 16 << 20,
+		Life:  credentials.PassLife,
+		Relay: true,
+	}
+)
+
+type messageTable = store.Table[*meetpb.ChatMessage]
+
+// Service is safe for concurrent use.
+type Service struct {
+	api                 *webapi.Router
+	rooms               occupants.Rooms
+	inMeetings, inRooms *messageTable
+	stays               *store.Table[*meetpb.Stay]
+	pages               *store.Table[*emptypb.Empty]
+	departures          leaky.Keyed
+	missing             map[string]bool // the rooms that the last Sweep did not find
+}
+
+// New registers the routes that every node has.
+func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
+	s := &Service{
+		api: rt, rooms: rooms,
+		departures: leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},
+	}
+	regional := func(k store.Kind) store.Kind {
+		k.Reaches = s.reaches
+		return k
+	}
+	s.inMeetings = store.NewTable[*meetpb.ChatMessage](rt.Deps.Store, meetingKind, nil)
+	s.inRooms = store.NewTable[*meetpb.ChatMessage](rt.Deps.Store, regional(roomKind), nil)
+	s.stays = store.NewTable[*meetpb.Stay](rt.Deps.Store, regional(stayKind), nil)
+	s.pages = store.NewTable[*emptypb.Empty](rt.Deps.Store, regional(pageKind), nil)
+
+	rt.Deps.HTTP.HandleFunc("OPTIONS "+roomPath, webapi.AllowBearer)
+	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
+	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, func(c *webapi.Call) (any, error) {
+		if err := rt.Limits.Action(c); err != nil {
+			return nil, err
+		}
+		return s.keep(c)
+	})
+	return s
+}
+
+// Serve registers the routes of the meeting service. The pages of v1.1.0 use the first two instead of roomPath.
+func (s *Service) Serve() {
+	s.api.Meeting("GET /chat", s.list)
+	s.api.Meeting("POST /chat", s.keep)
+	s.api.Meeting("POST /chat/history", s.share)
+}
+
+func roomKey(room string) string { return url.PathEscape(room) + "/" }
+
+// meetingOf returns the meeting that uses a room, or nil.
+func (s *Service) meetingOf(room string) *meetpb.Meeting {
+	if id, ok := directory.MeetingID(room); ok {
+		return s.api.Directory.Get(id)
+	}
+	return nil
+}
+
+func roundKey(room string, m *meetpb.Meeting) string {
+	return fmt.Sprint(roomKey(room), m.GetRound(), "/")
+}
+
+func roomOf(id string) string {
+	escaped, _, _ := strings.Cut(id, "/")
+	room, _ := url.PathUnescape(escaped) // written by roomKey
+	return room
+}
+
+func (s *Service) reaches(id, peer string) bool {
+	d, room := &s.api.Deps, roomOf(id)
+	node, _ := d.Cluster.Members().Node(peer) // an unknown one is in no region
+	if _, isMeeting := directory.MeetingID(room); !isMeeting && d.Raft.State().Room(room) == nil {
+		return node.Region == d.Config.Region // only the record has the regions that a token has set
+	}
+	return s.api.Allows(room, node.Region)
+}
+
+// SweepInterval is how often each node must call Sweep.
+const SweepInterval = 30 * time.Second
+
+// Sweep erases the chat of rooms that have closed. The node that reports this may be outside their regions, and have
+// nothing to erase. A room must be missing twice, because one that opened without a quorum is recorded late.
+func (s *Service) Sweep() {
+	missing := make(map[string]bool)
+	for _, row := range s.pages.List("") {
+		room := roomOf(row.ID)
+		switch {
+		case !s.api.Deps.Raft.Quorum() || s.api.Deps.Raft.State().Room(room) != nil:
+		case s.missing[room]:
+			s.Erase(room)
+		default:
+			missing[room] = true
+		}
+	}
+	s.missing = missing
+}
+
+// Erase forgets a room's chat, and reports whether there were any messages.
+func (s *Service) Erase(room string) bool {
+	n := unshare(s.inRooms, roomKey(room))
+	if id, ok := directory.MeetingID(room); ok {
+		n += unshare(s.inMeetings, id+"/")
+	}
+	unshare(s.stays, roomKey(room))
+	unshare(s.pages, roomKey(room))
+	return n > 0
+}
+
+func unshare[M proto.Message](t *store.Table[M], prefix string) int {
+	rows := t.List(prefix)
+	for _, row := range rows {
+		t.Unshare(row.ID)
+	}
+	return len(rows)
+}

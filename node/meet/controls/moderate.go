@@ -1,0 +1,165 @@
+package controls
+
+import (
+	"cmp"
+	"slices"
+
+	"maille/node/meet/credentials"
+	"maille/node/meet/decisions"
+	"maille/node/meet/occupants"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+// forTargets calls fn for the participant whom an order names, or for all of them.
+func (s *Service) forTargets(c *webapi.Call, fn func(p *livekit.ParticipantInfo, all bool) error) error {
+	o, err := c.Order()
+	if err != nil {
+		return err
+	}
+	if o.All {
+		all, err := s.opts.Rooms.All(c.Ctx, c.Room)
+		return cmp.Or(err, s.opts.Rooms.ForEach(all, func(p *livekit.ParticipantInfo) error { return fn(p, true) }))
+	}
+	p, err := s.opts.Rooms.Get(c.Ctx, c.Room, o.Identity)
+	if err != nil {
+		return err
+	}
+	return fn(p, false)
+}
+
+func (s *Service) mute(c *webapi.Call) (any, error) {
+	return nil, s.forTargets(c, func(p *livekit.ParticipantInfo, all bool) (failed error) {
+		if all && credentials.Moderates(p) {
+			return nil
+		}
+		for _, t := range p.Tracks {
+			// Muting everybody leaves a presentation audible.
+			if t.Type == livekit.TrackType_AUDIO && !t.Muted &&
+				(!all || t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO) {
+				_, err := s.opts.Rooms.Call(c.Ctx, "RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{
+					Room: c.Room, Identity: p.Identity, TrackSid: t.Sid, Muted: true,
+				})
+				if all {
+					err = occupants.UnlessGone(err)
+				}
+				failed = cmp.Or(failed, err)
+			}
+		}
+		return failed
+	})
+}
+
+// handFormat is that of JavaScript's Date.toISOString.
+const handFormat = "2006-01-02T15:04:05.000Z"
+
+// setHand leaves a raised hand its place in the queue.
+func (s *Service) setHand(c *webapi.Call, p *livekit.ParticipantInfo, raised bool) error {
+	if raised == (p.Attributes[credentials.HandAttribute] != "") {
+		return nil
+	}
+	since := ""
+	if raised {
+		since = s.api.Now().UTC().Format(handFormat)
+	}
+	_, err := s.opts.Rooms.Call(c.Ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
+		Room: c.Room, Identity: p.Identity, Attributes: map[string]string{credentials.HandAttribute: since},
+	})
+	return err
+}
+
+func (s *Service) raiseHand(c *webapi.Call) (any, error) {
+	var q struct{ Raised bool }
+	if err := c.Decode(&q); err != nil {
+		return nil, err
+	}
+	p, err := s.opts.Rooms.Get(c.Ctx, c.Room, c.Identity)
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.setHand(c, p, q.Raised)
+}
+
+func (s *Service) lowerHands(c *webapi.Call) (any, error) {
+	return nil, s.forTargets(c, func(p *livekit.ParticipantInfo, _ bool) error { return s.setHand(c, p, false) })
+}
+
+// decide stores a decision and applies it to the room.
+func (s *Service) decide(c *webapi.Call, subject string, d *meetpb.Decision) error {
+	if err := s.api.Decisions.Keep(c.Ctx, c.Controls, subject, d); err != nil {
+		return err
+	}
+	seated, err := s.opts.Rooms.Seated(c.Ctx, c.Room)
+	return cmp.Or(err, s.enforce(c.Ctx, c.Meeting, seated))
+}
+
+// Restrict stores a decision from which those who are present are exempt.
+func (s *Service) Restrict(c *webapi.Call, subject string, on bool) error {
+	seated, err := s.opts.Rooms.Seated(c.Ctx, c.Room)
+	if err != nil {
+		return err
+	}
+	var present []string
+	for _, p := range seated {
+		seat, _ := credentials.SeatOf(p.Attributes)
+		present = append(present, string(seat.Attendee))
+	}
+	slices.Sort(present)
+	return s.api.Decisions.Keep(c.Ctx, c.Controls, subject, &meetpb.Decision{On: on, Present: slices.Compact(present)})
+}
+
+func (s *Service) lock(c *webapi.Call) (any, error) {
+	switch _, on, err := c.Toggle(); {
+	case err != nil:
+		return nil, err
+	case on && c.Controls.InForce(c.Controls.Lock): // a retry must not shut out those who are reconnecting
+		return nil, s.api.Decisions.Repeat(c.Ctx, c.Meeting, decisions.AboutLock, c.Controls.Lock)
+	case on:
+		return nil, s.Restrict(c, decisions.AboutLock, true)
+	}
+	return nil, s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutLock, new(meetpb.Decision))
+}
+
+// decideAbout is like decide, for a guest or user who has joined with a browser.
+func (s *Service) decideAbout(c *webapi.Call, subject, identity string, on bool) error {
+	a := credentials.ParseAttendee(identity)
+	if kind := s.api.Decisions.Standing(c.Meeting, a).Kind(); kind != rights.Guest && kind != rights.User {
+		return webapi.Invalid("this applies only to guests and signed-in users")
+	}
+	return s.decide(c, subject+string(a), &meetpb.Decision{On: on})
+}
+
+func (s *Service) allowScreen(c *webapi.Call) (any, error) {
+	identity, on, err := c.Toggle()
+	switch {
+	case err != nil:
+		return nil, err
+	case identity == "":
+		return nil, s.decide(c, decisions.AboutScreens, &meetpb.Decision{On: on})
+	}
+	return nil, s.decideAbout(c, decisions.AboutScreen, identity, on)
+}
+
+func (s *Service) nameCohost(c *webapi.Call) (any, error) {
+	identity, on, err := c.Toggle()
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.decideAbout(c, decisions.AboutCohost, identity, on)
+}
+
+// end starts a new round, in which no earlier token, admission or co-host counts.
+func (s *Service) end(c *webapi.Call) (any, error) {
+	if err := s.api.Limits.Write(c.Meeting); err != nil {
+		return nil, err
+	}
+	_, err := s.api.Directory.Update(c.Ctx, c.Meeting, func(m *meetpb.Meeting) {
+		m.Round, m.EndedS = m.Round+1, s.api.Now().Unix()
+	})
+	if err == nil {
+		s.opts.Close(c.Ctx, c.Meeting.Id)
+	}
+	return nil, err
+}

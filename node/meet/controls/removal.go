@@ -1,0 +1,75 @@
+package controls
+
+import (
+	"cmp"
+	"time"
+
+	"maille/node/meet/admission"
+	"maille/node/meet/credentials"
+	"maille/node/meet/decisions"
+	"maille/node/meet/directory"
+	"maille/node/meet/occupants"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+)
+
+// removedKind has the names of removed participants. It is shared, so that they never reach a disk.
+var removedKind = store.Kind{
+	Name: "removed participants", Prefix: "meet/removed/", MaxEntries: 20_000, MaxBytes: 8 << 20,
+	Life: credentials.PassLife, Relay: true,
+}
+
+// expel removes a person with all of their tabs, even one who has just left, or sends them to the waiting room. New
+// guests then need approval, because the person could return from a private window.
+func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
+	o, err := c.Order()
+	if err != nil {
+		return err
+	}
+	a, name := credentials.ParseAttendee(o.Identity), o.Name
+	if a == "" {
+		p, err := s.opts.Rooms.Get(c.Ctx, c.Room, o.Identity)
+		if err != nil {
+			return occupants.UnlessGone(err)
+		}
+		seat, seated := credentials.SeatOf(p.Attributes)
+		switch {
+		case !seated && toWaitingRoom:
+			return webapi.Invalid("an application has added this participant, who can only be removed")
+		case !seated:
+			return s.opts.Rooms.Disconnect(c.Ctx, c.Room, o.Identity)
+		}
+		a, name = seat.Attendee, cmp.Or(p.Name, name)
+	}
+	if role := c.Controls.Role(s.api.Decisions.Standing(c.Meeting, a)); role == rights.Host || role == c.Role() {
+		return webapi.ErrForbidden
+	}
+	// The name only labels an entry in the hosts' list, so the removal does not wait for another node to confirm it.
+	label := &meetpb.Knock{Name: webapi.Truncate(webapi.OneLine(name), webapi.NameLimit)}
+	_ = s.removed.Share(directory.RoundKey(c.Meeting, a), label)
+	if c.Meeting.Access == meetpb.Access_LINK && !c.Controls.InForce(c.Controls.Screening) {
+		err = s.Restrict(c, decisions.AboutScreening, true)
+	}
+	removal := &meetpb.Decision{On: true, Waiting: toWaitingRoom}
+	return cmp.Or(s.decide(c, decisions.AboutRemoval+string(a), removal), err)
+}
+
+// Absent lists those whom hosts have sent to the waiting room, and the removals that they can undo. A removed phone
+// caller simply calls again.
+func (s *Service) Absent(c rights.Controls) (held, removed []admission.Visitor) {
+	for _, who := range s.api.Decisions.Removed(c) {
+		label, _ := s.removed.Get(directory.RoundKey(c.Meeting, who.Attendee))
+		v := admission.Visitor{
+			ID: who.Attendee, Name: label.GetName(), Role: who.Kind(), Since: time.UnixMilli(who.Removal.MadeMs).UTC(),
+			Held: who.Removal.Waiting,
+		}
+		if v.Held {
+			held = append(held, v)
+		} else if v.Role != rights.Phone {
+			removed = append(removed, v)
+		}
+	}
+	return held, removed
+}

@@ -1,0 +1,46 @@
+package controls
+
+import (
+	"cmp"
+	"net/http"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/meet/webapi"
+	"maille/node/transcribe"
+)
+
+// startSubtitles is open to every participant, because subtitles are an accessibility aid and store nothing.
+func (s *Service) startSubtitles(c *webapi.Call) (any, error) {
+	var q struct{ Language string }
+	if err := c.Decode(&q); err != nil {
+		return nil, err
+	}
+	return nil, transcriptionError(s.opts.Transcriber.Subtitles(c.Ctx, c.Room, q.Language))
+}
+
+func (s *Service) setTranscription(c *webapi.Call) (any, error) {
+	var o transcribe.Options
+	_, on, err := c.Toggle()
+	if err = cmp.Or(err, c.Decode(&o)); err != nil {
+		return nil, err
+	}
+	if !on {
+		return nil, transcriptionError(s.opts.Transcriber.Stop(c.Ctx, c.Room))
+	}
+	if o.Transcript || o.Minutes {
+		c.Setting = "stored"
+	}
+	return nil, transcriptionError(s.opts.Transcriber.Set(c.Ctx, c.Room, o))
+}
+
+func transcriptionError(err error) error {
+	switch status.Code(err) {
+	case codes.NotFound:
+		return webapi.ErrNotStarted
+	case codes.FailedPrecondition:
+		return webapi.Fail(http.StatusConflict, "subtitles_unavailable", status.Convert(err).Message())
+	}
+	return err
+}

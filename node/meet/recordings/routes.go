@@ -1,0 +1,156 @@
+package recordings
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/files"
+	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	"maille/node/transcribe"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+const day = 24 * time.Hour
+
+// Routes serves recording, and a meeting's recordings, transcripts and minutes. Set its exported fields, then call
+// Open.
+type Routes struct {
+	API         *webapi.Router
+	Recordings  *Service
+	Files       *files.Service
+	Transcriber *transcribe.Service
+	// Egress is like ListEgress. It reads only memory, so pages may poll it.
+	Egress func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
+	// HasAttendance reports whether a meeting has an attendance list.
+	HasAttendance func(id string) bool
+
+	shares *store.Table[*meetpb.Share]
+}
+
+// Open declares the table of shared files.
+func (s *Routes) Open() { s.shares = store.NewTable[*meetpb.Share](s.API.Deps.Store, shareKind, nil) }
+
+// Serve registers the routes.
+func (s *Routes) Serve() {
+	s.API.Meeting("GET /notices", s.notices)
+	s.API.Meeting("POST /recording/start", s.startRecording)
+	s.API.Meeting("POST /recording/stop", s.stopRecording)
+	s.API.Meeting("GET /files", s.listFiles)
+	s.API.Meeting("GET /files/{name}", s.serveFile)
+	s.API.Meeting("DELETE /files/{item}", s.deleteFile)
+	s.API.Meeting("POST /files/{item}/retry", s.retryMinutes)
+	s.API.Meeting("POST /shares", s.share)
+	s.API.Meeting("DELETE /shares/{item}", s.unshare)
+	s.API.Handle("GET "+rights.MeetingPath+"/shared/{key}", s.identifyReader, s.listShared)
+	s.API.Handle("GET "+rights.MeetingPath+"/shared/{key}/{name}", s.identifyReader, s.serveShared)
+}
+
+var (
+	errCannotRecord = webapi.Fail(http.StatusConflict, "recording_unavailable",
+		"the meeting cannot be recorded now; retry, or notify your administrator")
+	errNoFile = webapi.Fail(http.StatusNotFound, "not_found", "this file was deleted or has expired")
+)
+
+// Retention does not require the meeting to exist, because deleting a meeting finishes its recording afterwards.
+func (s *Routes) Retention(room string) time.Duration {
+	cfg := &s.API.Deps.Config.Meetings
+	if id, ok := directory.MeetingID(room); !ok || !cfg.On() && s.API.Directory.Get(id) == nil {
+		return 0
+	}
+	return time.Duration(cfg.RecordingRetentionDays) * day
+}
+
+// Deleted reports whether a room is that of a meeting which was deleted recently.
+func (s *Routes) Deleted(room string) bool {
+	id, ok := directory.MeetingID(room)
+	return ok && s.API.Directory.Deleted(id)
+}
+
+// notices tells a visitor who has not joined yet whether the meeting is being recorded or transcribed, or lists its
+// participants.
+func (s *Routes) notices(c *webapi.Call) (any, error) {
+	active := s.Egress(&livekit.ListEgressRequest{RoomName: c.Room, Active: true}).GetItems()
+	out := map[string]bool{"recording": slices.ContainsFunc(active, Running), "attendance": c.Meeting.Attendance}
+	if s.API.Deps.Config.Transcribe.Enabled() {
+		o, on := s.Transcriber.Requested(c.Room)
+		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes
+	}
+	return out, nil
+}
+
+// OwnsRecording reports whether a recording belongs to the hosts of a meeting.
+func (s *Routes) OwnsRecording(info *livekit.EgressInfo) bool {
+	return s.Retention(info.RoomName) > 0 && IsOwn(info)
+}
+
+func (s *Routes) startRecording(c *webapi.Call) (any, error) {
+	switch err := s.Recordings.Start(c.Ctx, c.Room); {
+	case err == nil:
+		return nil, nil
+	case errors.Is(err, ErrTooManyFiles):
+		return nil, webapi.Fail(http.StatusConflict, "too_many_files", err.Error())
+	case status.Code(err) == codes.NotFound && s.API.Deps.Raft.Quorum(): // egress does not find a provisional room
+		return nil, webapi.ErrNotStarted
+	default:
+		s.API.Deps.Log.Warn("a host cannot start a recording", "room", c.Room, "err", status.Convert(err).Message())
+		return nil, errCannotRecord
+	}
+}
+
+func (s *Routes) stopRecording(c *webapi.Call) (any, error) {
+	err := s.Recordings.Stop(c.Ctx, c.Room)
+	if errors.Is(err, ErrExternal) {
+		return nil, webapi.Fail(http.StatusConflict, "recording_external", err.Error())
+	}
+	return nil, err
+}
+
+func (s *Routes) listFiles(c *webapi.Call) (any, error) {
+	items, err := s.Recordings.List(c.Ctx, c.Room, webapi.MeetingsPath+"/"+c.Meeting.Id+"/files/")
+	return map[string]any{
+		"retention_days": s.API.Deps.Config.Meetings.RecordingRetentionDays, "items": items,
+		"shares": s.shareViews(c.Meeting), "attendance": s.HasAttendance(c.Meeting.Id),
+	}, err
+}
+
+// serveFile audits every request, because any range reveals a part of the meeting.
+func (s *Routes) serveFile(c *webapi.Call) (any, error) {
+	name := c.R.PathValue("name")
+	err := fileFailure(s.Recordings.Serve(c.W, c.R, c.Room, name, Hosts))
+	if err != errNoFile {
+		s.API.Audit(c, "GET /files/"+name, err)
+	}
+	return webapi.Written, err
+}
+
+func (s *Routes) deleteFile(c *webapi.Call) (any, error) {
+	item := c.R.PathValue("item")
+	if err := s.Files.Delete(c.Room, item); err != nil {
+		return nil, fileFailure(err)
+	}
+	c.Setting = item
+	return nil, nil
+}
+
+func (s *Routes) retryMinutes(c *webapi.Call) (any, error) {
+	return nil, fileFailure(s.Files.Retry(c.Ctx, c.Room, c.R.PathValue("item")))
+}
+
+func fileFailure(err error) error {
+	switch status.Code(err) {
+	case codes.NotFound:
+		return errNoFile
+	case codes.PermissionDenied:
+		return webapi.Fail(http.StatusForbidden, "other_region", status.Convert(err).Message())
+	}
+	return err
+}

@@ -1,0 +1,203 @@
+// Package rights is the policy of the meeting service: it answers whether a person may do or see something now. It does
+// no I/O, and every route, join, running session and replay asks it.
+//
+//   - admission.go decides who may be in a meeting, and in which role.
+//   - routes.go has the rule of each route.
+//   - replay.go decides which earlier chat messages a person may read.
+package rights
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	meetpb "maille/proto/meet"
+)
+
+// Role is what an attendee is in a meeting.
+type Role string
+
+const (
+	Host   Role = "host" // the owner, a co-organiser, or a holder of the host link
+	Cohost Role = "cohost"
+	User   Role = "user" // signed in
+	Guest  Role = "guest"
+	Phone  Role = "phone"
+)
+
+// Moderates reports whether the role can use the host's controls.
+func (r Role) Moderates() bool { return r == Host || r == Cohost }
+
+// Attendee identifies a user, a browser or a phone call in one meeting, as "kind-pseudonym". It survives a reload.
+type Attendee string
+
+// Kind returns the role that the attendee has proved, which is never Cohost.
+func (a Attendee) Kind() Role {
+	kind, _, _ := strings.Cut(string(a), "-")
+	return Role(kind)
+}
+
+// Person returns the pseudonym, which stays the same when a user becomes a host or ceases to be one.
+func (a Attendee) Person() string {
+	_, pseudonym, _ := strings.Cut(string(a), "-")
+	return pseudonym
+}
+
+// As returns the same person under another kind.
+func (a Attendee) As(kind Role) Attendee { return Attendee(string(kind) + "-" + a.Person()) }
+
+// Aliases returns the attendees under which hosts may have decided about this person.
+func (a Attendee) Aliases() []Attendee {
+	if kind := a.Kind(); kind == Host || kind == User {
+		return []Attendee{a.As(Host), a.As(User)}
+	}
+	return []Attendee{a}
+}
+
+// Verdict is the policy's answer.
+type Verdict string
+
+const (
+	Admitted       Verdict = "admitted"
+	NeedsApproval  Verdict = "approval"
+	Ended          Verdict = "ended"
+	Locked         Verdict = "locked"
+	Removed        Verdict = "removed"
+	Held           Verdict = "held" // a host has sent the attendee to the waiting room
+	SignInRequired Verdict = "sign_in_required"
+	SignedOut      Verdict = "signed_out"
+	Forbidden      Verdict = "forbidden"
+)
+
+const (
+	// closedPeriod is how long only a host can reopen a meeting that was ended. Afterwards the link works as usual, for
+	// the next meeting of a series.
+	closedPeriod = time.Hour
+	// resumePeriod is longer than a failover, during which a participant can be missing from the list of those present.
+	resumePeriod = time.Minute
+)
+
+// Controls holds the hosts' decisions about a meeting's current round. A decision that was not made is nil.
+type Controls struct {
+	Meeting *meetpb.Meeting
+	Lock    *meetpb.Decision
+	// Screening cancels the earlier tokens of those who are not present. If it is on, new guests also need approval.
+	Screening *meetpb.Decision
+	Screen    *meetpb.Decision // screen sharing
+	Webinar   *meetpb.Decision
+	Chat      *meetpb.Decision // everyone may read the earlier messages
+	Reopened  bool             // a host has joined since the meeting was ended
+	// FinishedMs is when the room last closed. Earlier decisions and tokens have lapsed.
+	FinishedMs int64
+}
+
+// Standing holds the hosts' decisions about one person, under any of their aliases.
+type Standing struct {
+	Attendee                                  Attendee
+	Admission, Removal, Cohost, Screen, Floor *meetpb.Decision
+	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
+	Presence *meetpb.Decision
+	// FormerHost makes a user of a host who has been replaced.
+	FormerHost bool
+	Owner      bool // the person owns the meeting, or its hosts have no accounts
+}
+
+// Kind is like Attendee.Kind, but current.
+func (s Standing) Kind() Role {
+	if s.FormerHost {
+		return User
+	}
+	return s.Attendee.Kind()
+}
+
+// Proof is what a token or a pass says about its holder's past. Times are Unix milliseconds, or 0.
+type Proof struct {
+	// AdmittedMs is when a node admitted the holder in Round. It suffices on a node that has not received the host's
+	// approval yet.
+	AdmittedMs int64
+	Round      uint32
+	// The holder's session lasted at least from JoinedMs to SeenMs.
+	JoinedMs, SeenMs int64
+	Resuming         bool
+	Colleague        bool
+	// Revoked is true if the credential derives from a sign-in that has been ended.
+	Revoked bool
+}
+
+// Connected is the value of Proof.SeenMs for a session that is running.
+const Connected = math.MaxInt64
+
+func (c Controls) valid(d *meetpb.Decision) bool { return d.GetMadeMs() > c.FinishedMs }
+
+// InForce reports whether a decision is on and has not lapsed.
+func (c Controls) InForce(d *meetpb.Decision) bool { return c.valid(d) && d.On }
+
+// Closed reports whether the meeting was ended, and waits for a host to reopen it.
+func (c Controls) Closed(now time.Time) bool {
+	return !c.Reopened && now.Before(time.Unix(c.Meeting.EndedS, 0).Add(closedPeriod))
+}
+
+// Role returns an attendee's current role.
+func (c Controls) Role(s Standing) Role {
+	if kind := s.Kind(); kind != User && kind != Guest || !c.InForce(s.Cohost) || c.InForce(s.Removal) {
+		return kind
+	}
+	return Cohost
+}
+
+// MayShare reports whether an attendee may share a screen. Of a general and an individual decision, the later one
+// counts.
+func (c Controls) MayShare(s Standing) bool {
+	d := c.Screen
+	if s.Screen.GetMadeMs() >= d.GetMadeMs() {
+		d = s.Screen
+	}
+	return c.Role(s).Moderates() || !c.valid(d) || d.On
+}
+
+// MayPublish is false for the audience of a webinar. A floor that was given in an earlier webinar does not count.
+func (c Controls) MayPublish(s Standing) bool {
+	return !c.InForce(c.Webinar) || c.Role(s).Moderates() || s.Floor.GetOn() && s.Floor.MadeMs > c.Webinar.MadeMs
+}
+
+// Decide returns whether an attendee may be in the meeting now.
+func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
+	aliases := s.Attendee.Aliases()
+	same := func(other string) bool { return slices.Contains(aliases, Attendee(other)) }
+	wasPresent := func(d *meetpb.Decision) bool {
+		return c.valid(d) &&
+			(slices.ContainsFunc(d.Present, same) || s.Presence.GetMadeMs() >= d.MadeMs || p.spans(d.MadeMs, now))
+	}
+	if s.FormerHost && p.SeenMs != Connected { // they entered by a right that has been withdrawn
+		p.AdmittedMs = 0
+	}
+	signedIn, access := s.Kind() == User, c.Meeting.Access
+	switch {
+	case p.Revoked:
+		return SignedOut
+	case c.Role(s).Moderates():
+		return Admitted
+	case c.InForce(s.Removal) && s.Removal.Waiting:
+		return Held
+	case c.InForce(s.Removal):
+		return Removed
+	case c.InForce(c.Lock) && !wasPresent(c.Lock):
+		return Locked
+	case p.AdmittedMs > max(c.FinishedMs, c.Screening.GetMadeMs()), wasPresent(c.Screening):
+		return Admitted
+	case access == meetpb.Access_SIGNED_IN && !signedIn:
+		return SignInRequired
+	case c.Closed(now):
+		return Ended
+	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)),
+		access == meetpb.Access_COLLEAGUES && p.Colleague:
+		return Admitted
+	}
+	return NeedsApproval
+}
+
+// spans reports whether the holder's session was running at the given time.
+func (p Proof) spans(ms int64, now time.Time) bool {
+	return p.JoinedMs != 0 && p.JoinedMs < ms && (p.SeenMs >= ms || p.Resuming && now.Sub(time.UnixMilli(ms)) < resumePeriod)
+}

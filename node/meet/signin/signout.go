@@ -1,0 +1,133 @@
+package signin
+
+import (
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"maille/node/store"
+	meshpb "maille/proto/mesh"
+)
+
+// Passes and room tokens derive from a session, and can outlive it. This file says whether they still count.
+
+// signOutKind has the time at which an operator last signed out each user, in Unix milliseconds. It covers the sessions
+// that had lapsed by then. An entry outlives every pass, and every token that is no longer renewed.
+var signOutKind = store.Kind{
+	Name: "sign-outs", Prefix: "signout/", MaxEntries: 200_000, MaxBytes: 16 << 20, Life: 24 * time.Hour,
+	Operator: true,
+}
+
+const (
+	// Everyone replaces the user's ID in the sign-out of a restored snapshot.
+	Everyone = "*"
+	// replacedBy starts the hash of a session whose browser has signed in again as the same user. The key of the new
+	// session follows. Calls that derive from the old one continue until the new one ends.
+	replacedBy = "="
+)
+
+// UserOf returns the ID of the user to whom a User.Session belongs.
+func UserOf(session string) string {
+	user, _, _ := strings.Cut(session, "/")
+	return user
+}
+
+// Ended reports whether this node knows that a User.Session was signed out.
+func (s *Service) Ended(session string) bool {
+	if s == nil || session == "" {
+		return false
+	}
+	for range sessionLimit {
+		stored, ok := s.sessions.hashes.Get(session)
+		if !ok {
+			break
+		}
+		next, replaced := strings.CutPrefix(stored.Value, replacedBy)
+		if !replaced {
+			return stored.Value == ""
+		}
+		session = next
+	}
+	user := UserOf(session)
+	for _, who := range []string{user, Everyone} {
+		at, ok := s.sessions.signOuts.Get(who)
+		if ok && session < keyAt(user, time.UnixMilli(at.Value).Add(time.Second)) {
+			return true
+		}
+	}
+	return false
+}
+
+// SignedOutSince returns the users whom an operator has signed out since a time, which may include Everyone.
+func (s *Service) SignedOutSince(unixMs int64) (users []string) {
+	if s == nil {
+		return nil
+	}
+	for _, row := range s.sessions.signOuts.List("") {
+		if row.Value.Value >= unixMs {
+			users = append(users, row.ID)
+		}
+	}
+	return users
+}
+
+// WatchSignOuts calls fn with the ID of a user of whom a session may have ended.
+func (s *Service) WatchSignOuts(fn func(user string)) {
+	if s == nil {
+		return
+	}
+	s.sessions.signOuts.Watch(fn)
+	s.sessions.hashes.Watch(func(session string) {
+		if s.Ended(session) {
+			fn(UserOf(session))
+		}
+	})
+}
+
+func isLive(hash string) bool { return hash != "" && !strings.HasPrefix(hash, replacedBy) }
+
+// Sessions lists a user's current sessions.
+func (s *Service) Sessions(user string) (keys []string) {
+	if s == nil {
+		return nil
+	}
+	for _, row := range s.sessions.hashes.List(user + "/") {
+		if isLive(row.Value.Value) {
+			keys = append(keys, row.ID)
+		}
+	}
+	return keys
+}
+
+// SignOut ends all sessions of a user, and all that derives from them or from earlier ones. It needs no quorum.
+func (s *Service) SignOut(user string) error {
+	if s == nil {
+		return nil
+	}
+	for _, row := range s.sessions.hashes.List(user + "/") {
+		if row.Value.Value != "" {
+			s.sessions.revoke(row.ID)
+		}
+	}
+	return s.sessions.signOuts.Put(user, wrapperspb.Int64(s.deps.Cluster.Now().UnixMilli()))
+}
+
+func (s sessions) revoke(key string) {
+	_ = s.hashes.Put(key, new(wrapperspb.StringValue)) // an entry can always shrink
+}
+
+// IsSession reports whether an entry of a snapshot is a session that has not ended. An empty value ends it.
+func IsSession(e *meshpb.Entry) bool {
+	return strings.HasPrefix(e.Key, sessionPrefix) && len(e.Value) > 0
+}
+
+// SignOutEveryone returns the entry that ends what derives from the sessions that a snapshot does not contain.
+func SignOutEveryone(now time.Time) *meshpb.Entry {
+	value, _ := proto.Marshal(wrapperspb.Int64(now.UnixMilli())) // cannot fail for this type
+	return &meshpb.Entry{
+		Key: signOutKind.Prefix + Everyone, Value: value, Version: now.UnixNano(),
+		ExpiresMs: now.Add(signOutKind.Life).UnixMilli(),
+	}
+}

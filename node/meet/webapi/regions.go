@@ -1,0 +1,21 @@
+package webapi
+
+import (
+	"slices"
+
+	"maille/mesh/view"
+	"maille/placement/state"
+)
+
+// Restricted reports whether the content of a room must stay out of the tables that reach all regions.
+func (rt *Router) Restricted(room string) bool {
+	outside := func(n view.Node) bool { return !rt.Allows(room, n.Region) }
+	return slices.ContainsFunc(rt.Deps.Cluster.Members().Nodes, outside)
+}
+
+// Allows reports whether both the configuration and the room's own settings allow a region.
+func (rt *Router) Allows(room, region string) bool {
+	configured := rt.Deps.Config.Current().AllowedRegions(room)
+	return (configured == nil || slices.Contains(configured, region)) &&
+		state.Allowed(rt.Deps.Raft.State().Room(room).GetSettings(), region)
+}

@@ -1,0 +1,37 @@
+package webapi
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// The lengths that fit a tile and a page header, in characters.
+const (
+	NameLimit  = 60
+	TitleLimit = 100
+)
+
+// OneLine collapses white space and drops control characters, including those that would reverse the text after a name.
+func OneLine(text string) string {
+	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
+		if !unicode.IsSpace(r) && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+			return -1
+		}
+		return r
+	}, text)), " ")
+}
+
+// CleanText applies OneLine, and refuses a result of more than limit characters.
+func CleanText(what, text string, limit int) (string, error) {
+	if text = OneLine(text); utf8.RuneCountInString(text) > limit {
+		return "", Invalid("the %s is longer than %d characters", what, limit)
+	}
+	return text, nil
+}
+
+// Truncate returns the first limit characters.
+func Truncate(text string, limit int) string {
+	runes := []rune(text)
+	return string(runes[:min(len(runes), limit)])
+}
