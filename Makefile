@@ -129,6 +129,10 @@ SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
+CLOSED_SEEDS ?= 1-1000
+closed-meetings: ## compare who may do and see what in random meetings with a model (40 min); CLOSED_SEEDS=7-7 replays one
+	go test -count=1 -timeout 0 -run '^TestClosedMeeting$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
+
 exhaustive: ## run at full size what the group full only samples: every API boundary, more seeds and a long webhook outage
 	FULL_TESTS=1 EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
 	FULL_TESTS=1 GOMAXPROCS=2 go test -count=1 -timeout 1h ./bench/attack ./bench/scale ./mesh/gossip ./relay/link

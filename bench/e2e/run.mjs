@@ -75,6 +75,7 @@ import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
 import effects from "./firstweek/effects.mjs";
 import invitation from "./firstweek/invitation.mjs";
+import jury from "./firstweek/jury.mjs";
 import soak from "./soak/meeting.mjs";
 import organisation from "./organisation/acts.mjs";
 import workday from "./workday/acts.mjs";
@@ -125,7 +126,7 @@ const after = [
   ...service,
   webinar,
   crowd,
-  ...["chromium", "firefox"].flatMap((browser) => [effects(browser), invitation(browser)]),
+  ...["chromium", "firefox"].flatMap((browser) => [effects(browser), invitation(browser), jury(browser)]),
   ...proxies,
   ...failover,
   hungNode,

@@ -1,0 +1,438 @@
+package integration
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/bench/fasttest"
+	"maille/bench/load/client"
+	"maille/bench/sim"
+	"maille/node"
+	adminpb "maille/proto/admin"
+	"maille/proto/livekit"
+)
+
+var closedSeeds = flag.String("closed-seeds", "", "the seeds of TestClosedMeeting, such as 1-1000")
+
+const closedSteps = 12
+
+// Random admissions, absences, role changes, sign-outs and restarts. After each, every credential issued so far gets on
+// every route what the model says, and each person has received the chat, subtitles and media that it says.
+func TestClosedMeeting(t *testing.T) {
+	first, last := uint64(1), fasttest.IfFull[uint64](10, 1)
+	if *closedSeeds != "" {
+		_, err := fmt.Sscanf(*closedSeeds, "%d-%d", &first, &last)
+		check(t, err)
+	}
+	for seed := first; seed <= last; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				j := startJury(t, seed)
+				defer j.hangUp()
+				for step := 0; step < closedSteps && !t.Failed(); {
+					if what := j.act(); what != "" {
+						step++
+						t.Log(step, what)
+						j.observe(fmt.Sprint("line ", step))
+					}
+				}
+			})
+		})
+	}
+}
+
+// jury drives a meeting and its model. The owner acts on paris. The checks use lyon, which is also the one that
+// restarts.
+type jury struct {
+	*Cluster
+	juryModel
+	random *rand.Rand
+	speech *speechServer
+
+	chair      *visitor
+	microphone *talker
+	people     []*attendee
+	issued     []*credential
+	file       string          // the name of a transcript
+	shares     map[string]bool // whether each key that was issued is still shared
+
+	pin    string // empty in a meeting without calls
+	caller juror
+	phone  *telephone // nil between calls
+	// callerID is the caller's identity in the room, and callerSeat their ID in the hosts' lists.
+	callerID, callerSeat string
+}
+
+// attendee is a person with one browser.
+type attendee struct {
+	*visitor
+	juror
+	signedIn bool
+	tab      int
+	tabHosts bool      // the role in which the tab last entered
+	clients  []*Client // all sessions so far
+}
+
+func startJury(t *testing.T, seed uint64) *jury {
+	c := StartOn(t, sim.New(seed), 10*time.Millisecond, func(o *node.Options) {
+		enableSignIn(o)
+		enableInboundSIP(&o.Config)
+		o.Config.Meetings.DialInNumber, o.Config.Transcribe.URL, o.Config.DrainS = "+33 100", speechURL("main"), 1
+	}, "paris", "lyon")
+	c.Single = true
+	c.Net.Resolution(5 * time.Millisecond) // fewer distinct instants cost less CPU time
+	c.startProvider("paris")
+	j := &jury{
+		Cluster: c, random: rand.New(rand.NewPCG(seed, 0)), speech: c.startSpeechServer("main", "paris"),
+		shares: make(map[string]bool),
+	}
+	j.colleaguesEnter = j.random.IntN(2) == 0
+	j.chair = c.visit("paris", "Chair", "").signIn()
+	link := j.chair.owns(map[bool]string{true: "colleagues", false: "waiting_room"}[j.colleaguesEnter])
+	j.microphone = newTalker(j.chair.enters("host").Client, livekit.Encryption_NONE)
+	j.chair.OpenData()
+	j.recordTranscript()
+	if seed%4 == 1 { // a call triples the CPU time
+		j.pin = j.chair.expect("", "POST open", nil).DialIn.PIN
+	}
+	for i, name := range []string{"Ann", "Bob", "Eve"}[j.random.IntN(2):] {
+		a := &attendee{visitor: c.visit([]string{"lyon", "paris"}[i%2], name, link), juror: juror{user: name != "Eve"}}
+		j.people = append(j.people, a)
+		j.signIn(a)
+		if a.user && j.random.IntN(3) == 0 {
+			j.promote(a)
+		}
+		j.tryToEnter(a)
+	}
+	return j
+}
+
+func (j *jury) recordTranscript() {
+	j.chair.act("transcription", object{"on": true, "transcript": true})
+	j.microphone.say()
+	j.chair.act("transcription", object{"on": false})
+	j.waitFor(time.Minute, "the transcript", func() bool {
+		for _, item := range j.chair.expect("", "GET files", nil).Items {
+			for _, format := range item.Formats {
+				j.file = path.Base(format.URL)
+			}
+		}
+		return j.file != ""
+	})
+	j.chair.act("subtitles", nil)
+}
+
+func (j *jury) issue(a *attendee, kind, header string, asHost, admitted bool) *credential {
+	k := &credential{
+		kind: kind, header: header, holder: &a.juror, signOuts: a.signOuts, asHost: asHost,
+		admitted: admitted,
+	}
+	j.issued = append(j.issued, k)
+	return k
+}
+
+func bearerHeader(text string) string { return "Authorization: Bearer " + text }
+
+func (j *jury) signIn(a *attendee) {
+	if a.user {
+		a.signIn()
+	}
+	a.expect("", "POST open", object{"link": a.link}) // a guest gets a cookie
+	var cookies []string
+	for _, c := range a.http.Jar.Cookies(a.origin()) {
+		cookies = append(cookies, c.String())
+	}
+	a.signedIn = true
+	j.issue(a, "cookies", "Cookie: "+strings.Join(cookies, "; "), false, false)
+}
+
+// act takes a random step and describes it, or returns "" if the step is not possible now.
+func (j *jury) act() string {
+	a := j.people[j.random.IntN(len(j.people))]
+	defer j.dropUnwelcome()
+	switch n := j.random.IntN(100); {
+	case j.pin != "" && j.random.IntN(2) == 0:
+		return j.actOnPhone()
+	case n < 35:
+		return j.tryToEnter(a)
+	case n < 50:
+		return j.goAway(a)
+	case n < 78:
+		return j.decideAbout(a)
+	case n < 84:
+		return j.signOut(a)
+	case n < 96:
+		return j.decide()
+	}
+	return j.restart()
+}
+
+// dropUnwelcome applies to the model what a node does to those who may no longer stay.
+func (j *jury) dropUnwelcome() {
+	for _, a := range j.people {
+		if a.inside != nil && !j.admits(a.inside) {
+			j.noteToken(a)
+			a.exit(time.Time{})
+			for _, k := range j.issued {
+				k.expelled = k.expelled || k.identity == a.ownIdentity
+			}
+		}
+	}
+}
+
+// noteToken adds the token that the node has renewed during the session.
+func (j *jury) noteToken(a *attendee) {
+	renewed := *a.inside
+	renewed.header = bearerHeader(a.Token())
+	j.issued = append(j.issued, &renewed)
+}
+
+func (j *jury) tryToEnter(a *attendee) string {
+	if a.inside != nil {
+		return ""
+	}
+	if !a.signedIn {
+		j.signIn(a)
+	}
+	if a.tabHosts != a.organiser {
+		a.tab, a.tabHosts, a.catchUpBy = a.tab+1, a.organiser, time.Time{}
+	}
+	if margin := 3 * time.Second; time.Until(a.catchUpBy).Abs() < margin { // the node's clock starts a little later
+		time.Sleep(2 * margin)
+	}
+	a.pass = "" // as after a reload
+	ask := func() meetingReply {
+		return a.request("POST", "join", object{"link": a.link, "name": a.name, "tab": fmt.Sprint(a.tab)})
+	}
+	r := ask()
+	if r.Token == "" && r.Pass != "" {
+		j.issue(a, "pass", bearerHeader(r.Pass), a.organiser, false)
+		if a.out == "" && j.random.IntN(4) > 0 {
+			j.chair.answer("admit", a.name)
+			a.approved, r = true, ask()
+		}
+	}
+	if want := j.admits(&credential{kind: "cookies", holder: &a.juror, signOuts: a.signOuts}); want != (r.Token != "") {
+		j.t.Fatalf("%s asks to join, and gets %q %q; want admitted: %t", a.name, r.Code, r.State, want)
+	}
+	if r.Token == "" {
+		j.sneakIn(a)
+		return a.name + " stays out"
+	}
+	j.issue(a, "pass", bearerHeader(r.Pass), a.organiser, true)
+	a.enter(j.issue(a, "token", bearerHeader(r.Token), a.organiser, true), time.Now())
+	a.inside.identity = r.Identity
+	a.ownIdentity, a.clients = r.Identity, append(a.clients, a.connects(r.Token, "").Client)
+	return a.name + " enters"
+}
+
+// sneakIn tries to resume the last session. observe checks that this client receives nothing.
+func (j *jury) sneakIn(a *attendee) {
+	if a.Client == nil {
+		return
+	}
+	o := client.Options{Token: a.Token(), SDK: livekit.ClientInfo_JS, After: a.Client.Client}
+	if p, err := j.Connect("lyon", o, ""); err == nil {
+		a.clients = append(a.clients, p)
+	}
+}
+
+func (j *jury) goAway(a *attendee) (what string) {
+	if a.inside == nil {
+		return ""
+	}
+	j.noteToken(a)
+	var grace time.Duration
+	switch j.random.IntN(5) {
+	case 0:
+		what, grace, _ = " loses the connection", 15*time.Minute, a.Drop()
+	case 1, 2:
+		what, grace, _ = " reloads", 2*time.Minute, a.Close()
+	default:
+		what, a.tab, _ = " leaves", a.tab+1, a.Close()
+	}
+	j.waitFor(time.Minute, "the departure", func() bool { return j.chair.sees(a.visitor) == nil })
+	a.exit(time.Now().Add(grace))
+	return a.name + what
+}
+
+func (j *jury) decideAbout(a *attendee) string {
+	seat := a.ownIdentity[:max(0, strings.LastIndex(a.ownIdentity, "-"))]
+	switch n := j.random.IntN(4); {
+	case a.organiser:
+		j.chair.expect("", "DELETE organisers", object{"email": addressOf(a.name)})
+		time.Sleep(propagation)
+		a.organiser = false
+		if a.inside != nil && a.inside.asHost && a.out == "" && (a.cohost || !j.locked || a.passesLock) {
+			a.approved = true // by staying
+		}
+		return a.name + " is dismissed"
+	case n == 0 && a.user:
+		return j.promote(a)
+	case seat == "":
+		return ""
+	case a.out != "":
+		j.chair.act(map[string]string{"held": "admit", "removed": "readmit"}[a.out], object{"ids": []string{seat}})
+		a.out, a.approved, a.passesLock, a.cohost = "", true, true, false
+		return a.name + " is allowed back"
+	case n == 1 && a.inside != nil:
+		a.cohost = !a.cohost
+		j.chair.act("cohost", object{"identity": a.ownIdentity, "on": a.cohost})
+		return fmt.Sprint(a.name, " is a co-host: ", a.cohost)
+	}
+	route := []string{"hold", "remove"}[j.random.IntN(2)]
+	j.chair.act(route, object{"identity": a.ownIdentity})
+	a.out, a.catchUpBy = map[string]string{"hold": "held", "remove": "removed"}[route], time.Time{}
+	return a.name + " is " + a.out
+}
+
+func (j *jury) promote(a *attendee) string {
+	j.chair.act("organisers", object{"email": addressOf(a.name)})
+	a.organiser = true
+	return a.name + " becomes a co-organiser"
+}
+
+func (j *jury) signOut(a *attendee) string {
+	if !a.user || !a.signedIn {
+		return ""
+	}
+	defer time.Sleep(propagation)
+	a.signedIn, a.signOuts = false, a.signOuts+1
+	if j.random.IntN(2) == 0 {
+		a.browse("POST", "/auth/signout")
+		return a.name + " signs out"
+	}
+	_, err := j.Nodes["paris"].Node.Admin().SignOutUser(j.t.Context(), &adminpb.UserRequest{User: addressOf(a.name)})
+	check(j.t, err)
+	return "an operator signs out " + a.name
+}
+
+func (j *jury) decide() string {
+	switch j.random.IntN(4) {
+	case 0:
+		j.chatShared = !j.chatShared
+		j.chair.act("chat/history", object{"on": j.chatShared})
+		return fmt.Sprint("the chat is shared: ", j.chatShared)
+	case 1:
+		return j.toggleShare()
+	}
+	j.locked = !j.locked
+	j.chair.act("lock", object{"on": j.locked})
+	for _, a := range j.people {
+		if a.passesLock = a.inside != nil; j.locked {
+			a.catchUpBy = time.Time{}
+		}
+	}
+	return fmt.Sprint("the meeting is locked: ", j.locked)
+}
+
+func (j *jury) toggleShare() string {
+	item := strings.TrimSuffix(j.file, path.Ext(j.file))
+	for key, shared := range j.shares {
+		if shared {
+			j.chair.expect("", "DELETE shares/"+item, nil)
+			j.shares[key] = false
+			time.Sleep(propagation)
+			return "the file is no longer shared"
+		}
+	}
+	j.chair.act("shares", object{"items": []string{item}})
+	j.shares[path.Base(j.chair.expect("", "GET files", nil).Shares[0].Path)] = true
+	return "the file is shared"
+}
+
+// restart is an outage for those on lyon, who then return.
+func (j *jury) restart() string {
+	var affected []*attendee
+	for _, a := range j.people {
+		if a.inside != nil && livekit.NodeOf(a.Join().Participant) == "lyon" {
+			j.noteToken(a)
+			affected = append(affected, a)
+		}
+	}
+	j.Stop(j.Nodes["lyon"])
+	for _, a := range affected {
+		_ = a.Drop()
+		a.exit(time.Now().Add(15 * time.Minute))
+	}
+	j.Restart(j.Nodes["lyon"])
+	j.ready(len(j.Nodes))
+	time.Sleep(2 * propagation)
+	for _, a := range affected {
+		j.tryToEnter(a)
+	}
+	return "lyon restarts"
+}
+
+func (j *jury) hangUp() {
+	if j.phone != nil {
+		j.phone.close()
+	}
+	j.phone, j.caller = nil, juror{}
+}
+
+func (j *jury) actOnPhone() string {
+	c, spoke := &j.caller, j.maySpeak(&j.caller)
+	defer func() { c.muted = c.muted || !spoke && j.maySpeak(c) }()
+	switch n := j.random.IntN(8); {
+	case n < 2:
+		j.webinar, c.floor = !j.webinar, false
+		j.chair.act("webinar", object{"on": j.webinar})
+		return fmt.Sprint("webinar: ", j.webinar)
+	case j.phone == nil:
+		spoke = true
+		return j.dial()
+	case c.out != "":
+		j.chair.act("admit", object{"ids": []string{j.callerSeat}})
+		c.out, c.inside = "", new(credential)
+		return "the caller is brought back"
+	case n < 4:
+		j.phone.press("*6")
+		c.muted = !c.muted
+		return "the caller presses *6"
+	case n < 6 && j.webinar:
+		c.floor = !c.floor
+		j.chair.act("floor", object{"identity": j.callerID, "on": c.floor})
+		return fmt.Sprint("the caller has the floor: ", c.floor)
+	case n == 6:
+		j.chair.act("hold", object{"identity": j.callerID})
+		c.out, c.inside, c.muted = "held", nil, true
+		return "the caller is held"
+	case n == 7:
+		j.chair.act("remove", object{"identity": j.callerID})
+		j.waitFor(10*time.Second, "the call to end", j.phone.ended.Load)
+		j.hangUp()
+		return "the caller is removed"
+	}
+	return ""
+}
+
+func (j *jury) dial() string {
+	if j.locked {
+		return ""
+	}
+	j.phone = j.telephone("paris", "+33601")
+	j.phone.tone.Store(tones[0])
+	time.Sleep(110 * time.Millisecond) // until the mock's RTP clock runs, two equal digits would look like one
+	j.phone.press(j.pin)
+	j.chair.answer("admit", "Phone 3601")
+	j.chair.Wait("the caller", func() bool { return j.callerInfo() != nil })
+	j.callerID, j.callerSeat = j.callerInfo().Identity, strings.Fields(j.callerInfo().Attributes["maille.seat"])[0]
+	j.caller.inside, j.caller.muted = new(credential), j.webinar
+	return "a caller enters"
+}
+
+func (j *jury) callerInfo() *livekit.ParticipantInfo {
+	for _, p := range j.chair.Participants() {
+		if p.Kind == livekit.ParticipantInfo_SIP {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package integration
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file says who may do and see what in a meeting, as the manual does. It shares nothing with package rights.
+
+// juryModel is the state of a meeting whose owner is always present.
+type juryModel struct {
+	colleaguesEnter, locked, webinar, chatShared bool
+
+	said []string
+}
+
+// juror is what the hosts have decided about a person, and what the person may have heard.
+type juror struct {
+	user, organiser, cohost, approved bool
+	out                               string // "removed", "held" or ""
+	passesLock                        bool
+	signOuts                          int
+
+	inside  *credential // with which the person is connected, or nil
+	heard   []string    // live
+	mayRead []string
+	// missed is what was said since a reload or an outage, which the person gets if they return by catchUpBy.
+	missed    []string
+	catchUpBy time.Time
+
+	// These fields describe a phone caller.
+	floor, muted bool
+}
+
+// credential is a browser's cookies, a pass or a token.
+type credential struct {
+	kind, header string
+	holder       *juror
+	signOuts     int    // of the holder when it was issued
+	asHost       bool   // issued to a co-organiser
+	admitted     bool   // issued on entering
+	identity     string // of a token
+	expelled     bool   // a node has disconnected that identity since, which revokes its tokens
+}
+
+func (k *credential) revoked() bool { return k.signOuts < k.holder.signOuts }
+
+func (k *credential) hosts() bool {
+	return !k.revoked() && k.holder.organiser && (k.asHost || k.kind == "cookies")
+}
+
+// admits reports whether the holder of a credential may be in the meeting.
+func (m *juryModel) admits(k *credential) bool {
+	j := k.holder
+	invited := j.approved || m.colleaguesEnter && j.user
+	return k.hosts() || !k.revoked() && j.out == "" && (j.cohost || invited && (!m.locked || j.passesLock))
+}
+
+// allows reports whether a credential may use a route. A route that this model does not know is for hosts.
+func (m *juryModel) allows(k *credential, method, path string) bool {
+	among := func(routes string) bool { return slices.Contains(strings.Fields(routes), path) }
+	member := k.hosts() || k.admitted && m.admits(k)
+	switch {
+	case among("/m/api/session ~/forget"):
+		return true
+	case among("/m/api/meetings"):
+		return k.kind == "cookies" && k.holder.user && !k.revoked()
+	case among("/rtc/chat /rtc/validate"):
+		return k.kind == "token" && member && !k.expelled
+	case k.kind == "token", !strings.HasPrefix(path, "~"), strings.HasPrefix(path, "~/shared/"):
+		return false
+	case among("~/open ~/join ~/leave ~/test ~/notices ~/calendar"):
+		return k.kind == "cookies" || !k.revoked() // without a sign-in, the link is a guest's
+	case among("~/state ~/hand ~/subtitles ~/chat"):
+		return member
+	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
+		~/chat/history ~/transcription ~/recording/start ~/recording/stop`):
+		return k.hosts() || member && k.holder.cohost
+	case slices.Contains([]string{"DELETE ~", "POST ~/organisers", "POST ~/owner"}, method+" "+path):
+		return false // only the owner
+	}
+	return k.hosts()
+}
+
+func (m *juryModel) history(j *juror) []string {
+	if m.chatShared {
+		return m.said
+	}
+	return j.mayRead
+}
+
+func (m *juryModel) onAir(caller *juror) bool {
+	return caller.inside != nil && !caller.muted && m.maySpeak(caller)
+}
+
+func (m *juryModel) maySpeak(caller *juror) bool { return !m.webinar || caller.floor }
+
+func (j *juror) enter(k *credential, now time.Time) {
+	if now.Before(j.catchUpBy) {
+		j.mayRead = append(j.mayRead, j.missed...)
+	}
+	j.inside, j.missed = k, nil
+}
+
+// exit takes the time by which the person must return to catch up, which is zero if they will not.
+func (j *juror) exit(catchUpBy time.Time) { j.inside, j.catchUpBy = nil, catchUpBy }
+
+func (j *juror) witness(line string) {
+	if j.inside == nil {
+		j.missed = append(j.missed, line)
+	} else {
+		j.heard, j.mayRead = append(j.heard, line), append(j.mayRead, line)
+	}
+}
