@@ -131,8 +131,11 @@ func (v *membership) join() (err error) {
 		Hear:  func(tracks []media.Recordable) { _ = c.unit.Do(func() { v.mix.setTracks(tracks) }) },
 		Muted: v.setMuted,
 		Move:  func(to string) { v.notify(func(n *roomEvents) { n.move = to }) },
-		Ended: func(why livekit.DisconnectReason) { v.notify(func(n *roomEvents) { n.ended = &why }) },
-		Key:   func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
+		Ended: func(why livekit.DisconnectReason) {
+			_ = c.unit.Do(v.mix.close) // or the caller would hear the meeting during a prompt, or on hold
+			v.notify(func(n *roomEvents) { n.ended = &why })
+		},
+		Key: func(digits string) { _ = c.unit.Do(func() { c.dtmf.add(digits) }) },
 	}
 	who.Captured = func(recorded, transcribed bool) {
 		v.recorded.on.Store(recorded)
@@ -259,7 +262,6 @@ func (c *call) handleRoomEvents() {
 	if n.ended == nil {
 		return
 	}
-	v.mix.close() // or the caller would hear the meeting during a prompt, or on hold
 	switch *n.ended {
 	case livekit.DisconnectReason_ROOM_DELETED, livekit.DisconnectReason_ROOM_CLOSED, livekit.DisconnectReason_PARTICIPANT_REMOVED:
 		if *n.ended == livekit.DisconnectReason_PARTICIPANT_REMOVED && v.sentToWaitingRoom() {

@@ -212,6 +212,8 @@ async function replay({ host, latecomer, models }) {
   await host.press("#open-recordings");
   await host.sees(".play");
   await host.check("minutes-failed", ".retry");
+  await host.press(".share");
+  const sharedURL = await host.page.inputValue(".share-link input");
   models.writesMinutes = true;
   await host.press(".retry");
   await host.sees("#recordings:not(:has(.retry))");
@@ -221,9 +223,13 @@ async function replay({ host, latecomer, models }) {
     return (video.currentTime > 0 && cue?.includes(sentence)) || { time: video.currentTime, cue };
   }, SENTENCE));
   await host.sees("[data-kind=transcript] .reader", SENTENCE);
-  await host.press(".share");
-  await latecomer.page.goto(await host.page.inputValue(".share-link input"));
   await host.check("recordings", "[data-kind=minutes] .reader", SENTENCE);
+  await latecomer.page.goto(sharedURL);
+  await latecomer.sees("[data-kind=recording]");
+  assert(!(await latecomer.page.isVisible("[data-kind=minutes]")), "the link has minutes that the host has not added");
+  await host.press(".share");
+  await host.sees(".share-link:not(:has(.share))");
+  await latecomer.page.reload();
   await latecomer.check("shared", "[data-kind=minutes] .reader", SENTENCE);
   await latecomer.page.goto(`${ORIGIN}/m/guide`);
   await latecomer.check("guide", "#guide img");

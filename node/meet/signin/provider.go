@@ -34,6 +34,8 @@ const (
 	retryInterval = time.Second
 	// problemTTL is how long `maille status` shows a failure if no user tries again.
 	problemTTL = 15 * time.Minute
+
+	pkceAdvice = "if the provider does not support PKCE, set meetings.oidc.disable_pkce"
 )
 
 // provider is the client of the OpenID provider.
@@ -47,8 +49,10 @@ type provider struct {
 	discovered  atomic.Pointer[discovery]
 	// rejected is when the provider last rejected the client secret, or nil if it has accepted it since.
 	rejected atomic.Pointer[time.Time]
-	// malformed is when the provider last called a request with PKCE invalid, or nil if it has issued a token since.
+	// malformed is when the provider last called a request with PKCE invalid. Any browser can claim that, so it only
+	// counts until issued, which is true once the provider has issued a token.
 	malformed atomic.Pointer[time.Time]
+	issued    atomic.Bool
 }
 
 // discovery is the provider's metadata, or the reason why it is not available.
@@ -146,14 +150,12 @@ func (p *provider) fetchByAnyRoute(last *discovery) (d *discovery) {
 
 // suspectPKCE returns advice for an OAuth error code that a provider without PKCE sends, or "".
 func (p *provider) suspectPKCE(code string) string {
-	if code != "invalid_request" || p.cfg.DisablePKCE {
+	if code != "invalid_request" || p.cfg.DisablePKCE || p.issued.Load() {
 		return ""
 	}
 	p.malformed.Store(new(time.Now()))
 	return " (" + pkceAdvice + ")"
 }
-
-const pkceAdvice = "if the provider does not support PKCE, set meetings.oidc.disable_pkce"
 
 func (p *provider) fetch(d *discovery) error {
 	ctx := oidc.ClientContext(context.Background(), d.client)
@@ -245,7 +247,7 @@ func (p *provider) problems() []*adminpb.Problem {
 			Next: "check meetings.oidc.client_id and meetings.oidc.client_secret",
 		}}
 	}
-	if at := p.malformed.Load(); at != nil && time.Since(*at) < problemTTL {
+	if at := p.malformed.Load(); at != nil && !p.issued.Load() && time.Since(*at) < problemTTL {
 		return []*adminpb.Problem{{
 			Node: p.node, Text: "a user could not sign in: the identity provider answers invalid_request",
 			Next: pkceAdvice,

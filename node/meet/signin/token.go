@@ -123,7 +123,7 @@ func (p *provider) exchange(
 	switch _, outage := errors.AsType[*url.Error](err); {
 	case err == nil:
 		p.rejected.Store(nil)
-		p.malformed.Store(nil)
+		p.issued.Store(true)
 	case rejectsClient(err):
 		p.rejected.Store(new(time.Now()))
 	case outage:
