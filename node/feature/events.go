@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maille/node/quality/connevent"
+	"maille/node/room/events"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -19,6 +20,7 @@ type Events struct {
 	subscribers []func(*livekit.WebhookEvent)
 	repeat      func(*livekit.WebhookEvent)
 	witness     func(*livekit.WebhookEvent, string)
+	departures  []func(events.Departure)
 	refusals    []func(RefusedCall)
 	connections []func(connevent.Event)
 	calls       sync.Map // netip.Addr by call ID
@@ -57,6 +59,19 @@ func (es *Events) Repeat(e *livekit.WebhookEvent) {
 func (es *Events) Witness(e *livekit.WebhookEvent, producer string) {
 	if e.CreatedAt = time.Now().Unix(); es.witness != nil {
 		es.witness(e, producer)
+	}
+}
+
+// SubscribeDepartures is like Subscribe, for features that need to know when a session really ended.
+func (es *Events) SubscribeDepartures(fn func(events.Departure)) {
+	u := es.Faults.Unit(fault.Service, nil)
+	es.departures = append(es.departures, func(d events.Departure) { _ = u.Do(func() { fn(d) }) })
+}
+
+// Departed passes the end of a session to all subscribers.
+func (es *Events) Departed(d events.Departure) {
+	for _, fn := range es.departures {
+		fn(d)
 	}
 }
 

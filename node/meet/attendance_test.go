@@ -22,7 +22,7 @@ func TestAttendanceListsOnlyThoseWhoWereTold(t *testing.T) {
 			p := &livekit.ParticipantInfo{Sid: "PA_" + user, JoinedAt: time.Now().Unix(), Attributes: claims.Attributes}
 			room := &livekit.Room{Name: directory.RoomName(m.ID)}
 			f.observe(&livekit.WebhookEvent{Event: events.Joined, Room: room, Participant: p})
-			return func() { f.observe(&livekit.WebhookEvent{Event: events.Left, Room: room, Participant: p}) }
+			return func() { f.observeDeparture(events.Departure{Room: room.Name, Participant: p, Joined: true}) }
 		}
 		early := attend("early")
 		f.expect("", "user=host", "PATCH", `{"attendance":true}`)

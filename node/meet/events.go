@@ -12,11 +12,9 @@ import (
 
 // observe passes the events of this node's rooms to the parts of the service.
 func (s *Service) observe(e *livekit.WebhookEvent) {
-	room, hadChat := e.GetRoom().GetName(), false
-	switch e.Event {
-	case events.Left, events.Aborted:
-		s.chat.NoteDeparture(room, e.Participant)
-	case events.RoomFinished:
+	room := e.GetRoom().GetName()
+	hadChat := false
+	if e.Event == events.RoomFinished {
 		hadChat = s.chat.Erase(room)
 	}
 	id, ok := directory.MeetingID(room)
@@ -28,10 +26,8 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 	}
 	switch e.Event {
 	case events.Joined:
-		s.attendance.Note(id, e.Participant, false)
+		s.attendance.Note(id, e.Participant, 0)
 		s.controls.Watch(id)
-	case events.Left:
-		s.attendance.Note(id, e.Participant, true)
 	case events.TrackPublished:
 		s.controls.Watch(id)
 	case events.RoomFinished:
@@ -41,6 +37,13 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 			}
 			s.api.Decisions.Release(id, m)
 		}
+	}
+}
+
+func (s *Service) observeDeparture(d events.Departure) {
+	s.chat.NoteDeparture(d)
+	if id, ok := directory.MeetingID(d.Room); ok && d.Joined {
+		s.attendance.Note(id, d.Participant, max(d.At(s.api.Now()).Unix(), d.Participant.JoinedAt))
 	}
 }
 

@@ -70,15 +70,15 @@ func (s *Service) retention() time.Duration {
 // Exists reports whether a meeting has a list.
 func (s *Service) Exists(id string) bool { return s.visits.Count(id) > 0 }
 
-// Note is called when a participant joins or leaves.
-func (s *Service) Note(id string, p *livekit.ParticipantInfo, left bool) {
+// Note is called when a participant joins, and again with the Unix time at which they have left.
+func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
 	if p.Attributes[credentials.ListedAttribute] == "" || s.api.Directory.Deleted(id) {
 		return
 	}
 	seat, _ := credentials.SeatOf(p.Attributes)
 	key, visit := id+"/"+p.Sid, &meetpb.Visit{
 		Meeting: id, Attendee: string(seat.Attendee), Name: cmp.Or(p.Attributes[credentials.NameAttribute], p.Name),
-		JoinedS: p.JoinedAt,
+		JoinedS: p.JoinedAt, LeftS: leftS,
 	}
 	old, known := s.visits.Get(key)
 	if m := s.api.Directory.Get(id); m != nil {
@@ -86,9 +86,6 @@ func (s *Service) Note(id string, p *livekit.ParticipantInfo, left bool) {
 			return
 		}
 		visit.User = cmp.Or(old.GetUser(), signin.UserOf(seat.Session(m)))
-	}
-	if left {
-		visit.LeftS = s.departure(id, p.Sid)
 	}
 	if !known && s.visits.Count(id) >= visitLimit {
 		key, visit = id+gapKey, new(meetpb.Visit)

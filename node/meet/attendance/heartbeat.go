@@ -14,7 +14,8 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// A server that crashes reports its participants' departures late or never. Its last heartbeat dates them.
+// A single server without webhooks never reports the departures that its crash has caused. Its last heartbeat dates
+// them.
 
 // heartbeatKind is keyed by the meeting and Service.run. Only a crash leaves an entry behind.
 var heartbeatKind = store.Kind{
@@ -26,8 +27,6 @@ const (
 	heartbeatInterval = 30 * time.Second
 	// changeInterval limits the heartbeats while a crowd arrives.
 	changeInterval = 2 * time.Second
-	// lateAfter is well above heartbeatInterval plus the time in which other nodes report a lost node's sessions.
-	lateAfter = 2 * time.Minute
 )
 
 // Beat is called at least every few seconds with the participants that this node has in a meeting.
@@ -59,20 +58,6 @@ func (s *Service) lastSeen(id string) map[string]int64 {
 		}
 	}
 	return seen
-}
-
-// departure dates the end of a session that is reported now.
-func (s *Service) departure(id, sid string) int64 {
-	now, seenS := s.api.Now(), int64(0)
-	for _, row := range s.heartbeats.List(id + "/") {
-		if _, found := slices.BinarySearch(row.Value.Sids, sid); found {
-			seenS = max(seenS, row.Value.SeenS)
-		}
-	}
-	if seenS != 0 && now.Sub(time.Unix(seenS, 0)) > lateAfter {
-		return seenS
-	}
-	return now.Unix()
 }
 
 // completed fills in the departure of the sessions that are neither reported as ended nor in the room.

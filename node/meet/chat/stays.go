@@ -9,6 +9,7 @@ import (
 	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	"maille/node/room/events"
 	"maille/node/store"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -29,7 +30,8 @@ func personKey(room string, m *meetpb.Meeting, a rights.Attendee, identity strin
 }
 
 // NoteDeparture is called when a session has ended. Only these are stored, so a lost entry never lets anyone read more.
-func (s *Service) NoteDeparture(room string, p *livekit.ParticipantInfo) {
+func (s *Service) NoteDeparture(d events.Departure) {
+	room, p := d.Room, d.Participant
 	m := s.meetingOf(room)
 	seat, seated := credentials.SeatOf(p.Attributes)
 	if m == nil || !seated {
@@ -48,8 +50,7 @@ func (s *Service) NoteDeparture(room string, p *livekit.ParticipantInfo) {
 		s.stays.Unshare(slices.MinFunc(rows, byAge).ID)
 	}
 	stay := &meetpb.Stay{
-		Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: s.api.Now().UnixMilli(),
-		Reason: int32(p.DisconnectReason),
+		Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: d.At(s.api.Now()).UnixMilli(), Reason: int32(d.Reason),
 	}
 	_ = s.stays.Share(key+p.Sid, stay) // maille status reports a full quota
 }

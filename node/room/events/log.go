@@ -17,15 +17,35 @@ type Node interface {
 	Self() string
 	// Hears reports whether a node is responding.
 	Hears(node string) bool
-	// Publish, Repeat and Witness are the methods of feature.Events.
+	// Publish, Repeat, Witness and Departed are the methods of feature.Events.
 	Publish(e *livekit.WebhookEvent)
 	Repeat(e *livekit.WebhookEvent)
 	Witness(e *livekit.WebhookEvent, producer string)
+	Departed(d Departure)
 	// Note returns a session's note with the highest number, or the zero Note. AddNote sends one to all nodes.
 	Note(sid string) Note
 	AddNote(sid string, n Note)
 	// Save stores the argument for Restore on disk, or deletes it if e is nil.
 	Save(sid string, e *livekit.WebhookEvent)
+}
+
+// Departure is the end of a session. It is reported with participant_left or participant_connection_aborted, which can
+// be long after it happened.
+type Departure struct {
+	Room        string
+	Participant *livekit.ParticipantInfo // must not be modified
+	Reason      livekit.DisconnectReason
+	Joined      bool // the session had connected
+	// MissingSince is when the session left the roster, or zero if that is now.
+	MissingSince time.Time
+}
+
+// At returns when the session left the roster.
+func (d Departure) At(now time.Time) time.Time {
+	if d.MissingSince.IsZero() {
+		return now
+	}
+	return d.MissingSince
 }
 
 // Note records that a session was presumed to have left, if its number is odd, or that this was corrected.
@@ -198,6 +218,11 @@ func (l *Log) report(s *session, end End) {
 		l.addNote(s)
 	}
 	s.emitLeave(end.reason(), l.node.Publish)
+	d := Departure{Room: s.roomInfo.GetName(), Participant: s.Info, Reason: end.reason(), Joined: s.joined}
+	if s.room == nil {
+		d.MissingSince = s.since
+	}
+	l.node.Departed(d)
 	l.forget(s)
 }
 

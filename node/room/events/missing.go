@@ -41,6 +41,7 @@ func (e End) reason() livekit.DisconnectReason {
 // absence is the state of a missing session.
 type absence struct {
 	end             End
+	since           time.Time
 	missedAt, dueAt time.Duration
 	young           bool // see RepeatWindow
 	// askAll is false while it is enough to ask the owner, which has normally reported the end.
@@ -49,7 +50,10 @@ type absence struct {
 
 func (l *Log) miss(s *session, end End, now time.Time) {
 	l.place(s, nil)
-	s.absence = absence{end: end, missedAt: l.elapsed, dueAt: l.elapsed, young: s.young || isYoung(s.Member, now), askAll: true}
+	s.absence = absence{
+		end: end, since: now, missedAt: l.elapsed, dueAt: l.elapsed, young: s.young || isYoung(s.Member, now),
+		askAll: true,
+	}
 	switch {
 	case end == End{}:
 		s.dueAt += ResumeTimeout
