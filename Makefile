@@ -195,7 +195,7 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
 	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
 
-bench-crowd: build ## measure a meeting of four while 1,000 participants join it (2 min, requires root)
+bench-crowd: build ## measure a meeting of four while CROWD=500 listeners join it (2 min, requires root)
 	bench/crowd.sh
 
 bench-joins: build ## measure the CPU time per join while a room grows to 1,000 participants

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# 1,000 muted participants enter within a minute, while four others talk. They listen like the built-in page, and watch no video.
+# $CROWD muted participants enter within a minute, while four others talk. They listen like the built-in page, and watch
+# no video.
 # The node has core 0, and the clients have core 1.
 source "$(dirname "$0")/alone.sh"
 out=bench/out/crowd
 mkdir -p $out
 echo '{ramp: 1s, duration: 80s, layout: speaker, regions: [{name: paris, people: 4, cameras: 1, microphones: 4}]}' > $out/talkers.yaml
-echo '{ramp: 60s, duration: 15s, layout: audio, built_in_page: true, regions: [
-  {name: crowd, people: 1000, cameras: 1000, muted_cameras: 1000, microphones: 1000, muted_microphones: 1000}]}' > $out/crowd.yaml
+n=${CROWD:-500}
+echo "{ramp: 60s, duration: 15s, layout: audio, built_in_page: true, regions: [
+  {name: crowd, people: $n, cameras: $n, muted_cameras: $n, microphones: $n, muted_microphones: $n}]}" > $out/crowd.yaml
 taskset -c 0 bin/maille dev --regions paris > /dev/null &
 node=$!
 listening 7880
