@@ -193,6 +193,8 @@ func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
 	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)),
 		access == meetpb.Access_COLLEAGUES && p.Colleague:
 		return Admitted
+	case c.InForce(c.Lock): // a former host who was present; the hosts of a locked meeting see no waiting room
+		return Locked
 	}
 	return NeedsApproval
 }

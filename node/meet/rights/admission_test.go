@@ -52,6 +52,7 @@ func TestDecide(t *testing.T) {
 			Proof{AdmittedMs: made, SeenMs: Connected},
 			Admitted,
 		},
+		{"former host and a lock", Controls{Meeting: waiting, Lock: exemptHost}, former, Proof{}, Locked},
 		{"present under an alias", Controls{Meeting: link, Lock: exemptHost}, user, Proof{}, Admitted},
 		{"ended", Controls{Meeting: ended(3599)}, user, Proof{}, Ended},
 		{"ended an hour ago", Controls{Meeting: ended(3600)}, guest, Proof{}, Admitted},
