@@ -68,7 +68,7 @@ func (j *jury) observe(line string) {
 	j.presentCredentials()
 }
 
-// presentation is one request, and the check of its response.
+// presentation is an HTTP request that presents one credential on one route, with the check of its response.
 type presentation struct {
 	method, target, header string
 	check                  func(status int, body []byte)

@@ -1,8 +1,8 @@
 // Package meet is the meeting service: permanent links, a waiting room and the hosts' controls, on top of ordinary rooms.
 // It changes rooms only through the server API, and browsers get no administrative grant.
 //
-// Package rights is the one policy of who may do and see what. Package webapi asks it for every route, with the
-// credentials of the caller and the decisions of the hosts. The parts then only act:
+// Package rights decides all authorisation. Package webapi calls it for every route, with the caller's credentials and
+// the hosts' decisions. These packages implement the routes:
 //
 //   - admission: joins, the waiting room and phone callers
 //   - controls: what hosts do to a running meeting, and its enforcement

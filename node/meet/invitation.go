@@ -42,7 +42,9 @@ func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), er
 	if err := cmp.Or(err, c.Decode(&q)); err != nil {
 		return nil, err
 	}
-	if q.Attendance != nil && *q.Attendance && s.api.Restricted(c.Room) {
+	// A restriction that only an API call has set does not forbid the list, which v1.1.0 kept in that case.
+	configured := s.api.Deps.Config.Current().AllowedRegions(c.Room) != nil
+	if q.Attendance != nil && *q.Attendance && configured && s.api.Restricted(c.Room) {
 		return nil, webapi.ErrRestricted
 	}
 	return func(m *meetpb.Meeting) {

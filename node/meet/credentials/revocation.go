@@ -42,7 +42,8 @@ func (s Seat) Session(m *meetpb.Meeting) string {
 // Checker turns credentials into proofs for package rights.
 type Checker struct {
 	SignIn *signin.Service
-	// UserPassLife is the lifetime of a signed-in user's pass.
+	// UserPassLife is how long a signed-in user's pass is valid. A pass states only its expiry, so this dates its
+	// issue.
 	UserPassLife time.Duration
 }
 
