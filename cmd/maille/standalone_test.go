@@ -139,6 +139,8 @@ func TestOneServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ann.Close()
+	// With another port layout, lyon cannot guess where to ask for the rotated gossip key: enrolment must provide it.
+	slices.Reverse(all.ports[:5])
 	lyon, issuer := all.add("lyon-1"), &server{process: &process{name: "issuer"}, dir: t.TempDir()}
 	all.run(issuer, "node", "token", lyon.name, "--admin", paris.admin, "--listen", fmt.Sprintf("127.0.0.1:%d", all.ports[0]))
 	poll(t, "the command", func() bool { return joinCommand(issuer.log, lyon.name) != "" })

@@ -115,6 +115,12 @@ func (k *Keyring) InitialGossipKeys() cluster.GossipKeys {
 	return cluster.GossipKeys{Keyring: gossip, Digest: set.Digest, ID: GossipID(gossip[0]), Mismatch: k.exchange}
 }
 
+// GossipKeys returns the gossip keyring in use. Its first key encrypts.
+func (k *Keyring) GossipKeys() [][]byte {
+	_, gossip := k.current()
+	return slices.Clone(gossip)
+}
+
 // OnChange registers fn to be called after the token keys have changed. Call it before Start. fn must not block.
 func (k *Keyring) OnChange(fn func()) { k.onChange = append(k.onChange, fn) }
 
