@@ -179,7 +179,7 @@ bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on 
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
-	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed|BenchmarkDirect)$$' ./relay/link -stall-minutes 10 -all-baselines
+	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed)$$' ./relay/link -stall-minutes 10 -all-baselines
 
 bench-capacity: build ## find how many participants a node, or PEER=/path/to/livekit-server, carries on BUDGET=50 percent of a core; requires root
 	PEER='$(PEER)' BUDGET='$(BUDGET)' bench/capacity.sh $(ARGS)

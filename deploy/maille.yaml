@@ -250,9 +250,7 @@ capacity:
 
 # Links to the other nodes.
 links:
-  # Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to QUIC
-  # on paths that drop them. quic: always use QUIC, for networks that allow nothing else. QUIC
-  # takes more CPU time and carries much less video over a lossy path.
+  # Has no effect. Media between nodes travels over QUIC with both auto and quic.
   media: auto
 
 # Room settings. A room can have its own timeouts, max_participants and playout delays.

@@ -175,15 +175,18 @@ func printAdvice(w io.Writer, s *adminpb.StatusResponse) {
 }
 
 func media(lanes uint32) string {
-	if lanes == 0 {
+	switch lanes {
+	case 0:
 		return "direct"
+	case 1:
+		return "quic"
 	}
-	return "quic"
+	return fmt.Sprintf("quic*%d", lanes)
 }
 
 // printLinks prints one row for each link. Paired values are out/in. DEMAND is the bitrate of the requested tracks and
 // LIMIT is the estimated path capacity, both in Mbit/s. LATE counts retransmitted packets that arrived too late. MEDIA
-// is "quic" if the path drops direct datagrams or if links.media forces QUIC.
+// shows the number of QUIC connections if there are several, and "direct" only for a node of an older release.
 func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 	fmt.Fprintf(w, "links from %s (paired values are out/in)\n", s.Self)
 	err := table(w, "PEER RTT LOSS QUEUE DEMAND LIMIT MEDIA STREAMS BYTES REPAIRS LATE LOST", func(row func(...any)) {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -12,7 +13,19 @@ func (s *Service) ownProblems() (out []*adminpb.Problem) {
 	for _, source := range s.cfg.Problems {
 		out = append(out, source()...)
 	}
-	return out
+	return append(out, windowProblems(s.mesh.Links().WindowErr())...)
+}
+
+// windowProblems warns if a program that embeds the node has changed the version of quic-go to one that links cannot
+// tune.
+func windowProblems(err error) []*adminpb.Problem {
+	if err == nil {
+		return nil
+	}
+	return []*adminpb.Problem{{
+		Text: fmt.Sprintf("lossy links carry little video, because this build's quic-go is not supported (%v)", err),
+		Next: "build the program with the version of quic-go in maille's go.mod",
+	}}
 }
 
 // mergeProblems lists each problem once, however many nodes report it. A problem that names no node gets the names of

@@ -177,8 +177,8 @@ func (m *Mesh) Start(keys GossipKeys) error {
 		return err
 	}
 	links, err := link.Listen(link.Config{
-		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, QUICOnly: c.Links.Media == config.QUIC,
-		Faults: m.cfg.Faults,
+		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, Faults: m.cfg.Faults,
+		ListenAnyPort: func() (net.PacketConn, error) { return m.cfg.Net.ListenPacket("udp", c.BindAddr(0)) },
 	})
 	if err != nil {
 		return errors.Join(err, socket.Close())

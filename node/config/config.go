@@ -116,7 +116,7 @@ const (
 
 // Links configures the links between nodes.
 type Links struct {
-	Media string `yaml:"media"` // Auto or QUIC
+	Media string `yaml:"media"` // Auto or QUIC, which mean the same
 }
 
 // Values of Links.Media.

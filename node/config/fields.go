@@ -257,7 +257,7 @@ var meshFields = []Field{
 	},
 	{
 		Key: "links.media", Example: "auto", ptr: func(c *Config) any { return &c.Links.Media },
-		Doc: "Transport for media between nodes. auto: encrypted UDP datagrams, with a fallback to QUIC\non paths that drop them. quic: always use QUIC, for networks that allow nothing else. QUIC\ntakes more CPU time and carries much less video over a lossy path.",
+		Doc: "Has no effect. Media between nodes travels over QUIC with both auto and quic.",
 	},
 }
 

@@ -2327,7 +2327,7 @@ type LinkStatus struct {
 	Up              bool                   `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"`
 	RttMs           float64                `protobuf:"fixed64,4,opt,name=rtt_ms,json=rttMs,proto3" json:"rtt_ms,omitempty"`
 	Loss            float64                `protobuf:"fixed64,5,opt,name=loss,proto3" json:"loss,omitempty"`  // fraction of the last few hundred datagrams that were lost
-	Lanes           uint32                 `protobuf:"varint,6,opt,name=lanes,proto3" json:"lanes,omitempty"` // 1 if media is sent over QUIC, 0 if it is sent as direct UDP datagrams
+	Lanes           uint32                 `protobuf:"varint,6,opt,name=lanes,proto3" json:"lanes,omitempty"` // QUIC connections that carry the outgoing media; older releases report 0 for plain UDP
 	PacketsOut      uint64                 `protobuf:"varint,7,opt,name=packets_out,json=packetsOut,proto3" json:"packets_out,omitempty"`
 	PacketsIn       uint64                 `protobuf:"varint,8,opt,name=packets_in,json=packetsIn,proto3" json:"packets_in,omitempty"`
 	BytesOut        uint64                 `protobuf:"varint,9,opt,name=bytes_out,json=bytesOut,proto3" json:"bytes_out,omitempty"`

@@ -30,7 +30,7 @@ type Hello_Kind int32
 const (
 	Hello_KIND_UNSPECIFIED Hello_Kind = 0
 	Hello_KIND_CONTROL     Hello_Kind = 1 // the control stream; one per session
-	Hello_KIND_LANE        Hello_Kind = 2 // a separate connection for video inside QUIC
+	Hello_KIND_LANE        Hello_Kind = 2 // a separate connection for media
 	Hello_KIND_CHANNEL     Hello_Kind = 3 // an ordered channel whose messages are opaque to the link
 )
 
@@ -90,15 +90,15 @@ type Hello struct {
 	Session uint64 `protobuf:"fixed64,5,opt,name=session,proto3" json:"session,omitempty"`
 	// Channel name, for KIND_CHANNEL.
 	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
-	// With KIND_CONTROL: the sender can receive media in plain UDP datagrams instead of QUIC.
-	Direct bool `protobuf:"varint,7,opt,name=direct,proto3" json:"direct,omitempty"`
-	// The sender does not depend on a connection of KIND_LANE. Without one, any video that it does not
-	// send as plain UDP datagrams goes in DATAGRAM frames on this connection.
+	// The sender does not depend on a connection of KIND_LANE. Without one, its media goes in DATAGRAM
+	// frames on this connection.
 	OneConnection bool `protobuf:"varint,8,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
-	// The sender decodes forward error correction in plain UDP datagrams.
-	Fec bool `protobuf:"varint,9,opt,name=fec,proto3" json:"fec,omitempty"`
-	// The sender also decodes it in DATAGRAM frames.
-	FecInQuic     bool `protobuf:"varint,10,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
+	// The sender decodes forward error correction in DATAGRAM frames.
+	FecInQuic bool `protobuf:"varint,10,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
+	// How many connections of KIND_LANE the sender supports. Older releases send 0, and support one.
+	Lanes uint32 `protobuf:"varint,11,opt,name=lanes,proto3" json:"lanes,omitempty"`
+	// With KIND_LANE: which of those connections this is, starting at 0.
+	Lane          uint32 `protobuf:"varint,12,opt,name=lane,proto3" json:"lane,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,23 +175,9 @@ func (x *Hello) GetChannel() string {
 	return ""
 }
 
-func (x *Hello) GetDirect() bool {
-	if x != nil {
-		return x.Direct
-	}
-	return false
-}
-
 func (x *Hello) GetOneConnection() bool {
 	if x != nil {
 		return x.OneConnection
-	}
-	return false
-}
-
-func (x *Hello) GetFec() bool {
-	if x != nil {
-		return x.Fec
 	}
 	return false
 }
@@ -203,6 +189,20 @@ func (x *Hello) GetFecInQuic() bool {
 	return false
 }
 
+func (x *Hello) GetLanes() uint32 {
+	if x != nil {
+		return x.Lanes
+	}
+	return 0
+}
+
+func (x *Hello) GetLane() uint32 {
+	if x != nil {
+		return x.Lane
+	}
+	return 0
+}
+
 // The response to a Hello of KIND_CONTROL or KIND_LANE.
 type Welcome struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -211,14 +211,12 @@ type Welcome struct {
 	Session uint64                 `protobuf:"fixed64,3,opt,name=session,proto3" json:"session,omitempty"`
 	// If not empty, the connection was rejected for this reason.
 	Refused string `protobuf:"bytes,4,opt,name=refused,proto3" json:"refused,omitempty"`
-	// Both nodes send media in plain UDP datagrams. Only true if the Hello offered it.
-	Direct bool `protobuf:"varint,5,opt,name=direct,proto3" json:"direct,omitempty"`
 	// Same meaning as Hello.one_connection.
 	OneConnection bool `protobuf:"varint,6,opt,name=one_connection,json=oneConnection,proto3" json:"one_connection,omitempty"`
-	// Same meaning as Hello.fec.
-	Fec bool `protobuf:"varint,7,opt,name=fec,proto3" json:"fec,omitempty"`
 	// Same meaning as Hello.fec_in_quic.
-	FecInQuic     bool `protobuf:"varint,8,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
+	FecInQuic bool `protobuf:"varint,8,opt,name=fec_in_quic,json=fecInQuic,proto3" json:"fec_in_quic,omitempty"`
+	// Same meaning as Hello.lanes.
+	Lanes         uint32 `protobuf:"varint,9,opt,name=lanes,proto3" json:"lanes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -281,23 +279,9 @@ func (x *Welcome) GetRefused() string {
 	return ""
 }
 
-func (x *Welcome) GetDirect() bool {
-	if x != nil {
-		return x.Direct
-	}
-	return false
-}
-
 func (x *Welcome) GetOneConnection() bool {
 	if x != nil {
 		return x.OneConnection
-	}
-	return false
-}
-
-func (x *Welcome) GetFec() bool {
-	if x != nil {
-		return x.Fec
 	}
 	return false
 }
@@ -307,6 +291,13 @@ func (x *Welcome) GetFecInQuic() bool {
 		return x.FecInQuic
 	}
 	return false
+}
+
+func (x *Welcome) GetLanes() uint32 {
+	if x != nil {
+		return x.Lanes
+	}
+	return 0
 }
 
 // One message on the control stream.
@@ -1224,7 +1215,7 @@ var File_link_control_proto protoreflect.FileDescriptor
 
 const file_link_control_proto_rawDesc = "" +
 	"\n" +
-	"\x12link/control.proto\x12\vmaille.link\"\x80\x03\n" +
+	"\x12link/control.proto\x12\vmaille.link\"\x8c\x03\n" +
 	"\x05Hello\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.maille.link.Hello.KindR\x04kind\x12\x1f\n" +
 	"\vversion_min\x18\x02 \x01(\rR\n" +
@@ -1233,26 +1224,26 @@ const file_link_control_proto_rawDesc = "" +
 	"versionMax\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x18\n" +
 	"\asession\x18\x05 \x01(\x06R\asession\x12\x18\n" +
-	"\achannel\x18\x06 \x01(\tR\achannel\x12\x16\n" +
-	"\x06direct\x18\a \x01(\bR\x06direct\x12%\n" +
-	"\x0eone_connection\x18\b \x01(\bR\roneConnection\x12\x10\n" +
-	"\x03fec\x18\t \x01(\bR\x03fec\x12\x1e\n" +
+	"\achannel\x18\x06 \x01(\tR\achannel\x12%\n" +
+	"\x0eone_connection\x18\b \x01(\bR\roneConnection\x12\x1e\n" +
 	"\vfec_in_quic\x18\n" +
-	" \x01(\bR\tfecInQuic\"O\n" +
+	" \x01(\bR\tfecInQuic\x12\x14\n" +
+	"\x05lanes\x18\v \x01(\rR\x05lanes\x12\x12\n" +
+	"\x04lane\x18\f \x01(\rR\x04lane\"O\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_CONTROL\x10\x01\x12\r\n" +
 	"\tKIND_LANE\x10\x02\x12\x10\n" +
-	"\fKIND_CHANNEL\x10\x03\"\xdc\x01\n" +
+	"\fKIND_CHANNEL\x10\x03J\x04\b\a\x10\bJ\x04\b\t\x10\n" +
+	"\"\xd4\x01\n" +
 	"\aWelcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x18\n" +
 	"\asession\x18\x03 \x01(\x06R\asession\x12\x18\n" +
-	"\arefused\x18\x04 \x01(\tR\arefused\x12\x16\n" +
-	"\x06direct\x18\x05 \x01(\bR\x06direct\x12%\n" +
-	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\x12\x10\n" +
-	"\x03fec\x18\a \x01(\bR\x03fec\x12\x1e\n" +
-	"\vfec_in_quic\x18\b \x01(\bR\tfecInQuic\"\x9b\x04\n" +
+	"\arefused\x18\x04 \x01(\tR\arefused\x12%\n" +
+	"\x0eone_connection\x18\x06 \x01(\bR\roneConnection\x12\x1e\n" +
+	"\vfec_in_quic\x18\b \x01(\bR\tfecInQuic\x12\x14\n" +
+	"\x05lanes\x18\t \x01(\rR\x05lanesJ\x04\b\x05\x10\x06J\x04\b\a\x10\b\"\x9b\x04\n" +
 	"\aControl\x12-\n" +
 	"\x06demand\x18\x01 \x01(\v2\x13.maille.link.DemandH\x00R\x06demand\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.link.OpenedH\x00R\x06opened\x120\n" +

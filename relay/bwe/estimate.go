@@ -46,6 +46,7 @@ type Estimator struct {
 	lastReport  int64
 	ready       bool
 	limited     bool // the cap was set by Limit, and no queueing has been detected since
+	buffer      buffer
 	stall       stallDetector
 	transit     transit
 	train       train
@@ -418,7 +419,7 @@ func (e *Estimator) Limit(now int64) {
 		return
 	}
 	e.capacity = max(e.rate.mean(), e.floor())
-	e.limited = e.limited || e.cap == 0
+	e.limited, e.buffer.depthAtLimit = e.limited || e.cap == 0, int64(e.queue)
 	if e.cutAt = now; e.cap == 0 || e.cap > e.capacity || e.client.start == 0 {
 		e.cap = e.capacity
 	}

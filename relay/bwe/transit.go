@@ -20,12 +20,7 @@ type transit struct {
 // Transit records the one-way delay (receiver's clock minus sender's clock) of a packet that was not held up by either
 // process. The measurement serves as an upper bound on the estimated queueing delay.
 func (e *Estimator) Transit(now, delay int64) {
-	e.BoundQueue(now, delay-e.transit.base.add(now, delay))
-}
-
-// BoundQueue records that the path's queueing delay is at most bound nanoseconds.
-func (e *Estimator) BoundQueue(now, bound int64) {
-	e.transit.queue, e.transit.at = max(float64(bound), 0), now
+	e.transit.queue, e.transit.at = float64(delay-e.transit.base.add(now, delay)), now
 }
 
 // bound returns an upper bound on the queueing delay, or infinity if there is no recent measurement.

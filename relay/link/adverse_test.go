@@ -103,23 +103,3 @@ func TestShortQueueIsNotFlooded(t *testing.T) {
 		}
 	})
 }
-
-// The link uses the full rate of a traffic policer with almost no queue, and most packets arrive.
-func TestAdaptsToTrafficPolicer(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
-	if raceEnabled {
-		t.Skip("performance test; not useful with the race detector")
-	}
-	synctest.Test(t, func(t *testing.T) {
-		ld := load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: 6 * time.Second, measured: 20 * time.Second}
-		x := deliver(t, conditions{Delay: 30 * ms, Rate: 15e6, Queue: 5000}, ld, nil)
-		x.log(t)
-		lost := float64(x.dropped) / float64(x.dropped+int(x.a.Arrived))
-		// Depending on goroutine scheduling, loss is 21 to 27% with path.LossTrial, compared with 73% without it.
-		if lost > .45 || x.video.share() < .5 || x.audio.share() < .99 {
-			t.Errorf("%.0f%% lost, video %v, audio %v", 100*lost, &x.video, &x.audio)
-		}
-	})
-}

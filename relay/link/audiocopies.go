@@ -1,7 +1,6 @@
 package link
 
 import (
-	"strings"
 	"time"
 
 	"maille/relay/wire"
@@ -47,11 +46,6 @@ func (d *audioCopies) adapt(loss float64) {
 // add schedules copies of a packet that was just added to a bundle.
 func (d *audioCopies) add(e entry, prev uint16, hasPrev bool, now int64) {
 	if d.perPacket == 0 {
-		return
-	}
-	// RED already repeats the previous packet. In a congestion window that it shares with video, copying it would take as
-	// much as the lowest layer needs.
-	if s := e.out.s; !s.isDirect() && s.videoFrames() == &s.frames && strings.EqualFold(e.out.track.Mime(), "audio/red") {
 		return
 	}
 	e.p.Retain()
@@ -100,7 +94,7 @@ func (d *audioCopies) beforeVideo(now int64, withAudio bool) bool {
 }
 
 // addAudioCopies adds as many due copies to the bundle as fit.
-func (b *bundler) addAudioCopies(bundle *wire.Bundle, now int64) {
+func (b *bundler) addAudioCopies(bundle *wire.Bundle, via *lane, now int64) {
 	for !bundle.Full() {
 		e := b.copies.pop(now)
 		if e.p == nil {
@@ -110,7 +104,7 @@ func (b *bundler) addAudioCopies(bundle *wire.Bundle, now int64) {
 		if again {
 			e.p.Retain()
 		}
-		if !b.add(bundle, e) {
+		if !b.add(bundle, e, via) {
 			if again {
 				e.p.Release()
 			}

@@ -18,26 +18,21 @@ type bundler struct {
 	// is pending.
 	secondHalf       wire.Frame
 	secondHalfPacket *relay.Packet
+	secondHalfLane   int
 	limiter          path.Limiter // enforces the link's rate limit
-	pace             path.Limiter // paces direct datagrams
-	pacedAt          int64        // when pace was last updated
-	tails            tailProbes
+	pace             path.Limiter
+	pacedAt          int64 // when pace was last updated
 	copies           audioCopies
-	out              directSender
 	coalescer        coalescer
-	lastSize         int // size of the last datagram, in bytes
 	// coalescing is set while the step method is waiting for more audio packets to batch.
 	coalescing bool
 	now        int64 // time of the current step
-	// heldSince is the time at which a full QUIC send queue became the only thing blocking packets, or 0 if packets are
-	// not blocked.
-	heldSince int64
 }
 
 // bundle sends queued packets until the session ends, packing them into as few datagrams as possible. It never waits
 // for more packets to fill a datagram, except when the audio packet rate is high (see coalescer).
 func (s *Session) bundle() {
-	b := &bundler{s: s, out: directSender{s: s}}
+	b := &bundler{s: s}
 	defer b.release()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -51,15 +46,25 @@ func (s *Session) bundle() {
 		for s.ctx.Err() == nil {
 			now := relay.Now()
 			wait, more := b.step(now)
-			extraWait := min(b.sendTailProbe(now), b.sendParity(now))
+			extraWait := b.sendRedundancy(now)
 			if more || extraWait == 0 {
 				continue
 			}
-			b.out.flush()
 			timer.Reset(min(wait, extraWait))
 			break
 		}
 	}
+}
+
+// sendRedundancy sends the tail loss probes and parity that are due, and returns how long to wait before the next call.
+func (b *bundler) sendRedundancy(now int64) time.Duration {
+	wait := idleWait
+	for i := range b.s.lanes.open {
+		if l := b.s.lanes.open[i].Load(); l != nil {
+			wait = min(wait, l.sendTailProbe(now), b.sendParity(l, now))
+		}
+	}
+	return wait
 }
 
 // idleWait is how long the bundler sleeps when it has nothing to do until a new packet is queued.
@@ -77,85 +82,83 @@ const (
 func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	s := b.s
 	b.now = now
-	pending, direct := b.hasPending(), s.isDirect()
+	pending := b.hasPending()
 	if !pending {
 		wait = b.coalesceWait(now)
 	}
-	if b.coalescing = wait > 0; b.coalescing {
-		b.heldSince = 0
+	b.coalescing = wait > 0
+	if b.coalescing {
 		return wait, false
 	}
-	held := b.heldFor(pending, direct, now)
-	audio := b.nextAudio()
+	held, audio, primary := b.heldFor(now), b.nextAudio(), s.lanes.primary()
+	via := primary
+	if audio.p == nil && pending && held == 0 {
+		via = b.nextLane(now)
+	}
+	if held == 0 && !via.acceptsVideo() {
+		held = roomPollInterval
+	}
 	switch {
-	case audio.p != nil && !direct && !s.frames.acceptsAudio():
+	case audio.p != nil && !via.acceptsAudio():
 		return b.keepAudio(audio, now)
 	case audio.p == nil && !pending:
 		return idleWait, false
 	case audio.p == nil && held > 0:
 		return max(time.Duration(held), time.Millisecond), false
 	}
-	limit, withParity := b.maxDatagram(direct, now), s.parity.active(direct)
+	limit, withParity := b.maxDatagram(via), via.hasParity()
 	if withParity {
 		limit -= fec.Overhead
 	}
 	bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, limit)
 	b.copies.adapt(s.sent.Loss())
 	for ; audio.p != nil; audio = b.nextAudio() {
-		if !b.add(&bundle, audio) {
+		if !b.add(&bundle, audio, via) {
 			b.leftoverAudio, b.coalescer.perDatagram = audio, bundle.Frames()
 			break
 		}
 	}
-	// Audio and video share datagrams, unless they use different connections.
-	shared := direct || s.videoFrames() == &s.frames
-	if (shared || s.frames.hasRoom(now)) && b.copies.beforeVideo(now, bundle.Frames() > 0) {
-		b.addAudioCopies(&bundle, now)
+	if via == primary && b.copies.beforeVideo(now, bundle.Frames() > 0) {
+		b.addAudioCopies(&bundle, via, now)
 	}
 	audioFrames := bundle.Frames()
-	if held == 0 && (shared || audioFrames == 0) {
-		b.fill(&bundle, now)
+	if held == 0 {
+		b.fill(&bundle, via, now)
 	}
 	audioOnly := bundle.Frames() == audioFrames
 	if bundle.Frames() == 0 {
 		freeDatagram(bundle.Seal(0))
-		return idleWait, false
+		return blockedWait, false // the packets were too old, or their lane has just changed
 	}
-	if shared {
-		b.addAudioCopies(&bundle, now)
+	if via == primary {
+		b.addAudioCopies(&bundle, via, now)
 	}
 	b.copies.datagrams++
 	if withParity {
-		s.parity.protect(&bundle, !audioOnly, now)
-	} else if worthPadding(bundle.Len(), b.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.hasPending() {
-		bundle.Pad(b.lastSize)
+		via.protect(&bundle, !audioOnly, now)
+	} else if worthPadding(bundle.Len(), via.lastSize, limit) && s.sent.Loss() < padBelowLoss && b.hasPending() {
+		bundle.Pad(via.lastSize)
 	}
-	b.lastSize = bundle.Len()
-	b.send(&bundle, s.route(direct, audioOnly), now)
+	via.lastSize = bundle.Len()
+	b.send(&bundle, via, now)
 	return 0, true
 }
 
-// route returns the connection for a bundle, or nil for a direct datagram.
-func (s *Session) route(direct, audioOnly bool) *datagramFrames {
-	switch {
-	case direct:
-		return nil
-	case audioOnly:
-		return &s.frames
+// nextLane returns the lane of the next repair or video packet.
+func (b *bundler) nextLane(now int64) *lane {
+	if b.secondHalfPacket != nil {
+		return b.s.lanes.get(b.secondHalfLane)
 	}
-	return s.videoFrames()
+	b.leftover = b.next(now)
+	if b.leftover.p == nil {
+		return b.s.lanes.primary()
+	}
+	return b.s.lanes.route(b.leftover.out, now)
 }
 
 // maxDatagram returns the size of the largest datagram that may be sent.
-func (b *bundler) maxDatagram(direct bool, now int64) int {
-	size := b.s.sent.MaxSize(now)
-	switch {
-	case !direct:
-		return min(size, smallDatagram)
-	case b.s.direct.small.Load():
-		return min(size, smallDirect)
-	}
-	return size
+func (b *bundler) maxDatagram(via *lane) int {
+	return min(b.s.sent.SteadySize(), via.conn.DatagramSize())
 }
 
 // If another datagram follows immediately, a datagram is padded by up to maxPadding bytes (2%) to match the size of the
@@ -167,7 +170,7 @@ const (
 )
 
 // worthPadding reports whether a datagram should be padded to the size of the previous one. The previous size can
-// exceed the limit if media has just fallen back to QUIC.
+// exceed the limit if the datagram size has just been reduced.
 func worthPadding(size, last, limit int) bool { return last-size <= maxPadding && last <= limit }
 
 // hasPending reports whether another repair or video packet is ready to be sent.
@@ -194,10 +197,10 @@ func (b *bundler) nextAudio() entry {
 	return e
 }
 
-// fill adds as many repair and video packets to the bundle as fit.
-func (b *bundler) fill(bundle *wire.Bundle, now int64) {
+// fill adds repair and video packets to the bundle, until one does not fit or belongs to another lane.
+func (b *bundler) fill(bundle *wire.Bundle, via *lane, now int64) {
 	if b.secondHalfPacket != nil {
-		if !bundle.Add(&b.secondHalf) {
+		if b.s.lanes.get(b.secondHalfLane) != via || !bundle.Add(&b.secondHalf) {
 			return
 		}
 		b.endSecondHalf()
@@ -207,7 +210,7 @@ func (b *bundler) fill(bundle *wire.Bundle, now int64) {
 		if e.p == nil {
 			return
 		}
-		if !b.add(bundle, e) {
+		if b.s.lanes.route(e.out, now) != via || !b.add(bundle, e, via) {
 			b.leftover = e
 			return
 		}
@@ -229,7 +232,7 @@ func (b *bundler) next(now int64) entry {
 
 // add adds a packet to the bundle and releases the packet. A packet that is too large for any datagram is split, and
 // only its first half is added. add returns false if the packet does not fit into this bundle.
-func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
+func (b *bundler) add(bundle *wire.Bundle, e entry, via *lane) bool {
 	var f wire.Frame
 	f.From(e.p, e.out.handle)
 	f.Omitted = e.out.omittedBefore(e.p)
@@ -237,10 +240,11 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 	if bundle.Left() < f.Size(false)+maxChainFields && bundle.Frames() > 0 {
 		return false
 	}
+	e.out.sentAt = b.now
 	if !e.repair {
 		f.Prev, f.HasPrev, f.HasSSRC = e.out.noteSent(e.p)
 		if e.out.track.Kind() == relay.Video {
-			b.noteTail(&f)
+			via.noteTail(&f, b.now)
 		}
 	}
 	if f.HasSSRC && f.HasPrev && !bundle.Holds(&f) {
@@ -264,7 +268,7 @@ func (b *bundler) add(bundle *wire.Bundle, e entry) bool {
 		return false
 	}
 	e.out.countSent(e)
-	b.secondHalf, b.secondHalfPacket = second, e.p
+	b.secondHalf, b.secondHalfPacket, b.secondHalfLane = second, e.p, e.out.lane
 	return true
 }
 
@@ -286,8 +290,6 @@ func (b *bundler) endSecondHalf() {
 }
 
 func (b *bundler) release() {
-	defer b.out.stop() // even if flush panics, because the session waits for the helper
-	b.out.flush()
 	b.copies.waiting.release()
 	for _, p := range []*relay.Packet{b.leftover.p, b.leftoverAudio.p, b.secondHalfPacket} {
 		if p != nil {
@@ -296,70 +298,25 @@ func (b *bundler) release() {
 	}
 }
 
-// heldFor returns how many nanoseconds repairs and video must wait because of the link's rate limit, direct datagram
-// pacing or a full QUIC send queue. It returns 0 if they can be sent now.
-func (b *bundler) heldFor(pending, direct bool, now int64) int64 {
-	held := b.limitWait(now)
-	if held == 0 && direct {
-		if now-b.pacedAt >= paceInterval {
-			b.pacedAt = now
-			b.pace.Set(b.directPace(), directBurst, now)
-		}
-		held = b.pace.Wait(now)
-	}
-	full := held == 0 && pending && !direct && !b.s.videoFrames().hasRoom(now)
-	if b.heldSince != 0 {
-		b.s.shedding.heldByQUIC.Add(now - b.heldSince)
-	}
-	if b.heldSince = 0; full {
-		b.heldSince, held = now, framesPollInterval
-	}
-	return held
-}
-
-// limitWait returns how long the link's rate limit delays repairs and video, or 0 if they can be sent now.
-func (b *bundler) limitWait(now int64) int64 {
-	rate := b.s.sent.RateCap()
-	if b.s.queue.replaying.Load() > 0 {
-		if pace := b.replayPace(); rate == 0 || pace < rate {
-			rate = pace
-		}
-	}
-	if rate == 0 {
-		b.limiter = path.Limiter{}
-		return 0
-	}
-	b.limiter.Set(rate, max(minBurst, rate*0.005), now)
-	return b.limiter.Wait(now)
-}
-
-// minBurst is the minimum burst size in bytes, regardless of the rate limit.
-const minBurst = 4 * wire.MaxDatagram
-
-// send sends the bundle on a connection, or as a direct datagram if via is nil.
-func (b *bundler) send(bundle *wire.Bundle, via *datagramFrames, now int64) {
+func (b *bundler) send(bundle *wire.Bundle, via *lane, now int64) {
 	s := b.s
 	size := bundle.Len() + path.Overhead
 	s.delay.measureWithMedia(size, now)
-	d := bundle.Seal(s.sent.NoteSent(size, via != nil && via.holds(), now))
+	d := bundle.Seal(s.sent.NoteSent(size, !via.conn.WindowOpen(), now))
 	s.counters.sent.packets.Add(uint64(bundle.Frames()))
 	b.transmit(d, via, now)
 }
 
 // transmit sends a datagram allocated by newDatagram, and charges it to the rate limit and the pacer.
-func (b *bundler) transmit(d []byte, via *datagramFrames, now int64) {
+func (b *bundler) transmit(d []byte, via *lane, now int64) {
 	s, size := b.s, len(d)+path.Overhead
 	if b.limiter.Limits() {
 		b.limiter.Take(size, now)
 	}
+	b.pace.Take(size, now)
 	s.counters.sent.datagrams.Add(1)
 	s.counters.sent.bytes.Add(uint64(len(d)))
-	if via != nil {
-		if !via.trySend(d) {
-			s.counters.drops.Add(relay.DropSend)
-		}
-		return
+	if !via.trySend(d) {
+		s.counters.drops.Add(relay.DropSend)
 	}
-	b.pace.Take(size, now)
-	b.out.add(d)
 }

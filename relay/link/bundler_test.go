@@ -21,12 +21,12 @@ func TestBlockedAudioIsDroppedAfterTimeout(t *testing.T) {
 	}
 }
 
-// Padding never takes a datagram over the size limit, which is lower after media falls back to QUIC.
+// Padding never takes a datagram over the size limit, which is lower after the datagram size has been reduced.
 func TestPaddingStaysBelowTheLimit(t *testing.T) {
 	for _, c := range []struct {
 		size, last, limit int
 		want              bool
-	}{{1180, 1190, 1200, true}, {1100, 1190, 1200, false}, {1160, 1180, smallDatagram, false}, {1150, 1160, smallDatagram, true}} {
+	}{{1180, 1190, 1200, true}, {1100, 1190, 1200, false}, {1160, 1180, 1163, false}, {1150, 1160, 1163, true}} {
 		if got := worthPadding(c.size, c.last, c.limit); got != c.want {
 			t.Errorf("%d bytes after %d of at most %d: %v", c.size, c.last, c.limit, got)
 		}

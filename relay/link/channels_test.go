@@ -143,15 +143,13 @@ func TestStalledChannelsAffectNeitherMediaNorOtherChannels(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		stalled int
-		way     func(*Config)
 	}{
-		{"one, direct", 1, func(*Config) {}},
-		{"ten, direct", 10, func(*Config) {}},
-		{"one, in QUIC", 1, inQUIC},
+		{"one", 1},
+		{"ten", 10},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				p := newPair(t, conditions{Delay: 10 * ms}, c.way)
+				p := newPair(t, conditions{Delay: 10 * ms})
 				defer p.stop()
 				sa, sb := p.sessions(t)
 				origin, here := p.track("TR_v", relay.Video)

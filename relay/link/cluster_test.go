@@ -127,7 +127,7 @@ func startNode(t testing.TB, n *network, id Identity, name, ip string, change ..
 		t: t, name: name, host: n.host(ip),
 		tracks: make(map[relay.TrackID]*track.Track), messages: make(map[string][]string),
 	}
-	cfg := Config{Self: name, Conn: nd.host, TLS: id, Handler: nd}
+	cfg := Config{Self: name, Conn: nd.host, TLS: id, Handler: nd, ListenAnyPort: nd.host.listenAnyPort}
 	for _, f := range change {
 		f(&cfg)
 	}
@@ -214,15 +214,6 @@ func (n *node) counts() (ups, downs int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.ups), len(n.downs)
-}
-
-// inQUIC turns direct datagrams off.
-func inQUIC(c *Config) { c.QUICOnly = true }
-
-// bothTransports runs f once with direct datagrams and once with DATAGRAM frames.
-func bothTransports(t *testing.T, f func(t *testing.T, way func(*Config))) {
-	t.Run("direct", func(t *testing.T) { f(t, func(*Config) {}) })
-	t.Run("in QUIC", func(t *testing.T) { f(t, inQUIC) })
 }
 
 // pair is two connected nodes, a and b.

@@ -86,10 +86,6 @@ func (s *Session) handleControl(m *linkpb.Control) error {
 		if u := s.incoming.get(b.Stats.Handle); u != nil {
 			u.peerShed.Store(b.Stats.Shed)
 		}
-	case *linkpb.Control_Lanes:
-		if b.Lanes.Want > 0 {
-			s.video.dial()
-		}
 	}
 	return nil
 }

@@ -2,10 +2,12 @@ package link
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maille/relay/link/quicio"
 	"maille/relay/wire"
 )
 
@@ -50,13 +52,9 @@ func TestSessionWithMinimumMTU(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	bothTransports(t, sessionWithMinimumMTU)
-}
-
-func sessionWithMinimumMTU(t *testing.T, way func(*Config)) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 8, videoPPS: 125, size: 1198, audios: 3, warm: 5 * time.Second, measured: 5 * time.Second}
-		x := deliver(t, conditions{Delay: 20 * ms, MTU: smallPacket + 28}, ld, nil, way)
+		x := deliver(t, conditions{Delay: 20 * ms, MTU: quicio.MinPacketSize + 28}, ld, nil)
 		x.log(t)
 		if x.video.share() < 1 || x.audio.share() < 1 {
 			t.Errorf("video %v, audio %v", &x.video, &x.audio)
@@ -78,10 +76,12 @@ func TestSizeStaysUnderLoss(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ld := load{videos: 8, videoPPS: 125, size: 1198, audios: 8, warm: time.Second, measured: 10 * time.Second}
-			size := wire.MaxDatagram
-			deliver(t, c, ld, func(p *pair, _ time.Duration) { size = min(size, p.a.Session("b").sent.SteadySize()) })
-			if size != wire.MaxDatagram {
-				t.Errorf("datagrams of %d bytes", size)
+			var sizes []int
+			deliver(t, c, ld, func(p *pair, _ time.Duration) {
+				sizes = slices.Compact(append(sizes, p.a.Session("b").sent.SteadySize()))
+			})
+			if !slices.IsSorted(sizes) || sizes[len(sizes)-1] != wire.MaxDatagram {
+				t.Errorf("datagrams of %v bytes", sizes)
 			}
 		})
 	}

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maille/relay/wire"
 )
 
 // Both nodes measure the network RTT correctly, even if their clocks differ.
@@ -16,12 +18,11 @@ func TestRTTMeasurement(t *testing.T) {
 		if a.RTT() != 40*ms || b.RTT() != 40*ms {
 			t.Errorf("round trips of %v and %v", a.RTT(), b.RTT())
 		}
-		const ahead = int64(time.Hour) // b's clock offset
-		a.delay.rtt.Store(0)
-		now := int64(time.Minute)
-		a.delay.handle(now+ahead-int64(30*ms), ahead+int64(10*ms), now, now)
-		if a.RTT() != 40*ms {
-			t.Errorf("round trip of %v with clocks that differ", a.RTT())
-		}
 	})
+	s := bareSession(t)
+	const ahead, arrived = int64(time.Hour), 1 // the peer's clock offset, and what bareConn finds
+	m := wire.Transit{Packet: 1, Sent: arrived + ahead - int64(30*ms), Yours: ahead + int64(10*ms)}
+	if err := s.delay.handle(wire.AppendTransit(nil, m), arrived, arrived); err != nil || s.RTT() != 40*ms {
+		t.Errorf("round trip of %v with clocks that differ: %v", s.RTT(), err)
+	}
 }

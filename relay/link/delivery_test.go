@@ -296,50 +296,12 @@ func TestDeliveryUnderLoss(t *testing.T) {
 	}
 }
 
-// With DATAGRAM frames, throughput is limited by QUIC's congestion control. On a lossless path everything is delivered.
-// On a lossy path little video gets through, but audio does.
-func TestDeliveryInQUIC(t *testing.T) {
-	fasttest.OnlyIfFull(t)
-	if testing.Short() {
-		t.Skip("slow")
-	}
-	for _, c := range []struct {
-		loss float64
-		// runs is the number of runs, of which the median is checked. Which packets are lost depends on goroutine
-		// scheduling. At 5% loss, one run in 25 shrinks the congestion window below the audio's rate for a second.
-		runs int
-	}{{0, 1}, {.01, 3}, {.05, 9}} {
-		t.Run(fmt.Sprint(c.loss), func(t *testing.T) {
-			good := 0
-			for run := 0; run < c.runs && good <= c.runs/2; run++ {
-				synctest.Test(t, func(t *testing.T) {
-					x := deliver(t, conditions{Delay: 50 * ms, Loss: c.loss}, meeting, nil, inQUIC)
-					x.log(t)
-					if x.audio.share() >= .995 && x.audio.at(.95) <= 300*ms {
-						good++
-					}
-					if c.loss == 0 && (x.video.share() < 1 || x.video.at(.99) > 60*ms) {
-						t.Errorf("video %v", &x.video)
-					}
-				})
-			}
-			if good <= c.runs/2 {
-				t.Errorf("99.5%% of the audio arrived, with a p95 within 300 ms, in only %d of %d runs", good, c.runs)
-			}
-		})
-	}
-}
-
 // When the bottleneck rate is below the offered rate, audio is still delivered and the bottleneck queue stays short.
 func TestDeliveryThroughBottleneck(t *testing.T) {
 	fasttest.OnlyIfFull(t)
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	bothTransports(t, deliveryThroughBottleneck)
-}
-
-func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 	for _, c := range []struct {
 		name string
 		c    conditions
@@ -362,7 +324,7 @@ func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 					if at >= ld.warm {
 						queues = append(queues, p.backlog())
 					}
-				}, way)
+				})
 				x.log(t)
 				slices.Sort(queues)
 				p95 := queues[len(queues)*95/100]
@@ -373,7 +335,7 @@ func deliveryThroughBottleneck(t *testing.T, way func(*Config)) {
 				if x.audio.share() < .995 {
 					t.Errorf("audio %.3f%%", 100*x.audio.share())
 				}
-				if used := float64(x.pathBytes) * 8 / x.seconds / c.c.Rate; used < .8 && x.a.Lanes == 0 {
+				if used := float64(x.pathBytes) * 8 / x.seconds / c.c.Rate; used < .8 {
 					t.Errorf("only %.0f%% of the path used", 100*used)
 				}
 			})

@@ -1,26 +1,23 @@
-// Package link implements the connection between two nodes. A session with a peer carries media in datagrams, and all
-// other traffic in ordered channels over a QUIC connection.
+// Package link implements the connection between two nodes. A session with a peer carries media in QUIC DATAGRAM
+// frames, and all other traffic in ordered channels.
 //
 // A node requests a track from its peer with Session.Pull. The peer attaches an outStream to the track as an additional
 // relay.Sink, and the packets are pushed into a local track on the requesting node. Messages on the ordered channels
 // are opaque to this package.
 //
-// Media is normally sent in direct datagrams, which bypass QUIC but share its UDP socket. If the path drops them (see
-// directcheck.go), media falls back to QUIC DATAGRAM frames and is subject to QUIC's congestion control. Video
-// then gets a connection of its own (videoconnection.go), and is shed to the rate that its congestion window sustains
-// (shedquic.go, windowprobe.go).
+// The channels use the control connection, which has QUIC's ordinary congestion control. Media uses one or more other
+// connections (lanes.go), whose rate the link controls itself (package quicio).
 //
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).
-//   - Session.bundle (bundler.go) packs queued packets into datagrams, which are either encrypted and sent
-//     directly (directsend.go), or sent through datagramFrames (frames.go). On a busy link, a second goroutine encrypts
-//     and sends. relay/udp sends equal-sized datagrams with a single system call.
+//   - Session.bundle (bundler.go) packs queued packets into datagrams, at the rate that pacing.go allows.
+//   - lane.write (lane.go) passes them to QUIC.
 //
 // Receive path:
-//   - directReceiver.run (directreceive.go) or datagramFrames.read (frames.go) reads the datagram.
-//   - Session.receive (receive.go) unpacks it, and any lost datagrams that it recovers (package fec).
-//   - Upstream.receiveFrame (upstream.go) detects losses and duplicates (package repair) and pushes the packet into the
-//     track. When direct datagrams queue up, this step runs on several goroutines, divided by stream (receivers.go).
+//   - lane.read (lane.go) takes the datagrams that QUIC has decrypted.
+//   - lane.receive (receive.go) unpacks each one, and any lost datagrams that it recovers (package fec).
+//   - Upstream.receivePacket (upstream.go) detects losses and duplicates (package repair) and pushes the packet into
+//     the track.
 //
 // The receiver reports which datagrams arrived and requests repairs, that is, retransmissions of lost packets
 // (feedback.go). Package path estimates the path's capacity from these reports. The sender adjusts the link's rate
@@ -34,8 +31,7 @@
 //
 // An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
 // goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
-// opened, the helpers of a busy link (helper.go), and two for the video connection. All of them exit before
-// Handler.Down is called.
+// opened, and two per lane. All of them exit before Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
 // that message, and one in Handler.Serve refuses that track.
@@ -97,8 +93,9 @@ type Config struct {
 	TLS     Identity
 	Handler Handler
 	Log     *slog.Logger
-	// QUICOnly disables direct datagrams, for networks that only allow QUIC.
-	QUICOnly bool
+	// ListenAnyPort opens another socket on the same address, from which a busy link dials an additional connection. If
+	// it is nil, all connections use Conn.
+	ListenAnyPort func() (net.PacketConn, error)
 	// Faults recovers the panics of sessions and of the Handler. It may be nil.
 	Faults *fault.Monitor
 }

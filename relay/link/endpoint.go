@@ -15,17 +15,14 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"maille/relay/fault"
-	"maille/relay/udp"
+	"maille/relay/link/quicio"
 )
 
-// Endpoint manages a node's sessions, which all share one UDP socket.
+// Endpoint manages a node's sessions, which all share the link port.
 type Endpoint struct {
-	cfg       Config
-	log       *slog.Logger
-	transport *quic.Transport
-	udp       *udp.Socket
-	// directs maps the low 32 bits of each session ID to the session's direct datagram receiver. Writers must hold mu.
-	directs       atomic.Pointer[map[uint32]*directReceiver]
+	cfg           Config
+	log           *slog.Logger
+	sockets       sockets
 	listener      *quic.Listener
 	ctx           context.Context
 	cancel        context.CancelCauseFunc
@@ -49,23 +46,18 @@ type peer struct {
 }
 
 const (
-	// smallPacket is the QUIC packet size in bytes. Every path that supports QUIC must carry this size (RFC 9000
-	// section 14). It is fixed because quic-go does not detect when a path starts dropping larger packets.
-	smallPacket = 1200
-	// smallDatagram is the largest datagram that quic-go fits into a packet. quic-go reserves 37 bytes of overhead,
-	// enough for a maximum-length connection ID.
-	smallDatagram = smallPacket - 37
 	// connectionWindowSize is QUIC's flow control window for all streams together. A channel whose handler is blocked
 	// occupies its stream's window, between 512 kB and maxMessage. quic-go's initial 768 kB would let two such channels
 	// block all the others and the control stream.
 	connectionWindowSize = 8 * maxMessage
 )
 
-func quicConfig() *quic.Config {
+func quicConfig(socket *quicio.Socket) *quic.Config {
 	return &quic.Config{
 		EnableDatagrams:                true,
-		InitialPacketSize:              smallPacket,
-		DisablePathMTUDiscovery:        true,
+		InitialPacketSize:              quicio.MinPacketSize,
+		DisablePathMTUDiscovery:        true, // quic-go does not detect when a path starts dropping larger packets
+		Tracer:                         socket.Trace,
 		HandshakeIdleTimeout:           handshakeTimeout,
 		MaxIdleTimeout:                 10 * time.Second,
 		KeepAlivePeriod:                2 * time.Second,
@@ -91,16 +83,18 @@ func Listen(cfg Config) (*Endpoint, error) {
 		waitingSessions: make(map[string]int),
 	}
 	e.ctx, e.cancel = context.WithCancelCause(context.Background())
-	socket := newSocket(cfg.Conn, e.dispatchDirect)
-	e.udp = socket.udp
-	e.transport = &quic.Transport{Conn: socket.forQUIC(), ConnContext: e.watchHandshake}
+	socket := quicio.NewSocket(cfg.Conn)
+	e.sockets.shared, e.sockets.listen = socket, cfg.ListenAnyPort
+	e.sockets.own, e.sockets.unsent = make(map[*quicio.Socket]bool), make(map[string]uint64)
+	socket.Transport.ConnContext = e.watchHandshake
 	// When many handshakes are in progress, require address validation (QUIC Retry) so that packets with spoofed source
 	// addresses cannot tie up this node.
-	e.transport.VerifySourceAddress = func(net.Addr) bool { return e.handshaking.Load() > maxHandshakes/4 }
+	socket.Transport.VerifySourceAddress = func(net.Addr) bool { return e.handshaking.Load() > maxHandshakes/4 }
 	var err error
-	e.listener, err = e.transport.Listen(cfg.TLS.ServerTLS(ALPN), quicConfig())
+	e.listener, err = socket.Transport.Listen(cfg.TLS.ServerTLS(ALPN), quicConfig(socket))
 	if err != nil {
 		e.cancel(err)
+		_ = socket.Close()
 		return nil, fmt.Errorf("link: listen: %w", err)
 	}
 	cfg.Faults.Loop(e.ctx, &e.wg, "link listener", e.accept)
@@ -169,12 +163,8 @@ func (e *Endpoint) Sessions() []*Session {
 // Refused returns the number of refused connections by reason.
 func (e *Endpoint) Refused() map[string]uint64 { return e.refused.snapshot() }
 
-// Unsent returns the number of packets that the kernel failed to send, by reason. The reason not_together counts
-// batches that had to be sent one packet at a time.
-func (e *Endpoint) Unsent() map[string]uint64 { return e.udp.Unsent() }
-
 // Addr returns the local address.
-func (e *Endpoint) Addr() net.Addr { return e.transport.Conn.LocalAddr() }
+func (e *Endpoint) Addr() net.Addr { return e.cfg.Conn.LocalAddr() }
 
 // Close ends every session and waits for every goroutine. It leaves cfg.Conn open.
 func (e *Endpoint) Close() error {
@@ -188,7 +178,7 @@ func (e *Endpoint) Close() error {
 	e.cancel(ErrClosed)
 	err := e.listener.Close()
 	e.wg.Wait()
-	return errors.Join(err, e.transport.Close())
+	return errors.Join(err, e.sockets.shared.Close())
 }
 
 var errBusy = errors.New("link: too many pending sessions from this peer")

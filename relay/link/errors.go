@@ -14,10 +14,6 @@ var (
 	ErrReplaced  = errors.New("link: replaced by a newer session")
 	ErrForgotten = errors.New("link: peer removed")
 	ErrProtocol  = errors.New("link: protocol violation")
-	errNoNumbers = errors.New("link: datagram numbers exhausted")
-	// errIDInUse ends a session whose ID has the same low 32 bits as another session's, because direct datagrams carry
-	// only those bits.
-	errIDInUse = errors.New("link: session ID is in use by another session; reconnecting with a new ID")
 	// ErrRefused ends an upstream that the peer refused. It is wrapped in an error that includes the reason.
 	ErrRefused = errors.New("link: refused by peer")
 	// ErrEnded ends an upstream whose track has ended on the peer.

@@ -49,38 +49,37 @@ func pull(s *Session, id relay.TrackID) (*track.Track, *sink) {
 }
 
 func TestPanicEndsOneSession(t *testing.T) {
-	bothTransports(t, func(t *testing.T, way func(*Config)) {
-		synctest.Test(t, func(t *testing.T) {
-			m, faults := monitored()
-			n, ca := newNetwork(t, 1), newTestCA(t)
-			p := &pair{network: n}
-			p.a = startNode(t, n, ca.issue(t, "a"), "a", "10.0.0.1", way, faults)
-			p.b = startNode(t, n, ca.issue(t, "b"), "b", "10.0.0.2", way, faults)
-			c := startNode(t, n, ca.issue(t, "c"), "c", "10.0.0.3", way, faults)
-			defer p.stop()
-			defer c.stop()
-			p.a.Peer("b", "10.0.0.2:7883")
-			p.a.Peer("c", "10.0.0.3:7883")
-			_, first := p.sessions(t)
-			settle(time.Second)
-			origin, _ := p.track("TR_a", relay.Audio)
-			_, neighbour := pull(c.Session("a"), "TR_a")
-			broken, _ := pull(first, "TR_a")
-			broken.SetClassifier(buggyClassifier{})
+	synctest.Test(t, func(t *testing.T) {
+		m, faults := monitored()
+		n, ca := newNetwork(t, 1), newTestCA(t)
+		p := &pair{network: n}
+		p.a = startNode(t, n, ca.issue(t, "a"), "a", "10.0.0.1", faults)
+		p.b = startNode(t, n, ca.issue(t, "b"), "b", "10.0.0.2", faults)
+		c := startNode(t, n, ca.issue(t, "c"), "c", "10.0.0.3", faults)
+		defer p.stop()
+		defer c.stop()
+		p.a.Peer("b", "10.0.0.2:7883")
+		p.a.Peer("c", "10.0.0.3:7883")
+		_, first := p.sessions(t)
+		settle(time.Second)
+		origin, _ := p.track("TR_a", relay.Audio)
+		_, neighbour := pull(c.Session("a"), "TR_a")
+		broken, _ := pull(first, "TR_a")
+		broken.SetClassifier(buggyClassifier{})
 
-			origin.Push(fill(1, 80))
-			settle(2 * time.Second)
-			if len(p.b.downs) != 1 || !errors.Is(p.b.downs[0], fault.ErrPanic) || m.Counts()["link"] != 1 {
-				t.Fatalf("sessions ended with %v; panics %v", p.b.downs, m.Counts())
-			}
-			_, second := p.sessions(t)
-			_, again := pull(second, "TR_a")
-			origin.Push(fill(2, 80))
-			settle(100 * ms)
-			if _, downs := c.counts(); downs != 0 || neighbour.len() != 2 || again.len() != 1 {
-				t.Errorf("the other link ended %d times and carried %d packets; the new session carried %d", downs, neighbour.len(), again.len())
-			}
-		})
+		origin.Push(fill(1, 80))
+		settle(2 * time.Second)
+		if len(p.b.downs) != 1 || !errors.Is(p.b.downs[0], fault.ErrPanic) || m.Counts()["link"] != 1 {
+			t.Fatalf("sessions ended with %v; panics %v", p.b.downs, m.Counts())
+		}
+		_, second := p.sessions(t)
+		_, again := pull(second, "TR_a")
+		origin.Push(fill(2, 80))
+		settle(100 * ms)
+		if _, downs := c.counts(); downs != 0 || neighbour.len() != 2 || again.len() != 1 {
+			t.Errorf("the other link ended %d times and carried %d packets; the new session carried %d", downs,
+				neighbour.len(), again.len())
+		}
 	})
 }
 

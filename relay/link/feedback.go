@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"maille/relay"
-	"maille/relay/link/path"
 	"maille/relay/wire"
 )
 
@@ -57,15 +56,18 @@ func (r *repairRequests) markGap(u *Upstream) bool {
 	return true
 }
 
+// send sends a feedback datagram, bypassing the media queue.
+func (s *Session) send(b []byte) { s.lanes.primary().trySend(b) }
+
 // sendFeedback sends the reports and repair requests that are due. It returns the time at which it should be called
 // again.
 func (s *Session) sendFeedback(now int64) (next int64) {
 	if next = s.arrivals.Due(now); next <= now {
 		if s.delay.transit.Load() != 0 {
-			s.delay.measure() // so that the peer has the current delay when it reads the report
+			s.delay.measure(s.lanes.primary(), now) // so that the peer has the current delay when it reads the report
 		}
-		var buf [path.MaxReported]wire.Arrival
-		base, late, list := s.arrivals.NextReport(now, buf[:0])
+		base, late, list := s.arrivals.NextReport(now, s.reported)
+		s.reported = list
 		for len(list) > 0 {
 			b, n := wire.AppendReport(newDatagram(), base, late, list)
 			s.send(b)

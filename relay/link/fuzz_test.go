@@ -10,6 +10,7 @@ import (
 	"maille/relay"
 	"maille/relay/link/fec"
 	"maille/relay/link/path"
+	"maille/relay/link/quicio"
 	"maille/relay/track"
 	"maille/relay/wire"
 
@@ -24,7 +25,34 @@ func bareSession(t testing.TB) *Session {
 	s := &Session{endpoint: &Endpoint{cfg: Config{Self: "b", Handler: h}}, peer: "a", wakeup: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancelCause(t.Context())
 	s.init()
+	withBareLane(s, wire.MaxDatagram)
 	return s
+}
+
+// withBareLane gives a session a lane without a network. The datagrams that it sends stay in its queue.
+func withBareLane(s *Session, datagramSize int) *lane {
+	l := &lane{s: s, conn: bareConn{size: datagramSize}, queue: make(chan []byte, laneQueueSize)}
+	s.lanes.s, s.lanes.control, s.delay.s = s, l, s
+	s.lanes.open[0].Store(l)
+	return l
+}
+
+type bareConn struct {
+	datagramConn
+	size int
+}
+
+func (bareConn) WindowOpen() bool               { return true }
+func (c bareConn) DatagramSize() int            { return c.size }
+func (bareConn) LastSent() quicio.Stamp         { return quicio.Stamp{} }
+func (bareConn) ArrivalOf(uint64) (int64, bool) { return 1, true }
+
+// sent removes and returns the datagrams in the lane's queue.
+func (l *lane) sent() (all [][]byte) {
+	for len(l.queue) > 0 {
+		all = append(all, <-l.queue)
+	}
+	return all
 }
 
 // FuzzControl feeds length-prefixed control messages to a session and pushes a packet after each one.
@@ -96,6 +124,7 @@ func FuzzReceive(f *testing.F) {
 	f.Add(wire.AppendAsk(nil, []wire.Gap{{Handle: 3, From: 0, Mask: 0xffffffff}}))
 	report, _ := wire.AppendReport(nil, 0, 1, []wire.Arrival{{Got: true, At: 5}, {}, {Got: true, At: 6}})
 	f.Add(report)
+	f.Add(wire.AppendTransit(nil, wire.Transit{Packet: 1, Sent: 2, Yours: 3}))
 	f.Add(wire.AppendProbe(nil, wire.TypeProbe, 5))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := bareSession(t)
@@ -111,14 +140,15 @@ func FuzzReceive(f *testing.F) {
 		for seq := range uint16(4) {
 			origin.Push(fill(seq, 100))
 			bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, wire.MaxDatagram)
-			bn.fill(&bundle, relay.Now())
-			bn.send(&bundle, &bn.s.frames, relay.Now())
+			bn.fill(&bundle, s.lanes.control, relay.Now())
+			bn.send(&bundle, s.lanes.control, relay.Now())
 		}
 		for i := range 3 {
-			s.receive(b, relay.Now(), relay.Now()+int64(i), i > 0 && wire.TypeOf(b) >= wire.TypeProtected)
+			s.lanes.control.receive(b, relay.Now(), relay.Now()+int64(i))
 			s.sendFeedback(relay.Now() + int64(i)*int64(path.ReportEvery))
 		}
 		bn.release()
+		s.lanes.control.joiner.Reset()
 		s.release(ErrClosed)
 		origin.Close()
 		here.Close()

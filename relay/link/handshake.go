@@ -19,6 +19,7 @@ import (
 	linkpb "maille/proto/link"
 	"maille/relay/backoff"
 	"maille/relay/fault"
+	"maille/relay/link/quicio"
 )
 
 // refusal is the reason why a connection was refused.
@@ -31,8 +32,8 @@ const (
 	refusedName      refusal = "name"      // the name in the hello differs from the certificate's
 	refusedVersion   refusal = "version"
 	refusedDirection refusal = "direction" // the node with the higher name dialed
-	refusedSession   refusal = "session"   // a video connection for a session that does not exist
-	refusedLanes     refusal = "lanes"     // the session already has a video connection
+	refusedSession   refusal = "session"   // a lane for a session that does not exist
+	refusedLanes     refusal = "lanes"     // the session already has that lane, or cannot have it
 )
 
 type handshakeKey struct{}
@@ -78,29 +79,30 @@ func (e *Endpoint) refuse(conn *quic.Conn, why refusal) {
 	_ = conn.CloseWithError(codeRefused, string(why))
 }
 
-// handshake reads the hello from an accepted connection, then uses the connection either for a new session or as the
-// video connection of an existing one.
+// handshake reads the hello from an accepted connection, then uses the connection either for a new session or as a
+// lane of an existing one.
 func (e *Endpoint) handshake(conn *quic.Conn) {
 	stream, hello, why := e.readHello(conn)
 	if why != "" {
 		e.refuse(conn, why)
 		return
 	}
-	answer := func(direct bool) error {
+	answer := func() error {
 		return writeMessage(stream, &linkpb.Welcome{
-			Name: e.cfg.Self, Version: version, Session: hello.Session, Direct: direct, OneConnection: true, Fec: direct, FecInQuic: true,
+			Name: e.cfg.Self, Version: version, Session: hello.Session, OneConnection: true, FecInQuic: true,
+			Lanes: maxLanes,
 		})
 	}
 	if hello.Kind == linkpb.Hello_KIND_LANE {
 		// Refuse the connection before sending the welcome, so that the peer backs off before it retries.
 		if s := e.Session(hello.Name); s == nil || s.id != hello.Session {
 			e.refuse(conn, refusedSession)
-		} else if !s.video.accept(conn, func() error { return answer(false) }) {
+		} else if !s.lanes.accept(hello.Lane, conn, answer) {
 			e.refuse(conn, refusedLanes)
 		}
 		return
 	}
-	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Direct, hello.OneConnection, hello.Fec, hello.FecInQuic}, false)
+	s := newSession(e, hello.Name, hello.Session, peerConn{conn, stream, hello.Lanes, hello.FecInQuic}, false)
 	switch err := e.admit(s); {
 	case errors.Is(err, errBusy):
 		e.refuse(conn, refusedBusy)
@@ -109,11 +111,8 @@ func (e *Endpoint) handshake(conn *quic.Conn) {
 		_ = conn.CloseWithError(codeClosed, "")
 		return
 	}
-	if s.direct != nil && !e.registerDirect(s) {
-		s.direct = nil
-	}
 	s.do(func() {
-		if err := answer(s.direct != nil); err != nil {
+		if err := answer(); err != nil {
 			s.end(err)
 		}
 	})
@@ -156,34 +155,35 @@ func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refu
 type peerConn struct {
 	conn   *quic.Conn
 	stream *quic.Stream
-	direct bool // the peer accepts direct datagrams
-	// oneConnection is set unless the peer runs one of the first two releases.
-	oneConnection bool
-	fec           bool // the peer accepts parity in direct datagrams
-	fecInQUIC     bool // and in DATAGRAM frames
+	lanes  uint32 // how many lanes the peer supports; 0 for an older release, which supports one
+	fec    bool   // the peer accepts parity
 }
 
-// dial opens one connection and exchanges hello and welcome on it.
-func (e *Endpoint) dial(ctx context.Context, peer, addr string, kind linkpb.Hello_Kind, session uint64) (peerConn, error) {
+// dial opens one connection and exchanges hello and welcome on it. It completes the hello with what this node supports.
+func (e *Endpoint) dial(
+	ctx context.Context, from *quicio.Socket, peer, addr string, hello *linkpb.Hello,
+) (peerConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	to, err := resolve(ctx, addr)
 	if err != nil {
 		return peerConn{}, fmt.Errorf("link: resolve address of %s: %w", peer, err)
 	}
-	conn, err := e.transport.Dial(ctx, to, e.cfg.TLS.ClientTLS(peer, ALPN), quicConfig())
+	conn, err := from.Transport.Dial(ctx, to, e.cfg.TLS.ClientTLS(peer, ALPN), quicConfig(from))
 	if err != nil {
 		return peerConn{}, fmt.Errorf("link: dial %s: %w", peer, err)
 	}
-	stream, answer, err := e.sendHello(ctx, conn, peer, kind, session)
+	stream, answer, err := e.sendHello(ctx, conn, peer, hello)
 	if err != nil {
 		_ = conn.CloseWithError(codeRefused, "")
 		return peerConn{}, fmt.Errorf("link: handshake with %s: %w", peer, err)
 	}
-	return peerConn{conn, stream, answer.Direct, answer.OneConnection, answer.Fec, answer.FecInQuic}, nil
+	return peerConn{conn, stream, answer.Lanes, answer.FecInQuic}, nil
 }
 
-func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, kind linkpb.Hello_Kind, session uint64) (*quic.Stream, *linkpb.Welcome, error) {
+func (e *Endpoint) sendHello(
+	ctx context.Context, conn *quic.Conn, peer string, hello *linkpb.Hello,
+) (*quic.Stream, *linkpb.Welcome, error) {
 	if name, err := e.cfg.TLS.PeerName(conn.ConnectionState().TLS); err != nil || name != peer {
 		e.refused.count(string(refusedName))
 		return nil, nil, errors.Join(fmt.Errorf("unexpected peer certificate for node %q", name), err)
@@ -192,10 +192,8 @@ func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, 
 	if err != nil {
 		return nil, nil, err
 	}
-	hello := &linkpb.Hello{
-		Kind: kind, VersionMin: version, VersionMax: version, Name: e.cfg.Self, Session: session,
-		Direct: kind == linkpb.Hello_KIND_CONTROL && e.supportsDirect(), OneConnection: true, Fec: e.supportsDirect(), FecInQuic: true,
-	}
+	hello.VersionMin, hello.VersionMax, hello.Name = version, version, e.cfg.Self
+	hello.OneConnection, hello.FecInQuic, hello.Lanes = true, true, maxLanes
 	if err := writeMessage(stream, hello); err != nil {
 		return nil, nil, err
 	}
@@ -208,7 +206,7 @@ func (e *Endpoint) sendHello(ctx context.Context, conn *quic.Conn, peer string, 
 		return nil, nil, err
 	}
 	_ = stream.SetReadDeadline(time.Time{})
-	if answer.Name != peer || answer.Session != session || answer.Version != version {
+	if answer.Name != peer || answer.Session != hello.Session || answer.Version != version {
 		return nil, nil, ErrProtocol
 	}
 	return stream, answer, nil
@@ -279,7 +277,8 @@ func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 	for ctx.Err() == nil {
 		_ = unit.Do(func() {
 			id := rand.Uint64()
-			g, err := e.dial(ctx, name, addr, linkpb.Hello_KIND_CONTROL, id)
+			hello := &linkpb.Hello{Kind: linkpb.Hello_KIND_CONTROL, Session: id}
+			g, err := e.dial(ctx, e.sockets.shared, name, addr, hello)
 			if err == nil {
 				retries, warned = 0, false
 				e.runDialed(ctx, name, id, g)
@@ -306,9 +305,6 @@ func (e *Endpoint) runDialed(ctx context.Context, name string, id uint64, g peer
 	if err := e.admit(s); err != nil {
 		_ = g.conn.CloseWithError(codeClosed, "")
 		return
-	}
-	if s.direct != nil && !e.registerDirect(s) {
-		s.end(errIDInUse)
 	}
 	stop := context.AfterFunc(ctx, func() { s.end(ErrForgotten) })
 	defer stop()

@@ -49,7 +49,7 @@ func TestLegacyPeerGetsMediaConnection(t *testing.T) {
 		h := n.host("10.0.0.2")
 		n.both(a.host, h, conditions{Delay: 10 * ms})
 		tr := &quic.Transport{Conn: h}
-		l, err := tr.Listen(ca.issue(t, "b").ServerTLS(ALPN), quicConfig())
+		l, err := tr.Listen(ca.issue(t, "b").ServerTLS(ALPN), plainQUIC)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,3 +102,10 @@ func TestTrackRequestIsBackwardCompatible(t *testing.T) {
 		t.Errorf("%q, %v; want %q", b, err, want)
 	}
 }
+
+// plainQUIC configures a connection that does not use package quicio.
+var plainQUIC = func() *quic.Config {
+	c := quicConfig(nil)
+	c.Tracer = nil
+	return c
+}()

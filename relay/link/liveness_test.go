@@ -59,12 +59,15 @@ func TestDownAfterASecondOfSilence(t *testing.T) {
 	}
 }
 
-// If all probes and their replies are lost, QUIC's own packets still show that the peer is alive. Direct datagrams are
-// disabled because they would also show that.
+// If all probes and their replies are lost, QUIC's own packets still show that the peer is alive. Delay measurements
+// are disabled because they would also show that.
 func TestQUICPacketsKeepSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t, conditions{Delay: 5 * ms}, inQUIC)
+		p := newPair(t, conditions{Delay: 5 * ms})
 		defer p.stop()
+		for _, n := range []*node{p.a, p.b} {
+			locked(&n.mu, func() { n.onUp = func(s *Session) { s.legacy = true } })
+		}
 		p.sessions(t)
 		settle(2 * time.Second)
 		probe := len(wire.AppendProbe(nil, wire.TypeProbe, 0)) + path.Overhead

@@ -62,7 +62,7 @@ func BenchmarkHop(b *testing.B) {
 		origin.Push(p)
 		seq++
 	}
-	for origin.Demand() == 0 || !na.Session("b").isDirect() { // wait for the demand to arrive
+	for origin.Demand() == 0 || !na.Session("b").lanes.primary().conn.WindowOpen() { // wait for the demand to arrive
 		time.Sleep(10 * time.Millisecond)
 	}
 	const pps = 2500

@@ -10,7 +10,6 @@ import (
 
 	"maille/bench/sim"
 	"maille/relay"
-	"maille/relay/wire"
 )
 
 // conditions describe one direction of a path.
@@ -33,11 +32,16 @@ func (n *network) host(ip string) *host {
 	if strings.Contains("13579", ip[len(ip)-1:]) {
 		region = "west"
 	}
-	conn, err := n.Host(ip, region, ip).ListenPacket("udp", ip+":7883")
+	machine := n.Host(ip, region, ip)
+	conn, err := machine.ListenPacket("udp", ip+":7883")
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return &host{timedConn: conn.(timedConn), ip: ip}
+	return &host{timedConn: conn.(timedConn), ip: ip, machine: machine}
+}
+
+func (h *host) listenAnyPort() (net.PacketConn, error) {
+	return h.machine.ListenPacket("udp", h.ip+":0")
 }
 
 func (n *network) set(from, to *host, c conditions) { n.OneWay(from.ip, to.ip, c) }
@@ -46,7 +50,8 @@ func (n *network) both(a, b *host, c conditions)    { n.Path(a.ip, b.ip, c) }
 // host is a socket whose process can be paused to simulate CPU starvation. Reads and writes block during a pause.
 type host struct {
 	timedConn
-	ip string
+	ip      string
+	machine *sim.Host
 
 	mu                 sync.Mutex // guards the fields below
 	rng                *rand.Rand // nil if the process is never paused
@@ -87,9 +92,7 @@ func (h *host) waitForCPU() {
 }
 
 func (h *host) WriteTo(b []byte, to net.Addr) (int, error) {
-	if len(b) != directOverhead+wire.TimeSize { // delay measurements are timestamped just before sending, so they never wait
-		h.waitForCPU()
-	}
+	h.waitForCPU()
 	return h.timedConn.WriteTo(b, to)
 }
 

@@ -15,39 +15,40 @@ func TestRecoveryFromShortOutage(t *testing.T) {
 		t.Skip("slow")
 	}
 	const cutAt, cutFor = 5 * time.Second, time.Second
-	bothTransports(t, func(t *testing.T, way func(*Config)) {
-		for name, oneWay := range map[string]bool{"both ways": false, "towards the receiver": true} {
-			t.Run(name, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					// The measurement starts half a second after the path recovers.
-					ld := load{videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: cutAt + cutFor + 500*ms, measured: 2 * time.Second}
-					clean := conditions{Delay: 50 * ms}
-					x := deliver(t, clean, ld, func(p *pair, at time.Duration) {
-						switch at.Truncate(100 * ms) {
-						case cutAt:
-							p.set(p.a.host, p.b.host, cut)
-							if !oneWay {
-								p.set(p.b.host, p.a.host, cut)
-							}
-						case cutAt + cutFor:
-							p.both(p.a.host, p.b.host, clean)
-						case cutAt + cutFor + 100*ms:
-							if ups, downs := p.a.counts(); ups != 1 || downs != 0 {
-								t.Errorf("%d sessions started and %d ended", ups, downs)
-							}
+	for name, oneWay := range map[string]bool{"both ways": false, "towards the receiver": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				// The measurement starts half a second after the path recovers.
+				ld := load{
+					videos: 20, videoPPS: 125, size: 1198, audios: 3, warm: cutAt + cutFor + 500*ms,
+					measured: 2 * time.Second,
+				}
+				clean := conditions{Delay: 50 * ms}
+				x := deliver(t, clean, ld, func(p *pair, at time.Duration) {
+					switch at.Truncate(100 * ms) {
+					case cutAt:
+						p.set(p.a.host, p.b.host, cut)
+						if !oneWay {
+							p.set(p.b.host, p.a.host, cut)
 						}
-					}, way)
-					x.log(t)
-					if x.audio.within(100*ms) < .999 {
-						t.Errorf("audio %v", &x.audio)
-					}
-					if x.video.within(220*ms) < .99 && x.a.Lanes == 0 || x.video.share() < .9 {
-						t.Errorf("video %v", &x.video)
+					case cutAt + cutFor:
+						p.both(p.a.host, p.b.host, clean)
+					case cutAt + cutFor + 100*ms:
+						if ups, downs := p.a.counts(); ups != 1 || downs != 0 {
+							t.Errorf("%d sessions started and %d ended", ups, downs)
+						}
 					}
 				})
+				x.log(t)
+				if x.audio.within(100*ms) < .999 {
+					t.Errorf("audio %v", &x.audio)
+				}
+				if x.video.within(220*ms) < .99 {
+					t.Errorf("video %v", &x.video)
+				}
 			})
-		}
-	})
+		})
+	}
 }
 
 // After an outage, a QUIC packet may arrive before the first datagram, and the maintain goroutine may run between the
@@ -98,42 +99,5 @@ func TestSuspectedPeer(t *testing.T) {
 				t.Error("a peer that answered is still suspected")
 			}
 		})
-	}
-}
-
-// The backlog counts only datagrams that QUIC has accepted but not sent. It excludes QUIC's own packets, and counts
-// dropped datagrams only temporarily.
-func TestBacklog(t *testing.T) {
-	var b backlog
-	now, handed, sent := int64(0), int64(0), int64(4000) // the handshake has already sent 4000 bytes
-	const every = int64(5 * ms)
-	step := func(give, send int64) int64 {
-		now += every
-		handed, sent = handed+give, sent+send
-		b.poll(handed, sent, now)
-		return b.waiting
-	}
-	step(0, 0)
-	for range 1000 {
-		if got := step(24000, 24000+600); got > 0 {
-			t.Fatalf("%d bytes wait while all are sent", got)
-		}
-	}
-	step(12000, 0)
-	if got := step(0, 0); got < 11000 || got > 12000 {
-		t.Errorf("%d bytes wait, of 12000 that do", got)
-	}
-	if got := step(0, 12100); got > 0 {
-		t.Errorf("%d bytes wait once all are sent", got)
-	}
-	step(5000, 0) // QUIC accepts these bytes but drops them
-	if step(0, 0) < 4900 {
-		t.Error("dropped bytes are not counted as backlog at first")
-	}
-	for until := now + 2*backlogWindow + 2*every; now < until; {
-		step(0, 0)
-	}
-	if got := step(0, 0); got > 0 {
-		t.Errorf("%d bytes that were dropped wait for ever", got)
 	}
 }

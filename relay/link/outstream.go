@@ -41,9 +41,10 @@ type outStream struct {
 	// layers that are currently shed.
 	layerBytes [relay.MaxSpatial * relay.MaxTemporal]atomic.Uint64
 	shedLayers atomic.Uint32
-	// layerRates is the average of layerBytes per second. It is accessed only by the maintain goroutine.
-	layerRates [relay.MaxSpatial][relay.MaxTemporal]float64
-	withdrawal withdrawal
+
+	// The fields below are accessed only by the bundler.
+	lane   int   // index into lanes.open
+	sentAt int64 // when the last packet was sent
 
 	packets atomic.Uint64
 	bytes   atomic.Uint64
@@ -59,15 +60,11 @@ func (o *outStream) Push(p *relay.Packet) {
 	if !replayed {
 		o.layerBytes[layer].Add(uint64(len(p.Payload)) + path.Overhead)
 	}
-	shed := o.shedLayers.Load()
-	if shed != 0 && p.FrameStart {
-		o.advanceWithdrawal(p, relay.LayerSet(shed), relay.Now())
-	}
 	if relay.LayerSet(o.layers.Load())>>layer&1 == 0 {
 		o.noteOmitted(p)
 		return
 	}
-	if (shed&^o.withdrawal.layers.Load())>>layer&1 != 0 {
+	if o.shedLayers.Load()>>layer&1 != 0 {
 		o.dropped.Add(1)
 		o.s.counters.drops.Add(relay.DropShed)
 		o.noteOmitted(p)

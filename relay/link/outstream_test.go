@@ -1,7 +1,9 @@
 package link
 
 import (
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"maille/relay"
 	"maille/relay/audio"
@@ -23,4 +25,35 @@ func TestOmittedBefore(t *testing.T) {
 			t.Errorf("layers %b: %d omitted, want %d", tc.layers, got, tc.want)
 		}
 	}
+}
+
+type withdrawalSink struct {
+	sinkFunc
+	remaining atomic.Uint32
+}
+
+func (*withdrawalSink) Stalled(relay.LayerSet, int64) {}
+
+func (s *withdrawalSink) Withdrawn(remaining relay.LayerSet, _ int64) {
+	s.remaining.Store(uint32(remaining))
+}
+
+func TestWithdrawalCrossesALink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: 10 * ms})
+		defer p.stop()
+		_, b := p.sessions(t)
+		origin, here := p.track("TR_v", relay.Video)
+		defer origin.Close()
+		defer here.Close()
+		sink := new(withdrawalSink)
+		here.Attach(sink, relay.Spatial(2))
+		b.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
+		settle(100 * ms)
+		origin.Withdrawn(relay.Spatial(0), relay.Now())
+		settle(100 * ms)
+		if got := relay.LayerSet(sink.remaining.Load()); got != relay.Spatial(0) {
+			t.Errorf("the remaining layers are %v", got)
+		}
+	})
 }

@@ -2,7 +2,6 @@ package link
 
 import (
 	"math"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,28 +11,17 @@ import (
 )
 
 // parity is a session's forward error correction. It protects the datagrams that contain video or repairs. Audio cannot
-// wait for parity, and has its own redundancy (audiocopies.go). Inside QUIC, parity only uses the part of the congestion
-// window that video leaves free.
-//
-// The encoder and the decoder are allocated on first use.
+// wait for parity, and has its own redundancy (audiocopies.go). Each lane has its own encoder and decoder.
 type parity struct {
-	accepted       bool          // the peer decodes parity in direct datagrams
-	acceptedInQUIC bool          // the peer decodes parity in DATAGRAM frames
-	ratioBits      atomic.Uint64 // the policy's result, as math.Float64bits
-
-	policy  fec.Policy   // accessed only by the maintain goroutine
-	encoder *fec.Encoder // accessed only by the bundler
-
-	mu      sync.Mutex // guards decoder, because each transport has its own reader
-	decoder *fec.Decoder
+	accepted  bool          // the peer decodes parity
+	ratioBits atomic.Uint64 // the policy's result, as math.Float64bits
+	policy    fec.Policy    // accessed only by the maintain goroutine
 }
 
-// active reports whether parity is sent with direct datagrams, or else inside QUIC.
-func (p *parity) active(direct bool) bool { return p.ratio() > 0 && p.accepts(direct) }
-
-func (p *parity) accepts(direct bool) bool { return p.acceptedInQUIC || direct && p.accepted }
-
 func (p *parity) ratio() float64 { return math.Float64frombits(p.ratioBits.Load()) }
+
+// hasParity reports whether parity is sent on the lane. It would take a congestion window away from the video.
+func (l *lane) hasParity() bool { return l.s.parity.ratio() > 0 && l.conn.WindowOpen() }
 
 // tuneParity adapts the amount of parity. It runs once per probe interval.
 func (s *Session) tuneParity(now int64) {
@@ -41,29 +29,29 @@ func (s *Session) tuneParity(now int64) {
 	ratio := s.parity.policy.Update(fec.Link{
 		RTT: s.RTT(), Arrived: s.sent.Arrived.Load(), Lost: s.sent.Lost.Load(),
 		Sent: c.sent.bytes.Load(), Parity: c.parityBytes.Load(), Resent: c.resentBytes.Load(),
-		Demand: math.Float64frombits(c.demand.Load()), Cap: s.sent.RateCap(), Windowed: !s.isDirect(),
+		Demand: math.Float64frombits(c.demand.Load()), Cap: s.sent.RateCap(),
 	}, now)
-	if !s.parity.accepts(s.isDirect()) {
+	if !s.parity.accepted {
 		ratio = 0
 	}
 	s.parity.ratioBits.Store(math.Float64bits(ratio))
 }
 
 // protect earns credit for a complete bundle. If include is set, the following parity also covers the bundle.
-func (p *parity) protect(bundle *wire.Bundle, include bool, now int64) {
-	if p.encoder == nil {
-		p.encoder = fec.NewEncoder()
+func (l *lane) protect(bundle *wire.Bundle, include bool, now int64) {
+	if l.encoder == nil {
+		l.encoder = fec.NewEncoder()
 	}
 	if include {
-		bundle.Protect(p.encoder.Add(bundle.Encoded(), now))
+		bundle.Protect(l.encoder.Add(bundle.Encoded(), now))
 	}
-	p.encoder.Credit(p.ratio() * float64(bundle.Len()))
+	l.encoder.Credit(l.s.parity.ratio() * float64(bundle.Len()))
 }
 
 // sendParity sends a parity datagram if one is due, and returns how long to wait before the next call.
-func (b *bundler) sendParity(now int64) time.Duration {
-	s, encoder, direct := b.s, b.s.parity.encoder, b.s.isDirect()
-	if encoder == nil || !s.parity.active(direct) {
+func (b *bundler) sendParity(via *lane, now int64) time.Duration {
+	s, encoder := b.s, via.encoder
+	if encoder == nil || !via.hasParity() {
 		return idleWait
 	}
 	if due := encoder.Due(); due > now {
@@ -72,12 +60,11 @@ func (b *bundler) sendParity(now int64) time.Duration {
 	if held := max(b.limitWait(now), b.pace.Wait(now)); held > 0 {
 		return max(time.Duration(held), time.Millisecond)
 	}
-	via := s.route(direct, false)
-	if via != nil && (b.hasPending() || !via.hasRoom(now)) {
+	if !via.acceptsVideo() {
 		return blockedWait
 	}
-	if p, ok := encoder.Parity(b.maxDatagram(direct, now), now); ok {
-		p.Seq = s.sent.NoteSent(p.Size()+path.Overhead, via != nil && via.holds(), now)
+	if p, ok := encoder.Parity(b.maxDatagram(via), now); ok {
+		p.Seq = s.sent.NoteSent(p.Size()+path.Overhead, false, now)
 		b.transmit(wire.AppendParity(newDatagram(), p), via, now)
 		s.counters.parityBytes.Add(uint64(p.Size()))
 	}
@@ -85,46 +72,44 @@ func (b *bundler) sendParity(now int64) time.Duration {
 }
 
 // receiveCoded handles a datagram of TypeProtected or TypeParity, and the bundles that it recovers.
-func (s *Session) receiveCoded(b []byte, at, now int64, direct bool) (err error) {
-	s.parity.mu.Lock()
-	defer s.parity.mu.Unlock()
-	if s.parity.decoder == nil {
-		s.parity.decoder = fec.NewDecoder()
+func (l *lane) receiveCoded(b []byte, at, now int64) (err error) {
+	if l.decoder == nil {
+		l.decoder = fec.NewDecoder()
 	}
 	if wire.TypeOf(b) == wire.TypeParity {
-		err = s.receiveParity(b, at, now, direct)
+		err = l.receiveParity(b, at, now)
 	} else {
-		err = s.receiveProtected(b, at, now, direct)
+		err = l.receiveProtected(b, at, now)
 	}
 	for err == nil {
-		frames, ok := s.parity.decoder.Recovered()
+		frames, ok := l.decoder.Recovered()
 		if !ok {
 			break
 		}
 		// Reports still list the datagram as lost, because the peer adapts to the path's own loss rate.
-		s.counters.recovered.Add(1)
-		err = s.receiveFrames(frames, bundleOrigin{direct: direct, recovered: true}, now)
+		l.s.counters.recovered.Add(1)
+		err = l.receiveFrames(frames, true, now)
 	}
 	return err
 }
 
-func (s *Session) receiveParity(b []byte, at, now int64, direct bool) error {
+func (l *lane) receiveParity(b []byte, at, now int64) error {
 	p, err := wire.ParseParity(b)
 	if err != nil {
 		return err
 	}
-	s.noteArrival(p.Seq, len(b), at, now, direct)
-	return s.parity.decoder.AddParity(p, at)
+	l.s.noteArrival(p.Seq, len(b), at, now)
+	return l.decoder.AddParity(p, at)
 }
 
-func (s *Session) receiveProtected(b []byte, at, now int64, direct bool) error {
+func (l *lane) receiveProtected(b []byte, at, now int64) error {
 	seq, index, frames, err := wire.ParseProtected(b)
 	if err != nil {
 		return err
 	}
-	s.noteArrival(seq, len(b), at, now, direct)
-	if err := s.parity.decoder.AddSource(index, frames, at); err != nil {
+	l.s.noteArrival(seq, len(b), at, now)
+	if err := l.decoder.AddSource(index, frames, at); err != nil {
 		return err
 	}
-	return s.receiveFrames(frames, bundleOrigin{direct: direct}, now)
+	return l.receiveFrames(frames, false, now)
 }

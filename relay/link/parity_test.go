@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"maille/relay"
-	"maille/relay/link/fec"
 	"maille/relay/track"
 	"maille/relay/wire"
 
@@ -26,7 +25,7 @@ func TestParityIsNegotiated(t *testing.T) {
 		p.a.Forget("b")
 		settle(time.Second)
 		to, _ := resolve(t.Context(), "10.0.0.2:7883")
-		conn, err := p.a.transport.Dial(t.Context(), to, p.a.cfg.TLS.ClientTLS("b", ALPN), quicConfig())
+		conn, err := p.a.sockets.shared.Transport.Dial(t.Context(), to, p.a.cfg.TLS.ClientTLS("b", ALPN), plainQUIC)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +33,10 @@ func TestParityIsNegotiated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		released := &linkpb.Hello{Kind: linkpb.Hello_KIND_CONTROL, VersionMin: 1, VersionMax: 1, Name: "a", Direct: true, OneConnection: true}
+		released := &linkpb.Hello{
+			Kind: linkpb.Hello_KIND_CONTROL, VersionMin: 1, VersionMax: 1, Name: "a",
+			OneConnection: true,
+		}
 		if err := writeMessage(stream, released); err != nil {
 			t.Fatal(err)
 		}
@@ -46,12 +48,9 @@ func TestParityIsNegotiated(t *testing.T) {
 }
 
 // bareParityLink returns two sessions without a network, and the ends of a video stream between them. The sender has
-// unlimited credit for parity. Its datagrams stay in its bundler.
+// unlimited credit for parity. Its datagrams stay in its lane.
 func bareParityLink(t *testing.T) (from, to *Session, o *outStream, got *sink) {
 	from, to = bareSession(t), bareSession(t)
-	from.direct = &direct{s: from}
-	from.direct.inUse.Store(true)
-	from.legacy = true // no delay measurements, which would need a socket
 	from.parity.accepted = true
 	from.parity.ratioBits.Store(math.Float64bits(1000))
 	here, got := track.New("TR_v", relay.Video, ""), new(sink)
@@ -67,59 +66,28 @@ func bareParityLink(t *testing.T) (from, to *Session, o *outStream, got *sink) {
 
 // Packets around the size at which a datagram is full are recovered from parity alone, which fits the size limit too.
 func TestParityCoversFullDatagrams(t *testing.T) {
-	for _, limit := range []int{wire.MaxDatagram, smallDirect} {
+	for _, limit := range []int{wire.MaxDatagram, 1100} {
 		from, to, o, got := bareParityLink(t)
-		from.direct.small.Store(limit == smallDirect)
+		via := withBareLane(from, limit)
 		b, now := &bundler{s: from}, relay.Now()
 		for i := range 40 {
 			sent := fill(uint16(i), limit-40+i)
 			from.queue.push(entry{p: sent, out: o, at: now})
 			for more := true; more; now += int64(ms) {
 				_, more = b.step(now)
-				b.sendParity(now)
+				b.sendParity(via, now)
 			}
-			for _, d := range b.out.next {
+			for _, d := range via.sent() {
 				if len(d) > limit {
 					t.Fatalf("datagram of %d bytes, limit %d", len(d), limit)
 				}
 				if wire.TypeOf(d) == wire.TypeParity {
-					to.receive(d, now, now, true)
+					to.lanes.control.receive(d, now, now)
 				}
 			}
-			b.out.next = nil
 			if got.len() != i+1 || !bytes.Equal(got.packets[i].Payload, sent.Payload) {
 				t.Fatalf("limit %d: packet of %d bytes was not recovered", limit, len(sent.Payload))
 			}
-		}
-	}
-}
-
-// The decoder reuses its memory while the receivers of a busy link still hold the frames that it has recovered.
-func TestRecoveredFramesSurviveABacklog(t *testing.T) {
-	const count = 100
-	s, encoder := bareSession(t), fec.NewEncoder()
-	here, got := track.New("TR_v", relay.Video, ""), new(sink)
-	defer here.Close()
-	here.Attach(got, relay.AllLayers)
-	u := s.Pull(TrackRef{ID: "TR_v"}, here)
-	s.initUnits(nil)
-	defer s.receivers.stop()
-	s.receivers.plan(count)
-	for seq := range uint16(count) {
-		bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, wire.MaxDatagram)
-		bundle.Add(&wire.Frame{Handle: u.handle, Seq: seq, Payload: []byte{byte(seq)}})
-		encoder.Add(bundle.Encoded(), 1)
-		p, _ := encoder.Parity(wire.MaxDatagram, 1)
-		s.receive(wire.AppendParity(nil, p), 1, 1, true)
-	}
-	s.receivers.flush()
-	s.receivers.wait()
-	if got.len() != count {
-		t.Fatalf("%d of %d packets recovered", got.len(), count)
-	}
-	for i, p := range got.packets {
-		if p.Payload[0] != byte(i) {
-			t.Fatalf("packet %d has the payload of packet %d", i, p.Payload[0])
 		}
 	}
 }

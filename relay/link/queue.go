@@ -64,10 +64,7 @@ type queue struct {
 	ready chan struct{} // wakes the bundler
 	// allowLate is set while maxVideoWaitBusy applies instead of maxVideoWait.
 	allowLate atomic.Bool
-	// windowLimited is set while only QUIC's congestion window limits the rate. maxVideoWaitBusy applies then too: the
-	// window recovers within a few round trips, and dropping a packet would cost a keyframe.
-	windowLimited atomic.Bool
-	sendRate      peakRate // packets
+	sendRate  peakRate // packets
 
 	mu         sync.Mutex // guards the fields below and the pending packets of every stream
 	audio      packetQueue
@@ -256,7 +253,7 @@ func (q *queue) pop(now int64, late func(entry)) (entry, bool) {
 		return q.repair.Pop(), true
 	}
 	maxWait := maxVideoWait
-	if q.allowLate.Load() || q.windowLimited.Load() {
+	if q.allowLate.Load() {
 		maxWait = maxVideoWaitBusy
 	}
 	for len(q.active) > 0 {

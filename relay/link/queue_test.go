@@ -133,17 +133,17 @@ func TestPushAllocatesNothing(t *testing.T) {
 		o.layers.Store(uint32(relay.AllLayers))
 	}
 	b := &bundler{s: s}
-	s.frames.init(s, nil)
+	via := withBareLane(s, wire.MaxDatagram)
 	if n := testing.AllocsPerRun(1000, func() {
 		outs[0].Push(p)
 		outs[1].Push(p)
 		bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, wire.MaxDatagram)
-		if e := b.nextAudio(); !b.add(&bundle, e) {
+		if e := b.nextAudio(); !b.add(&bundle, e, via) {
 			t.Fatal("audio did not fit")
 		}
-		b.fill(&bundle, relay.Now())
-		b.send(&bundle, &s.frames, 1)
-		freeDatagram(<-s.frames.queue)
+		b.fill(&bundle, via, relay.Now())
+		b.send(&bundle, via, 1)
+		freeDatagram(<-via.queue)
 	}); n != 0 {
 		t.Errorf("%v allocations per packet pair", n)
 	}

@@ -5,53 +5,26 @@ import (
 	"maille/relay/wire"
 )
 
-// receive handles one datagram, received either directly or in a DATAGRAM frame. at is its arrival time.
-func (s *Session) receive(b []byte, at, now int64, direct bool) {
+// receive handles one datagram. at is its arrival time.
+func (l *lane) receive(b []byte, at, now int64) {
+	s := l.s
 	s.liveness.noteReceived(now)
 	var err error
 	switch wire.TypeOf(b) {
 	case wire.TypeMedia, wire.TypePadded:
-		err = s.receiveBundle(b, at, now, direct)
+		err = l.receiveBundle(b, at, now)
 	case wire.TypeProtected, wire.TypeParity:
-		err = s.receiveCoded(b, at, now, direct)
+		err = l.receiveCoded(b, at, now)
 	case wire.TypeTails:
-		if err = wire.ErrInvalid; direct {
-			err = s.handleTailProbe(b, now)
-		}
+		err = s.handleTailProbe(b, now)
 	case wire.TypeReport:
 		err = s.handleReport(b, now)
 	case wire.TypeAsk:
 		err = s.handleRepairRequest(b)
-	case wire.TypeTime:
-		var sent, transit int64
-		if sent, transit, err = wire.ParseTime(b); err == nil {
-			s.delay.handle(sent, transit, at, now)
-		}
-	case wire.TypeProbe:
-		var id uint32
-		if id, err = wire.ParseProbe(b); err == nil {
-			s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeEcho, id))
-		}
-	case wire.TypeEcho:
-		var id uint32
-		if id, err = wire.ParseProbe(b); err == nil {
-			s.liveness.handleEcho(id, now)
-		}
-	case wire.TypeCheck:
-		var full bool
-		if full, err = wire.ParseCheck(b); err == nil && direct {
-			s.direct.send(wire.AppendPassed(newDatagram(), full))
-		}
-	case wire.TypePassed:
-		var full bool
-		if full, err = wire.ParseCheck(b); err == nil && s.direct != nil {
-			passed := &s.direct.check.smallPassed
-			if full {
-				passed = &s.direct.check.fullPassed
-			}
-			passed.Store(true)
-			s.wake()
-		}
+	case wire.TypeTransit:
+		err = s.delay.handle(b, at, now)
+	case wire.TypeProbe, wire.TypeEcho:
+		err = l.receiveProbe(b, now)
 	default:
 		err = wire.ErrInvalid
 	}
@@ -60,20 +33,33 @@ func (s *Session) receive(b []byte, at, now int64, direct bool) {
 	}
 }
 
-func (s *Session) receiveBundle(b []byte, at, now int64, direct bool) error {
+// receiveProbe answers a probe on the same lane, or handles such an answer.
+func (l *lane) receiveProbe(b []byte, now int64) error {
+	id, err := wire.ParseProbe(b)
+	switch {
+	case err != nil:
+	case wire.TypeOf(b) == wire.TypeProbe:
+		l.trySend(wire.AppendProbe(newDatagram(), wire.TypeEcho, id))
+	default:
+		l.echoedAt.Store(now)
+		if l == l.s.lanes.control {
+			l.s.liveness.handleEcho(id, now)
+		}
+	}
+	return err
+}
+
+func (l *lane) receiveBundle(b []byte, at, now int64) error {
 	seq, rest, err := wire.ParseBundle(b)
 	if err != nil {
 		return err
 	}
-	s.noteArrival(seq, len(b), at, now, direct)
-	return s.receiveFrames(rest, bundleOrigin{direct: direct}, now)
+	l.s.noteArrival(seq, len(b), at, now)
+	return l.receiveFrames(rest, false, now)
 }
 
 // noteArrival counts a bundle or parity datagram, and includes it in the next report.
-func (s *Session) noteArrival(seq uint16, size int, at, now int64, direct bool) {
-	if s.mediaInQUIC.Load() == direct {
-		s.mediaInQUIC.Store(!direct)
-	}
+func (s *Session) noteArrival(seq uint16, size int, at, now int64) {
 	s.counters.received.datagrams.Add(1)
 	s.counters.received.bytes.Add(uint64(size))
 	if s.arrivals.Note(seq, at, now) {
@@ -81,33 +67,37 @@ func (s *Session) noteArrival(seq uint16, size int, at, now int64, direct bool) 
 	}
 }
 
-// bundleOrigin is how a bundle reached this node.
-type bundleOrigin struct {
-	direct    bool // otherwise inside QUIC
-	recovered bool // from parity
-}
-
-// receiveFrames passes the frames of a bundle to their streams.
-func (s *Session) receiveFrames(rest []byte, origin bundleOrigin, now int64) (err error) {
+// receiveFrames passes the frames of a bundle to their streams. recovered is set if the bundle came from parity.
+func (l *lane) receiveFrames(rest []byte, recovered bool, now int64) (err error) {
+	s := l.s
 	for len(rest) > 0 {
 		var f wire.Frame
 		if rest, err = f.Next(rest); err != nil {
 			return err
 		}
-		f.Recovered = origin.recovered
+		f.Recovered = recovered
 		s.counters.received.packets.Add(1)
-		switch u := s.incoming.get(uint32(f.Handle)); {
-		case u == nil:
+		if u := s.incoming.get(uint32(f.Handle)); u == nil {
 			s.counters.drops.Add(relay.DropUnknown)
-		case !origin.direct:
-			u.receiveFrame(&f, now)
-		case origin.recovered:
-			s.receivers.addCopy(u, &f, now)
-		default:
-			s.receivers.add(u, &f, now)
+		} else if p := l.assemble(&f); p != nil {
+			u.receivePacket(p, &f, now)
 		}
 	}
 	return nil
+}
+
+// assemble returns the packet contained in a frame. For a split packet, it returns nil until both halves have arrived.
+func (l *lane) assemble(f *wire.Frame) *relay.Packet {
+	if f.Part == wire.Whole {
+		p := relay.NewPacketOfSize(len(f.Payload) + len(f.Descriptor) + len(f.CaptureTime))
+		f.Fill(p)
+		return p
+	}
+	p, lost := l.joiner.Add(f)
+	for range lost {
+		l.s.counters.drops.Add(relay.DropLate)
+	}
+	return p
 }
 
 // handleRepairRequest retransmits the packets that the peer has reported missing.

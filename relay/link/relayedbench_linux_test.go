@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -24,7 +26,7 @@ func BenchmarkRelayed(b *testing.B) {
 	sb.Pull(TrackRef{ID: "TR"}, here)
 	tick := time.NewTicker(200 * time.Microsecond)
 	defer tick.Stop()
-	for origin.Demand() == 0 || !na.Session("b").isDirect() {
+	for origin.Demand() == 0 || !na.Session("b").lanes.primary().conn.WindowOpen() {
 		<-tick.C
 	}
 	const inFlight = 256 // fits into the socket buffer
@@ -42,4 +44,13 @@ func BenchmarkRelayed(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
+}
+
+// cpuTime returns the CPU time that this process has used.
+func cpuTime(b *testing.B) time.Duration {
+	var u unix.Rusage
+	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -98,11 +98,7 @@ func (o *outStream) startReplay(enc uint8, now int64) bool {
 func (s *Session) spendReplay(n int, now int64) bool {
 	rate := min(max(replayShare*float64(s.rates.sentBytes.perSecond.Load()), minReplayRate), maxReplayRate)
 	burst := rate / 2
-	limit := s.sent.RateCap()
-	if limit == 0 && s.shedding.lossyWindow.Load() {
-		limit = s.videoFrames().window().Rate()
-	}
-	if limit > 0 {
+	if limit := s.sent.RateCap(); limit > 0 {
 		rate, burst = replayShare*limit, min(limit*replayBurstTime.Seconds(), burst)
 	}
 	s.budget.Lock()

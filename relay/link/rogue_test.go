@@ -47,7 +47,7 @@ func (r *rogue) dial(kind linkpb.Hello_Kind) (*quic.Conn, *quic.Stream, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	to, _ := resolve(ctx, "10.0.0.9:7883")
-	conn, err := r.tr.Dial(ctx, to, r.id.ClientTLS("m", ALPN), quicConfig())
+	conn, err := r.tr.Dial(ctx, to, r.id.ClientTLS("m", ALPN), plainQUIC)
 	if err != nil {
 		return nil, nil, err
 	}

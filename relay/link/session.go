@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -22,11 +21,10 @@ type Session struct {
 	peer     string
 	id       uint64
 	dialer   bool // this node dialed, because its name sorts first
-	legacy   bool // the peer runs one of the first two releases
+	legacy   bool // the peer's release does not understand wire.TypeTransit, nor wire.TypeTails inside QUIC
 	remote   net.Addr
 
 	conn    *quic.Conn // the control connection
-	frames  datagramFrames
 	stream  *quic.Stream
 	control controlQueue // messages waiting to be written to stream
 
@@ -40,30 +38,25 @@ type Session struct {
 
 	liveness liveness
 	delay    delay
-	video    videoConnection
+	lanes    lanes
 	repairs  repairRequests
 	parity   parity
 	shedding shedding
-	direct   *direct // nil unless both nodes accept direct datagrams
 	queue    queue
-	// mediaInQUIC is set while the peer's media arrives in DATAGRAM frames.
-	mediaInQUIC atomic.Bool
-	sent        path.Sent
-	arrivals    path.Arrivals
-	incoming    incomingStreams
-	receivers   receivers
-	outgoing    outgoingStreams
-	channels    channels
-	joiner      struct {
-		sync.Mutex // guards the Joiner
-		wire.Joiner
-	}
+	sent     path.Sent
+	arrivals path.Arrivals
+	incoming incomingStreams
+	outgoing outgoingStreams
+	channels channels
 	wakeup   chan struct{} // wakes the maintain goroutine before its timer fires
 	counters counters
 	budget   budget
 	rates    rates
 
-	trial path.LossTrial // accessed only by the maintain goroutine
+	// The fields below are accessed only by the maintain goroutine.
+	trial       path.LossTrial
+	reducedSize bool           // datagrams are smaller than wire.MaxDatagram
+	reported    []wire.Arrival // reused for each report
 }
 
 func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *Session {
@@ -77,32 +70,29 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 	s.initUnits(e.cfg.Faults)
 	s.init()
 	s.liveness.lastReceived.Store(relay.Now())
-	if g.direct {
-		s.direct = newDirect(s)
-	}
-	s.legacy = !g.oneConnection
-	s.parity.accepted, s.parity.acceptedInQUIC = g.fec, g.fecInQUIC
+	s.lanes.control, s.lanes.limit = newLane(s, conn), int(min(max(g.lanes, 1), maxLanes))
+	s.sent.StartSmall()
+	s.legacy, s.parity.accepted = g.lanes == 0, g.fec
 	return s
 }
 
 // init initializes the session's components.
 func (s *Session) init() {
-	s.frames.init(s, s.conn)
-	s.video.accepted = make(chan *quic.Conn)
+	s.lanes.accepted = make(chan acceptedLane)
 	s.control.init()
 	s.queue.init()
 	s.liveness.early.changed = make(chan struct{}, 1)
 	s.channels.s, s.channels.out, s.channels.in = s, make(map[string]*channel), make(map[string]chan struct{})
 	s.outgoing.init(s)
 	s.incoming.byHandle = make(map[uint16]*Upstream)
-	s.liveness.s, s.delay.s, s.video.s, s.repairs.s, s.shedding.s, s.receivers.s = s, s, s, s, s, s
+	s.liveness.s, s.delay.s, s.lanes.s, s.repairs.s, s.shedding.s = s, s, s, s, s
 }
 
 // Peer returns the name of the peer node.
 func (s *Session) Peer() string { return s.peer }
 
-// RTT returns the smoothed network round-trip time, or 0 before the first reply. If the peer does not send direct
-// datagrams, the value includes the processing time on both nodes.
+// RTT returns the smoothed network round-trip time, or 0 before the first reply. If the peer runs an older
+// release, the value includes the processing time on both nodes.
 func (s *Session) RTT() time.Duration {
 	if path := s.delay.rtt.Load(); path != 0 {
 		return time.Duration(path)
@@ -124,16 +114,13 @@ func (s *Session) run() {
 		s.endpoint.cfg.Handler.Up(s)
 	})
 	for _, f := range []func(){
-		s.readControl, s.writeControl, s.channels.accept, s.maintain, s.bundle, s.frames.write, s.frames.receive,
+		s.readControl, s.writeControl, s.channels.accept, s.maintain, s.bundle, s.lanes.control.write,
+		func() { s.fail(s.lanes.control.read()) },
 	} {
 		s.unit.Go(&s.wg, f)
 	}
-	if s.direct != nil {
-		defer s.endpoint.unregisterDirect(s)
-		s.unit.Go(&s.wg, s.direct.in.run)
-	}
 	if !s.dialer {
-		s.unit.Go(&s.wg, s.video.serve)
+		s.unit.Go(&s.wg, s.lanes.serve)
 	}
 	<-s.ctx.Done()
 	err := context.Cause(s.ctx)
@@ -159,9 +146,6 @@ func (s *Session) release(err error) {
 		s.do(func() { o.close() }) // detach the other streams even if the queue is inconsistent
 	}
 	s.queue.release()
-	s.joiner.Lock()
-	defer s.joiner.Unlock()
-	s.joiner.Reset()
 }
 
 // fail ends the session because of an error on one of its connections. If the session is
@@ -223,22 +207,20 @@ func (s *Session) maintain() {
 			id++
 			s.liveness.probeSentAt[id%uint32(len(s.liveness.probeSentAt))].Store(now)
 			s.sendProbe(id, now)
-			s.delay.measure()
+			s.delay.measure(s.lanes.control, now) // in the same packet as the probe
 			if id%probesPerStats == 0 {
 				s.sendStats()
 			}
 			s.channels.closeIdle(now)
 			s.measureRates(now)
-			s.shedding.tuneSize()
-			s.tuneDirect(now)
-			if s.settledOnQUIC(now) {
-				s.video.dial()
-			}
+			s.tuneSize(now)
+			s.tryLimit(now)
+			s.lanes.tune()
 			s.shedding.tune(now)
 			s.tuneParity(now)
 		}
 		overdueAt := s.liveness.early.update(now, late, s.liveness.slowestResponse.Load(), int64(s.RTT()))
-		next := min(nextProbe, overdueAt, s.sendFeedback(now), s.checkDirect(now), s.probeWindow(now))
+		next := min(nextProbe, overdueAt, s.sendFeedback(now))
 		if quiet {
 			next = min(next, lastProbe+int64(quietProbeInterval))
 		} else {
@@ -252,7 +234,7 @@ func (s *Session) maintain() {
 
 func (s *Session) sendProbe(id uint32, now int64) {
 	s.liveness.early.noteProbe(now)
-	s.frames.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
+	s.lanes.control.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
 }
 
 // probesPerStats is the number of probe intervals between stream statistics reports, which amounts to two seconds.

@@ -12,6 +12,7 @@ import (
 
 	"maille/bench/fasttest"
 	"maille/relay"
+	"maille/relay/link/quicio"
 )
 
 // A thousand network outages leak no goroutines and no memory.
@@ -100,7 +101,7 @@ func TestEncryptedPayloadsArriveUnchanged(t *testing.T) {
 		t.Skip("slow")
 	}
 	for _, c := range []conditions{
-		{Delay: 20 * ms}, {Delay: 20 * ms, Loss: .05}, {Delay: 20 * ms, MTU: smallPacket + 28},
+		{Delay: 20 * ms}, {Delay: 20 * ms, Loss: .05}, {Delay: 20 * ms, MTU: quicio.MinPacketSize + 28},
 	} {
 		if raceEnabled && c.Loss == 0 {
 			continue

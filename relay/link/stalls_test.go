@@ -16,11 +16,10 @@ import (
 )
 
 const (
-	stallGap           = 200 * ms
-	frameInterval      = 50 * ms
-	meanFrameSize      = 5000 // bytes; 800 kbit/s is livekit-client's bitrate for 540p
-	thumbnailFrameSize = 1000 // 160 kbit/s, for 180p
-	fullPayload        = 1170
+	stallGap      = 200 * ms
+	frameInterval = 50 * ms
+	meanFrameSize = 5000 // bytes; 800 kbit/s is livekit-client's bitrate for 540p
+	fullPayload   = 1170
 )
 
 // viewing is one camera and a viewer without a jitter buffer. Each frame depends on the previous one.
@@ -87,8 +86,7 @@ type call struct {
 	path    conditions
 	cameras int
 	seconds int
-	oldPeer bool // the receiver has not announced forward error correction for this transport
-	inQUIC  bool // with thumbnails, because more does not fit
+	oldPeer bool // the receiver has not announced forward error correction
 }
 
 type callResult struct {
@@ -101,14 +99,11 @@ func (c call) run(t *testing.T) (r callResult) {
 	const perSecond = int(time.Second / frameInterval)
 	first, last := 2*perSecond, (2+c.seconds)*perSecond
 	frames, frameSize := last+perSecond/2, float64(meanFrameSize)
-	if c.inQUIC {
-		frameSize = thumbnailFrameSize
-	}
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t, conditions{Delay: c.path.Delay}, func(cfg *Config) { cfg.QUICOnly = c.inQUIC })
+		p := newPair(t, conditions{Delay: c.path.Delay})
 		defer p.stop()
 		if c.oldPeer {
-			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.accepted, s.parity.acceptedInQUIC = c.inQUIC, false } })
+			locked(&p.a.mu, func() { p.a.onUp = func(s *Session) { s.parity.accepted = false } })
 		}
 		a, b := p.sessions(t)
 		var wg sync.WaitGroup
@@ -171,7 +166,6 @@ func TestParityPreventsStalls(t *testing.T) {
 	}{
 		"thin, 1%": {call{path: overseasLossy, cameras: 1, seconds: 30}, 8, .3},
 		"thin, 5%": {call{path: overseasBursty, cameras: 1, seconds: 60}, 60, .3},
-		"QUIC, 1%": {call{path: overseasLossy, cameras: 1, seconds: 120, inQUIC: true}, 8, .35},
 		"busy, 1%": {call{path: overseasLossy, cameras: 20, seconds: 3}, 4, .2},
 		"busy, 5%": {call{path: overseasBursty, cameras: 20, seconds: 3}, 10, .3},
 	} {
@@ -188,11 +182,10 @@ func TestParityIsSentOnlyWhereItHelps(t *testing.T) {
 		call
 		want bool
 	}{
-		"long lossy path":  {call{path: overseasBursty}, true},
-		"clean path":       {call{path: overseas}, false},
-		"short path":       {call{path: conditions{Delay: 5 * ms, Loss: .05}}, false},
-		"old peer":         {call{path: overseasBursty, oldPeer: true}, false},
-		"old peer in QUIC": {call{path: overseasBursty, oldPeer: true, inQUIC: true}, false},
+		"long lossy path": {call{path: overseasBursty}, true},
+		"clean path":      {call{path: overseas}, false},
+		"short path":      {call{path: conditions{Delay: 5 * ms, Loss: .05}}, false},
+		"old peer":        {call{path: overseasBursty, oldPeer: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.cameras, c.seconds = 2, 1

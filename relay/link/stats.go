@@ -30,7 +30,7 @@ type counters struct {
 type Stats struct {
 	Peer string
 	RTT  time.Duration
-	// Lanes is the number of QUIC connections that carry media: 0 while direct datagrams are in use, otherwise 1.
+	// Lanes is the number of QUIC connections that carry the media that this node sends.
 	Lanes int
 	Sent  Traffic
 	// Received counts all packets that arrived, including duplicates and repairs.
@@ -90,12 +90,8 @@ type StreamStats struct {
 // Stats returns the counters.
 func (s *Session) Stats() Stats {
 	c := &s.counters
-	lanes := 1
-	if s.isDirect() {
-		lanes = 0
-	}
 	st := Stats{
-		Peer: s.peer, RTT: s.RTT(), Lanes: lanes,
+		Peer: s.peer, RTT: s.RTT(), Lanes: s.lanes.count(),
 		Sent:     Traffic{c.sent.datagrams.Load(), c.sent.packets.Load(), c.sent.bytes.Load()},
 		Received: Traffic{c.received.datagrams.Load(), c.received.packets.Load(), c.received.bytes.Load()},
 		Arrived:  s.sent.Arrived.Load(), Lost: s.sent.Lost.Load(),

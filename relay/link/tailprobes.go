@@ -3,6 +3,7 @@ package link
 import (
 	"time"
 
+	"maille/relay/link/path"
 	"maille/relay/wire"
 )
 
@@ -15,8 +16,7 @@ const (
 
 // tailProbes announces the last packet of each video frame, like TCP's tail loss probe (RFC 8985). Otherwise the peer
 // notices its loss only with the stream's next frame, and the retransmission is a frame interval later. Probes accompany
-// parity, for the bursts that a thin link's parity cannot cover in time. Inside QUIC, each lost probe would
-// shrink the congestion window, so none are sent.
+// parity, for the bursts that a thin link's parity cannot cover in time.
 type tailProbes struct {
 	tails     [wire.MaxTails]wire.Tail
 	count     int
@@ -25,25 +25,25 @@ type tailProbes struct {
 }
 
 // noteTail schedules probes if the frame ends a video frame.
-func (b *bundler) noteTail(f *wire.Frame) {
-	p := &b.tails
-	if !f.Marker || b.s.parity.ratio() == 0 || !b.s.isDirect() || p.count == len(p.tails) {
+func (l *lane) noteTail(f *wire.Frame, now int64) {
+	p := &l.tails
+	if !f.Marker || !l.hasParity() || l.s.legacy || p.count == len(p.tails) {
 		return
 	}
 	if p.count == 0 {
-		p.dueAt = b.now + tailProbeDelay
+		p.dueAt = now + tailProbeDelay
 	}
 	p.tails[p.count] = wire.Tail{Handle: f.Handle, Encoding: f.Encoding, Seq: f.Seq}
 	p.count++
 }
 
 // sendTailProbe sends a probe if one is due, and returns how long to wait before the next call.
-func (b *bundler) sendTailProbe(now int64) time.Duration {
-	p := &b.tails
+func (l *lane) sendTailProbe(now int64) time.Duration {
+	p := &l.tails
 	if p.count > 0 && now >= p.dueAt {
 		probe := wire.AppendTails(newDatagram(), p.tails[:p.count])
-		b.s.counters.resentBytes.Add(uint64(len(probe) + directOverhead)) // most of a probe is its header
-		b.out.add(probe)                                                  // behind the packets that it announces
+		l.s.counters.resentBytes.Add(uint64(len(probe) + path.Overhead)) // most of a probe is its header
+		l.trySend(probe)                                                 // behind the packets that it announces
 		p.count = copy(p.tails[:], p.tails[p.announced:p.count])
 		p.announced, p.dueAt = p.count, now+tailProbeInterval
 	}
@@ -57,7 +57,7 @@ func (b *bundler) sendTailProbe(now int64) time.Duration {
 func (s *Session) handleTailProbe(b []byte, now int64) error {
 	var buf [wire.MaxTails]wire.Tail
 	tails, err := wire.ParseTails(b, buf[:0])
-	if err != nil || s.receivers.count > 0 { // with a backlog, the packets may be waiting for a receiver
+	if err != nil {
 		return err
 	}
 	for _, t := range tails {

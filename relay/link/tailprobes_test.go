@@ -17,18 +17,19 @@ func TestLostTailIsRequestedBeforeTheNextFrame(t *testing.T) {
 		p.Marker = true
 		from.queue.push(entry{p: p, out: o, at: now})
 		b.step(now)
-		for wait := b.sendTailProbe(now); wait != idleWait; wait = b.sendTailProbe(now) {
+		via := from.lanes.control
+		for wait := via.sendTailProbe(now); wait != idleWait; wait = via.sendTailProbe(now) {
 			now += int64(wait)
 		}
-		if len(b.out.next) != 3 || wire.TypeOf(b.out.next[2]) != wire.TypeTails {
-			t.Fatalf("%d datagrams, want a bundle and two probes", len(b.out.next))
+		sent := via.sent()
+		if len(sent) != 3 || wire.TypeOf(sent[2]) != wire.TypeTails {
+			t.Fatalf("%d datagrams, want a bundle and two probes", len(sent))
 		}
 		if frame == 0 {
-			to.receive(b.out.next[0], now, now, true)
+			to.lanes.control.receive(sent[0], now, now)
 		}
 		to.wakeup = make(chan struct{}, 1)
-		to.receive(b.out.next[2], now, now, true)
-		b.out.next = nil
+		to.lanes.control.receive(sent[2], now, now)
 		now += int64(5 * ms)
 		to.repairs.requestDue(now)
 		if asks, woken := to.counters.asks.Load(), len(to.wakeup) > 0; asks != uint64(frame) || woken != (frame > 0) {
@@ -38,8 +39,9 @@ func TestLostTailIsRequestedBeforeTheNextFrame(t *testing.T) {
 }
 
 func TestNoTailProbesWithoutParity(t *testing.T) {
-	b := &bundler{s: bareSession(t)}
-	if b.noteTail(&wire.Frame{Marker: true}); b.sendTailProbe(0) != idleWait {
+	l := bareSession(t).lanes.control
+	l.noteTail(&wire.Frame{Marker: true}, 0)
+	if l.sendTailProbe(0) != idleWait {
 		t.Error("a probe is scheduled")
 	}
 }

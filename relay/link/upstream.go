@@ -161,13 +161,6 @@ func (u *Upstream) finish(err error) bool {
 	return true
 }
 
-// receiveFrame handles one frame of the stream.
-func (u *Upstream) receiveFrame(f *wire.Frame, now int64) {
-	if p := u.assemble(f); p != nil {
-		u.receivePacket(p, f, now)
-	}
-}
-
 // receivePacket takes ownership of the packet that f has completed.
 func (u *Upstream) receivePacket(p *relay.Packet, f *wire.Frame, now int64) {
 	p.Arrived = now
@@ -203,20 +196,4 @@ func (u *Upstream) receivePacket(p *relay.Packet, f *wire.Frame, now int64) {
 	in.inspector.InspectRelayed(p)
 	u.bytes.Add(uint64(len(p.Payload)))
 	u.track.Push(p)
-}
-
-// assemble returns the packet contained in a frame. For a split packet, it returns nil until both halves have arrived.
-func (u *Upstream) assemble(f *wire.Frame) *relay.Packet {
-	if f.Part == wire.Whole {
-		p := relay.NewPacketOfSize(len(f.Payload) + len(f.Descriptor) + len(f.CaptureTime))
-		f.Fill(p)
-		return p
-	}
-	u.s.joiner.Lock()
-	defer u.s.joiner.Unlock()
-	p, lost := u.s.joiner.Add(f)
-	for range lost {
-		u.s.counters.drops.Add(relay.DropLate)
-	}
-	return p
 }

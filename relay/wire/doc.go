@@ -7,7 +7,7 @@ package wire
 
 import "errors"
 
-// MaxDatagram is the maximum datagram size on a link. With QUIC, UDP and IPv6 headers it comes to 1,276 bytes, which is
+// MaxDatagram is the maximum datagram size on a link. With QUIC, UDP and IPv6 headers it comes to 1,274 bytes, which is
 // within the IPv6 minimum MTU. Some tunnels drop larger packets.
 const MaxDatagram = 1200
 
@@ -21,14 +21,14 @@ const (
 	TypeProbe  Type = 4 // liveness probe; the reply is TypeEcho
 	TypeEcho   Type = 5
 	TypePadded Type = 6 // a bundle followed by padding that ends with its two-byte length
-	TypeCheck  Type = 7 // connectivity check; the reply is TypePassed
-	TypePassed Type = 8
-	TypeTime   Type = 9 // path delay measurement
+	// Older releases use the types 7 to 9, but only outside QUIC.
 
 	// These types are sent only to peers that have announced forward error correction.
 	TypeProtected Type = 10 // a bundle followed by its two-byte index
 	TypeParity    Type = 11
 	TypeTails     Type = 12 // tail loss probe
+
+	TypeTransit Type = 13 // path delay measurement; sent only to peers that have announced their number of lanes
 )
 
 // Decoding errors. Callers only count them.

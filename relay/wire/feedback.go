@@ -139,22 +139,31 @@ func AppendProbe(b []byte, t Type, id uint32) []byte {
 	return binary.BigEndian.AppendUint32(append(b, byte(t)), id)
 }
 
-// AppendTime appends a path delay measurement. sent is the sender's clock in nanoseconds. transit is the transit time
-// of the peer's latest measurement (the local receive time minus the peer's send time), or 0 if there is none.
-func AppendTime(b []byte, sent, transit int64) []byte {
-	b = binary.BigEndian.AppendUint64(append(b, byte(TypeTime)), uint64(sent))
-	return binary.BigEndian.AppendUint64(b, uint64(transit))
+// Transit is a path delay measurement. Times are in nanoseconds.
+type Transit struct {
+	// Packet identifies an earlier QUIC packet, or is 0. The sender passed it to the kernel at Sent, on its own clock.
+	Packet uint64
+	Sent   int64
+	// Yours is the result of the peer's latest measurement (the local receive time minus the peer's send time), or 0 if
+	// there is none.
+	Yours int64
 }
 
-// TimeSize is the encoded size of a delay measurement.
-const TimeSize = 1 + 8 + 8
+const transitSize = 1 + 3*8
 
-// ParseTime decodes a delay measurement encoded by AppendTime.
-func ParseTime(b []byte) (sent, transit int64, err error) {
-	if len(b) != TimeSize {
-		return 0, 0, ErrShort
+// AppendTransit encodes a delay measurement.
+func AppendTransit(b []byte, m Transit) []byte {
+	b = binary.BigEndian.AppendUint64(append(b, byte(TypeTransit)), m.Packet)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, uint64(m.Sent)), uint64(m.Yours))
+}
+
+// ParseTransit decodes a delay measurement.
+func ParseTransit(b []byte) (Transit, error) {
+	if len(b) != transitSize {
+		return Transit{}, ErrShort
 	}
-	return int64(binary.BigEndian.Uint64(b[1:])), int64(binary.BigEndian.Uint64(b[9:])), nil
+	be := binary.BigEndian
+	return Transit{Packet: be.Uint64(b[1:]), Sent: int64(be.Uint64(b[9:])), Yours: int64(be.Uint64(b[17:]))}, nil
 }
 
 // ParseProbe returns the ID of a probe or an echo.
@@ -163,40 +172,4 @@ func ParseProbe(b []byte) (id uint32, err error) {
 		return 0, ErrShort
 	}
 	return binary.BigEndian.Uint32(b[1:]), nil
-}
-
-// AppendCheck encodes a connectivity check, which tests whether the path carries either full-size or small datagrams:
-//
-//	type u8, full u8 (0 or 1), padding
-//
-// The reply is not padded.
-func AppendCheck(b []byte, full bool) []byte {
-	if !full {
-		return append(b, byte(TypeCheck), 0)
-	}
-	b = append(b, byte(TypeCheck), 1)
-	return append(b, make([]byte, MaxDatagram-2)...)
-}
-
-// AppendPassed encodes the reply to a check.
-func AppendPassed(b []byte, full bool) []byte {
-	return append(b, byte(TypePassed), flag(full))
-}
-
-// ParseCheck decodes a check or its reply, and reports whether it is for full-size datagrams.
-func ParseCheck(b []byte) (full bool, err error) {
-	if len(b) < 2 {
-		return false, ErrShort
-	}
-	if b[1] > 1 {
-		return false, ErrInvalid
-	}
-	return b[1] == 1, nil
-}
-
-func flag(set bool) byte {
-	if set {
-		return 1
-	}
-	return 0
 }

@@ -37,6 +37,8 @@ func FuzzDatagram(f *testing.F) {
 			return
 		case TypeProbe, TypeEcho:
 			_, _ = ParseProbe(b)
+		case TypeTransit:
+			_, _ = ParseTransit(b)
 			return
 		}
 		_, rest, err := ParseBundle(b)

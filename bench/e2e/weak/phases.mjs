@@ -29,7 +29,4 @@ export const phases = {
   "link-0": between("between nodes", "auto", 0),
   "link-1": between("between nodes", "auto", 1),
   "link-5": between("between nodes", "auto", 5),
-  "quic-0": between("between nodes in QUIC", "quic", 0),
-  "quic-1": between("between nodes in QUIC", "quic", 1),
-  "quic-5": between("between nodes in QUIC", "quic", 5),
 };

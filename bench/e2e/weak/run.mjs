@@ -16,7 +16,7 @@ import { startServer } from "./server.mjs";
 
 const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://HOST --key KEY --secret SECRET)
   --phases ${Object.keys(phases)}
-                 link-* and quic-* run only against --maille
+                 link-* run only against --maille
   --clients sdk,page   livekit-client, and the built-in page, which sends VP8 and runs only against --maille
   --codecs vp8   any of ${Object.keys(codecs)}
   --viewer chromium, --publisher chromium   or firefox, which requires pulseaudio and --parallel 1

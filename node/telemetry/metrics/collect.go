@@ -122,7 +122,7 @@ func (r emitter) link(name string, st *link.Stats) {
 	if st.Demand > 0 {
 		r.Gauge("link_demand_bytes_per_second", st.Demand, "Bandwidth demand on the link; absent if unknown.", peer...)
 	}
-	r.Gauge("link_lanes", float64(st.Lanes), "1 if media is sent inside QUIC, because of links.media or because the network path drops other datagrams, 0 otherwise.", peer...)
+	r.Gauge("link_lanes", float64(st.Lanes), "QUIC connections that carry the media sent to the peer.", peer...)
 	sent := 0
 	for _, t := range st.Streams {
 		if t.Outgoing {

@@ -41,9 +41,6 @@ type Link struct {
 	// Demand is the rate of the requested media, including shed layers, and Cap is the rate limit or 0. Both are in
 	// bytes per second.
 	Demand, Cap float64
-	// Windowed is set if a congestion window limits the link, and parity only fills what video leaves of it. Other
-	// redundancy then does not reduce the budget.
-	Windowed bool
 }
 
 // Policy decides how much parity a link sends. The zero value is ready to use.
@@ -71,9 +68,6 @@ func (p *Policy) Update(l Link, now int64) (ratio float64) {
 		wanted := max(lossFactor*math.Sqrt(loss), minParityRate/sent)
 		sustainedLoss := min(loss, p.recent.rate())
 		affordable := max((budget*(sent-p.resent)-p.resent)/sent, reservedRatio, lossMultiple*sustainedLoss)
-		if l.Windowed {
-			affordable = budget
-		}
 		ratio = min(wanted, affordable, maxRatio, spare)
 	}
 	return p.trial.limit(ratio, p.recent.rate(), now)

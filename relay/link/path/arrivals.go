@@ -14,9 +14,10 @@ const (
 	ReportEvery       = int64(25 * time.Millisecond)
 	reportFull        = 768
 	minReportInterval = int64(5 * time.Millisecond)
-	// MaxReported is the maximum number of datagrams that are reported at one time, split across several reports. It is
-	// sized for the backlog that can build up while this process is paused.
-	MaxReported = 4 * wire.MaxReport
+	// At most maxReported datagrams are reported at one time, split across several reports. That is 80 ms at 2 Gbit/s,
+	// and a quarter of the sequence numbers. The ring starts at minArrivals entries and grows with the rate.
+	maxReported = 32 * wire.MaxReport
+	minArrivals = 2 * wire.MaxReport
 	// A datagram is included in every report for at least reportRepeatTime, so that lost reports are not mistaken for
 	// lost media.
 	reportRepeatTime = int64(80 * time.Millisecond)
@@ -28,7 +29,7 @@ const (
 // reports.
 type Arrivals struct {
 	mu          sync.Mutex // guards the fields below
-	ring        [2 * MaxReported]arrival
+	ring        []arrival
 	newest      uint16
 	started     bool
 	unreported  int    // datagrams received since the last report
@@ -60,18 +61,24 @@ func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	defer a.mu.Unlock()
 	if !a.started {
 		a.started, a.newest, a.firstSeq, a.dueAt = true, seq, seq, now
+		a.ring = make([]arrival, minArrivals)
 	}
 	if int16(seq-a.newest) > 0 {
+		a.grow(int(seq-a.firstSeq) + 1)
 		// The slots of skipped sequence numbers still hold entries from the previous pass through the ring.
 		for q := a.newest + 1; q != seq && seq-q < uint16(len(a.ring)); q++ {
 			a.ring[int(q)%len(a.ring)] = arrival{seq: q}
 		}
 		a.newest = seq
+		if seq-a.firstSeq >= maxReported {
+			a.firstSeq = seq - maxReported + 1
+		}
 	}
 	if int16(seq-a.firstSeq) < 0 {
 		a.lateCount++
+	} else {
+		a.ring[int(seq)%len(a.ring)] = arrival{seq: seq, got: true, at: uint32(at / wire.Tick)}
 	}
-	a.ring[int(seq)%len(a.ring)] = arrival{seq: seq, got: true, at: uint32(at / wire.Tick)}
 	a.unreported++
 	switch a.unreported {
 	case 1:
@@ -86,6 +93,19 @@ func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	}
 	a.nextCheck = a.dueAt
 	return true
+}
+
+// grow makes the ring hold the given number of datagrams, up to maxReported.
+func (a *Arrivals) grow(n int) {
+	for len(a.ring) < min(n, maxReported) {
+		old := a.ring
+		a.ring = make([]arrival, 2*len(old))
+		for _, e := range old {
+			if e.got {
+				a.ring[int(e.seq)%len(a.ring)] = e
+			}
+		}
+	}
 }
 
 // Due returns when the next report is due. While datagrams are arriving, it returns a time within ReportEvery, so that
@@ -111,8 +131,8 @@ func (a *Arrivals) NextReport(now int64, dst []wire.Arrival) (base, late uint16,
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	base = a.firstSeq
-	if n := a.newest - base; n >= MaxReported {
-		base = a.newest - MaxReported + 1
+	if n := a.newest - base; int(n) >= len(a.ring) {
+		base = a.newest - uint16(len(a.ring)) + 1
 	}
 	list = dst[:0]
 	for q := base; ; q++ {

@@ -2,7 +2,7 @@ package path
 
 import "time"
 
-// LossTrial determines whether the link's send rate is the cause of its packet loss. Rate control for direct datagrams
+// LossTrial determines whether the link's send rate is the cause of its packet loss. The link's rate control
 // is delay-based, but a traffic policer drops packets without adding delay. Under high loss, the link is therefore
 // temporarily limited to the rate at which data is delivered. If the loss persists, it is inherent to the path and the
 // limit is lifted. LossTrial does no I/O.

@@ -2,6 +2,7 @@ package path
 
 import (
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,7 +13,7 @@ import (
 )
 
 // Overhead is the number of bytes that QUIC adds to a datagram: header byte, connection ID, packet number, frame type
-// and tag. The overhead of direct datagrams is 2 bytes larger.
+// and tag.
 const Overhead = 1 + 4 + 2 + 1 + 16
 
 // FullPacket is the size of the largest datagram, including overhead.
@@ -21,13 +22,12 @@ const FullPacket = wire.MaxDatagram + Overhead
 // lossGain makes lossRate an average over about 500 datagrams.
 const lossGain = 1.0 / 500
 
-// The ring of sent datagrams initially holds half a second at 8,000 datagrams per second, and can grow to four times
-// that size. Both sizes must be powers of two.
-const sentLogSize, maxSentLogSize = 4096, 16384
+// A datagram counts as lost only after one that was sent reorderTime later has arrived. A busy link's lanes overtake
+// each other, and its reports come in several parts.
+const reorderTime = int64(40 * time.Millisecond)
 
-// firstSeq is the sequence number of a link's first datagram. Receivers accept any. It is close to the wraparound so
-// that even short tests cross it.
-const firstSeq = 1<<16 - 20
+// maxLate is the largest plausible number of late datagrams between two reports.
+const maxLate = 1 << 14
 
 // Sent tracks sent datagrams until the peer reports on them, and estimates the path's properties from those reports.
 type Sent struct {
@@ -35,18 +35,21 @@ type Sent struct {
 	Arrived, Lost atomic.Uint64
 
 	mu   sync.Mutex // guards the fields below
-	ring []sentDatagram
-	next uint16
-	low  uint16 // all earlier sequence numbers have been reported or declared lost
+	log  sentLog
+	low  uint64 // all earlier datagrams have been reported or declared lost
 	late uint16 // the peer's count of datagrams that arrived too late for any report
 
-	sizer     sizer
-	estimate  bwe.Estimator
-	samples   []bwe.Sample
-	clock     unwrapper
-	lossRate  float64       // recent fraction of lost datagrams
-	rateLimit atomic.Uint64 // the estimator's cap in bytes per second, as math.Float64bits
-	lossBits  atomic.Uint64 // lossRate as math.Float64bits
+	sizer         sizer
+	estimate      bwe.Estimator
+	overflow      overflowDetector
+	newestArrived int64 // send time of the newest datagram that has arrived
+	lastDelay     int64 // its one-way delay, including the offset between the clocks
+	samples       []bwe.Sample
+	clock         unwrapper
+	lossRate      float64       // recent fraction of lost datagrams
+	rateLimit     atomic.Uint64 // the estimator's cap in bytes per second, as math.Float64bits
+	bufferTime    atomic.Int64  // the result of Buffer
+	lossBits      atomic.Uint64 // lossRate as math.Float64bits
 }
 
 // RateCap returns the link's rate limit in bytes per second, or 0 if it is unlimited.
@@ -70,7 +73,20 @@ func (g *Sent) LimitRate(now int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.estimate.Limit(now)
+	g.publish()
+}
+
+// ConfirmLimit records that LimitRate has ended the loss.
+func (g *Sent) ConfirmLimit(now int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.estimate.ConfirmLimit(now)
+}
+
+// publish makes the estimate available without the lock.
+func (g *Sent) publish() {
 	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))
+	g.bufferTime.Store(int64(g.estimate.Buffer()))
 }
 
 // LiftLimit removes the limit set by LimitRate.
@@ -78,8 +94,11 @@ func (g *Sent) LiftLimit() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.estimate.Unlimit()
-	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))
+	g.publish()
 }
+
+// Buffer returns the queueing delay at which the path last overflowed, or 0.
+func (g *Sent) Buffer() time.Duration { return time.Duration(g.bufferTime.Load()) }
 
 // Loss returns the recent fraction of lost datagrams.
 func (g *Sent) Loss() float64 { return math.Float64frombits(g.lossBits.Load()) }
@@ -101,52 +120,15 @@ func (u *unwrapper) at(tick uint32, now int64) int64 {
 	return extended * wire.Tick
 }
 
-type sentDatagram struct {
-	at           int64
-	size         int32
-	seq          uint16
-	state        deliveryState
-	queuedInQUIC bool // QUIC had a backlog when the datagram was sent
-}
-
-// deliveryState is a datagram's status according to the peer's reports.
-type deliveryState uint8
-
-const (
-	settled deliveryState = iota // delivered, or excluded from the statistics
-	pending
-	lost
-)
-
-// NoteSent records a sent datagram and returns its link sequence number.
-func (g *Sent) NoteSent(size int, queuedInQUIC bool, now int64) (seq uint16) {
+// NoteSent records a sent datagram and returns its link sequence number. windowed is set if it may have to wait for
+// QUIC's congestion window.
+func (g *Sent) NoteSent(size int, windowed bool, now int64) (seq uint16) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.ring == nil {
-		g.ring, g.next, g.low = make([]sentDatagram, sentLogSize), firstSeq, firstSeq
-	}
-	seq = g.next
-	g.next++
-	if g.slot(seq).state == pending && len(g.ring) < maxSentLogSize {
-		g.grow()
-	}
-	*g.slot(seq) = sentDatagram{at: now, size: int32(size), seq: seq, state: pending, queuedInQUIC: queuedInQUIC}
+	number := g.log.add(sentDatagram{at: now, size: int32(size), state: pending, windowed: windowed}, g.low)
+	g.low = max(g.low, g.log.oldest())
 	g.sizer.noteSent(size-Overhead, now)
-	if size := uint16(len(g.ring)); seq-g.low >= size {
-		g.low = seq - size + 1
-	}
-	return seq
-}
-
-func (g *Sent) slot(seq uint16) *sentDatagram { return &g.ring[int(seq)%len(g.ring)] }
-
-// grow doubles the ring.
-func (g *Sent) grow() {
-	old := g.ring
-	g.ring = make([]sentDatagram, 2*len(old))
-	for _, d := range old {
-		*g.slot(d.seq) = d
-	}
+	return uint16(number)
 }
 
 // Report processes an arrival report. Each datagram appears in at least two reports, so any datagram before base that
@@ -154,22 +136,18 @@ func (g *Sent) grow() {
 func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.ring == nil {
+	first, ok := g.extend(base, arrivals, now)
+	if !ok {
 		return
 	}
-	if int16(base-g.low) > 0 && int16(g.next-base) >= 0 {
-		for ; g.low != base; g.low++ {
-			if d := g.slot(g.low); d.state == pending && d.seq == g.low {
-				d.state = lost
-				if g.sizer.noteLost(int(d.size)-Overhead, d.at, now) {
-					g.lossRate = 0 // the size was just reduced, so the earlier losses do not predict further loss
-				}
-				g.Lost.Add(1)
-				g.lossRate += (1 - g.lossRate) * lossGain
-			}
+	g.samples = g.samples[:0]
+	for i, a := range arrivals[:min(uint64(len(arrivals)), g.log.next-first)] {
+		if a.Got {
+			g.noteArrived(g.log.at(first+uint64(i)), a.At, now)
 		}
 	}
-	if n := late - g.late; n > 0 && n < sentLogSize {
+	g.settle(first, now)
+	if n := late - g.late; n > 0 && n < maxLate {
 		// These datagrams arrived after the last report that could have included them, and were wrongly counted as
 		// lost.
 		g.late = late
@@ -177,28 +155,70 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 		g.Arrived.Add(uint64(n))
 		g.lossRate = max(0, g.lossRate-float64(n)*lossGain)
 	}
-	g.samples = g.samples[:0]
-	for i, a := range arrivals {
-		seq := base + uint16(i)
-		d := g.slot(seq)
-		if !a.Got || d.seq != seq {
-			continue
-		}
-		if d.state == lost {
-			g.correctLost(d)
-		}
-		if d.state != pending {
-			continue
-		}
-		d.state = settled
-		g.sizer.noteArrived(int(d.size)-Overhead, d.at)
-		g.Arrived.Add(1)
-		g.lossRate -= g.lossRate * lossGain
-		g.samples = append(g.samples, bwe.Sample{Sent: d.at, Arrived: g.clock.at(a.At, now), Size: int(d.size), Held: d.queuedInQUIC})
-	}
 	g.estimate.Report(now, g.lossRate, g.samples)
-	g.rateLimit.Store(math.Float64bits(g.estimate.Cap()))
+	g.publish()
 	g.lossBits.Store(math.Float64bits(g.lossRate))
+}
+
+// extend returns the number of the datagram at which a report starts. A fast link has several datagrams with the same
+// sequence number in its log. They were sent hundreds of milliseconds apart, so the arrival time tells them apart.
+func (g *Sent) extend(base uint16, arrivals []wire.Arrival, now int64) (first uint64, ok bool) {
+	first, ok = g.log.newestWith(base)
+	got := slices.IndexFunc(arrivals, func(a wire.Arrival) bool { return a.Got })
+	for ok && first >= g.log.oldest()+seqRange {
+		if got < 0 {
+			return 0, false
+		}
+		sent, offset := g.clock.at(arrivals[got].At, now)-g.lastDelay, uint64(got)
+		newer := g.log.at(min(first+offset, g.log.next-1)).at
+		older := g.log.at(first - seqRange + offset).at
+		if g.Arrived.Load() > 0 && sent > older+(newer-older)/2 {
+			break
+		}
+		first -= seqRange
+	}
+	return first, ok
+}
+
+func (g *Sent) noteArrived(d *sentDatagram, tick uint32, now int64) {
+	if d.state == lost {
+		g.correctLost(d)
+	}
+	if d.state != pending {
+		return
+	}
+	at := g.clock.at(tick, now)
+	d.state, d.delay = arrived, at-d.at
+	g.newestArrived, g.lastDelay = max(g.newestArrived, d.at), d.delay
+	g.sizer.noteArrived(int(d.size)-Overhead, d.at)
+	g.Arrived.Add(1)
+	g.lossRate -= g.lossRate * lossGain
+	g.samples = append(g.samples, bwe.Sample{Sent: d.at, Arrived: at, Size: int(d.size), Held: d.windowed})
+}
+
+// settle declares the pending datagrams before end lost.
+func (g *Sent) settle(end uint64, now int64) {
+	for ; g.low < end; g.low++ {
+		d := g.log.at(g.low)
+		if d.state == pending {
+			if g.newestArrived-d.at < reorderTime {
+				return
+			}
+			if int(d.size)-Overhead > datagramSizes[g.sizer.index] {
+				d.state = settled // a failed size probe says nothing about other datagrams
+				continue
+			}
+			d.state = lost
+			if g.sizer.noteLost(int(d.size)-Overhead, d.at, now) {
+				g.lossRate = 0 // the size was just reduced, so the earlier losses do not predict further loss
+			}
+			g.Lost.Add(1)
+			g.lossRate += (1 - g.lossRate) * lossGain
+		}
+		if loss, ok := g.overflow.note(d); ok {
+			g.estimate.NoteLoss(now, loss)
+		}
+	}
 }
 
 // correctLost corrects the counters for a datagram that was counted as lost but did arrive. This happens when several
@@ -214,16 +234,9 @@ func (g *Sent) correctLost(d *sentDatagram) {
 func (g *Sent) Clear() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for i := range g.ring {
-		g.ring[i].state = settled
+	for i := range g.log.ring {
+		g.log.ring[i].state = settled
 	}
-}
-
-// NoteQueueBound passes an upper bound on the path's queueing delay to the estimator.
-func (g *Sent) NoteQueueBound(now int64, bound time.Duration) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.estimate.BoundQueue(now, int64(bound))
 }
 
 // NoteDelay passes a transit time measurement to the estimator. The measurement must not include scheduling delays.

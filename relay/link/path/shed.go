@@ -11,7 +11,6 @@ import (
 // arrive intact. Shedder does no I/O.
 type Shedder struct {
 	overloadedDecisions int   // consecutive Decide calls with overload
-	overloadedSince     int64 // when the overload started
 	calmSince           int64 // when overload was last seen
 	restoredAt          int64 // when layers were last restored
 	restoreWait         int64 // time without overload before layers are restored; doubles after each failure
@@ -41,33 +40,21 @@ const (
 	restoreMax = int64(15 * time.Second)
 	// Overload that occurs within restoreFailureWindow of a restore is attributed to that restore.
 	restoreFailureWindow = int64(2 * time.Second)
-	// growthTimeout limits how long shedding is postponed in the hope that a growing congestion window will resolve the
-	// overload.
-	growthTimeout = int64(3 * time.Second)
-	// The growthTimeout period restarts after growthResetDelay without overload.
-	growthResetDelay = int64(time.Second)
 	// Past failures are forgotten after stablePeriod without overload and with all layers restored.
 	stablePeriod = int64(10 * time.Second)
 )
 
 // Decide updates the Shed field of each layer and reports whether any changed. capacity is in bytes per second, or 0 if
-// unknown. growing is true if the capacity is expected to rise soon.
-func (d *Shedder) Decide(now int64, overloaded, growing bool, capacity float64, layers []Layer) bool {
+// unknown.
+func (d *Shedder) Decide(now int64, overloaded bool, capacity float64, layers []Layer) bool {
 	if !d.started {
-		d.started, d.calmSince, d.restoredAt, d.restoreWait, d.overloadedSince = true, now, now-restoreFailureWindow, restoreMin, now
+		d.started, d.calmSince, d.restoredAt, d.restoreWait = true, now, now-restoreFailureWindow, restoreMin
 	}
 	if !overloaded {
 		d.overloadedDecisions = 0
-		if now-d.calmSince > growthResetDelay {
-			d.overloadedSince = now
-		}
 		return d.restore(now, capacity, layers)
 	}
 	d.calmSince = now
-	if growing && now-d.overloadedSince < growthTimeout {
-		d.overloadedDecisions = 0
-		return false
-	}
 	d.overloadedDecisions++
 	d.restoreFailed(now)
 	total := SentRate(layers)

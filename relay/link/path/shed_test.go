@@ -28,7 +28,7 @@ func TestShedderShedsTopLayersAndRestores(t *testing.T) {
 	now := int64(0)
 	tick := func(overloaded bool, capacity float64) {
 		now += int64(probeInterval)
-		d.Decide(now, overloaded, false, capacity, layers)
+		d.Decide(now, overloaded, capacity, layers)
 	}
 	tick(true, 400)
 	if got := shed(); !slices.Equal(got, []float64{200}) {
@@ -56,25 +56,6 @@ func TestShedderShedsTopLayersAndRestores(t *testing.T) {
 	}
 }
 
-func TestShedderWaitsForWindowGrowth(t *testing.T) {
-	var d Shedder
-	layers := []Layer{{Rate: 20}, {Spatial: 1, Rate: 60}, {Spatial: 2, Rate: 200}}
-	now := int64(0)
-	for ; now < growthTimeout; now += int64(probeInterval) {
-		if d.Decide(now, true, true, 100, layers) {
-			t.Fatalf("shed after %v although the window grows", time.Duration(now))
-		}
-	}
-	if !d.Decide(now, true, true, 100, layers) {
-		t.Error("nothing was shed after growthTimeout")
-	}
-	now += int64(time.Minute)
-	d.Decide(now, false, false, 0, layers)
-	if now += int64(probeInterval); d.Decide(now, true, true, 100, layers) {
-		t.Error("growthTimeout was not reset")
-	}
-}
-
 func TestShedderRestoresExponentially(t *testing.T) {
 	var d Shedder
 	now, layers := int64(0), make([]Layer, 16)
@@ -95,12 +76,12 @@ func TestShedderRestoresExponentially(t *testing.T) {
 		start, before := now, left()
 		for left() == before && now-start < int64(time.Minute) {
 			now += int64(probeInterval)
-			d.Decide(now, false, false, capacity, layers)
+			d.Decide(now, false, capacity, layers)
 		}
 		return time.Duration(now - start)
 	}
 	now += int64(probeInterval)
-	d.Decide(now, true, false, 1, layers)
+	d.Decide(now, true, 1, layers)
 	for _, want := range []int{14, 12, 8, 0} {
 		if calm(1e6); left() != want {
 			t.Fatalf("%d are still shed, want %d", left(), want)
@@ -110,7 +91,7 @@ func TestShedderRestoresExponentially(t *testing.T) {
 	for range 3 {
 		for range 3 { // consecutive overloaded intervals count as one failure
 			now += int64(probeInterval)
-			d.Decide(now, true, false, 1, layers)
+			d.Decide(now, true, 1, layers)
 		}
 		waits = append(waits, calm(0))
 		if left() != 14 {
@@ -124,9 +105,9 @@ func TestShedderRestoresExponentially(t *testing.T) {
 		calm(0)
 	}
 	now += int64(time.Minute)
-	d.Decide(now, false, false, 0, layers)
+	d.Decide(now, false, 0, layers)
 	now += int64(probeInterval)
-	d.Decide(now, true, false, 1, layers)
+	d.Decide(now, true, 1, layers)
 	if calm(0); left() != 0 {
 		t.Errorf("%d still shed though nothing limits the path", left())
 	}
@@ -140,7 +121,7 @@ func TestLeastWatchedIsShedFirst(t *testing.T) {
 		{Handle: 2, Rate: 20, Watchers: 9},
 		{Handle: 2, Spatial: 1, Rate: 200, Watchers: 9},
 	}
-	d.Decide(0, true, false, 320, layers)
+	d.Decide(0, true, 320, layers)
 	for _, l := range layers {
 		if l.Shed != (l.Handle == 1 && l.Spatial == 1) {
 			t.Errorf("stream %d layer %d watched by %d: shed %v", l.Handle, l.Spatial, l.Watchers, l.Shed)

@@ -19,11 +19,13 @@ const (
 	// minBlackholeDuration is the minimum time between the first and the last lost datagram for an MTU black hole to be
 	// assumed. A full queue can also drop only large packets, but it drains sooner than this.
 	minBlackholeDuration = int64(150 * time.Millisecond)
-	// After minSizeProbeInterval, the next larger size is probed with sizeProbeCount datagrams. The interval doubles
+	// After minSizeProbeInterval, the next larger size is probed with SizeProbeCount datagrams. The interval doubles
 	// after each failure, up to maxSizeProbeInterval.
-	sizeProbeCount       = 3
+	SizeProbeCount       = 3
 	minSizeProbeInterval = int64(10 * time.Second)
 	maxSizeProbeInterval = int64(5 * time.Minute)
+	// A new link retries sooner, because random loss is the likelier cause.
+	firstSizeProbeInterval = int64(time.Second)
 )
 
 // sizer chooses the datagram size. A path can silently start dropping full-size datagrams, for example when traffic is
@@ -41,7 +43,14 @@ type sizer struct {
 	probesSent    int // datagrams sent in the current probe of the larger size
 }
 
-// max returns the maximum size of the next datagram.
+// StartSmall makes the link use full-size datagrams only after a probe of that size has arrived.
+func (g *Sent) StartSmall() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sizer = sizer{index: 1, wait: firstSizeProbeInterval / 2}
+}
+
+// max returns the size of the probe that is due, or else that of the largest datagram.
 func (z *sizer) max(now int64) int {
 	size := datagramSizes[z.index]
 	if z.index > 0 && now >= z.probeAt {
@@ -55,7 +64,7 @@ func (z *sizer) noteSent(size int, now int64) {
 	if size <= datagramSizes[z.index] {
 		return
 	}
-	if z.probesSent++; z.probesSent >= sizeProbeCount {
+	if z.probesSent++; z.probesSent >= SizeProbeCount {
 		z.probesSent = 0
 		z.wait = min(2*z.wait, maxSizeProbeInterval)
 		z.probeAt = now + z.wait
@@ -100,12 +109,12 @@ func (z *sizer) noteLost(size int, sentAt, now int64) bool {
 	return true
 }
 
-// MaxSize returns the maximum size of the next datagram.
-func (g *Sent) MaxSize(now int64) int {
+// ProbeSize returns the size of the probes that are due, or else SteadySize.
+func (g *Sent) ProbeSize(now int64) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.sizer.max(now)
 }
 
-// SteadySize is like MaxSize, but ignores probes of a larger size.
-func (g *Sent) SteadySize() int { return g.MaxSize(-relay.Never) }
+// SteadySize returns the size of the largest datagram that the path is known to carry.
+func (g *Sent) SteadySize() int { return g.ProbeSize(-relay.Never) }

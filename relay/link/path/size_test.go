@@ -37,7 +37,7 @@ func TestSizer(t *testing.T) {
 	for ; z.max(now) > datagramSizes[1]; tries++ {
 		send(z.max(now), false)
 	}
-	if tries != sizeProbeCount || z.max(now+3*minSizeProbeInterval/2) != datagramSizes[1] {
+	if tries != SizeProbeCount || z.max(now+3*minSizeProbeInterval/2) != datagramSizes[1] {
 		t.Errorf("%d tries, and again too soon", tries)
 	}
 	now += 2 * minSizeProbeInterval

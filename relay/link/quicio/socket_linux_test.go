@@ -1,4 +1,4 @@
-package link
+package quicio
 
 import (
 	"bytes"
@@ -7,9 +7,6 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"maille/relay"
-	"maille/relay/udp"
 )
 
 func listenLoopback(t *testing.T, network, addr string) *net.UDPConn {
@@ -22,12 +19,18 @@ func listenLoopback(t *testing.T, network, addr string) *net.UDPConn {
 	return conn.(*net.UDPConn)
 }
 
+func open(t *testing.T, conn net.PacketConn) packetConn {
+	s := NewSocket(conn)
+	t.Cleanup(s.closeWriters)
+	return packetConn{conn, s}
+}
+
 // Packets of any size are read one by one, complete and in order.
 func TestSocketKeepsPackets(t *testing.T) {
 	for _, network := range []struct{ name, addr string }{{"udp4", "127.0.0.1:0"}, {"udp", ":0"}} {
 		from, to := listenLoopback(t, network.name, network.addr), listenLoopback(t, network.name, network.addr)
 		port := to.LocalAddr().(*net.UDPAddr).Port
-		out, in := newSocket(from, nil), newSocket(to, nil)
+		out, in := open(t, from), open(t, to)
 		rng := rand.New(rand.NewPCG(1, 2))
 		dst := &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}
 		r := reader{t, in}
@@ -55,7 +58,7 @@ func TestSocketKeepsPackets(t *testing.T) {
 
 type reader struct {
 	t *testing.T
-	s *socket
+	s packetConn
 }
 
 func (r reader) next() []byte {
@@ -73,7 +76,7 @@ func (r reader) next() []byte {
 func TestSocketRepliesFromDestinationAddress(t *testing.T) {
 	for _, c := range []struct{ network, asked string }{{"udp4", "127.0.0.2"}, {"udp", "127.0.0.2"}, {"udp", "::1"}} {
 		host, peer := listenLoopback(t, c.network, ":0"), listenLoopback(t, c.network, ":0")
-		s := newSocket(host, nil)
+		s := open(t, host)
 		asked := &net.UDPAddr{IP: net.ParseIP(c.asked), Port: host.LocalAddr().(*net.UDPAddr).Port}
 		if _, err := peer.WriteTo([]byte("?"), asked); err != nil {
 			continue // this machine has no IPv6
@@ -95,7 +98,7 @@ func TestSocketRepliesFromDestinationAddress(t *testing.T) {
 // it to a different peer.
 func TestUnsentIsCounted(t *testing.T) {
 	from, to := listenLoopback(t, "udp4", "127.0.0.1:0"), listenLoopback(t, "udp4", "127.0.0.1:0")
-	out := newSocket(from, nil)
+	out := open(t, from)
 	write := func(size int, ip net.IP) {
 		if _, err := out.WriteTo(make([]byte, size), &net.UDPAddr{IP: ip, Port: to.LocalAddr().(*net.UDPAddr).Port}); err != nil {
 			t.Error(err)
@@ -104,47 +107,10 @@ func TestUnsentIsCounted(t *testing.T) {
 	write(100, net.ParseIP("2001:db8::1")) // from an IPv4 socket
 	write(65536, net.IPv4(127, 0, 0, 1))
 	write(100, net.IPv4(127, 0, 0, 1))
-	if got, want := fmt.Sprint(out.udp.Unsent()), "map[address:1 too_large:1]"; got != want {
-		t.Errorf("unsent %s, want %s", got, want)
-	}
-	if got := (reader{t, newSocket(to, nil)}).next(); len(got) != 100 {
+	if got := (reader{t, open(t, to)}).next(); len(got) != 100 {
 		t.Errorf("the valid packet arrived with %d bytes", len(got))
 	}
-}
-
-// Direct datagrams are delivered with their kernel receive timestamp, no matter how late they are read. They are not
-// passed to QUIC.
-func TestSocketTimestampsDirectDatagrams(t *testing.T) {
-	from, to := listenLoopback(t, "udp4", "127.0.0.1:0"), listenLoopback(t, "udp4", "127.0.0.1:0")
-	var arrivals []int64
-	out := newSocket(from, nil)
-	in := newSocket(to, func(_ []byte, at int64) { arrivals = append(arrivals, at) })
-	dst := to.LocalAddr().(*net.UDPAddr)
-	datagram := make([]byte, 100)
-	datagram[0] = directType
-	r := reader{t, in}
-	// The kernel starts timestamping packets slightly after the option is enabled, and the two clocks are not read at
-	// exactly the same time.
-	const late, slack, tries = int64(20 * time.Millisecond), int64(10 * time.Millisecond), 100
-	for try := 1; ; try++ {
-		before := relay.Now()
-		out.udp.Write([]udp.Message{{B: datagram, To: dst.AddrPort()}})
-		after := relay.Now()
-		for relay.Now() < after+late { // simulate a paused process
-		}
-		if _, err := out.WriteTo([]byte("packet"), dst); err != nil {
-			t.Fatal(err)
-		}
-		if got := r.next(); string(got) != "packet" {
-			t.Fatalf("%q was read", got)
-		}
-		if len(arrivals) != try {
-			t.Fatalf("%d came of %d", len(arrivals), try)
-		}
-		if at := arrivals[try-1]; at >= before-slack && at <= after+slack {
-			return
-		} else if try == tries {
-			t.Fatalf("came at %d, sent between %d and %d", at, before, after)
-		}
+	if got, want := fmt.Sprint(out.s.Unsent()), "map[address:1 too_large:1]"; got != want {
+		t.Errorf("unsent %s, want %s", got, want)
 	}
 }

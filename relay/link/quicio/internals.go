@@ -1,0 +1,99 @@
+package quicio
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"sync/atomic"
+	"unsafe"
+)
+
+// This is the only file that depends on quic-go's private fields. quic-go has no hook for another congestion
+// controller, although RFC 9002 section 7 allows one. Its path MTU discovery never lowers the packet size, so it cannot
+// be used either.
+
+// openWindowSize, in bytes, exceeds the 20,000 packets that quic-go keeps in flight at most.
+const openWindowSize = 32 << 20
+
+// internals changes the private state of a quic.Conn. It must only be used on that connection's goroutine.
+type internals struct {
+	congestion, mtuFinder reflect.Value // a path migration replaces what they point to
+	maxPayload            *atomic.Uint32
+
+	reno, finder                    unsafe.Pointer // the values for which the pointers below were found
+	window, lastCutback, packetSize *int64
+}
+
+// findInternals checks the name and type of each field. conn is a *quic.Conn.
+func findInternals(conn any) (in *internals, err error) {
+	in = new(internals)
+	root := reflect.ValueOf(conn)
+	if in.congestion, err = field(root, reflect.Interface, "sentPacketHandler", "congestion"); err != nil {
+		return nil, err
+	}
+	if in.mtuFinder, err = field(root, reflect.Pointer, "mtuDiscoverer"); err != nil {
+		return nil, err
+	}
+	payload, err := field(root, reflect.Struct, "maxPayloadSizeEstimate")
+	if err != nil {
+		return nil, err
+	}
+	if payload.Type() != reflect.TypeFor[atomic.Uint32]() {
+		return nil, fmt.Errorf("maxPayloadSizeEstimate has type %v", payload.Type())
+	}
+	in.maxPayload = (*atomic.Uint32)(payload.Addr().UnsafePointer())
+	return in, nil
+}
+
+// override opens the congestion window and sets the size limits, in bytes. It changes nothing if it fails.
+func (in *internals) override(packetSize, maxPayload int) error {
+	reno := in.congestion.Elem()
+	if reno.Kind() != reflect.Pointer {
+		return fmt.Errorf("congestion holds a %v", reno.Kind())
+	}
+	if reno.UnsafePointer() != in.reno || in.mtuFinder.UnsafePointer() != in.finder {
+		window, err := int64Field(reno, "congestionWindow")
+		if err != nil {
+			return err
+		}
+		lastCutback, err := int64Field(reno, "largestSentAtLastCutback")
+		if err != nil {
+			return err
+		}
+		size, err := int64Field(in.mtuFinder, "min")
+		if err != nil {
+			return err
+		}
+		in.reno, in.finder = reno.UnsafePointer(), in.mtuFinder.UnsafePointer()
+		in.window, in.lastCutback, in.packetSize = window, lastCutback, size
+	}
+	// NewReno ignores the loss of packets that were sent before its last reduction.
+	*in.window, *in.lastCutback, *in.packetSize = openWindowSize, math.MaxInt64, int64(packetSize)
+	in.maxPayload.Store(uint32(maxPayload))
+	return nil
+}
+
+func int64Field(v reflect.Value, name string) (*int64, error) {
+	f, err := field(v, reflect.Int64, name)
+	if err != nil {
+		return nil, err
+	}
+	return (*int64)(f.Addr().UnsafePointer()), nil
+}
+
+// field follows a path of field names through pointers and interfaces, and checks the kind of the last field.
+func field(v reflect.Value, kind reflect.Kind, names ...string) (reflect.Value, error) {
+	for _, name := range names {
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.Struct || !v.FieldByName(name).CanAddr() {
+			return v, fmt.Errorf("no field %s", name)
+		}
+		v = v.FieldByName(name)
+	}
+	if v.Kind() != kind {
+		return v, fmt.Errorf("%s has type %v", names[len(names)-1], v.Type())
+	}
+	return v, nil
+}

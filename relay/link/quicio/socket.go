@@ -1,0 +1,192 @@
+package quicio
+
+import (
+	"encoding/binary"
+	"hash/maphash"
+	"net"
+	"net/netip"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/quic-go/quic-go"
+
+	"maille/relay"
+	"maille/relay/fault"
+	"maille/relay/udp"
+)
+
+const (
+	// maxRemotes limits the size of the address cache, because source addresses can be spoofed.
+	maxRemotes = 4096
+	// A socket has one writer for every two cores, up to maxWriters. Fewer writers make larger batches.
+	maxWriters = 8
+)
+
+// Socket is a UDP socket for quic-go that reads and writes in batches (see relay/udp). A system call costs more than
+// all other processing of a packet, and quic-go itself only batches full-size packets of a single connection.
+//
+// Write errors are counted rather than returned, because they may relate to a different peer. QUIC treats the packet as
+// lost.
+type Socket struct {
+	// Transport runs QUIC on the socket. The configuration of each connection must name Trace as its tracer.
+	Transport *quic.Transport
+
+	udp      *udp.Socket
+	arrivals arrivalTable
+	writers  []writer
+	seed     maphash.Seed
+	wg       sync.WaitGroup
+	err      atomic.Pointer[error]
+	// inspect returns the value whose private fields are overridden. Tests substitute another version of quic-go.
+	inspect func(*quic.Conn) any
+
+	// The fields below are accessed only by QUIC's read goroutine.
+	datagrams [64]udp.Datagram
+	next, n   int // datagrams[next:n] have not been returned yet
+	timer     *time.Timer
+
+	mu      sync.RWMutex // guards the fields below
+	remotes map[netip.AddrPort]*remote
+	inboxes map[uint32]*inbox // by connection ID
+}
+
+// remote is an address from which packets have been received.
+type remote struct {
+	addr  *net.UDPAddr // cached to avoid an allocation per packet
+	local netip.Addr   // the address that it sends to; replies must come from this address
+
+	mu       sync.Mutex // guards lastSent
+	lastSent Stamp
+}
+
+// NewSocket reads from conn until Close is called.
+func NewSocket(conn net.PacketConn) *Socket {
+	s := &Socket{
+		udp: udp.New(conn, relay.Now), seed: maphash.MakeSeed(), timer: time.NewTimer(time.Hour),
+		writers: make([]writer, min(max(runtime.GOMAXPROCS(0)/2, 1), maxWriters)),
+		remotes: make(map[netip.AddrPort]*remote), inboxes: make(map[uint32]*inbox),
+		inspect: func(c *quic.Conn) any { return c },
+	}
+	s.timer.Stop()
+	for i := range s.writers {
+		w := &s.writers[i]
+		w.udp, w.changed.L = s.udp, &w.mu
+		fault.Critical(&s.wg, w.run)
+	}
+	s.Transport = &quic.Transport{Conn: packetConn{conn, s}, ConnectionIDLength: connectionIDSize}
+	if raw, ok := conn.(*net.UDPConn); ok { // quic-go sets socket options on it
+		s.Transport.Conn = struct {
+			packetConn
+			syscall.Conn
+		}{packetConn{conn, s}, raw}
+	}
+	return s
+}
+
+// Close closes all connections, and sends their last packets. It leaves the net.PacketConn open.
+func (s *Socket) Close() error {
+	defer s.closeWriters()
+	return s.Transport.Close()
+}
+
+func (s *Socket) closeWriters() {
+	for i := range s.writers {
+		s.writers[i].close()
+	}
+	s.wg.Wait()
+}
+
+// Err returns why Conn.OpenWindow has no effect, or nil.
+func (s *Socket) Err() error {
+	if err := s.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (s *Socket) fail(err error) { s.err.Store(&err) }
+
+// Unsent returns the number of packets that the kernel failed to send, as udp.Socket.Unsent does.
+func (s *Socket) Unsent() map[string]uint64 { return s.udp.Unsent() }
+
+func (s *Socket) remoteAt(addr netip.AddrPort) *remote {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.remotes[addr]
+}
+
+// read returns the next packet.
+func (s *Socket) read(b []byte) (int, net.Addr, error) {
+	if s.next == s.n {
+		n, err := s.udp.Read(s.datagrams[:])
+		if err != nil {
+			return 0, nil, err
+		}
+		s.next, s.n = 0, n
+	}
+	d := &s.datagrams[s.next]
+	s.next++
+	n := copy(b, d.B)
+	var in *inbox
+	s.mu.RLock()
+	from := s.remotes[d.From]
+	if isShortHeader(d.B) {
+		in = s.inboxes[binary.BigEndian.Uint32(d.B[1:])]
+	}
+	s.mu.RUnlock()
+	if in != nil {
+		s.arrivals.add(packetID(d.B), d.At)
+		in.add(n, d.At, s.timer)
+	}
+	if from == nil || from.local != d.To {
+		from = s.addRemote(d)
+	}
+	return n, from.addr, nil
+}
+
+func (s *Socket) addRemote(d *udp.Datagram) *remote {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.remotes) >= maxRemotes {
+		clear(s.remotes)
+	}
+	r := &remote{addr: net.UDPAddrFromAddrPort(d.From), local: d.To}
+	s.remotes[d.From] = r
+	return r
+}
+
+// write passes a packet to the writer for its address, which keeps the order.
+func (s *Socket) write(b []byte, addr net.Addr) {
+	m := udp.Message{B: b}
+	if a, ok := addr.(*net.UDPAddr); ok {
+		m.To = a.AddrPort()
+	}
+	to := s.remoteAt(m.To)
+	if to != nil {
+		m.From = to.local
+	}
+	s.writers[maphash.Comparable(s.seed, m.To)%uint64(len(s.writers))].add(m, to)
+}
+
+// packetConn is the Socket as quic-go sees it.
+type packetConn struct {
+	net.PacketConn // provides the local address and deadlines
+	s              *Socket
+}
+
+func (c packetConn) ReadFrom(b []byte) (int, net.Addr, error) { return c.s.read(b) }
+
+func (c packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
+	if len(b) > 0 {
+		c.s.write(b, to)
+	}
+	return len(b), nil
+}
+
+// SetReadBuffer and SetWriteBuffer are called by quic-go. They do nothing, because relay/udp has already set the buffer
+// sizes.
+func (packetConn) SetReadBuffer(int) error  { return nil }
+func (packetConn) SetWriteBuffer(int) error { return nil }
