@@ -125,7 +125,7 @@ minutes-test: build
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	FULL_TESTS=1 .ci/steady.py $(ARGS)
 
-SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400
+SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400,50001-50500
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
@@ -165,7 +165,7 @@ bench-results: build ## run the meeting scenarios, and compare those in bench/RE
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
 
-CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut drain restart restart-spare
+CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut chaos-paths chaos-udp drain restart restart-spare
 chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
 	@$(call scenarios,$(CHAOS),bench/out/chaos); bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%) && exit $$status
 

@@ -36,7 +36,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has stopped Raft and only serves media"
-          description: Its disk stalled or its Raft log is damaged; the node's log says which. Restart it, and replace the disk if it is faulty.
+          description: A write failed or its Raft log is damaged; the node's log says which. Restart it, and replace the disk if it is faulty.
 
       - alert: MailleLinkDown
         expr: maille_link_up == 0
@@ -44,7 +44,23 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No link from {{ $labels.instance }} to {{ $labels.peer }}, which is alive according to gossip"
-          description: Media is routed through a third node if one is available. Check UDP port 7883 between the two nodes, and their certificates.
+          description: No detour works either. Check UDP port 7883 between the two nodes, and their certificates.
+
+      - alert: MailleLinkDetour
+        expr: maille_link_detours > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A link of {{ $labels.instance }} avoids a failed path"
+          description: Meetings continue on a detour. maille status names the two nodes; check the network between them.
+
+      - alert: MailleClockOffset
+        expr: abs(maille_clock_offset_seconds) > 2
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the other nodes'"
+          description: The node follows the others meanwhile. Check its time synchronisation.
 
       - alert: MailleLinkLossy
         expr: maille_link_loss_ratio > 0.05 and rate(maille_link_datagrams_total{outcome="arrived"}[5m]) > 20

@@ -90,7 +90,27 @@ func (osNet) DialContext(ctx context.Context, network, addr string) (net.Conn, e
 			return check(to.Addr())
 		}
 	}
+	if ctx.Value(smallSegmentsKey{}) != nil {
+		check := d.Control
+		d.Control = func(network, resolved string, c syscall.RawConn) error {
+			if check == nil {
+				return limitSegments(c)
+			}
+			return errors.Join(check(network, resolved, c), limitSegments(c))
+		}
+	}
 	return d.DialContext(ctx, network, addr)
+}
+
+// maxSegment, in bytes, makes TCP packets fit the IPv6 minimum MTU of 1,280.
+const maxSegment = 1220
+
+type smallSegmentsKey struct{}
+
+// WithSmallSegments returns a context that makes OS.DialContext open a TCP connection that works through tunnels which
+// drop larger packets without reporting it.
+func WithSmallSegments(ctx context.Context) context.Context {
+	return context.WithValue(ctx, smallSegmentsKey{}, true)
 }
 
 type dialCheckKey struct{}

@@ -23,6 +23,7 @@ import (
 	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/files"
+	"maille/node/health"
 	"maille/node/https"
 	"maille/node/ingress"
 	"maille/node/join"
@@ -190,6 +191,7 @@ func (b *builder) buildCore() (err error) {
 	b.mesh, err = cluster.OpenMesh(cluster.MeshConfig{
 		Config: cfg, Identity: o.Identity, Net: o.Net, Version: Version(), Address: addresses[0], Faults: b.faults, Log: b.log,
 		Allow: admin.Allow, ServerOptions: b.tracer.ServerOptions(), DialOptions: export.DialOptions(), ClockOffset: o.ClockOffset,
+		RaftDisk: o.RaftDisk,
 	})
 	if err != nil {
 		return err
@@ -288,7 +290,8 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	b.keep(moves)
 	fallbacks := fallback.New(d, b.rooms.Find)
 	regions := nearest.New(d, b.mesh, b.rooms.Find)
-	b.keep(fallbacks, regions)
+	links := health.New(d, b.mesh, b.rooms.All)
+	b.keep(fallbacks, regions, links)
 
 	fields := api.NewFields(d.Log)
 	b.sources.Store, b.sources.APIFields = d.Store, fields.Counts
@@ -305,7 +308,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Config: d.Config, Identity: o.Identity, Operator: o.Operator, Net: o.Net, Mesh: b.mesh, Store: d.Store, Keyring: b.keyring, Rooms: b.rooms,
 		Telemetry: n.telemetry, Drain: n.drain, Problems: b.problems, MeetingPage: demoPageURL(o), Log: d.Log, LogLevel: o.LogLevel,
 		Audit: auditLog.Operated, Reload: n.Reload, History: b.history, Meetings: b.meetings, ExplainRegion: regions.Explain, Faults: d.Faults, Overload: d.Overload,
-		UncopiedFiles: b.files.Uncopied, HelpDesk: b.meetings.HelpDesk(),
+		UncopiedFiles: b.files.Uncopied, HelpDesk: b.meetings.HelpDesk(), CutOff: links.CutOff,
 	})
 	b.keep(n.telemetry, n.drain, n.admin)
 
@@ -352,7 +355,7 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
 		Nearest: regions.Choose, HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
-		CheckMeeting: b.meetings.Admission().CheckJoin,
+		CheckMeeting: b.meetings.Admission().CheckJoin, Apart: links.Apart,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Current().Room.EnabledCodecs),

@@ -60,6 +60,8 @@ type Options struct {
 	// ClockOffset simulates clock skew in tests. It shifts the time of sessions, tokens, placement, webhooks and the
 	// versions of stored entries.
 	ClockOffset time.Duration
+	// RaftDisk simulates a faulty disk in tests. It is called before each of Raft's writes, and can delay or fail it.
+	RaftDisk func(op string) error
 	// SetMemoryLimit receives the soft memory limit for the Go runtime whenever it changes. Set it, using
 	// debug.SetMemoryLimit, only if the node has the process to itself.
 	SetMemoryLimit func(bytes int64)

@@ -39,6 +39,7 @@ import hungNode from "./cases/hung-node.mjs";
 import demo from "./cases/demo.mjs";
 import drain from "./cases/drain.mjs";
 import idle, { joins } from "./cases/figures.mjs";
+import detour from "./cases/detour.mjs";
 import failover from "./cases/failover.mjs";
 import ffmpeg from "./cases/ffmpeg.mjs";
 import firefox from "./cases/firefox.mjs";
@@ -129,6 +130,7 @@ const after = [
   ...["chromium", "firefox"].flatMap((browser) => [effects(browser), invitation(browser), jury(browser)]),
   ...proxies,
   ...failover,
+  ...detour,
   hungNode,
   ...matrix,
   ...soak,

@@ -87,6 +87,7 @@ func TestServerAPIDistinguishesPartitionFromFailure(t *testing.T) {
 				c := Start(t, 75, 20*time.Millisecond, "paris", "lyon", "brest")
 				c.Join("paris", "standup", "ann")
 				time.Sleep(time.Second)
+				c.withoutDetours()
 				for _, region := range cut {
 					c.Net.Cut("brest", region)
 				}

@@ -131,6 +131,7 @@ func TestDataTrackReroutingAndPermissions(t *testing.T) {
 		s := newDataTrackFixture(Start(t, 42, 20*time.Millisecond, "paris", "lyon", "brest"))
 		bob, cam := s.join("lyon", "bob"), s.join("brest", "cam")
 		bobs, cams := s.subscribe(bob, 0), s.subscribe(cam, 0)
+		s.withoutDetours()
 		s.Net.Cut("paris", "lyon")
 		s.send(100) // 2 s; detecting the link failure takes the first second
 		if n := len(frames(t, bob, bobs)); n < 40 || n > 60 {

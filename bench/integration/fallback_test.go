@@ -119,14 +119,13 @@ func TestNextAttemptAvoidsUnreachableMedia(t *testing.T) {
 
 		time.Sleep(24 * time.Second)
 		moved.expect(true, "lyon", "paris", "lyon")
-		running.expect(true, "paris", "paris", "lyon")
+		running.expect(true, "paris", "lyon")
 		restricted.expect(false, "paris", "paris", "paris")
 
-		// In Chromium, livekit-client takes an unanswered ICE restart for a success, and waits for minutes.
 		running.mu.Lock()
 		defer running.mu.Unlock()
-		if running.timeouts != 2 {
-			t.Errorf("the node reported %d transport failures, want one more after the ICE restart", running.timeouts)
+		if running.timeouts != 0 {
+			t.Errorf("the node reported %d transport failures, want a move before the first", running.timeouts)
 		}
 	})
 }

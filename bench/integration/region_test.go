@@ -16,6 +16,7 @@ func TestReroutesWithinRegion(t *testing.T) {
 		for _, node := range []string{"paris-2", "paris-3"} {
 			clients[node].WaitPackets(a.Info.Sid, 50)
 		}
+		c.withoutDetours()
 		c.Net.Cut("node-paris-1", "node-paris-2")
 		time.Sleep(3 * time.Second)
 		had := clients["paris-2"].Track(a.Info.Sid).Packets.Load()

@@ -96,7 +96,7 @@ func TestOneCopyPerRegionPair(t *testing.T) {
 	})
 }
 
-// While the link between two regions is down, media is relayed through the third region. It returns to the direct path
+// While a link is down and takes no detour, the room's third node relays its media. That returns to the direct path
 // when the link recovers.
 func TestReroutesAroundLinkFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -110,6 +110,7 @@ func TestReroutesAroundLinkFailure(t *testing.T) {
 		lyon := clients["lyon"]
 		lyon.WaitPackets(v.Info.Sid, 50)
 		lyon.WaitPackets(a.Info.Sid, 50)
+		c.withoutDetours()
 		c.Net.Cut("paris", "lyon")
 		cut := time.Now()
 		had := lyon.Track(a.Info.Sid).Packets.Load()

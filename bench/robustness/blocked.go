@@ -13,17 +13,26 @@ import (
 func (r *run) blockMedia(s schedule.Step, m *machine) {
 	r.recordFault(s, history.Event{Name: history.Blocked, Node: m.Name()})
 	port := netip.AddrPortFrom(netip.MustParseAddr(m.options.Config.Bind), uint16(m.options.Config.Ports.MediaUDP))
-	until := time.Now().Add(s.For)
-	r.blocks = append(r.blocks, block{port, until})
-	blocks := r.blocks
-	r.net.Drop(func(from, to netip.AddrPort, _ []byte) bool {
-		return slices.ContainsFunc(blocks, func(b block) bool { return (b.port == from || b.port == to) && time.Now().Before(b.until) })
-	})
+	r.dropUDP(s.For, func(from, to netip.AddrPort) bool { return port == from || port == to })
 	r.after(s.For, r.sample)
 }
 
+type packetFilter func(from, to netip.AddrPort) bool
+
 // block is a firewall rule.
 type block struct {
-	port  netip.AddrPort
-	until time.Time
+	matches packetFilter
+	until   time.Time
+}
+
+// dropUDP adds a firewall rule for a time.
+func (r *run) dropUDP(d time.Duration, matches packetFilter) {
+	r.blocks = append(r.blocks, block{matches, time.Now().Add(d)})
+	blocks := r.blocks
+	r.net.Drop(func(from, to netip.AddrPort, _ []byte) bool {
+		return slices.ContainsFunc(blocks, func(b block) bool {
+			return time.Now().Before(b.until) &&
+				b.matches(from, to)
+		})
+	})
 }

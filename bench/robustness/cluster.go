@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -43,6 +44,8 @@ type machine struct {
 	unhealthyFrom, unhealthyUntil time.Time
 	// overloads is the number of schedule.Overload steps in effect.
 	overloads atomic.Int32
+	// diskResumes is the end of a schedule.PauseDisk, or nil.
+	diskResumes atomic.Pointer[time.Time]
 }
 
 // process is one run of a node. It is also that node's mesh.Net and log destination.
@@ -72,6 +75,8 @@ func (p *process) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+var nodeNetwork = netip.MustParsePrefix("10.0.0.0/16")
+
 func nodeIP(i int) string { return fmt.Sprintf("10.0.%d.1", i+1) }
 
 func (r *run) newDir() string { return must(os.MkdirTemp(r.dir, "")) }
@@ -99,7 +104,7 @@ func (r *run) newMachine(i int) *machine {
 	m := &machine{Host: r.net.Host(cfg.Name, cfg.Region, cfg.Bind)}
 	m.options = node.Options{
 		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
-		SkipComposition: true,
+		SkipComposition: true, RaftDisk: m.writeToDisk,
 	}
 	if r.includes(schedule.Overload) {
 		m.options.PacketWait = m.packetWait
@@ -107,6 +112,9 @@ func (r *run) newMachine(i int) *machine {
 	for _, s := range r.Steps {
 		if s.Op == schedule.Skew && s.Target == cfg.Name {
 			m.options.ClockOffset = s.For
+		}
+		if s.Op == schedule.SlowClock && s.Target == cfg.Name {
+			m.options.ClockOffset = clockError
 		}
 	}
 	return m

@@ -41,9 +41,15 @@ func TestSeeds(t *testing.T) {
 			jobs = append(jobs, job{schedule.Generate(seed), fmt.Sprint("seed-", seed), fmt.Sprint("-run TestSeeds -seeds ", seed)})
 		}
 	}
+	degraded := func(j job) bool { return j.Seed >= schedule.FirstDegradedSeed }
+	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !degraded(j) }), exemptInSeeds,
+		"connected: checked", "diagnosis: checked")
+	jobs = slices.DeleteFunc(jobs, degraded)
+	const takenOver = "sessions: taken over"
 	usesService := func(j job) bool { return j.UsesService() }
-	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked")
-	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds, "controls: checked", "files: checked", "chat history: checked")
+	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked", takenOver)
+	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds,
+		"controls: checked", "files: checked", "chat history: checked", takenOver)
 }
 
 func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
@@ -56,7 +62,8 @@ func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
 		t.Error(problem)
 	}
 	counts := total(runs)
-	for _, name := range append(exercised, "sessions: taken over", "delivery: checked", "webhooks: checked", "playback: audio tracks", "playback: video tracks") {
+	for _, name := range append(exercised, "delivery: checked", "webhooks: checked", "playback: audio tracks",
+		"playback: video tracks") {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
 		}

@@ -74,7 +74,7 @@ func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
 		time.Sleep(time.Until(start.Add(step.At)))
 		synctest.Wait() // so that a kill does not interrupt a write to disk
 		r.logf("step %v", step)
-		if !r.act(step) && !r.moderate(step) && !r.callAPI(step) && !r.inject(step) {
+		if !r.act(step) && !r.moderate(step) && !r.callAPI(step) && !r.degrade(step) && !r.inject(step) {
 			panic(fmt.Sprintf("unknown step %q", step.Op))
 		}
 	}

@@ -94,7 +94,7 @@ func (t *transport) StreamCh() <-chan net.Conn           { return t.streamCh }
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	defer cancel()
-	c, err := t.net.DialContext(ctx, "tcp", addr)
+	c, err := t.net.DialContext(mesh.WithSmallSegments(ctx), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -115,17 +115,22 @@ func (m *Mux) accept() {
 			}
 		}
 		retries = 0
-		host := hostOf(c)
-		if !m.reserve(host) {
-			m.dropped.Add(1)
-			c.Close()
-			continue
-		}
-		fault.Critical(&m.done, func() {
-			defer m.release(host)
-			m.handshake(m.add(c, ""))
-		})
+		m.Serve(c)
 	}
+}
+
+// Serve takes over a connection as if it had been accepted. It does not block, and must not be called after Close.
+func (m *Mux) Serve(c net.Conn) {
+	host := hostOf(c)
+	if !m.reserve(host) {
+		m.dropped.Add(1)
+		c.Close()
+		return
+	}
+	fault.Critical(&m.done, func() {
+		defer m.release(host)
+		m.handshake(m.add(c, ""))
+	})
 }
 
 func (m *Mux) handshake(c *listedConn) {

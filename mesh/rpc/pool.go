@@ -25,6 +25,8 @@ type Pool struct {
 	Identity *identity.Identity
 	// Options holds additional dial options, such as interceptors.
 	Options []grpc.DialOption
+	// Tunnel, if set, returns a connection to use instead of TCP, or nil. The peer passes its end to Mux.Serve.
+	Tunnel func(ctx context.Context, peer string) net.Conn
 
 	openConns
 	mu     sync.Mutex // guards conns, closed
@@ -90,7 +92,12 @@ func (p *Pool) Forget(peer string) {
 }
 
 func (p *Pool) dial(ctx context.Context, peer, addr string) (net.Conn, error) {
-	raw, err := p.Net.DialContext(ctx, "tcp", addr)
+	if p.Tunnel != nil {
+		if raw := p.Tunnel(ctx, peer); raw != nil {
+			return p.add(raw, peer), nil
+		}
+	}
+	raw, err := p.Net.DialContext(mesh.WithSmallSegments(ctx), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ type collector struct {
 	nodes    map[string]*adminpb.NodeStatus
 	rooms    map[string]*adminpb.RoomStatus
 	reported map[string][]*adminpb.Problem // by reporting node
+	leader   string                        // as another node reports it
 }
 
 func newCollector(local *adminpb.StatusResponse, req *adminpb.StatusRequest, own []*adminpb.Problem) *collector {
@@ -62,6 +63,9 @@ func (c *collector) add(node string, report *adminpb.StatusResponse, err error) 
 		return
 	}
 	c.reported[node] = report.GetProblems()
+	if report.GetQuorum() {
+		c.leader = report.GetLeader()
+	}
 	c.out.OtherLinks = append(c.out.OtherLinks, report.GetLinks()...)
 	for _, own := range report.GetNodes() {
 		if own.Name == node {
@@ -70,6 +74,7 @@ func (c *collector) add(node string, report *adminpb.StatusResponse, err error) 
 			m.DiskFree, m.DiskError = own.DiskFree, own.DiskError
 			m.Settings, m.KeyConflicts = own.Settings, own.KeyConflicts
 			m.ExampleKeys, m.ShortKeys = own.ExampleKeys, own.ShortKeys
+			m.CutOff, m.RaftError = own.CutOff, own.RaftError
 			m.Shedding, m.SheddingCause = own.Shedding, own.SheddingCause
 		}
 	}
@@ -85,7 +90,7 @@ func (c *collector) finish(more []*adminpb.Problem) *adminpb.StatusResponse {
 	out := c.out
 	out.Rooms = chooseRooms(out.Rooms, c.req.GetFindRoom(), int(c.req.GetMostRooms()))
 	out.Closed = allDrained(out.Nodes)
-	out.Problems = urgentFirst(slices.Concat(problems(out), more, mergeProblems(out, c.reported)))
+	out.Problems = urgentFirst(slices.Concat(problems(out, c.leader), more, mergeProblems(out, c.reported)))
 	out.RestartRisk = restartRisk(out, "")
 	for _, m := range out.Nodes {
 		m.RestartRisk = restartRisk(out, m.Name)

@@ -102,6 +102,8 @@ func (s *Service) unready() (reason string) {
 		return "not yet part of a cluster"
 	case s.cfg.Telemetry.Stuck():
 		return "a room is blocked"
+	case s.cfg.CutOff():
+		return "this node cannot exchange media with most other nodes"
 	case diskError != "":
 		return "this node cannot write its data"
 	}

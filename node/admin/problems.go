@@ -16,6 +16,7 @@ import (
 	"maille/node/auth"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
+	"maille/relay/link/detour"
 )
 
 const (
@@ -32,8 +33,8 @@ const (
 // the problem, so that the caller can set its kind.
 type addProblem func(urgent bool, node, next, format string, args ...any) *adminpb.Problem
 
-// problems lists what needs an operator's attention, urgent problems first.
-func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
+// problems lists what needs an operator's attention, urgent problems first. leader is passed to quorumProblems.
+func problems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
 	var out []*adminpb.Problem
 	add := func(urgent bool, node, next, format string, args ...any) *adminpb.Problem {
 		p := &adminpb.Problem{Urgent: urgent, Node: node, Next: next, Text: fmt.Sprintf(format, args...)}
@@ -43,13 +44,7 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 	if s.Closed {
 		add(true, "", "reopen one of them:  maille node undrain NODE", "no one can join: all running nodes are drained")
 	}
-	switch {
-	case s.Waiting != "":
-		add(true, "", s.WaitingHint, "%s has not joined a cluster yet: %s", s.Self, s.Waiting)
-	case !s.Quorum:
-		add(true, "", "start the missing voters; if their disks are lost, see:  maille cluster recover --help",
-			"the cluster has no leader: meetings continue, but new rooms are not recorded")
-	}
+	out = append(out, quorumProblems(s, leader)...)
 	alone := isolated(s)
 	if alone {
 		add(true, s.Self, "check its network, that the gossip port (7946, TCP and UDP) is open, and that its gossip_keys match those of the other nodes",
@@ -80,7 +75,7 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 		case n.State == view.Draining.String():
 			add(false, n.Name, "when maintenance is done:  maille node undrain "+n.Name, "%s", drainText(n.Participants)).Kind = summary.NodeDraining
 		}
-		present[n.Name] = true
+		present[n.Name] = !n.CutOff // it reports that itself, and its links are only a symptom
 		nodeProblems(n, s.AtMs, add)
 	}
 	linkProblems(s, present, add)
@@ -95,6 +90,27 @@ func problems(s *adminpb.StatusResponse) []*adminpb.Problem {
 		add(false, "", "", "versions differ: %s", strings.Join(each, "; "))
 	}
 	return urgentFirst(out)
+}
+
+// quorumProblems explains why the reporting node has no leader. leader is the one that another node reports, or "".
+//
+// It never suggests `maille cluster recover`. The voters that do not answer may have a quorum among themselves, and
+// recovering would then create a second cluster.
+func quorumProblems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
+	p := &adminpb.Problem{Urgent: true}
+	switch {
+	case s.Waiting != "":
+		p.Text, p.Next = fmt.Sprintf("%s has not joined a cluster yet: %s", s.Self, s.Waiting), s.WaitingHint
+	case s.Quorum:
+		return nil
+	case leader != "":
+		p.Node, p.Text = s.Self, "has no contact with "+leader+", which the other nodes follow as their leader"
+		p.Next = "check its disk, and TCP port 7884 between them"
+	default:
+		p.Text = "the cluster has no leader: meetings continue, but new rooms are not recorded"
+		p.Next = "start the missing voters; if they are running, they may have a leader: run there  maille status"
+	}
+	return []*adminpb.Problem{p}
 }
 
 // nodeList names nodes in the text of a problem. A summary names only the first few.
@@ -248,7 +264,11 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 		kind := summary.LinkProblem(l)
 		switch kind {
 		case summary.LinkDown:
-			p = add(true, "", "check UDP port 7883 between them", "no link between %s and %s: media is routed through a third node", pair[0], pair[1])
+			p = add(true, "", "check UDP port 7883 between them",
+				"no link between %s and %s, not even through a third node", pair[0], pair[1])
+		case summary.LinkDetour:
+			p = add(false, "", "check the network between them",
+				"the path between %s and %s %s", pair[0], pair[1], detourText(l))
 		case summary.LinkCongested:
 			p = add(true, "", "", "the path from %s to %s carries %.0f of %.0f Mbit/s: participants receive less video", l.Node, l.Peer, l.EstimateBps/1e6, l.DemandBps/1e6)
 		case summary.LinkLossy:
@@ -258,6 +278,20 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 		}
 		p.Kind, p.Link, reported[pair] = kind, []string{pair[0], pair[1]}, true
 	}
+}
+
+func detourText(l *adminpb.LinkStatus) string {
+	fault := "carries no packets"
+	switch detour.Cause(l.Detour) {
+	case detour.Lossy:
+		fault = "loses many packets"
+	case detour.Unstable:
+		fault = "keeps failing"
+	}
+	if l.Via == "" {
+		return fault + ": the link uses another source port"
+	}
+	return fault + ": the link passes through " + l.Via
 }
 
 // quotaProblems reports the store tables that are nearly full.
@@ -317,6 +351,10 @@ func restartRisk(s *adminpb.StatusResponse, name string) string {
 			return m.Name + " is not yet a member"
 		case m.DiskError != "":
 			return "the disk of " + m.Name + " is failing"
+		case m.RaftError != "":
+			return m.Name + " takes no part in Raft"
+		case m.CutOff:
+			return m.Name + " is cut off"
 		}
 		if m.Raft == "leader" || m.Raft == "voter" {
 			voters++

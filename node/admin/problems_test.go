@@ -67,7 +67,7 @@ func TestProblems(t *testing.T) {
 		OtherLinks: []*adminpb.LinkStatus{{Node: "lyon", Peer: "paris", Up: true, Loss: 0.2}, {Node: "metz", Peer: "paris"}, {Node: "eve", Peer: "paris", Up: true, Loss: 0.07}},
 	}
 	var got []string
-	for _, p := range problems(s) {
+	for _, p := range problems(s, "") {
 		mark := "- "
 		if p.Urgent {
 			mark = "! "
@@ -82,7 +82,7 @@ func TestProblems(t *testing.T) {
 		"! nantes is missing",
 		"! paris its data cannot be written: no space left on device",
 		"!  the path from paris to lyon carries 10 of 24 Mbit/s: participants receive less video",
-		"!  no link between metz and paris: media is routed through a third node",
+		"!  no link between metz and paris, not even through a third node",
 		"- eve is unverified: it has not presented its certificate to the leader, and is assigned no participants",
 		"- eve has only 1.2 GB free in its data directory",
 		"- lyon is draining: 12 participants are left",
@@ -107,7 +107,8 @@ func TestProblems(t *testing.T) {
 		}}, " paris has not joined a cluster yet: waiting for 3 nodes"},
 		{"all drained", &adminpb.StatusResponse{Quorum: true, Closed: true}, " no one can join: all running nodes are drained"},
 	} {
-		if got := problems(tt.s); len(got) != 1 || !got[0].Urgent || got[0].Next == "" || got[0].Node+" "+got[0].Text != tt.want {
+		if got := problems(tt.s, ""); len(got) != 1 || !got[0].Urgent || got[0].Next == "" ||
+			got[0].Node+" "+got[0].Text != tt.want {
 			t.Errorf("%s: %v", tt.name, got)
 		}
 	}
@@ -115,11 +116,12 @@ func TestProblems(t *testing.T) {
 		return &adminpb.NodeStatus{Name: name, State: "serving", Raft: "voter", Settings: map[string]string{"keys": keys, "webhook.urls": "same"}}
 	}
 	differ := &adminpb.StatusResponse{Quorum: true, Nodes: []*adminpb.NodeStatus{settings("lyon", "a"), settings("nice", "b"), settings("paris", "a"), {Name: "old", State: "serving", Raft: "voter"}}}
-	if got := problems(differ); len(got) != 1 || !got[0].Urgent || got[0].Text != "the nodes do not have the same keys: lyon, paris versus nice" {
+	if got := problems(differ, ""); len(got) != 1 || !got[0].Urgent ||
+		got[0].Text != "the nodes do not have the same keys: lyon, paris versus nice" {
 		t.Errorf("other keys on one node: %v", got)
 	}
 	healthy := &adminpb.StatusResponse{Quorum: true, Nodes: []*adminpb.NodeStatus{{Name: "paris", State: "serving", Raft: "leader"}}}
-	if got := problems(healthy); len(got) != 0 {
+	if got := problems(healthy, ""); len(got) != 0 {
 		t.Errorf("a healthy cluster has %v", got)
 	}
 }

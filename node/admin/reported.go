@@ -4,7 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
+	"maille/node/admin/summary"
+	"maille/placement/consensus"
 	adminpb "maille/proto/admin"
 )
 
@@ -13,7 +17,36 @@ func (s *Service) ownProblems() (out []*adminpb.Problem) {
 	for _, source := range s.cfg.Problems {
 		out = append(out, source()...)
 	}
+	out = append(out, raftProblems(s.self, s.mesh.Raft().Failed(), s.mesh.Raft().Disk())...)
 	return append(out, windowProblems(s.mesh.Links().WindowErr())...)
+}
+
+// raftError returns why a node takes no part in Raft, or "".
+func raftError(failed error, disk consensus.DiskState) string {
+	switch {
+	case failed != nil:
+		return "its Raft server has stopped: " + strings.TrimPrefix(failed.Error(), "consensus: ")
+	case disk.Stalled > 0:
+		return fmt.Sprintf("its disk has not completed a write for %v", disk.Stalled.Round(time.Second))
+	}
+	return ""
+}
+
+func raftProblems(self string, failed error, disk consensus.DiskState) []*adminpb.Problem {
+	p := &adminpb.Problem{Node: self, Text: raftError(failed, disk), Kind: summary.DiskSlow, Next: "check its storage"}
+	switch {
+	case failed != nil:
+		p.Urgent, p.Kind, p.Next = true, summary.RaftStopped, "repair its storage, then restart it"
+	case disk.Stalled > 0:
+		p.Urgent, p.Next = true, "check its storage; Raft resumes by itself"
+	case disk.Slow:
+		p.Text = "its disk is slow, which delays new rooms while it is the leader"
+	case disk.Paused > 0:
+		p.Text = fmt.Sprintf("its disk paused for %v within the last minute", disk.Paused.Round(time.Second))
+	default:
+		return nil
+	}
+	return []*adminpb.Problem{p}
 }
 
 // windowProblems warns if a program that embeds the node has changed the version of quic-go to one that links cannot

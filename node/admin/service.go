@@ -26,6 +26,8 @@ import (
 
 // Config configures a Service.
 type Config struct {
+	// CutOff is health.Service.CutOff.
+	CutOff   func() bool
 	Config   config.Config
 	Identity *identity.Identity
 	// Operator is the certificate used to forward commands to other nodes. If it is nil, the operator certificate in

@@ -60,6 +60,8 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 		l := &adminpb.LinkStatus{Node: s.self, Peer: peer}
 		if session := s.mesh.Session(peer); session != nil {
 			fillLink(l, session.Stats(), totals)
+			route := s.mesh.Links().Route(peer)
+			l.Detour, l.Via = string(route.Cause), route.Via
 		}
 		rtts[peer] = l.RttMs
 		out.Links = append(out.Links, l)
@@ -79,6 +81,7 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 				status.CertError = strings.TrimPrefix(err.Error(), "identity: ")
 			}
 			status.DiskFree, status.DiskError = s.cfg.Telemetry.Disk()
+			status.CutOff, status.RaftError = s.cfg.CutOff(), raftError(s.mesh.Raft().Failed(), s.mesh.Raft().Disk())
 			status.Settings, status.KeyConflicts = s.cfg.Keyring.Fingerprints()
 			status.ExampleKeys, status.ShortKeys = s.weakKeys()
 			shed := s.cfg.Overload.Shedding()

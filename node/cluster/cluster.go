@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maille/mesh/view"
@@ -26,6 +27,8 @@ type Transport interface {
 	// Hears reports whether the link to a peer is up and has recently carried data. When a peer fails, Hears becomes
 	// false before Linked does.
 	Hears(peer string) bool
+	// Admit implements Cluster.Admit.
+	Admit(peer string, regions []string) bool
 	// Send queues a message on an ordered channel of the link. It blocks while the channel is full.
 	Send(ctx context.Context, peer, channel string, msg []byte) error
 	// Ping checks that a node responds to RPCs.
@@ -37,16 +40,17 @@ type Transport interface {
 // Cluster is one node's view of the others. It is safe for concurrent use. Register methods, channels and listeners
 // before the Transport starts.
 type Cluster struct {
-	self      string
-	transport Transport
-	log       *slog.Logger
-	faults    *fault.Monitor
-	started   time.Time
-	offset    time.Duration
-	ctx       context.Context // canceled by Close
-	cancel    context.CancelFunc
-	wg        sync.WaitGroup
-	recheck   chan struct{} // capacity 1; signals a change of links or members
+	self       string
+	transport  Transport
+	log        *slog.Logger
+	faults     *fault.Monitor
+	started    time.Time
+	offset     time.Duration
+	correction atomic.Int64    // see CorrectClock
+	ctx        context.Context // canceled by Close
+	cancel     context.CancelFunc
+	wg         sync.WaitGroup
+	recheck    chan struct{} // capacity 1; signals a change of links or members
 
 	mu        sync.Mutex // guards the fields below
 	closed    bool
@@ -74,6 +78,19 @@ func New(self string, t Transport, faults *fault.Monitor, log *slog.Logger) *Clu
 
 // Now returns this node's time. Use it for timestamps that other nodes see, so that simulations can skew it.
 func (c *Cluster) Now() time.Time { return time.Now().Add(c.offset) }
+
+// AgreedNow is like Now, but follows the clocks of most nodes if this node's differs. Use it for expiry times that one
+// node sets and another checks. It can jump, so do not use it to measure durations.
+func (c *Cluster) AgreedNow() time.Time { return c.Now().Add(time.Duration(c.correction.Load())) }
+
+// CorrectClock sets the difference between AgreedNow and Now.
+func (c *Cluster) CorrectClock(by time.Duration) { c.correction.Store(int64(by)) }
+
+// Admit reports whether data that must stay within the given regions may be exchanged with a node, which is not the
+// case while the link passes through a node elsewhere. Call it before each transfer. An empty list allows all regions.
+func (c *Cluster) Admit(node string, regions []string) bool {
+	return node == c.self || c.transport.Admit(node, regions)
+}
 
 // Close drops all queued messages and waits for the Cluster's goroutines.
 func (c *Cluster) Close() {

@@ -48,6 +48,8 @@ type MeshConfig struct {
 	Faults        *fault.Monitor
 	// ClockOffset is added to Cluster.Now.
 	ClockOffset time.Duration
+	// RaftDisk is passed to consensus as Config.Disk.
+	RaftDisk func(op string) error
 }
 
 // RoomHost is the interface through which a Mesh accesses the rooms on its node.
@@ -89,21 +91,22 @@ type Mesh struct {
 	// ReadyFormat is passed to placement as Config.ReadyFormat. It may be replaced before Start.
 	ReadyFormat func() uint32
 
-	cfg       MeshConfig
-	log       *slog.Logger
-	self      view.Node
-	cluster   *Cluster
-	mux       *rpc.Mux
-	pool      *rpc.Pool
-	server    *grpc.Server
-	raft      *consensus.Consensus
-	placement *placement.Service
-	onMembers []func()
-	stalled   stalledPeers
-	admission admission
-	ctx       context.Context // canceled by Close
-	cancel    context.CancelFunc
-	wg        sync.WaitGroup
+	cfg         MeshConfig
+	log         *slog.Logger
+	self        view.Node
+	cluster     *Cluster
+	mux         *rpc.Mux
+	pool        *rpc.Pool
+	server      *grpc.Server
+	raft        *consensus.Consensus
+	placement   *placement.Service
+	onMembers   []func()
+	stalled     stalledPeers
+	interrupted interruptions
+	admission   admission
+	ctx         context.Context // canceled by Close
+	cancel      context.CancelFunc
+	wg          sync.WaitGroup
 
 	started    chan struct{} // closed once Start has set the three fields below
 	linkSocket net.PacketConn
@@ -132,10 +135,12 @@ func OpenMesh(cfg MeshConfig) (*Mesh, error) {
 		mux:  rpc.Listen(ln, cfg.Identity, cfg.Log),
 		pool: &rpc.Pool{Net: cfg.Net, Identity: cfg.Identity, Options: cfg.DialOptions},
 	}
+	m.pool.Tunnel = m.dialTunnel
 	m.admission.changed = make(chan struct{}, 1)
 	cfg.Identity.SetAdmission(m.admit)
 	m.raft, err = consensus.Open(consensus.Config{
 		Name: c.Name, Dir: c.DataDir, Listener: m.mux.Raft(), Log: m.log, OnApply: m.applied, Dial: m.dialRaft,
+		Disk: cfg.RaftDisk,
 	})
 	if err != nil {
 		return nil, errors.Join(err, m.pool.Close(), m.mux.Close())
@@ -179,6 +184,7 @@ func (m *Mesh) Start(keys GossipKeys) error {
 	links, err := link.Listen(link.Config{
 		Self: c.Name, Conn: socket, TLS: m.cfg.Identity, Handler: linkHandler{m}, Log: m.log, Faults: m.cfg.Faults,
 		ListenAnyPort: func() (net.PacketConn, error) { return m.cfg.Net.ListenPacket("udp", c.BindAddr(0)) },
+		Now:           m.cluster.Now, Rerouted: m.rerouted, Tunnel: m.mux.Serve,
 	})
 	if err != nil {
 		return errors.Join(err, socket.Close())

@@ -114,7 +114,7 @@ func (m *Mesh) probe(s *link.Session) bool {
 
 func (m *Mesh) responds(peer string) bool {
 	s := m.Session(peer)
-	return s != nil && !silent(s)
+	return s != nil && !silent(s) || m.links.Answered(peer, answerValidity) // the latter: it is about to take a detour
 }
 
 // watchOverdue probes a peer whenever its link warns of a failure, until the link session ends. It leaves the link up,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"maille/relay/fault"
 	"maille/relay/link"
@@ -77,6 +78,9 @@ func (h linkHandler) Up(s *link.Session) {
 	m.log.Info("link up", "peer", s.Peer())
 	m.stalled.clear(s.Peer())
 	fault.Critical(&m.wg, func() { m.watchProcess(s) })
+	if !m.links.Route(s.Peer()).Direct() {
+		m.followDetour(s)
+	}
 	m.cluster.LinkChanged(s.Peer(), true)
 	m.Rooms.LinkChanged(s.Peer())
 }
@@ -89,6 +93,7 @@ func (h linkHandler) Down(s *link.Session, err error) {
 	}
 	m.log.Log(m.ctx, level, "link down", "peer", s.Peer(), "err", err)
 	if errors.Is(err, link.ErrSilent) {
+		m.interrupted.at.Store(s.Peer(), time.Now())
 		fault.Critical(&m.wg, func() { m.probe(s) })
 	}
 	m.cluster.LinkChanged(s.Peer(), false)

@@ -71,6 +71,7 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 	for _, n := range m.admission.filter(v).Nodes {
 		if n.Name != m.self.Name && n.State != view.Left {
 			present[n.Name] = true
+			m.links.SetRegion(n.Name, n.Region)
 			m.links.Peer(n.Name, n.Link)
 		}
 	}
@@ -78,6 +79,7 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 		if !present[node] {
 			m.links.Forget(node)
 			m.pool.Forget(node)
+			m.interrupted.at.Delete(node)
 			m.Rooms.NodeGone(node)
 		}
 	}

@@ -117,7 +117,7 @@ func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length
 		if data, err := s.readVolume(ctx, f, offset, length); err == nil {
 			return data, nil
 		}
-	} else {
+	} else if s.deps.Cluster.Admit(f.Node, f.Regions) {
 		answer, err := readMethod.Call(ctx, s.deps.Cluster, f.Node, cluster.Scope{}, &filespb.ReadRequest{Key: keyOf(f), Offset: offset, Length: length})
 		if status.Code(err) == codes.NotFound || err == nil && int64(len(answer.Data)) == length {
 			return answer.GetData(), err

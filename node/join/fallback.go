@@ -11,9 +11,16 @@ import (
 	"maille/placement/policy"
 )
 
-// placeReachable is like place, but also avoids the nodes that the client's media is unlikely to reach, as long as
-// that leaves a node.
+// placeReachable is like place, but also avoids the nodes that the client's media is unlikely to reach, and those
+// that have no route to the room's other nodes, as long as that leaves a node.
 func (s *Service) placeReachable(ctx context.Context, j *signal.Join, avoid []string) (placement.Assignment, error) {
+	if apart := s.cfg.Apart(s.mesh.State().Room(j.Room)); len(apart) > 0 {
+		if together := slices.Concat(avoid, apart); s.mesh.Placement().Check(s.request(j, together)) == nil {
+			if a, err := s.place(ctx, j, together); err == nil {
+				return a, nil
+			}
+		}
+	}
 	failed := s.cfg.Failed(j)
 	detour := policy.Detour(s.mesh.Members(), failed, !isNew(j), func(more []string) bool {
 		return s.mesh.Placement().Check(s.request(j, slices.Concat(avoid, more))) == nil

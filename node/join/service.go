@@ -17,6 +17,7 @@ import (
 	"maille/node/telemetry/traces/export"
 	"maille/placement"
 	"maille/proto/livekit"
+	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
 	"maille/relay/leaky"
@@ -37,6 +38,8 @@ type Config struct {
 	CheckMeeting func(*signal.Join) error
 	// Failed is fallback.Service.Failed.
 	Failed func(*signal.Join) []string
+	// Apart is health.Service.Apart.
+	Apart func(*meshpb.Room) []string
 	// Nearest is nearest.Service.Choose.
 	Nearest func(j *signal.Join, req placement.Request, mayExplore bool) (string, signal.Placement)
 	// HTTP serves the signalling port.

@@ -111,7 +111,7 @@ func New(d feature.Deps, o Options) *Service {
 
 func newRouter(d feature.Deps, catchUp func() bool, audit func(api.Call)) *webapi.Router {
 	rt := &webapi.Router{
-		Deps: d, Directory: directory.Open(d.Store), Decisions: decisions.Open(d.Store, d.Cluster.Now),
+		Deps: d, Directory: directory.Open(d.Store), Decisions: decisions.Open(d.Store, d.Cluster.AgreedNow),
 		Metrics: webapi.NewMetrics(), CatchUp: catchUp, AuditLog: audit,
 	}
 	signIn, sessionLife := signin.New(d, rt.Origin), time.Duration(d.Config.Meetings.OIDC.SessionS)*time.Second

@@ -214,7 +214,7 @@ func (r *Room) removeParticipant(request []byte) (proto.Message, string, error) 
 	if err := proto.Unmarshal(request, q); err != nil {
 		return nil, "", err
 	}
-	before, err := RevokeBefore(q, r.env.Now())
+	before, err := RevokeBefore(q, r.env.AgreedNow())
 	if err != nil {
 		return nil, "", err
 	}

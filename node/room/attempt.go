@@ -1,7 +1,11 @@
 package room
 
 import (
+	"time"
+
 	"maille/node/quality/connevent"
+	"maille/node/room/liveness"
+	"maille/node/signal"
 	"maille/proto/livekit"
 )
 
@@ -15,6 +19,27 @@ func (p *Participant) checkAttempt() {
 	case changed:
 		p.room.log.Info("media is not connecting", "identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
 		p.observe(connevent.Unreachable, "", nil)
+	}
+}
+
+// checkSilence moves a client to another node if its media has stopped while its signalling works.
+func (p *Participant) checkSilence() {
+	silent := time.Duration(0)
+	if p.movable() {
+		silent = p.sub.SilentFor()
+	}
+	step := p.silence.Update(p.room.env.Now(), silent)
+	if step != liveness.Wait {
+		p.Do(p.sub.Ping)
+	}
+	switch {
+	case step == liveness.AskSignalling:
+		p.write(signal.AskForPing())
+	case step == liveness.Move && p.room.env.OthersServing():
+		p.room.log.Info("media has stopped, but signalling works; moving the participant",
+			"identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
+		p.observe(connevent.Unreachable, "", nil)
+		p.room.Sessions.migrate(p)
 	}
 }
 

@@ -64,7 +64,7 @@ func TestRemovalWithFullInbox(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		done <- s.room.call(func() {
-			s.room.env = &revokingEnv{s.room.env, s.room}
+			s.room.env.Env = &revokingEnv{s.room.env.Env, s.room}
 			for full := false; !full; {
 				select {
 				case s.room.inbox <- func() {}:

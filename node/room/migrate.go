@@ -36,6 +36,17 @@ func (ss *Sessions) MoveSome(limit int, round int64) (asked int) {
 	return asked
 }
 
+// Staying reports whether this node has participants of the room who are not moving to another.
+func (ss *Sessions) Staying() (yes bool) {
+	_ = ss.room.call(func() {
+		yes = len(ss.room.forwarded) > 0
+		for _, p := range ss.room.local {
+			yes = yes || p.session.State < liveness.Moving
+		}
+	})
+	return yes
+}
+
 // Mobility describes how a room could leave a node that keeps running.
 type Mobility struct {
 	// Movable lists the identities to pass to MoveClient, in order.

@@ -38,6 +38,9 @@ func (r *Room) Record() (record *meshpb.Room) {
 }
 
 func (r *Room) Serve(node string, id relay.TrackID) (*track.Track, error) {
+	if !r.env.admits(node) {
+		return nil, errOutsideRegions
+	}
 	return r.tracks.Serve(node, id, r.call)
 }
 

@@ -88,6 +88,7 @@ type Participant struct {
 	peerToken bool   // moveToken is from another owner, so it lacks this node's changes
 	session   liveness.Session
 	attempt   liveness.Attempt
+	silence   liveness.Silence
 	takeover  *takeoverState         // non-nil during a takeover from another node
 	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
 	forwards  map[string]*forwarding // by destination room; nil until that room is open

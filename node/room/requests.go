@@ -59,6 +59,8 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 		r.env.Refuse(rejection.Backlog)
 	}
 	switch m := req.Message.(type) {
+	case *livekit.SignalRequest_Ping, *livekit.SignalRequest_PingReq: // see signal.AskForPing
+		p.post(func() { p.silence.Signalled(r.env.Now()) })
 	case *livekit.SignalRequest_Offer:
 		if p.pace(ctx, m.Offer.GetSdp()) { // if the socket has closed, the next read returns the error
 			p.Do(func() { p.handleOffer(m.Offer, c) })

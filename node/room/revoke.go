@@ -57,7 +57,7 @@ func (ss *Sessions) revoke(identity string, before time.Time) {
 		ss.env.Void(d.claims, before)
 		ss.forgetDeparture(identity, before)
 	case !ss.exchange.Serves(d.node) || !ss.env.Linked(d.node):
-		ss.env.Void(auth.Unseen(ss.room.name, identity, ss.env.Now()), before)
+		ss.env.Void(auth.Unseen(ss.room.name, identity, ss.env.AgreedNow()), before)
 		ss.forgetDeparture(identity, before)
 	}
 }
@@ -72,7 +72,7 @@ func (ss *Sessions) forgetDeparture(identity string, before time.Time) {
 
 // coversNow reports whether revoking the tokens issued before the given time revokes all existing tokens.
 func (ss *Sessions) coversNow(before time.Time) bool {
-	return before.IsZero() || before.After(ss.env.Now())
+	return before.IsZero() || before.After(ss.env.AgreedNow())
 }
 
 // expel removes a participant and revokes its tokens issued before the given time. The zero time means now.

@@ -63,6 +63,13 @@ type Env interface {
 	// CPU returns the node's CPU utilisation, from 0 to 1. LinkRTT returns 0 if there is no link to the node.
 	CPU() float64
 	LinkRTT(node string) time.Duration
+	// LinkFailedWithin reports whether the link to a node has recently lost its route, even if it works again.
+	LinkFailedWithin(node string, d time.Duration) bool
+	// Admit and AgreedNow are the methods of cluster.Cluster.
+	Admit(node string, regions []string) bool
+	AgreedNow() time.Time
+	// OthersServing reports whether another node accepts clients.
+	OthersServing() bool
 	// ICEServers returns the STUN and TURN servers for a client with the given claims.
 	ICEServers(c *auth.Claims) []*livekit.ICEServer
 	Version() string
@@ -105,7 +112,7 @@ const (
 type Room struct {
 	Sessions *Sessions
 
-	env     Env
+	env     *limitedEnv
 	log     *slog.Logger
 	name    string
 	trailer []byte // marks injected silent frames; see media.Trailer
@@ -132,6 +139,8 @@ type Room struct {
 	hadSpeakers     bool                            // the last report to other nodes listed active speakers
 	qualities       *rating.Reports
 	health          health
+	unheard         map[string]*unheardNode
+	barred          map[string]bool // nodes whose link passes outside the room's regions
 
 	local      map[string]*Participant   // by identity
 	resumed    map[*Participant]bool     // those in local that have resumed at least once
@@ -156,7 +165,9 @@ func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
 	return start(env, record, false, log)
 }
 
-func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
+func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
+	env := &limitedEnv{Env: node}
+	env.regions.Store(new(record.GetSettings().GetAllowedRegions()))
 	r := &Room{
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
@@ -165,6 +176,7 @@ func start(env Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room {
 		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
 		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
 		forwarded: make(map[string]*forwarded), waiters: make(waiters), resumed: make(map[*Participant]bool),
+		unheard: make(map[string]*unheardNode), barred: make(map[string]bool),
 		health: health{links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)},
 	}
 	r.opened.Store(new(env.Now()))
@@ -250,7 +262,9 @@ func (r *Room) tick() {
 	r.Sessions.noteIsolation()
 	r.noteLoad()
 	r.data.Tick()
+	r.followDetours()
 	r.tracks.Route()
+	r.reportUnheard()
 	r.Sessions.expire()
 	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
@@ -266,6 +280,7 @@ func (p *Participant) tick() {
 	p.checkForwards()
 	p.endQuiet()
 	p.checkAttempt()
+	p.checkSilence()
 	p.sendInitialPing()
 	if p.moveDeferred && p.session.State == liveness.Present {
 		p.room.Sessions.migrate(p)
@@ -447,6 +462,7 @@ func (r *Room) place(record *meshpb.Room) {
 	if record.Epoch != r.Epoch() {
 		return
 	}
+	r.env.regions.Store(new(record.GetSettings().GetAllowedRegions()))
 	r.exchange.Place(record)
 	r.tracks.Configure(record.Settings)
 	r.sendRoomUpdate(false)

@@ -99,6 +99,10 @@ func (a *loneNode) Observe(connevent.Event)                          {}
 func (a *loneNode) Overload() *overload.Gate                         { return nil }
 func (a *loneNode) CPU() float64                                     { return 0 }
 func (a *loneNode) LinkRTT(string) time.Duration                     { return 0 }
+func (a *loneNode) LinkFailedWithin(string, time.Duration) bool      { return false }
+func (a *loneNode) Admit(string, []string) bool                      { return true }
+func (a *loneNode) AgreedNow() time.Time                             { return a.Now() }
+func (a *loneNode) OthersServing() bool                              { return false }
 func (a *loneNode) Idle(*Room)                                       {}
 func (a *loneNode) ShareChanges(string, *roompb.Tombstone)           {}
 func (a *loneNode) SharedChanges(_, _, _ string) []*roompb.Tombstone { return nil }

@@ -95,7 +95,8 @@ func (r *Room) readLinks() (impaired []*roompb.LinkHealth) {
 	clear(r.health.links)
 	for node, reading := range r.tracks.ReadLinks() {
 		l := &roompb.LinkHealth{
-			From: node, To: r.env.Self(), RttMs: milliseconds(r.env.LinkRTT(node)), Down: reading.Down,
+			From: node, To: r.env.Self(), RttMs: milliseconds(r.env.LinkRTT(node)),
+			Down:         reading.Down || r.env.LinkFailedWithin(node, slowInterval),
 			LossPermille: permille(reading.Lost), RepairedPermille: permille(reading.Repaired), ShedPermille: permille(reading.Shed),
 		}
 		if r.health.links[node] = l; verdict.LinkImpaired(l) {

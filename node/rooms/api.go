@@ -61,7 +61,7 @@ func (m apiMesh) Provisional(ctx context.Context, name string) *meshpb.Room {
 }
 
 func (m apiMesh) Revoke(q *livekit.RoomParticipantIdentity) error {
-	now := m.s.mesh.Cluster().Now()
+	now := m.s.mesh.Cluster().AgreedNow()
 	before, err := room.RevokeBefore(q, now)
 	if err == nil {
 		err = m.s.cfg.Revocations.CheckQuota(q.Room)

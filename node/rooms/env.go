@@ -44,6 +44,15 @@ func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
 func (e env) Overload() *overload.Gate         { return e.s.cfg.Overload }
 func (e env) Observe(event connevent.Event)    { e.s.cfg.Observe(event) }
 
+func (e env) AgreedNow() time.Time { return e.s.mesh.Cluster().AgreedNow() }
+func (e env) OthersServing() bool  { return e.s.mesh.OthersServing() }
+
+func (e env) Admit(node string, regions []string) bool { return e.s.mesh.Admit(node, regions) }
+
+func (e env) LinkFailedWithin(node string, d time.Duration) bool {
+	return e.s.mesh.InterruptedWithin(node, d)
+}
+
 func (e env) CPU() float64 {
 	self, _ := e.s.mesh.Members().Node(e.Self())
 	return self.Load.CPU
@@ -73,7 +82,7 @@ func (e env) Voided(c *auth.Claims) bool {
 }
 
 func (e env) Void(c *auth.Claims, before time.Time) {
-	v := auth.Revoke(c, e.Now())
+	v := auth.Revoke(c, e.AgreedNow())
 	if !before.IsZero() {
 		v = v.Before(before)
 	}

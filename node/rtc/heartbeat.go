@@ -8,6 +8,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // An SCTP packet with one HEARTBEAT or HEARTBEAT ACK chunk (RFC 9260 sections 3.1, 3.3.5 and 3.3.6).
@@ -30,10 +31,11 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type heartbeats struct {
 	header atomic.Uint64 // the ports and the verification tag of the node's packets
 
-	mu     sync.Mutex // guards the fields below
-	conn   net.Conn   // nil until the association is established
-	nonce  [nonceSize]byte
-	sentAt int64 // 0 unless an acknowledgement is outstanding
+	mu       sync.Mutex // guards the fields below
+	conn     net.Conn   // nil until the association is established
+	nonce    [nonceSize]byte
+	sentAt   int64 // 0 unless an acknowledgement is outstanding
+	answered bool  // the client has acknowledged a heartbeat
 }
 
 // sent copies the header of an outgoing packet, except that of an INIT, whose verification tag is 0.
@@ -66,7 +68,7 @@ func (h *heartbeats) acknowledged(b []byte, now int64) (rtt int64, ok bool) {
 	if h.sentAt == 0 || !bytes.Equal(b[nonceAt:], h.nonce[:]) {
 		return 0, false
 	}
-	rtt, h.sentAt = now-h.sentAt, 0
+	rtt, h.sentAt, h.answered = now-h.sentAt, 0, true
 	return rtt, true
 }
 
@@ -75,4 +77,17 @@ func (p *Peer) Ping() {
 	if b, conn := p.transport.heartbeats.next(p.engine.now()); conn != nil {
 		_, _ = conn.Write(b) // fails only when the peer is closing
 	}
+}
+
+// SilentFor returns the time since the client's last packet, or since an ICE restart began. It is 0 for a client that
+// has never answered Ping.
+func (p *Peer) SilentFor() time.Duration {
+	h := &p.transport.heartbeats
+	h.mu.Lock()
+	answers := h.answered
+	h.mu.Unlock()
+	if connecting, connected := p.Progress(); !answers || !connecting && !connected {
+		return 0
+	}
+	return time.Duration(p.engine.now() - p.transport.ice.Heard())
 }

@@ -3,6 +3,7 @@ package signal
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -37,6 +38,16 @@ type socket struct {
 	*Socket
 	now      func() time.Time
 	answered func(*livekit.SignalResponse) // passes the session's first response to Config.Answered
+	passPing atomic.Bool                   // see AskForPing
+}
+
+// pingWanted is the timestamp that marks the result of AskForPing.
+const pingWanted = 1
+
+// AskForPing returns a response that makes Conn.Read return the client's next ping, which shows that signalling works.
+// It also passes through a proxy. An older entry node sends it to the client, which ignores it.
+func AskForPing() *livekit.SignalResponse {
+	return &livekit.SignalResponse{Message: &livekit.SignalResponse_Pong{Pong: pingWanted}}
 }
 
 func (s *socket) Read(ctx context.Context) (*livekit.SignalRequest, error) {
@@ -48,6 +59,9 @@ func (s *socket) Read(ctx context.Context) (*livekit.SignalRequest, error) {
 		if pong := s.pong(req); pong != nil {
 			if err := s.Write(pong); err != nil {
 				return nil, err
+			}
+			if wanted := s.passPing.Swap(false); wanted {
+				return req, nil
 			}
 		} else if req.Message != nil { // nil for an unknown request type
 			return req, nil
@@ -75,6 +89,10 @@ func (s *socket) plainPong() *livekit.SignalResponse {
 }
 
 func (s *socket) Write(m *livekit.SignalResponse) error {
+	if m.GetPong() == pingWanted {
+		s.passPing.Store(true)
+		return nil
+	}
 	if leave := m.GetLeave(); leave != nil && leave.Action == livekit.LeaveRequest_DISCONNECT {
 		s.noCloseFrame.Store(false) // an abrupt close could overtake the message, and the client would reconnect
 	}

@@ -256,7 +256,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 		return
 	}
 	// The room writes responses from its own loop, which must not fail with this session.
-	s := &socket{ws, h.cfg.Now, func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }}
+	s := &socket{Socket: ws, now: h.cfg.Now, answered: func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }}
 	ws.heartbeat = func() proto.Message { return s.plainPong() }
 	ws.noCloseFrame.Store(quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresCloseFrame))
 	h.track(s)

@@ -34,8 +34,9 @@ type Session interface {
 
 // Conn is a client's signalling connection. Write and Close may be called from any goroutine, but Read from only one.
 type Conn interface {
-	// Read returns the next request. It answers pings itself and skips requests of unknown types. It returns a *Closed
-	// error once the client has closed the socket. If ctx is cancelled during a read, the socket is closed.
+	// Read returns the next request. It answers pings itself (see AskForPing) and skips requests of unknown types. It
+	// returns a *Closed error once the client has closed the socket. If ctx is cancelled during a read, the socket is
+	// closed.
 	Read(ctx context.Context) (*livekit.SignalRequest, error)
 	// Write queues a response and never blocks. The caller may modify the message afterwards. If the client's send
 	// queue overflows, Write disconnects it and returns ErrSlow; later calls return ErrClosed.

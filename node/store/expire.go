@@ -19,7 +19,7 @@ func (s *Store) expireLoop() {
 			return
 		case <-tick.C:
 		}
-		now := time.Now().UnixMilli()
+		now := s.cfg.Cluster.AgreedNow().UnixMilli()
 		var tables []*index
 		s.update(func(func(string)) {
 			for key, o := range s.overlay {

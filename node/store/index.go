@@ -12,6 +12,7 @@ import (
 
 // index holds the current entries of one Table. Store.mu guards it; its trees can be read after the lock is released.
 type index struct {
+	now        func() time.Time
 	kind       Kind
 	labelsOf   func(value []byte) []string // nil if the table has no labels
 	unit       *fault.Unit                 // runs labelsOf and the watchers
@@ -40,7 +41,7 @@ func (t *index) get(key string) *indexed {
 
 // set replaces the entry for a key, and reports whether the entry changed.
 func (t *index) set(key string, e *meshpb.Entry) bool {
-	if e != nil && (e.Deleted || e.ExpiresMs <= time.Now().UnixMilli()) {
+	if e != nil && (e.Deleted || e.ExpiresMs <= t.now().UnixMilli()) {
 		e = nil
 	}
 	old := t.get(key)
@@ -82,8 +83,8 @@ func (t *index) exceeds(e *meshpb.Entry, times int) bool {
 }
 
 // collect returns a tree's unexpired entries whose keys start with prefix, in key order.
-func collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
-	now := time.Now().UnixMilli()
+func (t *index) collect(tree *iradix.Tree, prefix []byte) (out []*meshpb.Entry) {
+	now := t.now().UnixMilli()
 	tree.Root().WalkPrefix(prefix, func(_ []byte, v any) bool {
 		if e := v.(*indexed).Entry; e.ExpiresMs > now {
 			out = append(out, e)
@@ -98,7 +99,10 @@ func (s *Store) addTable(kind Kind, labelsOf func([]byte) []string) *index {
 	if scale := s.cfg.QuotaScale; scale > 1 && !kind.Operator {
 		kind.MaxEntries, kind.MaxBytes = kind.MaxEntries*scale, int(min(int64(kind.MaxBytes)*int64(scale), Capacity))
 	}
-	t := &index{kind: kind, labelsOf: labelsOf, byKey: iradix.New(), byLabel: iradix.New()}
+	t := &index{
+		kind: kind, now: s.cfg.Cluster.AgreedNow, labelsOf: labelsOf, byKey: iradix.New(),
+		byLabel: iradix.New(),
+	}
 	t.unit = s.cfg.Faults.Unit(fault.Service, nil, "table", kind.Prefix)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,6 +2,7 @@ package store
 
 import (
 	"testing"
+	"time"
 
 	iradix "github.com/hashicorp/go-immutable-radix"
 
@@ -10,8 +11,8 @@ import (
 )
 
 func TestOperatorReserve(t *testing.T) {
-	rules := &index{byKey: iradix.New(), bytes: state.MaxEntriesSize - operatorReserve - 20}
-	keys := &index{byKey: iradix.New(), kind: Kind{Operator: true}}
+	rules := &index{now: time.Now, byKey: iradix.New(), bytes: state.MaxEntriesSize - operatorReserve - 20}
+	keys := &index{now: time.Now, byKey: iradix.New(), kind: Kind{Operator: true}}
 	s := &Store{tables: []*index{rules, keys}}
 	entry := func(key string, size int) *meshpb.Entry {
 		return &meshpb.Entry{Key: key, Value: make([]byte, size), ExpiresMs: 1 << 62}

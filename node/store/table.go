@@ -92,7 +92,7 @@ func (t *Table[M]) Encoded(id string) (value []byte, ok bool) {
 	t.store.mu.Lock()
 	e := t.index.get(t.index.kind.Prefix + id)
 	t.store.mu.Unlock()
-	if e == nil || e.ExpiresMs <= time.Now().UnixMilli() {
+	if e == nil || e.ExpiresMs <= t.index.now().UnixMilli() {
 		return nil, false
 	}
 	return e.Value, true
@@ -128,14 +128,14 @@ func (t *Table[M]) entries(prefix string) []*meshpb.Entry {
 	t.store.mu.Lock()
 	tree := t.index.byKey
 	t.store.mu.Unlock()
-	return collect(tree, []byte(t.index.kind.Prefix+prefix))
+	return t.index.collect(tree, []byte(t.index.kind.Prefix+prefix))
 }
 
 func (t *Table[M]) labelled(label string) []*meshpb.Entry {
 	t.store.mu.Lock()
 	tree := t.index.byLabel
 	t.store.mu.Unlock()
-	return collect(tree, labelKey(label, ""))
+	return t.index.collect(tree, labelKey(label, ""))
 }
 
 func (t *Table[M]) rows(entries []*meshpb.Entry) (out []Row[M]) {
@@ -274,7 +274,7 @@ func (t *Table[M]) entry(id string, m M, life time.Duration) (*meshpb.Entry, err
 func (t *Table[M]) Relabel() {
 	t.store.mu.Lock()
 	defer t.store.mu.Unlock()
-	for _, e := range collect(t.index.byKey, nil) {
+	for _, e := range t.index.collect(t.index.byKey, nil) {
 		t.index.set(e.Key, nil)
 		t.index.set(e.Key, e)
 	}

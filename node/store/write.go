@@ -26,7 +26,7 @@ const (
 // newEntry returns an entry with a new version, or a gRPC status error if the entry does not fit in its table. A nil
 // value creates a tombstone.
 func (s *Store) newEntry(t *index, id string, value []byte, life time.Duration) (*meshpb.Entry, error) {
-	now := time.Now()
+	now := s.cfg.Cluster.AgreedNow()
 	e := &meshpb.Entry{Key: t.kind.Prefix + id, Value: value, Node: s.cfg.Cluster.Self(), Deleted: value == nil, ExpiresMs: now.Add(life).UnixMilli()}
 	if len(e.Key) > maxKeySize || !utf8.ValidString(e.Key) {
 		return nil, status.Errorf(codes.InvalidArgument, "%s: an ID must be valid UTF-8 of at most %d bytes", t.kind.Name, maxKeySize-len(t.kind.Prefix))

@@ -4,7 +4,7 @@
 //   - checksums on all stored data;
 //   - a new server ID whenever the store, and with it the server's voting record, is lost;
 //   - a deadline for every operation;
-//   - a watchdog that abandons Raft when the disk stalls.
+//   - a watchdog that gives up leadership while the disk is stalled or slow.
 //
 // A storage error never terminates the process. Instead the node abandons Raft and keeps serving media, and State
 // returns the last known state.
@@ -81,6 +81,7 @@ type Consensus struct {
 	mu                sync.Mutex
 	leadershipChanged chan struct{} // guarded by mu; closed and replaced when leadership changes
 	failure           error         // guarded by mu; why Raft was abandoned
+	disk              DiskState     // guarded by mu
 	timings           Timings       // guarded by mu; the timings currently in use
 	watchers          []*watcher    // guarded by mu
 

@@ -15,9 +15,11 @@ import (
 type faultyDisk struct {
 	stalled atomic.Pointer[chan struct{}]
 	err     atomic.Pointer[error]
+	delay   atomic.Int64
 }
 
 func (g *faultyDisk) disk(op string) error {
+	time.Sleep(time.Duration(g.delay.Load()))
 	if ch := g.stalled.Load(); ch != nil {
 		<-*ch
 	}
@@ -94,20 +96,32 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 			return false
 		})
 		t.Logf("commits again after %v", time.Since(start))
-		c.wait("abandoned Raft", 10*time.Second, func() bool { return l.Failed() != nil })
-		if l.State().Room("a") == nil {
-			t.Error("the state is gone")
+		time.Sleep(20 * time.Second)
+		if l.Disk().Stalled < 20*time.Second || l.State().Room("a") == nil {
+			t.Errorf("during the stall: %+v, room %v", l.Disk(), l.State().Room("a"))
 		}
-		if _, err := l.Apply(t.Context(), openRoom("d")); !errors.Is(err, ErrStopped) {
-			t.Errorf("apply after Raft was abandoned: %v, want ErrStopped", err)
-		}
-		if l.IsLeader() || l.Quorum() {
-			t.Error("it still claims to lead")
+		gates[l.Name()].release()
+		c.wait("Raft resumed", 10*time.Second, func() bool { return l.Quorum() && l.State().Room("c") != nil })
+		if disk := l.Disk(); l.Failed() != nil || disk.Stalled != 0 || disk.Paused < 20*time.Second {
+			t.Errorf("after the stall: %+v, failed: %v", disk, l.Failed())
 		}
 	})
 }
 
-// A leader whose disk stalls for longer than isolateAfter but less than abandonAfter loses leadership but remains a
+func TestLeaderWithSlowDiskHandsOver(t *testing.T) {
+	withFaultyDisks(t, t.TempDir(), func(t *testing.T, c *cluster, gates map[string]*faultyDisk) {
+		l := c.leader()
+		gates[l.Name()].delay.Store(int64(600 * time.Millisecond))
+		time.Sleep(15 * time.Second)
+		if c.leader() == l || !l.Disk().Slow {
+			t.Errorf("it still leads; its disk: %+v", l.Disk())
+		}
+		gates[l.Name()].delay.Store(0)
+		time.Sleep(time.Second)
+	})
+}
+
+// A leader whose disk stalls for longer than isolateAfter loses leadership but remains a
 // member. It may be re-elected if the other servers split their votes.
 func TestLeaderReturnsAsFollowerAfterStall(t *testing.T) {
 	if testing.Short() {

@@ -1939,6 +1939,8 @@ type NodeStatus struct {
 	// main_quality or video. Each includes those before it. Empty if the node sheds nothing.
 	Shedding      string `protobuf:"bytes,26,opt,name=shedding,proto3" json:"shedding,omitempty"`
 	SheddingCause string `protobuf:"bytes,27,opt,name=shedding_cause,json=sheddingCause,proto3" json:"shedding_cause,omitempty"` // cpu or bandwidth
+	CutOff        bool   `protobuf:"varint,28,opt,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"`                     // the node is running, but cannot exchange media with most nodes
+	RaftError     string `protobuf:"bytes,29,opt,name=raft_error,json=raftError,proto3" json:"raft_error,omitempty"`             // why the node takes no part in Raft at the moment
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2162,6 +2164,20 @@ func (x *NodeStatus) GetSheddingCause() string {
 	return ""
 }
 
+func (x *NodeStatus) GetCutOff() bool {
+	if x != nil {
+		return x.CutOff
+	}
+	return false
+}
+
+func (x *NodeStatus) GetRaftError() string {
+	if x != nil {
+		return x.RaftError
+	}
+	return ""
+}
+
 type RoomStatus struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Name         string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2347,8 +2363,11 @@ type LinkStatus struct {
 	FecRatio        float64                `protobuf:"fixed64,23,opt,name=fec_ratio,json=fecRatio,proto3" json:"fec_ratio,omitempty"`                                                        // parity bytes currently sent per media byte; 0 on a clean path
 	FecBytesOut     uint64                 `protobuf:"varint,24,opt,name=fec_bytes_out,json=fecBytesOut,proto3" json:"fec_bytes_out,omitempty"`                                              // the part of bytes_out that is parity
 	FecRecovered    uint64                 `protobuf:"varint,25,opt,name=fec_recovered,json=fecRecovered,proto3" json:"fec_recovered,omitempty"`                                             // datagrams from the peer that were recovered from parity
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Why this node does not send on the direct path: silent, lossy or unstable. Empty if it does.
+	Detour        string `protobuf:"bytes,26,opt,name=detour,proto3" json:"detour,omitempty"`
+	Via           string `protobuf:"bytes,27,opt,name=via,proto3" json:"via,omitempty"` // the node that forwards the packets; empty if the detour is another source port
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LinkStatus) Reset() {
@@ -2554,6 +2573,20 @@ func (x *LinkStatus) GetFecRecovered() uint64 {
 		return x.FecRecovered
 	}
 	return 0
+}
+
+func (x *LinkStatus) GetDetour() string {
+	if x != nil {
+		return x.Detour
+	}
+	return ""
+}
+
+func (x *LinkStatus) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
 }
 
 type RoomShowRequest struct {
@@ -3312,7 +3345,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\tR\x04next\x12\x12\n" +
 	"\x04kind\x18\x05 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04link\x18\x06 \x03(\tR\x04link\"\xdf\x06\n" +
+	"\x04link\x18\x06 \x03(\tR\x04link\"\x97\a\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -3345,7 +3378,10 @@ const file_admin_admin_proto_rawDesc = "" +
 	"short_keys\x18\x18 \x03(\tR\tshortKeys\x12!\n" +
 	"\fexample_keys\x18\x19 \x03(\tR\vexampleKeys\x12\x1a\n" +
 	"\bshedding\x18\x1a \x01(\tR\bshedding\x12%\n" +
-	"\x0eshedding_cause\x18\x1b \x01(\tR\rsheddingCause\x1a;\n" +
+	"\x0eshedding_cause\x18\x1b \x01(\tR\rsheddingCause\x12\x17\n" +
+	"\acut_off\x18\x1c \x01(\bR\x06cutOff\x12\x1d\n" +
+	"\n" +
+	"raft_error\x18\x1d \x01(\tR\traftError\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +
@@ -3366,7 +3402,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\b_loudest\"7\n" +
 	"\aServing\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\x14\n" +
-	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\x91\a\n" +
+	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\xbb\a\n" +
 	"\n" +
 	"LinkStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3399,7 +3435,9 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\x06excess\x18\x16 \x01(\x04R\x06excess\x12\x1b\n" +
 	"\tfec_ratio\x18\x17 \x01(\x01R\bfecRatio\x12\"\n" +
 	"\rfec_bytes_out\x18\x18 \x01(\x04R\vfecBytesOut\x12#\n" +
-	"\rfec_recovered\x18\x19 \x01(\x04R\ffecRecovered\x1a8\n" +
+	"\rfec_recovered\x18\x19 \x01(\x04R\ffecRecovered\x12\x16\n" +
+	"\x06detour\x18\x1a \x01(\tR\x06detour\x12\x10\n" +
+	"\x03via\x18\x1b \x01(\tR\x03via\x1a8\n" +
 	"\n" +
 	"DropsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

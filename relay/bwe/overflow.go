@@ -24,10 +24,11 @@ const (
 	bufferMemory = int64(30 * time.Second)
 	// Evenly paced datagrams all find a buffer full, and a policer has no buffer at all. At a known depth, loss above
 	// minOverflowLoss therefore counts as an overflow, until maxVainCuts decreases in a row have been followed by more
-	// loss within vainTime.
+	// loss within vainTime or, on a thin link, within vainBytes.
 	minOverflowLoss = 0.01
 	maxVainCuts     = 2
 	vainTime        = int64(200 * time.Millisecond)
+	vainBytes       = 200 * fullPacket
 )
 
 // buffer is what is known about the bottleneck's buffer.
@@ -39,8 +40,8 @@ type buffer struct {
 }
 
 // overflowed updates the depth and reports whether the buffer caused the loss. base is the path's minimum delay, and
-// cutAt is when the cap was last lowered.
-func (b *buffer) overflowed(now int64, l Loss, base, cutAt int64) bool {
+// cutAt is when the cap was last lowered. rate is the receive rate.
+func (b *buffer) overflowed(now int64, l Loss, base, cutAt int64, rate float64) bool {
 	if now-b.overflowedAt > bufferMemory {
 		b.depth = 0
 	}
@@ -50,7 +51,7 @@ func (b *buffer) overflowed(now int64, l Loss, base, cutAt int64) bool {
 		b.depth, b.vainCuts = depth, 0
 	case b.depth == 0 || l.Typical-base < b.depth*3/4 || l.Fraction < minOverflowLoss || l.Since < cutAt:
 		return false
-	case l.Since-cutAt > vainTime:
+	case l.Since-cutAt > vainTime && float64(l.Since-cutAt)/1e9*rate > vainBytes:
 		b.vainCuts = 0
 	case b.vainCuts+1 < maxVainCuts:
 		b.vainCuts++
@@ -65,7 +66,7 @@ func (b *buffer) overflowed(now int64, l Loss, base, cutAt int64) bool {
 // NoteLoss lowers the cap if a full buffer caused the loss, at most once per round trip. A deep buffer is left to the
 // delay-based control.
 func (e *Estimator) NoteLoss(now int64, l Loss) {
-	overflowed := e.ready && e.buffer.overflowed(now, l, e.base.minimum(), e.ignoreUntil)
+	overflowed := e.ready && e.buffer.overflowed(now, l, e.base.minimum(), e.ignoreUntil, e.rate.mean())
 	if !overflowed || e.buffer.depth > queueLimit || l.Since < e.ignoreUntil {
 		return
 	}

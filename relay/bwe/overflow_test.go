@@ -18,6 +18,7 @@ func TestBufferOverflow(t *testing.T) {
 		"unknown buffer":   {{1000 * ms, paced, false}},
 		"known buffer":     {{0, correlated, true}, {1000 * ms, paced, true}, {1000 * ms, paced, true}},
 		"forgotten buffer": {{0, correlated, true}, {bufferMemory + 1, paced, false}},
+		"thin link":        {{0, correlated, true}, {1000 * ms, paced, true}, {1000 * ms, paced, false}},
 		"decreases do not help": {
 			{0, correlated, true},
 			{ms, paced, true},
@@ -29,11 +30,14 @@ func TestBufferOverflow(t *testing.T) {
 		},
 	} {
 		var b buffer
-		cutAt := int64(0)
+		cutAt, rate := int64(0), 3e6
+		if name == "thin link" {
+			rate = 125e3
+		}
 		for i, s := range steps {
 			now := cutAt + s.after
 			s.loss.Since = now
-			if got := b.overflowed(now, s.loss, 0, cutAt); got != s.want {
+			if got := b.overflowed(now, s.loss, 0, cutAt, rate); got != s.want {
 				t.Errorf("%s: step %d: overflowed %t", name, i, got)
 			}
 			cutAt = now

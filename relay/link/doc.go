@@ -24,13 +24,15 @@
 // limit, the datagram size, the redundancy of audio (audiocopies.go), forward error correction (parity.go), and the set
 // of layers that it sends (shed.go).
 //
+// When the network path to a peer fails, package detour finds another one below QUIC (route.go).
+//
 // Queues and request budgets grow with the link's packet rate, up to fixed maximums (capacity.go).
 //
 // A peer that reads slowly never ends a session. A full channel refuses further messages or blocks its sender
 // (channels.go), and control messages are coalesced per stream (controlqueue.go).
 //
-// An endpoint runs one goroutine that accepts connections and one for each peer that it dials. A session runs the
-// goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
+// An endpoint runs one goroutine that accepts connections, one for its routes, and one for each peer. A session runs
+// the goroutines started by Session.run, one per ordered channel in each direction, one per room whose tracks are being
 // opened, and two per lane. All of them exit before Handler.Down is called.
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
@@ -93,9 +95,15 @@ type Config struct {
 	TLS     Identity
 	Handler Handler
 	Log     *slog.Logger
-	// ListenAnyPort opens another socket on the same address, from which a busy link dials an additional connection. If
-	// it is nil, all connections use Conn.
+	// ListenAnyPort opens another socket on the same address, for an additional connection of a busy link or for a
+	// link whose usual flow is dropped. If it is nil, all packets use Conn.
 	ListenAnyPort func() (net.PacketConn, error)
+	// Now returns the wall clock time that peers compare with theirs. It defaults to time.Now.
+	Now func() time.Time
+	// Rerouted is called when the route of a session has changed. It may be nil, and must not block.
+	Rerouted func(*Session)
+	// Tunnel takes over a connection that a peer has opened with Session.Tunnel. It may be nil, and must not block.
+	Tunnel func(net.Conn)
 	// Faults recovers the panics of sessions and of the Handler. It may be nil.
 	Faults *fault.Monitor
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"maille/relay/fault"
+	"maille/relay/link/detour"
 	"maille/relay/link/quicio"
 )
 
@@ -23,6 +24,7 @@ type Endpoint struct {
 	cfg           Config
 	log           *slog.Logger
 	sockets       sockets
+	router        *detour.Router
 	listener      *quic.Listener
 	ctx           context.Context
 	cancel        context.CancelCauseFunc
@@ -61,7 +63,7 @@ func quicConfig(socket *quicio.Socket) *quic.Config {
 		HandshakeIdleTimeout:           handshakeTimeout,
 		MaxIdleTimeout:                 10 * time.Second,
 		KeepAlivePeriod:                2 * time.Second,
-		MaxIncomingStreams:             2, // the control stream, plus a second stream that is refused
+		MaxIncomingStreams:             1 + maxTunnels, // the first is the control stream
 		MaxIncomingUniStreams:          maxChannels,
 		MaxStreamReceiveWindow:         maxMessage,
 		InitialConnectionReceiveWindow: connectionWindowSize,
@@ -77,6 +79,9 @@ func Listen(cfg Config) (*Endpoint, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
 	e := &Endpoint{
 		cfg: cfg, log: cfg.Log.With("plane", "link"),
 		peers: make(map[string]*peer), sessions: make(map[string]*Session),
@@ -86,6 +91,9 @@ func Listen(cfg Config) (*Endpoint, error) {
 	socket := quicio.NewSocket(cfg.Conn)
 	e.sockets.shared, e.sockets.listen = socket, cfg.ListenAnyPort
 	e.sockets.own, e.sockets.unsent = make(map[*quicio.Socket]bool), make(map[string]uint64)
+	e.router = detour.New(detour.Config{
+		Self: cfg.Self, Socket: socket, ListenAnyPort: cfg.ListenAnyPort, Changed: e.routeChanged,
+	})
 	socket.Transport.ConnContext = e.watchHandshake
 	// When many handshakes are in progress, require address validation (QUIC Retry) so that packets with spoofed source
 	// addresses cannot tie up this node.
@@ -98,15 +106,16 @@ func Listen(cfg Config) (*Endpoint, error) {
 		return nil, fmt.Errorf("link: listen: %w", err)
 	}
 	cfg.Faults.Loop(e.ctx, &e.wg, "link listener", e.accept)
+	fault.Critical(&e.wg, func() { e.router.Run(e.ctx) })
 	return e, nil
 }
 
 // Peer maintains a session with the named node until Forget is called. The node whose name sorts first dials; the other
-// node waits for the connection and ignores addr. Calling Peer again with a different address replaces the address.
+// node waits for the connection. Calling Peer again with a different address replaces the address.
 // Sessions from peers with a valid certificate are accepted even if Peer was never called for them.
 func (e *Endpoint) Peer(name, addr string) {
-	if name >= "" && name <= e.cfg.Self {
-		return // the peer is the one that dials, or name is this node's own
+	if name == "" || name == e.cfg.Self {
+		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -128,7 +137,11 @@ func (e *Endpoint) Peer(name, addr string) {
 		if after != nil {
 			<-after.done
 		}
-		e.keepSession(ctx, name, addr)
+		if e.cfg.Self < name {
+			e.keepSession(ctx, name, addr)
+		} else {
+			e.locate(ctx, name, addr)
+		}
 	})
 }
 
@@ -141,6 +154,7 @@ func (e *Endpoint) Forget(name string) {
 	if p != nil {
 		p.cancel()
 	}
+	e.router.Forget(name)
 	if s != nil {
 		s.end(ErrForgotten)
 	}
@@ -207,6 +221,7 @@ func (e *Endpoint) admit(s *Session) error {
 		return ErrClosed
 	}
 	e.sessions[s.peer] = s
+	e.router.Linked(s.peer, addrPort(s.remote), 0)
 	return nil
 }
 
@@ -214,6 +229,7 @@ func (e *Endpoint) removeSession(s *Session) {
 	e.mu.Lock()
 	if e.sessions[s.peer] == s {
 		delete(e.sessions, s.peer)
+		e.router.Unlinked(s.peer)
 	}
 	e.mu.Unlock()
 	close(s.ended)

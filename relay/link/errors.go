@@ -13,6 +13,7 @@ var (
 	ErrDied      = errors.New("link: peer is down: no reply to probes after a connection reset")
 	ErrReplaced  = errors.New("link: replaced by a newer session")
 	ErrForgotten = errors.New("link: peer removed")
+	ErrRegions   = errors.New("link: restarted, because a room's regions exclude the node that it now passes through")
 	ErrProtocol  = errors.New("link: protocol violation")
 	// ErrRefused ends an upstream that the peer refused. It is wrapped in an error that includes the reason.
 	ErrRefused = errors.New("link: refused by peer")

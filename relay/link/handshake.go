@@ -169,6 +169,9 @@ func (e *Endpoint) dial(
 	if err != nil {
 		return peerConn{}, fmt.Errorf("link: resolve address of %s: %w", peer, err)
 	}
+	if hello.Kind == linkpb.Hello_KIND_CONTROL {
+		e.setAddr(ctx, peer, to)
+	}
 	conn, err := from.Transport.Dial(ctx, to, e.cfg.TLS.ClientTLS(peer, ALPN), quicConfig(from))
 	if err != nil {
 		return peerConn{}, fmt.Errorf("link: dial %s: %w", peer, err)
@@ -297,6 +300,29 @@ func (e *Endpoint) keepSession(ctx context.Context, name, addr string) {
 		case <-time.After(pause):
 		case <-ctx.Done():
 		}
+	}
+}
+
+// locate resolves the address of a peer that dials this node, because the replies to its handshake may need a detour.
+func (e *Endpoint) locate(ctx context.Context, name, addr string) {
+	for retries := 0; ctx.Err() == nil; retries++ {
+		if to, err := resolve(ctx, addr); err == nil {
+			e.setAddr(ctx, name, to)
+			return
+		}
+		select {
+		case <-time.After(redialBackoff.Delay(retries)):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// setAddr passes a peer's address to the router, unless the peer has been forgotten.
+func (e *Endpoint) setAddr(ctx context.Context, name string, addr net.Addr) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.peers[name] != nil && ctx.Err() == nil {
+		e.router.SetAddr(name, addrPort(addr))
 	}
 }
 

@@ -109,6 +109,9 @@ func lanesFor(rate uint64, current, limit int) int {
 func (ls *lanes) tune() {
 	s := ls.s
 	inUse := lanesFor(s.rates.sentBytes.perSecond.Load()/wire.MaxDatagram, int(ls.inUse.Load()), ls.limit)
+	if s.routing.detoured.Load() {
+		inUse = 1 // a lane with a port of its own would still take the direct path
+	}
 	ls.inUse.Store(int32(inUse))
 	if s.dialer {
 		// The peer's datagrams are counted rather than its bytes, so this is at least what the peer wants to use.

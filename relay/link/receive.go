@@ -1,6 +1,8 @@
 package link
 
 import (
+	"time"
+
 	"maille/relay"
 	"maille/relay/wire"
 )
@@ -23,6 +25,8 @@ func (l *lane) receive(b []byte, at, now int64) {
 		err = s.handleRepairRequest(b)
 	case wire.TypeTransit:
 		err = s.delay.handle(b, at, now)
+	case wire.TypeTime:
+		err = s.handleTime(b, time.Duration(now-at))
 	case wire.TypeProbe, wire.TypeEcho:
 		err = l.receiveProbe(b, now)
 	default:
@@ -43,6 +47,7 @@ func (l *lane) receiveProbe(b []byte, now int64) error {
 	default:
 		l.echoedAt.Store(now)
 		if l == l.s.lanes.control {
+			l.s.routing.echoes.Add(1)
 			l.s.liveness.handleEcho(id, now)
 		}
 	}

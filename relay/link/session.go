@@ -38,6 +38,8 @@ type Session struct {
 
 	liveness liveness
 	delay    delay
+	routing  routing
+	clock    peerClock
 	lanes    lanes
 	repairs  repairRequests
 	parity   parity
@@ -114,7 +116,7 @@ func (s *Session) run() {
 		s.endpoint.cfg.Handler.Up(s)
 	})
 	for _, f := range []func(){
-		s.readControl, s.writeControl, s.channels.accept, s.maintain, s.bundle, s.lanes.control.write,
+		s.readControl, s.writeControl, s.channels.accept, s.acceptTunnels, s.maintain, s.bundle, s.lanes.control.write,
 		func() { s.fail(s.lanes.control.read()) },
 	} {
 		s.unit.Go(&s.wg, f)
@@ -195,6 +197,7 @@ func (s *Session) maintain() {
 			probedFor, nextProbe = suspected, now
 		}
 		s.recoverFromOutage(late)
+		s.tuneRoute(now, now >= nextProbe)
 		quietAt := s.liveness.quietAt()
 		quiet := suspected != 0 || now >= quietAt
 		if quiet && now < nextProbe && now-lastProbe >= int64(quietProbeInterval) {
@@ -210,6 +213,9 @@ func (s *Session) maintain() {
 			s.delay.measure(s.lanes.control, now) // in the same packet as the probe
 			if id%probesPerStats == 0 {
 				s.sendStats()
+			}
+			if id%probesPerStats == 0 || id <= clockSamples {
+				s.sendTime()
 			}
 			s.channels.closeIdle(now)
 			s.measureRates(now)
@@ -234,6 +240,7 @@ func (s *Session) maintain() {
 
 func (s *Session) sendProbe(id uint32, now int64) {
 	s.liveness.early.noteProbe(now)
+	s.routing.probes.Add(1)
 	s.lanes.control.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, id))
 }
 

@@ -28,7 +28,9 @@ const (
 	TypeParity    Type = 11
 	TypeTails     Type = 12 // tail loss probe
 
-	TypeTransit Type = 13 // path delay measurement; sent only to peers that have announced their number of lanes
+	// These types are sent only to peers that have announced their number of lanes.
+	TypeTransit Type = 13 // path delay measurement
+	TypeTime    Type = 14 // the sender's wall clock
 )
 
 // Decoding errors. Callers only count them.

@@ -173,3 +173,16 @@ func ParseProbe(b []byte) (id uint32, err error) {
 	}
 	return binary.BigEndian.Uint32(b[1:]), nil
 }
+
+// AppendTime encodes a wall clock time, in microseconds since 1970.
+func AppendTime(b []byte, micros int64) []byte {
+	return binary.BigEndian.AppendUint64(append(b, byte(TypeTime)), uint64(micros))
+}
+
+// ParseTime decodes the result of AppendTime.
+func ParseTime(b []byte) (micros int64, err error) {
+	if len(b) != 9 {
+		return 0, ErrShort
+	}
+	return int64(binary.BigEndian.Uint64(b[1:])), nil
+}

@@ -14,7 +14,7 @@ const SETTLE_MS = 10_000;
 const PAUSE_MS = 300;
 
 /** Runs in the page: replaces the microphone's beeps with a continuous signal. */
-function continuousMicrophone() {
+export function continuousMicrophone() {
   navigator.mediaDevices.getUserMedia = async () => {
     const audio = new AudioContext();
     const [tone, tremolo] = [440, 3].map((frequency) => new OscillatorNode(audio, { frequency }));
@@ -26,7 +26,7 @@ function continuousMicrophone() {
 }
 
 /** Runs in the page: records when the decoder has played new audio of each speaker. */
-function recordPlayout(client, speakers) {
+export function recordPlayout(client, speakers) {
   window.LivekitClient?.setLogLevel("warn"); // passing debug messages to the test would slow the resume down
   client.playout = Object.fromEntries(speakers.map((name) => [name, []]));
   const last = {};
@@ -41,7 +41,7 @@ function recordPlayout(client, speakers) {
 }
 
 /** Waits for a second of a speaker's audio, and returns the longest gap since the given time. */
-async function longestGap(listener, speaker, since) {
+export async function longestGap(listener, speaker, since) {
   const from = Date.now();
   let times;
   await until(`${listener.name} hears ${speaker.name}`, 5, async () => {

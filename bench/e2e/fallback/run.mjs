@@ -12,8 +12,6 @@ import { site } from "../lib/site.mjs";
 import { StarvationMonitor } from "../lib/starvation.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 
-const FIREWALL = `add table inet media; add chain inet media in { type filter hook input priority 0; };
-  add rule inet media in udp dport 7882 drop; add rule inet media in tcp dport 7881 drop`;
 const CLIENTS = [["chromium", "1pc"], ["chromium", "2pc"], ["chromium", "page"], ["firefox", "1pc"], ["firefox", "page"]];
 // The test client has a shorter timeout.
 const SDK_DEFAULTS = { peerConnectionTimeout: 15_000 };
@@ -64,7 +62,7 @@ async function start(ctx) {
 }
 
 async function block(ctx) {
-  inSite(ctx, "paris", "nft", FIREWALL);
+  await ctx.deployment.network.sites.paris.closeMediaPorts();
   const blockedAt = Date.now();
   const recover = async (person) => {
     await decodes(ctx, person, "lyon", 60);

@@ -98,6 +98,15 @@ export class Site {
     await this.#shell("for family in ipv4 ipv6; do conntrack --delete --proto udp --family $family || true; done | grep udp");
   }
 
+  /** Drops what arrives for the media ports of the site's node. */
+  closeMediaPorts() {
+    return this.#shell(`
+      nft add table inet media
+      nft add chain inet media in '{ type filter hook input priority 0; }'
+      nft add rule inet media in udp dport 7882 drop
+      nft add rule inet media in tcp dport 7881 drop`);
+  }
+
   #translate() {
     const ports = `${this.#natPort}-${this.#natPort + NAT_RANGE_SIZE - 1}`;
     const rule = (to) => `add rule inet home out oifname ${this.device} meta l4proto { tcp, udp } snat ${to}:${ports} fully-random`;

@@ -5,6 +5,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maille/bench/load/netpath"
+	"maille/bench/load/wan"
 )
 
 // Verb is the kind of an Action.
@@ -31,6 +34,8 @@ const (
 	Loss          Verb = "loss"
 	Delay         Verb = "delay"
 	Rate          Verb = "rate"
+	Block         Verb = "block"
+	MTU           Verb = "mtu"
 )
 
 // actions lists an example of each action, for error messages and help.
@@ -50,7 +55,9 @@ var actions = []struct{ example, about string }{
 	{"free disk lyon", "undoes fill disk"},
 	{"open room lyon", "an additional participant creates a new room"},
 	{"cut paris-lyon", "drops all packets; paris>lyon cuts one direction"},
-	{"heal paris-lyon", "undoes cut, loss, delay and rate"},
+	{"block paris-lyon udp", "drops only UDP; with flow instead of udp, another source port gets through"},
+	{"mtu paris-lyon 1280", "silently drops larger packets"},
+	{"heal paris-lyon", "undoes cut, block, mtu, loss, delay and rate"},
 	{"loss paris-lyon 5%", "sets the random packet loss"},
 	{"delay paris-lyon 100ms", "sets the one-way latency"},
 	{"rate paris-lyon 5Mbit", "limits the bandwidth in each direction"},
@@ -68,7 +75,9 @@ type Action struct {
 	Loss     float64 // fraction
 	Delay    time.Duration
 	Rate     float64 // bits per second
-	Sharers  int     // processes on the core of a starved node, including the node
+	Filter   wan.Filter
+	MTU      int // bytes
+	Sharers  int // processes on the core of a starved node, including the node
 }
 
 // ParseAction parses an action such as "kill node lyon" or "loss paris-lyon 5%".
@@ -107,7 +116,7 @@ func ParseAction(text string) (Action, error) {
 		if len(words) == 2 {
 			return a, nil
 		}
-	case Loss, Delay, Rate:
+	case Loss, Delay, Rate, Block, MTU:
 		if len(words) == 3 && a.parseValue(words[2]) {
 			return a, nil
 		}
@@ -141,6 +150,12 @@ func (a *Action) parseValue(s string) bool {
 		a.Loss, err = strconv.ParseFloat(number, 64)
 		a.Loss /= 100
 		return err == nil && percent && a.Loss >= 0 && a.Loss <= 1
+	case Block:
+		a.Filter = map[string]wan.Filter{"udp": wan.AllUDP, "flow": wan.FixedPorts}[s]
+		return a.Filter != wan.Nothing
+	case MTU:
+		a.MTU, err = strconv.Atoi(s)
+		return err == nil && a.MTU >= minMTU && a.MTU <= netpath.DefaultMTU
 	case Delay:
 		a.Delay, err = time.ParseDuration(s)
 		return err == nil && a.Delay >= 0 && a.Delay <= maxDelay
@@ -151,6 +166,9 @@ func (a *Action) parseValue(s string) bool {
 		return err == nil && unit && a.Rate > 0 && a.Rate < 1e12
 	}
 }
+
+// minMTU is the size that every IPv4 host must accept (RFC 791).
+const minMTU = 576
 
 // maxDelay exceeds the latency of any satellite link.
 const maxDelay = 10 * time.Second

@@ -123,6 +123,8 @@ func (r *run) changePath(a Action, from, to string) error {
 	switch a.Verb {
 	case Cut:
 		return r.net.Cut(from, to, true)
+	case Block:
+		return r.net.Block(from, to, a.Filter)
 	case Heal:
 		profile, err := wan.ProfileNamed(r.s.WAN)
 		if err != nil {
@@ -141,6 +143,8 @@ func (r *run) changePath(a Action, from, to string) error {
 			p.Loss = a.Loss
 		case Delay:
 			p.Delay = a.Delay
+		case MTU:
+			p.MTU = a.MTU
 		case Rate:
 			p.Rate, p.Queue = a.Rate, 0
 		}

@@ -121,7 +121,15 @@ func (n *Network) SetResolution(d time.Duration) { n.router.resolution.Store(int
 
 // Cut drops all packets from one region to another, until it is called again with cut set to false.
 func (n *Network) Cut(from, to string, cut bool) error {
-	return n.change(from, to, func(d *direction) { d.cut = cut })
+	if cut {
+		return n.Block(from, to, Everything)
+	}
+	return n.Block(from, to, Nothing)
+}
+
+// Block drops some packets from one region to another. It replaces an earlier Block or Cut.
+func (n *Network) Block(from, to string, f Filter) error {
+	return n.change(from, to, func(d *direction) { d.dropped = f })
 }
 
 // Path returns the path from one region to another, and its traffic counters.

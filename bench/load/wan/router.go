@@ -16,14 +16,14 @@ type Traffic struct {
 	Lost           uint64 // dropped by the path's loss model
 	Queue          uint64 // dropped because the queue was full
 	TooBig         uint64 // dropped because they exceeded the MTU
-	Cut            uint64 // dropped because the path was cut
+	Cut            uint64 // dropped because the path was cut or blocked
 }
 
 // direction is the state of the one-way path from one region to another.
 type direction struct {
 	pipe    *netpath.Pipe
 	flow    netpath.Flow
-	cut     bool
+	dropped Filter
 	traffic Traffic
 }
 
@@ -84,7 +84,7 @@ func (r *router) route(now int64, from int, b []byte) {
 	d := &r.directions[from][to]
 	d.traffic.Packets++
 	d.traffic.Bytes += uint64(len(b))
-	if d.cut {
+	if d.dropped.matches(b) {
 		d.traffic.Cut++
 		return
 	}

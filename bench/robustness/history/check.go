@@ -25,6 +25,8 @@ const (
 	Playback     Invariant = "playback"     // soon after the last fault, every subscribed track plays
 	Overload     Invariant = "overload"     // overload ends no session, stops no audio, and causes few moves
 	Fallback     Invariant = "fallback"     // clients leave a node whose media they cannot reach
+	Connected    Invariant = "connected"    // participants who could be connected are, within a bound
+	Diagnosis    Invariant = "diagnosis"    // the status names the fault, and blames nothing healthy
 	Sessions     Invariant = "history"      // ended sessions are in the session history
 	Admission    Invariant = "admission"    // exactly those enter whom the host has admitted and not removed
 	Controls     Invariant = "controls"     // what a host starts lasts until it is stopped, or the host is told
@@ -79,6 +81,7 @@ func Check(events []Event) Report {
 	c.checkMedia()
 	c.checkOverload()
 	c.checkFallback()
+	c.checkDegradations()
 	c.checkMessages()
 	c.checkWebhooks()
 	c.checkSessionHistory()

@@ -35,13 +35,18 @@ const (
 	Sent        Kind = "sent"        // the application sends message ID, which gets sequence number Seq
 	Transmitted Kind = "transmitted" // the SDK writes message ID to its data channel with Node
 	Received    Kind = "received"    // the application receives message ID
-	Sampled     Kind = "sampled"     // like a View, but during an overload or a block, and without the other Participants
+	Sampled     Kind = "sampled"     // like a View, but during some faults, and without the other Participants
 )
 
 // Events outside the pages.
 const (
 	// Fault lasts from At to Until. Name is one of the effects below. It affects Node and Peer, or Identity.
 	Fault Kind = "fault"
+	// Degraded is a fault of Node, or of its path to Peer, from At to Until. It may cause a silence shorter than Bound,
+	// and the status must show a problem of the kind Key. If Node is empty, nothing is wrong.
+	Degraded Kind = "degraded"
+	// Diagnosed has the Problems in the status of Node.
+	Diagnosed Kind = "diagnosed"
 	// Call is a call of the API method Name on Node, from Since to At. It is acknowledged if Error is empty. It sets Key to
 	// Value, or acts on Track, and Sid is the session that it is meant for. ID is the message or rule that it creates.
 	Call Kind = "call"
@@ -97,6 +102,7 @@ type Event struct {
 	Kind  Kind `json:"kind"`
 	Since Time `json:"since,omitempty"`
 	Until Time `json:"until,omitempty"`
+	Bound Time `json:"bound,omitempty"`
 
 	Name     string `json:"name,omitempty"`
 	Page     string `json:"page,omitempty"`
@@ -115,6 +121,7 @@ type Event struct {
 	Error    string `json:"error,omitempty"`
 
 	Participants []Participant     `json:"participants,omitempty"`
+	Problems     []Problem         `json:"problems,omitempty"`
 	Hears        []string          `json:"hears,omitempty"`
 	Sees         []string          `json:"sees,omitempty"`
 	Entries      map[string]string `json:"entries,omitempty"`

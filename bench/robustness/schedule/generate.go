@@ -51,6 +51,9 @@ func (g *generator) node() string { return NodeName(g.rand.IntN(g.Nodes)) }
 func Generate(seed uint64) Schedule {
 	g := &generator{rand: rand.New(rand.NewPCG(seed, 0)), calls: calls, faults: nodeFaults}
 	g.Seed, g.Nodes = seed, pick(g, clusterSizes...)
+	if seed >= FirstDegradedSeed {
+		return g.degraded()
+	}
 	if g.UsesService() {
 		g.Nodes = pick(g, 1, 3, 3)
 	}
@@ -97,6 +100,10 @@ func Generate(seed uint64) Schedule {
 	if g.UsesService() {
 		g.hosting(first-time.Second, at)
 	}
+	return g.sorted()
+}
+
+func (g *generator) sorted() Schedule {
 	slices.SortStableFunc(g.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return g.Schedule
 }

@@ -6,7 +6,7 @@ import "time"
 const FirstLearningSeed = 30_001
 
 // Learns reports whether region learning is on. The users of one region then share a network.
-func (s Schedule) Learns() bool { return s.Seed >= FirstLearningSeed && !s.UsesService() }
+func (s Schedule) Learns() bool { return s.Seed >= FirstLearningSeed && s.Seed < FirstServiceSeed }
 
 // learn puts the regions far enough apart for participants to be moved, and adds the joins that explore them. It returns a
 // time at which those joins and the moves are under way.

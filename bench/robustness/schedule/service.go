@@ -24,7 +24,7 @@ const (
 )
 
 // UsesService reports whether the meeting service is on.
-func (s Schedule) UsesService() bool { return s.Seed >= FirstServiceSeed }
+func (s Schedule) UsesService() bool { return s.Seed >= FirstServiceSeed && s.Seed < FirstDegradedSeed }
 
 var (
 	hostActions  = []Op{HostMute, HostMute, HostMute, Remove, Lock, Record, Record, StopRecording, Transcribe, StopTranscript}

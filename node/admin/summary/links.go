@@ -12,20 +12,22 @@ import (
 // retransmitted.
 const highLoss = 0.05
 
-// LinkProblem returns LinkDown, LinkCongested or LinkLossy, or "" for a healthy link.
+// LinkProblem returns LinkDown, LinkCongested, LinkDetour or LinkLossy, or "" for a healthy link.
 func LinkProblem(l *adminpb.LinkStatus) string {
 	switch {
 	case !l.Up:
 		return LinkDown
 	case l.EstimateBps > 0 && l.DemandBps > l.EstimateBps:
 		return LinkCongested
+	case l.Detour != "":
+		return LinkDetour
 	case l.Loss > highLoss:
 		return LinkLossy
 	}
 	return ""
 }
 
-var severity = map[string]int{LinkDown: 3, LinkCongested: 2, LinkLossy: 1}
+var severity = map[string]int{LinkDown: 4, LinkCongested: 3, LinkDetour: 2, LinkLossy: 1}
 
 // UnhealthyLinks returns the worse report for each pair of nodes whose link has a problem, worst first. It omits the
 // links of a node that is missing or does not respond, because that node is the problem.

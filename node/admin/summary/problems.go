@@ -21,6 +21,12 @@ const (
 	CertificateUnusable = "certificate_unusable"
 	DiskFailing         = "disk_failing"
 	DiskLow             = "disk_low"
+	NodeCutOff          = "node_cut_off"
+	MediaUnreachable    = "media_unreachable"
+	ClockOffset         = "clock_offset"
+	DiskSlow            = "disk_slow"
+	RaftStopped         = "raft_stopped"
+	LinkDetour          = "link_detour"
 	LinkDown            = "link_down"
 	LinkCongested       = "link_congested"
 	LinkLossy           = "link_lossy"
@@ -38,6 +44,12 @@ var headlines = map[string]string{
 	CertificateUnusable: "nodes cannot use their new certificate",
 	DiskFailing:         "nodes cannot write their data",
 	DiskLow:             "nodes are low on disk space",
+	NodeCutOff:          "nodes cannot exchange media with most others",
+	MediaUnreachable:    "nodes are unreachable for clients' media",
+	ClockOffset:         "nodes have a wrong clock",
+	DiskSlow:            "nodes have a slow disk",
+	RaftStopped:         "nodes have stopped their Raft server",
+	LinkDetour:          "links take a detour",
 	LinkDown:            "links are down",
 	LinkCongested:       "links are congested",
 	LinkLossy:           "links are lossy",

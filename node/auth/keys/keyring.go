@@ -75,7 +75,8 @@ type Keyring struct {
 func NewKeyring(cfg Config) *Keyring {
 	c := cfg.Config
 	k := &Keyring{
-		cfg: cfg, verifier: &auth.Verifier{Keys: c.APIKeys(), Log: cfg.Log, Now: cfg.Mesh.Cluster().Now}, wake: make(chan struct{}, 1),
+		cfg: cfg, verifier: &auth.Verifier{Keys: c.APIKeys(), Log: cfg.Log, Now: cfg.Mesh.Cluster().AgreedNow},
+		wake:  make(chan struct{}, 1),
 		table: store.NewTable[*emptypb.Empty](cfg.Store, keysKind, nil),
 	}
 	k.ctx, k.cancel = context.WithCancel(context.Background())

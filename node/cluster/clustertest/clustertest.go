@@ -237,6 +237,8 @@ func (t transport) Peers() (peers []string) {
 func (t transport) Linked(peer string) bool { return t.pipe(peer) != nil }
 func (t transport) Hears(peer string) bool  { return t.Linked(peer) }
 
+func (transport) Admit(string, []string) bool { return true }
+
 func (t transport) Send(ctx context.Context, peer, channel string, msg []byte) error {
 	p := t.pipe(peer)
 	if p == nil {

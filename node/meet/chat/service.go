@@ -121,10 +121,13 @@ func roomOf(id string) string {
 func (s *Service) reaches(id, peer string) bool {
 	d, room := &s.api.Deps, roomOf(id)
 	node, _ := d.Cluster.Members().Node(peer) // an unknown one is in no region
-	if _, isMeeting := directory.MeetingID(room); !isMeeting && d.Raft.State().Room(room) == nil {
-		return node.Region == d.Config.Region // only the record has the regions that a token has set
+	record := d.Raft.State().Room(room)
+	if _, isMeeting := directory.MeetingID(room); !isMeeting && record == nil {
+		// Only the record has the regions that a token has set.
+		return node.Region == d.Config.Region && d.Cluster.Admit(peer, []string{node.Region})
 	}
-	return s.api.Allows(room, node.Region)
+	return s.api.Allows(room, node.Region) && d.Cluster.Admit(peer, d.Config.Current().AllowedRegions(room)) &&
+		d.Cluster.Admit(peer, record.GetSettings().GetAllowedRegions())
 }
 
 // SweepInterval is how often each node must call Sweep.

@@ -49,7 +49,7 @@ type Router struct {
 }
 
 // Now returns the cluster's time.
-func (rt *Router) Now() time.Time { return rt.Deps.Cluster.Now() }
+func (rt *Router) Now() time.Time { return rt.Deps.Cluster.AgreedNow() }
 
 // Handler returns the value to send as JSON, nil for an empty response, or Written.
 type Handler func(*Call) (any, error)

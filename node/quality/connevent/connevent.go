@@ -27,7 +27,8 @@ const (
 	// Refused occurs on the entry node when a join with an authentic token fails. It sets only At, Join, Regions and
 	// Reason.
 	Refused
-	// Unreachable means that the client has tried for a few seconds to connect its media, or to restart ICE.
+	// Unreachable means that the client has tried for a few seconds to connect its media, or to restart ICE, or
+	// that its media has stopped while its signalling works.
 	Unreachable
 	// Recovered follows Unreachable if the media connects after all.
 	Recovered

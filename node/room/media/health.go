@@ -34,6 +34,16 @@ func (t *Tracks) ReadLinks() map[string]LinkReading {
 	return out
 }
 
+// Relayed reports whether packets of another node's tracks arrive through a third one.
+func (t *Tracks) Relayed(origin string) bool {
+	for _, r := range t.remote {
+		if u := &r.current; r.origin == origin && u.node != "" && u.node != origin && u.source.Stats().Packets > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // Reception describes a subscription that carries media, or would if bandwidth and load allowed.
 type Reception struct {
 	Publisher string

@@ -83,6 +83,9 @@ type Reports struct {
 func NewReports() *Reports            { return &Reports{nodes: make(map[string]*roompb.Qualities)} }
 func (q *Reports) Forget(node string) { delete(q.nodes, node) }
 
+// Of returns the latest report of a node, or nil.
+func (q *Reports) Of(node string) *roompb.Qualities { return q.nodes[node] }
+
 // Update replaces the report of a node. It returns all qualities, and those that changed.
 func (q *Reports) Update(node string, s *roompb.Qualities) (all, changed []*livekit.ConnectionQualityInfo) {
 	q.nodes[node] = s

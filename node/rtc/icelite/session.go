@@ -184,6 +184,13 @@ func (s *Session) renew(now int64) (changed bool) {
 	return changed
 }
 
+// Heard returns when the client last gave consent, by a check or by authentic traffic.
+func (s *Session) Heard() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.heard
+}
+
 // Start starts the timeouts once the client has described its side, and returns when to call Expire.
 func (s *Session) Start() (next int64) {
 	s.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maille/mesh/view"
+	"maille/node/admin/summary"
 	"maille/node/clientaddr"
 	"maille/node/cluster"
 	"maille/node/signal"
@@ -84,5 +85,5 @@ func (s *Service) problems() []*adminpb.Problem {
 	default:
 		return nil
 	}
-	return []*adminpb.Problem{{Node: s.self, Text: text, Next: s.advice()}}
+	return []*adminpb.Problem{{Node: s.self, Kind: summary.MediaUnreachable, Text: text, Next: s.advice()}}
 }

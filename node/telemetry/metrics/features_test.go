@@ -7,6 +7,7 @@ import (
 
 	"maille/node/audit"
 	"maille/node/egress/storage"
+	"maille/node/health"
 	"maille/node/https"
 	"maille/node/ingress"
 	"maille/node/meet/webapi"
@@ -34,6 +35,7 @@ type sample struct {
 func (s sample) featureCollectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		audit.NewMetrics(func() (written, dropped uint64) { return 7, 8 }),
+		health.NewMetrics(returning(health.Stats{})),
 		https.NewMetrics(returning(map[string]https.Validity{"meet.example.org": {Expiry: 1 << 31, Lifetime: time.Hour}})),
 		ingress.NewMetrics(returning(s.ingress)),
 		webapi.NewMetrics(),

@@ -87,10 +87,13 @@ var sections = []struct {
 	title, note string
 	prefixes    []string
 }{
-	{"Node", "", []string{"target_", "load_", "utilisation_", "media_shard_", "media_loops", "overload_", "packet_wait_", "shed_", "encoders", "panics_"}},
+	{"Node", "", []string{
+		"target_", "load_", "utilisation_", "media_shard_", "media_loops", "overload_",
+		"packet_wait_", "shed_", "encoders", "panics_", "clock_",
+	}},
 	{"Rooms and signalling", "", []string{"rooms_", "participants_", "tracks_", "subscriptions_", "signal_", "placement_"}},
 	{"Clients and media", "[Limits](limits.md) lists what a node rejects.", []string{"client_", "packets_", "session_"}},
-	{"Links between nodes", "´peer´ is the name of the other node.", []string{"link_"}},
+	{"Links between nodes", "´peer´ is the name of the other node.", []string{"link_", "cut_off"}},
 	{"Raft and gossip", "", []string{"raft_", "gossip_"}},
 	{"Store", "[Store quotas](limits.md#store-quotas) lists the values of ´table´.", []string{"store_"}},
 	{"Server API", "", []string{"api_"}},

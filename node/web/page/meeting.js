@@ -26,6 +26,7 @@ import { cue } from "./cues.js";
 import { MutedSpeech } from "./mutedspeech.js";
 import { isOn } from "./options.js";
 import { Demo } from "./demo.js";
+import { unheard } from "./unheard.js";
 
 const $ = (id) => document.getElementById(id);
 const NOTICE = 7000; // ms that a passing message stays
@@ -330,7 +331,7 @@ export class Meeting {
   drawProblems() {
     const { inputs, connection } = this.controller.state, { blocked } = this.sounds;
     const keys = new Set([...INPUTS.map((name) => inputs[name].problem).filter(Boolean), ...this.adviser.shown]);
-    put($("problems"), [...keys].map((key) => t(key)).join(" "));
+    put($("problems"), [...[...keys].map((key) => t(key)), unheard(this.session.roster)].join(" ").trim());
     $("problems-close").hidden = !keys.size;
     $("low-bandwidth-offer").hidden = !keys.has("poorConnection");
     $("sound").hidden = !blocked;

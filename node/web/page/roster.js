@@ -55,7 +55,7 @@ export class Roster {
   qualities(list) {
     for (const q of list) {
       const p = this.bySid(q.participantSid);
-      if (p) p.quality = qualityNames[q.quality] || "";
+      if (p) Object.assign(p, { quality: qualityNames[q.quality] || "", lost: q.quality === LinkQuality.LOST });
     }
   }
 
@@ -82,6 +82,7 @@ function person(info, known) {
     permission: info.permission, tracks, hand: raisedAt(info.attributes),
     speaking: Boolean(known && known.speaking), level: known ? known.level : 0,
     quality: known ? known.quality : "", // as the node says; "" when it does not
+    lost: Boolean(known && known.lost && known.node === info.node),
   };
 }
 

@@ -20,6 +20,9 @@ const (
 	// trialLoss is the loss rate above which a trial starts. Wireless links and long-distance paths rarely have more
 	// inherent loss than this. At lower loss rates, retransmissions cost less than a rate limit would.
 	trialLoss = 0.1
+	// A trial also needs trialLosses lost datagrams. Fewer can be chance, and the loss would then seem to end with the
+	// limit.
+	trialLosses = 25
 	// Loss must persist for trialOutcomes Decide calls, which distinguishes sustained loss from a burst.
 	trialOutcomes = 5
 	// trialDuration covers trialOutcomes calls to Decide plus one round trip, which is long enough for the effect of
@@ -63,7 +66,8 @@ func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, lift bool) {
 		t.backoff = min(max(2*t.backoff, minTrialBackoff), maxTrialBackoff)
 		t.notBefore = now + t.backoff
 		return false, true
-	case loss > trialLoss && t.lossyDecisions >= trialOutcomes && (now >= t.notBefore || loss > retrialLossFactor*t.loss):
+	case loss > trialLoss && window.lost >= trialLosses && t.lossyDecisions >= trialOutcomes &&
+		(now >= t.notBefore || loss > retrialLossFactor*t.loss):
 		t.startedAt, t.loss = now, loss
 		return true, false
 	}

@@ -239,6 +239,16 @@ func (g *Sent) Clear() {
 	}
 }
 
+// NewPath discards all estimates, because the datagrams now take another route.
+func (g *Sent) NewPath() {
+	g.Clear()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.estimate, g.overflow, g.lossRate = bwe.Estimator{}, overflowDetector{}, 0
+	g.publish()
+	g.lossBits.Store(0)
+}
+
 // NoteDelay passes a transit time measurement to the estimator. The measurement must not include scheduling delays.
 func (g *Sent) NoteDelay(now, delay int64) {
 	g.mu.Lock()

@@ -35,11 +35,13 @@ type Socket struct {
 	Transport *quic.Transport
 
 	udp      *udp.Socket
+	router   Router // may be nil
 	arrivals arrivalTable
 	writers  []writer
 	seed     maphash.Seed
 	wg       sync.WaitGroup
 	err      atomic.Pointer[error]
+	batchAt  atomic.Int64 // when the datagrams that are being read arrived; 0 while waiting for more
 	// inspect returns the value whose private fields are overridden. Tests substitute another version of quic-go.
 	inspect func(*quic.Conn) any
 
@@ -118,17 +120,36 @@ func (s *Socket) remoteAt(addr netip.AddrPort) *remote {
 	return s.remotes[addr]
 }
 
-// read returns the next packet.
-func (s *Socket) read(b []byte) (int, net.Addr, error) {
-	if s.next == s.n {
-		n, err := s.udp.Read(s.datagrams[:])
-		if err != nil {
-			return 0, nil, err
+// nextPacket returns the next QUIC packet. If it took a detour, From is its origin and To is invalid.
+func (s *Socket) nextPacket() (d *udp.Datagram, detoured bool, err error) {
+	for {
+		if s.next == s.n {
+			s.batchAt.Store(0)
+			n, err := s.udp.Read(s.datagrams[:])
+			if err != nil {
+				return nil, false, err
+			}
+			s.next, s.n = 0, n
+			s.batchAt.Store(s.datagrams[0].At)
 		}
-		s.next, s.n = 0, n
+		d = &s.datagrams[s.next]
+		s.next++
+		if s.router == nil || isQUIC(d.B) {
+			return d, false, nil
+		}
+		d.B, d.From = s.router.Receive(d.B, d.From)
+		if d.B != nil {
+			d.To = netip.Addr{}
+			return d, true, nil
+		}
 	}
-	d := &s.datagrams[s.next]
-	s.next++
+}
+
+func (s *Socket) read(b []byte) (int, net.Addr, error) {
+	d, detoured, err := s.nextPacket()
+	if err != nil {
+		return 0, nil, err
+	}
 	n := copy(b, d.B)
 	var in *inbox
 	s.mu.RLock()
@@ -141,7 +162,7 @@ func (s *Socket) read(b []byte) (int, net.Addr, error) {
 		s.arrivals.add(packetID(d.B), d.At)
 		in.add(n, d.At, s.timer)
 	}
-	if from == nil || from.local != d.To {
+	if from == nil || from.local != d.To && !detoured {
 		from = s.addRemote(d)
 	}
 	return n, from.addr, nil
@@ -158,17 +179,37 @@ func (s *Socket) addRemote(d *udp.Datagram) *remote {
 	return r
 }
 
-// write passes a packet to the writer for its address, which keeps the order.
+// write sends a QUIC packet on the route to its address.
 func (s *Socket) write(b []byte, addr net.Addr) {
 	m := udp.Message{B: b}
 	if a, ok := addr.(*net.UDPAddr); ok {
-		m.To = a.AddrPort()
+		m.To = netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port))
 	}
 	to := s.remoteAt(m.To)
+	if s.router != nil {
+		if hop := s.router.NextHop(m.To); hop != nil {
+			m.To = hop.To
+			hop.Socket.enqueue(hop.Header, m, to)
+			return
+		}
+	}
 	if to != nil {
 		m.From = to.local
 	}
-	s.writers[maphash.Comparable(s.seed, m.To)%uint64(len(s.writers))].add(m, to)
+	s.writerFor(m.To).add(nil, m, to)
+}
+
+// enqueue sends a datagram with a header. peer is the remote whose Stamp it updates, or nil.
+func (s *Socket) enqueue(header []byte, m udp.Message, peer *remote) {
+	if next := s.remoteAt(m.To); next != nil {
+		m.From = next.local
+	}
+	s.writerFor(m.To).add(header, m, peer)
+}
+
+// writerFor returns the same writer for all packets to an address, which keeps their order.
+func (s *Socket) writerFor(to netip.AddrPort) *writer {
+	return &s.writers[maphash.Comparable(s.seed, to)%uint64(len(s.writers))]
 }
 
 // packetConn is the Socket as quic-go sees it.

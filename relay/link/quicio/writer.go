@@ -36,8 +36,8 @@ type pendingStamp struct {
 	packet uint64
 }
 
-// add copies a packet into the next batch. to is nil if nothing has been received from that address.
-func (w *writer) add(m udp.Message, to *remote) {
+// add copies a header and a packet into the next batch. to is nil if nothing has been received from that address.
+func (w *writer) add(header []byte, m udp.Message, to *remote) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for len(w.next.b) >= maxBatchSize && !w.closed {
@@ -49,21 +49,21 @@ func (w *writer) add(m udp.Message, to *remote) {
 	if len(w.next.b) == 0 {
 		w.changed.Broadcast()
 	}
-	w.next.add(m, to)
+	w.next.add(header, m, to)
 }
 
-func (b *batch) add(m udp.Message, to *remote) {
-	start := len(b.b)
-	b.b = append(b.b, m.B...)
-	m.B, m.Size = b.b[start:], len(m.B)
+func (b *batch) add(header []byte, m udp.Message, to *remote) {
+	start, packet := len(b.b), m.B
+	b.b = append(append(b.b, header...), packet...)
+	m.B, m.Size = b.b[start:], len(b.b)-start
 	if n := len(b.messages); n > 0 && canJoin(&b.messages[n-1], &m) {
 		last := &b.messages[n-1]
 		last.B = b.b[start-len(last.B):]
 		return
 	}
 	b.messages = append(b.messages, m)
-	if n := len(b.stamps); to != nil && isShortHeader(m.B) && (n == 0 || b.stamps[n-1].to != to) {
-		b.stamps = append(b.stamps, pendingStamp{to, packetID(m.B)})
+	if n := len(b.stamps); to != nil && isShortHeader(packet) && (n == 0 || b.stamps[n-1].to != to) {
+		b.stamps = append(b.stamps, pendingStamp{to, packetID(packet)})
 	}
 }
 

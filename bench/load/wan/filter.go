@@ -1,0 +1,35 @@
+package wan
+
+import "encoding/binary"
+
+// Filter selects the packets that a path drops.
+type Filter uint8
+
+// The filters.
+const (
+	Nothing Filter = iota
+	Everything
+	AllUDP
+	// FixedPorts is UDP between two ports that the kernel has not chosen, such as the link ports of two nodes.
+	FixedPorts
+)
+
+// firstEphemeralPort is the start of Linux's default ip_local_port_range.
+const firstEphemeralPort = 32768
+
+// matches takes an IP packet that has a complete header.
+func (f Filter) matches(packet []byte) bool {
+	if f == Nothing || f == Everything {
+		return f == Everything
+	}
+	const udp, portsSize = 17, 4
+	protocol, headerSize := packet[9], int(packet[0]&0xf)*4
+	if packet[0]>>4 == 6 {
+		protocol, headerSize = packet[6], 40
+	}
+	if protocol != udp || len(packet) < headerSize+portsSize {
+		return false
+	}
+	from, to := binary.BigEndian.Uint16(packet[headerSize:]), binary.BigEndian.Uint16(packet[headerSize+2:])
+	return f == AllUDP || max(from, to) < firstEphemeralPort
+}

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/relay/fault"
+	"maille/relay/link"
+)
+
+// answerValidity is how long a peer counts as running after it has answered a ping on some route.
+const answerValidity = 500 * time.Millisecond
+
+// interruptions records when the link to each peer last lost its route.
+type interruptions struct{ at sync.Map }
+
+// InterruptedWithin reports whether the link to a peer has recently failed, even if it works again.
+func (m *Mesh) InterruptedWithin(peer string, d time.Duration) bool {
+	at, ok := m.interrupted.at.Load(peer)
+	return ok && time.Since(at.(time.Time)) < d
+}
+
+// Admit implements Transport.
+func (m *Mesh) Admit(peer string, regions []string) bool {
+	return !m.isStarted() || m.links.Admit(peer, regions)
+}
+
+// Forwarded returns the bytes that this node has carried between other nodes.
+func (m *Mesh) Forwarded() uint64 {
+	if !m.isStarted() {
+		return 0
+	}
+	return m.links.Forwarded()
+}
+
+// dialTunnel returns a connection to a peer's cluster port through the link, if the link takes a detour. Otherwise it
+// returns nil, and TCP is used.
+func (m *Mesh) dialTunnel(ctx context.Context, peer string) net.Conn {
+	s := m.Session(peer)
+	if s == nil || m.links.Route(peer).Direct() {
+		return nil
+	}
+	conn, _ := s.Tunnel(ctx)
+	return conn
+}
+
+// rerouted is called when a link has changed its route.
+func (m *Mesh) rerouted(s *link.Session) {
+	if m.awaitStart() && !m.links.Route(s.Peer()).Direct() {
+		m.interrupted.at.Store(s.Peer(), time.Now())
+		m.followDetour(s)
+	}
+}
+
+// followDetour closes the TCP connections to a peer if they have failed together with the link's direct path. They are
+// then dialed again through the link, long before their own timeouts.
+func (m *Mesh) followDetour(s *link.Session) {
+	fault.Critical(&m.wg, func() {
+		peer := s.Peer()
+		ctx, cancel := context.WithTimeout(m.ctx, probeTimeout+probeRoundTrips*s.RTT())
+		defer cancel()
+		_, err := m.placementStatus(ctx, peer)
+		if code := status.Code(err); code != codes.DeadlineExceeded && code != codes.Unavailable {
+			return
+		}
+		m.log.Info("the cluster port is unreachable; connecting through the link", "peer", peer)
+		m.pool.Disconnect(peer)
+		if cc, err := m.Conn(peer); err == nil {
+			cc.ResetConnectBackoff()
+		}
+	})
+}

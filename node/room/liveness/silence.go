@@ -1,0 +1,54 @@
+package liveness
+
+import "time"
+
+const (
+	// A client is sent heartbeats on its media path after heartbeatAfter of silence. One that only listens may
+	// otherwise send nothing for 5 s.
+	heartbeatAfter = 800 * time.Millisecond
+	// Media is blocked after blockedAfter of silence, if signalling has worked meanwhile. It gets recoveryTime after
+	// that sign of life, for one heartbeat's round trip, in case the whole network has just come back.
+	blockedAfter = 2500 * time.Millisecond
+	recoveryTime = 800 * time.Millisecond
+)
+
+// Silence detects that a client's media has stopped while its signalling works, as when a firewall closes the node's
+// media ports. If both stop, the client's own network is down, and another node would not help.
+type Silence struct {
+	heartbeats  int       // sent during this silence
+	signalledAt time.Time // the first sign of life since AskSignalling
+}
+
+// Step is what to do about a Silence.
+type Step uint8
+
+// Every step but Wait includes a heartbeat.
+const (
+	Wait Step = iota
+	Heartbeat
+	AskSignalling
+	Move
+)
+
+// Update is called at regular intervals with the time since the client's last media packet.
+func (s *Silence) Update(now time.Time, silent time.Duration) Step {
+	if silent < heartbeatAfter {
+		*s = Silence{}
+		return Wait
+	}
+	switch s.heartbeats++; {
+	case s.heartbeats == 2:
+		return AskSignalling
+	case silent >= blockedAfter && !s.signalledAt.IsZero() && now.Sub(s.signalledAt) >= recoveryTime:
+		*s = Silence{}
+		return Move
+	}
+	return Heartbeat
+}
+
+// Signalled records that the client's signalling works.
+func (s *Silence) Signalled(now time.Time) {
+	if s.heartbeats >= 2 && s.signalledAt.IsZero() {
+		s.signalledAt = now
+	}
+}
