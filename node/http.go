@@ -16,6 +16,7 @@ import (
 	"maille/node/cluster"
 	"maille/node/feature"
 	"maille/node/https"
+	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/node/meet"
 	"maille/node/room/sid"
@@ -54,7 +55,8 @@ func listenClients(d feature.Deps, serverAPI http.Handler, secure *https.Service
 	if err != nil {
 		return nil, err
 	}
-	p.listeners[0] = rejection.Paced(rejection.Listen(p.listeners[0], signal.MaxConnections, 0, d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
+	p.listeners[0] = rejection.Paced(rejection.Listen(p.listeners[0], machinesize.Scale(signal.MaxConnections), 0,
+		d.Refused), signal.ConnectionRate, signal.ConnectionBurst)
 	if secure != nil {
 		p.listeners = append(p.listeners, secure.HTTP())
 	}

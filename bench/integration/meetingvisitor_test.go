@@ -53,6 +53,7 @@ type meetingReply struct {
 	Locked                                                 bool
 	Waiting                                                []struct{ ID, Name string }
 	Meetings                                               []struct{ Title string }
+	Messages                                               []struct{ Text string }
 	DialIn                                                 struct{ PIN string } `json:"dial_in"`
 	Items                                                  []struct{ Formats []struct{ URL string } }
 	Shares                                                 []struct{ Path string }

@@ -16,18 +16,20 @@ const (
 	outboxLimit = 64
 	// openDataTimeout limits the wait for the data channels, during which the participant does nothing else.
 	openDataTimeout = 5 * time.Second
+	// reaction is the payload with which the built-in page and La Suite Meet applaud.
+	reaction = `{"type":"reactionReceived","data":{"emoji":"clapping-hands"}}`
 )
 
 // chatPrefix starts the text of the messages that a member of a script writes. The message's ID follows.
 func chatPrefix(identity string) string { return "hello from " + identity + " #" }
 
-// sendChat sends a message of the script. Like livekit-client, a participant that publishes nothing connects its
+// sendData sends a chat message or a reaction. Like livekit-client, a participant that publishes nothing connects its
 // publisher peer connection for the first one. A failure shows in what the others receive.
-func (p *participant) sendChat(ctx context.Context, c *client.Client, id int) {
+func sendData(ctx context.Context, c *client.Client, payload string) {
 	ctx, cancel := context.WithTimeout(ctx, openDataTimeout)
 	defer cancel()
 	if c.OpenData(ctx) == nil {
-		_ = c.SendData(true, []byte(chatPrefix(p.identity)+strconv.Itoa(id)))
+		_ = c.SendData(true, []byte(payload))
 	}
 }
 

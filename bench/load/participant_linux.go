@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -246,6 +247,7 @@ func (p *participant) attend(ctx context.Context, c *client.Client) {
 	var debounce <-chan time.Time
 	changed := p.changed
 	page := p.afterRandom(p.run.plan.Page)
+	applause := p.afterRandom(p.run.plan.Applause)
 	notify(p.changed) // a new connection has requested nothing yet
 	for {
 		select {
@@ -277,7 +279,10 @@ func (p *participant) attend(ctx context.Context, c *client.Client) {
 				s.reportMute(c)
 			}
 		case id := <-p.outbox:
-			p.sendChat(ctx, c, id)
+			sendData(ctx, c, chatPrefix(p.identity)+strconv.Itoa(id))
+		case <-applause:
+			sendData(ctx, c, reaction)
+			applause = p.afterRandom(p.run.plan.Applause)
 		case <-changed:
 			if p.moved.Load() {
 				p.dropReason = "another node took the session over"

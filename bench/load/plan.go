@@ -67,6 +67,8 @@ type Plan struct {
 	Page   time.Duration `json:"page"`
 	Mute   time.Duration `json:"mute"`
 	Chat   time.Duration `json:"chat"`
+	// Applause is the mean interval between the reactions of each participant. They are load, and are not counted.
+	Applause time.Duration `json:"applause,omitempty"`
 }
 
 // Hooks connects a run to the process that started it. Both functions are optional.

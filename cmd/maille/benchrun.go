@@ -30,7 +30,7 @@ const (
 // benchFlags holds the flags that override a scenario. Flags shared with lk perf load-test have the same names.
 type benchFlags struct {
 	wan, layout, codec, room, slo, key, secret string
-	duration, ramp                             time.Duration
+	duration, ramp, applause                   time.Duration
 	perSecond                                  float64
 	video, audio, subscribers, frameRate       int
 	noSimulcast, fit                           bool
@@ -51,6 +51,7 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	fs.StringVar(&f.secret, "api-secret", auth.DevSecret, "API secret")
 	fs.DurationVar(&f.duration, "duration", 0, "measurement time after all participants have joined; fault times are scaled to match")
 	fs.DurationVar(&f.ramp, "ramp", 0, "ramp-up time over which participants join")
+	fs.DurationVar(&f.applause, "applause", 0, "mean interval between the reactions of each participant")
 	fs.Float64Var(&f.perSecond, "num-per-second", 0, "participants that join per second; alternative to --ramp")
 	fs.IntVar(&f.video, "video-publishers", 0, "participants per room that publish video, spread across the regions")
 	fs.IntVar(&f.audio, "audio-publishers", 0, "participants per room that publish audio, spread across the regions")
@@ -71,6 +72,7 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *loadtest.Scenario) error {
 		"room": func() { s.Room = f.room }, "duration": func() { s.Last(f.duration) }, "ramp": func() { s.Ramp = f.ramp },
 		"no-simulcast": func() { s.NoSimulcast = f.noSimulcast }, "seed": func() { s.Seed = f.seed },
 		"slo": func() { s.Goals = strings.Split(f.slo, ",") }, "frame-rate": func() { s.FrameRate = f.frameRate },
+		"applause": func() { s.Applause = f.applause },
 	} {
 		if given(name) {
 			set()

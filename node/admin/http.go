@@ -50,6 +50,7 @@ func (s *Service) operatorRoutes() http.Handler {
 	mux.Handle("GET "+SettingsPath, s.httpCall("Settings", s.settings))
 	mux.HandleFunc("POST "+ReloadPath, s.reload)
 	mux.Handle("GET /debug/pprof/profile", s.httpCall("Profile", s.profile))
+	mux.Handle("GET /debug/pprof/heap", s.httpCall("Profile", heapProfile))
 	mux.Handle("/", console.Handler(consoleCalls{s}, s.cfg.MeetingPage))
 	return console.Guard(func(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, s.credentials.identify(r)))

@@ -33,3 +33,8 @@ func (s *Service) profile(w http.ResponseWriter, r *http.Request) {
 	pprof.StopCPUProfile()
 	_, _ = out.WriteTo(w) // fails only if the client has disconnected
 }
+
+// heapProfile serves a sample of the live heap, and of all allocations since the start, for `go tool pprof`.
+func heapProfile(w http.ResponseWriter, _ *http.Request) {
+	_ = pprof.WriteHeapProfile(w) // fails only if the client has disconnected
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"maille/node/feature"
+	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/node/signal"
 	"maille/relay/fault"
@@ -49,7 +50,8 @@ func openPort(d feature.Deps, certificate func(*tls.ClientHelloInfo) (*tls.Certi
 		return nil, err
 	}
 	p := &port{
-		deps: d, tcp: rejection.Listen(ln, signal.MaxConnections, 0, d.Refused), tls: tlsConfig(certificate), handshakes: rejection.NewHandshakes(),
+		deps: d, tcp: rejection.Listen(ln, machinesize.Scale(signal.MaxConnections), 0, d.Refused),
+		tls: tlsConfig(certificate), handshakes: rejection.NewHandshakes(),
 		anonymous: anonymous{byPrefix: make(map[netip.Prefix]*source)}, http: newListener(ln.Addr()), turn: newListener(ln.Addr()),
 	}
 	fault.Critical(&p.wg, p.accept)

@@ -127,6 +127,9 @@ func (s *Service) openSession(ctx context.Context, j *signal.Join, a placement.A
 		if err != nil {
 			return nil, err
 		}
+		if s.mesh.Size() > 1 && !r.Sessions.HasSpace(j.Identity) {
+			return nil, errOverloaded
+		}
 		if token := r.Sessions.Recall(ctx, j); token != "" && !j.Reconnect {
 			return s.joinMoved(ctx, j, token)
 		}

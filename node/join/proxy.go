@@ -147,6 +147,13 @@ func (p *proxied) respond(c signal.Conn) error {
 		}
 		switch b := f.Body.(type) {
 		case *meshpb.Frame_Message:
+			if f.SharedDelayMs != nil {
+				if err := signal.Relay(c, b.Message, time.Duration(*f.SharedDelayMs)*time.Millisecond); err != nil {
+					c.Close(signal.CloseTooSlow, "the client is reading too slowly")
+					return err
+				}
+				continue
+			}
 			m := new(livekit.SignalResponse)
 			if err := proto.Unmarshal(b.Message, m); err != nil {
 				c.Close(signal.CloseInternal, "bad message from the media node")
@@ -325,6 +332,14 @@ func (c *streamConn) Write(m *livekit.SignalResponse) error {
 		return err
 	}
 	return c.put(&meshpb.Frame{Body: &meshpb.Frame_Message{Message: b}})
+}
+
+// WriteShared implements signal.Proxy.
+func (c *streamConn) WriteShared(b []byte, delay time.Duration) error {
+	return c.put(&meshpb.Frame{
+		Body:          &meshpb.Frame_Message{Message: b},
+		SharedDelayMs: new(uint32(delay.Milliseconds())),
+	})
 }
 
 func (c *streamConn) put(f *meshpb.Frame) error {

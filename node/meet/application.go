@@ -31,7 +31,7 @@ var (
 
 // The fields that requests take, in lower case.
 var (
-	meetingFields  = []string{"title", "access", "organisers", "schedule"}
+	meetingFields  = append([]string{"title", "access", "organisers", "schedule"}, presetFields...)
 	scheduleFields = []string{"start", "zone", "minutes", "repeat", "until"}
 )
 
@@ -119,6 +119,7 @@ func (s *Service) applicationView(m *meetpb.Meeting) map[string]any {
 		"id": v.ID, "url": s.api.Deps.Config.MeetingsURL() + v.Path, "title": v.Title, "access": v.Access,
 		"dial_in": v.DialIn, "created": v.Created, "expires": v.Expires, "schedule": v.Schedule,
 		"owner": s.users.Get(m.Owner).GetEmail(), "organisers": organisers,
+		"webinar": v.Webinar, "screen_share": v.ScreenShare, "chat_history": v.ChatHistory, "chat": v.Chat,
 	}
 }
 
@@ -189,7 +190,7 @@ func (s *Service) createForUser(c *webapi.Call, scope *config.Scope) (any, error
 		return nil, errCannotOwn
 	}
 	m := &meetpb.Meeting{Owner: c.Target, Scope: scope.Name}
-	if err := s.api.Limits.Write(m); err != nil {
+	if err := cmp.Or(withPresets(c, m), s.api.Limits.Write(m)); err != nil {
 		return nil, err
 	}
 	change(m)

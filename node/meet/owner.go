@@ -82,8 +82,11 @@ func (s *Service) createOwn(c *webapi.Call) (any, error) {
 	if err := cmp.Or(c.Decode(&q), s.api.Limits.Write(&meetpb.Meeting{Owner: owner})); err != nil {
 		return nil, err
 	}
-	m, err := s.create(c.Ctx, &meetpb.Meeting{Owner: owner}, q.Title, q.Access)
-	if err != nil {
+	m := &meetpb.Meeting{Owner: owner}
+	if err := withPresets(c, m); err != nil {
+		return nil, err
+	}
+	if _, err := s.create(c.Ctx, m, q.Title, q.Access); err != nil {
 		return nil, err
 	}
 	c.Concerns(m)
@@ -121,6 +124,14 @@ func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.
 			return nil, err
 		}
 	}
+	presets, err := requestedPresets(c)
+	if err != nil {
+		return nil, err
+	}
+	// A meeting that is running follows at once.
+	if err := s.api.Decisions.KeepAll(c.Ctx, c.Controls, s.api.Decisions.Changes(c.Controls, presets)); err != nil {
+		return nil, err
+	}
 	if access != c.Meeting.Access { // before the commit, so that the new rule disconnects nobody
 		c.Setting = directory.AccessName(access)
 		if err := s.controls.Restrict(c, decisions.AboutScreening, false); err != nil {
@@ -134,6 +145,7 @@ func (s *Service) update(c *webapi.Call, more func(*meetpb.Meeting)) (_ *meetpb.
 		if q.Access != nil {
 			m.Access = access
 		}
+		decisions.SetPresets(m, presets)
 		more(m)
 	})
 }

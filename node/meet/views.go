@@ -26,8 +26,10 @@ type meetingView struct {
 	Pass       string           `json:"pass,omitempty"`
 	Schedule   *meetpb.Schedule `json:"schedule,omitempty"`
 	Attendance bool             `json:"attendance"`
-	// Colleague, Held, User and Owner describe the caller. Only hosts get the last two fields.
+	presetsView
+	// Colleague, Listens, Held, User and Owner describe the caller. Only hosts get the last two fields.
 	Colleague bool       `json:"colleague"`
+	Listens   bool       `json:"listens,omitempty"` // in a webinar, without the floor
 	Held      bool       `json:"held,omitempty"`
 	User      string     `json:"user,omitempty"`
 	Owner     bool       `json:"owns"`
@@ -44,7 +46,7 @@ func (s *Service) view(m *meetpb.Meeting, role rights.Role) *meetingView {
 	v := &meetingView{
 		ID: m.Id, Title: m.Title, Access: directory.AccessName(m.Access), Path: guestPath(m), Role: role,
 		Created: time.Unix(m.CreatedS, 0).UTC(), Expires: time.Unix(s.api.Directory.Expiry(m), 0).UTC(),
-		Schedule: m.Schedule, Attendance: m.Attendance,
+		Schedule: m.Schedule, Attendance: m.Attendance, presetsView: presetsOf(s.api.Decisions.Controls(m)),
 	}
 	if s.admission.TakesCalls(m) {
 		v.DialIn = &dialInView{s.cfg.DialInNumber, directory.PIN(m)}
@@ -59,6 +61,7 @@ func (s *Service) viewFor(c *webapi.Call, m *meetpb.Meeting) *meetingView {
 	}
 	v := s.view(m, c.Role())
 	v.Colleague, v.User, v.Owner = c.Proof.Colleague, c.Pass.User, c.Standing.Owner
+	v.Listens = !c.Controls.MayPublish(c.Standing)
 	v.Held = c.Controls.Decide(c.Standing, c.Proof, s.api.Now()) == rights.Held
 	if v.Role == rights.Host {
 		v.HostLink = m.Owner == ""
@@ -88,6 +91,6 @@ func (s *Service) state(c *webapi.Call) (any, error) {
 		"meeting": s.viewFor(c, c.Meeting), "waiting": waiting, "removed": removed,
 		"locked": decided.InForce(decided.Lock), "screen_share": decided.MayShare(rights.Standing{}),
 		"webinar": decided.InForce(decided.Webinar), "chat_history": decided.InForce(decided.Chat),
-		"interrupted_recording": recordings.Interrupted(egress),
+		"chat": decided.ChatMode(), "interrupted_recording": recordings.Interrupted(egress),
 	}, nil
 }

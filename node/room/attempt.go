@@ -25,7 +25,8 @@ func (p *Participant) checkAttempt() {
 // checkSilence moves a client to another node if its media has stopped while its signalling works.
 func (p *Participant) checkSilence() {
 	silent := time.Duration(0)
-	if p.movable() {
+	// An overloaded node may not have read the client's packets yet.
+	if load := p.room.env.Overload(); p.movable() && load.Shedding().Level == 0 && load.Stall() < tickInterval {
 		silent = p.sub.SilentFor()
 	}
 	step := p.silence.Update(p.room.env.Now(), silent)

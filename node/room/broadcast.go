@@ -61,30 +61,32 @@ func (r *Room) writeUpdates(list []clientview.Update, write func(*livekit.Signal
 	if len(list) == 0 {
 		return
 	}
-	var full, short []signal.Conn
+	groups := make(map[clientview.Viewer][]signal.Conn)
 	for _, p := range r.local {
 		switch {
 		case p.conn == nil:
 		case !p.quietUntil.IsZero() || !clientview.Shared(list, p.viewer()):
 			p.sendUpdates(list)
-		case p.shortRoster:
-			short = append(short, p.conn)
 		default:
-			full = append(full, p.conn)
+			groups[p.group()] = append(groups[p.group()], p.conn)
 		}
 	}
-	for _, m := range clientview.Messages(list, clientview.Viewer{}) {
-		write(m, full)
-	}
-	if len(short) > 0 {
-		for _, m := range clientview.Messages(list, clientview.Viewer{Short: true}) {
-			write(m, short)
+	for group, conns := range groups {
+		for _, m := range clientview.Messages(list, group) {
+			write(m, conns)
 		}
 	}
 }
 
+// group returns the viewer that stands for all clients with the same list.
+func (p *Participant) group() clientview.Viewer {
+	return clientview.Viewer{Short: p.shortRoster, Audience: p.audience}
+}
+
 func (p *Participant) viewer() clientview.Viewer {
-	return clientview.Viewer{Identity: p.identity, KnowsSids: p.quirks.Has(quirks.KnowsSids), Short: p.shortRoster}
+	v := p.group()
+	v.Identity, v.KnowsSids = p.identity, p.quirks.Has(quirks.KnowsSids)
+	return v
 }
 
 func (p *Participant) sendUpdates(list []clientview.Update) {
@@ -93,19 +95,6 @@ func (p *Participant) sendUpdates(list []clientview.Update) {
 	}
 	for _, m := range clientview.Messages(list, p.viewer()) {
 		p.write(m)
-	}
-}
-
-// introduce immediately notifies local clients that a participant has joined, if that update is still queued for the
-// next batch, or their roster is short.
-func (r *Room) introduce(identity string) {
-	r.sendUpdates(r.participantView.Introduce(identity))
-	if promoted := r.participantView.Promote(identity); promoted != nil {
-		for _, p := range r.local {
-			if p.shortRoster {
-				p.sendUpdates(promoted)
-			}
-		}
 	}
 }
 
@@ -212,9 +201,9 @@ func (p *Participant) sendSpeakers() {
 	now := p.room.speaking
 	if p.clientView.NeedsSilent() {
 		now = maps.Clone(now)
-		for _, m := range p.room.roster.Members() {
-			if !m.Hidden && now[m.Info.Sid] == nil {
-				now[m.Info.Sid] = &livekit.SpeakerInfo{Sid: m.Info.Sid}
+		for _, info := range append(p.room.participantView.List(p.viewer()), p.info) {
+			if now[info.Sid] == nil && !info.GetPermission().GetHidden() {
+				now[info.Sid] = &livekit.SpeakerInfo{Sid: info.Sid}
 			}
 		}
 	}
@@ -237,30 +226,17 @@ func (r *Room) rateConnections() {
 			continue
 		}
 		quality, score := p.stats().Quality()
-		own.Qualities = append(own.Qualities, &livekit.ConnectionQualityInfo{ParticipantSid: p.info.Sid, Quality: quality, Score: score})
+		info := &livekit.ConnectionQualityInfo{ParticipantSid: p.info.Sid, Quality: quality, Score: score}
+		p.tellOwnQuality(info)
+		// Nobody watches the audience's bars.
+		if r.participantView.Lists(clientview.Viewer{Audience: true}, p.identity) {
+			own.Qualities = append(own.Qualities, info)
+		}
 	}
 	if !r.Standby() {
 		r.exchange.TellActive(own)
 	}
 	r.receiveQualities(r.env.Self(), own)
-}
-
-func (r *Room) receiveQualities(node string, report *roompb.Qualities) {
-	all, fresh := r.qualities.Update(node, report)
-	var current, behind []signal.Conn
-	for _, p := range r.local {
-		switch {
-		case p.conn == nil || len(all) == 0: // sent later
-		case p.clientView.NeedsAllQualities():
-			behind = append(behind, p.conn)
-		default:
-			current = append(current, p.conn)
-		}
-	}
-	signal.WriteStaggered(livekit.Respond(&livekit.ConnectionQualityUpdate{Updates: all}), behind)
-	if len(fresh) > 0 {
-		signal.WriteStaggered(livekit.Respond(&livekit.ConnectionQualityUpdate{Updates: fresh}), current)
-	}
 }
 
 func (p *Participant) stats() rating.Stats {

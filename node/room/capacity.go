@@ -68,6 +68,15 @@ func (r *Room) full(newcomer *livekit.ParticipantInfo) bool {
 	return free <= 0
 }
 
+// HasSpace reports whether this node can serve an identity without exceeding roster.LocalLimit.
+func (ss *Sessions) HasSpace(identity string) bool {
+	full := false
+	_ = ss.room.call(func() {
+		full = ss.room.local[identity] == nil && len(ss.room.local)+len(ss.room.forwarded) >= roster.LocalLimit
+	})
+	return !full
+}
+
 // Two participants can take the last slot on two nodes at the same time. The nodes detect this when they exchange
 // reports, and the participant who joined later is removed. During a partition, each side admits participants up to the
 // limit independently, and no one is removed when the partition heals.

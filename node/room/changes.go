@@ -81,7 +81,7 @@ func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*r
 func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
 	if p.shortRoster && slices.Contains(u.TrackSids, livekit.FullRoster) {
 		p.shortRoster = false
-		_, here := p.room.participantView.Everything(p.member().Info)
+		_, here := p.room.participantView.Everything(p.member().Info, p.viewer())
 		p.sendUpdates(here)
 	}
 	urgent := p.subscriber.Urgent(u)

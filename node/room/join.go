@@ -276,11 +276,8 @@ const maxJoinRosterSize = 2 << 20
 // sendJoinResponse sends the JoinResponse, followed by updates for the participants that do not fit in it.
 func (p *Participant) sendJoinResponse() {
 	r := p.room
-	list := r.participantView.Others
-	if p.shortRoster = p.quirks.Has(quirks.PageExtensions) && r.participantView.Crowded(); p.shortRoster {
-		list = r.participantView.Foreground
-	}
-	listed, others := takeUpTo(list(p.identity), maxJoinRosterSize, r.rosterEncoder.Size)
+	p.chooseList()
+	listed, others := takeUpTo(r.participantView.List(p.viewer()), maxJoinRosterSize, r.rosterEncoder.Size)
 	if err := r.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
 	}
@@ -330,7 +327,7 @@ func (p *Participant) serverInfo() *livekit.ServerInfo {
 // extensions lists what the built-in page may request.
 func (p *Participant) extensions() string {
 	switch {
-	case p.shortRoster:
+	case p.shortRoster, p.audience && p.quirks.Has(quirks.PageExtensions):
 		return livekit.SharedAudio + " " + livekit.FullRoster
 	case p.quirks.Has(quirks.PageExtensions):
 		return livekit.SharedAudio

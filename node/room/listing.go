@@ -30,7 +30,9 @@ func (r *Room) sendMissedDepartures() {
 	missed := r.participantView.Missed(r.env.Now())
 	for p := range r.resumed {
 		if len(missed) > 0 {
-			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool { return u.Identity() == p.identity }))
+			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool {
+				return u.Identity() == p.identity || p.audience && !r.participantView.Lists(p.viewer(), u.Identity())
+			}))
 		}
 		p.sendUnlisted()
 	}

@@ -101,11 +101,11 @@ type Participant struct {
 	newcomer    bool
 	announcedAt time.Time
 
-	subscriber  *media.Subscriber
-	data        *data.Client
-	clientView  clientview.Client
-	shortRoster bool // see clientview.Viewer
-	listing     clientview.Listing
+	subscriber            *media.Subscriber
+	data                  *data.Client
+	clientView            clientview.Client
+	shortRoster, audience bool // see clientview.Viewer
+	listing               clientview.Listing
 
 	sdpLimiter    leaky.Limiter // limits SDP bytes
 	updateLimiter leaky.Bucket  // limits bytes of participant updates

@@ -92,7 +92,10 @@ func (p *Participant) restart() {
 
 // resendState sends a resumed client the full state, in the order that the SDKs require.
 func (p *Participant) resendState() {
-	p.room.resumed[p], p.shortRoster = true, false
+	if p.takeover != nil && !p.room.resumed[p] {
+		p.chooseList()
+	}
+	p.room.resumed[p] = true
 	p.Tell(&livekit.ReconnectResponse{
 		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
@@ -116,7 +119,7 @@ func (p *Participant) sendRoster() {
 	p.clientView.Resumed()
 	p.quietUntil = time.Time{}
 	p.sendUnlisted()
-	gone, here := p.room.participantView.Everything(p.member().Info)
+	gone, here := p.room.participantView.Everything(p.member().Info, p.viewer())
 	p.sendUpdates(gone)
 	p.sendUpdates(here)
 }

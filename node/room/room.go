@@ -131,7 +131,8 @@ type Room struct {
 	tracks          *media.Tracks
 	data            *data.Hub
 	participantView *clientview.Participants
-	listsInTokens   bool // the last result of participantView.Listed was not empty
+	listsInTokens   bool     // the last result of participantView.Listed was not empty
+	promoted        []string // identities; see sendPromoted
 	rosterEncoder   signal.RosterEncoder
 	activity        *events.Room
 	speakers        *clientview.Speakers
@@ -186,7 +187,7 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 	r.Sessions = newSessions(r)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
-	r.data = data.NewHub(env, r.roster, r.exchange, r.introduce, r.log)
+	r.data = data.NewHub(env, r.roster, r.exchange, crowd{r}, r.log)
 	r.applySettings()
 	r.participantView = clientview.NewParticipants(r.roster)
 	r.activity = env.Events().Room(r.roster)
@@ -269,6 +270,7 @@ func (r *Room) tick() {
 	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
 	r.sendBatch()
+	r.sendPromoted()
 	r.sendMissedDepartures()
 	r.forEach((*Participant).tick)
 }
@@ -278,6 +280,7 @@ func (p *Participant) tick() {
 		p.Changed()
 	}
 	p.checkForwards()
+	p.followWebinar()
 	p.endQuiet()
 	p.checkAttempt()
 	p.checkSilence()

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/relay/fault"
 )
@@ -57,7 +58,7 @@ func (a *admission) enter(unit *fault.Unit, resumed bool) (leave func(), err err
 func (a *admission) enqueue(resumed bool) chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if resumed || a.active < handshakeLimit {
+	if resumed || a.active < machinesize.Scale(handshakeLimit) {
 		a.active++
 		return nil
 	}
@@ -80,7 +81,7 @@ func (a *admission) dequeue(admitted chan struct{}) bool {
 func (a *admission) release() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.active > handshakeLimit || len(a.waiting) == 0 {
+	if a.active > machinesize.Scale(handshakeLimit) || len(a.waiting) == 0 {
 		a.active--
 		return
 	}

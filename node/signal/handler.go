@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/node/limits/machinesize"
 	"maille/node/room/quirks"
 	"maille/node/telemetry/traces"
 	"maille/proto/livekit"
@@ -24,7 +25,7 @@ import (
 type Config struct {
 	Verifier *auth.Verifier
 	Host     Host
-	// MaxSessions limits concurrent sockets; 0 means DefaultMaxSessions.
+	// MaxSessions limits concurrent sockets; 0 means DefaultMaxSessions, scaled to the machine.
 	MaxSessions int
 	// Faults recovers the panics of sessions. It may be nil.
 	Faults *fault.Monitor
@@ -57,7 +58,7 @@ type Handler struct {
 
 func New(cfg Config) *Handler {
 	if cfg.MaxSessions == 0 {
-		cfg.MaxSessions = DefaultMaxSessions
+		cfg.MaxSessions = machinesize.Scale(DefaultMaxSessions)
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -256,7 +257,8 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 		return
 	}
 	// The room writes responses from its own loop, which must not fail with this session.
-	s := &socket{Socket: ws, now: h.cfg.Now, answered: func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }}
+	s := &socket{Socket: ws, now: h.cfg.Now}
+	s.answered = func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }
 	ws.heartbeat = func() proto.Message { return s.plainPong() }
 	ws.noCloseFrame.Store(quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresCloseFrame))
 	h.track(s)

@@ -1,7 +1,10 @@
 package signal
 
 import (
+	"sync"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
 )
@@ -21,29 +24,44 @@ const (
 // client's messages stay in order, and a later one ends the wait.
 func WriteStaggered(m *livekit.SignalResponse, to []Conn) { writeAll(m, to, staggerInterval) }
 
-func writeAll(m *livekit.SignalResponse, to []Conn, interval time.Duration) {
-	var encoded [2]struct { // binary, JSON
-		done bool
-		b    []byte
-		err  error
+// Proxy is a Conn whose client is on another node. That node passes the arguments of WriteShared to Relay.
+type Proxy interface {
+	// WriteShared is like Conn.Write for an encoded response, which must not be modified. It may be delayed.
+	WriteShared(b []byte, delay time.Duration) error
+}
+
+// Relay writes a response that a Proxy has encoded. It is only decoded for a client that uses JSON.
+func Relay(c Conn, b []byte, delay time.Duration) error {
+	if s, ok := c.(*socket); ok && !s.text.Load() {
+		return s.enqueue(frame{b: b}, delay)
 	}
+	m := new(livekit.SignalResponse)
+	if err := proto.Unmarshal(b, m); err != nil {
+		return err
+	}
+	return c.Write(m)
+}
+
+func writeAll(m *livekit.SignalResponse, to []Conn, interval time.Duration) {
+	binary := sync.OnceValues(func() ([]byte, error) { return encode(false, m) })
+	json := sync.OnceValues(func() ([]byte, error) { return encode(true, m) })
 	for i, c := range to {
-		s, ok := c.(*socket)
-		if !ok {
+		delay := time.Duration(i/staggerGroup) * interval
+		switch c := c.(type) {
+		case *socket:
+			text, encoded := c.text.Load(), binary
+			if text {
+				encoded = json
+			}
+			if b, err := encoded(); err == nil && c.enqueue(frame{text, b}, delay) == nil {
+				c.answered(m)
+			}
+		case Proxy:
+			if b, err := binary(); err == nil {
+				_ = c.WriteShared(b, delay)
+			}
+		default:
 			_ = c.Write(m)
-			continue
-		}
-		text := s.text.Load()
-		e := &encoded[0]
-		if text {
-			e = &encoded[1]
-		}
-		if !e.done {
-			e.b, e.err = encode(text, m)
-			e.done = true
-		}
-		if e.err == nil && s.enqueue(frame{text, e.b}, time.Duration(i/staggerGroup)*interval) == nil {
-			s.answered(m)
 		}
 	}
 }

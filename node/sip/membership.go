@@ -282,13 +282,20 @@ func (c *call) handleRoomEvents() {
 	}
 }
 
-// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute.
+// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute, and *9 raises or lowers a hand.
 func (v *membership) handleDigit(k byte) {
 	if v.star && k == '6' {
 		muted := !v.call.muted.Load()
 		v.call.muted.Store(muted)
 		v.participant.Mute(muted)
 		v.call.prompter.say(mutePrompt(muted))
+	}
+	if v.star && k == '9' {
+		since := ""
+		if v.participant.Attributes()[livekit.HandAttribute] == "" {
+			since = time.Now().UTC().Format(livekit.HandFormat)
+		}
+		v.participant.SetAttributes(map[string]string{livekit.HandAttribute: since})
 	}
 	v.star = k == '*'
 	v.participant.Press(uint32(strings.IndexByte(dtmfDigits, k)), string(k))

@@ -1,6 +1,10 @@
 package turn
 
-import "sync"
+import (
+	"sync"
+
+	"maille/node/limits/machinesize"
+)
 
 const (
 	// maxAllocations limits the total number of allocations across all clients.
@@ -34,7 +38,7 @@ func (q *quota) free(username string) bool {
 func (q *quota) take(username string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.total >= maxAllocations || q.byUser[username] >= maxPerCredential {
+	if q.total >= machinesize.Scale(maxAllocations) || q.byUser[username] >= maxPerCredential {
 		return false
 	}
 	if q.byUser == nil {

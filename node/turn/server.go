@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"maille/mesh"
+	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	media "maille/node/rtc/rtpio"
 	"maille/relay"
@@ -106,7 +107,7 @@ func (s *Server) limited(ln net.Listener) net.Listener {
 	if ln == nil {
 		return nil
 	}
-	return rejection.Listen(ln, maxConnections, maxConnectionsPerIP, s.cfg.Refused)
+	return rejection.Listen(ln, machinesize.Scale(maxConnections), maxConnectionsPerIP, s.cfg.Refused)
 }
 
 func (s *Server) Close() error {

@@ -8,3 +8,20 @@ const (
 	// FullRoster is offered to a page that was sent only a part of a crowd.
 	FullRoster = "TR_full_roster"
 )
+
+// WebinarAttribute is set on the participants of a webinar, to Audience or to Presenter. A participant who may update
+// their own attributes can leave the audience.
+const (
+	WebinarAttribute    = "maille.webinar"
+	Audience, Presenter = "audience", "presenter"
+)
+
+// InAudience reports whether a participant is told only about a webinar's stage.
+func InAudience(p *ParticipantInfo) bool { return p.GetAttributes()[WebinarAttribute] == Audience }
+
+// HandAttribute holds the time at which a participant raised their hand, in HandFormat, which is that of JavaScript's
+// Date.toISOString.
+const (
+	HandAttribute = "handRaisedAt"
+	HandFormat    = "2006-01-02T15:04:05.000Z"
+)

@@ -155,8 +155,14 @@ type Meeting struct {
 	Attendance bool      `protobuf:"varint,14,opt,name=attendance,proto3" json:"attendance,omitempty"` // the meeting announces and keeps an attendance list
 	// When an application's appointment is over, or 0. The meeting then expires early, unless it has files to keep.
 	AppointmentEndS int64 `protobuf:"varint,15,opt,name=appointment_end_s,json=appointmentEndS,proto3" json:"appointment_end_s,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The controls with which each meeting on the link starts.
+	Webinar          bool `protobuf:"varint,16,opt,name=webinar,proto3" json:"webinar,omitempty"`
+	ScreensForbidden bool `protobuf:"varint,17,opt,name=screens_forbidden,json=screensForbidden,proto3" json:"screens_forbidden,omitempty"`
+	ChatHistory      bool `protobuf:"varint,18,opt,name=chat_history,json=chatHistory,proto3" json:"chat_history,omitempty"`
+	ChatClosed       bool `protobuf:"varint,19,opt,name=chat_closed,json=chatClosed,proto3" json:"chat_closed,omitempty"` // only hosts and co-hosts may write
+	ChatOff          bool `protobuf:"varint,20,opt,name=chat_off,json=chatOff,proto3" json:"chat_off,omitempty"`          // nor may they
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Meeting) Reset() {
@@ -292,6 +298,41 @@ func (x *Meeting) GetAppointmentEndS() int64 {
 		return x.AppointmentEndS
 	}
 	return 0
+}
+
+func (x *Meeting) GetWebinar() bool {
+	if x != nil {
+		return x.Webinar
+	}
+	return false
+}
+
+func (x *Meeting) GetScreensForbidden() bool {
+	if x != nil {
+		return x.ScreensForbidden
+	}
+	return false
+}
+
+func (x *Meeting) GetChatHistory() bool {
+	if x != nil {
+		return x.ChatHistory
+	}
+	return false
+}
+
+func (x *Meeting) GetChatClosed() bool {
+	if x != nil {
+		return x.ChatClosed
+	}
+	return false
+}
+
+func (x *Meeting) GetChatOff() bool {
+	if x != nil {
+		return x.ChatOff
+	}
+	return false
 }
 
 // The date on the invitation. The link works at any time. See package calendar for the values.
@@ -981,7 +1022,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\toutsiders\x18\x03 \x03(\tR\toutsiders\x1a:\n" +
 	"\fDeletedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xba\x03\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xe0\x04\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x14\n" +
@@ -1002,7 +1043,13 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"attendance\x18\x0e \x01(\bR\n" +
 	"attendance\x12*\n" +
-	"\x11appointment_end_s\x18\x0f \x01(\x03R\x0fappointmentEndS\"|\n" +
+	"\x11appointment_end_s\x18\x0f \x01(\x03R\x0fappointmentEndS\x12\x18\n" +
+	"\awebinar\x18\x10 \x01(\bR\awebinar\x12+\n" +
+	"\x11screens_forbidden\x18\x11 \x01(\bR\x10screensForbidden\x12!\n" +
+	"\fchat_history\x18\x12 \x01(\bR\vchatHistory\x12\x1f\n" +
+	"\vchat_closed\x18\x13 \x01(\bR\n" +
+	"chatClosed\x12\x19\n" +
+	"\bchat_off\x18\x14 \x01(\bR\achatOff\"|\n" +
 	"\bSchedule\x12\x14\n" +
 	"\x05start\x18\x01 \x01(\tR\x05start\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +

@@ -2272,7 +2272,10 @@ type Frame struct {
 	//	*Frame_Opened
 	//	*Frame_Message
 	//	*Frame_Closed
-	Body          isFrame_Body `protobuf_oneof:"body"`
+	Body isFrame_Body `protobuf_oneof:"body"`
+	// Set for a response that many clients get. The entry node need not decode it, and may wait this
+	// long before it writes it.
+	SharedDelayMs *uint32 `protobuf:"varint,5,opt,name=shared_delay_ms,json=sharedDelayMs,proto3,oneof" json:"shared_delay_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2348,6 +2351,13 @@ func (x *Frame) GetClosed() *Closed {
 		}
 	}
 	return nil
+}
+
+func (x *Frame) GetSharedDelayMs() uint32 {
+	if x != nil && x.SharedDelayMs != nil {
+		return *x.SharedDelayMs
+	}
+	return 0
 }
 
 type isFrame_Body interface {
@@ -2833,13 +2843,15 @@ const file_mesh_mesh_proto_rawDesc = "" +
 	"\x12REGION_NOT_ALLOWED\x10\x06\x12\v\n" +
 	"\aNO_NODE\x10\a\x12\b\n" +
 	"\x04FULL\x10\b\x12\x13\n" +
-	"\x0fREGION_CONFLICT\x10\t\"\xb2\x01\n" +
+	"\x0fREGION_CONFLICT\x10\t\"\xf3\x01\n" +
 	"\x05Frame\x12'\n" +
 	"\x04open\x18\x01 \x01(\v2\x11.maille.mesh.OpenH\x00R\x04open\x12-\n" +
 	"\x06opened\x18\x02 \x01(\v2\x13.maille.mesh.OpenedH\x00R\x06opened\x12\x1a\n" +
 	"\amessage\x18\x03 \x01(\fH\x00R\amessage\x12-\n" +
-	"\x06closed\x18\x04 \x01(\v2\x13.maille.mesh.ClosedH\x00R\x06closedB\x06\n" +
-	"\x04body\"\x8b\x03\n" +
+	"\x06closed\x18\x04 \x01(\v2\x13.maille.mesh.ClosedH\x00R\x06closed\x12+\n" +
+	"\x0fshared_delay_ms\x18\x05 \x01(\rH\x01R\rsharedDelayMs\x88\x01\x01B\x06\n" +
+	"\x04bodyB\x12\n" +
+	"\x10_shared_delay_ms\"\x8b\x03\n" +
 	"\x04Open\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x19\n" +
 	"\broom_sid\x18\x02 \x01(\tR\aroomSid\x12\x14\n" +

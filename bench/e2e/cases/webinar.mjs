@@ -5,7 +5,7 @@ import { start } from "../lib/program.mjs";
 import { openPanel, shows, visit } from "../lib/visit.mjs";
 import { openOffice } from "../workday/office.mjs";
 
-const AUDIENCE = 30;
+const AUDIENCE = Number(process.env.AUDIENCE ?? 30);
 
 async function enter(ctx, browser, name, link) {
   const page = await visit(ctx, browser, name, link);
@@ -22,10 +22,11 @@ async function enterLargeMeeting(ctx) {
   ctx.host = await enter(ctx, await deployment.chromium(), "host", new URL(meeting.host, guestURL).href);
   await shows(ctx.host, "#microphone:not(.off)");
   const [program, ...args] = deployment.network.sites.bots.command(
-    ctx.binary, "bench", "run", "meeting-30", "--link", guestURL, "--subscribers", String(AUDIENCE), "--ramp", "3s", "--duration", "5m",
+    ctx.binary, "bench", "run", "meeting-30", "--link", guestURL, "--subscribers", String(AUDIENCE),
+    "--ramp", `${AUDIENCE / 10}s`, "--duration", "5m", "--applause", "10s",
   );
   start(ctx, "audience", program, args);
-  await until("the audience has joined", 20, async () => {
+  await until("the audience has joined", 17 + AUDIENCE / 10, async () => {
     const count = Number(await ctx.host.textContent("#people-count"));
     return count === AUDIENCE + 1 || count;
   });
@@ -49,14 +50,31 @@ async function speak({ host, guest }) {
   }));
 }
 
+async function checkStage(ctx, name, page) {
+  await shows(page, "#grid > li");
+  await shows(page, "#applause span");
+  await until("the audience is counted", 10, async () => {
+    const line = await page.evaluate(() => document.querySelector("#webinar-line").textContent);
+    return line.includes(String(AUDIENCE + 1)) || line;
+  });
+  await page.screenshot({ path: path.join(ctx.out, `webinar-${name}.png`) });
+  const resize = (size) => (page.setViewportSize ?? page.setViewport).call(page, size);
+  await resize({ width: 390, height: 844 });
+  await shows(page, "#grid > li");
+  await page.screenshot({ path: path.join(ctx.out, `webinar-${name}-phone.png`) });
+  await resize({ width: 1280, height: 720 });
+}
+
 async function giveFloor(ctx) {
   const { host, guest } = ctx;
   await openPanel(host, "host");
   await host.click("#webinar");
-  await shows(guest, "#microphone.off[aria-disabled=true]");
-  await host.screenshot({ path: path.join(ctx.out, "webinar-host.png") });
-  await guest.screenshot({ path: path.join(ctx.out, "webinar-audience.png") });
   await host.keyboard.press("Escape");
+  await shows(guest, "#microphone", 0);
+  for (const [name, page] of Object.entries({ host, audience: guest })) await checkStage(ctx, name, page);
+  await guest.click("#people-toggle");
+  await shows(guest, "#people-list > li", 2); // the host and the guest
+  await guest.click("#people-toggle");
   await guest.click("#hand");
   await openPanel(host, "people");
   await host.click("#people-list li:has(.raised:not([hidden])) > button");
@@ -69,7 +87,7 @@ async function giveFloor(ctx) {
 export default {
   name: "service-webinar",
   cases: [
-    { name: "a large meeting is entered muted", seconds: 60, vital: true, run: enterLargeMeeting },
+    { name: "a large meeting is entered muted", seconds: 57 + AUDIENCE / 10, vital: true, run: enterLargeMeeting },
     { name: "a webinar silences a guest until their raised hand gets the floor", seconds: 40, run: giveFloor },
   ],
 };

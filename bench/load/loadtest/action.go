@@ -55,7 +55,7 @@ var actions = []struct{ example, about string }{
 	{"free disk lyon", "undoes fill disk"},
 	{"open room lyon", "an additional participant creates a new room"},
 	{"cut paris-lyon", "drops all packets; paris>lyon cuts one direction"},
-	{"block paris-lyon udp", "drops only UDP; with flow instead of udp, another source port gets through"},
+	{"block paris-lyon udp", "drops the UDP between nodes; with flow instead of udp, another source port gets through"},
 	{"mtu paris-lyon 1280", "silently drops larger packets"},
 	{"heal paris-lyon", "undoes cut, block, mtu, loss, delay and rate"},
 	{"loss paris-lyon 5%", "sets the random packet loss"},
@@ -151,7 +151,7 @@ func (a *Action) parseValue(s string) bool {
 		a.Loss /= 100
 		return err == nil && percent && a.Loss >= 0 && a.Loss <= 1
 	case Block:
-		a.Filter = map[string]wan.Filter{"udp": wan.AllUDP, "flow": wan.FixedPorts}[s]
+		a.Filter = map[string]wan.Filter{"udp": wan.NodeUDP, "flow": wan.FixedPorts}[s]
 		return a.Filter != wan.Nothing
 	case MTU:
 		a.MTU, err = strconv.Atoi(s)

@@ -264,6 +264,7 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady,
 		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link, Independent: s.Independent,
 		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
+		Applause: s.Applause,
 	}
 	for _, other := range s.Regions {
 		g := load.Group{

@@ -62,7 +62,9 @@ type Scenario struct {
 	Page   time.Duration `yaml:"page"`
 	Mute   time.Duration `yaml:"mute"`
 	Chat   time.Duration `yaml:"chat"`
-	Faults []Fault       `yaml:"faults"`
+	// Applause is the mean interval between the reactions of each participant. 0 means never.
+	Applause time.Duration `yaml:"applause"`
+	Faults   []Fault       `yaml:"faults"`
 	// Cores is the approximate number of cores that the nodes and participants need, or 0 if unknown.
 	Cores int `yaml:"cores"`
 	// Goals determine whether the run passes.
@@ -257,7 +259,9 @@ func (s *Scenario) Check() error {
 	case s.Ramp < 0 || s.Ramp > maxDuration:
 		return fmt.Errorf("ramp: %v is not between 0 and %v; use a value such as 30s", s.Ramp, maxDuration)
 	}
-	for what, d := range map[string]time.Duration{"settle": s.Settle, "return": s.Return, "page": s.Page, "mute": s.Mute, "chat": s.Chat} {
+	for what, d := range map[string]time.Duration{
+		"settle": s.Settle, "return": s.Return, "page": s.Page, "mute": s.Mute, "chat": s.Chat, "applause": s.Applause,
+	} {
 		if d < 0 || d > maxInterval {
 			return fmt.Errorf("%s: %v is not between 0 and %v", what, d, maxInterval)
 		}

@@ -9,13 +9,18 @@ type Filter uint8
 const (
 	Nothing Filter = iota
 	Everything
-	AllUDP
+	// NodeUDP is all UDP except the media of clients.
+	NodeUDP
 	// FixedPorts is UDP between two ports that the kernel has not chosen, such as the link ports of two nodes.
 	FixedPorts
 )
 
-// firstEphemeralPort is the start of Linux's default ip_local_port_range.
-const firstEphemeralPort = 32768
+const (
+	// firstEphemeralPort is the start of Linux's default ip_local_port_range.
+	firstEphemeralPort = 32768
+	// mediaPort is the default of ports.media_udp.
+	mediaPort = 7882
+)
 
 // matches takes an IP packet that has a complete header.
 func (f Filter) matches(packet []byte) bool {
@@ -31,5 +36,5 @@ func (f Filter) matches(packet []byte) bool {
 		return false
 	}
 	from, to := binary.BigEndian.Uint16(packet[headerSize:]), binary.BigEndian.Uint16(packet[headerSize+2:])
-	return f == AllUDP || max(from, to) < firstEphemeralPort
+	return f == NodeUDP && from != mediaPort && to != mediaPort || max(from, to) < firstEphemeralPort
 }

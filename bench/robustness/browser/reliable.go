@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -24,6 +25,7 @@ type message struct {
 	id       string
 	sequence uint32
 	sent     bool
+	payload  string
 }
 
 type receiveState struct {
@@ -32,7 +34,10 @@ type receiveState struct {
 }
 
 // Chat sends a reliable message to the room, if the session's data channel has opened.
-func (p *Page) Chat() {
+func (p *Page) Chat() { p.Send("") }
+
+// Send is like Chat for a given payload. An empty one is replaced by the message's ID.
+func (p *Page) Send(payload string) {
 	p.call(func() {
 		if !p.peer.channelOpened || p.attempting && p.reliable.sequence == 0 {
 			return
@@ -41,6 +46,7 @@ func (p *Page) Chat() {
 		p.messages++
 		c.sequence++
 		m := &message{id: fmt.Sprint(p.cfg.Name, ":", p.messages), sequence: c.sequence}
+		m.payload = cmp.Or(payload, m.id)
 		p.record(history.Event{Kind: history.Sent, ID: m.id, Seq: m.sequence})
 		if c.buffer = append(c.buffer, m); !p.attempting {
 			p.peer.send(m)
@@ -66,7 +72,10 @@ func (c *reliableChannel) trim(buffered int) {
 }
 
 func (m *message) encode() []byte {
-	return marshal(&livekit.DataPacket{Sequence: m.sequence, Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Payload: []byte(m.id)}}})
+	return marshal(&livekit.DataPacket{
+		Sequence: m.sequence,
+		Value:    &livekit.DataPacket_User{User: &livekit.UserPacket{Payload: []byte(m.payload)}},
+	})
 }
 
 func (p *Page) receive(b []byte) {

@@ -65,7 +65,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	j.Claims = j.Claims.Clone()
 	credentials.Grant(j.Claims, c.Controls, c.Standing)
 	j.Amend = func(p *livekit.ParticipantInfo) {
-		p.Attributes[credentials.RoleAttribute] = string(c.Role())
+		credentials.Describe(p.Attributes, c.Controls, c.Standing)
 		credentials.Permit(p.Permission, c.Controls, c.Standing)
 	}
 	s.opts.Joining(id)

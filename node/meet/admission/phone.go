@@ -74,6 +74,7 @@ func (s *Service) CheckCaller(room string, p *livekit.ParticipantInfo) (seated, 
 	// The call has been running since its admission, even if a failover or a transfer has kept it off the roster.
 	c.Proof.JoinedMs, c.Proof.SeenMs = seat.AdmittedMs, rights.Connected
 	credentials.Permit(p.Permission, c.Controls, c.Standing)
+	credentials.Describe(p.Attributes, c.Controls, c.Standing)
 	verdict := c.Controls.Decide(c.Standing, c.Proof, s.api.Now())
 	return true, verdict == rights.Held, verdict != rights.Held && verdict != rights.Admitted
 }

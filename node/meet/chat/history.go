@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
@@ -51,8 +50,9 @@ func (s *Service) keep(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil || q.ID == "" || max(len(q.ID), len(q.Follows)) > messageIDLimit {
 		return nil, cmp.Or(err, webapi.Invalid("a message needs an ID of at most %d bytes", messageIDLimit))
 	}
-	if !s.api.Allows(c.Room, s.api.Deps.Config.Region) {
-		return nil, webapi.ErrRestricted
+	table, key, err := s.tableFor(c)
+	if err != nil {
+		return nil, err
 	}
 	p, err := s.rooms.Get(c.Ctx, c.Room, c.Identity)
 	if err != nil {
@@ -61,18 +61,11 @@ func (s *Service) keep(c *webapi.Call) (any, error) {
 	if !p.Permission.GetCanPublishData() {
 		return nil, webapi.ErrForbidden
 	}
-	m := s.meetingOf(c.Room)
-	table, key := s.inRooms, roundKey(c.Room, m)
-	if m != nil && !s.api.Restricted(c.Room) {
-		table, key = s.inMeetings, directory.RoundKey(m, "")
-	} else {
-		s.markRoom(c.Room)
-	}
 	key += p.Identity + "/" + q.ID
 	if _, repeated := table.Get(key); repeated {
 		return nil, nil
 	}
-	size, earlier := len(q.Text), s.messages(c.Room, m)
+	size, earlier := len(q.Text), s.messages(c.Room, s.meetingOf(c.Room))
 	for i, old := range earlier {
 		size += len(old.Value.Text)
 		if i+1 >= messageLimit || size > sizeLimit {
@@ -116,7 +109,7 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	openedMs := s.api.Deps.Raft.State().Room(c.Room).GetCreatedMs()
 	for _, row := range slices.Backward(s.messages(c.Room, m)) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
-		if !unswept && readable(row.Value.SentMs) {
+		if deleted := row.Value.Text == ""; !deleted && !unswept && readable(row.Value.SentMs) {
 			messages = append(messages, row.Value)
 		}
 	}
@@ -130,11 +123,15 @@ func (s *Service) markRoom(room string) {
 	}
 }
 
-// share lets everyone who is admitted read all messages, or stops that.
-func (s *Service) share(c *webapi.Call) (any, error) {
-	_, on, err := c.Toggle()
-	if err != nil {
-		return nil, err
+// tableFor returns the table and the prefix of the key for a new copy of a message.
+func (s *Service) tableFor(c *webapi.Call) (_ *messageTable, prefix string, _ error) {
+	if !s.api.Allows(c.Room, s.api.Deps.Config.Region) {
+		return nil, "", webapi.ErrRestricted
 	}
-	return nil, s.api.Decisions.Keep(c.Ctx, c.Controls, decisions.AboutChat, &meetpb.Decision{On: on})
+	m := s.meetingOf(c.Room)
+	if m != nil && !s.api.Restricted(c.Room) {
+		return s.inMeetings, directory.RoundKey(m, ""), nil
+	}
+	s.markRoom(c.Room)
+	return s.inRooms, roundKey(c.Room, m), nil
 }

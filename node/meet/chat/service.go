@@ -95,7 +95,7 @@ func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
 func (s *Service) Serve() {
 	s.api.Meeting("GET /chat", s.list)
 	s.api.Meeting("POST /chat", s.keep)
-	s.api.Meeting("POST /chat/history", s.share)
+	s.api.Meeting("POST /chat/delete", s.remove)
 }
 
 func roomKey(room string) string { return url.PathEscape(room) + "/" }

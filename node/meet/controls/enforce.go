@@ -3,6 +3,7 @@ package controls
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -98,13 +99,14 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 		if standing.FormerHost && !controls.InForce(standing.Admission) { // so that they can reload, like the others
 			err = s.api.Decisions.Admit(ctx, controls, seat.Attendee.As(rights.User))
 		}
-		role, changed := string(controls.Role(standing)), credentials.Permit(p.Permission, controls, standing)
-		if !changed && p.Attributes[credentials.RoleAttribute] == role {
+		permitted := credentials.Permit(p.Permission, controls, standing)
+		described := credentials.Describe(maps.Clone(p.Attributes), controls, standing)
+		if !permitted && !described {
 			return err
 		}
 		_, updateErr := s.opts.Rooms.Call(ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
 			Room: room, Identity: p.Identity, Permission: p.Permission,
-			Attributes: map[string]string{credentials.RoleAttribute: role},
+			Attributes: credentials.Described(controls, standing),
 		})
 		return cmp.Or(updateErr, err)
 	})

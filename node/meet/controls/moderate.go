@@ -3,6 +3,7 @@ package controls
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
@@ -52,20 +53,22 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 	})
 }
 
-// handFormat is that of JavaScript's Date.toISOString.
-const handFormat = "2006-01-02T15:04:05.000Z"
-
 // setHand leaves a raised hand its place in the queue.
 func (s *Service) setHand(c *webapi.Call, p *livekit.ParticipantInfo, raised bool) error {
-	if raised == (p.Attributes[credentials.HandAttribute] != "") {
+	if raised == (p.Attributes[livekit.HandAttribute] != "") {
 		return nil
 	}
+	var at time.Time
 	since := ""
 	if raised {
-		since = s.api.Now().UTC().Format(handFormat)
+		at = s.api.Now()
+		since = at.UTC().Format(livekit.HandFormat)
+	}
+	if seat, seated := credentials.SeatOf(p.Attributes); seated {
+		s.api.Decisions.SetHand(c.Meeting, seat.Attendee, at)
 	}
 	_, err := s.opts.Rooms.Call(c.Ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
-		Room: c.Room, Identity: p.Identity, Attributes: map[string]string{credentials.HandAttribute: since},
+		Room: c.Room, Identity: p.Identity, Attributes: map[string]string{livekit.HandAttribute: since},
 	})
 	return err
 }
@@ -91,6 +94,10 @@ func (s *Service) decide(c *webapi.Call, subject string, d *meetpb.Decision) err
 	if err := s.api.Decisions.Keep(c.Ctx, c.Controls, subject, d); err != nil {
 		return err
 	}
+	return s.apply(c)
+}
+
+func (s *Service) apply(c *webapi.Call) error {
 	seated, err := s.opts.Rooms.Seated(c.Ctx, c.Room)
 	return cmp.Or(err, s.enforce(c.Ctx, c.Meeting, seated))
 }
@@ -137,7 +144,7 @@ func (s *Service) allowScreen(c *webapi.Call) (any, error) {
 	case err != nil:
 		return nil, err
 	case identity == "":
-		return nil, s.decide(c, decisions.AboutScreens, &meetpb.Decision{On: on})
+		return nil, s.preset(c, map[string]bool{decisions.AboutScreens: on})
 	}
 	return nil, s.decideAbout(c, decisions.AboutScreen, identity, on)
 }

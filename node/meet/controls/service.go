@@ -58,6 +58,8 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /lock", s.lock)
 	s.api.Meeting("POST /screen", s.allowScreen)
 	s.api.Meeting("POST /webinar", s.setWebinar)
+	s.api.Meeting("POST /chat/history", s.shareChat)
+	s.api.Meeting("POST /chat/mode", s.setChatMode)
 	s.api.Meeting("POST /floor", s.giveFloor)
 	s.api.Meeting("POST /cohost", s.nameCohost)
 	s.api.Meeting("POST /end", s.end)

@@ -3,6 +3,7 @@ package credentials
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"maille/node/auth"
 	"maille/node/meet/rights"
@@ -16,7 +17,6 @@ const (
 	RoleAttribute   = "maille.role"
 	GuestAttribute  = "maille.guest"
 	NameAttribute   = "maille.name" // the name without the guest mark
-	HandAttribute   = "handRaisedAt"
 	// ListedAttribute marks a participant to whom the attendance list was announced. No other is listed.
 	ListedAttribute = "maille.attendance"
 	// AffiliationAttribute is Colleague or External for a signed-in user.
@@ -67,7 +67,7 @@ func Moderates(p *livekit.ParticipantInfo) bool {
 
 // Permit makes p say what an attendee may publish, and reports whether that has changed it.
 func Permit(p *livekit.ParticipantPermission, c rights.Controls, s rights.Standing) (changed bool) {
-	could, sources := p.CanPublish, p.CanPublishSources
+	could, wrote, sources := p.CanPublish, p.CanPublishData, p.CanPublishSources
 	p.CanPublishSources = nil // allows everything
 	if !c.MayShare(s) {
 		p.CanPublishSources = []livekit.TrackSource{livekit.TrackSource_CAMERA, livekit.TrackSource_MICROPHONE}
@@ -75,7 +75,10 @@ func Permit(p *livekit.ParticipantPermission, c rights.Controls, s rights.Standi
 	if c.Webinar != nil { // in other meetings, it is left to the server API
 		p.CanPublish = c.MayPublish(s)
 	}
-	return p.CanPublish != could || !slices.Equal(p.CanPublishSources, sources)
+	if c.ChatClosed != nil {
+		p.CanPublishData = c.MayChat(s)
+	}
+	return p.CanPublish != could || p.CanPublishData != wrote || !slices.Equal(p.CanPublishSources, sources)
 }
 
 // Grant gives claims an attendee's current role and permissions.
@@ -83,5 +86,32 @@ func Grant(claims *auth.Claims, c rights.Controls, s rights.Standing) {
 	permission := claims.Video.Permission()
 	Permit(permission, c, s)
 	claims.Video.SetPermission(permission)
-	claims.Attributes[RoleAttribute] = string(c.Role(s))
+	Describe(claims.Attributes, c, s)
+	if c.InForce(s.Hand) {
+		claims.Attributes[livekit.HandAttribute] = time.UnixMilli(s.Hand.MadeMs).UTC().Format(livekit.HandFormat)
+	}
+}
+
+// Described returns the attributes that follow from an attendee's current role. An empty value means none.
+func Described(c rights.Controls, s rights.Standing) map[string]string {
+	role, part := c.Role(s), ""
+	switch {
+	case !c.InForce(c.Webinar):
+	case role.Moderates():
+		part = livekit.Presenter
+	default:
+		part = livekit.Audience
+	}
+	return map[string]string{RoleAttribute: string(role), livekit.WebinarAttribute: part}
+}
+
+// Describe applies Described to attributes, and reports whether that has changed them.
+func Describe(attributes map[string]string, c rights.Controls, s rights.Standing) (changed bool) {
+	for name, value := range Described(c, s) {
+		changed = changed || attributes[name] != value
+		if delete(attributes, name); value != "" {
+			attributes[name] = value
+		}
+	}
+	return changed
 }

@@ -47,12 +47,14 @@ const commitTimeout = time.Second
 // The subjects of decisions, which are part of their keys. Each decision has its own key, so that hosts on different
 // nodes do not overwrite each other.
 const (
-	AboutLock      = "lock"
-	AboutScreening = "screening"
-	AboutScreens   = "screens"
-	AboutWebinar   = "webinar"
-	AboutChat      = "chat" // late joiners see earlier messages
-	AboutReopening = "reopened"
+	AboutLock       = "lock"
+	AboutScreening  = "screening"
+	AboutScreens    = "screens"
+	AboutWebinar    = "webinar"
+	AboutChat       = "chat" // late joiners see earlier messages
+	AboutReopening  = "reopened"
+	aboutChatClosed = "chat-closed"
+	aboutChatOff    = "chat-off"
 	// These are followed by an attendee.
 	AboutRemoval  = "removed/"
 	AboutCohost   = "cohost/"
@@ -65,15 +67,16 @@ const (
 
 // Store is safe for concurrent use.
 type Store struct {
-	table, admissions *store.Table[*meetpb.Decision]
-	now               func() time.Time
+	table, admissions, hands *store.Table[*meetpb.Decision]
+	now                      func() time.Time
 }
 
 // Open declares the tables.
 func Open(s *store.Store, now func() time.Time) *Store {
 	return &Store{
 		store.NewTable[*meetpb.Decision](s, decisionKind, nil),
-		store.NewTable[*meetpb.Decision](s, admissionKind, nil), now,
+		store.NewTable[*meetpb.Decision](s, admissionKind, nil),
+		store.NewTable[*meetpb.Decision](s, handKind, nil), now,
 	}
 }
 
@@ -100,12 +103,15 @@ func (ds *Store) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
 // Controls returns the decisions about a meeting as a whole.
 func (ds *Store) Controls(m *meetpb.Meeting) rights.Controls {
 	c := rights.Controls{
-		Meeting: m, Lock: ds.get(m, AboutLock), Screening: ds.get(m, AboutScreening), Screen: ds.get(m, AboutScreens),
-		Webinar: ds.get(m, AboutWebinar), Chat: ds.get(m, AboutChat), Reopened: ds.get(m, AboutReopening) != nil,
+		Meeting: m, Lock: ds.get(m, AboutLock), Screening: ds.get(m, AboutScreening),
+		Reopened: ds.get(m, AboutReopening) != nil,
 	}
 	for _, finish := range ds.table.List(directory.RoundKey(m, aboutFinish)) {
 		c.FinishedMs = max(c.FinishedMs, finish.Value.MadeMs)
 	}
+	about := func(subject string) *meetpb.Decision { return ds.orPreset(m, subject, c.FinishedMs) }
+	c.Screen, c.Webinar, c.Chat = about(AboutScreens), about(AboutWebinar), about(AboutChat)
+	c.ChatClosed, c.ChatOff = about(aboutChatClosed), about(aboutChatOff)
 	return c
 }
 
@@ -138,6 +144,7 @@ func (ds *Store) Standing(m *meetpb.Meeting, a rights.Attendee) rights.Standing 
 		Attendee: a, Admission: latest(ds.admissions, m, "", a), Presence: about(aboutPresence),
 		Removal: about(AboutRemoval), Cohost: about(AboutCohost), Screen: about(AboutScreen), Floor: about(AboutFloor),
 	}
+	s.Hand, _ = ds.hands.Get(directory.RoundKey(m, a.Person()))
 	if a.Kind() == rights.Host {
 		isCaller := func(user string) bool { return credentials.UserAttendee(m, rights.Host, user) == a }
 		s.Owner = !directory.HasAccount(m) || isCaller(m.Owner)
@@ -253,7 +260,8 @@ func (ds *Store) Readmit(ctx context.Context, c rights.Controls, a rights.Attend
 func (ds *Store) Finish(m *meetpb.Meeting, sid string, hadChat bool) error {
 	c, round := ds.Controls(m), directory.RoundKey(m, "")
 	current := func(row store.Row[*meetpb.Decision]) bool { return row.Value.MadeMs > c.FinishedMs }
-	if hadChat || slices.ContainsFunc(append(ds.table.List(round), ds.admissions.List(round)...), current) {
+	rows := slices.Concat(ds.table.List(round), ds.admissions.List(round), ds.hands.List(round))
+	if hadChat || slices.ContainsFunc(rows, current) {
 		return ds.Put(c, aboutFinish+sid, &meetpb.Decision{On: true})
 	}
 	return nil

@@ -24,6 +24,11 @@
  * @property {{number: string, pin: string} | null} dial_in
  * @property {"host" | "cohost" | "user" | "guest"} role
  * @property {import("./schedule.js").Schedule} [schedule]
+ * @property {boolean} [webinar]
+ * @property {boolean} [screen_share]
+ * @property {boolean} [chat_history]
+ * @property {string} [chat]
+ * @property {boolean} [listens] the user would be in a webinar's audience
  * @property {boolean} [attendance]
  * @property {boolean} [colleague] like user and owns, this describes the caller
  * @property {boolean} [held] a host has sent the caller to the waiting room

@@ -5,6 +5,7 @@ import { t } from "/assets/i18n.js";
 import { request } from "./api.js";
 import { formatDate, titleOf } from "./format.js";
 import { copy, invitationURL } from "./invitation.js";
+import { presetSwitch } from "./presets.js";
 import { meetingFields } from "./settings.js";
 import { providerLink } from "./shell.js";
 import { Feedback, box, button, heading, hint, link, openDialog } from "./widgets.js";
@@ -34,8 +35,12 @@ function firstStep(context) {
 function newMeeting({ session, navigate }) {
   const feedback = new Feedback();
   const form = feedback.form(
-    async (fields) => navigate(`${(await request("POST", "/m/api/meetings", fields)).path}#settings`),
+    async (fields) => {
+      const { path } = await request("POST", "/m/api/meetings", { ...fields, webinar: "webinar" in fields });
+      navigate(`${path}#settings`);
+    },
     ...meetingFields(session, { title: "", access: "waiting_room" }),
+    presetSwitch("webinar", "webinar", false),
     feedback.root,
     box("row end", button(t("cancel"), {}, () => { dialog.close(); }), button(t("create"), { id: "create", className: "primary" })),
   );

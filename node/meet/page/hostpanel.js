@@ -4,6 +4,7 @@ import { element, fold, icon } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { languageOptions } from "/assets/spokenlanguage.js";
 import { put } from "/assets/tile.js";
+import { chatModes } from "./presets.js";
 import { Feedback, box, button, choice, confirmed, field, heading, hint } from "./widgets.js";
 
 /** A popover rather than a modal dialog, so that screen readers still announce what happens in the call. */
@@ -19,6 +20,7 @@ export class HostPanel {
   #screen = this.#switch("allow-screen", (on) => this.#command("/screen", { on }));
   #webinar = this.#switch("webinar", (on) => this.#command("/webinar", { on }));
   #chat = this.#switch("chat-history", (on) => this.#command("/chat/history", { on }));
+  #chatMode = element("select", { id: "chat-mode" }, ...chatModes());
   // Minutes need a transcript, and a transcript needs subtitles.
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
@@ -32,6 +34,7 @@ export class HostPanel {
   constructor(session, command) {
     this.#command = command;
     this.#onChange(this.#language, () => this.#subtitles.checked && this.#transcribe({}));
+    this.#onChange(this.#chatMode, () => this.#command("/chat/mode", { mode: this.#chatMode.value }));
     const title = heading("h2", t("hostControls"));
     title.autofocus = true;
     /** @type {HTMLElement} */
@@ -40,7 +43,9 @@ export class HostPanel {
       box("stack tight",
         this.#feedback.root, this.#record, hint(t("recordHint")),
         box("group", choice(this.#lock, t("lock"), t("lockHint")), choice(this.#screen, t("screenForAll"), t("screenForAllHint")),
-          choice(this.#webinar, t("webinar"), t("webinarHint")), choice(this.#chat, t("chatHistory"), t("chatHistoryHint"))),
+          choice(this.#webinar, t("webinar"), t("webinarHint")),
+          choice(this.#chat, t("chatHistory"), t("chatHistoryHint")),
+          field(t("chatMode"), this.#chatMode)),
         session.subtitles && box("group",
           field(t("spokenLanguage"), this.#language),
           choice(this.#subtitles, t("liveSubtitles"), t("liveSubtitlesHint")),
@@ -115,6 +120,7 @@ export class HostPanel {
     this.#report(this.#screen, state.screen_share);
     this.#report(this.#webinar, Boolean(state.webinar));
     this.#report(this.#chat, Boolean(state.chat_history));
+    this.#report(this.#chatMode, state.chat ?? "everyone");
     this.#report(this.#subtitles, running);
     this.#report(this.#transcript, running && transcription.transcript);
     this.#report(this.#minutes, running && transcription.minutes);

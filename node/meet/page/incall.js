@@ -24,6 +24,7 @@ import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
  * @property {boolean} screen_share
  * @property {boolean} [webinar]
  * @property {boolean} [chat_history]
+ * @property {string} [chat] who may write
  * @property {import("./waitingroom.js").Visitor[]} waiting
  * @property {import("./waitingroom.js").Visitor[]} [removed]
  */

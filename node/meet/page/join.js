@@ -45,6 +45,7 @@ export function showJoin(context) {
   const waits = !host && (meeting.access === "waiting_room" || (meeting.access === "colleagues" && !meeting.colleague));
   const extra = box("stack tight",
     hint(waits ? `${role} ${t("joinWillWait")}` : role),
+    meeting.listens && hint(t("joinAsAudience")),
     waits && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
     meeting.schedule && hint(describeSchedule(meeting.schedule)),
     dialIn(meeting),
@@ -58,6 +59,10 @@ export function showJoin(context) {
   byId("join-extra").append(extra);
   const notice = joinNotice(context);
   byId("join").querySelector("h1")?.after(notice);
+  byId("setup").hidden = Boolean(meeting.listens);
+  for (const input of /** @type {const} */ (["microphone", "camera"])) {
+    if (meeting.listens) lobby.controller.dispatch({ type: "want", input, on: false });
+  }
   lobby.show();
   document.title = `${t("join")} – ${titleOf(meeting)} – ${t("product")}`;
   signal.addEventListener("abort", () => {
@@ -81,6 +86,7 @@ function createLobby({ session }) {
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),
+    deleteMessage: (message) => joined.client.post("/chat/delete", message),
     startSubtitles: session.subtitles ? () => joined.client.post("/subtitles") : undefined,
     ended(why) {
       inCall = undefined;

@@ -5,6 +5,7 @@ import { t } from "/assets/i18n.js";
 import { formatDate, titleOf } from "./format.js";
 import { invitation, linkField } from "./invitation.js";
 import { forgetButton, organisers } from "./organisers.js";
+import { presetsCard } from "./presets.js";
 import { scheduleCard } from "./schedule.js";
 import { HOME } from "./shell.js";
 import { box, button, choice, confirmed, field, heading, hint, link } from "./widgets.js";
@@ -87,6 +88,7 @@ export function showSettings(context) {
       feedback.form((fields) => save({ ...fields, attendance: "attendance" in fields }, "save"), ...meetingFields(session, meeting),
         choice(element("input", { type: "checkbox", role: "switch", name: "attendance", checked: meeting.attendance }), t("attendance"), t("attendanceHint")),
         box("row", button(t("save"), { id: "save", className: "tonal" })))),
+    presetsCard(context, (body) => save(body, "save-presets")),
     scheduleCard(context, (body) => save(body, "save-date")),
     organisers(context, redraw),
     box("card stack wide", heading("h2", t("revokeOrDelete")),

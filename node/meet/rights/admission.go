@@ -87,7 +87,9 @@ type Controls struct {
 	Screen    *meetpb.Decision // screen sharing
 	Webinar   *meetpb.Decision
 	Chat      *meetpb.Decision // everyone may read the earlier messages
-	Reopened  bool             // a host has joined since the meeting was ended
+	// ChatClosed lets only hosts and co-hosts write, and ChatOff nobody.
+	ChatClosed, ChatOff *meetpb.Decision
+	Reopened            bool // a host has joined since the meeting was ended
 	// FinishedMs is when the room last closed. Earlier decisions and tokens have lapsed.
 	FinishedMs int64
 }
@@ -98,6 +100,7 @@ type Standing struct {
 	Admission, Removal, Cohost, Screen, Floor *meetpb.Decision
 	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
 	Presence *meetpb.Decision
+	Hand     *meetpb.Decision // dated when it was raised
 	// FormerHost makes a user of a host who has been replaced.
 	FormerHost bool
 	Owner      bool // the person owns the meeting, or its hosts have no accounts
@@ -159,6 +162,32 @@ func (c Controls) MayShare(s Standing) bool {
 // MayPublish is false for the audience of a webinar. A floor that was given in an earlier webinar does not count.
 func (c Controls) MayPublish(s Standing) bool {
 	return !c.InForce(c.Webinar) || c.Role(s).Moderates() || s.Floor.GetOn() && s.Floor.MadeMs > c.Webinar.MadeMs
+}
+
+// ChatMode says who may write in the chat.
+type ChatMode string
+
+// The values appear in the API.
+const (
+	ChatForEveryone ChatMode = "everyone"
+	ChatForHosts    ChatMode = "hosts"
+	ChatOff         ChatMode = "off"
+)
+
+// ChatMode returns the mode in force.
+func (c Controls) ChatMode() ChatMode {
+	switch {
+	case c.InForce(c.ChatOff):
+		return ChatOff
+	case c.InForce(c.ChatClosed):
+		return ChatForHosts
+	}
+	return ChatForEveryone
+}
+
+// MayChat reports whether an attendee may write in the chat.
+func (c Controls) MayChat(s Standing) bool {
+	return c.ChatMode() == ChatForEveryone || c.ChatMode() == ChatForHosts && c.Role(s).Moderates()
 }
 
 // Decide returns whether an attendee may be in the meeting now.

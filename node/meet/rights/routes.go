@@ -70,6 +70,8 @@ var rules = map[string]Audience{
 	"POST ~/webinar":         Moderators,
 	"POST ~/floor":           Moderators,
 	"POST ~/end":             Moderators,
+	"POST ~/chat/mode":       Moderators,
+	"POST ~/chat/delete":     Moderators,
 	"POST ~/chat/history":    Moderators,
 	"POST ~/transcription":   Moderators,
 	"POST ~/recording/start": Moderators,

@@ -53,7 +53,7 @@ func TestDeparturesAfterNodeFailure(t *testing.T) {
 
 	expect("departures at the failure", departed(p.Change(p.roster.Forget("lyon"), now)), "phone")
 	now = now.Add(AbsenceTimeout - time.Second)
-	expect("departures for a resuming client", departed(p.Everything(ann.Info)), "phone")
+	expect("departures for a resuming client", departed(p.Everything(ann.Info, Viewer{Identity: "ann"})), "phone")
 	if n := len(p.Listed()); n != 4 {
 		t.Errorf("tokens list %d sessions, want 4", n)
 	}

@@ -14,6 +14,7 @@ type Client struct {
 	videos        map[string]livekit.StreamState // by track sid
 	denied        map[string]permission          // by track sid
 	qualitiesSent bool                           // the full list of connection qualities has been sent
+	ownQuality    *livekit.ConnectionQuality     // nil until it is sent separately
 	// unsure and levelsUnsure are true after a resume, when the client may hold state that is not recorded here.
 	unsure, levelsUnsure bool
 }
@@ -107,6 +108,15 @@ func (c *Client) Permission(participant, track string, may bool) *livekit.Subscr
 func (c *Client) NeedsAllQualities() (needs bool) {
 	needs, c.qualitiesSent = !c.qualitiesSent, true
 	return needs
+}
+
+// OwnQuality reports whether the client must be sent its own quality, and records that it has been.
+func (c *Client) OwnQuality(now livekit.ConnectionQuality) (changed bool) {
+	if c.ownQuality != nil && *c.ownQuality == now {
+		return false
+	}
+	c.ownQuality = &now
+	return true
 }
 
 func (c *Client) Forget(published func(track string) bool) {

@@ -108,7 +108,7 @@ func TestClientsKnowTheRoster(t *testing.T) {
 				if m := members.Get(c.Identity); m != nil {
 					self = m.Info
 				}
-				gone, here := participants.Everything(self)
+				gone, here := participants.Everything(self, Viewer{Identity: self.Identity})
 				c.receive(Messages(gone, c.Viewer))
 				c.receive(Messages(here, c.Viewer))
 				continue

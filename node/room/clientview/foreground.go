@@ -1,9 +1,6 @@
 package clientview
 
 import (
-	"maps"
-	"slices"
-
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 )
@@ -14,9 +11,13 @@ import (
 // minForeground fills the first pages of tiles, even if all participants are muted.
 const minForeground = 50
 
-func prominent(m *roster.Member) bool {
+func moderates(m *roster.Member) bool {
 	role := m.Info.Attributes["maille.role"]
-	return !muted(m) || role == "host" || role == "cohost" || m.Info.Attributes["handRaisedAt"] != ""
+	return role == "host" || role == "cohost"
+}
+
+func prominent(m *roster.Member) bool {
+	return !muted(m) || moderates(m) || m.Info.Attributes[livekit.HandAttribute] != ""
 }
 
 // inBackground updates the foreground for a change, and reports whether short rosters omit it.
@@ -27,21 +28,29 @@ func (p *Participants) inBackground(c roster.Change) bool {
 	return !p.foreground[c.Identity()]
 }
 
-// Promote moves a participant to the foreground, and returns the update for short rosters, if they need one.
-func (p *Participants) Promote(identity string) []Update {
+// Promote moves a participant who has sent data to the foreground and onto the stage. It returns an update, and whether
+// short rosters and the audience need it.
+func (p *Participants) Promote(identity string) (update []Update, toShort, toAudience bool) {
 	m := p.roster.Get(identity)
-	if p.foreground[identity] || m == nil || m.Hidden {
-		return nil
+	if m == nil || m.Hidden {
+		return nil, false, false
 	}
-	p.foreground[identity] = true
-	return []Update{{info: p.listed(m)}}
+	if livekit.InAudience(m.Info) {
+		p.wrote[identity] = true
+	}
+	toShort, toAudience = !p.foreground[identity], !p.stage[identity]
+	if !toShort && !toAudience {
+		return nil, false, false
+	}
+	p.foreground[identity], p.stage[identity] = true, true
+	return p.Current([]string{identity}), toShort, toAudience
 }
 
-// Foreground is like Others for a short roster.
-func (p *Participants) Foreground(self string) (out []*livekit.ParticipantInfo) {
-	for _, identity := range slices.Sorted(maps.Keys(p.foreground)) {
-		if m := p.roster.Get(identity); m != nil && identity != self && !m.Hidden {
-			out = append(out, p.listed(m))
+// Current returns updates with the present state of those identities that are still in the room.
+func (p *Participants) Current(identities []string) (out []Update) {
+	for _, identity := range identities {
+		if m := p.roster.Get(identity); m != nil && !m.Hidden {
+			out = append(out, Update{info: p.listed(m)})
 		}
 	}
 	return out

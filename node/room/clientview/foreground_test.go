@@ -21,7 +21,7 @@ func TestShortRosterFollowsTheForeground(t *testing.T) {
 	}
 	p := viewOf(t, now, members...)
 	page := &client{Viewer{Identity: "page", Short: true}, make(map[string]*livekit.ParticipantInfo)}
-	for _, info := range p.Foreground("page") {
+	for _, info := range p.List(Viewer{Identity: "page", Short: true}) {
 		page.known[info.Identity] = info
 	}
 	send := func(list []Update) { page.receive(Messages(list, page.Viewer)) }
@@ -39,7 +39,8 @@ func TestShortRosterFollowsTheForeground(t *testing.T) {
 		case 1:
 			m.Info.Attributes = map[string]string{"handRaisedAt": "1"}
 		case 2:
-			if send(p.Promote(identity)); p.roster.Get(identity) != nil && page.known[identity] == nil {
+			update, _, _ := p.Promote(identity)
+			if send(update); p.roster.Get(identity) != nil && page.known[identity] == nil {
 				t.Fatalf("%s sends data without being listed", identity)
 			}
 		case 3, 4, 5, 6, 7, 8:

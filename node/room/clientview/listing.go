@@ -32,7 +32,7 @@ func entry(info *livekit.ParticipantInfo) string {
 
 // Listed returns the entries for the sessions that clients list or are about to, or nil if there are too many.
 func (p *Participants) Listed() (out []string) {
-	if len(p.roster.Members())+len(p.absent) > maxListed {
+	if p.roster.Len()+len(p.absent) > maxListed {
 		return nil
 	}
 	for _, m := range p.roster.Members() {

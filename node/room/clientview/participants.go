@@ -40,6 +40,8 @@ type Update struct {
 	vanished   *livekit.ParticipantInfo // sent to the others when a participant becomes hidden
 	selfKnows  bool                     // already sent to the participant itself
 	background bool                     // omitted from short rosters
+	offstage   bool                     // omitted for the audience
+	leftStage  *livekit.ParticipantInfo // sent to the audience instead, if it lists the participant
 	// AddedTracks has the sids of the tracks that this node's previous update about the identity lacked. A client that had
 	// one of them has dropped it.
 	AddedTracks []string
@@ -58,6 +60,7 @@ type Participants struct {
 	unlistedSince map[string]time.Time     // by sid; see Missed
 	absent        map[string]absentee      // by identity
 	foreground    map[string]bool          // by identity
+	stage, wrote  map[string]bool          // by identity; see onStage
 }
 
 type left struct {
@@ -76,7 +79,7 @@ func NewParticipants(r *roster.Roster) *Participants {
 	return &Participants{
 		roster: r, waiting: make(map[string]Update), left: make(map[string]left), versions: make(map[string]sentVersion),
 		newest: make(map[string]newestSession), unlistedSince: make(map[string]time.Time), absent: make(map[string]absentee),
-		foreground: make(map[string]bool),
+		foreground: make(map[string]bool), stage: make(map[string]bool), wrote: make(map[string]bool),
 	}
 }
 
@@ -86,6 +89,7 @@ func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own 
 	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= p.batchInterval()
 	for _, c := range p.withholdDepartures(changes, now) {
 		u := p.update(c, now)
+		p.placeOnStage(c, &u)
 		identity := u.info.Identity
 		if w, waits := p.waiting[identity]; waits && u.hidden && (!w.hidden || w.vanished != nil) {
 			u.vanished = p.left[identity].visible // u replaces an update that the others have not received
@@ -124,7 +128,7 @@ func (p *Participants) quiet(c roster.Change) bool {
 }
 
 // Crowded reports whether the room is large enough for a batch to be written gradually, within QuietInterval.
-func (p *Participants) Crowded() bool { return len(p.roster.Members()) >= crowdSize }
+func (p *Participants) Crowded() bool { return p.roster.Len() >= crowdSize }
 
 func (p *Participants) batchInterval() time.Duration {
 	if p.Crowded() {
@@ -193,9 +197,11 @@ func (p *Participants) Expire(now time.Time) {
 	maps.DeleteFunc(p.newest, func(identity string, n newestSession) bool {
 		return now.Sub(n.at) > leftRetention && p.roster.Get(identity) == nil && p.absent[identity].member == nil
 	})
-	maps.DeleteFunc(p.foreground, func(identity string, _ bool) bool {
-		return p.roster.Get(identity) == nil && p.absent[identity].member == nil && p.left[identity].at.IsZero()
-	})
+	for _, listed := range []map[string]bool{p.foreground, p.stage, p.wrote} {
+		maps.DeleteFunc(listed, func(identity string, _ bool) bool {
+			return p.roster.Get(identity) == nil && p.absent[identity].member == nil && p.left[identity].at.IsZero()
+		})
+	}
 }
 
 func (p *Participants) Due(now time.Time) []Update {
@@ -238,18 +244,19 @@ func (p *Participants) Left(identity string) *livekit.ParticipantInfo { return p
 
 // Everything returns the updates for a resuming client: the recently departed participants and the current ones,
 // including those that may still resume.
-func (p *Participants) Everything(self *livekit.ParticipantInfo) (gone, here []Update) {
+func (p *Participants) Everything(self *livekit.ParticipantInfo, to Viewer) (gone, here []Update) {
 	for identity, l := range p.left {
-		if l.visible != nil && identity != self.Identity { // a participant that became hidden must not see itself leave
+		// A participant that became hidden must not see itself leave.
+		if l.visible != nil && identity != self.Identity && p.Lists(to, identity) {
 			gone = append(gone, Update{info: l.visible})
 		}
 	}
 	for identity, a := range p.absent {
-		if identity != self.Identity {
+		if identity != self.Identity && p.Lists(to, identity) {
 			here = append(here, Update{info: p.listed(a.member)})
 		}
 	}
-	for _, info := range append(p.Others(self.Identity), p.withValidVersion(self)) {
+	for _, info := range append(p.List(to), p.withValidVersion(self)) {
 		here = append(here, Update{info: info})
 	}
 	return gone, here
@@ -272,13 +279,18 @@ type Viewer struct {
 	Identity  string
 	KnowsSids bool // see quirks.KnowsSids
 	Short     bool // lists only the foreground
+	Audience  bool // lists only the stage
 }
+
+// omits reports whether a viewer does not list the participant of an update, unless it is their own.
+func (v Viewer) omits(u Update) bool { return v.Short && u.background || v.Audience && u.offstage }
 
 // Shared reports whether a client can be sent the same messages as the other clients for these updates, or needs
 // messages built specifically for it.
 func Shared(list []Update, to Viewer) bool {
 	for _, u := range list {
-		if (u.hidden || u.selfKnows || u.background && to.Short) && u.info.Identity == to.Identity || u.before != nil && to.KnowsSids {
+		if (u.hidden || u.selfKnows || to.omits(u)) && u.info.Identity == to.Identity ||
+			u.before != nil && to.KnowsSids {
 			return false
 		}
 	}
@@ -304,7 +316,10 @@ func Messages(list []Update, to Viewer) (out []*livekit.SignalResponse) {
 	}
 	for _, u := range list {
 		self := u.info.Identity == to.Identity
-		if self && u.selfKnows || !self && u.background && to.Short {
+		if !self && to.Audience && u.leftStage != nil {
+			put(u.leftStage)
+		}
+		if self && u.selfKnows || !self && to.omits(u) {
 			continue
 		}
 		if u.hidden && !self {

@@ -35,7 +35,7 @@ func TestRosterAfterTakeover(t *testing.T) {
 			before, after := viewOf(t, now, ann, bob, cleo, dan, eve), viewOf(t, now, member("dan", "dan2", 10), eve)
 			c := &client{Viewer: Viewer{Identity: "ann"}, known: make(map[string]*livekit.ParticipantInfo)}
 			send := func(lists ...[]Update) { c.receive(Messages(slices.Concat(lists...), c.Viewer)) }
-			send(before.Everything(ann.Info))
+			send(before.Everything(ann.Info, Viewer{Identity: "ann"}))
 
 			var token, listing Listing
 			if source == "tombstones" {
@@ -45,7 +45,7 @@ func TestRosterAfterTakeover(t *testing.T) {
 			}
 			listing.Resumed(token.Entries, now)
 			send(listing.Departures(after, now))
-			send(after.Everything(ann.Info))
+			send(after.Everything(ann.Info, Viewer{Identity: "ann"}))
 			send(after.Missed(now))
 			if c.known["cleo"] == nil {
 				t.Error("cleo was removed before she could resume")

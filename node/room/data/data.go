@@ -21,6 +21,7 @@ import (
 	"maille/node/room/delivery"
 	"maille/node/room/exchange"
 	"maille/node/room/media"
+	"maille/node/room/quirks"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -35,8 +36,8 @@ type Hub struct {
 	log      *slog.Logger
 	roster   *roster.Roster
 	exchange *exchange.Exchange
-	// introduce announces a participant to the local clients before its first data packet is delivered.
-	introduce func(identity string)
+	crowd    Crowd
+	crowded  crowdState
 
 	clients   map[string]*Client   // by identity
 	listeners map[string]*listener // local participants without a client, by identity
@@ -74,12 +75,14 @@ type Client struct {
 }
 
 // NewHub returns a Hub for an empty room.
-func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, introduce func(identity string), log *slog.Logger) *Hub {
+func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, crowd Crowd, log *slog.Logger) *Hub {
 	h := &Hub{
-		node: node, log: log, roster: members, exchange: x, introduce: introduce, packets: delivery.NewLog(mathrand.Uint64() | 1),
+		node: node, log: log, roster: members, exchange: x, crowd: crowd,
+		packets: delivery.NewLog(mathrand.Uint64() | 1),
 		clients: make(map[string]*Client), listeners: make(map[string]*listener), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
 		requestedByPeers: make(map[string]map[string]bool), requestedFromPeers: make(map[string][]string),
 	}
+	h.crowded = crowdState{opened: node.Now(), reactions: make(map[string]int)}
 	h.remote.Store(new(map[string]*dataTrack))
 	return h
 }
@@ -129,6 +132,9 @@ func (c *Client) Publish(reliable bool, raw []byte) {
 		c.rejected = c.rejected || reliable
 		c.hub.node.Refuse(rejection.Data)
 		c.hub.log.Debug("data packet rejected", "identity", c.p.Info().Identity, "err", err)
+	case c.exceedsRoomLimit(d):
+		c.rejected = c.rejected || reliable && !c.p.Quirks().Has(quirks.DataReceipts)
+		c.hub.node.Refuse(rejection.Backlog)
 	case d.Sequence == 0:
 		c.publish(d)
 	default:
@@ -157,7 +163,8 @@ func channelOf(d *roompb.Data) rtc.Channel {
 
 func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 	info := c.p.Info()
-	if !info.Permission.CanPublishData {
+	// An audience can applaud although the chat is closed.
+	if !info.Permission.CanPublishData && (!livekit.InAudience(info) || reactionOf(raw) == "") {
 		return nil, errForbidden
 	}
 	s, err := stamp(raw, sender{
@@ -261,10 +268,13 @@ func (h *Hub) Deliver(d *roompb.Data) {
 }
 
 func (h *Hub) fanOut(d *roompb.Data, needs func(*recipient) bool) {
-	h.introduce(d.Sender)
+	counted := h.countReaction(d)
+	if !counted {
+		h.crowd.Introduce(d.Sender)
+	}
 	if len(d.Destinations) == 0 {
 		for _, c := range h.clients {
-			if needs(&c.recipient) {
+			if needs(&c.recipient) && !(counted && c.getsTotals()) {
 				c.receive(d)
 			}
 		}

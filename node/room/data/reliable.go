@@ -90,6 +90,7 @@ func (h *Hub) Tick() {
 		c.advanceReceipt()
 	}
 	h.deliverEntries(h.packets.Tick(now, func(sid string) bool { return h.roster.BySid(sid) != nil }))
+	h.sendReactionTotals(now)
 	h.report()
 	h.fetch()
 	h.expireRequests(now)

@@ -98,7 +98,7 @@ func (c *Client) Update() (changed bool) {
 		return false
 	}
 	want := make(map[string]*roster.Member)
-	for _, m := range c.hub.roster.Members() {
+	for _, m := range c.hub.roster.Publishers() {
 		for _, info := range m.Info.DataTracks {
 			if c.wants(m, info.Sid) {
 				want[info.Sid] = m

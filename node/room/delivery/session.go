@@ -7,7 +7,7 @@ import (
 
 const (
 	// maxAbsentSessions limits the sessions that are remembered outside the roster, where the participants of a failed
-	// node are until they resume. It equals roster.MaxMembers.
+	// node are until they resume. It equals roster.LocalLimit.
 	maxAbsentSessions = 5000
 	// replayWindow limits the replay from a sender that the client does not list. SDKs forget a sender 30 s after its
 	// last packet, so the client may have received older packets and would not recognize them.

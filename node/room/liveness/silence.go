@@ -4,8 +4,8 @@ import "time"
 
 const (
 	// A client is sent heartbeats on its media path after heartbeatAfter of silence. One that only listens may
-	// otherwise send nothing for 5 s.
-	heartbeatAfter = 800 * time.Millisecond
+	// otherwise send nothing for 5 s. One that receives video reports every second, and needs none.
+	heartbeatAfter = 1200 * time.Millisecond
 	// Media is blocked after blockedAfter of silence, if signalling has worked meanwhile. It gets recoveryTime after
 	// that sign of life, for one heartbeat's round trip, in case the whole network has just come back.
 	blockedAfter = 2500 * time.Millisecond
@@ -37,7 +37,7 @@ func (s *Silence) Update(now time.Time, silent time.Duration) Step {
 		return Wait
 	}
 	switch s.heartbeats++; {
-	case s.heartbeats == 2:
+	case s.heartbeats == 1:
 		return AskSignalling
 	case silent >= blockedAfter && !s.signalledAt.IsZero() && now.Sub(s.signalledAt) >= recoveryTime:
 		*s = Silence{}
@@ -48,7 +48,7 @@ func (s *Silence) Update(now time.Time, silent time.Duration) Step {
 
 // Signalled records that the client's signalling works.
 func (s *Silence) Signalled(now time.Time) {
-	if s.heartbeats >= 2 && s.signalledAt.IsZero() {
+	if s.heartbeats > 0 && s.signalledAt.IsZero() {
 		s.signalledAt = now
 	}
 }

@@ -134,7 +134,7 @@ func (s *Subscriber) applyAudioLayer(sub *subscription) {
 func (t *Tracks) Hear(caller *livekit.ParticipantInfo, r *audio.Ranking, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) []Recordable {
 	r.SetLimit(t.loudest)
 	heard, excluded := t.Record(caller, want), 0
-	for _, m := range t.roster.Members() {
+	for _, m := range t.roster.Publishers() {
 		for _, info := range m.Info.Tracks {
 			if openMicrophone(info) {
 				excluded++

@@ -48,7 +48,7 @@ func (t *Tracks) sharedSource(sid string) *track.Track {
 }
 
 func (t *Tracks) shareAll() {
-	for _, m := range t.roster.Members() {
+	for _, m := range t.roster.Publishers() {
 		t.share(m)
 	}
 }

@@ -176,7 +176,7 @@ func (s *Subscriber) Update() {
 	s.updateShared()
 	want := make(map[relay.TrackID]bool)
 	var added []candidate
-	members := s.tracks.roster.Members()
+	members := s.tracks.roster.Publishers()
 	for _, m := range members {
 		added = append(added, s.review(m, want)...)
 	}

@@ -316,7 +316,7 @@ type Recordable struct {
 // Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. Remote tracks
 // are pulled for as long as a sink is attached to them.
 func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) (out []Recordable) {
-	for _, m := range t.roster.Members() {
+	for _, m := range t.roster.Publishers() {
 		if m.Hidden {
 			continue
 		}

@@ -40,6 +40,8 @@ type Roster struct {
 	bySid      map[string]*Member
 	byTrack    map[string]*Member // by relay track ID
 	sorted     []*Member          // sorted by identity
+	lent       bool               // Members has returned sorted, which must therefore be copied before it changes
+	publishers []*Member          // those in sorted that have tracks or data tracks; never modified in place
 	// migrating lists the identities that stay in the roster between their old node's last report and their new node's
 	// first. The value is the deadline, which is zero until Expire sets it.
 	migrating  map[string]time.Time
@@ -61,8 +63,13 @@ func New() *Roster {
 	}
 }
 
-// MaxMembers limits the number of participants per node. It is many times the size of the largest room.
-const MaxMembers = 5000
+const (
+	// LocalLimit is the number of a room's participants from which a node of a mesh admits no more. v1.1.0 rejects a
+	// longer report.
+	LocalLimit = 5000
+	// MaxMembers limits a node's report. It leaves room for the joins that were under way at LocalLimit.
+	MaxMembers = 6000
+)
 
 // Snapshot replaces everything that the node reported. It ignores an older snapshot.
 func (r *Roster) Snapshot(node string, s *roompb.Roster) ([]Change, error) {
@@ -167,7 +174,9 @@ func (r *Roster) update(lists ...iter.Seq[string]) (out []Change) {
 		identities = slices.AppendSeq(identities, list)
 	}
 	slices.Sort(identities)
-	r.sorted = slices.Clone(r.sorted) // callers of Members may still be reading the old slice
+	if r.lent {
+		r.sorted, r.lent = slices.Clone(r.sorted), false
+	}
 	for _, id := range slices.Compact(identities) {
 		r.touched[id] = true
 		old := r.byIdentity[id]
@@ -218,15 +227,30 @@ func (r *Roster) latest(identity string) (last *Member) {
 	return last
 }
 
-func (r *Roster) index(identity string, old, now *Member) {
-	at, _ := slices.BinarySearchFunc(r.sorted, identity, func(m *Member, id string) int { return cmp.Compare(m.Info.Identity, id) })
+// replace updates a list that is sorted by identity. now is nil to remove the identity.
+func replace(list []*Member, identity string, now *Member) []*Member {
+	at, found := slices.BinarySearchFunc(list, identity, func(m *Member, id string) int {
+		return cmp.Compare(m.Info.Identity, id)
+	})
 	switch {
-	case old == nil:
-		r.sorted = slices.Insert(r.sorted, at, now)
+	case !found:
+		return slices.Insert(list, at, now)
 	case now == nil:
-		r.sorted = slices.Delete(r.sorted, at, at+1)
-	default:
-		r.sorted[at] = now
+		return slices.Delete(list, at, at+1)
+	}
+	list[at] = now
+	return list
+}
+
+func publishes(m *Member) bool { return m != nil && len(m.Info.Tracks)+len(m.Info.DataTracks) > 0 }
+
+func (r *Roster) index(identity string, old, now *Member) {
+	r.sorted = replace(r.sorted, identity, now)
+	switch {
+	case publishes(now):
+		r.publishers = replace(slices.Clone(r.publishers), identity, now)
+	case publishes(old):
+		r.publishers = replace(slices.Clone(r.publishers), identity, nil)
 	}
 	if old != nil {
 		r.totals.add(old, -1)
@@ -295,7 +319,16 @@ func (r *Roster) Track(id string) (*Member, *livekit.TrackInfo) {
 }
 
 // Members returns all participants, sorted by identity. The slice is read-only.
-func (r *Roster) Members() []*Member { return r.sorted }
+func (r *Roster) Members() []*Member {
+	r.lent = true
+	return r.sorted
+}
+
+// Publishers is like Members, but omits those without tracks or data tracks.
+func (r *Roster) Publishers() []*Member { return r.publishers }
+
+// Len returns the number of members.
+func (r *Roster) Len() int { return len(r.sorted) }
 
 // Member is one participant, as reported by the node that serves it.
 type Member struct {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/node/limits/machinesize"
 	"maille/node/limits/rejection"
 	"maille/relay"
 	"maille/relay/fault"
@@ -55,7 +56,10 @@ type Listener struct {
 // Listen serves the connections of ln until Close.
 func (r *Responder) Listen(ln net.Listener) *Listener {
 	ctx, stop := context.WithCancel(context.Background())
-	l := &Listener{responder: r, limited: rejection.Listen(ln, maxTCP, maxTCPPerIP, r.cfg.Refused), stop: stop, conns: make(map[*Conn]struct{})}
+	l := &Listener{
+		responder: r, limited: rejection.Listen(ln, machinesize.Scale(maxTCP), maxTCPPerIP, r.cfg.Refused),
+		stop: stop, conns: make(map[*Conn]struct{}),
+	}
 	r.cfg.Faults.Loop(ctx, &l.accepting, "ICE-TCP listener", func() { l.accept(ctx) })
 	return l
 }

@@ -36,6 +36,7 @@ import { Session } from "./session.js";
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
  * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
+ * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators
  */
 
 const language = choose([memory.get("language") ?? "", ...navigator.languages]);

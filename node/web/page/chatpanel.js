@@ -9,7 +9,9 @@ const KEPT = 500; // messages on the page
 
 export class ChatPanel {
   // onSay sends a text and returns whether that worked.
-  constructor(onSay, gone) {
+  constructor(onSay, gone, onDelete) {
+    this.onDelete = onDelete;
+    this.deleted = new Set(); // keys of rows; a copy from the history can arrive later
     this.unread = 0;
     this.rows = new Map(); // by sender and id, for edits
     const on = (id, kind, act) => $(id).addEventListener(kind, act, { signal: gone });
@@ -31,6 +33,21 @@ export class ChatPanel {
     $("text").focus();
   }
 
+  permit(write, moderate) {
+    $("say").hidden = !write;
+    $("chat-closed").hidden = write;
+    this.moderates = moderate;
+    for (const button of $("messages").querySelectorAll(".from button")) button.hidden = !moderate;
+  }
+
+  remove({ id, from }) {
+    const key = `${from}/${id}`, row = this.rows.get(key);
+    if (row?.contains(document.activeElement)) $("messages").focus();
+    row?.remove();
+    this.rows.delete(key);
+    this.deleted.add(key);
+  }
+
   drawToggle() {
     const open = !$("chat").hidden, toggle = $("chat-toggle");
     if (open) this.unread = 0;
@@ -40,7 +57,7 @@ export class ChatPanel {
 
   add({ id, from, text, timestamp, edited, delivery, earlier }, name, marks, mine) {
     const key = `${from}/${id}`, log = $("messages");
-    if (earlier && this.rows.has(key)) return;
+    if (earlier && this.rows.has(key) || this.deleted.has(key)) return;
     if (delivery && this.rows.has(key)) return this.mark(this.rows.get(key), delivery);
     const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
     const row = this.rows.get(key) || document.createElement("div");
@@ -52,6 +69,10 @@ export class ChatPanel {
     when.textContent = clock(date);
     head.append(element("bdi", {}, mine ? t("you", { name }) : name), " ", element("span", { className: "mark" }, marks), " ");
     head.append(when, edited ? ` (${t("edited")})` : "");
+    head.append(element("button", {
+      type: "button", hidden: !this.moderates, ariaLabel: t("deleteMessageOf", { name }),
+      onclick: () => this.onDelete({ id, identity: from }),
+    }, t("deleteMessage")));
     body.append(...parts(text).map(({ text: words, href }) => (href ? link(words, href) : words)));
     row.replaceChildren(head, body);
     row.classList.toggle("mine", mine);

@@ -10,6 +10,7 @@ import { platform } from "./browser/platform.js";
 import { fold } from "./dom.js";
 import { buttonFor, shortcutNames } from "./shortcuts.js";
 import { put } from "./tile.js";
+import { listens, partOf } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
 
@@ -41,7 +42,7 @@ export class Controls {
     }
     on(document.querySelector("#meeting .skip"), "click", (event) => {
       event.preventDefault(); // the URL's fragment names the room
-      $("microphone").focus();
+      document.querySelector(".tools button:not([hidden])").focus();
     });
     on($("devices-close"), "click", () => $("devices").close());
     on($("devices-chime"), "click", () => chime(controller));
@@ -90,8 +91,9 @@ export class Controls {
     $("screen").ariaDisabled = String(!mayPublish(self, Source.SCREEN_SHARE));
     for (const label of document.querySelectorAll(".tools button > span")) label.parentElement.title = label.textContent;
     $("hand").hidden = !mayRaise;
-    $("react").hidden = !may.talk;
-    $("screen").hidden = !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);
+    $("react").hidden = !may.talk && partOf(self) !== "audience";
+    $("microphone").hidden = $("camera").hidden = listens(self);
+    $("screen").hidden = listens(self) || !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);
   }
 
   close() {

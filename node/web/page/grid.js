@@ -11,6 +11,7 @@ import { Tile, put } from "./tile.js";
 import { Presentation } from "./presentation.js";
 import { FloatingWindow } from "./floating.js";
 import { caption, memory } from "./names.js";
+import { listens } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
 // The node sends the next larger layer, which can have four times the pixels. On a full page, small tiles therefore
@@ -58,7 +59,8 @@ export class Grid {
 
   draw(session, controller) {
     const { roster, media, paused, stats } = session;
-    const people = roster.list(), waiting = hands(people), now = performance.now();
+    const people = roster.list().filter((person) => !listens(person)), waiting = hands(roster.list()),
+      now = performance.now();
     this.pictures = new Map(people.flatMap((person) =>
       pictures(person).map((picture) => [picture.key, { ...picture, person, mine: person.identity === roster.me }])));
     if (!this.pictures.has(this.pinned)) this.pinned = "";

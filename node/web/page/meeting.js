@@ -27,6 +27,7 @@ import { MutedSpeech } from "./mutedspeech.js";
 import { isOn } from "./options.js";
 import { Demo } from "./demo.js";
 import { unheard } from "./unheard.js";
+import { Applause, drawWebinar, listens, partOf } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
 const NOTICE = 7000; // ms that a passing message stays
@@ -44,13 +45,15 @@ export class Meeting {
     this.early = []; // messages from before the meeting is seen
     this.controller = controller;
     this.adviser = new Adviser();
+    this.applause = new Applause();
     this.gone = new AbortController(); // ends every listener with the meeting
     const { signal } = this.gone;
     this.signal = signal;
     this.grid = new Grid(() => this.draw(), (name) => this.pinned(name), signal);
     this.sounds = new AudioOutput($("sounds"), { blocked: () => this.draw(), failed: (device) => controller.dispatch({ type: "speakerFailed", device }) });
     this.panels = new Panels(() => this.draw(), signal);
-    this.panel = new ChatPanel((text) => this.say(text), signal);
+    this.panel = new ChatPanel((text) => this.say(text), signal,
+      (message) => this.attempt(() => extension.deleteMessage(message)));
     this.history = new ChatHistory(this);
     this.network = new NetworkPanel();
     this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
@@ -79,6 +82,8 @@ export class Meeting {
       came: (joined, left) => this.came(joined, left),
       chat: (message) => this.heard(message),
       reaction: (identity, name) => this.reaction(identity, name),
+      reactionTotals: (counts) => this.applause.add(counts),
+      deleted: (message) => this.panel.remove(message),
       measured: () => this.advise(),
     };
   }
@@ -155,7 +160,8 @@ export class Meeting {
     const { self } = this.session, before = this.self;
     if (self === before) return;
     this.self = self;
-    for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input, on: mayPublish(self, SOURCES[input]) });
+    for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input,
+      on: mayPublish(self, SOURCES[input]), expected: listens(self) });
     if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.count });
     const lowered = before.hand && !self.hand && !this.lowering;
     const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
@@ -203,6 +209,7 @@ export class Meeting {
     this.mutedSpeech.follow(!state.inputs.microphone.wanted && isOn("muted-hint") ? this.controller.device("microphone") : null);
     this.drawControls(); // immediately, so that a button never contradicts its device
     this.draw();
+    if (this.phase === "joining" && state.connection.failures) put($("go"), t("waitingForServer"));
     if (this.phase !== "connected" || before === "connected") return;
     const first = $("meeting").hidden;
     $("lobby").hidden = true;
@@ -254,7 +261,7 @@ export class Meeting {
   toggle(input) { this.controller.dispatch({ type: "want", input, on: !this.controller.state.inputs[input].wanted }); }
 
   came(joined, left) {
-    if (this.session.roster.count > ARRIVAL_NOTICE_LIMIT) return;
+    if (this.session.roster.count > ARRIVAL_NOTICE_LIMIT || partOf(this.session.self) === "audience") return;
     const lines = [
       ...joined.map((p) => t("cameIn", { name: p.name })), ...left.map((p) => t("wentOut", { name: p.name })),
     ];
@@ -314,6 +321,8 @@ export class Meeting {
       this.play();
       this.drawControls();
       this.panel.drawToggle();
+      this.panel.permit(this.session.may.talk, Boolean(this.session.self.role && this.extension.deleteMessage));
+      drawWebinar(this.session.self, roster.list(), roster.count);
       this.history.follow();
       this.network.draw(this.session);
       if (this.demo) this.demo.draw(this.session);
@@ -378,6 +387,7 @@ export class Meeting {
     $("notice").textContent = $("problems").textContent = $("polite-announcements").textContent = "";
     this.banner("");
     this.grid.clear();
+    this.applause.clear();
     this.sounds.close();
     this.mutedSpeech.follow(null);
     this.panel.clear();

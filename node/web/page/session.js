@@ -1,5 +1,5 @@
 // One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
-import { Action, Extension, Target } from "./messages.js";
+import { Action, Extension, ParticipantState, Target } from "./messages.js";
 import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
@@ -12,17 +12,19 @@ import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
 import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
 import { STOPPED, readStatus } from "./transcript.js";
+import { fromServer, partOf } from "./webinar.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
 const GRACE = 3000; // ms that a peer connection may be disconnected before we act
+const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
 const QUEUED = 4; // the reason of a RequestResponse that is no refusal
 const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
 
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
   // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // measured(), transcribed(identity, segments).
+  // reactionTotals(counts), deleted(message), measured(), transcribed(identity, segments).
   constructor({ bases, regions, token, region, on }) {
     Object.assign(this, { token, region, on });
     this.regions = regions;
@@ -193,7 +195,7 @@ export class Session {
   }
 
   receive(m) {
-    if (this.socket.receipts && this.may.talk) this.data.retry();
+    if (this.socket.receipts && (this.may.talk || partOf(this.self) === "audience")) this.data.retry();
     if (m.pongResp) return; // several arrive each second, and none needs a redraw
     if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
     else if (m.offer) this.subscriber.offered(m.offer);
@@ -221,7 +223,7 @@ export class Session {
 
   // listAll completes a short roster.
   listAll() {
-    if (!this.roster.short) return;
+    if (!this.roster.short || partOf(this.self) === "audience") return;
     this.roster.short = false;
     this.send({ subscription: { trackSids: [Extension.FULL_ROSTER], subscribe: true } });
   }
@@ -253,6 +255,7 @@ export class Session {
 
   updated(infos) {
     const { joined, left } = this.roster.update(infos);
+    if (partOf(this.self) === "audience") this.roster.short = true;
     if (!this.may.talk) this.outbox.forbid();
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     if (joined.length || left.length) this.on.came(joined, left);
@@ -275,6 +278,9 @@ export class Session {
     if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
     const message = this.chat.read(packet);
     if (message) this.on.chat(message);
+    const totals = fromServer(packet, ""), deleted = fromServer(packet, "maille.chat.deleted");
+    if (totals?.type === "reactionTotals") this.on.reactionTotals(totals.data);
+    if (deleted) this.on.deleted(deleted);
     if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));
   }
 
@@ -343,7 +349,8 @@ export class Session {
       if (leave.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
       return false;
     }
-    this.roster.short = false;
+    this.roster.short = socket.offers(Extension.FULL_ROSTER);
+    if (this.roster.short) this.dropUnconfirmed();
     this.subscriptions.connected(socket);
     if (!reconnect) this.receive(socket.first);
     socket.keepAlive(this.terms.pingInterval, this.terms.pingTimeout);
@@ -369,6 +376,17 @@ export class Session {
     this.data.resend(reconnect ? reconnect.lastMessageSeq : 0);
     this.publications.hold(false);
     return true;
+  }
+
+  // dropUnconfirmed removes those whom a short roster no longer includes after a resume, because they get no updates.
+  dropUnconfirmed() {
+    const { socket, roster } = this, before = roster.list();
+    setTimeout(() => {
+      if (this.socket !== socket || !roster.short) return;
+      const stale = before.filter((person) => roster.people.get(person.identity) === person);
+      this.updated(stale.map(({ sid }) => ({ sid, state: ParticipantState.DISCONNECTED })));
+      this.on.change();
+    }, ABSENCE_TIMEOUT);
   }
 
   dropLine() {

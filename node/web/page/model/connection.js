@@ -34,6 +34,8 @@ const ADMISSION_INTERVAL = 2000;
 export const RETURN_TIMEOUT = 8 * 3600_000;
 /** The nodes to try before the user is told that the network blocks media. */
 const MEDIA_ATTEMPT_LIMIT = 3;
+/** In ms: how long a first join waits while the servers are busy, as when a whole audience arrives. */
+const BUSY_TIMEOUT = 120_000;
 const REFUSAL_LIMIT = 4;
 /** Failures that another node may not have. */
 export const NODE_FAILURES = ["unreachable", "busy", "silent", "blocked", "node"];
@@ -82,7 +84,8 @@ export function applyToConnection(state, event, effects) {
       break;
     case "failed": {
       connection.busy = false;
-      const retry = connection.phase === "joining" ? retryJoin(connection, event.why) : retryReturn(connection, event, now);
+      const retry = connection.phase === "joining" ? retryJoin(connection, event, now) : retryReturn(connection, event,
+        now);
       if (!retry) end(state, event.why, effects);
       break;
     }
@@ -96,11 +99,27 @@ export function applyToConnection(state, event, effects) {
 }
 
 /**
- * The first join gives up soon, because the user is waiting at the form and can act on the reason.
  * @param {Connection} connection
- * @param {Failure} why
+ * @param {number} random
+ * @param {number} now
  */
-function retryJoin(connection, { kind }) {
+function backOff(connection, random, now) {
+  connection.retryAt = now + RETRY_INTERVALS[Math.min(connection.failures++, RETRY_INTERVALS.length - 1)] * (1 +
+    random) / 2;
+}
+
+/**
+ * The first join gives up soon, because the user is waiting at the form and can act on the reason. Only a busy server
+ * is waited for.
+ * @param {Connection} connection
+ * @param {{why: Failure, random: number}} failure
+ * @param {number} now
+ */
+function retryJoin(connection, { why: { kind }, random }, now) {
+  if (kind === "busy" && connection.urlsLeft <= 1) {
+    backOff(connection, random, now);
+    return now - connection.lostAt < BUSY_TIMEOUT;
+  }
   return kind === "media" ? --connection.mediaAttemptsLeft > 0 : NODE_FAILURES.includes(kind) && --connection.urlsLeft > 0;
 }
 
@@ -115,7 +134,7 @@ function retryReturn(connection, { why, random }, now) {
   if (refused || why.kind === "media" || why.kind === "left" || why.kind === "unexpected") connection.resumable = false;
   connection.needsToken ||= refused;
   connection.waiting = false;
-  connection.retryAt = now + RETRY_INTERVALS[Math.min(connection.failures++, RETRY_INTERVALS.length - 1)] * (1 + random) / 2;
+  backOff(connection, random, now);
   return refused ? connection.renewable && connection.refusals < REFUSAL_LIMIT : why.kind !== "left" || isAccident(why);
 }
 

@@ -31,7 +31,7 @@
  *   | {type: "opened", input: InputName, device: string, label: string}
  *   | {type: "openFailed", input: InputName, problem: string}
  *   | {type: "captureEnded", input: InputName, capture: number}
- *   | {type: "allowed", input: InputName, on: boolean}
+ *   | {type: "allowed", input: InputName, on: boolean, expected?: boolean}
  *   | {type: "entered", input: "microphone", participants: number}
  *   | {type: "moderated", input: InputName, muted: boolean}
  *   | {type: "unpublished", input: InputName, refused: boolean}} InputEvent
@@ -166,6 +166,8 @@ function applyToInput({ inputs, chosen, now, view }, event, effects) {
     case "allowed":
       if (event.on && !input.allowed) input.problem = "";
       input.allowed = event.on;
+      // A webinar's audience is told why in calmer words.
+      if (!event.on && event.expected) Object.assign(input, { wanted: false, problem: "" });
       break;
     case "entered":
       if (event.participants > MUTED_ENTRY_ABOVE) turnOff(input, "mutedOnEntry");

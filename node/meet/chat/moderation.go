@@ -1,0 +1,45 @@
+package chat
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"maille/node/meet/webapi"
+	"maille/proto/livekit"
+	meetpb "maille/proto/meet"
+)
+
+// deletionTopic is that of the server's message with which pages remove a chat message. Its payload has "id" and
+// "from".
+const deletionTopic = "maille.chat.deleted"
+
+// remove deletes a message from the pages that show it, and from the history. An empty copy takes its place there, so
+// that the sender's copy cannot arrive later.
+func (s *Service) remove(c *webapi.Call) (any, error) {
+	var q struct{ ID string }
+	o, err := c.Order()
+	if err = cmp.Or(err, c.Decode(&q)); err != nil {
+		return nil, err
+	}
+	if o.Identity == "" || q.ID == "" || len(q.ID) > messageIDLimit {
+		return nil, webapi.Invalid("name the message by its identity and its id")
+	}
+	table, prefix, err := s.tableFor(c)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range s.messages(c.Room, c.Meeting) {
+		if row.Value.Identity == o.Identity && row.Value.Id == q.ID && row.table != table {
+			row.table.Unshare(row.ID)
+		}
+	}
+	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli()}
+	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
+		return nil, err
+	}
+	payload, _ := json.Marshal(map[string]string{"id": q.ID, "from": o.Identity}) // cannot fail for strings
+	_, err = s.rooms.Call(c.Ctx, "RoomService/SendData", &livekit.SendDataRequest{
+		Room: c.Room, Data: payload, Kind: livekit.DataPacket_RELIABLE, Topic: new(deletionTopic),
+	})
+	return nil, err
+}

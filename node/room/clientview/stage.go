@@ -1,0 +1,87 @@
+package clientview
+
+import (
+	"maps"
+	"slices"
+
+	"maille/node/room/roster"
+	"maille/proto/livekit"
+)
+
+// The audience of a webinar lists only the stage: those who are not in the audience, have the floor, or have sent data.
+// Unlike a short roster, this is a rule, and applies to every client.
+
+// onStage reports whether the audience may know of a member.
+func (p *Participants) onStage(m *roster.Member) bool {
+	return !livekit.InAudience(m.Info) || m.Info.GetPermission().GetCanPublish() || p.wrote[m.Info.Identity]
+}
+
+// placeOnStage updates the stage for a change, and completes its update for the audience.
+func (p *Participants) placeOnStage(c roster.Change, u *Update) {
+	identity := c.Identity()
+	was := p.stage[identity]
+	switch {
+	case c.New == nil:
+		u.offstage, u.leftStage = !was, p.waiting[identity].leftStage
+	case p.onStage(c.New):
+		p.stage[identity] = true
+	case was:
+		delete(p.stage, identity)
+		u.offstage, u.leftStage = true, anonymousDeparture(u.info)
+	default:
+		u.offstage, u.leftStage = true, p.waiting[identity].leftStage // u replaces that update
+	}
+}
+
+// anonymousDeparture removes a participant from a client's list, and tells it nothing else.
+func anonymousDeparture(info *livekit.ParticipantInfo) *livekit.ParticipantInfo {
+	return &livekit.ParticipantInfo{
+		Sid: info.Sid, Identity: info.Identity, Version: info.Version, JoinedAtMs: info.JoinedAtMs,
+		State: livekit.ParticipantInfo_DISCONNECTED,
+	}
+}
+
+// EnterAudience returns the updates that reduce a client's list to the stage.
+func (p *Participants) EnterAudience(from Viewer) (out []Update) {
+	for _, info := range p.List(from) {
+		if !p.stage[info.Identity] {
+			out = append(out, Update{info: anonymousDeparture(info)})
+		}
+	}
+	return out
+}
+
+// Lists reports whether a viewer is told about an identity.
+func (p *Participants) Lists(to Viewer, identity string) bool {
+	switch {
+	case identity == to.Identity:
+		return true
+	case to.Audience:
+		return p.stage[identity]
+	}
+	return !to.Short || p.foreground[identity]
+}
+
+// List returns the other participants that a viewer is told about. Its cost follows their number.
+func (p *Participants) List(to Viewer) (out []*livekit.ParticipantInfo) {
+	listed := p.foreground
+	switch {
+	case to.Audience:
+		listed = p.stage
+	case !to.Short:
+		return p.Others(to.Identity)
+	}
+	for _, identity := range slices.Sorted(maps.Keys(listed)) {
+		if m := p.roster.Get(identity); m != nil && identity != to.Identity && !m.Hidden {
+			out = append(out, p.listed(m))
+		}
+	}
+	return out
+}
+
+// Listener reports whether a participant is one of many who only listen. Their reactions are counted instead of being
+// shown one by one, and they share a limit on messages.
+func (p *Participants) Listener(identity string) bool {
+	m := p.roster.Get(identity)
+	return m != nil && muted(m) && !moderates(m) && (p.Crowded() || livekit.InAudience(m.Info))
+}
