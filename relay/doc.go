@@ -15,10 +15,10 @@
 // From one node to another over a link, which is also a Sink:
 //
 //  4. link/outstream.go: outStream.Push adds the packet to the link's send queue.
-//  5. link/bundler.go: Session.bundle packs queued packets into datagrams, which are encrypted and sent in batches.
-//  6. link/directreceive.go: directReceiver.run decrypts the datagrams on the receiving node.
-//  7. link/receive.go: Session.receive unpacks each datagram.
-//  8. link/upstream.go: Upstream.receiveFrame discards duplicates, requests retransmission of lost packets and pushes
+//  5. link/bundler.go: Session.bundle packs queued packets into datagrams, which travel in QUIC DATAGRAM frames.
+//  6. link/lane.go: lane.read takes the datagrams from QUIC on the receiving node.
+//  7. link/receive.go: lane.receive unpacks each datagram.
+//  8. link/upstream.go: Upstream.receivePacket discards duplicates, requests retransmission of lost packets and pushes
 //     the packet to that node's track, as in step 3.
 //
 // From a node to a subscribing client:

@@ -217,6 +217,23 @@ func (b *backend) createDispatchRule(room, pin string) {
 	}}, new(livekit.SIPDispatchRuleInfo))
 }
 
+func TestCallerRaisesAndLowersHand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 7605, 20*time.Millisecond, enableInboundSIP, "paris")
+		c.backend("paris", &auth.Grants{SIPAdmin: true}).createDispatchRule("standup", "42")
+		ann, caller := c.Join("paris", "standup", "ann"), c.telephone("paris", "+33601")
+		defer caller.close()
+		caller.press("42#")
+		ann.Wait("the caller", func() bool { return ann.Participants()["sip_+33601"] != nil })
+		for _, raised := range []bool{true, false} {
+			caller.press("*9")
+			ann.Wait("the hand", func() bool {
+				return (ann.Participants()["sip_+33601"].Attributes[livekit.HandAttribute] != "") == raised
+			})
+		}
+	})
+}
+
 // A draining node transfers its callers to another node, which restores their room and mute state. Another caller with
 // the same phone number cannot take a transferred caller's place.
 func TestDrainTransfersCalls(t *testing.T) {

@@ -161,8 +161,10 @@ var rules = []rule{
 	},
 	{
 		from: []string{"maille/node/rtc/icelite"},
-		only: []string{"maille/relay", "maille/relay/fault", "maille/node/limits/rejection"},
-		why:  "icelite decides which addresses belong to a client, and must not depend on what is sent to them",
+		only: []string{
+			"maille/relay", "maille/relay/fault", "maille/node/limits/rejection", "maille/node/limits/machinesize",
+		},
+		why: "icelite decides which addresses belong to a client, and must not depend on what is sent to them",
 	},
 	{
 		from: []string{"maille/node/rtc/rtpio"},

@@ -14,7 +14,7 @@ const SettingsPath = "/settings"
 func (s *Service) settings(w http.ResponseWriter, _ *http.Request) {
 	c := *s.cfg.Config.Current()
 	c.Seeds = slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(c.Seeds), maps.Values(s.mesh.Gossip().Addrs())))))
-	c.GossipKeys = s.cfg.Keyring.GossipKeys() // after a rotation, no node accepts the configured key
+	c.GossipKeys = s.cfg.Keyring.GossipKeys()                // after a rotation, no node accepts the configured key
 	for _, dir := range []*string{&c.DataDir, &c.CertsDir} { // the caller has another working directory
 		if abs, err := filepath.Abs(*dir); err == nil {
 			*dir = abs

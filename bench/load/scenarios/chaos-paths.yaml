@@ -1,4 +1,4 @@
-about: the path between a meeting's two nodes fails in several ways, while a third node is healthy
+about: the path between two nodes fails in several ways, while a third node is healthy
 ramp: 6s
 duration: 60s
 regions:
@@ -13,4 +13,4 @@ faults:
   - {at: 32s, do: loss paris-lyon 25%}
   - {at: 44s, do: cut paris-lyon}
   - {at: 47s, do: open room lyon}
-goals: [gap.p95<2000ms, sound_gap.p95<2000ms, joined>=100%, rooms_lost<1, rooms_refused<1]
+goals: [gap.p95<2000ms, sound_gap.p95<2000ms, joined>=100%, rooms_lost<1, rooms_refused<1, frozen<5%]

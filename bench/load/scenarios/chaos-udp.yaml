@@ -8,4 +8,4 @@ regions:
 faults:
   - {at: 5s, do: block paris-lyon udp}
   - {at: 5s, do: block marseille-lyon udp}
-goals: [gap.p95<10000ms, sound_gap.p95<10000ms, joined>=100%, rooms_lost<1]
+goals: [gap.p95<10000ms, sound_gap.p95<10000ms, joined>=100%, rooms_lost<1, frozen<20%]
