@@ -41,9 +41,16 @@ const failed = (kind) => ({ type: "failed", why: { kind }, random: 1 }), connect
 const dismissed = (reason) => ({ type: "dismissed", why: { kind: "left", text: String(reason) } });
 
 test("the first join tries each URL, and three nodes for media", () => {
-  assert.equal(effectsOf(failed("unreachable"), failed("busy")), "join join end(busy)");
+  assert.equal(effectsOf(failed("unreachable"), failed("unreachable")), "join join end(unreachable)");
   assert.equal(effectsOf(failed("media"), failed("media"), failed("media")), "join join join end(media)");
   assert.equal(effectsOf(failed("token")), "join end(token)");
+});
+
+test("the first join waits two minutes for a busy server", () => {
+  const twice = [failed("busy"), failed("busy")];
+  assert.equal(effectsOf(...twice), "join join");
+  assert.equal(effectsOf(...twice, 5000, failed("busy"), 5000), "join join join join");
+  assert.equal(effectsOf(...twice, 60_000, 60_000, failed("busy")), "join join join end(busy)");
 });
 
 test("a reconnect starts immediately, then backs off until the network returns", () => {
