@@ -24,8 +24,15 @@ var (
 	workerLog = flag.Bool("worker-log", false, "makes TestWorker log to standard error")
 )
 
-// hangTimeout is the real time after which a worker counts as hung. A run takes a few seconds on a busy machine.
-const hangTimeout = time.Minute
+// hangTimeout returns the real time after which a worker counts as hung. A minute of virtual time takes a few seconds
+// on a busy machine.
+func hangTimeout(s schedule.Schedule) time.Duration {
+	var longest time.Duration
+	for _, step := range s.Steps {
+		longest = max(longest, step.For)
+	}
+	return time.Minute + longest/4
+}
 
 // execute runs a schedule in its own process, so that a panic or a deadlock fails only that run.
 func execute(s schedule.Schedule, logging bool) (report history.Report, log []byte) {
@@ -34,7 +41,7 @@ func execute(s schedule.Schedule, logging bool) (report history.Report, log []by
 		dir = must(os.MkdirTemp("", "robustness"))
 	}
 	defer os.RemoveAll(dir)
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout(s))
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestWorker$", "-worker-dir="+dir, fmt.Sprint("-worker-log=", logging))

@@ -421,6 +421,7 @@ type ChatMessage struct {
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	SentMs        int64                  `protobuf:"varint,6,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"` // Unix time
 	Follows       string                 `protobuf:"bytes,7,opt,name=follows,proto3" json:"follows,omitempty"`              // the id of the previous message on the sender's page
+	Deleted       bool                   `protobuf:"varint,8,opt,name=deleted,proto3" json:"deleted,omitempty"`             // by a host; the text is then empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -502,6 +503,13 @@ func (x *ChatMessage) GetFollows() string {
 		return x.Follows
 	}
 	return ""
+}
+
+func (x *ChatMessage) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
 }
 
 // A session that has ended. It entitles its participant to the chat of that time.
@@ -1055,7 +1063,7 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x18\n" +
 	"\aminutes\x18\x03 \x01(\rR\aminutes\x12\x16\n" +
 	"\x06repeat\x18\x04 \x01(\tR\x06repeat\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\tR\x05until\"\xa8\x01\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\"\xc2\x01\n" +
 	"\vChatMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -1063,7 +1071,8 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x17\n" +
 	"\asent_ms\x18\x06 \x01(\x03R\x06sentMs\x12\x18\n" +
-	"\afollows\x18\a \x01(\tR\afollows\"p\n" +
+	"\afollows\x18\a \x01(\tR\afollows\x12\x18\n" +
+	"\adeleted\x18\b \x01(\bR\adeleted\"p\n" +
 	"\x04Stay\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1b\n" +
 	"\tjoined_ms\x18\x02 \x01(\x03R\bjoinedMs\x12\x17\n" +

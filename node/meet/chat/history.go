@@ -109,7 +109,7 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	openedMs := s.api.Deps.Raft.State().Room(c.Room).GetCreatedMs()
 	for _, row := range slices.Backward(s.messages(c.Room, m)) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
-		if deleted := row.Value.Text == ""; !deleted && !unswept && readable(row.Value.SentMs) {
+		if !row.Value.Deleted && !unswept && readable(row.Value.SentMs) {
 			messages = append(messages, row.Value)
 		}
 	}

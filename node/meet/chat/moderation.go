@@ -33,7 +33,7 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 			row.table.Unshare(row.ID)
 		}
 	}
-	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli()}
+	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli(), Deleted: true}
 	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
 		return nil, err
 	}
