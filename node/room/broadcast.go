@@ -213,10 +213,6 @@ func (p *Participant) sendSpeakers() {
 			heard = append(heard, s)
 		}
 	}
-	inCrowd := p.quirks.Has(quirks.PageExtensions) && p.room.participantView.Listener(p.identity)
-	if inCrowd && len(heard) == 1 && p.clientView.KnowsSpeakers(heard) {
-		return // the built-in page uses levels only to find the loudest
-	}
 	if m := p.clientView.Speakers(heard); m != nil {
 		p.Tell(m)
 	}

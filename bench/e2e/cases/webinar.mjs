@@ -5,7 +5,7 @@ import { start } from "../lib/program.mjs";
 import { openPanel, shows, visit } from "../lib/visit.mjs";
 import { openOffice } from "../workday/office.mjs";
 
-const AUDIENCE = Number(process.env.AUDIENCE ?? 30);
+const AUDIENCE = 30;
 
 async function enter(ctx, browser, name, link) {
   const page = await visit(ctx, browser, name, link);
@@ -23,10 +23,10 @@ async function enterLargeMeeting(ctx) {
   await shows(ctx.host, "#microphone:not(.off)");
   const [program, ...args] = deployment.network.sites.bots.command(
     ctx.binary, "bench", "run", "meeting-30", "--link", guestURL, "--subscribers", String(AUDIENCE),
-    "--ramp", `${AUDIENCE / 10}s`, "--duration", "5m", "--applause", "10s",
+    "--ramp", "3s", "--duration", "5m", "--applause", "10s",
   );
   start(ctx, "audience", program, args);
-  await until("the audience has joined", 17 + AUDIENCE / 10, async () => {
+  await until("the audience has joined", 20, async () => {
     const count = Number(await ctx.host.textContent("#people-count"));
     return count === AUDIENCE + 1 || count;
   });
@@ -87,7 +87,7 @@ async function giveFloor(ctx) {
 export default {
   name: "service-webinar",
   cases: [
-    { name: "a large meeting is entered muted", seconds: 57 + AUDIENCE / 10, vital: true, run: enterLargeMeeting },
+    { name: "a large meeting is entered muted", seconds: 60, vital: true, run: enterLargeMeeting },
     { name: "a webinar silences a guest until their raised hand gets the floor", seconds: 40, run: giveFloor },
   ],
 };

@@ -67,12 +67,6 @@ func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged
 	return &livekit.SpeakersChanged{Speakers: out}
 }
 
-// KnowsSpeakers reports whether Speakers would only update the levels of those whom the client shows as speaking.
-func (c *Client) KnowsSpeakers(heard []*livekit.SpeakerInfo) bool {
-	changed := func(s *livekit.SpeakerInfo) bool { return !s.Active || c.levels[s.Sid] == 0 }
-	return !c.levelsUnsure && len(heard) == len(c.levels) && !slices.ContainsFunc(heard, changed)
-}
-
 // Videos returns an update with the stream states that the client does not have yet, or nil if it is up to date.
 func (c *Client) Videos(now ...*livekit.StreamStateInfo) *livekit.StreamStateUpdate {
 	var out []*livekit.StreamStateInfo

@@ -171,25 +171,6 @@ func speaker(sid string, level float32) *livekit.SpeakerInfo {
 }
 
 // A client receives each speaker change once, and the state of all participants after a resume.
-func TestKnowsSpeakersIgnoresLevels(t *testing.T) {
-	var c Client
-	c.Speakers([]*livekit.SpeakerInfo{speaker("a", 0.3)})
-	louder := []*livekit.SpeakerInfo{speaker("a", 0.6)}
-	if !c.KnowsSpeakers(louder) {
-		t.Error("a new level counts as a change")
-	}
-	other := speaker("b", 0.3)
-	for _, heard := range [][]*livekit.SpeakerInfo{nil, {other}, {speaker("a", 0)}, {louder[0], other}} {
-		if c.KnowsSpeakers(heard) {
-			t.Errorf("%v does not count as a change", heard)
-		}
-	}
-	c.Resumed()
-	if c.KnowsSpeakers(louder) {
-		t.Error("a resumed client may have missed an update")
-	}
-}
-
 func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 	var c Client
 	for i, step := range []struct {
