@@ -263,7 +263,7 @@ func TestAnotherVersionOfQUICStillWorks(t *testing.T) {
 	)
 	for want, conn := range map[string]any{
 		"no field sentPacketHandler":       &renamed{},
-		"no field congestion":              &quicConn{},
+		"no field congestion":              &quicConn{mtuDiscoverer: nil, maxPayloadSizeEstimate: atomic.Uint32{}},
 		"congestion holds a struct":        &quicConn{sentPacketHandler: &handler{renamed{cwnd: 1}}},
 		"no field congestionWindow":        &quicConn{sentPacketHandler: &handler{&renamed{}}},
 		"congestionWindow has type uint32": &quicConn{sentPacketHandler: &handler{&retyped{congestionWindow: 1}}},
