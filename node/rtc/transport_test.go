@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pion/dtls/v3/pkg/protocol/handshake"
+	"github.com/pion/stun/v4"
 	"github.com/pion/transport/v5/vnet"
 	"github.com/pion/webrtc/v4"
 
@@ -35,14 +36,17 @@ func TestFirstHandshakeMessage(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newTestEnv(t)
 				defer w.close()
-				var responses, before, first atomic.Int32
+				var first atomic.Int32
+				var respondedAt, wait atomic.Int64 // in nanoseconds
 				w.router.AddChunkFilter(func(c vnet.Chunk) bool {
-					switch b := c.UserData(); {
+					switch b, now := c.UserData(), time.Now().UnixNano(); {
 					case !fromNode(c):
+						// This network has no delay, so a nomination could overtake a ClientHello that is already due.
+						return !tt.options.EagerHandshake || first.Load() != 0 || !isNomination(b)
 					case !isDTLS(b):
-						responses.Add(1)
+						respondedAt.CompareAndSwap(0, now)
 					case first.CompareAndSwap(0, int32(b[recordHeader])):
-						before.Store(responses.Load())
+						wait.Store(now - respondedAt.Load())
 					}
 					return true
 				})
@@ -55,8 +59,9 @@ func TestFirstHandshakeMessage(t *testing.T) {
 					defer d.mu.Unlock()
 					return slices.Contains(d.messages, "_reliable hello")
 				})
-				if got := handshake.Type(first.Load()); got != tt.want || got == handshake.TypeClientHello && before.Load() != 1 {
-					t.Errorf("%v after %d responses", got, before.Load())
+				got, after := handshake.Type(first.Load()), time.Duration(wait.Load())
+				if got != tt.want || got == handshake.TypeClientHello && after != 0 {
+					t.Errorf("%v, %v after the first response", got, after)
 				}
 				if d.negotiate(); !strings.Contains(d.text, "a=setup:"+tt.setup) {
 					t.Errorf("the second answer is not %s", tt.setup)
@@ -67,6 +72,11 @@ func TestFirstHandshakeMessage(t *testing.T) {
 			})
 		})
 	}
+}
+
+func isNomination(datagram []byte) bool {
+	m := &stun.Message{Raw: slices.Clone(datagram)}
+	return m.Decode() == nil && m.Contains(stun.AttrUseCandidate)
 }
 
 // Media that overtakes the end of the handshake is held until the keys are known.
