@@ -39,7 +39,22 @@ func (s *Service) Status(ctx context.Context, req *adminpb.StatusRequest) (*admi
 	askAll(ctx, s, peers, func(ctx context.Context, client meshrpc.AdminClient, _ string) (*adminpb.StatusResponse, error) {
 		return client.Status(ctx, c.peerRequest())
 	}, c.add)
+	if !out.Quorum && c.leader != "" && s.findsLeader(ctx) {
+		c.leader = "" // an election has ended since localStatus, so this node is not to blame
+	}
 	return c.finish(quotaProblems(s.cfg.Store.Usage())), nil
+}
+
+// announceTime is how long a new leader may take to reach all nodes, with a connection setup across the world.
+const announceTime = time.Second
+
+// findsLeader reports whether this node has a leader after announceTime.
+func (s *Service) findsLeader(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(announceTime):
+	}
+	return s.mesh.Raft().Quorum()
 }
 
 // localStatus returns the nodes and this node's links.

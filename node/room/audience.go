@@ -23,7 +23,8 @@ func (p *Participant) followWebinar() {
 		return
 	}
 	before := p.viewer()
-	if p.chooseList(); p.audience {
+	p.chooseList()
+	if p.audience {
 		p.sendUpdates(p.room.participantView.EnterAudience(before))
 	} else {
 		p.sendRoster()
@@ -114,7 +115,8 @@ func (p *Participant) tellOwnQuality(q *livekit.ConnectionQualityInfo) {
 	if p.conn == nil || view.Lists(p.group(), p.identity) && view.Lists(clientview.Viewer{Audience: true}, p.identity) {
 		return
 	}
-	if changed := p.clientView.OwnQuality(q.Quality); changed {
+	changed := p.clientView.OwnQuality(q.Quality)
+	if changed {
 		p.Tell(&livekit.ConnectionQualityUpdate{Updates: []*livekit.ConnectionQualityInfo{q}})
 	}
 }
