@@ -25,7 +25,7 @@ import (
 
 const (
 	checkInterval = time.Second
-	// maxPolls limits the nodes that are asked per check. One answer describes a whole side.
+	// maxPolls limits the peers that are asked per check. One answer is enough for each side of a network partition.
 	maxPolls = 8
 )
 

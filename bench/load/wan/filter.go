@@ -11,7 +11,7 @@ const (
 	Everything
 	// NodeUDP is all UDP except the media of clients.
 	NodeUDP
-	// FixedPorts is UDP between two ports that the kernel has not chosen, such as the link ports of two nodes.
+	// FixedPorts is UDP between two non-ephemeral ports, such as the link ports of two nodes.
 	FixedPorts
 )
 

@@ -26,7 +26,7 @@ const (
 var degradations = []Op{DropFlow, CutPath, CutOneWay, LossyPath, FlapPath, LoseUDP, PauseDisk, SlowClock, CloseMedia}
 
 // degraded returns a meeting on two nodes of three or of six, with one fault. Meanwhile the backend acts on the
-// participants, and somebody else joins.
+// participants, and another participant joins.
 func (g *generator) degraded() Schedule {
 	const start, length = 5 * time.Second, 32 * time.Second
 	g.Nodes, g.Quiet = pick(g, 3, 3, 6), 3*time.Second

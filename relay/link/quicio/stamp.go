@@ -45,7 +45,8 @@ const (
 	// After half a second at 10,000 packets per second, three quarters of the entries are still there. The peer's
 	// question follows the packet within milliseconds.
 	arrivalSlots = 1 << 14
-	// An entry holds timeBits of nanoseconds, which wrap after 18 minutes, below the upper bits of the packet's ID.
+	// An entry's low timeBits are the arrival time in nanoseconds, which wraps after 18 minutes. The other bits are
+	// the upper bits of the packet's ID.
 	timeBits = 40
 	timeMask = 1<<timeBits - 1
 )
