@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -155,6 +157,9 @@ func TestAudienceAtScale(t *testing.T) {
 	if *audienceSize == 0 {
 		t.Skip("set -audience")
 	}
+	// A viewer and its share of the nodes keep about 0.5 MB alive, which exceeds the limit of package fasttest.
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	few, many := playWebinar(t, *audienceSize/10, 10, 2*time.Minute), playWebinar(t, *audienceSize, 10, 2*time.Minute)
 	if many > 1.5*few {
 		t.Errorf("%.0f bytes each, and %.0f among a tenth", many, few)

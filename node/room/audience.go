@@ -36,6 +36,8 @@ type crowd struct{ room *Room }
 
 func (c crowd) Listener(identity string) bool { return c.room.participantView.Listener(identity) }
 
+func (c crowd) Crowded() bool { return c.room.participantView.Crowded() }
+
 // Introduce immediately sends a participant's update if it is still queued for the next batch, and adds the participant
 // to the lists that omit it.
 func (c crowd) Introduce(identity string) {

@@ -213,7 +213,9 @@ func (p *Participant) sendSpeakers() {
 			heard = append(heard, s)
 		}
 	}
-	if m := p.clientView.Speakers(heard); m != nil {
+	// The page only shows who speaks. In a crowd, levels would be most of its signalling.
+	levels := !p.quirks.Has(quirks.PageExtensions) || !p.room.participantView.Crowded()
+	if m := p.clientView.Speakers(heard, levels); m != nil {
 		p.Tell(m)
 	}
 }

@@ -33,6 +33,9 @@ const (
 	// messageOverhead is the number of bytes charged for each queued message, so that empty messages count too.
 	messageOverhead = 24
 
+	// batchInterval is the longest wait of a message from SendBatched.
+	batchInterval = int64(time.Second)
+
 	// dataInFlight is how many messages may be queued for the handler before the client's channel is throttled.
 	dataInFlight      = 64
 	maxClientChannels = 8
@@ -50,6 +53,7 @@ type dataChannels struct {
 	slots  chan struct{} // semaphore for messages queued for the handler
 	ready  func()        // called when a congested channel can accept messages again
 	opened atomic.Int32  // channels opened by the client
+	phase  int64         // when the peer was created, which spreads the batches of different peers over the interval
 
 	meterMu sync.Mutex // guards meters
 	meters  [numChannels]dataMeter
@@ -57,7 +61,7 @@ type dataChannels struct {
 	mu      sync.Mutex                            // guards the fields below; lock order: Peer.mu, then mu
 	former  map[Channel]uint16                    // see Former.Channels and AgreeChannels
 	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
-	waiting [numChannels]messages                 // queued until the channel opens (reliable) or its send buffer drains (lossy)
+	waiting [numChannels]messages                 // until the channel opens, a batch is due or there is room
 	written uint64                                // bytes of reliable messages handed to the transport
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
@@ -160,13 +164,22 @@ func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
 // afterwards. A congested channel drops its oldest lossy messages. Reliable messages are queued, and the peer is closed
 // if the queue exceeds maxReliableBacklog.
 func (p *Peer) SendData(ch Channel, b []byte) (err error) {
-	if failed := p.unit.Do(func() { err = p.sendData(ch, b) }); failed != nil {
+	if failed := p.unit.Do(func() { err = p.sendData(ch, b, false) }); failed != nil {
 		return failed
 	}
 	return err
 }
 
-func (p *Peer) sendData(ch Channel, b []byte) error {
+// SendBatched is like SendData for a reliable message that may wait for up to a second, or until SendData sends another
+// one. Messages that leave together share packets, acknowledgements and wake-ups, which are most of their cost.
+func (p *Peer) SendBatched(b []byte) (err error) {
+	if failed := p.unit.Do(func() { err = p.sendData(Reliable, b, true) }); failed != nil {
+		return failed
+	}
+	return err
+}
+
+func (p *Peer) sendData(ch Channel, b []byte, batched bool) error {
 	switch {
 	case len(b) > maxMessage:
 		return limit("message bytes", len(b), maxMessage)
@@ -184,10 +197,15 @@ func (p *Peer) sendData(ch Channel, b []byte) error {
 		p.refuse(rejection.Reader)
 		p.startClose(ErrSlowReader)
 		return ErrSlowReader
+	case batched:
+		w.push(b)
+		now := p.engine.now()
+		p.jobs.data.RunAt(now + batchInterval - (now-d.phase)%batchInterval)
 	case w.queue.Len() == 0 && d.hasRoom(ch):
 		return d.send(ch, b)
 	case ch == Reliable:
 		w.push(b)
+		d.sendWaiting(ch)
 	case !d.isOpen(ch):
 		d.dropped.Add(1)
 	default:
@@ -243,13 +261,17 @@ func (d *dataChannels) flush(int64) (next int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for ch := range numChannels {
-		for w := &d.waiting[ch]; w.queue.Len() > 0 && d.hasRoom(ch); {
-			if d.send(ch, w.pop()) != nil {
-				break
-			}
-		}
+		d.sendWaiting(ch)
 	}
 	return rtpio.Never
+}
+
+func (d *dataChannels) sendWaiting(ch Channel) {
+	for w := &d.waiting[ch]; w.queue.Len() > 0 && d.hasRoom(ch); {
+		if d.send(ch, w.pop()) != nil {
+			return
+		}
+	}
 }
 
 // readChannel reads messages into a buffer sized for the previous message, so that an idle channel holds little memory.

@@ -151,6 +151,36 @@ func TestLossyDropsTheOldest(t *testing.T) {
 	})
 }
 
+func TestBatchedMessagesWaitAndStayInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestEnv(t)
+		defer w.close()
+		d := w.downlink()
+		defer d.pc.GracefulClose()
+		var in inbox
+		d.pc.OnDataChannel(func(dc *webrtc.DataChannel) { dc.OnMessage(in.take) })
+		w.check(d.peer.Negotiate())
+		w.wait("connected", func() bool { return d.last() == Connected })
+		time.Sleep(time.Duration(2*batchInterval - (d.peer.engine.now()-d.peer.data.phase)%batchInterval))
+		message := func(i uint32) []byte { return binary.BigEndian.AppendUint32(nil, i) }
+		after := func(wait time.Duration, want ...int) {
+			t.Helper()
+			time.Sleep(wait)
+			if got := in.all(); !slices.Equal(got, want) {
+				t.Fatalf("received %v, want %v", got, want)
+			}
+		}
+		w.check(d.peer.SendBatched(message(1)))
+		after(400 * time.Millisecond)
+		w.check(d.peer.SendBatched(message(2)))
+		after(400 * time.Millisecond)
+		after(400*time.Millisecond, 1, 2)
+		w.check(d.peer.SendBatched(message(3)))
+		w.check(d.peer.SendData(Reliable, message(4)))
+		after(200*time.Millisecond, 1, 2, 3, 4)
+	})
+}
+
 // In a flood of ten thousand small messages per second, reliable messages are throttled to the rate limit and all
 // arrive in order. Lossy messages over the limit are dropped.
 func TestFloodIsRateLimited(t *testing.T) {

@@ -84,7 +84,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		p.path.renumberings = maxRenumberings
 		p.inbound.releases = rembRepeats // lift any REMB limit that the previous node set
 	}
-	p.data.slots = make(chan struct{}, dataInFlight)
+	p.data.slots, p.data.phase = make(chan struct{}, dataInFlight), e.now()
 	p.transport = newTransport(p)
 	p.initJobs()
 	if err = e.add(p); err != nil {

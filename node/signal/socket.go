@@ -242,6 +242,9 @@ func (s *Socket) wakeWriter() {
 
 // write sends queued frames. It returns once Close has been called and the queue is empty, or when a write fails.
 func (s *Socket) write() {
+	// One timer serves all writes. A context for each would cost a quarter of the write.
+	timeout := s.unit.AfterFunc(writeTimeout, func() { _ = s.conn.Close() })
+	timeout.Stop()
 	for range s.wake {
 		for {
 			f, ok, closing := s.next()
@@ -252,7 +255,7 @@ func (s *Socket) write() {
 			if !ok {
 				break
 			}
-			if !s.send(f) {
+			if !s.send(f, timeout) {
 				s.Close(CloseTooSlow, "write failed")
 				_ = s.ws.CloseNow()
 				return
@@ -286,14 +289,14 @@ func (s *Socket) next() (f frame, ok, closing bool) {
 	return f, true, false
 }
 
-func (s *Socket) send(f frame) bool {
+func (s *Socket) send(f frame, timeout *time.Timer) bool {
 	kind := websocket.MessageBinary
 	if f.text {
 		kind = websocket.MessageText
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout+time.Duration(len(f.b))*time.Second/minWriteRate)
-	defer cancel()
-	return s.ws.Write(ctx, kind, f.b) == nil
+	timeout.Reset(writeTimeout + time.Duration(len(f.b))*time.Second/minWriteRate)
+	defer timeout.Stop()
+	return s.ws.Write(context.Background(), kind, f.b) == nil
 }
 
 // ping sends pings to keep NAT mappings and proxy connections alive, and closes the socket if the client stops

@@ -123,6 +123,28 @@ func TestHistoryCountsEachSentPacketOnce(t *testing.T) {
 	}
 }
 
+func TestHistoryGrowsOnlyToKeepUnreportedPackets(t *testing.T) {
+	var h History
+	seq, now := uint16(60000), int64(0)
+	for range 3 * Remembered { // 70 packets per second, of which one in a hundred is lost
+		seq, now = seq+1, now+14e6
+		if h.Sent(seq, now, 1200, false); seq%100 != 0 {
+			h.Received(seq, now)
+		}
+	}
+	if h.full.Load() != nil {
+		t.Error("grew at a low rate")
+	}
+	for i := range uint16(Remembered) {
+		h.Sent(seq+1+i, now+int64(i)*250e3, int(i), false)
+	}
+	for i := range uint16(Remembered) {
+		if p, ok := h.Received(seq+1+i, now+2e9); !ok || p.Size != int(i) {
+			t.Fatalf("packet %d: %+v, %v", i, p, ok)
+		}
+	}
+}
+
 func TestHistoryAllocatesNothing(t *testing.T) {
 	var h History
 	seq := uint16(0)

@@ -39,8 +39,8 @@ func (c *Client) Resumed() {
 func (c *Client) NeedsSilent() bool { return c.levelsUnsure }
 
 // Speakers returns the speaker changes since the last call, or nil if there are none. heard lists the speakers whose
-// audio the client receives.
-func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged {
+// audio the client receives. Without levels, a speaker is only reported on starting and stopping.
+func (c *Client) Speakers(heard []*livekit.SpeakerInfo, levels bool) *livekit.SpeakersChanged {
 	if len(heard)+len(c.levels) == 0 {
 		return nil
 	}
@@ -49,6 +49,10 @@ func (c *Client) Speakers(heard []*livekit.SpeakerInfo) *livekit.SpeakersChanged
 	for _, s := range heard {
 		before, sent := c.levels[s.Sid]
 		delete(c.levels, s.Sid)
+		if sent && s.Active && !levels {
+			now[s.Sid] = before
+			continue
+		}
 		if s.Level != before || !sent && c.levelsUnsure {
 			out = append(out, s)
 		}

@@ -176,6 +176,7 @@ func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 	for i, step := range []struct {
 		heard   []*livekit.SpeakerInfo
 		resumed bool
+		coarse  bool
 		want    string
 	}{
 		{heard: nil, want: ""},
@@ -184,6 +185,9 @@ func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 		{heard: []*livekit.SpeakerInfo{speaker("b", 0.6)}, want: "b=0.6 a=0"},
 		{heard: []*livekit.SpeakerInfo{speaker("a", 0), speaker("b", 0.6)}, resumed: true, want: "b=0.6 a=0"},
 		{heard: []*livekit.SpeakerInfo{speaker("b", 0.6)}, want: ""},
+		{heard: []*livekit.SpeakerInfo{speaker("a", 0.2), speaker("b", 0.7)}, coarse: true, want: "a=0.2"},
+		{heard: []*livekit.SpeakerInfo{speaker("a", 0.4), speaker("b", 0.3)}, coarse: true, want: ""},
+		{heard: []*livekit.SpeakerInfo{speaker("b", 0.3)}, coarse: true, want: "a=0"},
 		{heard: nil, want: "b=0"},
 	} {
 		if step.resumed {
@@ -193,7 +197,7 @@ func TestSpeakerUpdatesAreIncremental(t *testing.T) {
 			t.Errorf("step %d: needs the silent ones: %v", i, c.NeedsSilent())
 		}
 		var got []string
-		for _, s := range c.Speakers(step.heard).GetSpeakers() {
+		for _, s := range c.Speakers(step.heard, !step.coarse).GetSpeakers() {
 			got = append(got, fmt.Sprintf("%s=%g", s.Sid, s.Level))
 		}
 		if strings.Join(got, " ") != step.want {

@@ -22,6 +22,8 @@ type Crowd interface {
 	Introduce(identity string)
 	// Listener is clientview.Participants.Listener.
 	Listener(identity string) bool
+	// Crowded is clientview.Participants.Crowded.
+	Crowded() bool
 }
 
 const (
@@ -70,6 +72,12 @@ func reactionOf(packet []byte) string {
 // applications would not understand them.
 func (c *Client) getsTotals() bool {
 	return c.p.Quirks().Has(quirks.PageExtensions) || livekit.InAudience(c.p.Info())
+}
+
+// mayWait reports whether a packet is a listener's broadcast in a crowd. The clients that get totals receive those in
+// batches.
+func (h *Hub) mayWait(d *roompb.Data) bool {
+	return d.Reliable && len(d.Destinations) == 0 && h.crowd.Crowded() && h.crowd.Listener(d.Sender)
 }
 
 // countReaction reports whether a packet is a listener's reaction, and then counts it.

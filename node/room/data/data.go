@@ -273,9 +273,10 @@ func (h *Hub) fanOut(d *roompb.Data, needs func(*recipient) bool) {
 		h.crowd.Introduce(d.Sender)
 	}
 	if len(d.Destinations) == 0 {
+		mayWait := h.mayWait(d)
 		for _, c := range h.clients {
 			if needs(&c.recipient) && !(counted && c.getsTotals()) {
-				c.receive(d)
+				c.send(d, mayWait && c.getsTotals())
 			}
 		}
 	}
@@ -307,12 +308,20 @@ func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
 
 // receive sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
 // counts the packets dropped for a slow client.
-func (c *Client) receive(d *roompb.Data) {
+func (c *Client) receive(d *roompb.Data) { c.send(d, false) }
+
+func (c *Client) send(d *roompb.Data, batched bool) {
 	info := c.p.Info()
 	if info.Identity == d.Sender || d.Metrics && !info.Permission.CanSubscribeMetrics || d.Subtitle && !info.Permission.CanSubscribe {
 		return
 	}
-	if err := c.down.SendData(channelOf(d), d.Packet); err != nil {
+	var err error
+	if batched {
+		err = c.down.SendBatched(d.Packet)
+	} else {
+		err = c.down.SendData(channelOf(d), d.Packet)
+	}
+	if err != nil {
 		c.hub.exchange.Drops.Unreachable.Add(1)
 	}
 }
