@@ -217,7 +217,14 @@ bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get 
 bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
 	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost
 
-bench-speech: build $(NODE_MODULES) ## measure the word error rate, latency and audio volume of subtitles with whisper.cpp (requires root); SPEECH_SERVER=/path/to/script selects another server
+SPEECH_ENGINE ?= $(HOME)/.cache/maille/test-speech
+speech-engine: build ## install the speech engine for tests, in SPEECH_ENGINE
+	[ -e $(SPEECH_ENGINE)/current ] || bin/maille speech install --dir $(SPEECH_ENGINE)
+
+bench-speech: speech-engine $(NODE_MODULES) ## measure the word error rate and latency of the speech engine's subtitles (requires root)
+	go run ./bench/speech -engine $(SPEECH_ENGINE) $(ARGS)
+
+bench-speech-server: build $(NODE_MODULES) ## measure what maille adds to the errors, latency and load of whisper.cpp (requires root); SPEECH_SERVER=/path/to/script selects another server
 	go run ./bench/speech -speech "$${SPEECH_SERVER:-$$(bench/speech/install.sh whisper-tiny)}" $(ARGS)
 
 ##@ Release

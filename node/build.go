@@ -51,6 +51,7 @@ import (
 	"maille/node/telemetry/traces"
 	"maille/node/telemetry/traces/export"
 	"maille/node/transcribe"
+	"maille/node/transcribe/document"
 	"maille/node/turn"
 	"maille/node/webhook"
 	"maille/node/whip"
@@ -77,7 +78,10 @@ func (b *builder) build() (*Node, error) {
 	recorder := add(b, egress.New)
 	agents := add(b, agent.New)
 	b.transcriber = add(b, func(d feature.Deps) (*transcribe.Service, error) {
-		return transcribe.New(d, transcribe.Parts{Agents: agents, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List})
+		return transcribe.New(d, transcribe.Parts{
+			Agents: agents, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List,
+			Describe: func(room string, at time.Time) document.Meeting { return b.meetings.Describe(room, at) },
+		})
 	})
 	phone := add(b, sip.New)
 	streams := add(b, ingress.New)

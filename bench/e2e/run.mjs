@@ -66,6 +66,7 @@ import secret from "./cases/secret.mjs";
 import service from "./cases/service.mjs";
 import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
+import speechEngine from "./cases/speechengine.mjs";
 import subtitles from "./cases/subtitles.mjs";
 import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
@@ -122,6 +123,7 @@ const after = [
   { name: "hls", cases: hls },
   { name: "ingress", cases: ingress },
   { name: "subtitles", cases: subtitles },
+  { name: "speech-engine", cases: speechEngine },
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...service,

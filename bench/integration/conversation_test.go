@@ -89,7 +89,7 @@ func TestParticipantChoosesLanguage(t *testing.T) {
 		microphone := newTalker(host.Client, livekit.Encryption_NONE)
 		for _, attributes := range []map[string]string{{room.SpokenLanguageAttribute: "de"}, {room.SpokenLanguageAttribute: "it", "other": "x"}} {
 			microphone.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_UpdateMetadata{
-				UpdateMetadata: &livekit.UpdateParticipantMetadata{Attributes: attributes},
+				UpdateMetadata: &livekit.UpdateParticipantMetadata{Name: "Host", Attributes: attributes},
 			}})
 			microphone.say()
 			if _, language, _ := c.server.received(); language != "de" {

@@ -279,7 +279,7 @@ func TestSpeechServerOutages(t *testing.T) {
 		impaired("slow")
 		server.behave(0, true)
 		impaired("down")
-		wantLines(t, "subtitles", bob.subtitles(), "ann: new 2")
+		wantLines(t, "subtitles", bob.subtitles(), "ann: […] new 2")
 
 		c.stopTranscribing("lyon", dispatch)
 		c.Part()

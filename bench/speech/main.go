@@ -1,5 +1,6 @@
 // Command speech measures subtitles with a real speech server, three nodes and recorded human speech, and fails if they
-// miss a target. With -chat, it tests minutes instead. Run it with `make bench-speech` or `make minutes-test`.
+// miss a target. With -chat, it tests minutes instead. Run it with `make bench-speech`, `make bench-speech-server` or
+// `make minutes-test`.
 package main
 
 import (
@@ -10,12 +11,15 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
 type options struct {
 	maille, speech, chat, out             string
 	recordings, words, conversation, only string
 	sentences, microphones                int
+	engine, language                      string
+	duration                              time.Duration
 }
 
 func main() {
@@ -30,6 +34,9 @@ func main() {
 	flag.StringVar(&o.words, "words", "", "a recording with a single English word every 1.5 s; a .txt file beside it is the reference text")
 	flag.StringVar(&o.conversation, "conversation", "", "a recorded conversation in English; a .txt file beside it is the reference text")
 	flag.StringVar(&o.only, "only", "", "page: only play from the built-in page; script: only write the minutes of a scripted meeting, with -chat")
+	flag.StringVar(&o.engine, "engine", "", "a directory of `maille speech install`: measure that engine from the page")
+	flag.StringVar(&o.language, "language", "fr", "with -engine: fr or en")
+	flag.DurationVar(&o.duration, "duration", 10*time.Minute, "with -engine: the length of the dialogue")
 	flag.Parse()
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
@@ -38,13 +45,16 @@ func main() {
 }
 
 func run(o options) error {
-	if o.speech == "" {
+	if o.speech == "" && o.engine == "" {
 		return detection(o)
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var r rig
 	defer r.processes.Wait()
 	defer cancel()
+	if o.engine != "" {
+		return measureEngine(ctx, o)
+	}
 	if err := r.start(ctx, o); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 // Seconds of silence in which the page publishes its microphone, and in which the last subtitle arrives.
-const leadIn, leadOut = 3, 5
+const leadIn, leadOut = 3, 8
 
 // fromPage plays each clip from the built-in page, and compares the result with a direct transcription of the whole clip.
 func (r *rig) fromPage(ctx context.Context, o options) error {
@@ -46,7 +46,9 @@ func (r *rig) fromPage(ctx context.Context, o options) error {
 		if c.name == wordsClip {
 			server.said = wordEnds(c.pcm)
 		}
-		shown, err := r.play(ctx, o.maille, c, server)
+		listener := httptest.NewServer(server)
+		shown, err := play(ctx, o.maille, r.out, listener.URL, c)
+		listener.Close()
 		if err != nil {
 			return err
 		}
@@ -56,32 +58,32 @@ func (r *rig) fromPage(ctx context.Context, o options) error {
 		}
 		fmt.Printf("== %s from the page, %.0f s: %d utterances (%.0f s) and %d previews (%.0f s)\n", c.name, duration(c.pcm).Seconds(),
 			len(server.utterances), duration(slices.Concat(server.utterances...)).Seconds(), len(server.previews), previewed.Seconds())
-		errs = errors.Join(errs, checkLatency(c, server.said, shown), checkAccuracy(ctx, c, direct.words, server.utterances))
+		errs = errors.Join(errs, checkLatency(c, server.said, shown, medianWordLatency, maxWordLatency),
+			checkAccuracy(ctx, c, direct.words, server.utterances))
 	}
 	return errs
 }
 
-// play returns the words on another participant's screen. The server is idle afterwards.
-func (r *rig) play(ctx context.Context, maille string, c clip, s *instantServer) (shown timedText, err error) {
-	dir, pcm := filepath.Join(r.out, c.name), slices.Concat(silence(leadIn), c.pcm, silence(leadOut))
+// play returns the words on another participant's screen. speech is a server's URL, or the engine's directory.
+func play(ctx context.Context, maille, out, speech string, c clip) (shown timedText, err error) {
+	dir, pcm := filepath.Join(out, c.name), slices.Concat(silence(leadIn), c.pcm, silence(leadOut))
 	if err := os.WriteFile(dir+".wav", asr.WAV(pcm), 0o644); err != nil {
 		return shown, err
 	}
-	server := httptest.NewServer(s)
-	cmd := exec.CommandContext(ctx, "node", "bench/e2e/speech/play.mjs", maille, dir, server.URL, dir+".wav", strconv.Itoa(len(pcm)/speechRate))
+	seconds := strconv.Itoa(len(pcm) / speechRate)
+	cmd := exec.CommandContext(ctx, "node", "bench/e2e/speech/play.mjs", maille, dir, speech, dir+".wav", seconds)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	output, err := cmd.CombinedOutput()
-	if server.Close(); err != nil {
+	if output, err := cmd.CombinedOutput(); err != nil {
 		return shown, fmt.Errorf("play %s: %w\n%s", c.name, err, output)
 	}
 	var seen []struct {
 		Word string
-		At   int64 // Unix ms
+		At   int64 // ms since the microphone was turned on
 	}
 	result, err := os.ReadFile(filepath.Join(dir, "words.json"))
 	err = cmp.Or(err, json.Unmarshal(result, &seen))
 	for _, w := range seen {
-		shown.add(w.Word, time.UnixMilli(w.At).Sub(s.origin))
+		shown.add(w.Word, time.Duration(w.At)*time.Millisecond-leadIn*time.Second)
 	}
 	return shown, err
 }
@@ -111,7 +113,7 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 
 // checkLatency only counts a word next to another that both
 // texts share, because a lone "the" may match anywhere.
-func checkLatency(c clip, direct, shown timedText) error {
+func checkLatency(c clip, direct, shown timedText, median, most time.Duration) error {
 	_, matches := align(direct.words, shown.words)
 	var latencies []time.Duration
 	for m := range matches {
@@ -125,8 +127,8 @@ func checkLatency(c clip, direct, shown timedText) error {
 	}
 	slices.Sort(latencies)
 	fmt.Printf("== latency of %d of %d words: median %.1f s, 95%% within %.1f s, maximum %.1f s\n", n, len(direct.words), latencies[n/2].Seconds(), latencies[n*95/100].Seconds(), latencies[n-1].Seconds())
-	if latencies[n/2] > medianWordLatency || latencies[n-1] > maxWordLatency {
-		return fmt.Errorf("%s: the targets are a median of %v and at most %v", c.name, medianWordLatency, maxWordLatency)
+	if latencies[n/2] > median || latencies[n-1] > most {
+		return fmt.Errorf("%s: the targets are a median of %v and at most %v", c.name, median, most)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/transcribe/document"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 )
@@ -42,7 +43,7 @@ func scriptedMinutes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%s", m.Markdown())
+	fmt.Printf("%s", m.Layout(document.Meeting{}).Markdown())
 	decided := func(test func(string) bool) bool { return slices.ContainsFunc(m.Decisions, test) }
 	inHall := func(d string) bool { return strings.Contains(strings.ToLower(d), "hall") }
 	if !decided(inHall) || decided(func(d string) bool { return strings.Contains(d, "park") && !inHall(d) }) {

@@ -21,6 +21,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet"
+	"maille/node/transcribe/engine"
 )
 
 // portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.
@@ -115,6 +116,12 @@ func dev(ctx context.Context, out io.Writer, common config.Config, regions []str
 	defer os.RemoveAll(dir)
 	fmt.Fprintf(out, "maille dev: %d nodes, dev keys, on this machine only\n\n", len(regions))
 	useHugePages(uint64(common.Capacity.MemoryMB) << 20)
+	speech, err := startSpeech(common.Transcribe, log)
+	if err != nil {
+		return err
+	}
+	defer speech.close()
+	common.Transcribe = speech.configure(common.Transcribe, regions...)
 	run, cancel := context.WithCancel(ctx)
 	m := &devMesh{common: common, regions: regions, dir: dir, log: log}
 	defer m.close()
@@ -194,6 +201,9 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 			fmt.Fprintf(out, "\nRoom events are sent to these webhooks, signed with the API key %s:\n", cfg.WebhookKey())
 		}
 		fmt.Fprintf(out, "  %s\n", hook)
+	}
+	if !cfg.Transcribe.Enabled() {
+		fmt.Fprintf(out, "\nSubtitles are off. To turn them on:  %s\n", engine.InstallCommand)
 	}
 	token, err := auth.Mint(auth.DevKey, cfg.APIKeys()[auth.DevKey], &auth.Claims{
 		Identity: "ann", Video: &auth.Grants{RoomJoin: true, Room: "standup"},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -40,10 +41,23 @@ if a check fails.`,
 				file = installedConfig
 			}
 			cfg, err := loadConfig(file, cmd.Flags())
+			if err != nil && file == "" && nodeAnswers(cmd.Context(), fmt.Sprint("127.0.0.1:", defaultAdminPort)) {
+				fmt.Fprintln(cmd.ErrOrStderr(), "A node is running, and there is no configuration. Checking maille dev.")
+				cfg, err = devConfig("", nil)
+				cfg = devNodeConfig(cfg, 0, []string{"paris"}, os.TempDir())
+			}
 			if err != nil {
 				return err
 			}
-			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg))
+			speech, err := startSpeech(cfg.Transcribe, slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil)))
+			if err != nil {
+				return err
+			}
+			defer speech.close()
+			cfg.Transcribe = speech.configure(cfg.Transcribe, cfg.Region)
+			machine := thisMachine(cmd.Context(), cfg)
+			machine.SpeechEngine = speech.engine != nil
+			findings := doctor.Examine(cmd.Context(), cfg, machine)
 			if h := cfg.HTTPS; usesService(file) {
 				if err := checkServiceCanRead(cmd.Context(), h.Cert, h.Key); err != nil {
 					findings = append(findings, doctor.Finding{Check: "certificate", Status: doctor.Failed, Text: err.Error()})

@@ -17,7 +17,10 @@ func addCommands(root *cobra.Command) {
 	}{
 		{"Development:", []*cobra.Command{devCommand(), tokenCommand()}},
 		{"Inspect and control a cluster:", []*cobra.Command{statusCommand(), roomCommand(), meetingCommand(), userCommand(), sessionsCommand(), placeCommand(), nodeCommand()}},
-		{"Set up and secure nodes:", []*cobra.Command{serveCommand(), configCommand(), doctorCommand(), certCommand(), keysCommand(), clusterCommand(), auditCommand()}},
+		{"Set up and secure nodes:", []*cobra.Command{
+			serveCommand(), configCommand(), doctorCommand(), speechCommand(),
+			certCommand(), keysCommand(), clusterCommand(), auditCommand(),
+		}},
 		{"Performance:", []*cobra.Command{benchCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})

@@ -62,6 +62,9 @@ seconds and stops it.`,
 	return cmd
 }
 
+// gcPercent halves the heap's headroom. The packet path allocates little, so the extra collections cost little.
+const gcPercent = 50
+
 func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(context.Context) (config.Config, error)) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // also while starting and draining, when the default action would kill the node
@@ -100,7 +103,16 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(cont
 		return err
 	}
 	useHugePages(uint64(cfg.Capacity.MemoryMB) << 20)
-	o := node.Options{Config: cfg, LoadConfig: load, Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	speech, err := startSpeech(cfg.Transcribe, log)
+	if err != nil {
+		return err
+	}
+	defer speech.close()
+	cfg.Transcribe = speech.configure(cfg.Transcribe, cfg.Region)
+	o := node.Options{Config: cfg, LoadConfig: speech.reloading(load, cfg.Region), Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		o.SetMemoryLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}

@@ -19,7 +19,9 @@ type Transcribe struct {
 	AgentName   string  `yaml:"agent_name"`
 	Minutes     Minutes `yaml:"minutes"`
 
-	WholeUtterances bool `yaml:"whole_utterances"`
+	WholeUtterances bool     `yaml:"whole_utterances"`
+	Vocabulary      []string `yaml:"vocabulary"`
+	EngineDir       string   `yaml:"engine_dir"`
 }
 
 // Minutes configures the chat completion server that summarises transcripts.
@@ -66,6 +68,9 @@ func ValidLanguage(s string) bool { return languageTag.MatchString(s) }
 // minContextTokens leaves room for the instructions, a part of the transcript and the answer.
 const minContextTokens = 2048
 
+// maxVocabularySize leaves a third of a prompt for names, in bytes.
+const maxVocabularySize = 400
+
 var transcribeFields = []Field{
 	{
 		Key: "transcribe.url", Example: "http://127.0.0.1:8080/v1", ptr: func(c *Config) any { return &c.Transcribe.URL },
@@ -86,6 +91,18 @@ var transcribeFields = []Field{
 	{
 		Key: "transcribe.language", Example: "fr", ptr: func(c *Config) any { return &c.Transcribe.Language },
 		Doc: "Language of meetings that do not set one. Empty means that the speech server detects it.",
+	},
+	{
+		Key: "transcribe.vocabulary", Example: "[DINUM, ProConnect]",
+		ptr: func(c *Config) any { return &c.Transcribe.Vocabulary },
+		Doc: "Words that a speech server should spell this way, up to 400 bytes in all. They are sent\n" +
+			"as the prompt, with the participants' names.",
+	},
+	{
+		Key: "transcribe.engine_dir", Example: "/opt/maille-speech",
+		ptr: func(c *Config) any { return &c.Transcribe.EngineDir },
+		Doc: "Directory of the engine from `maille speech install`, which runs if no speech server is\n" +
+			"set. Empty means that command's default directory, and \"none\" turns the engine off.",
 	},
 	{
 		Key: "transcribe.diarize", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.Diarize },
@@ -129,8 +146,11 @@ func (v *validation) transcribe() {
 	t := v.c.Transcribe
 	v.modelServer("transcribe", t.ModelServer, "http", "https", "ws", "wss")
 	v.modelServer("transcribe.minutes", t.Minutes.ModelServer, "http", "https")
-	if t.Minutes.Enabled() && !t.Enabled() {
+	if t.Minutes.Enabled() && !t.Enabled() && t.EngineDir == "none" {
 		v.invalid("transcribe.url", "is empty, but minutes need a transcript")
+	}
+	if size := len(strings.Join(t.Vocabulary, ", ")); size > maxVocabularySize {
+		v.invalid("transcribe.vocabulary", "has %d bytes, but a prompt has room for %d", size, maxVocabularySize)
 	}
 	if t.Language != "" && !ValidLanguage(t.Language) {
 		v.invalid("transcribe.language", "%q is not a language code", t.Language)

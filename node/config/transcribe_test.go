@@ -26,14 +26,14 @@ func TestModelServerURLFor(t *testing.T) {
 
 func TestTranscribeValidation(t *testing.T) {
 	for text, want := range map[string]string{
-		`url: "ws://speech:8080"`:          "<nil>",
-		`regions: {paris: "https://a/v1"}`: "<nil>",
-		`url: "speech:8080"`:               "transcribe.url needs a URL",
-		`url: "http://ann:hunter2@speech"`: "without credentials",
-		`regions: {Paris: "http://a"}`:     `region "Paris"`,
-		`language: French`:                 "not a language code",
-		`minutes: {url: "http://chat/v1"}`: "minutes need a transcript",
-		`minutes: {context_tokens: 512}`:   "at least 2048",
+		`url: "ws://speech:8080"`:                            "<nil>",
+		`regions: {paris: "https://a/v1"}`:                   "<nil>",
+		`url: "speech:8080"`:                                 "transcribe.url needs a URL",
+		`url: "http://ann:hunter2@speech"`:                   "without credentials",
+		`regions: {Paris: "http://a"}`:                       `region "Paris"`,
+		`language: French`:                                   "not a language code",
+		`minutes: {url: "http://chat/v1"}, engine_dir: none`: "minutes need a transcript",
+		`minutes: {context_tokens: 512}`:                     "at least 2048",
 	} {
 		c, err := Parse("node.yaml", []byte("transcribe:\n  "+text))
 		v := validation{c: c}

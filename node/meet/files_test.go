@@ -91,6 +91,7 @@ func TestFilesAreForTheHostOnly(t *testing.T) {
 		otherHost := "Bearer " + f.expect("", "user=other", "POST /"+other.ID+"/join", "").Pass
 		for _, route := range []string{
 			"GET /%s/files", "GET /%s/files/" + name, "DELETE /%s/files/" + item.ID, "POST /%s/files/a-minutes/retry",
+			"POST /%s/files/a-minutes/edit", "POST /%s/files/a-minutes/approve", "POST /%s/files/a-minutes/rewrite",
 			"POST /%s/recording/start", "POST /%s/recording/stop",
 		} {
 			for credential, code := range map[string]string{"": "not_found", "user=other": "not_found", otherHost: "not_found", guest: "forbidden"} {

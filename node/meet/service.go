@@ -26,6 +26,7 @@ import (
 	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
 	"maille/node/transcribe"
+	"maille/node/transcribe/document"
 	"maille/node/web"
 	"maille/proto/livekit"
 )
@@ -141,6 +142,11 @@ func (s *Service) HelpDesk() *helpdesk.Desk { return s.desk }
 
 // OwnsRecording reports whether a recording belongs to the hosts of a meeting.
 func (s *Service) OwnsRecording(info *livekit.EgressInfo) bool { return s.files.OwnsRecording(info) }
+
+// Describe is recordings.Routes.Describe.
+func (s *Service) Describe(room string, started time.Time) document.Meeting {
+	return s.files.Describe(room, started)
+}
 
 // Start starts the background work.
 func (s *Service) Start() {

@@ -17,13 +17,15 @@ const (
 var languageCode = regexp.MustCompile(`^[a-z]{0,3}$`)
 
 // setsOnlyLanguage reports whether an update is allowed in a transcribed room even without canUpdateOwnMetadata.
-func setsOnlyLanguage(u *livekit.UpdateParticipantMetadata) bool {
+// SDKs send the current name and metadata with every update.
+func setsOnlyLanguage(u *livekit.UpdateParticipantMetadata, now *livekit.ParticipantInfo) bool {
 	for key, value := range u.Attributes {
 		if key != SpokenLanguageAttribute && key != PageLanguageAttribute || !languageCode.MatchString(value) {
 			return false
 		}
 	}
-	return len(u.Attributes) > 0 && u.Name == "" && u.Metadata == ""
+	return len(u.Attributes) > 0 && (u.Name == "" || u.Name == now.Name) &&
+		(u.Metadata == "" || u.Metadata == now.Metadata)
 }
 
 // Transcriber receives the microphones that are published on this node. It is not a participant: each node of a room has

@@ -14,7 +14,8 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-var errDisabled = status.Error(codes.FailedPrecondition, "subtitles are not configured; set transcribe.url")
+var errDisabled = status.Error(codes.FailedPrecondition,
+	"subtitles are not configured; run `maille speech install` on each node, or set transcribe.url")
 
 // check refuses a dispatch that could not work.
 func (s *Service) check(record *meshpb.Room, text string) error {

@@ -6,7 +6,8 @@
 //  2. reconcile.go: Service.reconcile starts a session (session.go) on each of its nodes, for that node's microphones.
 //     The work therefore moves with the participant, and needs no failover of its own.
 //  3. microphone.go: microphone.read cuts a track into utterances with package segment, which only decodes possible speech.
-//  4. queue.go decides which utterance is next, and recognizer.go sends it to the speech server (package asr),
+//  4. batch.go decides which utterances of the queue (queue.go) are next, at the server's pace (pace.go).
+//     recognizer.go sends them to the speech server (package asr) with a prompt (prompt.go),
 //     without the voices of neighbours (overlap.go) and in its speaker's language (speaker.go). preview.go sends it earlier.
 //  5. subtitle.go sends the text to the room. health.go tells participants and operators when the server fails.
 //
@@ -17,5 +18,5 @@
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.
-//  4. summarise.go writes the minutes from the stored transcript (package minutes).
+//  4. summarise.go writes the minutes from the stored transcript (package minutes), and rewrite.go queues them again.
 package transcribe

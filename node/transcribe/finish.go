@@ -125,7 +125,9 @@ func (r *replica) write(claim *transcribepb.Job) error {
 	doc := transcript.New(h, r.journal.Utterances(), recordings)
 	doc.Truncated = r.journal.Full()
 	// The JSON file comes last, because journals are removed once it contains them.
-	results, err := s.writeFiles(h, filespb.Kind_TRANSCRIPT, doc, file{"vtt", doc.WebVTT()}, file{"md", doc.Markdown()}, file{"json", doc.JSON()})
+	text := doc.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()
+	results, err := s.writeFiles(h, filespb.Kind_TRANSCRIPT, doc,
+		file{"vtt", doc.WebVTT()}, file{"md", text}, file{"json", doc.JSON()})
 	if err != nil {
 		return err
 	}

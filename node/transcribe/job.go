@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"maille/node/files"
 	"maille/node/room/events"
 	"maille/node/store"
 	"maille/proto/livekit"
@@ -66,10 +67,13 @@ const (
 // publish describes the files as an EgressInfo, which the webhook receivers of LiveKit's SDKs can parse. A node that repeats
 // the work of a failed node repeats the event's ID.
 func (s *Service) publish(event string, h *transcribepb.Header, version int64, results ...*livekit.FileInfo) {
+	s.metrics.files.WithLabelValues(event).Inc()
+	if files.EditionOf(h.Id) != files.Original { // a host's draft
+		return
+	}
 	info := &livekit.EgressInfo{EgressId: h.Id, RoomName: h.Room, RoomId: h.RoomSid, Status: livekit.EgressStatus_EGRESS_COMPLETE, FileResults: results}
 	if event == minutesFailed {
 		info.Status = livekit.EgressStatus_EGRESS_FAILED
 	}
-	s.metrics.files.WithLabelValues(event).Inc()
 	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, fmt.Sprint(h.Id, " ", version)), EgressInfo: info})
 }

@@ -15,10 +15,12 @@ const (
 	// The first preview is due at firstPreview of audio, so that a short answer takes one request.
 	firstPreview    = 2400 * time.Millisecond
 	previewInterval = 800 * time.Millisecond
-	// A request that takes slowRequest stops previews for previewBackoff, because they would delay whole utterances.
-	slowRequest    = 2 * time.Second
+	// A request that takes its spareTime stops previews for previewBackoff, because they would delay whole utterances.
 	previewBackoff = 30 * time.Second
 )
+
+// spareTime is how long a server with spare capacity takes at most for this much audio.
+func spareTime(audio time.Duration) time.Duration { return max(slowRequest, audio/2) }
 
 // previewIsDue reports whether an utterance has grown enough for another preview.
 func previewIsDue(before, after time.Duration) bool {
@@ -27,7 +29,7 @@ func previewIsDue(before, after time.Duration) bool {
 
 // nextPreview returns the utterance to preview now, or nil. Previews get at most half of the requests.
 func (q *queue) nextPreview(now time.Time) (best *utterance) {
-	if !q.previews || 2*q.requests >= q.concurrency || now.Sub(q.slowAt) < previewBackoff {
+	if !q.previews || 2*q.requests >= q.window() || now.Sub(q.slowAt) < previewBackoff {
 		return nil
 	}
 	busy := make(map[string]bool)
@@ -40,7 +42,7 @@ func (q *queue) nextPreview(now time.Time) (best *utterance) {
 		busy[u.track] = !u.late(now)
 	}
 	if best != nil {
-		best.previewDue, best.previewedAt = false, now
+		best.previewDue, best.previewedAt, best.live = false, now, true
 		q.begin(&best.ticket, now)
 	}
 	return best
@@ -52,7 +54,9 @@ func (q *queue) previewDone(u *utterance, err error, now time.Time) {
 	}
 }
 
-func (r *recognizer) grown(u *utterance) { r.update(func() { u.previewDue = true }) }
+func (r *recognizer) grown(u *utterance) {
+	r.update(func() { u.previewDue, u.length = true, u.duration() })
+}
 
 func (r *recognizer) preview(u *utterance) {
 	err := fault.ErrPanic
@@ -65,13 +69,15 @@ func (r *recognizer) sendPreview(u *utterance) error {
 	if pcm == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(r.service.ctx, slowRequest)
+	ctx, cancel := context.WithTimeout(r.service.ctx, spareTime(length))
 	defer cancel()
-	language := u.speaker.language(u.language, length)
+	request := asr.Request{
+		Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, length, time.Now()), Prompt: u.prompt, Preview: true,
+	}
 	r.service.metrics.previews.Add(length.Seconds())
-	result, err := r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(pcm), Language: language, Preview: true})
+	result, err := r.client.Transcribe(ctx, request)
 	if err == nil {
-		u.show(u.phrases.Propose(textOf(result)), result.Language)
+		u.show(u.phrases.Propose(result.Text()), result.Language)
 	}
 	return err
 }

@@ -14,14 +14,16 @@ import (
 const (
 	// slowAge is the latency at which participants are told that subtitles are slow.
 	slowAge = 5 * time.Second
-	// lateAge is the latency at which a subtitle would only confuse, and is dropped.
-	lateAge = 15 * time.Second
-	// catchUpAge is how long a transcript waits for text. It covers a restart of the speech server.
-	catchUpAge = 5 * time.Minute
+	// lateAge is the age at which an utterance is no longer sent for a subtitle, and staleAge the age at which the
+	// answer to an earlier request would only confuse.
+	lateAge, staleAge = 15 * time.Second, 45 * time.Second
+	// catchUpAge is how long a transcript waits for a server that fails. It covers a restart. backlogAge is how long it
+	// waits for one that is slow.
+	catchUpAge, backlogAge = 5 * time.Minute, 3 * time.Hour
 
-	// maxQueuedAudio and maxQueuedUtterances limit a queue to 58 MB at 16 kHz, and the time that a scan of it takes.
-	maxQueuedAudio      = 30 * time.Minute
-	maxQueuedUtterances = 2000
+	// maxQueuedAudio and maxQueuedUtterances limit a queue to 115 MB at 16 kHz, and the time that a scan of it takes.
+	maxQueuedAudio      = time.Hour
+	maxQueuedUtterances = 4000
 
 	// minRetryDelay doubles with each attempt of an utterance, up to maxRetryDelay. It is also the interval between the
 	// requests of a room for which the server is down.
@@ -40,6 +42,7 @@ type lane struct {
 	lastSent time.Time
 	slowAt   time.Time // when an utterance was last older than slowAge
 	revoked  bool      // the room may no longer use this server
+	skipped  bool      // an utterance got no subtitle, which the next subtitle shows
 
 	previewFailedAt time.Time
 }
@@ -54,19 +57,25 @@ func (l *lane) state(now time.Time) transcribepb.Health_State {
 	return transcribepb.Health_RUNNING
 }
 
-// ticket is an utterance's place in a queue. Its first four fields never change.
+// ticket is an utterance's place in a queue. Its first five fields never change.
 type ticket struct {
-	lane   *lane
-	track  string
-	stored bool
-	noisy  bool // its microphone has lately sent nothing but noise
+	lane     *lane
+	track    string
+	language string // of the room
+	stored   bool
+	noisy    bool // its microphone has lately sent nothing but noise
 
-	ended    time.Time // zero while the participant is speaking
-	length   time.Duration
-	sending  bool
-	attempts int
-	retryAt  time.Time
-	sentAt   time.Time
+	ended     time.Time // zero while the participant is speaking
+	length    time.Duration
+	sending   bool
+	attempts  int
+	retryAt   time.Time
+	sentAt    time.Time
+	alone     bool // no other request was in progress at sentAt
+	live      bool // it was not late when it was sent
+	overtaken bool // a later utterance of its track was sent for a subtitle
+	separate  bool // it has failed, and is not merged again
+	skipped   bool // see lane.skipped
 
 	previewDue  bool
 	previewedAt time.Time
@@ -79,7 +88,10 @@ func (t *ticket) age(now time.Time) time.Duration {
 	return now.Sub(t.ended)
 }
 
-func (t *ticket) late(now time.Time) bool { return t.age(now) >= lateAge }
+func (t *ticket) late(now time.Time) bool { return t.overtaken || t.age(now) >= lateAge }
+
+// awaited reports whether the answer to a request in progress becomes a subtitle.
+func (t *ticket) awaited(now time.Time) bool { return t.sending && t.live && t.age(now) < staleAge }
 
 // queue schedules the requests to one speech server. It does no I/O and reads no clock.
 type queue struct {
@@ -88,35 +100,16 @@ type queue struct {
 	utterances  []*utterance // oldest first, including those being sent
 	requests    int
 	previews    bool      // see preview.go
-	slowAt      time.Time // when a request last took slowRequest
+	merges      bool      // see batch.go
+	slowAt      time.Time // when a request last took its spareTime
+	answeredAt  time.Time // when a request last succeeded
+	pace        pace
 }
 
-// next returns the utterance to send now, or nil. Subtitles come before a transcript's backlog, which gets at most half
-// of the requests, and the rooms take turns. A track's subtitles are requested one at a time, which keeps them in order.
-func (q *queue) next(now time.Time) *utterance {
-	if q.requests >= q.concurrency {
-		return nil
-	}
-	var best *utterance
-	busy := make(map[string]bool)
-	for _, u := range q.utterances {
-		blocked := 2*q.requests >= q.concurrency
-		if !u.late(now) {
-			blocked, busy[u.track] = busy[u.track], true
-		}
-		if !blocked && q.ready(&u.ticket, now) && (best == nil || u.precedes(&best.ticket, now)) {
-			best = u
-		}
-	}
-	if best != nil {
-		best.attempts++
-		q.begin(&best.ticket, now)
-	}
-	return best
-}
+func (q *queue) window() int { return q.concurrency - q.pace.withheld }
 
 func (q *queue) begin(t *ticket, now time.Time) {
-	t.sending, t.sentAt, t.lane.lastSent = true, now, now
+	t.sending, t.alone, t.sentAt, t.lane.lastSent = true, q.requests == 0, now, now
 	t.lane.requests++
 	q.requests++
 }
@@ -125,7 +118,7 @@ func (q *queue) finish(t *ticket, now time.Time) {
 	t.sending = false
 	t.lane.requests--
 	q.requests--
-	if now.Sub(t.sentAt) >= slowRequest {
+	if now.Sub(t.sentAt) >= spareTime(t.length) {
 		q.slowAt = now
 	}
 }
@@ -135,43 +128,44 @@ func (q *queue) ready(t *ticket, now time.Time) bool {
 	return !t.sending && !paused && !now.Before(t.retryAt) && (q.streaming || !t.ended.IsZero())
 }
 
-func (t *ticket) precedes(other *ticket, now time.Time) bool {
-	switch {
-	case t.late(now) != other.late(now):
-		return other.late(now)
-	case t.noisy != other.noisy:
-		return other.noisy
-	case t.lane.requests != other.lane.requests:
-		return t.lane.requests < other.lane.requests
-	}
-	return t.lane.lastSent.Before(other.lane.lastSent)
-}
-
-// done takes the result of a request, and reports whether the utterance stays for a retry.
-func (q *queue) done(u *utterance, err error, now time.Time) (retry bool) {
-	switch q.finish(&u.ticket, now); {
+// done takes the result of a request, and reports whether its utterances stay for a retry.
+func (q *queue) done(b batch, err error, now time.Time) (retry bool) {
+	first := &b[0].ticket
+	switch q.finish(first, now); {
 	case errors.Is(err, errCrosstalk): // says nothing about the server
 		err = nil
 	case err == nil:
-		u.lane.failures, u.lane.err = 0, nil
-	case u.attempts <= downFailures: // further failures may be due to this utterance alone
-		u.lane.failures, u.lane.err = u.lane.failures+1, err
+		first.lane.failures, first.lane.err, q.answeredAt = 0, nil, now
+		if !q.streaming { // which takes as long as the speech
+			q.pace.observe(now.Sub(first.sentAt), first.alone, q.requests, q.concurrency, now)
+		}
+	case first.attempts <= downFailures: // further failures may be due to this utterance alone
+		first.lane.failures, first.lane.err = first.lane.failures+1, err
 	}
-	if err == nil || errors.Is(err, asr.ErrRejected) {
-		q.utterances = slices.DeleteFunc(q.utterances, func(other *utterance) bool { return other == u })
+	if err == nil || errors.Is(err, asr.ErrRejected) && len(b) == 1 {
+		q.utterances = slices.DeleteFunc(q.utterances, func(u *utterance) bool { return slices.Contains(b, u) })
 		return false
 	}
-	u.retryAt = now.Add(max(min(minRetryDelay<<min(u.attempts-1, 8), maxRetryDelay), endpoint.RetryAfter(err)))
+	for _, u := range b {
+		u.sending, u.separate = false, true
+		u.retryAt = now.Add(max(min(minRetryDelay<<min(u.attempts-1, 8), maxRetryDelay), endpoint.RetryAfter(err)))
+	}
 	return true
 }
 
 // expire notes which rooms are slow, and removes the utterances that are no longer useful or allowed.
 func (q *queue) expire(now time.Time) (expired []*utterance) {
 	q.utterances = slices.DeleteFunc(q.utterances, func(u *utterance) bool {
-		if u.age(now) >= slowAge && !u.late(now) {
+		age, missed := u.age(now), u.late(now) && !u.awaited(now)
+		if missed && !u.skipped && !u.noisy {
+			u.skipped, u.lane.skipped = true, true
+		}
+		if age >= slowAge && !missed {
 			u.lane.slowAt = now
 		}
-		drop := !u.sending && (u.lane.revoked || u.age(now) >= catchUpAge || u.late(now) && !u.stored)
+		failing := u.attempts > downFailures || now.Sub(q.answeredAt) >= catchUpAge
+		hopeless := age >= backlogAge || age >= catchUpAge && failing
+		drop := !u.sending && (u.lane.revoked || hopeless || missed && !u.stored)
 		if drop {
 			expired = append(expired, u)
 		}

@@ -22,8 +22,8 @@ func enqueue(q *queue, l *lane, id string, age time.Duration) *utterance {
 func wantSent(t *testing.T, q *queue, at time.Duration, want string) {
 	t.Helper()
 	var got []string
-	for u := q.next(epoch.Add(at)); u != nil; u = q.next(epoch.Add(at)) {
-		got = append(got, u.id)
+	for b := q.next(epoch.Add(at)); b != nil; b = q.next(epoch.Add(at)) {
+		got = append(got, b[0].id)
 	}
 	if strings.Join(got, " ") != want {
 		t.Errorf("at %v: sent %q, want %q", at, got, want)
@@ -38,7 +38,7 @@ func TestRoomsTakeTurnsAndTracksStayInOrder(t *testing.T) {
 	}
 	enqueue(q, new(lane), "z1", 0)
 	wantSent(t, q, 0, "a1 z1 b1")
-	q.done(first, nil, epoch)
+	q.done(batch{first}, nil, epoch)
 	wantSent(t, q, 0, "a2")
 }
 
@@ -62,14 +62,14 @@ func TestFailuresOnlyPaceTheirOwnRoom(t *testing.T) {
 	q, failing := &queue{concurrency: 8}, new(lane)
 	a, b := enqueue(q, failing, "a1", 0), enqueue(q, failing, "b1", 0)
 	wantSent(t, q, 0, "a1 b1")
-	if !q.done(a, errors.New("timeout"), epoch) || q.done(b, asr.ErrRejected, epoch) || failing.state(epoch) != transcribepb.Health_DOWN {
+	if !q.done(batch{a}, errors.New("timeout"), epoch) || q.done(batch{b}, asr.ErrRejected, epoch) || failing.state(epoch) != transcribepb.Health_DOWN {
 		t.Fatal("want a retry of the first utterance only, and the server down")
 	}
 	enqueue(q, failing, "c1", 0)
 	enqueue(q, new(lane), "z1", 0)
 	wantSent(t, q, 0, "z1")
 	wantSent(t, q, minRetryDelay, "a1")
-	q.done(a, nil, epoch)
+	q.done(batch{a}, nil, epoch)
 	wantSent(t, q, minRetryDelay, "c1")
 }
 
@@ -118,7 +118,7 @@ func TestPreviewsOnlyUseSpareCapacity(t *testing.T) {
 	}
 	expect("behind an earlier utterance", 0, false)
 	wantSent(t, q, 0, "a1")
-	q.done(earlier, nil, epoch.Add(slowRequest))
+	q.done(batch{earlier}, nil, epoch.Add(slowRequest))
 	expect("after a slow request", previewBackoff, false)
 	expect("later", time.Minute, true)
 	q.previewDone(u, asr.ErrRejected, epoch.Add(time.Minute))

@@ -9,13 +9,15 @@ import (
 	"time"
 
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/languages"
 	"maille/node/util/redact"
 	transcribepb "maille/proto/transcribe"
 	"maille/relay/fault"
 )
 
 const (
-	defaultConcurrency = 16
+	// DefaultConcurrency is the default of transcribe.concurrency.
+	DefaultConcurrency = 16
 	// requestTimeout allows for a server without a GPU that has a few long utterances ahead of this one.
 	requestTimeout = 90 * time.Second
 )
@@ -41,8 +43,9 @@ func (s *Service) newRecognizer(url string) (*recognizer, error) {
 	return &recognizer{
 		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
 		queue: queue{
-			concurrency: int(cmp.Or(s.cfg.Concurrency, defaultConcurrency)),
+			concurrency: int(cmp.Or(s.cfg.Concurrency, DefaultConcurrency)),
 			streaming:   client.Streaming(), previews: !client.Streaming() && !s.cfg.WholeUtterances,
+			merges: !client.Streaming() && !s.cfg.Diarize,
 		},
 	}, nil
 }
@@ -65,10 +68,16 @@ func (r *recognizer) end(u *utterance) {
 
 func (r *recognizer) revoke(l *lane) { r.update(func() { l.revoked = true }) }
 
-func (r *recognizer) late(u *utterance, now time.Time) bool {
+// showing reports whether an utterance's text can still be shown and, if it has any, whether speech was skipped before
+// it.
+func (r *recognizer) showing(u *utterance, hasText bool, now time.Time) (awaited, skipped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return u.late(now)
+	if !u.awaited(now) || !hasText {
+		return u.awaited(now), false
+	}
+	skipped, u.lane.skipped = u.lane.skipped, false
+	return true, skipped
 }
 
 // state also returns the room's last failure.
@@ -110,8 +119,8 @@ func (r *recognizer) dispatch(now time.Time) bool {
 	for u := r.queue.evict(); u != nil; u = r.queue.evict() {
 		r.retire(u, outcomeQueueFull)
 	}
-	for u := r.queue.next(now); u != nil; u = r.queue.next(now) {
-		r.service.unit.Go(&r.service.workers, func() { r.attempt(u) })
+	for b := r.queue.next(now); b != nil; b = r.queue.next(now) {
+		r.service.unit.Go(&r.service.workers, func() { r.attempt(b) })
 	}
 	for u := r.queue.nextPreview(now); u != nil; u = r.queue.nextPreview(now) {
 		r.service.unit.Go(&r.service.workers, func() { r.preview(u) })
@@ -124,33 +133,40 @@ func (r *recognizer) retire(u *utterance, outcome string) {
 	u.replica.release()
 }
 
-func (r *recognizer) attempt(u *utterance) {
+func (r *recognizer) attempt(b batch) {
 	metrics := r.service.metrics
-	outcome, err := outcomeRejected, fault.ErrPanic // until transcribe returns
+	outcomes, err := slices.Repeat([]string{outcomeRejected}, len(b)), fault.ErrPanic // until transcribe returns
 	defer r.update(func() {
 		now := time.Now()
-		if err == nil {
-			metrics.latency.Observe(u.age(now).Seconds())
+		if r.queue.done(b, err, now) {
+			return
 		}
-		if !r.queue.done(u, err, now) {
-			r.retire(u, outcome)
+		for i, u := range b {
+			if outcomes[i] == outcomeTranscribed || outcomes[i] == outcomeLate {
+				metrics.latency.Observe(u.age(now).Seconds())
+			}
+			r.retire(u, outcomes[i])
 		}
 	})
 
 	ctx, cancel := context.WithTimeout(r.service.ctx, requestTimeout)
 	defer cancel()
-	result, err := r.transcribe(ctx, u)
-	switch {
-	case errors.Is(err, errCrosstalk):
-		outcome = outcomeCrosstalk
-		u.record(transcribepb.Utterance_TRANSCRIBED, asr.Result{}, nil)
-	case err != nil:
+	results, err := r.transcribe(ctx, b)
+	if err != nil && !errors.Is(err, errCrosstalk) {
 		metrics.failures.Inc()
-	default:
+		return
+	}
+	for i, u := range b {
+		result, own := results[u]
+		if !own {
+			outcomes[i] = outcomeCrosstalk
+			u.record(transcribepb.Utterance_TRANSCRIBED, result, nil)
+			continue
+		}
 		metrics.audio.Add(u.duration().Seconds())
-		u.speaker.learn(result, u.duration())
-		if outcome = outcomeLate; u.show(u.phrases.Commit(textOf(result)), result.Language) {
-			outcome = outcomeTranscribed
+		outcomes[i] = outcomeLate
+		if u.show(u.phrases.Commit(result.Text()), result.Language) {
+			outcomes[i] = outcomeTranscribed
 		}
 		u.record(transcribepb.Utterance_TRANSCRIBED, result, r.identifyVoices(ctx, u, result))
 	}
@@ -158,20 +174,51 @@ func (r *recognizer) attempt(u *utterance) {
 
 var errCrosstalk = errors.New("another microphone has the same speech")
 
-func (r *recognizer) transcribe(ctx context.Context, u *utterance) (asr.Result, error) {
-	if r.client.Streaming() { // it gets the audio before crosstalk can be recognised, and always detects the language
-		language := u.speaker.language(u.language, detectionDuration)
-		result, err := r.client.Transcribe(ctx, asr.Request{Audio: &u.audio, Language: language, Unit: r.service.unit, Partial: u.showStreamed})
-		if err == nil && u.ownSpeech() == nil {
-			err = errCrosstalk
+// transcribe returns the results of the utterances that are not crosstalk, or errCrosstalk if all are.
+func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]asr.Result, error) {
+	if r.client.Streaming() {
+		return r.stream(ctx, b[0])
+	}
+	var own batch
+	var clips [][]int16
+	var length time.Duration
+	for _, u := range b {
+		if pcm := u.ownSpeech(); pcm != nil {
+			own, clips, length = append(own, u), append(clips, pcm), length+u.duration()
 		}
-		return result, err
 	}
-	pcm := u.ownSpeech()
-	if pcm == nil {
-		return asr.Result{}, errCrosstalk
+	if own == nil {
+		return nil, errCrosstalk
 	}
-	return r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, u.duration())})
+	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())
+	language := last.speaker.language(last.language, length, time.Now())
+	result, err := r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(joined.PCM), Language: language, Prompt: last.prompt})
+	if err != nil {
+		return nil, err
+	}
+	last.speaker.learn(result, language == "", length, time.Now())
+	// Some servers do not say what they have detected, and the transcript needs a language for its headings.
+	result.Language = cmp.Or(result.Language, languages.Code(last.speaker.language(last.language, 0, time.Now())))
+	results := make(map[*utterance]asr.Result)
+	for i, part := range joined.Split(result) {
+		results[own[i]] = part
+	}
+	return results, nil
+}
+
+// stream sends the audio before crosstalk can be recognised. A streaming server always detects the language.
+func (r *recognizer) stream(ctx context.Context, u *utterance) (map[*utterance]asr.Result, error) {
+	result, err := r.client.Transcribe(ctx, asr.Request{
+		Audio: &u.audio, Language: u.speaker.fixedLanguage(u.language), Unit: r.service.unit, Partial: u.showStreamed,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if u.ownSpeech() == nil {
+		return nil, errCrosstalk
+	}
+	u.speaker.learn(result, false, u.duration(), time.Now())
+	return map[*utterance]asr.Result{u: result}, nil
 }
 
 // identifyVoices is not retried, because the text is worth more than its labels.

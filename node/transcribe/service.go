@@ -18,6 +18,7 @@ import (
 	"maille/node/room"
 	"maille/node/signal"
 	"maille/node/store"
+	"maille/node/transcribe/document"
 	"maille/node/util/pause"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -31,6 +32,8 @@ type Parts struct {
 	// Rooms returns the rooms that are open on this node.
 	Rooms      func() []*room.Room
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
+	// Describe returns the title and the local time of a room's documents.
+	Describe func(room string, started time.Time) document.Meeting
 }
 
 // Service transcribes the participants of one node. It is safe for concurrent use, and returns gRPC status errors.

@@ -42,6 +42,8 @@ type session struct {
 	speaking    []*utterance
 	debts       debts
 	language    string
+	prompt      string
+	promptAt    time.Time
 	replica     *replica // nil if nothing is stored
 	notice      notice   // the last one sent
 	report      healthReport
@@ -107,6 +109,7 @@ func (n *session) follow() bool {
 		return false
 	}
 	n.language = a.Language
+	n.updatePrompt(time.Now())
 	n.announce(notice{State: n.roomState(), Options: a.Options, showRecording: a.showRecording})
 	if n.recognizer != nil && a.transcriptID() != n.replica.transcriptID() {
 		n.cut() // an utterance is stored entirely or not at all

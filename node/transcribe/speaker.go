@@ -21,6 +21,8 @@ const (
 	// A language that is detected in less than detectionDuration of audio, or detectionSize bytes of text, is often wrong.
 	detectionDuration = 4 * time.Second
 	detectionSize     = 25
+	// detectionInterval is how long a detected language is assumed. Detection more than doubles the cost of a request.
+	detectionInterval = time.Minute
 	// noisyResults is the number of consecutive utterances without words after which a microphone gives way to the others.
 	noisyResults = 2
 )
@@ -34,6 +36,7 @@ type speaker struct {
 	mu                     sync.Mutex // guards the fields below
 	name                   string
 	chosen, page, detected string // languages
+	detectedAt             time.Time
 	emptyResults           int
 }
 
@@ -56,25 +59,32 @@ func (s *speaker) describe() (name string, noisy bool) {
 	return s.name, s.emptyResults >= noisyResults
 }
 
-// language returns the language of a request, or "" to have it detected.
-func (s *speaker) language(ofRoom string, audio time.Duration) string {
+// fixedLanguage returns the language that a person has chosen, or "".
+func (s *speaker) fixedLanguage(ofRoom string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if audio >= detectionDuration {
+	return cmp.Or(s.chosen, ofRoom)
+}
+
+// language returns the language of a request, or "" to have it detected.
+func (s *speaker) language(ofRoom string, audio time.Duration, now time.Time) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if audio >= detectionDuration && now.Sub(s.detectedAt) >= detectionInterval {
 		return cmp.Or(s.chosen, ofRoom)
 	}
 	return cmp.Or(s.chosen, ofRoom, s.detected, s.page)
 }
 
-// learn takes the result of a whole utterance.
-func (s *speaker) learn(r asr.Result, audio time.Duration) {
+// learn takes the result of a whole utterance, whose language the server may have detected.
+func (s *speaker) learn(r asr.Result, detected bool, audio time.Duration, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.emptyResults++; len(r.Segments) > 0 {
 		s.emptyResults = 0
 	}
-	if audio >= detectionDuration && len(textOf(r)) >= detectionSize {
-		s.detected = cmp.Or(r.Language, s.detected)
+	if detected && r.Language != "" && audio >= detectionDuration && len(r.Text()) >= detectionSize {
+		s.detected, s.detectedAt = r.Language, now
 	}
 }
 

@@ -2,7 +2,6 @@ package transcribe
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -120,7 +119,7 @@ func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, err
 func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) (*transcript.Document, []file, error) {
 	var doc *transcript.Document
 	err := endpoint.Retry(ctx, func() (err error) {
-		doc, err = s.readTranscript(h)
+		doc, err = s.readCorrected(h)
 		return err
 	})
 	if err != nil {
@@ -130,8 +129,8 @@ func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *t
 	if err != nil {
 		return nil, nil, err
 	}
-	encoded, err := json.Marshal(m)
-	return doc, []file{{"json", encoded}, {"md", m.Markdown()}}, err
+	m.Participants = doc.Speakers()
+	return doc, []file{{"json", m.JSON()}, {"md", m.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()}}, nil
 }
 
 func linesOf(doc *transcript.Document) (lines []minutes.Line) {
@@ -149,23 +148,15 @@ func (s *Service) retryMinutes(ctx context.Context, room, id string) error {
 	if !s.cfg.Enabled() {
 		return errDisabled
 	}
-	var marked *transcribepb.Header
-	_, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+	return s.queueMinutes(ctx, id, func(job *transcribepb.Job) error {
 		switch {
 		case job.Header == nil || job.Header.Room != room:
 			return status.Errorf(codes.NotFound, "room %.300q has no recent transcript %.100q", room, id)
-		case job.State == transcribepb.Job_MINUTES_FAILED:
-			job.State, job.Node, marked = transcribepb.Job_SUMMARISING, "", job.Header
-			s.markMinutes(marked, filespb.State_PENDING) // after the commit, it could hide the finished file
-		case job.State != transcribepb.Job_SUMMARISING:
+		case job.State != transcribepb.Job_MINUTES_FAILED && job.State != transcribepb.Job_SUMMARISING:
 			return status.Errorf(codes.FailedPrecondition, "the minutes of transcript %s have not failed", id)
 		}
 		return nil
 	})
-	if err != nil && marked != nil {
-		s.markMinutes(marked, filespb.State_FAILED)
-	}
-	return err
 }
 
 func (s *Service) serveRetryMinutes(ctx context.Context, q *transcribepb.RetryMinutesRequest) (*transcribepb.RetryMinutesResponse, error) {

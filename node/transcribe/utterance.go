@@ -2,7 +2,6 @@ package transcribe
 
 import (
 	"strconv"
-	"strings"
 	"time"
 
 	"maille/node/room/sid"
@@ -21,7 +20,7 @@ type utterance struct {
 	replica  *replica // nil if the utterance is not stored
 	speaker  *speaker
 	id, name string
-	language string // of the room
+	prompt   string
 	overlaps overlaps
 
 	phrases phrases // owned by the request in progress
@@ -30,8 +29,9 @@ type utterance struct {
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
 	name, noisy := m.speaker.describe()
 	u := &utterance{
-		ticket: ticket{lane: &n.lane, track: string(m.track.ID()), stored: n.replica != nil, noisy: noisy},
-		sound:  &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"), name: name, language: n.language,
+		ticket: ticket{lane: &n.lane, track: string(m.track.ID()), language: n.language, stored: n.replica != nil, noisy: noisy},
+		sound:  &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"), name: name,
+		prompt: n.prompt,
 	}
 	u.replica.retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
@@ -84,11 +84,18 @@ func (u *utterance) languageTag(code string) string {
 	return code
 }
 
+// skipMark starts the first subtitle after speech that got none.
+const skipMark = "[…] "
+
 // show sends a phrase as a subtitle, unless it is empty. It returns false if it is too late for that.
 func (u *utterance) show(phrase, language string) bool {
 	now := time.Now()
-	if u.session.recognizer.late(u, now) {
+	awaited, skipped := u.session.recognizer.showing(u, phrase != "", now)
+	if !awaited {
 		return false
+	}
+	if skipped {
+		phrase = skipMark + phrase
 	}
 	if phrase != "" {
 		u.phrases.count++
@@ -105,12 +112,4 @@ func (u *utterance) showStreamed(text string) {
 	if phrase := u.phrases.collect(text, time.Now()); phrase != "" && u.ownSpeech() != nil {
 		u.show(phrase, "")
 	}
-}
-
-func textOf(r asr.Result) string {
-	var parts []string
-	for _, s := range r.Segments {
-		parts = append(parts, s.Text)
-	}
-	return strings.Join(parts, " ")
 }

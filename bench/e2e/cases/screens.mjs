@@ -208,6 +208,30 @@ async function moderate({ host, guest }) {
   await host.check("ended", "#outcome[data-reason=ended]");
 }
 
+const CORRECTION = "Le budget <b>2027</b> est voté.";
+
+/** The host corrects the transcript, has the minutes written again, edits them and approves them. */
+async function review(host) {
+  assert(!(await host.page.isVisible(".share")), "a document that is not approved can be shared");
+  await host.press("[data-kind=transcript] .edit");
+  await host.page.fill("#speaker-0", "Odile Martin");
+  await host.page.fill(".passage textarea >> nth=0", CORRECTION);
+  await host.check("transcript-editor", "dialog.editor");
+  await host.press("#save-changes");
+  await host.sees("[data-kind=transcript][data-status=edited] .reader", CORRECTION);
+  await host.press(".rewrite");
+  await host.press("#confirm-yes");
+  await host.sees("[data-kind=minutes][data-status=edited]:has(.edit) .reader", "Odile Martin");
+  await host.press("[data-kind=minutes] .edit");
+  await host.press(".add-entry >> nth=0");
+  await host.page.keyboard.type(CORRECTION);
+  await host.check("minutes-editor", "dialog.editor");
+  await host.press("#save-changes");
+  await host.sees("[data-kind=minutes] .reader", CORRECTION);
+  await host.press("[data-kind=minutes] .approve");
+  await host.check("approved", "[data-kind=minutes][data-status=approved]");
+}
+
 async function replay({ host, latecomer, models }) {
   await host.press("#open-recordings");
   await host.sees(".play");
@@ -227,10 +251,11 @@ async function replay({ host, latecomer, models }) {
   await latecomer.page.goto(sharedURL);
   await latecomer.sees("[data-kind=recording]");
   assert(!(await latecomer.page.isVisible("[data-kind=minutes]")), "the link has minutes that the host has not added");
+  await review(host);
   await host.press(".share");
   await host.sees(".share-link:not(:has(.share))");
   await latecomer.page.reload();
-  await latecomer.check("shared", "[data-kind=minutes] .reader", SENTENCE);
+  await latecomer.check("shared", "[data-kind=minutes] .reader", CORRECTION);
   await latecomer.page.goto(`${ORIGIN}/m/guide`);
   await latecomer.check("guide", "#guide img");
 

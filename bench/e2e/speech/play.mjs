@@ -15,12 +15,14 @@ import { startSpeaking, watchSubtitles } from "./page/words.mjs";
 const PATH = { rtt: 40, loss: 0.01, burst: 2 };
 const SETUP_S = 60;
 const [binary, out, speechServer, file, seconds] = process.argv.slice(2);
+const engine = path.isAbsolute(speechServer);
 
 /** @param {object} ctx the act's context */
 async function play(ctx) {
   const deployment = await Deployment.start(ctx, {
     regions: ["paris", "lyon"], clientSites: ["chromium"], pathOf: () => PATH, chromiumFlags: [`--use-file-for-fake-audio-capture=${file}%noloop`],
     async settings(network, region) {
+      if (engine) return { transcribe: { engine_dir: speechServer } };
       const url = `http://${network.sites[region].ipv4}:${await network.serve(region, Number(new URL(speechServer).port))}/v1`;
       return { transcribe: { url } };
     },
@@ -33,10 +35,12 @@ async function play(ctx) {
   await new AgentDispatchClient(nodes.paris.http, key.name, key.secret).createDispatch(ctx.room, "multi-user-transcriber");
   await shows(reader.view.page, "#subtitles-toggle");
   await reader.do(5, watchSubtitles);
-  await fetch(`${speechServer}/?started=${await speaker.do(5, startSpeaking)}`);
+  const started = await speaker.do(5, startSpeaking);
+  if (!engine) await fetch(`${speechServer}/?started=${started}`);
   await sleep(1000 * Number(seconds));
   await reader.view.page.screenshot({ path: path.join(out, "reader.png") });
-  await writeFile(path.join(out, "words.json"), JSON.stringify(await reader.do(5, () => window.shownWords)));
+  const words = (await reader.do(5, () => window.shownWords)).map(({ word, at }) => ({ word, at: at - started }));
+  await writeFile(path.join(out, "words.json"), JSON.stringify(words));
 }
 
 await rm(out, { recursive: true, force: true });

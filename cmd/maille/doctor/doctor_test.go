@@ -97,7 +97,7 @@ func (f *fixture) serveModels(delay time.Duration, speechKey, chatKey string) {
 		if time.Sleep(delay); r.Header.Get("Authorization") != "Bearer right" {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
-		_, _ = w.Write([]byte(`{"text":"","choices":[{}]}`))
+		_, _ = w.Write([]byte(`{"text":"Welcome.","choices":[{}]}`))
 	})}
 	f.t.Cleanup(func() { _ = server.Close() })
 	go server.Serve(ln)

@@ -5,42 +5,12 @@ import (
 	"time"
 
 	"maille/node/transcribe"
-	"maille/node/transcribe/asr"
 	"maille/node/transcribe/minutes"
 	"maille/node/util/redact"
 )
 
-const (
-	// modelTimeout allows for a server that loads its model at the first request.
-	modelTimeout = 30 * time.Second
-	// slowSpeechTime is the length of a typical sentence. A slower server falls behind a single speaker.
-	slowSpeechTime = 5 * time.Second
-)
-
-// speech only warns, because meetings work without a speech server.
-func (e *examination) speech(ctx context.Context) {
-	o := transcribe.SpeechOptions(e.cfg)
-	if o.URL == "" {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, modelTimeout)
-	defer cancel()
-	o.Dial = e.Net.DialContext
-	start := time.Now()
-	client, err := asr.New(o)
-	if err == nil {
-		defer client.Close()
-		err = asr.Check(ctx, client, e.cfg.Transcribe.Language)
-	}
-	switch url, took := redact.URL(o.URL), time.Since(start).Round(time.Millisecond); {
-	case err != nil:
-		e.report(Warning, "start the speech server, or correct the transcribe settings", "%s cannot transcribe: %v", url, err)
-	case took > slowSpeechTime:
-		e.report(Warning, "give the speech server a GPU, more cores or a smaller model", "%s took %v for a test clip, so subtitles will be late", url, took)
-	default:
-		e.report(OK, "", "%s transcribed a test clip in %v", url, took)
-	}
-}
+// modelTimeout allows for a server that loads its model at the first request.
+const modelTimeout = 30 * time.Second
 
 func (e *examination) minutes(ctx context.Context) {
 	o := transcribe.MinutesOptions(e.cfg)

@@ -3,14 +3,17 @@
 import { element, icon } from "/assets/dom.js";
 import { failure, t } from "/assets/i18n.js";
 import { ApiError } from "./api.js";
+import { editMinutes, editTranscript } from "./editors.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
-import { cues, speakerOf } from "./timeline.js";
+import { minutesText, transcriptText } from "./readers.js";
+import { cues } from "./timeline.js";
 import { Feedback, box, confirmed, heading, hint } from "./widgets.js";
 
 /** @import { Item, Transcript } from "./timeline.js" */
+/** @import { Editions } from "./editions.js" */
 
 /** @type {Record<string, string>} */
-const formatNames = { md: "Markdown", vtt: "WebVTT" };
+const formatNames = { md: "Markdown", vtt: "WebVTT", odt: "ODT (LibreOffice, Word)" };
 
 export class FileCard {
   #context;
@@ -26,13 +29,13 @@ export class FileCard {
 
   /**
    * @param {import("./main.js").Context & {client: import("./api.js").MeetingClient, meeting: {title: string, created: string}}} context
-   * @param {Item} item
+   * @param {Editions} editions
    * @param {{expanded: boolean, refresh: () => Promise<void>}} options whether to show a text immediately, and how to reload the list
    */
-  constructor(context, item, { expanded, refresh }) {
+  constructor(context, editions, { expanded, refresh }) {
+    const { original: item, shown } = editions, { kind, state } = item;
     this.#context = context;
-    this.item = item;
-    const { kind, state } = item;
+    this.item = shown;
     const name = t(`kind_${kind}`), route = `/files/${encodeURIComponent(item.id)}`;
     const remove = async () => {
       if (!(await confirmed(t(`delete_${kind}`), t("deleteFileConsequence"), t("delete")))) return;
@@ -48,15 +51,18 @@ export class FileCard {
     ];
     const content = state !== "ready"
       ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
-      : kind === "recording" ? this.#player() : this.#reader(name, expanded);
+      : kind === "recording" ? this.#player() : this.#document(editions, expanded);
+    const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
+    const formats = [...shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [], ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
       content, this.#feedback.root,
+      item.deletable && item.version && editions.rewrite !== "processing" && this.#review(editions, route, refresh),
       box("row",
-        ...(item.formats ?? []).map((format) => this.#downloadButton(name, format)),
+        ...formats.map((format) => this.#downloadButton(name, format)),
         retryable && this.#feedback.button(t("retry"), { className: "retry tonal small" }, () => context.client.post(`${route}/retry`).then(refresh)),
         item.deletable && this.#feedback.button(t("delete"), { className: "delete plain caution small", icon: "trash", ariaLabel: t("actionOn", { action: t("delete"), name }) }, remove)));
-    Object.assign(this.root.dataset, { kind, state });
+    Object.assign(this.root.dataset, { kind, state, status: editions.status });
   }
 
   /**
@@ -73,8 +79,8 @@ export class FileCard {
     return url;
   }
 
-  async #json() {
-    const file = this.item.formats?.find(({ format }) => format === "json");
+  async #json(item = this.item) {
+    const file = item.formats?.find(({ format }) => format === "json");
     if (!file) throw new ApiError("unavailable");
     return (await this.#context.client.fetch("GET", file.url)).json();
   }
@@ -129,54 +135,55 @@ export class FileCard {
   }
 
   /**
-   * @param {string} name
+   * @param {Editions} editions
+   * @param {string} route
+   * @param {() => Promise<void>} refresh
+   */
+  #review({ original: { kind }, version, status }, route, refresh) {
+    const { client, session, shell } = this.#context;
+    /** @type {(action: string, body: object, done: string) => Promise<void>} */
+    const post = async (action, body, done) => {
+      await client.post(`${route}/${action}`, { version, ...body });
+      await refresh();
+      shell.feedback.confirm(t(done));
+    };
+    const editor = kind === "minutes" ? editMinutes : editTranscript;
+    const edit = async () => editor(await this.#json(), (correction) => post("edit", correction, "changesSaved"));
+    const rewrite = async () => {
+      if (await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"))) await post("rewrite", {}, "rewriting");
+    };
+    return box("row",
+      this.#feedback.button(t(`edit_${kind}`), { className: "edit tonal small" }, edit),
+      status !== "approved" && this.#feedback.button(t(`approve_${kind}`), { className: "approve tonal small", icon: "done" },
+        () => post("approve", {}, "approvedNow")),
+      kind === "minutes" && session.minutes && this.#feedback.button(t("rewrite"), { className: "rewrite small" }, rewrite));
+  }
+
+  /**
+   * @param {Editions} editions
    * @param {boolean} open
    */
-  #reader(name, open) {
-    const minutes = this.item.kind === "minutes";
-    const text = element("div", { className: "reader", tabIndex: 0, role: "group", ariaLabel: name });
-    const details = element("details", { open }, element("summary", {}, t(minutes ? "readMinutes" : "readTranscript")), text);
+  #document({ original, shown, status, outdated, rewrite }, open) {
+    const minutes = original.kind === "minutes";
+    const note = rewrite === "processing" ? "rewriting" : outdated ? "approvalOutdated" : `status_${status}`;
+    return box("stack tight", element("p", { className: "alert calm" }, t(note)),
+      rewrite === "failed" && element("p", { className: "alert" }, t("rewriteFailed")),
+      this.#reader(shown, t(minutes ? "readMinutes" : "readTranscript"), open),
+      shown !== original && this.#reader(original, t("readOriginal"), false));
+  }
+
+  /**
+   * @param {Item} item
+   * @param {string} label
+   * @param {boolean} open
+   */
+  #reader(item, label, open) {
+    const text = element("div", { className: "reader", tabIndex: 0, role: "group", ariaLabel: t(`kind_${item.kind}`) });
+    const details = element("details", { open }, element("summary", {}, label), text);
+    const show = async () => text.append((item.kind === "minutes" ? minutesText : transcriptText)(await this.#json(item)));
     details.addEventListener("toggle", () => {
-      if (details.open && !text.hasChildNodes()) this.#feedback.run(text, async () => text.append((minutes ? minutesText : transcriptText)(await this.#json())));
+      if (details.open && !text.hasChildNodes()) this.#feedback.run(text, show);
     });
-    return box("stack tight", minutes && element("p", { className: "alert calm" }, t("machineWritten")), details);
+    return details;
   }
-}
-
-/** @param {Transcript} transcript */
-function transcriptText({ segments, language = "" }) {
-  if (!segments?.length) return hint(t("nothingSaid"));
-  const list = element("ol", { className: "stack tight", role: "list" });
-  for (const segment of segments) {
-    list.append(element("li", {},
-      element("p", { className: "hint" }, element("bdi", {}, speakerOf(segment)), ` ${formatDuration(segment.start)}`),
-      segment.missing ? element("em", {}, t("notTranscribed")) : element("p", { lang: language, dir: "auto" }, segment.text)));
-  }
-  return list;
-}
-
-/**
- * @typedef {object} Minutes those of earlier releases have no times
- * @property {string} [language]
- * @property {string} summary
- * @property {string[] | null} decisions
- * @property {string[] | null} actions
- * @property {number[]} [decision_times]
- * @property {number[]} [action_times]
- * @property {{text: string, time: number}[]} [superseded]
- * @property {boolean} [unreconciled]
- * @property {number[]} [gaps]
- */
-
-/** @param {Minutes} minutes */
-function minutesText({ language: lang = "", superseded = [], ...minutes }) {
-  /** @type {(title: string, lines: string[] | null, times?: number[]) => Node[]} */
-  const section = (title, lines, times) => {
-    const items = lines?.map((line, i) => element("li", {}, times ? `${line} (${formatDuration(times[i])})` : line));
-    return items?.length ? [element("h4", {}, title), element("ul", { lang }, ...items)] : [];
-  };
-  return box("minutes", Boolean(minutes.gaps) && hint(t("minutesGaps")), Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
-    element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
-    ...section(t("minutesDecisions"), minutes.decisions, minutes.decision_times), ...section(t("minutesActions"), minutes.actions, minutes.action_times),
-    ...section(t("minutesSuperseded"), superseded.map((s) => s.text), superseded.map((s) => s.time)));
 }

@@ -46,6 +46,7 @@ export class HostPanel {
           choice(this.#webinar, t("webinar"), t("webinarHint")),
           choice(this.#chat, t("chatHistory"), t("chatHistoryHint")),
           field(t("chatMode"), this.#chatMode)),
+        !session.subtitles && hint(t("subtitlesMissing")),
         session.subtitles && box("group",
           field(t("spokenLanguage"), this.#language),
           choice(this.#subtitles, t("liveSubtitles"), t("liveSubtitlesHint")),

@@ -5,6 +5,7 @@ import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
 import { attendanceCard } from "./attendance.js";
+import { editionsKey, editionsOf } from "./editions.js";
 import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
@@ -42,11 +43,16 @@ export async function showRecordings(context) {
    */
   function draw(items, shares) {
     empty.hidden = items.length > 0;
-    const groups = groupByCall(items);
+    // An edition belongs to the call of its original.
+    const groups = groupByCall(items.filter((item) => !item.edition))
+      .map((group) => [...group, ...items.filter(({ original }) => group.some(({ id }) => id === original))]);
     calls.update(groups, (group) => group[0].started, callSection).forEach((section, i) => {
       /** @type {(list: KeyedList<FileCard>, kinds: string[]) => FileCard[]} */
-      const fill = (list, kinds) => list.update(kinds.flatMap((kind) => groups[i].filter((item) => item.kind === kind)),
-        (item) => `${item.id} ${item.state} ${item.formats?.length}`, (item) => new FileCard(context, item, { expanded: i === 0, refresh }));
+      const fill = (list, kinds) => {
+        const originals = kinds.flatMap((kind) => groups[i].filter((item) => item.kind === kind && !item.edition));
+        return list.update(originals.map((item) => editionsOf(item, items)), editionsKey,
+          (editions) => new FileCard(context, editions, { expanded: i === 0, refresh }));
+      };
       const transcripts = fill(section.texts, ["minutes", "transcript"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
       for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
       section.links.update(sharesOf(groups[i], shares), offerKey,

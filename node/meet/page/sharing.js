@@ -10,13 +10,15 @@ import { box, hint } from "./widgets.js";
 /** @typedef {{share?: Share, shared: Item[], offered: Item[]}} Offer a link or none, and what it has and could have */
 
 /**
- * Returns the links to the files of a call, or an offer of a new link. Only finished files are offered.
+ * Returns the links to the files of a call, or an offer of a new link. Only finished recordings and approved documents
+ * are offered.
  * @param {Item[]} items of the call
  * @param {Share[]} shares of the meeting
  * @returns {Offer[]}
  */
 export function sharesOf(items, shares) {
-  const ready = items.filter(({ kind, state }) => kind !== "transcript" && state === "ready");
+  const ready = items.filter(({ kind, state, edition }) =>
+    state === "ready" && (kind === "recording" || edition === "approved"));
   const links = shares.map((share) => ({
     share, shared: items.filter(({ id }) => share.items.includes(id)),
     offered: ready.filter(({ id }) => !share.items.includes(id)),

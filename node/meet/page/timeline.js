@@ -10,6 +10,11 @@
  * @property {number} [duration_s]
  * @property {string} [expires]
  * @property {boolean} [deletable]
+ * @property {"edited" | "approved"} [edition]
+ * @property {string} [original] the ID of the item of which this is an edition
+ * @property {string} [version] of a document that is ready
+ * @property {string} [export] the URL for a word processor
+ * @property {"processing" | "failed"} [rewrite]
  * @property {{format: string, size: number, url: string}[]} [formats]
  */
 

@@ -37,6 +37,15 @@ type Item struct {
 	Expires   time.Time `json:"expires,omitzero"`
 	Deletable bool      `json:"deletable"`
 	Formats   []Format  `json:"formats"`
+
+	// Edition and Original are set for a corrected or approved document. Original is that of which it is an edition.
+	Edition  files.Edition `json:"edition,omitempty"`
+	Original string        `json:"original,omitempty"`
+	// Version changes with a document's text, and increases. Export is the URL of the document for a word processor.
+	Version string `json:"version,omitempty"`
+	Export  string `json:"export,omitempty"`
+	// Rewrite is processing or failed for minutes that a host has asked to be written again.
+	Rewrite string `json:"rewrite,omitempty"`
 }
 
 // Format is one file of an Item that is ready.
@@ -50,6 +59,10 @@ func newItem(f *filespb.File, state string) Item {
 	item := Item{
 		ID: files.Item(f), Kind: strings.ToLower(f.Kind.String()), State: state, Formats: []Format{},
 		Started: time.Unix(0, f.StartedNs).UTC().Truncate(time.Millisecond), DurationS: time.Duration(f.DurationNs).Seconds(),
+	}
+	item.Edition = files.EditionOf(f.Group)
+	if item.Edition != files.Original {
+		item.Original = files.Item(&filespb.File{Group: files.Original.Of(f.Group), Kind: f.Kind})
 	}
 	if f.ExpiresMs != 0 {
 		item.Expires = time.UnixMilli(f.ExpiresMs).UTC()
@@ -91,6 +104,12 @@ func (s *Service) itemsOf(ctx context.Context, list []*filespb.File, base string
 		item := &items[len(items)-1]
 		if state == ready {
 			item.State, item.Formats = ready, append(item.Formats, Format{f.Extension, f.Size, base + files.Name(f)})
+		}
+		if state == ready && f.Extension == "json" {
+			item.Version, item.Export = versionOf(f), base+item.ID+".odt"
+		}
+		if item.Edition == files.Edited && (state == processing || state == failed) {
+			item.Rewrite = state
 		}
 		item.Deletable = item.State != processing
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -33,11 +34,15 @@ type Routes struct {
 	// HasAttendance reports whether a meeting has an attendance list.
 	HasAttendance func(id string) bool
 
-	shares *store.Table[*meetpb.Share]
+	shares    *store.Table[*meetpb.Share]
+	documents [2]chan struct{} // semaphores by Readers; see documentLimit
 }
 
 // Open declares the table of shared files.
-func (s *Routes) Open() { s.shares = store.NewTable[*meetpb.Share](s.API.Deps.Store, shareKind, nil) }
+func (s *Routes) Open() {
+	s.shares = store.NewTable[*meetpb.Share](s.API.Deps.Store, shareKind, nil)
+	s.documents = [2]chan struct{}{make(chan struct{}, documentLimit), make(chan struct{}, documentLimit)}
+}
 
 // Serve registers the routes.
 func (s *Routes) Serve() {
@@ -48,6 +53,9 @@ func (s *Routes) Serve() {
 	s.API.Meeting("GET /files/{name}", s.serveFile)
 	s.API.Meeting("DELETE /files/{item}", s.deleteFile)
 	s.API.Meeting("POST /files/{item}/retry", s.retryMinutes)
+	s.API.Meeting("POST /files/{item}"+webapi.EditPath, s.edit)
+	s.API.Meeting("POST /files/{item}/approve", s.approve)
+	s.API.Meeting("POST /files/{item}/rewrite", s.rewrite)
 	s.API.Meeting("POST /shares", s.share)
 	s.API.Meeting("DELETE /shares/{item}", s.unshare)
 	s.API.Handle("GET "+rights.MeetingPath+"/shared/{key}", s.identifyReader, s.listShared)
@@ -125,15 +133,25 @@ func (s *Routes) listFiles(c *webapi.Call) (any, error) {
 // serveFile audits every request, because any range reveals a part of the meeting.
 func (s *Routes) serveFile(c *webapi.Call) (any, error) {
 	name := c.R.PathValue("name")
-	err := fileFailure(s.Recordings.Serve(c.W, c.R, c.Room, name, Hosts))
+	err := s.serveOrExport(c, name, Hosts)
 	if err != errNoFile {
 		s.API.Audit(c, "GET /files/"+name, err)
 	}
 	return webapi.Written, err
 }
 
+func (s *Routes) serveOrExport(c *webapi.Call, name string, who Readers) error {
+	if item, ok := strings.CutSuffix(name, ".odt"); ok {
+		return fileFailure(s.export(c, item, who))
+	}
+	return fileFailure(s.Recordings.Serve(c.W, c.R, c.Room, name, who))
+}
+
 func (s *Routes) deleteFile(c *webapi.Call) (any, error) {
 	item := c.R.PathValue("item")
+	if err := s.deleteEditions(c.Room, item); err != nil {
+		return nil, err
+	}
 	if err := s.Files.Delete(c.Room, item); err != nil {
 		return nil, fileFailure(err)
 	}

@@ -3,6 +3,7 @@ package recordings
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"mime"
 	"net/http"
 	"strings"
@@ -11,6 +12,9 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"maille/node/transcribe/document"
+	filespb "maille/proto/files"
 )
 
 const (
@@ -35,6 +39,7 @@ const (
 var contentTypes = map[string]string{
 	"mp4": "video/mp4", "webm": "video/webm", "ogg": "audio/ogg", "mp3": "audio/mpeg",
 	"vtt": "text/vtt; charset=utf-8", "md": "text/plain; charset=utf-8", "json": "application/json",
+	"odt": document.ODTType,
 }
 
 // Serve sends one of a room's files, or the requested range of it. If it returns an error, it has written nothing.
@@ -43,11 +48,19 @@ func (s *Service) Serve(w http.ResponseWriter, r *http.Request, room, name strin
 	if err != nil {
 		return err
 	}
-	if !s.transfers[who].acquire(room, [...]int{Hosts: roomTransferLimit, Public: publicTransferLimit}[who]) {
+	return s.send(w, r, f, f.Extension, who, func() (io.ReadSeeker, error) { return s.files.Open(r.Context(), f) })
+}
+
+// send is like Serve for the content that open derives from a file.
+func (s *Service) send(
+	w http.ResponseWriter, r *http.Request, f *filespb.File, extension string, who Readers,
+	open func() (io.ReadSeeker, error),
+) error {
+	if !s.transfers[who].acquire(f.Room, [...]int{Hosts: roomTransferLimit, Public: publicTransferLimit}[who]) {
 		return status.Error(codes.Unavailable, "too many downloads are in progress; retry later")
 	}
-	defer s.transfers[who].release(room)
-	content, err := s.files.Open(r.Context(), f)
+	defer s.transfers[who].release(f.Room)
+	content, err := open()
 	if err != nil {
 		return err
 	}
@@ -55,9 +68,9 @@ func (s *Service) Serve(w http.ResponseWriter, r *http.Request, room, name strin
 	if r.URL.Query().Has("download") {
 		disposition = "attachment"
 	}
-	filename := item.Kind + item.Started.Format("-2006-01-02T150405Z.") + f.Extension
+	filename := item.Kind + item.Started.Format("-2006-01-02T150405Z.") + extension
 	h := w.Header()
-	h.Set("Content-Type", cmp.Or(contentTypes[f.Extension], "application/octet-stream"))
+	h.Set("Content-Type", cmp.Or(contentTypes[extension], "application/octet-stream"))
 	h.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": filename}))
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")

@@ -130,7 +130,7 @@ func (s *Routes) serveShared(c *webapi.Call) (any, error) {
 	if !slices.Contains(s.sharedItems(c), strings.TrimSuffix(name, path.Ext(name))) {
 		return nil, errNoFile
 	}
-	err := fileFailure(s.Recordings.Serve(c.W, c.R, c.Room, name, Public))
+	err := s.serveOrExport(c, name, Public)
 	s.API.Audit(c, "GET /shared/"+name, err)
 	return webapi.Written, err
 }

@@ -27,6 +27,9 @@ const (
 	MeetingsPath = HomePath + "api/meetings"
 	// bodyLimit fits the IDs of a full waiting room, in bytes.
 	bodyLimit = 16 << 10
+	// editLimit replaces it for the route that ends in EditPath, and fits the corrections of a transcript of two hours.
+	editLimit = 512 << 10
+	EditPath  = "/edit"
 )
 
 // Router also holds what all parts of the service read. Its fields must be set before the node starts.
@@ -99,9 +102,13 @@ func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
 	} else if sameOrigin.Check(r) != nil {
 		return nil, errCrossOrigin
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyLimit))
+	limit := int64(bodyLimit)
+	if strings.HasSuffix(r.Pattern, EditPath) {
+		limit = editLimit
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	if err != nil {
-		return nil, Invalid("the body is incomplete, or longer than %d bytes", bodyLimit)
+		return nil, Invalid("the body is incomplete, or longer than %d bytes", limit)
 	}
 	address := clientaddr.Of(r).Client(rt.Deps.Config.TrustsProxy)
 	return &Call{W: w, R: r, Ctx: r.Context(), body: body, Address: address}, nil

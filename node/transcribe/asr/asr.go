@@ -5,6 +5,7 @@ package asr
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"maille/node/transcribe/endpoint"
@@ -50,6 +51,8 @@ type Request struct {
 	Audio *Audio
 	// Language is a BCP 47 tag, or empty to let the server detect it. Streaming servers always detect it.
 	Language string
+	// Prompt lists words whose spelling the server should prefer, separated by commas. Only some servers use it.
+	Prompt string
 	// Preview marks the start of an unfinished utterance, which needs no speaker labels.
 	Preview bool
 	// Partial, unless nil, receives the whole text so far from a streaming client, on the caller's goroutine.
@@ -64,6 +67,17 @@ type Result struct {
 	Language string
 	// Segments has one element for each speaker turn, and none if the audio contained no speech.
 	Segments []Segment
+
+	marks []mark // in order; empty without timestamps
+}
+
+// Text returns the text of all segments.
+func (r Result) Text() string {
+	var parts []string
+	for _, s := range r.Segments {
+		parts = append(parts, s.Text)
+	}
+	return strings.Join(parts, " ")
 }
 
 // Segment is what one speaker said. Its strings have passed through plaintext.Line.
@@ -85,10 +99,4 @@ func New(o Options) (Client, error) {
 		return newRealtime(o)
 	}
 	return nil, fmt.Errorf("unknown speech API %q; use %s, %s or %s", o.API, OpenAI, Kyutai, Realtime)
-}
-
-// Check transcribes a second of silence, which tests the URL, the key and the model.
-func Check(ctx context.Context, c Client, language string) error {
-	_, err := c.Transcribe(ctx, Request{Audio: Whole(make([]int16, c.SampleRate())), Language: language})
-	return err
 }

@@ -19,6 +19,9 @@ const (
 	// kyutaiFrameSize is one step of the model (80 ms). The batched server reads one message per step, so it would fall
 	// behind smaller messages.
 	kyutaiFrameSize = 1920
+	// kyutaiLeadFrames of silence (1 s) precede the speech. The 2.6B model was trained with them, and misses its start
+	// otherwise.
+	kyutaiLeadFrames = 13
 	// kyutaiPadFrames of silence precede the marker, because the server sends a word only once the model has moved past it.
 	kyutaiPadFrames = 4
 	// kyutaiFlushFrames of silence (4 s) follow the marker. The server returns the marker after the model's delay, which
@@ -59,6 +62,9 @@ func (m kyutaiRequest) send(ctx context.Context, conn *websocket.Conn, times int
 // sendUtterance sends the audio as it grows, and then a marker that the server returns after the last word.
 func sendUtterance(ctx context.Context, conn *websocket.Conn, audio *Audio) error {
 	frame := kyutaiRequest{Type: "Audio", PCM: make([]float32, kyutaiFrameSize)}
+	if err := frame.send(ctx, conn, kyutaiLeadFrames); err != nil {
+		return err
+	}
 	for sent := 0; ; {
 		pcm, err := audio.read(ctx, sent, kyutaiFrameSize)
 		if err != nil {

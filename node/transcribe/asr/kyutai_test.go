@@ -66,6 +66,9 @@ func delayedModel(t *testing.T, delay int) func(string) []string {
 		}
 		step++
 		if n := strings.Count(m, halfScale); n > 0 {
+			if step <= kyutaiRate/kyutaiFrameSize {
+				t.Error("speech within the first second")
+			}
 			due[step+delay+2] = []string{wordMessage(fmt.Sprint(n)), endWord}
 		}
 		return append(due[step], stepMessage)

@@ -10,13 +10,12 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/textproto"
+	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
-	"maille/node/transcribe/plaintext"
 )
 
 // whisperRate is the sample rate of Whisper's models, in Hz.
@@ -31,6 +30,8 @@ type openAI struct {
 	diarize bool
 	// plainOnly is set once the server has refused verbose_json, the only format with the language and no_speech_prob.
 	plainOnly atomic.Bool
+	noPrompt  atomic.Bool  // the server has refused a prompt
+	checks    atomic.Int64 // see complete
 }
 
 func newOpenAI(o Options) (Client, error) {
@@ -49,42 +50,102 @@ func (c *openAI) Transcribe(ctx context.Context, r Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	language, format := languages.Code(r.Language), "json"
-	if c.diarize && !r.Preview {
-		format = "diarized_json"
-	} else if !c.plainOnly.Load() {
-		format = "verbose_json"
-	}
-	name := "speech.wav"
+	f := form{file: "speech.wav", language: languages.Code(r.Language), format: plainFormat}
 	if r.Preview {
-		name = PreviewFile
+		f.file = PreviewFile
 	}
-	t, err := c.post(ctx, pcm, name, language, format)
-	if format == "verbose_json" && (endpoint.BadRequest(err) || errors.Is(err, endpoint.StatusError(http.StatusNotImplemented))) {
-		t, err = c.post(ctx, pcm, name, language, "json")
-		c.plainOnly.Store(err == nil)
+	if c.diarize && !r.Preview {
+		f.format = diarizedFormat
+	} else if !c.plainOnly.Load() {
+		f.format = verboseFormat
 	}
+	if !c.noPrompt.Load() {
+		f.prompt = r.Prompt
+	}
+	t, f, err := c.negotiate(ctx, pcm, f)
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Language: cmp.Or(language, languages.Code(t.Language)), Segments: t.turns(r.Audio.duration(whisperRate))}, nil
+	length := r.Audio.duration(whisperRate)
+	if f.format == verboseFormat && !r.Preview && t.endsEarly(length) {
+		t = c.complete(ctx, pcm, f, t)
+	}
+	result := Result{Language: cmp.Or(f.language, languages.Code(t.Language)), Segments: t.turns(length), marks: t.marks(length)}
+	if echoes(result.Text(), f.prompt) {
+		result.Segments = nil
+	}
+	return result, nil
 }
 
-func (c *openAI) post(ctx context.Context, pcm []int16, name, language, format string) (t transcription, err error) {
-	var body bytes.Buffer // writing to it cannot fail
-	form := multipart.NewWriter(&body)
-	for _, field := range [][2]string{{"model", c.model}, {"language", language}, {"response_format", format}} {
-		if field[1] != "" {
-			_ = form.WriteField(field[0], field[1])
+// The values of response_format.
+const plainFormat, verboseFormat, diarizedFormat = "json", "verbose_json", "diarized_json"
+
+// form holds the fields of a request.
+type form struct{ file, language, format, prompt string }
+
+// negotiate repeats a refused request without its optional fields, and remembers what the server accepts.
+func (c *openAI) negotiate(ctx context.Context, pcm []int16, f form) (t transcription, used form, err error) {
+	formats := []string{f.format}
+	if f.format == verboseFormat {
+		formats = append(formats, plainFormat)
+	}
+	used = f
+	for _, used.prompt = range slices.Compact([]string{f.prompt, ""}) {
+		for _, used.format = range formats {
+			t, err = c.post(ctx, pcm, used)
+			if err == nil && used.format != f.format {
+				c.plainOnly.Store(true)
+			}
+			if err == nil && used.prompt != f.prompt {
+				c.noPrompt.Store(true)
+			}
+			if !endpoint.BadRequest(err) && !errors.Is(err, endpoint.StatusError(http.StatusNotImplemented)) {
+				return t, used, err
+			}
 		}
 	}
-	file, _ := form.CreatePart(textproto.MIMEHeader{
-		"Content-Disposition": {multipart.FileContentDisposition("file", name)},
+	return t, used, err
+}
+
+// complete asks again for a result that ends early. vLLM builds verbose_json from the segments that the model closes
+// with a timestamp, and drops any words after the last one. Such a server is only asked for json from then on.
+func (c *openAI) complete(ctx context.Context, pcm []int16, f form, t transcription) transcription {
+	const checkLimit = 5 // after which a server has shown that its results are complete
+	if c.checks.Add(1) > checkLimit {
+		return t
+	}
+	f.format = plainFormat
+	plain, err := c.post(ctx, pcm, f)
+	if err != nil || plain.Text == nil || len(strings.Fields(*plain.Text)) <= len(strings.Fields(*t.Text)) {
+		return t
+	}
+	c.plainOnly.Store(true)
+	plain.Language = t.Language
+	return plain
+}
+
+// echoes reports whether a model has answered a noise with its prompt. One or two names may well have been spoken.
+func echoes(text, prompt string) bool {
+	return strings.Count(prompt, ",") >= 2 && strings.EqualFold(strings.TrimRight(text, "."), prompt)
+}
+
+func (c *openAI) post(ctx context.Context, pcm []int16, f form) (t transcription, err error) {
+	var body bytes.Buffer // writing to it cannot fail
+	parts := multipart.NewWriter(&body)
+	for _, field := range [][2]string{
+		{"model", c.model}, {"language", f.language}, {"response_format", f.format}, {"prompt", f.prompt},
+	} {
+		if field[1] != "" {
+			_ = parts.WriteField(field[0], field[1])
+		}
+	}
+	file, _ := parts.CreatePart(textproto.MIMEHeader{
+		"Content-Disposition": {multipart.FileContentDisposition("file", f.file)},
 		"Content-Type":        {"audio/wav"},
 	})
 	_, _ = file.Write(WAV(pcm))
-	_ = form.Close()
-	err = c.Post(ctx, "/audio/transcriptions", form.FormDataContentType(), body.Bytes(), &t)
+	_ = parts.Close()
+	err = c.Post(ctx, "/audio/transcriptions", parts.FormDataContentType(), body.Bytes(), &t)
 	if err == nil && t.Text == nil && t.Segments == nil { // whisper.cpp reports some errors with status 200
 		err = errors.New("the response contains no transcription; see the server's log")
 	}
@@ -104,53 +165,4 @@ func WAV(pcm []int16) (file []byte) {
 		file, _ = binary.Append(file, binary.LittleEndian, field) // fails only for types without a fixed size
 	}
 	return file
-}
-
-// transcription is a response in the json, verbose_json or diarized_json format.
-type transcription struct {
-	Text     *string
-	Language string
-	Segments []struct {
-		Start, End     float64 // seconds
-		Speaker, Text  string
-		NoSpeech       float64 `json:"no_speech_prob"`
-		LogProbability float64 `json:"avg_logprob"`
-	}
-}
-
-// turns returns the speaker turns of an utterance of the given length.
-func (t transcription) turns(length time.Duration) (turns []Segment) {
-	room, labelled, silent := maxTextSize, false, len(t.Segments) > 0
-	var start time.Duration
-	for _, s := range t.Segments {
-		silent = silent && noSpeech(s.Text, s.NoSpeech, s.LogProbability)
-		text, speaker := spokenText(s.Text, max(0, room)), plaintext.Line(s.Speaker, maxLabelSize)
-		if text == "" {
-			continue
-		}
-		room -= len(text) + len(" ")
-		labelled = labelled || speaker != ""
-		start = offset(s.Start, start, length)
-		end := offset(cmp.Or(s.End, length.Seconds()), start, length)
-		if n := len(turns); n > 0 && turns[n-1].Speaker == speaker {
-			turns[n-1].Text += " " + text
-			turns[n-1].End = end
-		} else if n < maxTurns {
-			turns = append(turns, Segment{Start: start, End: end, Speaker: speaker, Text: text})
-		}
-	}
-	if silent {
-		return nil
-	}
-	if labelled || t.Text == nil {
-		return turns
-	}
-	text := *t.Text
-	if strings.HasSuffix(text, "\n") { // whisper.cpp ends each segment with a newline, even within a word
-		text = strings.ReplaceAll(text, "\n", "")
-	}
-	if text = spokenText(text, maxTextSize); text == "" {
-		return nil
-	}
-	return []Segment{{End: length, Text: text}}
 }

@@ -51,12 +51,12 @@ func TestOpenAI(t *testing.T) {
 		"language set": {
 			Options{URL: "/v1", Model: "large"},
 			"fr-CA", "large fr verbose_json", `{"text":" Bonjour.\n"}`,
-			Result{"fr", []Segment{{End: time.Second, Text: "Bonjour."}}},
+			Result{Language: "fr", Segments: []Segment{{End: time.Second, Text: "Bonjour."}}},
 		},
 		"language detected": {
 			Options{URL: "/v1/"},
 			"", "  verbose_json", `{"language":"french","text":" Bon\njour.\n","segments":[{"text":" Bon"},{"text":"jour."}]}`,
-			Result{"fr", []Segment{{End: time.Second, Text: "Bonjour."}}},
+			Result{Language: "fr", Segments: []Segment{{End: time.Second, Text: "Bonjour."}}},
 		},
 		"no speech": {Options{URL: "/v1/audio/transcriptions"}, "en", " en verbose_json", `{"text":" [BLANK_AUDIO]\n"}`, Result{Language: "en"}},
 		"noise": {
@@ -67,14 +67,14 @@ func TestOpenAI(t *testing.T) {
 		"a faint vote": {
 			Options{URL: "/v1"},
 			"", "  verbose_json", `{"text":" Non.","segments":[{"text":" Non.","no_speech_prob":0.7,"avg_logprob":-0.5}]}`,
-			Result{"", []Segment{{End: time.Second, Text: "Non."}}},
+			Result{Language: "", Segments: []Segment{{End: time.Second, Text: "Non."}}},
 		},
 		"speakers": {
 			Options{URL: "/v1", Diarize: true},
 			"", "  diarized_json",
 			`{"text":"all","segments":[{"speaker":"A","start":-1,"end":0.1,"text":"Hi."},{"speaker":"A","start":0.1,"end":0.25,"text":"Ready?"},
 			{"speaker":"C","text":"(coughs)"},{"speaker":"B","start":0.5,"end":1e99,"text":"Yes."}]}`,
-			Result{"", []Segment{{0, 250 * ms, "A", "Hi. Ready?"}, {500 * ms, time.Second, "B", "Yes."}}},
+			Result{Language: "", Segments: []Segment{{0, 250 * ms, "A", "Hi. Ready?"}, {500 * ms, time.Second, "B", "Yes."}}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,7 +92,7 @@ func TestOpenAI(t *testing.T) {
 				io.WriteString(w, c.response)
 			})
 			got, err := client.Transcribe(t.Context(), Request{Audio: oneSecond(), Language: c.language})
-			if err != nil || !reflect.DeepEqual(got, c.want) {
+			if err != nil || got.Language != c.want.Language || !reflect.DeepEqual(got.Segments, c.want.Segments) {
 				t.Errorf("got %v, %v, want %v", got, err, c.want)
 			}
 		})
@@ -107,9 +107,50 @@ func TestServerWithoutVerboseJSON(t *testing.T) {
 		}
 		io.WriteString(w, `{"text":""}`)
 	})
-	if err := errors.Join(Check(t.Context(), c, ""), Check(t.Context(), c, "")); err != nil || !slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
+	if err := errors.Join(check(t.Context(), c), check(t.Context(), c)); err != nil || !slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
 		t.Errorf("requested %v: %v", formats, err)
 	}
+}
+
+func TestPromptIsSentUnlessRefused(t *testing.T) {
+	var prompts []string
+	refuse := false
+	c := connect(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		if prompts = append(prompts, r.FormValue("prompt")); refuse && r.FormValue("prompt") != "" {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		io.WriteString(w, `{"text":"A, B, C."}`)
+	})
+	var texts []string
+	for _, refuse = range []bool{false, true, true} {
+		result, _ := c.Transcribe(t.Context(), Request{Audio: oneSecond(), Prompt: "A, B, C"})
+		texts = append(texts, result.Text())
+	}
+	if !slices.Equal(prompts, []string{"A, B, C", "A, B, C", "A, B, C", "", ""}) || texts[0] != "" || texts[2] == "" {
+		t.Errorf("sent %q, and got %q", prompts, texts)
+	}
+}
+
+func TestWordsAfterTheLastTimestampAreKept(t *testing.T) {
+	requests := 0
+	c := connect(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		if requests++; r.FormValue("response_format") == "json" {
+			io.WriteString(w, `{"text":"Il est voté. Merci à tous."}`)
+		} else {
+			io.WriteString(w, `{"text":"Il est voté.","segments":[{"start":0,"end":1,"text":"Il est voté."}]}`)
+		}
+	})
+	for range 2 {
+		result, err := c.Transcribe(t.Context(), Request{Audio: Whole(make([]int16, 3*whisperRate))})
+		if result.Text() != "Il est voté. Merci à tous." || requests > 3 {
+			t.Errorf("got %v after %d requests: %v", result, requests, err)
+		}
+	}
+}
+
+func check(ctx context.Context, c Client) error {
+	_, err := c.Transcribe(ctx, Request{Audio: Whole(make([]int16, c.SampleRate()))})
+	return err
 }
 
 func TestServerFailures(t *testing.T) {
@@ -135,7 +176,7 @@ func TestServerFailures(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := Check(ctx, connect(t, Options{API: c.api}, func(w http.ResponseWriter, r *http.Request) {
+			err := check(ctx, connect(t, Options{API: c.api}, func(w http.ResponseWriter, r *http.Request) {
 				if io.Copy(io.Discard, r.Body); c.status == 0 {
 					<-t.Context().Done()
 					return
@@ -143,7 +184,7 @@ func TestServerFailures(t *testing.T) {
 				w.Header().Set("Location", "/elsewhere")
 				w.WriteHeader(c.status)
 				io.WriteString(w, c.body)
-			}), "")
+			}))
 			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), testKey) || errors.Is(err, ErrRejected) != c.rejected {
 				t.Errorf("%s, status %d: got %v, want %q with rejected = %v", c.api, c.status, err, c.want, c.rejected)
 			}

@@ -54,7 +54,7 @@ func TestRealtime(t *testing.T) {
 	if err != nil || got.Segments[0].Text != "Bonjour à tous." || !slices.Equal(partial, []string{"Bonjour", "Bonjour à"}) {
 		t.Errorf("got %v after %q: %v", got, partial, err)
 	}
-	if Check(t.Context(), connect(t, Options{API: Realtime, Model: "other"}, serveRealtime), "") == nil {
+	if check(t.Context(), connect(t, Options{API: Realtime, Model: "other"}, serveRealtime)) == nil {
 		t.Error("the server's error was ignored")
 	}
 }

@@ -1,6 +1,6 @@
-// Package endpoint is the HTTP client for the operator's speech and chat servers. It uses no proxy and follows no
-// redirect, so a meeting's content goes only to the configured address. Its errors never quote the server, which might
-// echo the key or the content.
+// Package endpoint is the HTTP client for the operator's speech and chat servers. It uses only outbound_proxy and
+// follows no redirect, so a meeting's content goes only to the configured address. Its errors never quote the server,
+// which might echo the key or the content.
 package endpoint
 
 import (
@@ -74,7 +74,11 @@ func New(rawURL, key string, dial Dialer, proxy string, schemes ...string) (*End
 	if err != nil || u.Host == "" || !slices.Contains(schemes, u.Scheme) {
 		return nil, fmt.Errorf("the URL must start with %s:// and name a host", strings.Join(schemes, ":// or "))
 	}
-	return &Endpoint{URL: u, Key: key, HTTP: httpclient.New(httpclient.Options{Dial: dial, Proxy: httpclient.Through(proxy), IdleTimeout: idleTimeout})}, nil
+	o := httpclient.Options{Dial: dial, Proxy: httpclient.Through(proxy), IdleTimeout: idleTimeout}
+	if u.Scheme == "ws" {
+		o = o.Tunnelled()
+	}
+	return &Endpoint{URL: u, Key: key, HTTP: httpclient.New(o)}, nil
 }
 
 // Close closes the idle connections.

@@ -2,6 +2,7 @@ package minutes
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -92,8 +93,34 @@ func (t task) parse(answer string) (notes, error) {
 	return notes{}, errFormat
 }
 
+// check rejects an answer that repeats itself, and one whose list the schema may have cut off.
+func (n notes) check() error {
+	const repeatLimit, phraseWords = 3, 6
+	counts, most := make(map[string]int), 0
+	count := func(key string) {
+		counts[key]++
+		most = max(most, counts[key])
+	}
+	for kind, items := range [][]item{n.Decisions, n.Actions} {
+		for _, it := range items {
+			count(fmt.Sprint(kind, strings.ToLower(it.Text)))
+		}
+	}
+	words := strings.Fields(strings.ToLower(n.Summary))
+	for i := range max(len(words)-phraseWords+1, 0) {
+		count(" " + strings.Join(words[i:i+phraseWords], " "))
+	}
+	switch longest := max(len(n.Decisions), len(n.Actions), len(n.Replaced)); {
+	case most > repeatLimit:
+		return errLoop
+	case longest >= maxItems:
+		return errFull
+	}
+	return nil
+}
+
 func cleanItems(items []item) (clean []item) {
-	for _, it := range items[:min(len(items), maxItems)] {
+	for _, it := range items {
 		if it.Text = plaintext.Line(it.Text, maxItemLength*utf8.UTFMax); it.Text != "" {
 			clean = append(clean, it)
 		}

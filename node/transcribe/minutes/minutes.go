@@ -26,7 +26,7 @@ const (
 	minContextTokens = 2048
 	// instructionTokens is reserved for the instructions and the chat template.
 	instructionTokens = 400
-	// maxPartTokens is about 20 minutes of speech, whose decisions and actions fit in maxItems.
+	// maxPartTokens is about 20 minutes of speech, whose decisions and actions usually fit in maxItems.
 	maxPartTokens = 6000
 	// minPartTokens is the size below which a refused part is not split further.
 	minPartTokens = 200
@@ -65,12 +65,15 @@ func (l Line) String() string {
 
 // Minutes is the result. Its strings have passed through plaintext.Line.
 type Minutes struct {
-	MachineWritten bool     `json:"machine_written"`
-	Model          string   `json:"model,omitempty"`
-	Language       string   `json:"language,omitempty"`
-	Summary        string   `json:"summary"`
-	Decisions      []string `json:"decisions"`
-	Actions        []string `json:"actions"`
+	MachineWritten bool `json:"machine_written"`
+	// Approved means that a host has read the minutes.
+	Approved     bool     `json:"approved,omitempty"`
+	Participants []string `json:"participants,omitempty"`
+	Model        string   `json:"model,omitempty"`
+	Language     string   `json:"language,omitempty"`
+	Summary      string   `json:"summary"`
+	Decisions    []string `json:"decisions"`
+	Actions      []string `json:"actions"`
 	// DecisionTimes and ActionTimes have a time in the transcript for each decision and action.
 	DecisionTimes []transcript.Seconds `json:"decision_times,omitempty"`
 	ActionTimes   []transcript.Seconds `json:"action_times,omitempty"`
@@ -124,9 +127,10 @@ func New(o Options) (*Client, error) {
 // Close closes the idle connections.
 func (c *Client) Close() { c.server.Close() }
 
-// Check requests one token, which tests the URL, the key and the model.
+// Check requests a few tokens, which tests the URL, the key and the model.
 func (c *Client) Check(ctx context.Context) error {
-	_, err := c.complete(ctx, chatRequest{Messages: []message{{"user", "Hello"}}, MaxTokens: 1})
+	r := chatRequest{Messages: []message{{"user", "Hello"}}, MaxTokens: 16, Temperature: temperature}
+	_, _, err := c.negotiate(ctx, r, dialect{noSchema: true})
 	return err
 }
 
@@ -152,7 +156,7 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 	}
 	outcomes := outcomesOf(parts)
 	err = w.reconcile(ctx, outcomes)
-	if m.Unreconciled = tooLong(err) || errors.Is(err, errFormat); err != nil && !m.Unreconciled {
+	if m.Unreconciled = tooLong(err) || unusable(err); err != nil && !m.Unreconciled {
 		return Minutes{}, err
 	}
 	for _, o := range outcomes {
@@ -182,23 +186,28 @@ type writer struct {
 	client     *Client
 	language   string
 	partTokens int
-	noSchema   bool // the server refuses response_format
+	dialect    dialect
 }
 
 // read performs a task on each part of lines. Token counts are estimates, so it continues with smaller parts if a
-// request or its answer does not fit.
+// request or its answer does not fit, or if a list of the answer is full.
 func (w *writer) read(ctx context.Context, t task, lines []Line) (parts []part, err error) {
 	texts := make([]string, len(lines))
 	for i, l := range lines {
 		texts[i] = l.String()
 	}
-	for text := strings.Join(texts, "\n"); text != ""; {
-		head, rest := splitTokens(text, w.partTokens)
+	for text, size := strings.Join(texts, "\n"), w.partTokens; text != ""; {
+		head, rest := splitTokens(text, size)
 		half := countTokens(head) / 2
-		split := func(err error) bool { return half >= minPartTokens && tooLong(err) }
+		split := func(err error) bool {
+			return half >= minPartTokens && tooLong(err) || errors.Is(err, errFull) && strings.Contains(head, "\n")
+		}
 		n, err := w.askWithRetries(ctx, t, head, split)
 		if split(err) {
-			w.partTokens = half
+			size = half
+			if tooLong(err) {
+				w.partTokens = half
+			}
 			continue
 		}
 		if err != nil {
@@ -206,6 +215,7 @@ func (w *writer) read(ctx context.Context, t task, lines []Line) (parts []part, 
 		}
 		w.language = cmp.Or(w.language, languages.Code(n.Language))
 		parts = append(parts, part{n, lines[:strings.Count(head, "\n")+1]})
+		size = min(2*size, w.partTokens)
 		text, lines = rest, lines[strings.Count(text[:len(text)-len(rest)], "\n"):]
 	}
 	return parts, nil

@@ -25,6 +25,8 @@ const (
 var (
 	errTruncated = errors.New("the model's answer was cut off; use a larger context or another model")
 	errFormat    = errors.New("the model did not answer in the requested format; retry, or use another model")
+	errLoop      = errors.New("the model repeated itself; retry, or use another model")
+	errFull      = errors.New("the model found more decisions or actions in one sentence than an answer can hold")
 )
 
 // task is a question about a text, and the JSON schema of the answer.
@@ -91,21 +93,22 @@ func (w *writer) ask(ctx context.Context, t task, text string) (notes, error) {
 		Messages:  []message{{"system", content(t.instructions + commonInstructions + language + ".")}, {"user", content(controlTokens.Replace(text))}},
 		MaxTokens: w.client.answerTokens, Temperature: temperature,
 	}
-	if !w.noSchema {
-		r.ResponseFormat = json.RawMessage(`{"type":"json_schema","json_schema":{"name":"minutes","strict":true,"schema":` + t.schema + `}}`)
-	}
-	answer, err := w.client.complete(ctx, r)
-	if !w.noSchema && endpoint.BadRequest(err) {
-		r.ResponseFormat = nil
-		answer, err = w.client.complete(ctx, r)
-		w.noSchema = err == nil
-	}
+	r.ResponseFormat = json.RawMessage(
+		`{"type":"json_schema","json_schema":{"name":"minutes","strict":true,"schema":` + t.schema + `}}`)
+	answer, used, err := w.client.negotiate(ctx, r, w.dialect)
+	w.dialect = used
 	if err != nil {
 		return notes{}, err
 	}
 	n, err := t.parse(string(answer.Message.Content))
 	if err != nil && answer.FinishReason == "length" {
 		err = errTruncated
+	}
+	if t.schema == mergeSummaries.schema { // lists that it did not ask for must not make read split the summaries
+		n = notes{Summary: n.Summary}
+	}
+	if err == nil {
+		err = n.check()
 	}
 	return n, err
 }
@@ -119,6 +122,10 @@ func (w *writer) askWithRetries(ctx context.Context, t task, text string, handle
 		return err
 	})
 	return n, err
+}
+
+func unusable(err error) bool {
+	return errors.Is(err, errFormat) || errors.Is(err, errLoop) || errors.Is(err, errFull)
 }
 
 func tooLong(err error) bool { return endpoint.BadRequest(err) || errors.Is(err, errTruncated) }

@@ -3,6 +3,7 @@ package minutes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,7 +104,9 @@ func (w *writer) compare(ctx context.Context, outcomes []*outcome) error {
 	for i, o := range outcomes {
 		fmt.Fprintf(&text, "%d. %s\n", i+1, o.text)
 	}
-	n, err := w.askWithRetries(ctx, findReplaced, text.String(), tooLong)
+	n, err := w.askWithRetries(ctx, findReplaced, text.String(), func(err error) bool {
+		return tooLong(err) || errors.Is(err, errFull)
+	})
 	for _, r := range n.Replaced {
 		if 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes) && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
 			outcomes[r.Earlier-1].replacedBy = outcomes[r.Later-1]

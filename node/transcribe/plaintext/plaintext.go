@@ -24,6 +24,17 @@ func Line(s string, maxBytes int) string {
 	return s
 }
 
+// Lines is like Line for each line of s, without a limit. It drops the empty ones.
+func Lines(s string) string {
+	var lines []string
+	for line := range strings.Lines(s) {
+		if text := Line(line, len(line)); text != "" {
+			lines = append(lines, text)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // markup matches text whose last character needs a backslash: inline syntax, the start of a list or a rule, and what
 // GitHub Flavored Markdown turns into a link.
 var markup = regexp.MustCompile("[\\\\`*_\\[\\]<>&#|~$@{]" + `|^[-+=]|^\d+[.)]|:/|(?i:www)\.`)

@@ -1,11 +1,10 @@
 package transcript
 
 import (
-	"bytes"
 	"fmt"
-	"strings"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
+	"maille/node/transcribe/languages"
 )
 
 const (
@@ -15,13 +14,21 @@ const (
 	paragraphDuration Seconds = 60
 )
 
-type wording struct{ title, notice, gap, truncated string }
+type wording struct{ language, title, notice, approved, gap, truncated string }
 
 func (d *Document) wording() wording {
-	if base, _, _ := strings.Cut(strings.ToLower(d.Language), "-"); base == "fr" {
-		return wording{"Transcription", "Transcription automatique, qui peut contenir des erreurs.", "(passage non transcrit)", "La suite manque : la taille maximale est atteinte."}
+	if languages.Code(d.Language) == "fr" {
+		return wording{
+			"fr", "Transcription", "Transcription automatique, qui peut contenir des erreurs.",
+			"Transcription automatique, relue et approuvée.", "(passage non transcrit)",
+			"La suite manque : la taille maximale est atteinte.",
+		}
 	}
-	return wording{"Transcript", "Transcribed by a machine. It may contain errors.", "(not transcribed)", "The rest is missing: the size limit was reached."}
+	return wording{
+		"en", "Transcript", "Transcribed by a machine. It may contain errors.",
+		"Transcribed by a machine, then reviewed and approved.", "(not transcribed)",
+		"The rest is missing: the size limit was reached.",
+	}
 }
 
 func (w wording) textOf(s Segment) string {
@@ -48,25 +55,39 @@ func (s Seconds) Clock() string {
 	return fmt.Sprintf("%s%02d:%02d:%02d", sign, n/3600, n/60%60, n%60)
 }
 
-// Markdown returns the transcript for reading, with a paragraph for each turn.
-func (d *Document) Markdown() []byte {
-	escape := func(s string) string { return plaintext.Markdown(plaintext.Line(s, maxLineSize)) }
-	b, words := new(bytes.Buffer), d.wording()
-	fmt.Fprintf(b, "# %s\n\n%s, %s\n\n*%s*", words.title, escape(d.Room), d.Started.Format("2006-01-02 15:04 MST"), words.notice)
+// Layout returns the transcript for reading, with a paragraph for each turn. The participants are its speakers.
+func (d *Document) Layout(m document.Meeting) *document.Document {
+	words := d.wording()
+	m.Participants = d.Speakers()
+	out := document.New(words.language, words.title, m)
+	if d.Approved {
+		words.notice = words.approved
+	}
+	out.Add(document.Notice, words.notice)
 	var first Segment // of the current paragraph
 	for i, s := range d.Segments {
-		if i == 0 || s.Identity != first.Identity || s.Label() != first.Label() || s.Start-first.Start > paragraphDuration {
+		other := s.Label() != first.Label() || s.Identity != first.Identity && s.Identity != "" && first.Identity != ""
+		if i == 0 || other || s.Start-first.Start > paragraphDuration {
 			first = s
-			fmt.Fprintf(b, "\n\n**%s** (%s):", escape(s.Label()), s.Start.Clock())
+			out.Add(document.Body)
+			out.Continue(document.Bold, s.Label())
+			out.Continue(document.Plain, "("+s.Start.Clock()+")"+words.colon())
 		}
 		if s.Missing {
-			fmt.Fprintf(b, " *%s*", words.gap)
+			out.Continue(document.Italic, words.gap)
 		} else {
-			b.WriteString(" " + escape(s.Text))
+			out.Continue(document.Plain, s.Text)
 		}
 	}
 	if d.Truncated {
-		fmt.Fprintf(b, "\n\n*%s*", words.truncated)
+		out.Add(document.Notice, words.truncated)
 	}
-	return append(b.Bytes(), '\n')
+	return out
+}
+
+func (w wording) colon() string {
+	if w.language == "fr" {
+		return " :"
+	}
+	return ":"
 }

@@ -1,4 +1,5 @@
-// Package transcript arranges utterances into a document, and encodes it as JSON, WebVTT and Markdown. It does no I/O.
+// Package transcript arranges utterances into a document, encodes it as JSON and WebVTT, and lays it out. It does no
+// I/O.
 package transcript
 
 import (
@@ -24,8 +25,10 @@ type Document struct {
 	Started   time.Time `json:"started"`
 	Recording string    `json:"recording,omitempty"`
 	// Truncated means that the end is missing, because the transcript reached its size limit.
-	Truncated bool      `json:"truncated,omitempty"`
-	Segments  []Segment `json:"segments"`
+	Truncated bool `json:"truncated,omitempty"`
+	// Approved means that a host has read the transcript.
+	Approved bool      `json:"approved,omitempty"`
+	Segments []Segment `json:"segments"`
 	// NoSpeech lists the utterances without words, so that a later merge does not take them for gaps.
 	NoSpeech []string `json:"no_speech,omitempty"`
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"maille/node/transcribe/document"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -44,21 +45,21 @@ func TestFormats(t *testing.T) {
 
 01:01:30.000 --> 01:01:31.000
 <v bob>bob: (passage non transcrit)
-# Transcription
+# Transcription – Budget
 
-standup, 1970-01-01 00:00 UTC
+**Participants :** Ann, Salle, bob
 
-*Transcription automatique, qui peut contenir des erreurs.*
+> Transcription automatique, qui peut contenir des erreurs.
 
-**Ann** (-00:00:09): OK
+**Ann** (-00:00:09) : OK
 
-**Salle (A)** (00:00:00): Bonjour
+**Salle (A)** (00:00:00) : Bonjour
 
-**Salle (B)** (00:00:02): Salut
+**Salle (B)** (00:00:02) : Salut
 
-**bob** (01:01:30): *(passage non transcrit)*
+**bob** (01:01:30) : *(passage non transcrit)*
 `
-	if diff := cmp.Diff(want, string(d.WebVTT())+string(d.Markdown())); diff != "" {
+	if diff := cmp.Diff(want, string(d.WebVTT())+string(d.Layout(document.Meeting{Title: "Budget"}).Markdown())); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -69,8 +70,23 @@ func TestTextStaysText(t *testing.T) {
 	if vtt := string(d.WebVTT()); strings.Count(vtt, "<") != 2 || strings.Count(vtt, "-->") != 2 || strings.Count(vtt, "\n\n") != 2 {
 		t.Error(vtt)
 	}
-	if md := string(d.Markdown()); strings.Contains(md, "<b>") || strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
+	if md := string(d.Layout(document.Meeting{Title: markup}).Markdown()); strings.Contains(md, "<b>") || strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
 		t.Error(md)
+	}
+}
+
+func TestCorrections(t *testing.T) {
+	d := New(header, meeting, recordings)
+	if d.Correct([]Correction{{0, "Ann", "Changed"}, {9, "Ann", "Beyond"}}) == nil || d.Segments[0].Text != "OK" {
+		t.Error("an invalid correction was applied in part")
+	}
+	err := d.Correct([]Correction{{0, "Ann", " "}, {1, "Lise", "Bon\njour"}, {3, "bob", "Oui"}})
+	var got []string
+	for _, s := range d.Segments {
+		got = append(got, s.Label()+": "+d.wording().textOf(s))
+	}
+	if want := "Lise: Bon jour|Salle (B): Salut|bob: Oui"; strings.Join(got, "|") != want {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

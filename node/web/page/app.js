@@ -58,6 +58,7 @@ async function startSubtitles({ session }) {
 const wish = fromURL();
 const extension = { wish: { ...wish, token: wish.token || saved.get(wish.room) }, needsToken: !dev && !wish.token, admit };
 if ("subtitles" in document.documentElement.dataset) extension.startSubtitles = startSubtitles;
+else if (dev) extension.startSubtitles = () => Promise.reject(new Refused("subtitlesMissing"));
 if (home && !dev && !wish.room && !wish.token) {
   location.replace(home);
 } else {

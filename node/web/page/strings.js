@@ -48,6 +48,7 @@ export const strings = {
     cameraForbidden: "You need a moderator’s permission to use your camera.", cameraAllowed: "You can now use your camera.",
     screenForbidden: "You need a moderator’s permission to share your screen.", screenAllowed: "You can now share your screen.",
     chatForbidden: "Not sent: you need a moderator’s permission to use the chat.", handLowered: "Your hand was lowered.",
+    subtitlesMissing: "Subtitles are not installed. An administrator can run: maille speech install",
     subtitlesForbidden: "Ask a moderator to start the subtitles.", subtitlesFailed: "Subtitles could not be started. Try again; if it persists, tell your administrator.",
     // The participant list.
     participants: "Participants", closePeople: "Close the participant list", searchPeople: "Search participants",
@@ -183,6 +184,7 @@ export const strings = {
     cameraForbidden: "Il vous faut l’autorisation d’un modérateur pour utiliser votre caméra.", cameraAllowed: "Vous pouvez maintenant utiliser votre caméra.",
     screenForbidden: "Il vous faut l’autorisation d’un modérateur pour partager votre écran.", screenAllowed: "Vous pouvez maintenant partager votre écran.",
     chatForbidden: "Message non envoyé : il vous faut l’autorisation d’un modérateur pour écrire.", handLowered: "Votre main a été baissée.",
+    subtitlesMissing: "Les sous-titres ne sont pas installés. Un administrateur peut lancer : maille speech install",
     subtitlesForbidden: "Demandez à un modérateur de lancer les sous-titres.", subtitlesFailed: "Les sous-titres n’ont pas pu démarrer. Réessayez ; si cela persiste, prévenez votre administrateur.",
     participants: "Participants", closePeople: "Fermer la liste des participants", searchPeople: "Rechercher un participant",
     found: "Résultats : {n}", noneFound: "Aucun participant ne correspond à votre recherche.", actionsFor: "Actions pour {name}", handRaised: "main levée",

@@ -1,0 +1,64 @@
+// A newcomer's path with the real speech engine: French speech from Chromium becomes subtitles, a corrected transcript and
+// a document that LibreOffice opens. The recordings are Asterisk's prompts, by June Wallack (CC BY-SA 3.0).
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, readFile } from "node:fs/promises";
+import path from "node:path";
+import { promisify } from "node:util";
+import { launch } from "../lib/browser.mjs";
+import { assert, Skip, until } from "../lib/check.mjs";
+import { need, start } from "../lib/program.mjs";
+
+const SOUND = "/usr/share/asterisk/sounds/fr/conf-waitforleader.g722", WORDS = "La conférence débutera";
+const CORRECTION = "Le budget <b>2027</b> est voté.";
+const run = promisify(execFile);
+
+async function subtitles(ctx) {
+  need("ffmpeg");
+  need("soffice", "libreoffice-writer");
+  const engine = process.env.SPEECH_ENGINE;
+  if (!engine) throw new Skip("needs SPEECH_ENGINE, a directory of maille speech install");
+  if (!existsSync(SOUND)) throw new Skip("needs the package asterisk-core-sounds-fr-g722");
+  const dir = ctx.dir = path.join(ctx.out, ctx.room), speech = path.join(dir, "speech.wav");
+  await mkdir(dir);
+  await run("ffmpeg", ["-i", SOUND, "-af", "apad=pad_dur=2", speech]);
+  const settings = [`MAILLE_TRANSCRIBE_ENGINE_DIR=${engine}`, `MAILLE_RECORD_DIR=${dir}`];
+  const dev = start(ctx, "dev", "env", [...settings, ctx.binary, "dev", "--regions", "paris"]);
+  await until("maille dev is ready", 20, () => dev.printed.includes("Ctrl-C") || dev.printed);
+  const { stdout: findings } = await run("env", [...settings, ctx.binary, "doctor"]);
+  assert(/speech engine took .* can follow/.test(findings), findings);
+  ctx.report.figure("doctor", findings.match(/the speech engine.*/)[0]);
+
+  const { stdout } = await run(ctx.binary, ["meeting", "create", "Comité de pilotage", "--access", "link"]);
+  const browser = await launch({ more: [`--use-file-for-fake-audio-capture=${speech}`] });
+  ctx.undo.push(() => browser.close());
+  const context = await browser.newContext({ locale: "fr-FR", timezoneId: "Europe/Paris", permissions: ["microphone", "camera"] });
+  const page = ctx.page = await context.newPage();
+  await page.goto(stdout.match(/http\S+#host=\S+/)[0]);
+  await page.fill("#name", "Odile");
+  await page.uncheck("#with-camera");
+  for (const control of ["#go", "#host-toggle", "#transcript-on", "#host-toggle"]) await page.click(control);
+  await page.keyboard.press("t");
+  await page.waitForSelector(`#subtitles-lines:has-text("${WORDS}")`);
+  await page.screenshot({ path: path.join(dir, "subtitles.png") });
+}
+
+async function exported({ page, dir }) {
+  for (const control of ["#host-toggle", "#end", "#confirm-yes", "#open-recordings", ".edit"]) await page.click(control);
+  await page.fill("#speaker-0", "Odile Martin");
+  await page.fill(".passage textarea >> nth=0", CORRECTION);
+  for (const control of ["#save-changes", "[data-status=edited] .approve"]) await page.click(control);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("[data-status=approved] .download")]);
+  const file = path.join(dir, "transcript.odt");
+  await download.saveAs(file);
+  await run("soffice", [`-env:UserInstallation=file://${dir}/office`, "--headless", "--convert-to", "txt:Text (encoded):UTF8", "--outdir", dir, file]);
+  const text = await readFile(path.join(dir, "transcript.txt"), "utf8");
+  for (const part of ["Transcription – Comité de pilotage", "(CE", "Odile Martin", CORRECTION, "approuvée"]) {
+    assert(text.includes(part), `the document lacks "${part}": ${text}`);
+  }
+}
+
+export default [
+  { name: "the installed engine subtitles French speech", seconds: 90, vital: true, run: subtitles },
+  { name: "the host corrects the transcript, and LibreOffice opens its export", seconds: 60, run: exported },
+];

@@ -1,0 +1,139 @@
+package recordings
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/files"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	"maille/node/transcribe/minutes"
+	"maille/node/transcribe/transcript"
+	filespb "maille/proto/files"
+)
+
+// Hosts correct and approve transcripts and minutes; see files.Edition. The routes take the original's item, and the
+// version that the host has seen. A link shares an edition's own item, so it never shows later corrections before they
+// are approved.
+
+var errChanged = webapi.Fail(http.StatusConflict, "document_changed",
+	"the document has changed since you opened it; open it again")
+
+func versionOf(f *filespb.File) string { return strconv.FormatInt(f.WrittenNs, 36) }
+
+// edition returns the file of another edition, or nil.
+func (s *Routes) edition(f *filespb.File, e files.Edition, extension string) *filespb.File {
+	found, _ := s.Files.Get(f.Room, files.Name(&filespb.File{Group: e.Of(f.Group), Kind: f.Kind, Extension: extension}))
+	return found
+}
+
+// current returns the JSON file of the request's item, with its corrections.
+func (s *Routes) current(c *webapi.Call) (*filespb.File, error) {
+	c.Setting = c.R.PathValue("item")
+	f, err := s.Files.Get(c.Room, c.Setting+".json")
+	if err != nil || files.EditionOf(f.Group) != files.Original {
+		return nil, errNoFile
+	}
+	return cmp.Or(s.edition(f, files.Edited, "json"), f), nil
+}
+
+// revise stores the result of change as an edition, unless another host or the model has been quicker.
+func (s *Routes) revise(c *webapi.Call, version string, e files.Edition, change func(text) error) error {
+	if err := s.API.Limits.Write(c.Meeting); err != nil {
+		return err
+	}
+	_, err := store.Transact(c.Ctx, s.API.Deps.Store, func(tx *store.Tx) (struct{}, error) {
+		var none struct{}
+		if err := tx.Lock(c.Ctx, "document", c.Room); err != nil {
+			return none, err
+		}
+		f, err := s.current(c)
+		if err != nil {
+			return none, err
+		}
+		if versionOf(f) != version || s.edition(f, files.Edited, "md").GetState() == filespb.State_PENDING {
+			return none, errChanged
+		}
+		return none, s.withText(c.Ctx, f, Hosts, func(ctx context.Context, t text) error {
+			if err := change(t); err != nil {
+				return err
+			}
+			return s.store(ctx, t, e)
+		})
+	})
+	return fileFailure(err)
+}
+
+func (s *Routes) edit(c *webapi.Call) (any, error) {
+	var q struct {
+		Version  string
+		Segments []transcript.Correction
+		minutes.Correction
+	}
+	if err := c.Decode(&q); err != nil {
+		return nil, err
+	}
+	return nil, s.revise(c, q.Version, files.Edited, func(t text) (err error) {
+		if t.minutes != nil {
+			err = t.minutes.Correct(q.Correction)
+		} else {
+			err = t.transcript.Correct(q.Segments)
+		}
+		if err != nil {
+			return webapi.Invalid("%v", err)
+		}
+		return nil
+	})
+}
+
+func (s *Routes) approve(c *webapi.Call) (any, error) {
+	var q struct{ Version string }
+	if err := c.Decode(&q); err != nil {
+		return nil, err
+	}
+	return nil, s.revise(c, q.Version, files.Approved, func(t text) error {
+		if t.minutes != nil {
+			t.minutes.Approved, t.minutes.Unreconciled = true, false
+		} else {
+			t.transcript.Approve()
+		}
+		return nil
+	})
+}
+
+// rewrite has the minutes written again from the corrected transcript. They replace the host's edits, but neither the
+// original nor what was approved.
+func (s *Routes) rewrite(c *webapi.Call) (any, error) {
+	f, err := s.current(c)
+	if err != nil || f.Kind != filespb.Kind_MINUTES {
+		return nil, errNoFile
+	}
+	if err := s.API.Limits.Write(c.Meeting); err != nil {
+		return nil, err
+	}
+	err = s.Transcriber.RewriteMinutes(c.Ctx, f)
+	if status.Code(err) == codes.FailedPrecondition {
+		return nil, webapi.Fail(http.StatusConflict, "rewrite_unavailable", status.Convert(err).Message())
+	}
+	return nil, err
+}
+
+// deleteEditions deletes the corrections of an original, which is about to be deleted.
+func (s *Routes) deleteEditions(room, item string) error {
+	all := s.Files.List(room)
+	for _, f := range all {
+		original := &filespb.File{Group: files.Original.Of(f.Group), Kind: f.Kind}
+		if f.Group == original.Group || files.Item(original) != item {
+			continue
+		}
+		if err := s.Files.Delete(room, files.Item(f)); err != nil && status.Code(err) != codes.NotFound {
+			return err
+		}
+	}
+	return nil
+}

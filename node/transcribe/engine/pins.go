@@ -1,0 +1,43 @@
+package engine
+
+import (
+	_ "embed"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+//go:embed pins.txt
+var pinned string
+
+// Licences describes what is downloaded.
+const Licences = `  model   Parakeet TDT 0.6B v3 by NVIDIA, for 25 European languages   CC BY 4.0
+  engine  ONNX Runtime, with NumPy, ONNX and their dependencies       MIT, BSD, Apache 2.0, PSF`
+
+// pin is a file to download.
+type pin struct {
+	size        int64
+	sha256, url string
+}
+
+func (p pin) name() string { return path.Base(p.url) }
+
+// pinsFor returns the files for a platform such as linux/amd64, and a Python version. "" stands for all versions.
+func pinsFor(platform, python string) (pins []pin, err error) {
+	supported := false
+	for line := range strings.Lines(pinned) {
+		var p pin
+		var system, versions string
+		if _, err := fmt.Sscan(line, &system, &versions, &p.size, &p.sha256, &p.url); err != nil {
+			continue // a comment
+		}
+		if system == "any" || system == platform && (python == "" || slices.Contains(strings.Split(versions, ","), python)) {
+			pins, supported = append(pins, p), supported || system == platform
+		}
+	}
+	if !supported {
+		return nil, fmt.Errorf("the speech engine is not available for %s; set transcribe.url to a speech server", platform)
+	}
+	return pins, nil
+}

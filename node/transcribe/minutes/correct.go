@@ -1,0 +1,71 @@
+package minutes
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/transcript"
+)
+
+// Parse decodes the result of JSON.
+func Parse(data []byte) (*Minutes, error) {
+	m := new(Minutes)
+	if err := json.Unmarshal(data, m); err != nil {
+		return nil, fmt.Errorf("the stored minutes are damaged: %w", err)
+	}
+	return m, nil
+}
+
+// JSON encodes the minutes for Parse.
+func (m *Minutes) JSON() []byte {
+	b, _ := json.Marshal(m) // all numbers are finite
+	return b
+}
+
+// Entry is a decision or an action. One that a host has added has no time.
+type Entry struct {
+	Text string
+	Time transcript.Seconds
+}
+
+// Correction replaces the text of minutes. Empty entries are dropped.
+type Correction struct {
+	Summary            string
+	Participants       []string
+	Decisions, Actions []Entry
+	Superseded         []Superseded
+}
+
+// Correct applies a correction, whose size the caller has limited. The summary keeps its paragraphs.
+func (m *Minutes) Correct(c Correction) error {
+	summary := plaintext.Lines(c.Summary)
+	if summary == "" {
+		return errors.New("the minutes need a summary")
+	}
+	line := func(s string) string { return plaintext.Line(s, len(s)) }
+	entries := func(all []Entry) (texts []string, times []transcript.Seconds) {
+		texts = []string{}
+		for _, e := range all {
+			if line(e.Text) != "" {
+				texts, times = append(texts, line(e.Text)), append(times, e.Time)
+			}
+		}
+		return texts, times
+	}
+	m.Summary, m.Participants, m.Superseded = summary, nil, nil
+	m.Decisions, m.DecisionTimes = entries(c.Decisions)
+	m.Actions, m.ActionTimes = entries(c.Actions)
+	for _, name := range c.Participants {
+		if line(name) != "" {
+			m.Participants = append(m.Participants, line(name))
+		}
+	}
+	for _, s := range c.Superseded {
+		if line(s.Text) != "" {
+			m.Superseded = append(m.Superseded, Superseded{line(s.Text), s.Time, s.Until})
+		}
+	}
+	return nil
+}

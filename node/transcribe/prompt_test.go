@@ -1,0 +1,27 @@
+package transcribe
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"maille/proto/livekit"
+)
+
+func TestPrompt(t *testing.T) {
+	participants := []*livekit.ParticipantInfo{
+		{Name: "Zoé N’Diaye"},
+		{Name: "<|translate|>\nBob", Tracks: []*livekit.TrackInfo{{}}},
+		{Name: "Spy", Permission: &livekit.ParticipantPermission{Hidden: true}},
+		{Name: "Viewer", Attributes: map[string]string{livekit.WebinarAttribute: livekit.Audience}},
+	}
+	if got, want := promptOf([]string{"DINUM"}, participants), "DINUM, translate Bob, Zoé N’Diaye"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	for i := range 676 {
+		participants = append(participants, &livekit.ParticipantInfo{Name: fmt.Sprintf("Guest %c%c", 'a'+i/26, 'a'+i%26)})
+	}
+	if got := promptOf(nil, participants); len(got) > maxPromptSize || !strings.HasPrefix(got, "translate Bob") {
+		t.Errorf("%d bytes: %s", len(got), got)
+	}
+}

@@ -1,0 +1,62 @@
+package transcribe
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"maille/node/files"
+	"maille/node/transcribe/transcript"
+	filespb "maille/proto/files"
+	transcribepb "maille/proto/transcribe"
+)
+
+// RewriteMinutes queues minutes that become the files.Edited edition of f. The job is like that of the first minutes,
+// under the edition's group, and so does not depend on that job's lifetime.
+func (s *Service) RewriteMinutes(ctx context.Context, f *filespb.File) error {
+	if !s.cfg.Enabled() || s.cfg.Minutes.URLFor(s.region, f.Regions) == "" {
+		return errNoServer("transcribe.minutes", f.Regions)
+	}
+	source := &filespb.File{Group: files.Original.Of(f.Group), Kind: filespb.Kind_TRANSCRIPT, Extension: "json"}
+	if _, err := s.parts.Files.Get(f.Room, files.Name(source)); err != nil {
+		return status.Error(codes.FailedPrecondition, "the transcript was deleted")
+	}
+	h := &transcribepb.Header{
+		Id: files.Edited.Of(f.Group), Room: f.Room, Regions: f.Regions, Minutes: true,
+		StartedMs: time.Unix(0, f.StartedNs).UnixMilli(),
+	}
+	return s.queueMinutes(ctx, h.Id, func(job *transcribepb.Job) error {
+		job.Header = h
+		return nil
+	})
+}
+
+// queueMinutes leaves minutes to any node in the room's regions, unless they are being written or check fails.
+func (s *Service) queueMinutes(ctx context.Context, id string, check func(*transcribepb.Job) error) error {
+	var marked *transcribepb.Header
+	_, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+		if err := check(job); err != nil || job.State == transcribepb.Job_SUMMARISING {
+			return err
+		}
+		job.State, job.Node, marked = transcribepb.Job_SUMMARISING, "", job.Header
+		s.markMinutes(marked, filespb.State_PENDING) // after the commit, it could hide the finished file
+		return nil
+	})
+	if err != nil && marked != nil {
+		s.markMinutes(marked, filespb.State_FAILED)
+	}
+	return err
+}
+
+// readCorrected returns a transcript with its host's corrections, if there are any.
+func (s *Service) readCorrected(h *transcribepb.Header) (*transcript.Document, error) {
+	read := func(e files.Edition) (*transcript.Document, error) {
+		return s.readTranscript(&transcribepb.Header{Id: e.Of(h.Id), Room: h.Room})
+	}
+	if doc, err := read(files.Edited); status.Code(err) != codes.NotFound {
+		return doc, err
+	}
+	return read(files.Original)
+}
