@@ -3,6 +3,8 @@ package transcribe
 import (
 	"slices"
 	"time"
+
+	"maille/node/transcribe/asr"
 )
 
 // batch is the utterances of one request, oldest first. They are of the same track.
@@ -77,7 +79,7 @@ func (q *queue) merge(first *utterance, now time.Time) batch {
 		if u.track != first.track || u.lane != first.lane {
 			continue
 		}
-		length += u.length
+		length += asr.JoinPause + u.length
 		alike := u.late(now) == first.late(now) && u.language == first.language
 		if len(b) == limit || length > maxMergedAudio || !alike || u.separate || !q.ready(&u.ticket, now) {
 			break

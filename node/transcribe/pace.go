@@ -8,9 +8,9 @@ const (
 	// mergeBudget is how long a request for several subtitles may take. After a longer one, requests do not grow for
 	// mergeBackoff.
 	mergeBudget, mergeBackoff = 8 * time.Second, 2 * time.Minute
-	// maxMergedAudio fits in Whisper's window of 30 s, with the pauses between maxMerged utterances.
-	maxMergedAudio = 23 * time.Second
-	maxMerged      = 10
+	// maxMergedAudio includes the pauses. It is what whisper.cpp hears with the usual -ac 512 of a slow machine.
+	maxMergedAudio = 10 * time.Second
+	maxMerged      = 8
 	// probeInterval is how often a slow server is tried with one more concurrent request.
 	probeInterval = 30 * time.Second
 )

@@ -223,7 +223,7 @@ async function review(host) {
   await host.press("#confirm-yes");
   await host.sees("[data-kind=minutes][data-status=edited]:has(.edit) .reader", "Odile Martin");
   await host.press("[data-kind=minutes] .edit");
-  await host.press(".add-entry >> nth=0");
+  await host.press(".add-entry");
   await host.page.keyboard.type(CORRECTION);
   await host.check("minutes-editor", "dialog.editor");
   await host.press("#save-changes");

@@ -38,7 +38,7 @@ async function subtitles(ctx) {
   await page.fill("#name", "Odile");
   await page.uncheck("#with-camera");
   for (const control of ["#go", "#host-toggle", "#transcript-on", "#host-toggle"]) await page.click(control);
-  await page.keyboard.press("t");
+  await page.click("#subtitles-toggle");
   await page.waitForSelector(`#subtitles-lines:has-text("${WORDS}")`);
   await page.screenshot({ path: path.join(dir, "subtitles.png") });
 }

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// joinPause makes a server end its sentence and its segment.
-const joinPause = 600 * time.Millisecond
+// JoinPause makes a server end its sentence and its segment.
+const JoinPause = 600 * time.Millisecond
 
 // Joined is several utterances as the audio of one request.
 type Joined struct {
@@ -24,8 +24,8 @@ func Join(utterances [][]int16, rate int) Joined {
 	j := Joined{rate: rate}
 	for i, pcm := range utterances {
 		if i > 0 {
-			j.cuts = append(j.cuts, Whole(j.PCM).duration(rate)+joinPause/2)
-			j.PCM = append(j.PCM, make([]int16, int(joinPause)*rate/int(time.Second))...)
+			j.cuts = append(j.cuts, Whole(j.PCM).duration(rate)+JoinPause/2)
+			j.PCM = append(j.PCM, make([]int16, int(JoinPause)*rate/int(time.Second))...)
 		}
 		j.PCM, j.lengths = append(j.PCM, pcm...), append(j.lengths, Whole(pcm).duration(rate))
 	}

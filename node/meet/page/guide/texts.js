@@ -48,8 +48,8 @@ export const chapters = {
       alt: "A recording beside its minutes.",
       steps: [
         "Open {recordings} for the recording, the transcript, the minutes and the attendance list. Download what you want to keep.",
-        "A machine writes the minutes and can be wrong, so read them first.",
-        "{share} opens the recording and the minutes to anyone with that link, until you press {unshare}.",
+        "A machine writes the minutes and can be wrong, so correct and approve them first.",
+        "{share} opens the recording and what you approved to anyone with that link, until you press {unshare}.",
       ],
     },
   },
