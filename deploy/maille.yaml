@@ -436,6 +436,12 @@ transcribe:
   # model: openai/whisper-large-v3
   # Language of meetings that do not set one. Empty means that the speech server detects it.
   # language: fr
+  # Words that a speech server should spell this way, up to 400 bytes in all. They are sent
+  # as the prompt, with the participants' names.
+  # vocabulary: [DINUM, ProConnect]
+  # Directory of the engine from `maille speech install`, which runs if no speech server is
+  # set. Empty means that command's default directory, and "none" turns the engine off.
+  # engine_dir: /opt/maille-speech
   # Ask the speech server to label the speakers who share a microphone (diarized_json).
   # The node then keeps 2.5 s of each voice in memory until the transcription ends.
   diarize: false

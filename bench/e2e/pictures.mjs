@@ -11,7 +11,7 @@ import { site } from "./lib/site.mjs";
 import { drawn } from "./page/drawn.mjs";
 import { openOffice } from "./workday/office.mjs";
 
-const VIEWPORT = { width: 1100, height: 740 }; // a narrower page hides the labels of its buttons
+const VIEWPORT = { width: 1220, height: 780 }; // a narrower page hides the labels of its buttons
 const LOOKS = [
   { wall: "#cfdde6", shelf: "#8fa9b8", shirt: "#2f5d8a", skin: "#e8b48f", hair: "#3a2a22", long: true },
   { wall: "#e9e0d0", shelf: "#b9a27f", shirt: "#3d6b4f", skin: "#8d5a3b", hair: "#1d1715", speaks: true },

@@ -101,7 +101,10 @@ func TestHostCorrectsApprovesAndShares(t *testing.T) {
 			body["version"] = item("_edited-minutes").Version
 			host.act("files/"+id+"-minutes/"+action, body)
 		}
-		revise("edit", object{"summary": "Première", "participants": []string{"Lise"}, "decisions": []object{{"text": "Oui"}}})
+		revise("edit", object{
+			"summary": "Première", "participants": []string{"Lise"},
+			"decisions": []object{{"text": "Oui"}},
+		})
 		revise("approve", object{})
 		host.act("shares", object{"items": []string{id + "_approved-minutes"}})
 		revise("edit", object{"summary": "Seconde"})

@@ -42,7 +42,8 @@ if a check fails.`,
 			}
 			cfg, err := loadConfig(file, cmd.Flags())
 			if err != nil && file == "" && nodeAnswers(cmd.Context(), fmt.Sprint("127.0.0.1:", defaultAdminPort)) {
-				fmt.Fprintln(cmd.ErrOrStderr(), "A node is running, and there is no configuration. Checking maille dev.")
+				fmt.Fprintln(cmd.ErrOrStderr(),
+					"A node is running, and there is no configuration. Checking maille dev.")
 				cfg, err = devConfig("", nil)
 				cfg = devNodeConfig(cfg, 0, []string{"paris"}, os.TempDir())
 			}

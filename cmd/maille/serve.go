@@ -112,7 +112,10 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(cont
 	}
 	defer speech.close()
 	cfg.Transcribe = speech.configure(cfg.Transcribe, cfg.Region)
-	o := node.Options{Config: cfg, LoadConfig: speech.reloading(load, cfg.Region), Identity: id, Log: log, LogLevel: level, Spans: spans, Context: ctx}
+	o := node.Options{
+		Config: cfg, LoadConfig: speech.reloading(load, cfg.Region), Identity: id, Log: log,
+		LogLevel: level, Spans: spans, Context: ctx,
+	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		o.SetMemoryLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}

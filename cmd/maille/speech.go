@@ -65,7 +65,8 @@ func speechDownloadCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&platform, "platform", "linux/amd64", "the server's: linux/amd64, linux/arm64 or darwin/arm64")
+	cmd.Flags().StringVar(&platform, "platform", "linux/amd64",
+		"the server's: linux/amd64, linux/arm64 or darwin/arm64")
 	return cmd
 }
 
@@ -78,8 +79,9 @@ type localSpeech struct {
 // startSpeech starts the engine if it is installed and no speech server is configured.
 func startSpeech(t config.Transcribe, log *slog.Logger) (s localSpeech, err error) {
 	dir := engine.Find(t.EngineDir)
-	if dir == "" && t.EngineDir != "" && t.EngineDir != "none" {
-		log.Warn("transcribe.engine_dir has no speech engine", "fix", engine.InstallCommand+" --dir "+t.EngineDir)
+	if dir == "" && !t.Enabled() && (t.EngineDir != "" || t.Minutes.Enabled()) {
+		log.Warn("subtitles and minutes are off, because no speech engine is installed",
+			"dir", cmp.Or(t.EngineDir, engine.DefaultDir()), "fix", engine.InstallCommand)
 	}
 	if t.Enabled() || dir == "" {
 		return s, nil

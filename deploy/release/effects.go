@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// tarballLimit is several times the largest library, in bytes.
+	// tarballLimit is more than twice the largest library, in bytes.
 	tarballLimit    = 32 << 20
 	downloadTimeout = 5 * time.Minute
 )
@@ -31,6 +31,8 @@ var effectLicences = map[string]struct {
 	ids   []string
 	texts []string // files of this repository, for the texts that the library's package lacks
 }{
+	"@litertjs/core":                 {[]string{"Apache-2.0"}, []string{"LICENSE"}},
+	"@litertjs/wasm-utils":           {[]string{"Apache-2.0"}, []string{"LICENSE"}},
 	"@mediapipe/selfie_segmentation": {[]string{"Apache-2.0"}, []string{"LICENSE"}},
 	// rnnoise-wasm, RNNoise and its own
 	"@sapphi-red/web-noise-suppressor": {[]string{"Apache-2.0", "BSD-3-Clause", "MIT"}, []string{"deploy/release/RNNoise-LICENSE"}},
@@ -101,13 +103,22 @@ func unpack(l effects.Library, tarball []byte) (served, texts []file, err error)
 			_, err = b.ReadFrom(t)
 			texts = append(texts, file{path: name, data: b.Bytes()})
 		case slices.Contains(l.Files, name):
-			packed := gzip.NewWriter(&b)
-			_, err = io.Copy(packed, t)
-			err = errors.Join(err, packed.Close())
+			err = pack(&b, t, l.Imports)
 			served = append(served, file{path: l.StoredName(name), data: b.Bytes()})
 		}
 		if err != nil {
 			return nil, nil, err
 		}
 	}
+}
+
+// pack gzips a file, in which it replaces the imports of other packages.
+func pack(w io.Writer, r io.Reader, imports map[string]string) error {
+	data, err := io.ReadAll(r)
+	for name, served := range imports {
+		data = bytes.ReplaceAll(data, []byte(`from "`+name+`"`), []byte(`from "./`+served+`"`))
+	}
+	packed := gzip.NewWriter(w)
+	_, _ = packed.Write(data) // Close returns its error
+	return errors.Join(err, packed.Close())
 }

@@ -7,7 +7,10 @@ import (
 
 // paths returns the settings that are file or directory paths.
 func (c *Config) paths() []*string {
-	return []*string{&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir, &c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo}
+	return []*string{
+		&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir,
+		&c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo, &c.Transcribe.EngineDir,
+	}
 }
 
 // MakePathsAbsolute resolves relative paths against the working directory, for a configuration that is saved elsewhere.

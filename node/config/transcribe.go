@@ -102,7 +102,7 @@ var transcribeFields = []Field{
 		Key: "transcribe.engine_dir", Example: "/opt/maille-speech",
 		ptr: func(c *Config) any { return &c.Transcribe.EngineDir },
 		Doc: "Directory of the engine from `maille speech install`, which runs if no speech server is\n" +
-			"set. Empty means that command's default directory, and \"none\" turns the engine off.",
+			"set. Empty means that command's default directory.",
 	},
 	{
 		Key: "transcribe.diarize", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.Diarize },
@@ -146,9 +146,6 @@ func (v *validation) transcribe() {
 	t := v.c.Transcribe
 	v.modelServer("transcribe", t.ModelServer, "http", "https", "ws", "wss")
 	v.modelServer("transcribe.minutes", t.Minutes.ModelServer, "http", "https")
-	if t.Minutes.Enabled() && !t.Enabled() && t.EngineDir == "none" {
-		v.invalid("transcribe.url", "is empty, but minutes need a transcript")
-	}
 	if size := len(strings.Join(t.Vocabulary, ", ")); size > maxVocabularySize {
 		v.invalid("transcribe.vocabulary", "has %d bytes, but a prompt has room for %d", size, maxVocabularySize)
 	}

@@ -32,7 +32,8 @@ func TestTranscribeValidation(t *testing.T) {
 		`url: "http://ann:hunter2@speech"`:                   "without credentials",
 		`regions: {Paris: "http://a"}`:                       `region "Paris"`,
 		`language: French`:                                   "not a language code",
-		`minutes: {url: "http://chat/v1"}, engine_dir: none`: "minutes need a transcript",
+		`minutes: {url: "http://chat/v1"}`:                   "<nil>", // the speech engine may be installed
+		"vocabulary: [" + strings.Repeat("word, ", 99) + "]": "room for 400",
 		`minutes: {context_tokens: 512}`:                     "at least 2048",
 	} {
 		c, err := Parse("node.yaml", []byte("transcribe:\n  "+text))

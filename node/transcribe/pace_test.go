@@ -79,12 +79,15 @@ func TestSlowServerMakesSubtitlesLater(t *testing.T) {
 		shownPercent int
 		median       time.Duration
 	}{
-		"keeps up":              {true, flat(2500 * time.Millisecond), 100, 3 * time.Second},
-		"4 s for any request":   {true, flat(4 * time.Second), 90, 12 * time.Second},
-		"6 s for any request":   {true, flat(6 * time.Second), 80, 15 * time.Second},
-		"12 s for any request":  {true, flat(12 * time.Second), 20, 15 * time.Second},
-		"half the needed speed": {true, func(audio time.Duration) time.Duration { return audio * 12 / 5 }, 45, 10 * time.Second},
-		"distant but parallel":  {false, flat(7 * time.Second), 100, 8 * time.Second},
+		"keeps up":             {true, flat(2500 * time.Millisecond), 100, 3 * time.Second},
+		"4 s for any request":  {true, flat(4 * time.Second), 90, 12 * time.Second},
+		"6 s for any request":  {true, flat(6 * time.Second), 80, 15 * time.Second},
+		"12 s for any request": {true, flat(12 * time.Second), 20, 15 * time.Second},
+		"half the needed speed": {
+			true, func(audio time.Duration) time.Duration { return audio * 12 / 5 }, 45,
+			10 * time.Second,
+		},
+		"distant but parallel": {false, flat(7 * time.Second), 100, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &meetingHour{sentenceInterval: 3 * time.Second}
@@ -110,6 +113,7 @@ func TestBusyRoomLeavesOthersTheirShare(t *testing.T) {
 	busy, quiet := &meetingHour{sentenceInterval: 2 * time.Second}, &meetingHour{sentenceInterval: 15 * time.Second}
 	playHour(true, flat(5*time.Second), busy, quiet)
 	if 100*quiet.shown < 95*quiet.spoken || busy.longestWait > 30*time.Second {
-		t.Errorf("the quiet room got %d of %d subtitles, and the other waited %v", quiet.shown, quiet.spoken, busy.longestWait)
+		t.Errorf("the quiet room got %d of %d subtitles, and the other waited %v", quiet.shown, quiet.spoken,
+			busy.longestWait)
 	}
 }

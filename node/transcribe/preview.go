@@ -72,7 +72,8 @@ func (r *recognizer) sendPreview(u *utterance) error {
 	ctx, cancel := context.WithTimeout(r.service.ctx, spareTime(length))
 	defer cancel()
 	request := asr.Request{
-		Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, length, time.Now()), Prompt: u.prompt, Preview: true,
+		Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, length, time.Now()), Prompt: u.prompt,
+		Preview: true,
 	}
 	r.service.metrics.previews.Add(length.Seconds())
 	result, err := r.client.Transcribe(ctx, request)

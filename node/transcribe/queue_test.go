@@ -62,7 +62,8 @@ func TestFailuresOnlyPaceTheirOwnRoom(t *testing.T) {
 	q, failing := &queue{concurrency: 8}, new(lane)
 	a, b := enqueue(q, failing, "a1", 0), enqueue(q, failing, "b1", 0)
 	wantSent(t, q, 0, "a1 b1")
-	if !q.done(batch{a}, errors.New("timeout"), epoch) || q.done(batch{b}, asr.ErrRejected, epoch) || failing.state(epoch) != transcribepb.Health_DOWN {
+	if !q.done(batch{a}, errors.New("timeout"), epoch) || q.done(batch{b}, asr.ErrRejected, epoch) ||
+		failing.state(epoch) != transcribepb.Health_DOWN {
 		t.Fatal("want a retry of the first utterance only, and the server down")
 	}
 	enqueue(q, failing, "c1", 0)

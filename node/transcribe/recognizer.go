@@ -192,7 +192,10 @@ func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]as
 	}
 	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())
 	language := last.speaker.language(last.language, length, time.Now())
-	result, err := r.client.Transcribe(ctx, asr.Request{Audio: asr.Whole(joined.PCM), Language: language, Prompt: last.prompt})
+	result, err := r.client.Transcribe(ctx, asr.Request{
+		Audio: asr.Whole(joined.PCM), Language: language,
+		Prompt: last.prompt,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -29,8 +29,12 @@ type utterance struct {
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
 	name, noisy := m.speaker.describe()
 	u := &utterance{
-		ticket: ticket{lane: &n.lane, track: string(m.track.ID()), language: n.language, stored: n.replica != nil, noisy: noisy},
-		sound:  &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"), name: name,
+		ticket: ticket{
+			lane: &n.lane, track: string(m.track.ID()), language: n.language, stored: n.replica != nil,
+			noisy: noisy,
+		},
+		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
+		name:   name,
 		prompt: n.prompt,
 	}
 	u.replica.retain()

@@ -12,7 +12,7 @@ import (
 	"maille/node/web/effects"
 )
 
-// libraryTimeout lets the largest library, of 1.7 MB, arrive at 100 kbit/s.
+// libraryTimeout lets the largest library, of 2.9 MB, arrive at 130 kbit/s.
 const libraryTimeout = 3 * time.Minute
 
 // serveLibrary serves a file of package effects.

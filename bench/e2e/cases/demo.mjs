@@ -18,7 +18,7 @@ async function seen(page) {
     before ??= guest?.time || null;
     return (before !== null && guest.time > before) || guest || "no guest";
   });
-  return (await tiles(page)).map((t) => t.where);
+  return (await tiles(page)).sort((a, b) => a.who.localeCompare(b.who)).map((t) => t.where);
 }
 
 async function guest(ctx) {

@@ -115,6 +115,7 @@ async function admit({ host, guest }) {
   await host.check("host-controls", "#transcript-on:checked");
   assert((await host.page.inputValue("#spoken-language")) === "fr", "the spoken language was reset");
   await host.escapeTo("#host-toggle");
+  await host.check("knock", "#cards:has(#waiting-admit:not([hidden]))");
   await host.press("#waiting-open");
   await host.check("waiting-room", "#admit-all");
   await host.press(`#waiting-list li:has-text("${NAME}") .admit`);
@@ -136,10 +137,12 @@ async function openPanels({ guest }) {
   for (const menu of ["react", "more"]) {
     await guest.press(`#${menu}`);
     await guest.check(menu, `#${menu}-menu:focus-within`);
-    await guest.escapeTo(`#${menu}`);
+    await guest.escapeTo("#more");
   }
   for (const [item, ...screen] of [
-    ["#invite", "invitation", "#invite-link"], ["#devices-open", "devices", "#devices"],
+    ["#invite", "invitation", "#invite-link"], ["#devices-open", "options", "#devices"],
+    ["#microphone-options", "microphone", "#microphone-menu:focus"],
+    ["#camera-options", "camera", "#camera-menu:focus"],
     ["#network-toggle", "network", "#network"], ["#transcript-toggle", "transcript", "#transcript-log", SENTENCE],
   ]) {
     await guest.press("#more");
@@ -185,19 +188,20 @@ async function moderate({ host, guest }) {
   }
   for (const lower of [() => act("lowerOne"), () => host.press("#lower-all")]) {
     await guest.press("#hand");
-    await Promise.all([host.sees(`${row} .raised`), guest.sees("#hand.live")]);
+    await Promise.all([host.sees(`${row} .raised`), guest.sees("#meeting:has(#hand.live)")]);
     await lower();
-    await guest.sees("#hand:not(.live)");
+    await guest.sees("#meeting:has(#hand:not(.live))");
   }
   await host.press("#waiting-list .refuse");
   await host.sees("#people-search:focus");
   await act("allowScreen");
   await act("forbidScreen");
   await act("promote");
+  await guest.sees("#meeting:has(#host-toggle:not([hidden]))");
   await guest.press("#host-toggle");
   await guest.check("cohost", "#allow-screen:not(:checked)");
   await act("demote");
-  await guest.sees("#people-toggle:focus");
+  await guest.sees("#more:focus");
   await act("remove");
   await host.check("confirmation", "dialog[open]", NAME);
   await host.press("#confirm-yes");

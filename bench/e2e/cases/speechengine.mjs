@@ -1,4 +1,4 @@
-// A newcomer's path with the real speech engine: French speech from Chromium becomes subtitles, a corrected transcript and
+// With the real speech engine, French speech from Chromium becomes subtitles, a corrected transcript and
 // a document that LibreOffice opens. The recordings are Asterisk's prompts, by June Wallack (CC BY-SA 3.0).
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -32,7 +32,8 @@ async function subtitles(ctx) {
   const { stdout } = await run(ctx.binary, ["meeting", "create", "Comité de pilotage", "--access", "link"]);
   const browser = await launch({ more: [`--use-file-for-fake-audio-capture=${speech}`] });
   ctx.undo.push(() => browser.close());
-  const context = await browser.newContext({ locale: "fr-FR", timezoneId: "Europe/Paris", permissions: ["microphone", "camera"] });
+  const context = await browser.newContext({ locale: "fr-FR", timezoneId: "Europe/Paris",
+    permissions: ["microphone", "camera"] });
   const page = ctx.page = await context.newPage();
   await page.goto(stdout.match(/http\S+#host=\S+/)[0]);
   await page.fill("#name", "Odile");
@@ -44,14 +45,16 @@ async function subtitles(ctx) {
 }
 
 async function exported({ page, dir }) {
-  for (const control of ["#host-toggle", "#end", "#confirm-yes", "#open-recordings", ".edit"]) await page.click(control);
+  for (const control of ["#host-toggle", "#end", "#confirm-yes", "#open-recordings",
+    ".edit"]) await page.click(control);
   await page.fill("#speaker-0", "Odile Martin");
   await page.fill(".passage textarea >> nth=0", CORRECTION);
   for (const control of ["#save-changes", "[data-status=edited] .approve"]) await page.click(control);
   const [download] = await Promise.all([page.waitForEvent("download"), page.click("[data-status=approved] .download")]);
   const file = path.join(dir, "transcript.odt");
   await download.saveAs(file);
-  await run("soffice", [`-env:UserInstallation=file://${dir}/office`, "--headless", "--convert-to", "txt:Text (encoded):UTF8", "--outdir", dir, file]);
+  await run("soffice", [`-env:UserInstallation=file://${dir}/office`, "--headless", "--convert-to",
+    "txt:Text (encoded):UTF8", "--outdir", dir, file]);
   const text = await readFile(path.join(dir, "transcript.txt"), "utf8");
   for (const part of ["Transcription – Comité de pilotage", "(CE", "Odile Martin", CORRECTION, "approuvée"]) {
     assert(text.includes(part), `the document lacks "${part}": ${text}`);

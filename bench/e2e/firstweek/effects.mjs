@@ -29,9 +29,9 @@ async function receives(viewer, kind, n) {
 async function blur({ user, viewer, out, room }) {
   await viewer.evaluate(countFrames);
   await user.evaluate(() => {
-    document.head.append = (script) => {
-      delete document.head.append;
-      document.head.append(Object.assign(script, { src: "/assets/libraries/missing.js" }));
+    document.body.appendChild = (script) => {
+      delete document.body.appendChild;
+      document.body.append(Object.assign(script, { src: "/assets/libraries/missing.js" }));
     };
   });
   await press(user, "#camera");
@@ -40,12 +40,14 @@ async function blur({ user, viewer, out, room }) {
   await receives(viewer, "blurred", 30);
   await viewer.screenshot({ path: path.join(out, `${room}-blurred.png`) });
   await inBackground(user, () => receives(viewer, "changed", 20));
-  await user.evaluate(() => { window.SelfieSegmentation.prototype.send = () => Promise.reject(new Error("broken")); });
+  await user.evaluate(() => {
+    CanvasRenderingContext2D.prototype.putImageData = () => { throw new Error("broken"); };
+  });
   await shows(user, "#camera.off");
   await shows(viewer, "#grid li:not(.own).blank");
   const { sharp } = await counts(viewer);
   assert(sharp === 0, `${sharp} frames were not blurred`);
-  await setOption(user, "#blur");
+  await setOption(user, "camera", "#blur");
   await press(user, "#camera.off");
   await receives(viewer, "sharp", 3);
   await press(user, "#camera");
@@ -59,7 +61,7 @@ async function denoise({ user, viewer }) {
   };
   await press(user, "#microphone.off");
   await hears("noise", (dB) => dB > -35);
-  await setOption(user, "#denoise");
+  await setOption(user, "microphone", "#denoise");
   await hears("filtered noise", (dB) => dB < -50);
   await hears("filtered noise, a second later", (dB) => dB < -50);
   await user.evaluate((bytes) => window.speak(bytes), [...await readFile(new URL("../../../node/sip/prompts/en/joined.opus", import.meta.url))]);

@@ -6,7 +6,7 @@ import ICAL from "ical.js";
 import { assert, until } from "../lib/check.mjs";
 import { visit } from "../lib/visit.mjs";
 import { say, shows } from "../workday/office.mjs";
-import { arrive, download, fillIn, join, press, setOption, setUp } from "./users.mjs";
+import { arrive, download, fillIn, join, press, setUp } from "./users.mjs";
 
 const YEAR = new Date().getFullYear() + 1;
 /** With summer time in either hemisphere, without any, and with changes that follow no yearly rule. */
@@ -80,7 +80,7 @@ async function knock(ctx) {
 }
 
 async function chat({ host, guest }) {
-  await setOption(guest, "#cues");
+  await press(guest, "#more", "#devices-open", "#cues", "#devices-close");
   await say(host, "question");
   await reads(guest, "question");
   await say(guest, "answer");

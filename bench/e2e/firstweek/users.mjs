@@ -57,7 +57,8 @@ export async function join(page) {
   return page;
 }
 
-export const setOption = (page, id) => press(page, "#more", "#devices-open", id, "#devices-close");
+/** Ticks a box in the menu of a device. */
+export const setOption = (page, device, id) => press(page, `#${device}-options`, id, `#${device}-options`);
 
 export async function download(page, selector) {
   await page.evaluate(() => { window.saved = ""; });

@@ -52,8 +52,12 @@ export class KeyboardUser {
     this.page.on("pageerror", (err) => findings.add(`uncaught: ${err.stack}`));
   }
 
+  /** Returns whether a narrow toolbar has moved a control to the More menu. */
+  #inMenu(selector) { return this.page.locator(`#more-menu:not(:popover-open) ${selector}`).count().then(Boolean); }
+
   /** Tabs to an element, and checks the focus at each stop. */
   async reach(selector) {
+    if (await this.#inMenu(selector)) await this.press("#more");
     const target = await this.page.waitForSelector(`${selector}:not([aria-disabled=true]):visible`);
     for (let i = 0; i < TAB_LIMIT; i++) {
       const { key, fault } = await target.evaluate(inspectFocus);

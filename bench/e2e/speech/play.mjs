@@ -33,8 +33,9 @@ async function play(ctx) {
   const enter = (name, region) => deployment.enter({ name, region, browser: "chromium", client: "page", context: { storageState: { cookies: [], origins } } });
   const speaker = await enter("speaker", "paris"), reader = await enter("reader", "lyon");
   await new AgentDispatchClient(nodes.paris.http, key.name, key.secret).createDispatch(ctx.room, "multi-user-transcriber");
-  await shows(reader.view.page, "#subtitles-toggle");
+  await shows(reader.view.page, "#transcribing", "transcribed"); // before that, the button would ask for a dispatch
   await reader.do(5, watchSubtitles);
+  await shows(reader.view.page, "#subtitles");
   const started = await speaker.do(5, startSpeaking);
   if (!engine) await fetch(`${speechServer}/?started=${started}`);
   await sleep(1000 * Number(seconds));

@@ -61,7 +61,11 @@ export function fakeBrowser(t) {
   const track = (kind) => ({
     kind, id: `${kind}-${tracks.length}`, label: microphones[0], enabled: true, readyState: "live",
     stop() { this.readyState = "ended"; },
-    getSettings() { return { deviceId: this.label, ...browser.upright && this.played ? { width: 360, height: 640 } : { width: 640, height: 360 } }; },
+    getSettings() {
+      const size = browser.upright && this.played ? { width: 360, height: 640 } : { width: 640, height: 360 };
+      return { deviceId: this.label, ...size, ...browser.settings };
+    },
+    async applyConstraints(constraints) { this.applied = constraints; },
   });
   async function capture(constraints) {
     const opened = Object.keys(browser.constraints = constraints).map(track);
@@ -69,7 +73,7 @@ export function fakeBrowser(t) {
     return new MediaStream(opened);
   }
   const mediaDevices = Object.assign(new EventTarget(), {
-    getUserMedia: capture, getDisplayMedia: capture, getSupportedConstraints: () => ({ restrictOwnAudio: true }),
+    getUserMedia: capture, getDisplayMedia: capture,
     enumerateDevices: async () => microphones.map((label) => ({ kind: "audioinput", deviceId: label, groupId: label, label })),
   });
 
@@ -114,7 +118,8 @@ export function fakeBrowser(t) {
 
   const createElement = () => browser.elements[browser.elements.push(new HTMLMediaElement()) - 1];
   for (const [name, value] of Object.entries({
-    MediaStream, HTMLMediaElement, AudioContext, RTCPeerConnection, WebSocket, RTCRtpSender: { getCapabilities() {} },
+    MediaStream, HTMLMediaElement, AudioContext, RTCPeerConnection, WebSocket,
+    RTCRtpSender: { getCapabilities() {} }, RTCRtpReceiver: { getCapabilities() {} },
     navigator: { mediaDevices }, addEventListener() {}, reportError(err) { throw err; },
     document: Object.assign(new EventTarget(), { createElement, body: { appendChild: (child) => child } }),
     sessionStorage: { getItem: (key) => stored.get(key), setItem: (key, value) => stored.set(key, value) },

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { MeetingClient, failoverOrder } from "../../../node/meet/page/api.js";
 import { strings as testStrings } from "../../../node/meet/page/diagnosis.js";
 import { strings } from "../../../node/meet/page/strings.js";
-import { cues, groupByCall } from "../../../node/meet/page/timeline.js";
+import { callKey, cues, groupByCall } from "../../../node/meet/page/timeline.js";
 import { strings as callStrings } from "../../../node/web/page/strings.js";
 
 globalThis.location = { origin: "https://a" };
@@ -72,6 +72,12 @@ test("the files of one call are grouped, also across a failover", () => {
   const items = [["next day", 86_400, 60], ["second part", 610, 300], ["transcript", 100, 20], ["first part", 0, 600]]
     .map(([id, start, length]) => ({ id, started: at(start), duration_s: length }));
   assert.deepEqual(groupByCall(items).map((group) => group.map(({ id }) => id)), [["next day"], ["first part", "transcript", "second part"]]);
+});
+
+test("a call keeps its key when its minutes become ready", () => {
+  const recording = { id: "recording", kind: "recording", started: "2026-12-31T10:00:20Z" };
+  const key = (started) => callKey(groupByCall([recording, { id: "minutes", kind: "minutes", started }])[0]);
+  assert.equal(key("2026-12-31T10:00:00Z"), key("2026-12-31T10:00:25Z"));
 });
 
 test("subtitles are shifted to the recording and escaped", () => {

@@ -128,9 +128,39 @@ for (const [agent, limit, layers] of [["chrome", 1080, 3], ["safari", undefined,
   test(`${agent}: a screen's size limit, layers and unfiltered audio`, async (t) => {
     const browser = start(t, agent), capture = { ...await open("screen", ""), width: 1920, height: 1080 }, { video, audio } = browser.constraints;
     assert.deepEqual([video.height?.max, describe(Source.SCREEN_SHARE, "", capture).encodings.length], [limit, layers]);
-    assert.deepEqual([audio.echoCancellation, audio.noiseSuppression, audio.autoGainControl], [false, false, false]);
+    assert.deepEqual([audio.noiseSuppression, audio.autoGainControl], [false, false]);
   });
 }
+
+for (const [settings, sent, echoCancellation] of [
+  [{ displaySurface: "browser", echoCancellation: true }, true, false],
+  [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: true }, true, false],
+  [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: false }, true, true],
+  [{ displaySurface: "monitor", echoCancellation: false, restrictOwnAudio: false }, false, undefined],
+]) {
+  test(`a screen's audio never contains the meeting: ${JSON.stringify(settings)}`, async (t) => {
+    const browser = Object.assign(start(t), { settings }), { audio, audioWithheld } = await open("screen", "");
+    assert.deepEqual([Boolean(audio), audioWithheld, browser.live("audio").length], [sent, !sent, Number(sent)]);
+    assert.equal(audio && (audio.applied ?? browser.constraints.audio).echoCancellation, echoCancellation);
+  });
+}
+
+test("a phone in the background keeps its microphone when a headset connects, and switches when it returns",
+  async (t) => {
+  const { browser } = await joinCall(t, "android"), labels = () => browser.live("audio").map(({ label }) => label);
+  await settle(browser.hide(true));
+  await settle(browser.plug(["headset", "built-in"]));
+  assert.deepEqual(labels(), ["built-in"]);
+  await settle(browser.hide(false));
+  assert.deepEqual(labels(), ["headset"]);
+});
+
+test("a page that believes it is offline tries the other nodes too", (t) => {
+  start(t);
+  const session = new Session({ bases: ["http://paris", "http://lyon"], regions: [], token: "", on: {} });
+  session.elsewhere({ kind: "offline" });
+  assert.equal(session.bases[0], "http://lyon");
+});
 
 for (const [agent, calls] of [["chrome", ["sink headset", "attach", "play"]], ["safari", ["attach", "play"]]]) {
   test(`${agent}: the speaker is selected before audio is attached, or not at all`, async (t) => {

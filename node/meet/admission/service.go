@@ -42,6 +42,7 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /join", s.join)
 	s.api.Meeting("POST /leave", s.leave)
 	s.api.Meeting("POST /test", s.testConnection)
+	s.api.Meeting("GET /test", s.testDownload)
 	s.api.Meeting("POST /admit", s.admit)
 	s.api.Meeting("POST /readmit", s.admit)
 	s.api.Meeting("POST /refuse", s.refuse)

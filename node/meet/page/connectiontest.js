@@ -17,6 +17,7 @@ extend(strings);
 
 /** In ms. After 10 s, a node pauses a camera that nobody watches. */
 const DURATION = 6000;
+const DOWNLOAD_TIMEOUT = 4000;
 const PATTERN = { width: 640, height: 360 }, FRAME_INTERVAL = 66, BLOCK = 20;
 
 /**
@@ -43,10 +44,11 @@ export async function testConnection(context, lobby) {
  * @param {Result} result
  * @param {import("/assets/browser/controller.js").Controller} controller
  */
-function report({ rtt = NaN, loss = NaN, bitrate = NaN, ...facts }, controller) {
+function report({ rtt = NaN, loss = NaN, bitrate = NaN, downlink = NaN, ...facts }, controller) {
   const device = (/** @type {"camera" | "microphone"} */ name) => controller.state.inputs[name].problem || (controller.device(name)?.label ?? "off");
   return Object.entries({
     time: new Date().toISOString(), ...facts, "RTT (ms)": Math.round(rtt), "uplink loss (%)": Math.round(1000 * loss) / 10, "sent (kbit/s)": Math.round(bitrate / 1000),
+    "download (kbit/s)": Math.round(downlink / 1000),
     camera: device("camera"), microphone: device("microphone"), browser: navigator.userAgent,
   }).filter(([, value]) => value || value === 0).map(([name, value]) => `${name}: ${value}`).join("\n");
 }
@@ -98,7 +100,9 @@ async function measure({ client }, lobby, signal) {
     });
     await sleep(DURATION, signal);
     const { protocol, rtt, up: { bitrate } } = session.stats.mine;
-    return { ...result, protocol, rtt, bitrate, loss: lossOf([...session.stats.sent?.values() ?? []]) };
+    const loss = lossOf([...session.stats.sent?.values() ?? []]);
+    session.close(true); // acknowledgements would queue behind the pattern
+    return { ...result, protocol, rtt, bitrate, loss, downlink: await measureDownlink(client).catch(() => undefined) };
   } catch (err) {
     return { ...result, failure: Object(err).kind ?? String(err) };
   } finally {
@@ -106,6 +110,24 @@ async function measure({ client }, lobby, signal) {
     clearInterval(timer);
     track.stop();
   }
+}
+
+/**
+ * Times a download from its first chunk on. It travels like the page and not like media, so it is an estimate.
+ * @param {import("./api.js").MeetingClient} client
+ * @returns {Promise<number | undefined>} in bit/s, unless all arrived at once
+ */
+async function measureDownlink(client) {
+  const response = await client.fetch("GET", `/m/api/meetings/${client.id}/test`), reader = response.body?.getReader();
+  if (!reader) return undefined;
+  const timer = setTimeout(() => reader.cancel(), DOWNLOAD_TIMEOUT);
+  await reader.read();
+  const start = performance.now();
+  let bytes = 0;
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) bytes += chunk.value.length;
+  clearTimeout(timer);
+  const took = performance.now() - start;
+  return bytes || took > DOWNLOAD_TIMEOUT / 2 ? 8000 * bytes / Math.max(took, 1) : undefined;
 }
 
 /** @param {{type: string, packetsLost?: number, packetsSent?: number}[]} rows of the sender's statistics */

@@ -8,10 +8,13 @@
  * @property {number} [rtt] in ms
  * @property {number} [loss] of the packets sent, from 0 to 1
  * @property {number} [bitrate] sent, in bit/s
+ * @property {number} [downlink] in bit/s
  */
 
 /** A camera's lowest layer and a microphone, in bit/s. */
 const MIN_BITRATE = 200_000;
+/** A few small tiles and a shared screen, in bit/s. */
+const MIN_DOWNLINK = 600_000;
 /** From these values, the call's indicator shows a connection as fair. */
 const LOSS_LIMIT = 0.02, RTT_LIMIT = 250;
 
@@ -19,9 +22,12 @@ const LOSS_LIMIT = 0.02, RTT_LIMIT = 250;
  * @param {Measurements} measurements
  * @returns {{verdict: "good" | "fair" | "failed", findings: string[]}}
  */
-export function diagnose({ failure, protocol, rtt = 0, loss = 0, bitrate = 0 }) {
+export function diagnose({ failure, protocol, rtt = 0, loss = 0, bitrate = 0, downlink = Infinity }) {
   if (failure) return { verdict: "failed", findings: [{ media: "media", blocked: "socket", silent: "socket", noWebRTC: "browser" }[failure] ?? "server"] };
-  const faults = { relayed: protocol !== "udp", loss: loss >= LOSS_LIMIT, latency: rtt >= RTT_LIMIT, slow: !(bitrate >= MIN_BITRATE) };
+  const faults = {
+    relayed: protocol !== "udp", loss: loss >= LOSS_LIMIT, latency: rtt >= RTT_LIMIT, slow: !(bitrate >= MIN_BITRATE),
+    downlink: downlink < MIN_DOWNLINK,
+  };
   const findings = Object.entries(faults).filter(([, found]) => found).map(([name]) => name);
   return { verdict: findings.length ? "fair" : "good", findings };
 }
@@ -40,6 +46,7 @@ export const strings = {
     finding_relayed: "Audio and video take a detour, which can delay them. Ask your help desk to allow UDP to the media addresses in the report.",
     finding_loss: "Your connection loses packets. Use a cable, or move closer to the Wi-Fi.",
     finding_latency: "The server is slow to reach. If you use a VPN, ask your help desk to route the media addresses outside it.",
+    finding_downlink: "Little video can be received. Pause downloads, or choose “Audio and screens only” under More.",
     finding_slow: "Little video could be sent. Pause uploads and close other applications, or join with your camera off.",
   },
   fr: {
@@ -55,6 +62,8 @@ export const strings = {
     finding_relayed: "Le son et la vidéo font un détour, ce qui peut les retarder. Demandez à l’assistance d’autoriser UDP vers les adresses média du rapport.",
     finding_loss: "Votre connexion perd des paquets. Utilisez un câble, ou rapprochez-vous du Wi-Fi.",
     finding_latency: "Le serveur est long à atteindre. Si vous utilisez un VPN, demandez à l’assistance d’en exclure les adresses média.",
+    finding_downlink:
+      "Peu de vidéo peut être reçue. Suspendez vos téléchargements, ou masquez les caméras dans le menu Plus.",
     finding_slow: "Peu de vidéo a pu être envoyée. Suspendez vos envois et fermez d’autres applications, ou participez sans caméra.",
   },
 };

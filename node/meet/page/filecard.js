@@ -53,7 +53,8 @@ export class FileCard {
       ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
       : kind === "recording" ? this.#player() : this.#document(editions, expanded);
     const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
-    const formats = [...shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [], ...shown.formats ?? []];
+    const formats = [...shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [],
+      ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
       content, this.#feedback.root,
@@ -150,13 +151,16 @@ export class FileCard {
     const editor = kind === "minutes" ? editMinutes : editTranscript;
     const edit = async () => editor(await this.#json(), (correction) => post("edit", correction, "changesSaved"));
     const rewrite = async () => {
-      if (await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"))) await post("rewrite", {}, "rewriting");
+      if (await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"))) await post("rewrite", {},
+        "rewriting");
     };
     return box("row",
       this.#feedback.button(t(`edit_${kind}`), { className: "edit tonal small" }, edit),
-      status !== "approved" && this.#feedback.button(t(`approve_${kind}`), { className: "approve tonal small", icon: "done" },
+      status !== "approved" && this.#feedback.button(t(`approve_${kind}`),
+        { className: "approve tonal small", icon: "done" },
         () => post("approve", {}, "approvedNow")),
-      kind === "minutes" && session.minutes && this.#feedback.button(t("rewrite"), { className: "rewrite small" }, rewrite));
+      kind === "minutes" && session.minutes &&
+        this.#feedback.button(t("rewrite"), { className: "rewrite small" }, rewrite));
   }
 
   /**
@@ -180,7 +184,8 @@ export class FileCard {
   #reader(item, label, open) {
     const text = element("div", { className: "reader", tabIndex: 0, role: "group", ariaLabel: t(`kind_${item.kind}`) });
     const details = element("details", { open }, element("summary", {}, label), text);
-    const show = async () => text.append((item.kind === "minutes" ? minutesText : transcriptText)(await this.#json(item)));
+    const layout = item.kind === "minutes" ? minutesText : transcriptText;
+    const show = async () => text.append(layout(await this.#json(item)));
     details.addEventListener("toggle", () => {
       if (details.open && !text.hasChildNodes()) this.#feedback.run(text, show);
     });

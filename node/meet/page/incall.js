@@ -5,6 +5,7 @@ import { byId, fold } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
+import { reachable } from "/assets/toolbar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { HostPanel } from "./hostpanel.js";
@@ -70,9 +71,9 @@ export class InCall {
       feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
 
     this.#interruption = new InterruptionAlert(() => chime(call.controller));
-    this.#mount("bar-extra", this.#interruption.root);
+    this.#mount("cards-extra", this.#interruption.root);
     this.#mount("people-extra", this.#moderation);
-    this.#mount("bar-extra", this.#waitingRoom.alert);
+    this.#mount("cards-extra", this.#waitingRoom.alert);
     this.#mount("tools-extra", this.#panel.toggle);
     this.#mount("meeting", this.#panel.root);
     this.#mount("more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
@@ -133,7 +134,8 @@ export class InCall {
       this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);
       this.#removals.draw(this.#state.removed ?? []);
       this.#panel.draw(this.#state, recording, transcription);
-    }, () => byId(byId("people").hidden ? "people-toggle" : "people-search"));
+    }, () => reachable(byId("people").hidden ? "people-toggle" : "people-search"));
+    this.#call.grid.floating.draw(); // it mirrors the knock
   }
 
   /**

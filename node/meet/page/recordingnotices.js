@@ -2,6 +2,7 @@
 // Tells visitors of a recording before they join, and hosts of a recording that has stopped by itself.
 import { byId, element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
+import { showCard } from "/assets/notices.js";
 import { notices } from "/assets/privacy.js";
 import { put } from "/assets/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
@@ -29,21 +30,32 @@ export function joinNotice({ client, meeting, signal }) {
 
 /** Stays until it is dismissed or a recording starts, because a host who is presenting looks at another window. */
 export class InterruptionAlert {
-  root = element("div", { id: "recording-interrupted", className: "alert row", role: "alert" });
+  #text = element("p", { id: "recording-interrupted", role: "alert" });
+  #dismiss = button(t("dismiss"), { className: "small" }, () => this.#show(false));
+  root = element("div", { className: "note" }, this.#text, this.#dismiss);
   /** @type {string | undefined} */
   #known;
   #ring;
 
   /** @param {() => void} ring */
-  constructor(ring) { this.#ring = ring; }
+  constructor(ring) {
+    this.#ring = ring;
+    this.#show(false);
+  }
 
   /** @param {string} id of the interrupted recording, or "". One that ended before this call is not reported. */
   update(id) {
-    if (!id) this.root.replaceChildren();
+    if (!id) this.#show(false);
     else if (this.#known !== undefined && id !== this.#known) {
-      this.root.replaceChildren(t("recordingInterrupted"), button(t("dismiss"), { className: "small" }, () => this.root.replaceChildren()));
+      this.#show(true);
       this.#ring();
     }
     this.#known = id;
+  }
+
+  /** @param {boolean} shown */
+  #show(shown) {
+    showCard(this.#text, shown ? t("recordingInterrupted") : "", "act");
+    this.#dismiss.hidden = !shown;
   }
 }

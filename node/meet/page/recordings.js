@@ -10,7 +10,7 @@ import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
 import { offerKey, shareControl, sharesOf } from "./sharing.js";
-import { groupByCall } from "./timeline.js";
+import { callKey, groupByCall } from "./timeline.js";
 import { KeyedList, box, heading, hint, keepingFocus } from "./widgets.js";
 
 /** @import { Item } from "./timeline.js" */
@@ -46,7 +46,7 @@ export async function showRecordings(context) {
     // An edition belongs to the call of its original.
     const groups = groupByCall(items.filter((item) => !item.edition))
       .map((group) => [...group, ...items.filter(({ original }) => group.some(({ id }) => id === original))]);
-    calls.update(groups, (group) => group[0].started, callSection).forEach((section, i) => {
+    calls.update(groups, callKey, callSection).forEach((section, i) => {
       /** @type {(list: KeyedList<FileCard>, kinds: string[]) => FileCard[]} */
       const fill = (list, kinds) => {
         const originals = kinds.flatMap((kind) => groups[i].filter((item) => item.kind === kind && !item.edition));

@@ -42,6 +42,12 @@ export function groupByCall(items) {
   return groups.reverse();
 }
 
+/**
+ * Identifies a call while its documents are written, which changes their start times. A new key would stop the player.
+ * @param {Item[]} group
+ */
+export const callKey = (group) => (group.find(({ kind }) => kind === "recording") ?? group[0]).id;
+
 /** @param {Segment} segment */
 export const speakerOf = ({ name, speaker }) => (speaker ? `${name} (${speaker})` : name);
 

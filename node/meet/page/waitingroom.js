@@ -2,11 +2,15 @@
 // The hosts' view of the waiting room.
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
+import { showCard } from "/assets/notices.js";
 import { put } from "/assets/tile.js";
 import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.js";
 
 /** @typedef {"guest" | "user" | "phone"} Role */
 /** @typedef {{id: string, name: string, role: Role, external?: boolean, held?: boolean}} Visitor */
+
+/** @param {Visitor} visitor */
+const labelOf = ({ role, external, held }) => `visitor_${held ? "held" : external ? "external" : role}`;
 
 export class WaitingRoom {
   #command;
@@ -17,7 +21,10 @@ export class WaitingRoom {
   /** @type {Visitor[]} */
   #visitors = [];
   #title = heading("h3", "");
-  #announcement = element("span", { className: "quiet", role: "status" });
+  #announcement = element("p", { role: "status" });
+  /** @type {Visitor | undefined} the one whom the notice names */
+  #named;
+  #admit;
   #list = new KeyedList(element("ul", { id: "waiting-list", role: "list" }), this.#title);
 
   /**
@@ -30,9 +37,16 @@ export class WaitingRoom {
     this.#chime = chime;
     this.#command = command;
     this.#feedback = feedback;
-    this.#open = button("", { id: "waiting-open", className: "small", icon: "clock" }, () => {
+    this.#open = button(t("waitingList"), { id: "waiting-open", className: "small" }, () => {
       reveal();
       this.#title.focus();
+    });
+    this.#admit = button(t("admit"), { id: "waiting-admit", className: "primary small" }, () => {
+      const ids = this.#named ? [this.#named.id] : [];
+      feedback.run(this.#admit, () => command("/admit", { ids }).catch((err) => {
+        reveal(); // the error appears in the panel
+        throw err;
+      }));
     });
     // "All" means those on screen, not somebody who has arrived since the last poll, or who was sent out on purpose.
     const all = () => ({ ids: this.#visitors.filter(({ held }) => !held).map(({ id }) => id) });
@@ -41,7 +55,7 @@ export class WaitingRoom {
       feedback.button(t("refuseAll"), { id: "refuse-all", className: "small" }, () => command("/refuse", all())));
     this.root = box("waiting-room stack tight", this.#title, this.#bulk, this.#list.root);
     /** Draws attention to the waiting room while the panel is closed. */
-    this.alert = box("waiting-alert", this.#open, this.#announcement);
+    this.alert = box("note", this.#announcement, this.#admit, this.#open);
   }
 
   /** @param {Visitor[]} visitors */
@@ -52,21 +66,28 @@ export class WaitingRoom {
     this.#visitors = visitors;
     this.root.hidden = this.#open.hidden = n === 0;
     put(this.#title, t("waitingRoomCount", { n }));
-    put(this.#open.lastElementChild, t("waitingCount", { n }));
-    put(this.#announcement, n > 1 ? t("severalWaiting", { n }) : n ? t("oneWaiting", { name: visitors[0].name }) : "");
+    // Somebody who was sent out on purpose is only brought back from the list.
+    this.#named = visitors.find(({ held }) => !held);
+    const { name = "" } = this.#named ?? {}, who = this.#named && `${name} (${t(labelOf(this.#named))})`;
+    const text = who ? t(n > 1 ? "namedAndOthersWaiting" : "oneWaiting",
+      { name: who, n: n - 1 }) : t("waitingRoomCount", { n });
+    showCard(this.#announcement, n ? text : "", "info");
+    this.#admit.hidden = !this.#named;
+    this.#admit.ariaLabel = t("actionOn", { action: t("admit"), name });
     keepingFocus(() => { this.#bulk.hidden = visitors.filter(({ held }) => !held).length < 2; }, () => this.#title);
     this.#list.update(visitors, ({ id, name, held }) => `${id} ${name} ${held}`,
       (visitor) => ({ root: this.#row(visitor) }));
   }
 
   /** @param {Visitor} visitor */
-  #row({ id, name, role, external, held }) {
+  #row(visitor) {
+    const { id, name, held } = visitor;
     /** @type {(verb: string, label: string, style: string) => HTMLElement} */
     const decision = (verb, label, style) => this.#feedback.button(t(label),
       { className: `${verb} ${style} small`, ariaLabel: t("actionOn", { action: t(label), name }) },
       () => this.#command(`/${verb}`, { ids: [id] }));
     return element("li", { className: "row spread" },
-      box("lines", element("strong", {}, name), hint(t(`visitor_${held ? "held" : external ? "external" : role}`))),
+      box("lines", element("strong", {}, name), hint(t(labelOf(visitor)))),
       box("row", decision("admit", held ? "bringBack" : "admit", "primary"),
         decision("refuse", held ? "remove" : "refuse", "plain")));
   }

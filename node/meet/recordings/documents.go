@@ -41,7 +41,9 @@ func draftOf(f *filespb.File, e files.Edition, extension string) files.Draft {
 }
 
 // withText calls use with the document in a JSON file.
-func (s *Routes) withText(ctx context.Context, f *filespb.File, who Readers, use func(context.Context, text) error) error {
+func (s *Routes) withText(ctx context.Context, f *filespb.File, who Readers,
+	use func(context.Context, text) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
 	defer cancel()
 	select {

@@ -46,6 +46,7 @@ var rules = map[string]Audience{
 	"POST ~/open":    Invitees,
 	"POST ~/join":    Invitees, // Decide then says whether the caller enters
 	"POST ~/leave":   Invitees,
+	"GET ~/test":     Invitees,
 	"POST ~/test":    Invitees,
 	"GET ~/notices":  Invitees,
 	"GET ~/calendar": Invitees,

@@ -13,7 +13,8 @@ func TestJoinedUtterancesGetTheirOwnWords(t *testing.T) {
 		want     []string
 	}{
 		"by timestamps": {
-			`{"text":"un deux trois quatre cinq six sept","segments":[{"start":0,"end":1,"text":"un deux trois quatre cinq"},
+			`{"text":"un deux trois quatre cinq six sept","segments":[
+			{"start":0,"end":1,"text":"un deux trois quatre cinq"},
 			{"start":4.3,"end":5.2,"text":"six sept"}]}`,
 			[]string{"un deux trois quatre cinq", "", "six sept"},
 		},
@@ -23,7 +24,8 @@ func TestJoinedUtterancesGetTheirOwnWords(t *testing.T) {
 		},
 		"nothing": {`{"text":""}`, []string{"", "", ""}},
 	} {
-		j := Join([][]int16{make([]int16, whisperRate), make([]int16, 2*whisperRate), make([]int16, whisperRate)}, whisperRate)
+		j := Join([][]int16{make([]int16, whisperRate), make([]int16, 2*whisperRate), make([]int16, whisperRate)},
+			whisperRate)
 		client := connect(t, Options{}, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, c.response) })
 		result, err := client.Transcribe(t.Context(), Request{Audio: Whole(j.PCM)})
 		var got []string

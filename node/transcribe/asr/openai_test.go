@@ -74,7 +74,10 @@ func TestOpenAI(t *testing.T) {
 			"", "  diarized_json",
 			`{"text":"all","segments":[{"speaker":"A","start":-1,"end":0.1,"text":"Hi."},{"speaker":"A","start":0.1,"end":0.25,"text":"Ready?"},
 			{"speaker":"C","text":"(coughs)"},{"speaker":"B","start":0.5,"end":1e99,"text":"Yes."}]}`,
-			Result{Language: "", Segments: []Segment{{0, 250 * ms, "A", "Hi. Ready?"}, {500 * ms, time.Second, "B", "Yes."}}},
+			Result{Language: "", Segments: []Segment{
+				{0, 250 * ms, "A", "Hi. Ready?"},
+				{500 * ms, time.Second, "B", "Yes."},
+			}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -107,7 +110,8 @@ func TestServerWithoutVerboseJSON(t *testing.T) {
 		}
 		io.WriteString(w, `{"text":""}`)
 	})
-	if err := errors.Join(check(t.Context(), c), check(t.Context(), c)); err != nil || !slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
+	if err := errors.Join(check(t.Context(), c), check(t.Context(), c)); err != nil ||
+		!slices.Equal(formats, []string{"verbose_json", "json", "json"}) {
 		t.Errorf("requested %v: %v", formats, err)
 	}
 }

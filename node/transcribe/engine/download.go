@@ -68,7 +68,7 @@ func (p pin) fetch(ctx context.Context, client *http.Client, dir string, done *p
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stall := time.AfterFunc(stallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
+	stall := critical.AfterFunc(stallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url, nil)
 	if err != nil {
@@ -111,7 +111,8 @@ func (p pin) verify(dir string) error {
 		return err
 	}
 	if hex.EncodeToString(hash.Sum(nil)) != p.sha256 {
-		return fmt.Errorf("%s is damaged or was altered: its SHA-256 is not %s; download it again", file.Name(), p.sha256)
+		return fmt.Errorf("%s is damaged or was altered: its SHA-256 is not %s; download it again", file.Name(),
+			p.sha256)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func Find(setting string) string {
 		dirs = []string{DefaultDir(), systemDir}
 	}
 	for _, dir := range dirs {
-		if _, err := os.Stat(filepath.Join(dir, currentDir)); err == nil && setting != "none" {
+		if _, err := os.Stat(filepath.Join(dir, currentDir)); err == nil {
 			return dir
 		}
 	}
@@ -100,7 +100,10 @@ func Install(ctx context.Context, out io.Writer, from, dir string) error {
 // findPython returns an interpreter for which there are pinned wheels.
 func findPython(ctx context.Context) (path, version string, err error) {
 	const describe = `import os, sys; print("%d.%d" % sys.version_info[:2], os.path.realpath(sys.executable))`
-	for _, name := range []string{"/usr/bin/python3", "python3", "python3.14", "python3.13", "python3.12", "python3.11"} {
+	for _, name := range []string{
+		"/usr/bin/python3", "python3", "python3.14", "python3.13", "python3.12",
+		"python3.11",
+	} {
 		text, err := exec.CommandContext(ctx, name, "-I", "-c", describe).Output()
 		version, path, _ = strings.Cut(strings.TrimSpace(string(text)), " ")
 		if _, unsupported := pinsFor("linux/amd64", version); err == nil && version != "" && unsupported == nil {
@@ -116,7 +119,8 @@ func build(ctx context.Context, python string, pins []pin, from, to string) erro
 	own, _ := fs.Sub(scripts, "python") // the name is valid
 	tokens, err := os.ReadFile(filepath.Join(from, "tokenizer.json"))
 	err = errors.Join(err, os.MkdirAll(model, 0o755), os.CopyFS(library, own),
-		os.Symlink(python, filepath.Join(to, pythonLink)), os.WriteFile(filepath.Join(model, "tokenizer.json"), tokens, 0o644))
+		os.Symlink(python, filepath.Join(to, pythonLink)),
+		os.WriteFile(filepath.Join(model, "tokenizer.json"), tokens, 0o644))
 	for _, p := range pins {
 		if err == nil && strings.HasSuffix(p.name(), ".whl") {
 			err = unzip(filepath.Join(from, p.name()), library)

@@ -32,12 +32,14 @@ func pinsFor(platform, python string) (pins []pin, err error) {
 		if _, err := fmt.Sscan(line, &system, &versions, &p.size, &p.sha256, &p.url); err != nil {
 			continue // a comment
 		}
-		if system == "any" || system == platform && (python == "" || slices.Contains(strings.Split(versions, ","), python)) {
+		if system == "any" || system == platform &&
+			(python == "" || slices.Contains(strings.Split(versions, ","), python)) {
 			pins, supported = append(pins, p), supported || system == platform
 		}
 	}
 	if !supported {
-		return nil, fmt.Errorf("the speech engine is not available for %s; set transcribe.url to a speech server", platform)
+		return nil, fmt.Errorf("the speech engine is not available for %s; set transcribe.url to a speech server",
+			platform)
 	}
 	return pins, nil
 }

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maille/relay/fault"
 )
 
 const (
@@ -24,6 +26,9 @@ const (
 	// answerTimeout is how long the worker may take to load the model or to answer, on a machine that media keeps busy.
 	answerTimeout = 3 * time.Minute
 )
+
+// critical runs the timers. They only cancel a context, so a panic would be a fault of the runtime.
+var critical *fault.Unit
 
 // command prepares a script of the installation in dir. It has the lowest CPU priority, so that it cannot delay media,
 // and none of the node's environment, which can hold keys.
@@ -79,7 +84,7 @@ func (w *worker) transcribe(pcm []byte, language string) ([]Word, error) {
 }
 
 func (w *worker) exchange(request []byte) (words []Word, err error) {
-	defer time.AfterFunc(answerTimeout, w.kill).Stop()
+	defer critical.AfterFunc(answerTimeout, w.kill).Stop()
 	_, _ = w.input.Write(request) // if it fails, so does the read
 	line, err := w.output.ReadBytes('\n')
 	if err != nil || json.Unmarshal(line, &words) != nil {

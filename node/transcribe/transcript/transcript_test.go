@@ -59,7 +59,8 @@ func TestFormats(t *testing.T) {
 
 **bob** (01:01:30) : *(passage non transcrit)*
 `
-	if diff := cmp.Diff(want, string(d.WebVTT())+string(d.Layout(document.Meeting{Title: "Budget"}).Markdown())); diff != "" {
+	got := string(d.WebVTT()) + string(d.Layout(document.Meeting{Title: "Budget"}).Markdown())
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -70,7 +71,8 @@ func TestTextStaysText(t *testing.T) {
 	if vtt := string(d.WebVTT()); strings.Count(vtt, "<") != 2 || strings.Count(vtt, "-->") != 2 || strings.Count(vtt, "\n\n") != 2 {
 		t.Error(vtt)
 	}
-	if md := string(d.Layout(document.Meeting{Title: markup}).Markdown()); strings.Contains(md, "<b>") || strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
+	if md := string(d.Layout(document.Meeting{Title: markup}).Markdown()); strings.Contains(md, "<b>") ||
+		strings.Contains(md, "[x]") || strings.Contains(md, "\n#") {
 		t.Error(md)
 	}
 }

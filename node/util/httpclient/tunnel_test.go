@@ -13,7 +13,8 @@ import (
 func TestTunnelKeepsTheUpgradeHeader(t *testing.T) {
 	t.Setenv("NO_PROXY", "none.test")
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodConnect || r.Host != "speech.test:80" || r.Header.Get("Proxy-Authorization") != "Basic YTpi" {
+		if r.Method != http.MethodConnect || r.Host != "speech.test:80" ||
+			r.Header.Get("Proxy-Authorization") != "Basic YTpi" {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
@@ -30,7 +31,10 @@ func TestTunnelKeepsTheUpgradeHeader(t *testing.T) {
 	}
 	request, _ := http.NewRequest(http.MethodGet, "http://speech.test/", nil)
 	request.Header.Set("Upgrade", "websocket")
-	response, err := New(Options{Dial: dial, Proxy: Through("http://a:b@proxy.test"), NoKeepAlive: true}.Tunnelled()).Do(request)
+	response, err := New(Options{
+		Dial: dial, Proxy: Through("http://a:b@proxy.test"),
+		NoKeepAlive: true,
+	}.Tunnelled()).Do(request)
 	if err != nil || response.StatusCode != http.StatusNoContent {
 		t.Fatalf("%v, %v", response, err)
 	}

@@ -15,20 +15,42 @@ const Dir = "node/web/effects/libraries"
 type Library struct {
 	Name, Version string
 	SHA256        string // of the tarball
-	// Files are the paths in the package that the page loads. Their base names are unique.
+	// Files are the paths in the package that the page loads. Their ServedNames are unique.
 	Files []string
+	// Main, unless empty, is the name under which the package's index.js is served.
+	Main string
+	// Imports maps the packages that Main imports to their Main. A browser cannot resolve a package's name.
+	Imports map[string]string
+}
+
+// ServedName returns the name by which the page loads one of l.Files.
+func (l Library) ServedName(file string) string {
+	if l.Main != "" && path.Base(file) == "index.js" {
+		return l.Main
+	}
+	return path.Base(file)
 }
 
 // Libraries has only the builds for WebAssembly SIMD, which every supported browser has.
 var Libraries = []Library{
 	{
-		// Its successor, tasks-vision, has no model in the package and sends metrics to Google.
+		Name: "@litertjs/core", Version: "2.5.3",
+		SHA256: "a97660833e9e7e1063c95e12016718881240b14f7438728a2f62785e912d30fd",
+		Files: []string{
+			"dist/index.js", "wasm/litert_wasm_compat_internal.js", "wasm/litert_wasm_compat_internal.wasm",
+		},
+		Main: "litert.js", Imports: map[string]string{"@litertjs/wasm-utils": "litert-utils.js"},
+	},
+	{
+		Name: "@litertjs/wasm-utils", Version: "2.5.3",
+		SHA256: "ce2a1f8379c067be49e59752e5a7f40db6be09f6e497f0f11e59f17b515366a7",
+		Files:  []string{"dist/index.js"}, Main: "litert-utils.js",
+	},
+	{
+		// Only its model is used. Its successor, tasks-vision, contains no model and sends metrics to Google.
 		Name: "@mediapipe/selfie_segmentation", Version: "0.1.1675465747",
 		SHA256: "7767b33eaa68990ee06c28bbb89f39a13a47ebb07ff0f1fd4947d9e817bb9bf9",
-		Files: []string{
-			"selfie_segmentation.js", "selfie_segmentation.binarypb", "selfie_segmentation_landscape.tflite",
-			"selfie_segmentation_solution_simd_wasm_bin.js", "selfie_segmentation_solution_simd_wasm_bin.wasm",
-		},
+		Files:  []string{"selfie_segmentation_landscape.tflite"},
 	},
 	{
 		Name: "@sapphi-red/web-noise-suppressor", Version: "0.4.1",
@@ -38,16 +60,19 @@ var Libraries = []Library{
 }
 
 // StoredName returns the name in Dir of one of l.Files. A build therefore ignores the files of another version.
-func (l Library) StoredName(file string) string { return l.SHA256[:8] + "-" + path.Base(file) + ".gz" }
+func (l Library) StoredName(file string) string {
+	return l.SHA256[:8] + "-" + l.ServedName(file) + ".gz"
+}
 
 //go:embed libraries
 var embedded embed.FS
 
-// Open returns the gzipped file with a base name. The file is an io.ReadSeeker, and its own name changes with its content.
+// Open returns the gzipped file with a ServedName. The file is an io.ReadSeeker, and its own name changes with its
+// content.
 func Open(name string) (fs.File, error) {
 	for _, l := range Libraries {
 		for _, file := range l.Files {
-			if path.Base(file) == name {
+			if l.ServedName(file) == name {
 				return embedded.Open("libraries/" + l.StoredName(file))
 			}
 		}

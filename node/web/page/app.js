@@ -1,4 +1,5 @@
 // Starts the page: reads the room from the URL, shows the form, then the meeting.
+import { tabMemory } from "./browser/storage.js";
 import { prepare } from "./call.js";
 import { Refused } from "./socket.js";
 
@@ -34,16 +35,11 @@ async function token({ room, name, region, token: given }) {
   return (await response.json()).token;
 }
 
-// saved keeps the token of each room for this tab, because a join removes it from the URL and a reload needs it.
-const saved = {
-  get(room) { try { return sessionStorage.getItem(`maille.token.${room}`) || ""; } catch { return ""; } },
-  set(room, value) { try { sessionStorage.setItem(`maille.token.${room}`, value); } catch { /* storage is disabled */ } },
-};
-
+// The tab keeps the token of each room, because a join removes it from the URL and a reload needs it.
 async function admit(choice) {
   const path = `/#${new URLSearchParams({ room: choice.room })}`;
   history.replaceState(null, "", path);
-  saved.set(choice.room, choice.token);
+  tabMemory.set(`token.${choice.room}`, choice.token);
   const renew = dev && !choice.token ? async () => ({ token: await token(choice) }) : undefined;
   // Outside development mode, a link without a token admits nobody.
   return { token: await token(choice), renew, invitation: dev ? location.origin + path : "" };
@@ -56,7 +52,8 @@ async function startSubtitles({ session }) {
 }
 
 const wish = fromURL();
-const extension = { wish: { ...wish, token: wish.token || saved.get(wish.room) }, needsToken: !dev && !wish.token, admit };
+const extension = { wish: { ...wish, token: wish.token || tabMemory.get(`token.${wish.room}`) || "" },
+  needsToken: !dev && !wish.token, admit };
 if ("subtitles" in document.documentElement.dataset) extension.startSubtitles = startSubtitles;
 else if (dev) extension.startSubtitles = () => Promise.reject(new Refused("subtitlesMissing"));
 if (home && !dev && !wish.room && !wish.token) {

@@ -5,11 +5,13 @@ import { memory } from "./names.js";
 import { reactions, reactionKeys } from "./floor.js";
 import { chime } from "./cues.js";
 import { Choosers } from "./devices.js";
+import { connectDeviceMenus } from "./devicemenus.js";
 import { mayPublish } from "./roster.js";
 import { platform } from "./browser/platform.js";
 import { fold } from "./dom.js";
 import { buttonFor, shortcutNames } from "./shortcuts.js";
 import { put } from "./tile.js";
+import { Toolbar } from "./toolbar.js";
 import { listens, partOf } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
@@ -44,6 +46,8 @@ export class Controls {
       event.preventDefault(); // the URL's fragment names the room
       document.querySelector(".tools button:not([hidden])").focus();
     });
+    this.toolbar = new Toolbar(gone);
+    connectDeviceMenus(controller, gone);
     on($("devices-close"), "click", () => $("devices").close());
     on($("devices-chime"), "click", () => chime(controller));
     $("shortcuts").checked = memory.get("shortcuts") === "on";
@@ -94,10 +98,12 @@ export class Controls {
     $("react").hidden = !may.talk && partOf(self) !== "audience";
     $("microphone").hidden = $("camera").hidden = listens(self);
     $("screen").hidden = listens(self) || !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);
+    $("camera-options").hidden = listens(self); // the audience keeps the other menu, for its speaker
+    this.toolbar.arrange();
   }
 
   close() {
-    for (const id of ["react-menu", "more-menu"]) fold($(id));
+    for (const id of ["react-menu", "more-menu", "microphone-menu", "camera-menu"]) fold($(id));
     $("devices").close();
   }
 }

@@ -9,12 +9,26 @@ const TILE_LIMIT = 4;
 /** @type {{requestWindow: (size: object) => Promise<Window>} | undefined} Safari has none, and floats a single video */
 const documents = Reflect.get(globalThis, "documentPictureInPicture");
 
+/** @param {HTMLElement} button of the page */
+function copyOf(button) {
+  const onclick = () => {
+    button.click();
+    if (document.querySelector("dialog[open]")) window.focus(); // it has a question, as for the last host who leaves
+  };
+  return element("button", { id: button.id, className: button.className, onclick }, button.textContent);
+}
+
 export class FloatingWindow {
   /** @type {Window | undefined} */
   #window;
   #figures = Array.from({ length: TILE_LIMIT }, () => ({ root: element("figure"), video: element("video", { muted: true }), name: element("figcaption") }));
   #status = element("p");
-  #buttons = ["microphone", "camera"].map((id) => element("button", { id, onclick: () => byId(id).click() }));
+  #privacy = element("p", { id: "privacy" });
+  /** Copies of the buttons that a notice marks as its answer, such as Admit. */
+  #answers = element("div", { className: "answers" });
+  #buttons = ["microphone", "camera", "leave"].map((id) => copyOf(byId(id)));
+  /** @type {WeakMap<Element, HTMLButtonElement>} */
+  #copies = new WeakMap();
   /** @type {Element[]} the tiles of the grid that are shown */
   #shown = [];
   #redraw;
@@ -44,7 +58,8 @@ export class FloatingWindow {
     page.documentElement.lang = language;
     page.title = document.title;
     page.head.append(...["style", "floating"].map((name) => element("link", { rel: "stylesheet", href: `${location.origin}/assets/${name}.css` })));
-    page.body.append(element("main", {}, ...this.#figures.map(({ root }) => root)), element("footer", {}, this.#status, ...this.#buttons));
+    page.body.append(element("main", {}, ...this.#figures.map(({ root }) => root)),
+      element("footer", {}, this.#privacy, this.#status, this.#answers, ...this.#buttons));
     this.#window.addEventListener("pagehide", () => {
       this.#window = undefined;
       for (const { video } of this.#figures) showVideo(video, null);
@@ -69,7 +84,18 @@ export class FloatingWindow {
       showVideo(video, stream instanceof MediaStream ? stream.getTracks()[0] : null);
       put(name, tile?.querySelector(".who")?.textContent ?? "");
     });
-    put(this.#status, ["banner", "problems", "hands", "notice"].map((id) => byId(id).textContent).join(" ").trim());
+    const texts = (/** @type {string} */ selector) =>
+      [...document.querySelectorAll(selector)].map((part) => part.textContent).join(" ").trim();
+    put(this.#privacy, texts("#recording, #transcribing"));
+    put(this.#status, texts(".note > p, #hands, #notice > :not(.quiet)"));
+    const answers = [...document.querySelectorAll(".note > .primary:not([hidden])")].map((button) => {
+      const copy = this.#copies.get(button) ?? copyOf(/** @type {HTMLElement} */ (button));
+      this.#copies.set(button, copy);
+      return copy;
+    });
+    if (answers.length !== this.#answers.childElementCount || answers.some((copy) => !copy.parentElement)) {
+      this.#answers.replaceChildren(...answers);
+    }
     for (const button of this.#buttons) {
       put(button, byId(button.id).textContent);
       button.className = byId(button.id).className;

@@ -3,10 +3,12 @@ import { t } from "./i18n.js";
 import { setChildren } from "./dom.js";
 import { Source } from "./messages.js";
 import { microphoneOff, pictures, track } from "./roster.js";
+import { tabMemory } from "./browser/storage.js";
 import { Seating } from "./seating.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
+import { arrangePair, partnerOf } from "./pair.js";
 import { Tile, put } from "./tile.js";
 import { Presentation } from "./presentation.js";
 import { FloatingWindow } from "./floating.js";
@@ -30,7 +32,7 @@ export class Grid {
     this.spotlight = new Spotlight();
     this.view = memory.get("view") === "speaker" ? "speaker" : "grid";
     this.pinned = "";
-    this.lowBandwidth = false; // receives no cameras
+    this.lowBandwidth = tabMemory.get("low-bandwidth") === "on"; // receives no cameras
     this.presentation = new Presentation(redraw, gone);
     this.floating = new FloatingWindow(redraw, gone);
     const sizes = new ResizeObserver(redraw);
@@ -65,11 +67,14 @@ export class Grid {
       pictures(person).map((picture) => [picture.key, { ...picture, person, mine: person.identity === roster.me }])));
     if (!this.pictures.has(this.pinned)) this.pinned = "";
     const speaker = this.spotlight.follow(people.filter((p) => p.identity !== roster.me), now);
-    const stage = large([...this.pictures.values()], { pinned: this.pinned, view: this.view, speaker });
+    const partner = this.pinned ? "" : partnerOf([...this.pictures.values()]);
+    const stage = partner || large([...this.pictures.values()], { pinned: this.pinned, view: this.view, speaker });
     const staged = this.pictures.get(stage), presenting = Boolean(staged?.screen && !staged.mine);
     const expanded = this.presentation.layOut(presenting);
     const { width, height } = $("grid").getBoundingClientRect();
-    const layout = arrange(expanded ? 1 : this.pictures.size, width, height, Boolean(stage));
+    const count = expanded ? 1 : this.pictures.size;
+    const layout = partner ? arrangePair(width, height) : arrange(count, width, height, Boolean(stage));
+    $("grid").classList.toggle("pair", Boolean(partner));
     this.show(expanded ? [stage] : this.seating.update(this.pictures, stage, layout.seats, now));
     this.presentation.attach(presenting ? this.tiles.get(stage).viewport : null);
     for (const [key, tile] of this.tiles) {

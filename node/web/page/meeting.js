@@ -3,6 +3,7 @@
 import { t, failure } from "./i18n.js";
 import { AudioOutput } from "./browser/playback.js";
 import { SOURCES } from "./browser/publications.js";
+import { tabMemory } from "./browser/storage.js";
 import { keepAwake } from "./browser/wakelock.js";
 import { Adviser, senderFaults } from "./model/advice.js";
 import { INPUTS, speaker } from "./model/inputs.js";
@@ -11,6 +12,7 @@ import { ChatHistory } from "./chathistory.js";
 import { ChatPanel } from "./chatpanel.js";
 import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
+import { Notices } from "./notices.js";
 import { Panels } from "./panels.js";
 import { ParticipantList } from "./participants.js";
 import { permissionChanges } from "./permissions.js";
@@ -30,7 +32,6 @@ import { unheard } from "./unheard.js";
 import { Applause, drawWebinar, listens, partOf } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
-const NOTICE = 7000; // ms that a passing message stays
 const DRAW_INTERVAL = 20; // ms
 const SENDER_TIMEOUT = 1000; // ms; in a short roster, a message can overtake the update that names its sender
 const ARRIVAL_NOTICE_LIMIT = 20; // participants; in a larger meeting, arrivals would drown every other notice
@@ -42,13 +43,13 @@ export class Meeting {
     this.invitation = admission.invitation || "";
     this.extension = extension;
     this.onEnd = onEnd;
-    this.early = []; // messages from before the meeting is seen
     this.controller = controller;
     this.adviser = new Adviser();
     this.applause = new Applause();
     this.gone = new AbortController(); // ends every listener with the meeting
     const { signal } = this.gone;
     this.signal = signal;
+    this.notices = new Notices(signal);
     this.grid = new Grid(() => this.draw(), (name) => this.pinned(name), signal);
     this.sounds = new AudioOutput($("sounds"), { blocked: () => this.draw(), failed: (device) => controller.dispatch({ type: "speakerFailed", device }) });
     this.panels = new Panels(() => this.draw(), signal);
@@ -93,7 +94,8 @@ export class Meeting {
     this.listen();
     this.play(); // iOS allows audio only while the click on Join is recent
     keepAwake(this.signal);
-    this.controller.observe({ changed: () => this.follow(), notice: (key, label) => this.notice(t(key, { label }), Boolean(label)) }, this.signal);
+    this.controller.observe({ changed: () => this.follow(), notice: (key, label) => this.notices.report(key, label) },
+      this.signal);
     this.controller.join({
       session, renew,
       ended: (why) => {
@@ -114,6 +116,7 @@ export class Meeting {
       leave: () => (this.extension.leave ? this.extension.leave(this) : this.leave()),
       sound: () => {
         this.sounds.unblock();
+        $("grid").focus();
         this.draw();
       },
       "low-bandwidth": () => this.saveBandwidth(!this.grid.lowBandwidth),
@@ -216,7 +219,9 @@ export class Meeting {
     $("meeting").hidden = false;
     this.drawTitle();
     const alone = first && this.session.roster.count === 1;
-    this.notice([t(first ? "connected" : "back"), ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []), ...this.early.splice(0)].join(" "));
+    if (first && this.grid.lowBandwidth) this.notice(t("lowBandwidthOn"), true);
+    this.notices.welcome(t(first ? "connected" : "back"),
+      ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []));
     if (first) {
       $("meeting-name").focus();
       this.extension.started?.(this);
@@ -234,29 +239,14 @@ export class Meeting {
 
   saveBandwidth(on) {
     this.grid.lowBandwidth = on;
+    tabMemory.set("low-bandwidth", on ? "on" : "off");
     this.adviser.shown.delete("poorConnection");
     if (on) this.controller.dispatch({ type: "want", input: "camera", on: false });
     this.notice(t(on ? "lowBandwidthOn" : "lowBandwidthOff"));
     this.draw();
   }
 
-  banner(text) { put($("banner"), text); }
-
-  // notice shows a message for a short time, or after the join if the meeting has not begun. An important
-  // one stays for its whole time, beside later ones.
-  notice(text, important = false) {
-    if ($("meeting").hidden) {
-      this.early.push(text);
-      return;
-    }
-    const line = element("span", {}, `${text} `);
-    if (!important) {
-      this.passing?.remove();
-      this.passing = line;
-    }
-    $("notice").append(line);
-    setTimeout(() => line.remove(), NOTICE);
-  }
+  notice(text, important) { this.notices.pass(text, important); }
 
   toggle(input) { this.controller.dispatch({ type: "want", input, on: !this.controller.state.inputs[input].wanted }); }
 
@@ -338,13 +328,10 @@ export class Meeting {
   }
 
   drawProblems() {
-    const { inputs, connection } = this.controller.state, { blocked } = this.sounds;
+    const { inputs, connection } = this.controller.state;
     const keys = new Set([...INPUTS.map((name) => inputs[name].problem).filter(Boolean), ...this.adviser.shown]);
-    put($("problems"), [...[...keys].map((key) => t(key)), unheard(this.session.roster)].join(" ").trim());
-    $("problems-close").hidden = !keys.size;
-    $("low-bandwidth-offer").hidden = !keys.has("poorConnection");
-    $("sound").hidden = !blocked;
-    this.banner(connection.waiting ? t("readmitting") : connection.phase === "reconnecting" ? t("reconnecting") : blocked ? t("soundBlocked") : "");
+    this.notices.drawProblems([...keys], unheard(this.session.roster));
+    this.notices.drawConnection(connection, this.sounds.blocked);
   }
 
   drawTitle() {
@@ -384,8 +371,6 @@ export class Meeting {
     clearTimeout(this.drawing);
     document.title = t("product");
     $("meeting").hidden = true;
-    $("notice").textContent = $("problems").textContent = $("polite-announcements").textContent = "";
-    this.banner("");
     this.grid.clear();
     this.applause.clear();
     this.sounds.close();

@@ -1,6 +1,7 @@
 // @ts-check
 // The side panels. At most one is open; the focus moves into it, and returns to the toolbar when it closes.
 import { byId } from "./dom.js";
+import { reachable } from "./toolbar.js";
 
 /** @type {Record<string, {entry: string, exit: string}>} the IDs that receive the focus, by the panel's ID */
 const panels = {
@@ -34,7 +35,7 @@ export class Panels {
   open(id) {
     const focus = panels[id]?.entry ?? panels[this.current]?.exit;
     this.#show(id);
-    if (focus) byId(focus).focus();
+    if (focus) reachable(focus).focus();
     this.#onChange();
   }
 

@@ -1,8 +1,9 @@
 // @ts-check
 // The participant list: search, roles, and the actions on each participant.
+import { drawAvatar } from "./avatar.js";
 import { byId, element, icon, setChildren } from "./dom.js";
 import { language, t } from "./i18n.js";
-import { caption, initials, marks } from "./names.js";
+import { caption, marks } from "./names.js";
 import { microphoneOff } from "./roster.js";
 import { put } from "./tile.js";
 
@@ -116,7 +117,7 @@ class Row {
    */
   draw(person, mine, actions) {
     const muted = microphoneOff(person);
-    put(this.#face, initials(person.shortName));
+    drawAvatar(this.#face, person.shortName);
     put(this.#name, caption(person.shortName, false, mine));
     put(this.#marks, marks(person));
     put(this.#state, [person.hand && t("handRaised"), muted && t("micOff")].filter(Boolean).map((text) => `, ${text}`).join(""));

@@ -28,7 +28,7 @@ export function arrange(count, width, height, staged) {
   const half = Math.floor((width - GAP) / 2), limit = width * height < PHONE_AREA ? PHONE_TILE_LIMIT : TILE_LIMIT;
   const size = (w, h) => ({ width: Math.max(1, Math.floor(w)), height: Math.max(1, Math.floor(h)) });
   if (!staged) {
-    const least = Math.min(GRID_WIDTH, half);
+    const least = Math.min(limit === PHONE_TILE_LIMIT ? SMALL : GRID_WIDTH, half);
     const seats = Math.max(2, Math.min(limit, fit(width, least) * fit(height, least / RATIO)));
     // In portrait orientation, two columns of tiles grow up to squares to fill the height.
     const shown = Math.min(count, seats), rowHeight = (height + GAP) / Math.ceil(shown / 2) - GAP;

@@ -2,7 +2,8 @@
 import { t } from "./i18n.js";
 import { showVideo } from "./browser/playback.js";
 import { microphoneOff } from "./roster.js";
-import { caption, initials, marks, place } from "./names.js";
+import { caption, marks, place } from "./names.js";
+import { drawAvatar } from "./avatar.js";
 import { reactions } from "./floor.js";
 
 const $ = (id) => document.getElementById(id);
@@ -42,7 +43,7 @@ export class Tile {
       silent && t("micOff"), !screen && person.speaking && t("speaking"), quality === "poor" && t("weak"),
       quality === "fair" && t("fair"), turn && t("handUp", { n: turn }), pinned && t("pinned"),
     ].filter(Boolean);
-    put(this.face, initials(person.shortName));
+    drawAvatar(this.face, person.shortName);
     put(this.mark, marks(person));
     put(this.paused, sid && paused.has(sid) ? t("paused") : "");
     put(this.who, name);
@@ -57,7 +58,10 @@ export class Tile {
 
   // reveal shows the name until there is a video, because a track exists before its first
   // frame.
-  reveal() { this.element.classList.toggle("blank", !this.video.srcObject || !this.video.videoWidth); }
+  reveal() {
+    this.element.classList.toggle("blank", !this.video.srcObject || !this.video.videoWidth);
+    this.element.classList.toggle("upright", this.video.videoHeight > this.video.videoWidth);
+  }
 
   // react shows a reaction over the video.
   react(name) {

@@ -22,7 +22,7 @@ export const chapters = {
         "While you share your screen, choose {more}, then {floating}, to keep seeing the others.",
         "The chat survives a reload, and is erased when the meeting is over. You do not get what is written after you leave.",
         "On a poor connection, choose {more}, then {lowBandwidthStart}. After an outage, the page reconnects by itself.",
-        "Blur and sounds are under {openDevices}.",
+        "The arrow beside the camera button has the blur. On a phone, it is under {more}.",
       ],
     },
     invite: {
@@ -72,7 +72,7 @@ export const chapters = {
         "Pendant un partage d’écran, choisissez {more}, puis {floating}, pour continuer à voir les autres.",
         "La discussion est conservée si vous rechargez la page, et effacée à la fin de la réunion. Vous ne recevez pas ce qui s’écrit après votre départ.",
         "Si la connexion est mauvaise, choisissez {more}, puis {lowBandwidthStart}. Après une coupure, la page se reconnecte seule.",
-        "Le flou et les sons se règlent dans {openDevices}.",
+        "Le flou se règle par la flèche à côté du bouton de la caméra, ou dans {more} sur un téléphone.",
       ],
     },
     invite: {
@@ -98,8 +98,9 @@ export const chapters = {
       alt: "Un enregistrement à côté de son compte rendu.",
       steps: [
         "Ouvrez {recordings} pour l’enregistrement, la transcription, le compte rendu et la liste de présence. Téléchargez ce que vous voulez garder.",
-        "Le compte rendu est rédigé par une machine, qui peut se tromper. Relisez-le d’abord.",
-        "{share} ouvre l’enregistrement et le compte rendu à toute personne ayant ce lien, jusqu’à ce que vous choisissiez {unshare}.",
+        "Le compte rendu est rédigé par une machine, qui peut se tromper. Corrigez-le et approuvez-le d’abord.",
+        "{share} ouvre l’enregistrement et les textes approuvés à toute personne ayant ce lien, " +
+          "jusqu’à ce que vous choisissiez {unshare}.",
       ],
     },
   },

@@ -8,6 +8,7 @@ import { platform } from "./platform.js";
  * @typedef {object} Capture
  * @property {MediaStreamTrack} track
  * @property {MediaStreamTrack} [audio] of a shared screen
+ * @property {boolean} [audioWithheld] the screen's audio would have contained the meeting
  * @property {number} width at the start; later, a track reports the size to which an encoder has reduced it
  * @property {number} height
  * @property {MediaStreamTrack} [source] the device's own track, if track is filtered
@@ -26,7 +27,7 @@ const KINDS = { videoinput: "camera", audioinput: "microphone", audiooutput: "sp
 
 /** @returns {Promise<Device[]>} only those that the browser names, which needs a permission */
 export async function listDevices() {
-  const all = await navigator.mediaDevices?.enumerateDevices().catch(() => []) ?? [];
+  const all = await optional(() => navigator.mediaDevices.enumerateDevices()) ?? [];
   return all.filter((d) => d.deviceId && d.label).map((d) => ({ kind: KINDS[d.kind], id: d.deviceId, group: d.groupId, label: d.label }));
 }
 
@@ -53,11 +54,54 @@ export async function open(input, device) {
   const [video] = stream.getVideoTracks(), [audio] = stream.getAudioTracks();
   if (input === "microphone") return { track: audio, width: 0, height: 0 };
   if (input === "screen") video.contentHint = "detail";
-  if (audio) audio.contentHint = "music";
+  const audioWithheld = Boolean(audio) && !await keepOutMeeting(audio, settingsOf(video).displaySurface === "browser");
+  if (audioWithheld) audio.stop();
+  else if (audio) audio.contentHint = "music";
   // Until its first frame, a camera on iOS reports the landscape size however the phone is held.
   if (platform.ios) await firstFrame(stream);
-  const { width, height } = video.getSettings();
-  return { track: video, audio, width: width || CAMERA.width.ideal, height: height || CAMERA.height.ideal };
+  const { width, height } = settingsOf(video);
+  return {
+    track: video, audio: audioWithheld ? undefined : audio, audioWithheld,
+    width: width || CAMERA.width.ideal, height: height || CAMERA.height.ideal,
+  };
+}
+
+/**
+ * Runs a call that the page can do without.
+ * @template T
+ * @param {() => Promise<T>} call
+ */
+async function optional(call) {
+  try {
+    return await call();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param {MediaStreamTrack} track
+ * @returns {MediaTrackSettings & {restrictOwnAudio?: boolean}}
+ */
+export function settingsOf(track) {
+  try {
+    return track.getSettings();
+  } catch {
+    return {};
+  }
+}
+
+/**
+ * Reports whether a screen's audio is free of the meeting. Chromium lists restrictOwnAudio also on systems where it
+ * cannot apply it, so the capture starts with echo cancellation. That harms music, and is turned off where it proves
+ * unnecessary.
+ * @param {MediaStreamTrack} audio
+ * @param {boolean} tab only another tab is captured
+ */
+async function keepOutMeeting(audio, tab) {
+  const isolated = tab || Boolean(settingsOf(audio).restrictOwnAudio);
+  if (isolated) await optional(() => audio.applyConstraints({ ...MUSIC, echoCancellation: false }));
+  return isolated || Boolean(settingsOf(audio).echoCancellation);
 }
 
 /**
@@ -107,9 +151,8 @@ async function openDevice(input, device) {
 function openScreen() {
   // Safari 17 answers any size constraint with a very small video (WebKit bug 263015).
   const size = platform.safari === 17 ? {} : { width: { max: 1920 }, height: { max: 1080 } };
-  // Without restrictOwnAudio, only echo cancellation keeps the meeting itself out of the system's audio.
-  const echoCancellation = !("restrictOwnAudio" in navigator.mediaDevices.getSupportedConstraints());
-  return navigator.mediaDevices.getDisplayMedia({ video: { ...size, frameRate: { max: 15 } }, audio: { ...MUSIC, echoCancellation } });
+  const video = { ...size, frameRate: { max: 15 } };
+  return navigator.mediaDevices.getDisplayMedia({ video, audio: { ...MUSIC, echoCancellation: true } });
 }
 
 /** @param {MediaStream} stream */

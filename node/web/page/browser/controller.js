@@ -3,8 +3,9 @@
 import { INPUTS } from "../model/inputs.js";
 import { initialState, step } from "../model/model.js";
 import { memory } from "../names.js";
-import { close, listDevices, loadFilter, open, problemOf } from "./capture.js";
+import { close, listDevices, loadFilter, open, problemOf, settingsOf } from "./capture.js";
 import { platform } from "./platform.js";
+import { tabMemory } from "./storage.js";
 
 /** @import { Effect, Event, Failure, InputName, State } from "../model/model.js" */
 /** @import { Capture } from "./capture.js" */
@@ -24,15 +25,6 @@ import { platform } from "./platform.js";
 const TICK_INTERVAL = 1000;
 const REMEMBERED = /** @type {const} */ (["microphone", "camera"]);
 
-/** Storage that survives a reload, and that no other tab changes. */
-function tabStorage() {
-  try {
-    return sessionStorage;
-  } catch {
-    return null; // the browser blocks storage
-  }
-}
-
 export class Controller {
   /** @type {State} */
   state;
@@ -48,7 +40,7 @@ export class Controller {
   #timer = 0;
 
   constructor() {
-    const [microphone, camera] = REMEMBERED.map((name) => (tabStorage()?.getItem(`maille.${name}`) ?? memory.get(name)) !== "off");
+    const [microphone, camera] = REMEMBERED.map((name) => (tabMemory.get(name) ?? memory.get(name)) !== "off");
     const chosen = (/** @type {string} */ kind) => memory.get(`${kind}-id`) ?? "";
     this.state = initialState({ microphone, camera }, { microphone: chosen("microphone"), camera: chosen("camera"), speaker: chosen("speaker") });
     for (const name of REMEMBERED) this.state.inputs[name].filtered = memory.get(`${name}-filter`) === "on";
@@ -129,7 +121,7 @@ export class Controller {
     for (const effect of effects) this.#run(effect);
     for (const name of INPUTS) this.#call?.session.publications.set(name, this.#capture(name), state.inputs[name]);
     for (const observer of this.#observers) observer.changed();
-    for (const name of REMEMBERED) tabStorage()?.setItem(`maille.${name}`, state.inputs[name].wanted ? "on" : "off");
+    for (const name of REMEMBERED) tabMemory.set(name, state.inputs[name].wanted ? "on" : "off");
   }
 
   /** @param {Effect} effect */
@@ -175,7 +167,8 @@ export class Controller {
         close(opened);
         return filterFailed(err);
       }
-      this.dispatch({ type: "opened", input, device: track.getSettings().deviceId ?? "", label: track.label });
+      this.dispatch({ type: "opened", input, device: settingsOf(track).deviceId ?? "", label: track.label });
+      if (opened.audioWithheld) this.#run({ type: "notice", key: "screenAudioWithheld" });
       if (track.readyState === "ended") ended();
     } catch (err) {
       console.info(`the ${input} did not open`, err);

@@ -93,8 +93,7 @@ export class Publications {
         changed = true;
       }
       if (capture && !this.#held && !this.#rejected.has(capture.track)) {
-        this.#add(pc, source, capture, muted);
-        changed = true;
+        changed = this.#add(pc, source, capture, muted) || changed;
       }
     }
     return changed;
@@ -105,18 +104,30 @@ export class Publications {
    * @param {number} source
    * @param {Capture} capture
    * @param {boolean} muted
+   * @returns {boolean} whether the browser has accepted the track
    */
   #add(pc, source, capture, muted) {
     const { track } = capture, { request, encodings } = describe(source, track.id, capture);
-    const transceiver = pc.addTransceiver(track, { direction: "sendonly", streams: [new MediaStream([track])], sendEncodings: encodings });
+    let transceiver;
+    try {
+      const streams = [new MediaStream([track])];
+      transceiver = pc.addTransceiver(track, { direction: "sendonly", streams, sendEncodings: encodings });
+    } catch (err) {
+      console.warn("the browser refused a track", err);
+      this.#rejected.add(track);
+      const input = inputOf(source);
+      if (input) this.#dispatch({ type: "unpublished", input, refused: true });
+      return false;
+    }
     const publication = { transceiver, encodings, cid: track.id, pixels: capture.width * capture.height, track, muted, configured: Promise.resolve() };
     this.#published.set(source, publication);
     this.#send({ addTrack: { ...request, muted } });
-    if (track.kind !== "video") return;
+    if (track.kind !== "video") return true;
     preferVP8(transceiver);
     configure(publication, (parameters) => {
       parameters.degradationPreference = source === Source.CAMERA ? "maintain-framerate" : "maintain-resolution";
     });
+    return true;
   }
 
   /**
@@ -231,8 +242,21 @@ function configure(publication, change) {
   }).catch((err) => console.warn("the encoder was not configured", err));
 }
 
-/** @param {RTCRtpTransceiver} transceiver every browser decodes VP8 */
+/**
+ * Every browser decodes VP8. Chrome 124 to 131 refuse a list with a codec that they can only send.
+ * @param {RTCRtpTransceiver} transceiver
+ */
 function preferVP8(transceiver) {
-  const codecs = RTCRtpSender.getCapabilities("video")?.codecs ?? [];
-  transceiver.setCodecPreferences?.(codecs.sort((a, b) => Number(b.mimeType === "video/VP8") - Number(a.mimeType === "video/VP8")));
+  try {
+    const codecs = RTCRtpReceiver.getCapabilities("video")?.codecs ?? [];
+    const sendable = new Set(RTCRtpSender.getCapabilities("video")?.codecs.map(describeCodec));
+    const rank = (/** @type {RTCRtpCodec} */ codec) => Number(codec.mimeType === "video/VP8");
+    transceiver.setCodecPreferences(codecs.filter((c) => sendable.has(describeCodec(c))).sort((a,
+      b) => rank(b) - rank(a)));
+  } catch (err) { // the node's answer still names VP8 first
+    console.info("no codec was preferred", err);
+  }
 }
+
+/** @param {RTCRtpCodec} codec */
+const describeCodec = ({ mimeType, sdpFmtpLine }) => `${mimeType} ${sdpFmtpLine}`;

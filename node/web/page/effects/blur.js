@@ -1,16 +1,11 @@
 // @ts-check
 // Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
 import { element } from "../dom.js";
+import { loadSegmenter } from "./segmenter.js";
 
 /** @import { Capture, Filter } from "../browser/capture.js" */
+/** @import { Segmenter } from "./segmenter.js" */
 
-/**
- * @typedef {object} Segmenter MediaPipe's SelfieSegmentation
- * @property {(listener: (results: {segmentationMask: ImageBitmap}) => void) => void} onResults
- * @property {(input: {image: HTMLCanvasElement}) => Promise<void>} send
- */
-
-const LIBRARIES = "/assets/libraries/";
 /** In ms. */
 const FRAME_INTERVAL = 40, STALL_TIMEOUT = 20_000, LOAD_TIMEOUT = 180_000;
 /** The widths through which the background is scaled, in pixels. Safari has no canvas filter, and larger steps flicker. */
@@ -24,7 +19,7 @@ let idle = Promise.resolve();
 /** @returns {Promise<Filter>} */
 export async function load() {
   try {
-    const segmenter = await (loading ??= within(LOAD_TIMEOUT, createSegmenter()));
+    const segmenter = await (loading ??= within(LOAD_TIMEOUT, loadSegmenter()));
     return (capture, failed) => blur(segmenter, capture, failed);
   } catch (err) {
     loading = undefined;
@@ -43,17 +38,6 @@ function within(ms, promise) {
     const timer = setTimeout(() => reject(new Error("the segmenter does not respond")), ms);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
-}
-
-/** @returns {Promise<Segmenter>} */
-async function createSegmenter() {
-  if (!element("canvas").getContext("webgl2")) throw new Error("WebGL is not available"); // the library would call alert
-  await new Promise((onload, onerror) => { document.head.append(element("script", { src: `${LIBRARIES}selfie_segmentation.js`, onload, onerror })); });
-  const segmenter = new (Reflect.get(window, "SelfieSegmentation"))({ locateFile: (/** @type {string} */ name) => LIBRARIES + name });
-  // Virtual desktops emulate the GPU, where inference would be far slower than on the CPU.
-  segmenter.setOptions({ modelSelection: 1, useCpuInference: true });
-  await segmenter.initialize();
-  return segmenter;
 }
 
 const newCanvas = () => /** @type {CanvasRenderingContext2D} */ (element("canvas").getContext("2d"));
@@ -86,12 +70,9 @@ class Composer {
       this.#steps.forEach(({ canvas }, i) => Object.assign(canvas, { width: WIDTHS[i], height: Math.ceil(WIDTHS[i] * height / width) }));
     }
     const background = this.#steps.reduce((image, step) => cover(step, image), cover(this.#person, video));
-    segmenter.onResults(({ segmentationMask }) => {
-      cover(this.#person, segmentationMask, "destination-in");
-      cover(this.output, background);
-      cover(this.output, this.#person.canvas, "source-over");
-    });
-    await segmenter.send({ image: this.#steps[0].canvas });
+    cover(this.#person, await segmenter(this.#steps[0].canvas), "destination-in");
+    cover(this.output, background);
+    cover(this.output, this.#person.canvas, "source-over");
   }
 }
 

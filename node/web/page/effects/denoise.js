@@ -1,20 +1,29 @@
 // @ts-check
 // Passes a microphone through RNNoise, which also removes the typing and traffic that browsers' own filters leave.
+import { platform } from "../browser/platform.js";
 
 /** @import { Filter } from "../browser/capture.js" */
 
 const LIBRARIES = "/assets/libraries/";
-/** In Hz; the only rate that RNNoise takes. */
-const SAMPLE_RATE = 48000;
+/** In Hz. RNNoise was trained at the first, and the second is close enough. */
+const SAMPLE_RATE = 48000, NEAR_RATE = 44100;
 /** In ms. The user cannot be heard meanwhile. */
 const LOAD_TIMEOUT = 15_000, START_TIMEOUT = 3000;
 
 /** @type {AudioContext | undefined} reused, because closing a context with a worklet leaks its memory */
 let shared;
 
+/** Firefox 140 connects a microphone only to a context at the sound card's rate. */
+function newContext() {
+  const native = platform.firefox ? new AudioContext() : null;
+  if (native?.sampleRate === NEAR_RATE) return native;
+  native?.close();
+  return new AudioContext({ sampleRate: SAMPLE_RATE });
+}
+
 /** @returns {Promise<Filter>} */
 export async function load() {
-  const context = shared ??= new AudioContext({ sampleRate: SAMPLE_RATE });
+  const context = shared ??= newContext();
   const wasmBinary = await (await fetch(`${LIBRARIES}rnnoise_simd.wasm`, { signal: AbortSignal.timeout(LOAD_TIMEOUT) })).arrayBuffer();
   // The worklet would report no error, and output silence.
   await WebAssembly.compile(wasmBinary);
@@ -25,7 +34,11 @@ export async function load() {
     const output = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
     input.connect(filter).connect(output);
     context.resume();
-    const watchdog = setInterval(() => context.state === "running" || failed(new Error(`the audio context is ${context.state}`)), START_TIMEOUT);
+    const watchdog = setInterval(() => {
+      // iOS interrupts all audio for a phone call, and the microphone with it.
+      if (context.state === "interrupted") context.resume().catch(() => {});
+      else if (context.state !== "running") failed(new Error(`the audio context is ${context.state}`));
+    }, START_TIMEOUT);
     return {
       ...capture, track: output.stream.getTracks()[0], source: capture.track,
       release() {

@@ -37,8 +37,8 @@ const MEDIA_ATTEMPT_LIMIT = 3;
 /** In ms: how long a first join waits while the servers are busy, as when a whole audience arrives. */
 const BUSY_TIMEOUT = 120_000;
 const REFUSAL_LIMIT = 4;
-/** Failures that another node may not have. */
-export const NODE_FAILURES = ["unreachable", "busy", "silent", "blocked", "node"];
+/** Failures that another node may not have. A browser that reports being offline may reach a local network. */
+export const NODE_FAILURES = ["unreachable", "offline", "busy", "silent", "blocked", "node"];
 /** The reasons for a disconnection that nobody intended. */
 const ACCIDENTS = [Reason.SERVER_SHUTDOWN, Reason.STATE_MISMATCH, Reason.SIGNAL_CLOSE, Reason.CONNECTION_TIMEOUT, Reason.MEDIA_FAILURE];
 

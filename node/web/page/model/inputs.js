@@ -63,6 +63,13 @@ export function turnOff(input, problem) {
 }
 
 /**
+ * A phone in the background keeps its microphone, because it could not open the next one.
+ * @param {State} state
+ * @param {InputName} name
+ */
+const mustReplace = ({ inputs, suspended }, name) => inputs[name].stale && !(name === "microphone" && suspended);
+
+/**
  * Returns the chosen device if it is plugged in, and otherwise the default.
  * @param {Pick<State, "devices" | "chosen">} state
  * @param {DeviceKind} kind
@@ -118,7 +125,8 @@ export function applyToInputs(state, event, effects) {
  * @param {Extract<InputEvent, {input: InputName}>} event
  * @param {Effect[]} effects
  */
-function applyToInput({ inputs, chosen, now, view }, event, effects) {
+function applyToInput(state, event, effects) {
+  const { inputs, chosen, now, view } = state;
   const name = event.input, input = inputs[name];
   // Screen readers do not report a button's new label. An input is only announced as on once it is open.
   const announce = () => view === "call" && effects.push({ type: "notice", key: name + (input.wanted ? "On" : "Off") });
@@ -142,7 +150,7 @@ function applyToInput({ inputs, chosen, now, view }, event, effects) {
       break;
     case "opened":
       Object.assign(input, { capture: input.opening, opening: 0, device: event.device });
-      if (input.stale || !input.wanted) break;
+      if (mustReplace(state, name) || !input.wanted) break;
       if (name !== "screen" && (input.switched || (chosen[name] && chosen[name] !== event.device))) {
         effects.push({ type: "notice", key: `${name}Switched`, label: event.label });
       }
@@ -221,7 +229,7 @@ export function reconcileInputs(state, effects) {
     const needed = input.wanted && (inCall || (state.view === "preview" && input.mayPrompt)) && !(name === "camera" && state.suspended);
     // A muted microphone stays open, so that unmuting loses no syllable. A camera is closed, so that its light goes off.
     const kept = needed || (name === "microphone" && inCall && input.allowed);
-    if (input.capture && (input.stale || !kept)) {
+    if (input.capture && (mustReplace(state, name) || !kept)) {
       effects.push({ type: "close", capture: input.capture });
       Object.assign(input, { capture: 0, device: "" });
     }
