@@ -221,7 +221,7 @@ async function review(host) {
   await host.page.fill("#speaker-0", "Odile Martin");
   await host.page.fill(".passage textarea >> nth=0", CORRECTION);
   await host.check("transcript-editor", "dialog.editor");
-  await host.press("#save-changes");
+  await host.page.press(".passage textarea >> nth=0", "Control+Enter");
   await host.sees("[data-kind=transcript][data-status=edited] .reader", CORRECTION);
   await host.press(".rewrite");
   await host.press("#confirm-yes");

@@ -17,7 +17,13 @@ const USERS = { odd: (seed) => seed % 2 === 1, even: (seed) => seed % 2 === 0, f
 const ACTIONS = { press: 8, choose: 4, replug: 3, say: 4, hear: 2, typeOutside: 1, refuseScreen: 1 };
 const FAULTS = { outage: 3, sleep: 2, reload: 2, crash: 3 };
 const ACTIONS_PER_PHASE = 4, PAUSE_LIMIT_MS = 300;
-const TEXTS = Object.values(strings.fr).sort((a, b) => b.length - a.length);
+/** Every ordered selection of some names. */
+const selections = (names) =>
+  names.flatMap((name) => [[], ...selections(names.filter((other) => other !== name))].map((rest) => [name, ...rest]));
+/** A page may report the outages of the other users. The colleague has none. */
+const UNHEARD = selections(Object.keys(USERS).map((name) => `${name} (invité)`))
+  .map((names) => strings.fr.unheard.replace("{names}", new Intl.ListFormat("fr").format(names)));
+const TEXTS = [...Object.values(strings.fr), ...UNHEARD].sort((a, b) => b.length - a.length);
 
 const messages = (page, selector) => page.$$eval(`#messages ${selector} .body`, (bodies) => bodies.map((body) => body.textContent));
 

@@ -33,8 +33,14 @@ function openEditor(title, save, ...fields) {
   };
   const form = feedback.form(() => save().then(() => dialog.close()), ...fields,
     box("editor-actions", feedback.root, box("row end", hint(t("originalKept")), button(t("cancel"), {}, cancel),
-      button(t("saveChanges"), { id: "save-changes", className: "primary" }))));
+      button(t("saveChanges"), {
+        id: "save-changes", className: "primary", ariaKeyShortcuts: "Control+Enter Meta+Enter",
+      }))));
   form.addEventListener("input", () => { changed = true; });
+  // In a long transcript, the button is hundreds of tab stops away.
+  form.addEventListener("keydown", (event) => {
+    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) form.requestSubmit();
+  });
   const dialog = openDialog(title, form);
   dialog.classList.add("editor");
   dialog.addEventListener("cancel", (event) => {

@@ -45,6 +45,8 @@ export function failure(err) {
   const { kind, text = "" } = err;
   if (kind === "left") return strings[language][`left${text}`] || t("leftOther", { text });
   if (kind === "token") return t("refusedToken");
+  // No firewall stands before this computer, but Firefox has no ICE candidate on a machine with only loopback.
+  if (kind === "media" && ["127.0.0.1", "localhost"].includes(globalThis.location?.hostname)) return t("mediaLocal");
   if (kind && strings[language][kind]) return t(kind);
   console.error(err);
   return t(kind ? "node" : "unexpected");

@@ -127,6 +127,8 @@ export const strings = {
     silent: "The server accepted the connection but did not respond. Try again in a moment.",
     blocked: "The server is reachable, but the connection is being blocked. A proxy or firewall may not allow WebSockets: ask your network administrator.",
     media: "Audio and video cannot reach the server. A firewall may be blocking UDP and TCP: try another network or ask your network administrator.",
+    mediaLocal: "Audio and video cannot reach the server. Firefox needs a network connection even for a server on " +
+      "this computer: connect to any network, or use another browser. Otherwise, check the firewall.",
     refusedToken: "This invitation is not valid, or has expired. Ask for a new one.",
     missing: "This meeting does not exist. Check its name.",
     busy: "The server is full or being updated. Try again in a minute.",
@@ -263,6 +265,8 @@ export const strings = {
     silent: "Le serveur a décroché sans répondre. Réessayez dans un instant.",
     blocked: "Le serveur répond, mais la connexion est bloquée en chemin. Un proxy ou un pare-feu refuse peut-être les WebSockets : demandez à votre service informatique.",
     media: "Le son et l’image ne trouvent pas de chemin vers le serveur. Un pare-feu bloque peut-être UDP et TCP : essayez un autre réseau ou demandez à votre service informatique.",
+    mediaLocal: "Le son et l’image n’atteignent pas le serveur. Firefox exige un réseau, même pour un serveur sur " +
+      "cet ordinateur. Connectez-vous à un réseau, ou changez de navigateur. Sinon, vérifiez le pare-feu.",
     refusedToken: "Cette invitation n’est pas valable ou a expiré. Demandez-en une nouvelle.",
     missing: "Cette réunion n’existe pas. Vérifiez son nom.",
     busy: "Le serveur est complet ou en maintenance. Réessayez dans une minute.",

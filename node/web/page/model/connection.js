@@ -84,8 +84,7 @@ export function applyToConnection(state, event, effects) {
       break;
     case "failed": {
       connection.busy = false;
-      const retry = connection.phase === "joining" ? retryJoin(connection, event, now) : retryReturn(connection, event,
-        now);
+      const retry = (connection.phase === "joining" ? retryJoin : retryReturn)(connection, event, now);
       if (!retry) end(state, event.why, effects);
       break;
     }
@@ -104,8 +103,8 @@ export function applyToConnection(state, event, effects) {
  * @param {number} now
  */
 function backOff(connection, random, now) {
-  connection.retryAt = now + RETRY_INTERVALS[Math.min(connection.failures++, RETRY_INTERVALS.length - 1)] * (1 +
-    random) / 2;
+  const longest = RETRY_INTERVALS[Math.min(connection.failures++, RETRY_INTERVALS.length - 1)];
+  connection.retryAt = now + longest * (1 + random) / 2;
 }
 
 /**
