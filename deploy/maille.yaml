@@ -440,7 +440,7 @@ transcribe:
   # as the prompt, with the participants' names.
   # vocabulary: [DINUM, ProConnect]
   # Directory of the engine from `maille speech install`, which runs if no speech server is
-  # set. Empty means that command's default directory, and "none" turns the engine off.
+  # set. Empty means that command's default directory.
   # engine_dir: /opt/maille-speech
   # Ask the speech server to label the speakers who share a microphone (diarized_json).
   # The node then keeps 2.5 s of each voice in memory until the transcription ends.

@@ -19,8 +19,8 @@ func TestPrompt(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for i := range 676 {
-		participants = append(participants, &livekit.ParticipantInfo{Name: fmt.Sprintf("Guest %c%c", 'a'+i/26,
-			'a'+i%26)})
+		name := fmt.Sprintf("Guest %c%c", 'a'+i/26, 'a'+i%26)
+		participants = append(participants, &livekit.ParticipantInfo{Name: name})
 	}
 	if got := promptOf(nil, participants); len(got) > maxPromptSize || !strings.HasPrefix(got, "translate Bob") {
 		t.Errorf("%d bytes: %s", len(got), got)

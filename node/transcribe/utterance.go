@@ -34,8 +34,7 @@ func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance 
 			noisy: noisy,
 		},
 		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
-		name:   name,
-		prompt: n.prompt,
+		name: name, prompt: n.prompt,
 	}
 	u.replica.retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)

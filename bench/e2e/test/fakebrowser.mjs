@@ -43,11 +43,14 @@ class AudioContext {
   close() {}
 }
 
+const storage = (stored = new Map()) =>
+  ({ getItem: (key) => stored.get(key), setItem: (key, value) => stored.set(key, value) });
+
 /** Installs the globals. answers holds the node's next first messages; without one, it accepts a join. */
 export function fakeBrowser(t) {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval", "Date"] });
   for (const level of ["info", "warn"]) t.mock.method(console, level, () => {});
-  const tracks = [], stored = new Map();
+  const tracks = [];
   let microphones = ["built-in"];
   const browser = {
     elements: [], attempts: [], answers: [],
@@ -65,7 +68,6 @@ export function fakeBrowser(t) {
       const size = browser.upright && this.played ? { width: 360, height: 640 } : { width: 640, height: 360 };
       return { deviceId: this.label, ...size, ...browser.settings };
     },
-    async applyConstraints(constraints) { this.applied = constraints; },
   });
   async function capture(constraints) {
     const opened = Object.keys(browser.constraints = constraints).map(track);
@@ -122,7 +124,7 @@ export function fakeBrowser(t) {
     RTCRtpSender: { getCapabilities() {} }, RTCRtpReceiver: { getCapabilities() {} },
     navigator: { mediaDevices }, addEventListener() {}, reportError(err) { throw err; },
     document: Object.assign(new EventTarget(), { createElement, body: { appendChild: (child) => child } }),
-    sessionStorage: { getItem: (key) => stored.get(key), setItem: (key, value) => stored.set(key, value) },
+    sessionStorage: storage(), localStorage: storage(),
   })) Object.defineProperty(globalThis, name, { value, configurable: true });
   return browser;
 }

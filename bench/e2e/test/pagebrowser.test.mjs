@@ -132,16 +132,18 @@ for (const [agent, limit, layers] of [["chrome", 1080, 3], ["safari", undefined,
   });
 }
 
-for (const [settings, sent, echoCancellation] of [
-  [{ displaySurface: "browser", echoCancellation: true }, true, false],
+for (const [settings, sent, cancelsNextTime] of [
+  [{ displaySurface: "browser", echoCancellation: false }, true, true],
   [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: true }, true, false],
   [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: false }, true, true],
-  [{ displaySurface: "monitor", echoCancellation: false, restrictOwnAudio: false }, false, undefined],
+  [{ displaySurface: "monitor", echoCancellation: false, restrictOwnAudio: false }, false, true],
 ]) {
   test(`a screen's audio never contains the meeting: ${JSON.stringify(settings)}`, async (t) => {
     const browser = Object.assign(start(t), { settings }), { audio, audioWithheld } = await open("screen", "");
     assert.deepEqual([Boolean(audio), audioWithheld, browser.live("audio").length], [sent, !sent, Number(sent)]);
-    assert.equal(audio && (audio.applied ?? browser.constraints.audio).echoCancellation, echoCancellation);
+    assert.equal(browser.constraints.audio.echoCancellation, true);
+    await open("screen", "");
+    assert.equal(browser.constraints.audio.echoCancellation, cancelsNextTime);
   });
 }
 

@@ -25,7 +25,6 @@ function spoil(random) {
   const spoilTracks = async (opening) => {
     for (const track of (await opening).getTracks()) {
       wrap(track, "getSettings", { lie: () => ({}) });
-      wrap(track, "applyConstraints", { async: true, lie: async () => {} });
     }
     return opening;
   };

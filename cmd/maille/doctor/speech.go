@@ -52,9 +52,9 @@ func (e *examination) speech(ctx context.Context) {
 }
 
 // measureSpeech returns how many seconds of speech the server transcribes per second, and the time for one sentence.
-func measureSpeech(ctx context.Context, c asr.Client, concurrency int) (speakers float64, one time.Duration,
-	err error,
-) {
+func measureSpeech(
+	ctx context.Context, c asr.Client, concurrency int,
+) (speakers float64, one time.Duration, err error) {
 	pcm, length, err := testSentence(c.SampleRate())
 	round := func(n int) (time.Duration, error) {
 		ctx, cancel := context.WithTimeout(ctx, modelTimeout)

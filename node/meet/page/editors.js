@@ -118,11 +118,15 @@ function entryList(title, entries, lang, addition) {
 export function editMinutes({ language: lang = "", ...minutes }, save) {
   const participants = textArea((minutes.participants ?? []).join("\n"), { id: "minutes-participants", rows: 3 });
   const summary = textArea(minutes.summary, { id: "minutes-summary", lang, required: true, rows: 6 });
-  /** @type {(title: string, label: string, texts: string[] | null, times?: number[]) =>
-   *   ReturnType<typeof entryList>} */
+  /**
+   * @param {string} title
+   * @param {string} label
+   * @param {string[] | null} texts
+   * @param {number[]} times
+   */
   const timed = (title, label, texts, times = []) => entryList(t(title),
     (texts ?? []).map((text, i) => ({ text, time: times[i] ?? 0 })), lang,
-      { label: t(label), entry: { text: "", time: 0 } });
+    { label: t(label), entry: { text: "", time: 0 } });
   const decisions = timed("minutesDecisions", "addDecision", minutes.decisions, minutes.decision_times);
   const actions = timed("minutesActions", "addAction", minutes.actions, minutes.action_times);
   const superseded = entryList(t("minutesSuperseded"), minutes.superseded ?? [], lang);

@@ -53,8 +53,8 @@ export class FileCard {
       ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
       : kind === "recording" ? this.#player() : this.#document(editions, expanded);
     const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
-    const formats = [...shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [],
-      ...shown.formats ?? []];
+    const exported = shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [];
+    const formats = [...exported, ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
       content, this.#feedback.root,
@@ -151,14 +151,13 @@ export class FileCard {
     const editor = kind === "minutes" ? editMinutes : editTranscript;
     const edit = async () => editor(await this.#json(), (correction) => post("edit", correction, "changesSaved"));
     const rewrite = async () => {
-      if (await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"))) await post("rewrite", {},
-        "rewriting");
+      const agreed = await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"));
+      if (agreed) await post("rewrite", {}, "rewriting");
     };
     return box("row",
       this.#feedback.button(t(`edit_${kind}`), { className: "edit tonal small" }, edit),
       status !== "approved" && this.#feedback.button(t(`approve_${kind}`),
-        { className: "approve tonal small", icon: "done" },
-        () => post("approve", {}, "approvedNow")),
+        { className: "approve tonal small", icon: "done" }, () => post("approve", {}, "approvedNow")),
       kind === "minutes" && session.minutes &&
         this.#feedback.button(t("rewrite"), { className: "rewrite small" }, rewrite));
   }

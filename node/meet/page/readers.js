@@ -15,8 +15,8 @@ export function transcriptText({ segments, language = "" }) {
   for (const segment of segments) {
     list.append(element("li", {},
       element("p", { className: "hint" }, element("bdi", {}, speakerOf(segment)), ` ${formatDuration(segment.start)}`),
-      segment.missing ? element("em", {}, t("notTranscribed")) : element("p", { lang: language, dir: "auto" },
-        segment.text)));
+      segment.missing ? element("em", {}, t("notTranscribed"))
+        : element("p", { lang: language, dir: "auto" }, segment.text)));
   }
   return list;
 }
@@ -39,12 +39,12 @@ export function transcriptText({ segments, language = "" }) {
 export function minutesText({ language: lang = "", superseded = [], ...minutes }) {
   /** @type {(title: string, lines: string[] | null, times?: number[]) => Node[]} */
   const section = (title, lines, times) => {
-    const items = lines?.map((line, i) => element("li", {},
-      times?.[i] ? `${line} (${formatDuration(times[i])})` : line));
+    const items = lines?.map((line, i) =>
+      element("li", {}, times?.[i] ? `${line} (${formatDuration(times[i])})` : line));
     return items?.length ? [element("h4", {}, title), element("ul", { lang }, ...items)] : [];
   };
-  return box("minutes", Boolean(minutes.gaps) && hint(t("minutesGaps")), Boolean(minutes.unreconciled) &&
-    hint(t("minutesUnreconciled")),
+  return box("minutes", Boolean(minutes.gaps) && hint(t("minutesGaps")),
+    Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
     ...section(t("minutesParticipants"), minutes.participants ? [minutes.participants.join(", ")] : null),
     element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
     ...section(t("minutesDecisions"), minutes.decisions, minutes.decision_times),

@@ -69,8 +69,8 @@ export class WaitingRoom {
     // Somebody who was sent out on purpose is only brought back from the list.
     this.#named = visitors.find(({ held }) => !held);
     const { name = "" } = this.#named ?? {}, who = this.#named && `${name} (${t(labelOf(this.#named))})`;
-    const text = who ? t(n > 1 ? "namedAndOthersWaiting" : "oneWaiting",
-      { name: who, n: n - 1 }) : t("waitingRoomCount", { n });
+    const text = who ? t(n > 1 ? "namedAndOthersWaiting" : "oneWaiting", { name: who, n: n - 1 })
+      : t("waitingRoomCount", { n });
     showCard(this.#announcement, n ? text : "", "info");
     this.#admit.hidden = !this.#named;
     this.#admit.ariaLabel = t("actionOn", { action: t("admit"), name });

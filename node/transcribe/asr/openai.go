@@ -70,10 +70,8 @@ func (c *openAI) Transcribe(ctx context.Context, r Request) (Result, error) {
 	if f.format == verboseFormat && !r.Preview && t.endsEarly(length) {
 		t = c.complete(ctx, pcm, f, t)
 	}
-	result := Result{
-		Language: cmp.Or(f.language, languages.Code(t.Language)), Segments: t.turns(length),
-		marks: t.marks(length),
-	}
+	language := cmp.Or(f.language, languages.Code(t.Language))
+	result := Result{Language: language, Segments: t.turns(length), marks: t.marks(length)}
 	if echoes(result.Text(), f.prompt) {
 		result.Segments = nil
 	}

@@ -100,10 +100,8 @@ func Install(ctx context.Context, out io.Writer, from, dir string) error {
 // findPython returns an interpreter for which there are pinned wheels.
 func findPython(ctx context.Context) (path, version string, err error) {
 	const describe = `import os, sys; print("%d.%d" % sys.version_info[:2], os.path.realpath(sys.executable))`
-	for _, name := range []string{
-		"/usr/bin/python3", "python3", "python3.14", "python3.13", "python3.12",
-		"python3.11",
-	} {
+	names := []string{"/usr/bin/python3", "python3", "python3.14", "python3.13", "python3.12", "python3.11"}
+	for _, name := range names {
 		text, err := exec.CommandContext(ctx, name, "-I", "-c", describe).Output()
 		version, path, _ = strings.Cut(strings.TrimSpace(string(text)), " ")
 		if _, unsupported := pinsFor("linux/amd64", version); err == nil && version != "" && unsupported == nil {

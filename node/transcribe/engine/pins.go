@@ -32,8 +32,8 @@ func pinsFor(platform, python string) (pins []pin, err error) {
 		if _, err := fmt.Sscan(line, &system, &versions, &p.size, &p.sha256, &p.url); err != nil {
 			continue // a comment
 		}
-		if system == "any" || system == platform &&
-			(python == "" || slices.Contains(strings.Split(versions, ","), python)) {
+		suitsPython := python == "" || slices.Contains(strings.Split(versions, ","), python)
+		if system == "any" || system == platform && suitsPython {
 			pins, supported = append(pins, p), supported || system == platform
 		}
 	}

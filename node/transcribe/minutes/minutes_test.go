@@ -92,8 +92,7 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 		"cut off":         {fails: func(r chatRequest) bool { return len(r.Messages[1].Content) > 2000 }, with: cutOff, failures: 1},
 		"reasoning model": {
 			fails: func(r chatRequest) bool {
-				return r.MaxTokens > 0 || r.Temperature > 0 ||
-					r.MaxCompletionTokens == 0
+				return r.MaxTokens > 0 || r.Temperature > 0 || r.MaxCompletionTokens == 0
 			},
 			failures: 2,
 		},

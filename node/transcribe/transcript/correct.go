@@ -25,9 +25,8 @@ func (d *Document) Correct(corrections []Correction) error {
 		case c.Index < 0 || c.Index >= len(segments):
 			return fmt.Errorf("the transcript has no segment %d", c.Index)
 		case name == "" || len(name) > maxNameSize || len(text) > maxLineSize:
-			return fmt.Errorf("segment %d needs a name of 1 to %d bytes, and a text of at most %d", c.Index,
-				maxNameSize,
-				maxLineSize)
+			return fmt.Errorf("segment %d needs a name of 1 to %d bytes, and a text of at most %d",
+				c.Index, maxNameSize, maxLineSize)
 		}
 		s := &segments[c.Index]
 		if name != s.Label() {

@@ -52,8 +52,8 @@ async function startSubtitles({ session }) {
 }
 
 const wish = fromURL();
-const extension = { wish: { ...wish, token: wish.token || tabMemory.get(`token.${wish.room}`) || "" },
-  needsToken: !dev && !wish.token, admit };
+const remembered = wish.token || tabMemory.get(`token.${wish.room}`) || "";
+const extension = { wish: { ...wish, token: remembered }, needsToken: !dev && !wish.token, admit };
 if ("subtitles" in document.documentElement.dataset) extension.startSubtitles = startSubtitles;
 else if (dev) extension.startSubtitles = () => Promise.reject(new Refused("subtitlesMissing"));
 if (home && !dev && !wish.room && !wish.token) {

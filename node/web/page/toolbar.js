@@ -42,8 +42,8 @@ export class Toolbar {
     this.#seats = ids.join();
     const focused = document.activeElement;
     // The options come last, because they are used least.
-    const moved = MOVABLE.filter((id) => !ids.includes(id)).sort((a,
-      b) => +a.endsWith("-options") - +b.endsWith("-options"));
+    const moved = MOVABLE.filter((id) => !ids.includes(id))
+      .sort((a, b) => +a.endsWith("-options") - +b.endsWith("-options"));
     byId("more").before(...MOVABLE.filter((id) => ids.includes(id)).map(byId));
     byId("more-menu").prepend(...moved.map(byId));
     if (focused?.id && focused !== document.activeElement) reachable(focused.id).focus(); // a move drops the focus

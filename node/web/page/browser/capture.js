@@ -1,5 +1,6 @@
 // @ts-check
 // Opens cameras, microphones and screens, and lists the devices.
+import { memory } from "../names.js";
 import { platform } from "./platform.js";
 
 /** @import { Device, DeviceKind, InputName } from "../model/model.js" */
@@ -20,6 +21,8 @@ import { platform } from "./platform.js";
 const CAMERA = { width: { ideal: 1280 }, height: { ideal: 720 }, frameRate: { ideal: 30 } };
 const VOICE = { echoCancellation: true, noiseSuppression: true, autoGainControl: true };
 const MUSIC = { noiseSuppression: false, autoGainControl: false, restrictOwnAudio: true };
+/** Remembers whether restrictOwnAudio was applied. Chromium also lists it where it does nothing, as on Windows 10. */
+const OWN_AUDIO_KEY = "restricts-own-audio";
 /** In ms. */
 const FIRST_FRAME_TIMEOUT = 1000;
 /** @type {Record<MediaDeviceKind, DeviceKind>} */
@@ -54,7 +57,7 @@ export async function open(input, device) {
   const [video] = stream.getVideoTracks(), [audio] = stream.getAudioTracks();
   if (input === "microphone") return { track: audio, width: 0, height: 0 };
   if (input === "screen") video.contentHint = "detail";
-  const audioWithheld = Boolean(audio) && !await keepOutMeeting(audio, settingsOf(video).displaySurface === "browser");
+  const audioWithheld = Boolean(audio) && !excludesMeeting(audio, settingsOf(video).displaySurface === "browser");
   if (audioWithheld) audio.stop();
   else if (audio) audio.contentHint = "music";
   // Until its first frame, a camera on iOS reports the landscape size however the phone is held.
@@ -92,16 +95,14 @@ export function settingsOf(track) {
 }
 
 /**
- * Reports whether a screen's audio is free of the meeting. Chromium lists restrictOwnAudio also on systems where it
- * cannot apply it, so the capture starts with echo cancellation. That harms music, and is turned off where it proves
- * unnecessary.
+ * Reports whether a screen's audio is free of the meeting, and remembers what the browser has done.
  * @param {MediaStreamTrack} audio
  * @param {boolean} tab only another tab is captured
  */
-async function keepOutMeeting(audio, tab) {
-  const isolated = tab || Boolean(settingsOf(audio).restrictOwnAudio);
-  if (isolated) await optional(() => audio.applyConstraints({ ...MUSIC, echoCancellation: false }));
-  return isolated || Boolean(settingsOf(audio).echoCancellation);
+function excludesMeeting(audio, tab) {
+  const { restrictOwnAudio, echoCancellation } = settingsOf(audio);
+  memory.set(OWN_AUDIO_KEY, String(restrictOwnAudio));
+  return Boolean(tab || restrictOwnAudio || echoCancellation);
 }
 
 /**
@@ -152,7 +153,9 @@ function openScreen() {
   // Safari 17 answers any size constraint with a very small video (WebKit bug 263015).
   const size = platform.safari === 17 ? {} : { width: { max: 1920 }, height: { max: 1080 } };
   const video = { ...size, frameRate: { max: 15 } };
-  return navigator.mediaDevices.getDisplayMedia({ video, audio: { ...MUSIC, echoCancellation: true } });
+  // Echo cancellation harms music, and Chromium cannot change it once the capture has started.
+  const echoCancellation = memory.get(OWN_AUDIO_KEY) !== "true";
+  return navigator.mediaDevices.getDisplayMedia({ video, audio: { ...MUSIC, echoCancellation } });
 }
 
 /** @param {MediaStream} stream */

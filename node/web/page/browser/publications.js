@@ -251,8 +251,8 @@ function preferVP8(transceiver) {
     const codecs = RTCRtpReceiver.getCapabilities("video")?.codecs ?? [];
     const sendable = new Set(RTCRtpSender.getCapabilities("video")?.codecs.map(describeCodec));
     const rank = (/** @type {RTCRtpCodec} */ codec) => Number(codec.mimeType === "video/VP8");
-    transceiver.setCodecPreferences(codecs.filter((c) => sendable.has(describeCodec(c))).sort((a,
-      b) => rank(b) - rank(a)));
+    const usable = codecs.filter((codec) => sendable.has(describeCodec(codec)));
+    transceiver.setCodecPreferences(usable.sort((a, b) => rank(b) - rank(a)));
   } catch (err) { // the node's answer still names VP8 first
     console.info("no codec was preferred", err);
   }
