@@ -33,9 +33,7 @@ function openEditor(title, save, ...fields) {
   };
   const form = feedback.form(() => save().then(() => dialog.close()), ...fields,
     box("editor-actions", feedback.root, box("row end", hint(t("originalKept")), button(t("cancel"), {}, cancel),
-      button(t("saveChanges"), {
-        id: "save-changes", className: "primary", ariaKeyShortcuts: "Control+Enter Meta+Enter",
-      }))));
+      button(t("saveChanges"), { id: "save-changes", className: "primary" }))));
   form.addEventListener("input", () => { changed = true; });
   // In a long transcript, the button is hundreds of tab stops away.
   form.addEventListener("keydown", (event) => {
