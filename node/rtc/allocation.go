@@ -90,6 +90,21 @@ func (o *layerCosts) estimate() (out allocate.Rates) {
 	return out
 }
 
+// ignoreBursts caps each simulcast layer at its declared bitrate, or at its long-term average if that is higher. A
+// screen's encoder exceeds its limit while a page scrolls, and then skips frames to make up for it. A downgrade would
+// come after the burst, and its keyframe would blur the text for every subscriber.
+func (o *layerCosts) ignoreBursts(means track.Rates) {
+	for s, declared := range o.declared[:min(len(o.declared), relay.MaxSpatial)] {
+		limit, measured := max(declared*declaredOverhead, total(means[s])), o.measured(s)
+		if declared <= 0 || measured <= limit {
+			continue
+		}
+		for t := range o.rates[s] {
+			o.rates[s][t] *= limit / measured
+		}
+	}
+}
+
 func (o *layerCosts) missing(s int) bool {
 	return o.absent[s] || len(o.declared) > 0 && s >= len(o.declared) && !o.known.HasSpatial(uint8(s))
 }
@@ -111,8 +126,10 @@ func (o *layerCosts) guess(s int, below float64) float64 {
 	return fallback
 }
 
-func (o *layerCosts) measured(s int) (rate float64) {
-	for _, r := range o.rates[s] {
+func (o *layerCosts) measured(s int) float64 { return total(o.rates[s]) }
+
+func total(temporal [relay.MaxTemporal]float64) (rate float64) {
+	for _, r := range temporal {
 		rate += r
 	}
 	return rate
@@ -259,6 +276,9 @@ func (s *Subscriber) allocatorTrack(now int64) (allocate.Track, bool) {
 	a.findAbsent(s.track.Live(), s.demanded, now)
 	costs := layerCosts{declared: s.down.Declared, absent: a.absent, svc: f.nested(), uncongested: s.peer.path.uncongested}
 	costs.rates, costs.known = s.track.Rates()
+	if a.class == allocate.Screen && !costs.svc {
+		costs.ignoreBursts(s.track.Means())
+	}
 	return allocate.Track{
 		Class: a.class, Want: allocate.Choice{On: true, Spatial: f.requested.Spatial, Temporal: f.requested.Temporal}, Has: f.granted,
 		Lowered: a.lowered, Tries: a.failures, Keep: s.down.Keep, Rates: costs.estimate(),

@@ -24,6 +24,9 @@ const (
 	paceLateBurst = 50 * time.Millisecond
 	// paceMaxDelay is the longest that a packet stays queued. A keyframe that arrives later than this is useless.
 	paceMaxDelay = 700 * time.Millisecond
+	// paceScreenDelay replaces it for a shared screen, whose late frames are still useful. One frame of text can
+	// occupy a slow link for over a second, and sending it faster would overflow the link's buffer on every attempt.
+	paceScreenDelay = 1500 * time.Millisecond
 	// paceQueueLimit limits the queued packets, which are held in memory. It fits two 1080p keyframes.
 	paceQueueLimit = 512
 )
@@ -40,8 +43,8 @@ type pacer struct {
 	sent    leaky.Bucket      // bytes
 	repair  fifo.Queue[paced] // sent first, because a decoder is waiting for them
 	video   fifo.Queue[paced]
-	bytes   int     // total size of both queues
-	minRate float64 // rate needed to drain the queues within paceMaxDelay
+	demand  float64 // sum of paced.demand over both queues
+	minRate float64 // rate needed to drain the queues in time
 	closed  bool
 
 	tickAt    int64         // the latest tick, or when the queue became non-empty
@@ -56,6 +59,7 @@ type paced struct {
 	marker     bool
 	retransmit bool
 	key        bool // starts a keyframe, which makes earlier queued packets obsolete
+	screen     bool // belongs to a shared screen
 	size       int  // size on the wire, in bytes
 
 	// Used only if p is nil:
@@ -96,8 +100,8 @@ func (q *pacer) enqueue(w *paced) bool {
 		to = &q.repair
 	}
 	to.Push(*w)
-	q.bytes += w.size
-	q.minRate = max(q.minRate, float64(q.bytes)/paceMaxDelay.Seconds())
+	q.demand += w.demand()
+	q.minRate = max(q.minRate, q.demand)
 	if q.busy.CompareAndSwap(false, true) && q.wake != nil {
 		q.wake()
 	}
@@ -116,14 +120,14 @@ func (q *pacer) drop(s *Subscriber) {
 		if w.s != s {
 			return true
 		}
-		q.bytes -= w.size
+		q.demand -= w.demand()
 		w.release()
 		s.drops.Add(relay.DropShed)
 		return false
 	}
 	q.repair.Filter(keep)
 	q.video.Filter(keep)
-	q.minRate = float64(q.bytes) / paceMaxDelay.Seconds()
+	q.minRate = q.demand
 }
 
 // next dequeues a packet that is due, or returns false if there is none.
@@ -135,7 +139,7 @@ func (q *pacer) next(now int64) (w paced, ok bool) {
 		from = &q.video
 	}
 	if from.Len() == 0 {
-		q.minRate = 0
+		q.demand, q.minRate = 0, 0
 		q.busy.Store(false)
 		return paced{}, false
 	}
@@ -146,7 +150,7 @@ func (q *pacer) next(now int64) (w paced, ok bool) {
 		return paced{}, false
 	}
 	w = from.Pop()
-	q.bytes -= w.size
+	q.demand -= w.demand()
 	return w, true
 }
 
@@ -175,6 +179,14 @@ func (q *pacer) close() {
 		}
 		w.release()
 	}
+}
+
+// demand returns the rate that sends the packet within its delay limit, in bytes per second.
+func (w *paced) demand() float64 {
+	if w.screen {
+		return float64(w.size) / paceScreenDelay.Seconds()
+	}
+	return float64(w.size) / paceMaxDelay.Seconds()
 }
 
 func (w *paced) retain() {

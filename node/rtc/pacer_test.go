@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ type pacing struct {
 	*pacer
 	now         int64
 	s           *Subscriber
+	screen      bool
 	sentPackets []sentPacket
 }
 
@@ -35,11 +37,14 @@ func newPacing(rate float64) *pacing {
 func (c *pacing) offer(seq uint16, again bool) {
 	p := relay.NewPacket()
 	defer p.Release()
-	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, retransmit: again, size: 1000}
+	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, retransmit: again, size: 1000, screen: c.screen}
 	if !c.enqueue(&w) {
 		c.sentPackets = append(c.sentPackets, sentPacket{seq, c.now, again})
 	}
 }
+
+// queuedBytes derives the size of the queued camera packets from their demand.
+func (c *pacing) queuedBytes() int { return int(math.Round(c.demand * paceMaxDelay.Seconds())) }
 
 // run advances the clock tick by tick until the queue is empty.
 func (c *pacing) run() {
@@ -100,6 +105,21 @@ func TestPacerLimitsDelay(t *testing.T) {
 	}
 }
 
+func TestLargeScreenFrameDoesNotOverrunSlowLink(t *testing.T) {
+	const link = 50_000 // 400 kbit/s
+	c := newPacing(link / 3)
+	c.screen = true
+	start := c.now
+	for seq := range uint16(70) {
+		c.offer(seq, false)
+	}
+	c.run()
+	took := time.Duration(c.now - start)
+	if len(c.sentPackets) != 70 || 70_000/took.Seconds() > link || took > paceScreenDelay+2*paceTick {
+		t.Fatalf("%d of 70 packets took %v", len(c.sentPackets), took)
+	}
+}
+
 func TestRetransmissionsHavePriority(t *testing.T) {
 	c := newPacing(50_000)
 	for seq := range uint16(10) {
@@ -129,8 +149,8 @@ func TestKeyframeDiscardsQueuedPackets(t *testing.T) {
 	p := relay.NewPacket()
 	c.enqueue(&paced{s: c.s, p: p, out: rewrite.Out{Seq: 10}, key: true, size: 1000})
 	p.Release()
-	if c.bytes != 2000 {
-		t.Fatalf("%d bytes wait, want the other's packet and the keyframe", c.bytes)
+	if c.queuedBytes() != 2000 {
+		t.Fatalf("%d bytes wait, want the other's packet and the keyframe", c.queuedBytes())
 	}
 	c.run()
 	if got := c.sentPackets[first:]; len(got) != 2 || got[0].seq != 500 || got[1].seq != 10 {
@@ -172,8 +192,8 @@ func TestPacerIsBoundedAndReleasesPackets(t *testing.T) {
 		t.Fatalf("%d packets counted as dropped", got)
 	}
 	c.close()
-	if c.bytes != 0 || c.busy.Load() {
-		t.Fatalf("%d bytes wait after the end", c.bytes)
+	if c.queuedBytes() != 0 || c.busy.Load() {
+		t.Fatalf("%d bytes wait after the end", c.queuedBytes())
 	}
 	c.offer(1, false)
 	if c.video.Len() != 0 {
@@ -249,7 +269,7 @@ func TestForgetDiscardsQueuedPackets(t *testing.T) {
 		t.Fatal("the backlog did not raise the pacing rate")
 	}
 	c.forget(c.s)
-	if c.run(); len(c.sentPackets) != first || c.bytes != 0 || c.minRate != 0 {
-		t.Errorf("%d packets left, %d bytes wait, at least at %v", len(c.sentPackets)-first, c.bytes, c.minRate)
+	if c.run(); len(c.sentPackets) != first || c.queuedBytes() != 0 || c.minRate != 0 {
+		t.Errorf("%d packets left, %d bytes wait, at least at %v", len(c.sentPackets)-first, c.queuedBytes(), c.minRate)
 	}
 }

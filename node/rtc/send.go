@@ -5,6 +5,7 @@ import (
 
 	"maille/node/rtc/srtp"
 	"maille/relay"
+	"maille/relay/allocate"
 	"maille/relay/layer"
 	"maille/relay/packet"
 	"maille/relay/rewrite"
@@ -150,7 +151,7 @@ func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) 
 
 // send writes a packet, or queues it in the pacer. The caller holds mu.
 func (s *Subscriber) send(w *paced) {
-	w.size = packetOverhead
+	w.size, w.screen = packetOverhead, s.allocation.class == allocate.Screen
 	if w.p != nil {
 		w.size += len(w.p.Payload)
 	}

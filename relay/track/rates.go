@@ -14,6 +14,8 @@ const (
 	// Smoothing factors per rateInterval for rising and falling rates. A rate falls more slowly than it rises, because
 	// the bitrate may go back up at any moment.
 	rateUp, rateDown = 0.25, 0.15
+	// meanSmoothing is the same factor for Means, which therefore cover about eight seconds.
+	meanSmoothing = 0.06
 	// After a pause of rateIdleTimeout, or after a period without subscribers, a layer restarts with a keyframe. That
 	// keyframe is excluded from the measurement, because it is several times as large as the frames that follow.
 	rateIdleTimeout = 2e9 // nanoseconds
@@ -48,8 +50,8 @@ type meter struct {
 
 // measured holds a track's rates and the set of layers whose rate is known.
 type measured struct {
-	rates Rates
-	known relay.LayerSet
+	rates, means Rates
+	known        relay.LayerSet
 }
 
 // steadyDemand records the layers currently requested from the source, and those requested continuously since the last
@@ -94,6 +96,14 @@ func (t *Track) Rates() (rates Rates, known relay.LayerSet) {
 		return r.rates, r.known
 	}
 	return Rates{}, relay.NoLayers
+}
+
+// Means returns each layer's long-term average rate, as of the last call to Rates. The averages start at zero.
+func (t *Track) Means() Rates {
+	if r := t.meter.known.Load(); r != nil {
+		return r.means
+	}
+	return Rates{}
 }
 
 // measure updates the rates from the traffic since the last measurement. The caller must hold mu.
@@ -200,21 +210,21 @@ func (l *spatialMeter) countLast(s uint8, complete bool, r *measured) {
 		if l.whole&layer == 0 {
 			continue
 		}
-		smooth(&r.rates[s][t], l.bytes[t]/elapsed*1e9, elapsed, r.known&layer != 0)
+		got, share := l.bytes[t]/elapsed*1e9, rateDown
+		switch {
+		case r.known&layer == 0:
+			share = 1
+		case got > r.rates[s][t]:
+			share = rateUp
+		}
+		smooth(&r.rates[s][t], got, elapsed, share)
+		smooth(&r.means[s][t], got, elapsed, meanSmoothing)
 		r.known |= layer
 	}
 	*l = spatialMeter{at: l.at, demanded: l.demanded, since: l.at, whole: relay.AllLayers}
 }
 
-// smooth moves rate towards the new measurement got, which was taken over elapsed nanoseconds.
-func smooth(rate *float64, got, elapsed float64, known bool) {
-	share := rateDown
-	switch {
-	case !known:
-		*rate = got
-		return
-	case got > *rate:
-		share = rateUp
-	}
+// smooth moves rate towards got, which was measured over elapsed nanoseconds, by share per rateInterval.
+func smooth(rate *float64, got, elapsed, share float64) {
 	*rate += (got - *rate) * (1 - math.Pow(1-share, elapsed/rateInterval))
 }
