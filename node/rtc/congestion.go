@@ -31,6 +31,7 @@ type pathFromClient struct {
 	queue     atomic.Int64  // see bwe.Uplink.Queue
 	updatedAt int64         // when estimate was last updated
 	releases  int           // how many more times to send rembUnlimited
+	simulcast bool          // the client has sent an upper simulcast layer
 }
 
 // measure adds a packet of n bytes to the uplink estimate; see bwe.Uplink.Packet for queue. If the publisher must be
@@ -39,10 +40,15 @@ func (r *reader) measure(now int64, n int, queue float64) {
 	peer := r.pub.peer
 	c := &peer.inbound
 	peer.readings.uplinkBytes.Add(uint64(n + transportOverhead))
+	c.simulcast = c.simulcast || r.encoding > 0
 	if !c.estimate.Packet(now, n+transportOverhead, r.pub.track.Kind() == relay.Audio, queue) {
 		return
 	}
 	c.queue.Store(c.estimate.Queue())
+	// libwebrtc retransmits what transport-cc reports as lost, even without a NACK, and before any new frame
+	// (RtpVideoSender::OnPacketFeedbackVector). When the bandwidth collapses, the lowest layer would wait for seconds
+	// behind packets of the layers that are shed. Lasting loss is reported, because the client's estimate needs it.
+	peer.media.OmitLosses(c.simulcast && c.estimate.Onset(now))
 	if c.estimate.Queue() > 0 || c.estimate.Limit() > 0 {
 		peer.readings.uplinkCongested.Add(min(now-c.updatedAt, congestedStepLimit))
 	}

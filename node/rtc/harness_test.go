@@ -289,6 +289,8 @@ type clientStream struct {
 	pic     uint16
 	key     atomic.Bool // the next frame is a keyframe
 	omitIDs atomic.Bool // omit mid and rid, as a browser does after the first report
+	// transportSeq, if not nil, is the next transport-wide sequence number.
+	transportSeq *uint16
 
 	mu     sync.Mutex // guards all below
 	past   map[uint16]rtp.Packet
@@ -408,6 +410,9 @@ func (s *clientStream) write(h rtp.Header, payload []byte, name string, rtx bool
 	}
 	for _, e := range c.HeaderExtensions() {
 		switch {
+		case e.URI == uriTransportCC && s.transportSeq != nil:
+			s.w.check(h.SetExtension(uint8(e.ID), binary.BigEndian.AppendUint16(nil, *s.transportSeq)))
+			*s.transportSeq++
 		case s.omitIDs.Load():
 		case e.URI == uriMid:
 			s.w.check(h.SetExtension(uint8(e.ID), []byte(s.mid())))

@@ -18,6 +18,7 @@ type uplinkTest struct {
 	nacked, plis [2]atomic.Int64 // indexed by layer
 	forwarded    [2]atomic.Int64
 	remb         atomic.Int64 // bits per second
+	reportedLost atomic.Int64 // by transport-cc
 }
 
 func (u *uplinkTest) Push(p *relay.Packet) { u.forwarded[p.Encoding].Add(1) }
@@ -55,6 +56,8 @@ func (u *uplinkTest) read(layer int) {
 			switch p := p.(type) {
 			case *rtcp.TransportLayerNack:
 				u.nacked[layer].Add(1)
+			case *rtcp.TransportLayerCC:
+				u.reportedLost.Add(int64(p.PacketStatusCount) - int64(len(p.RecvDeltas)))
 			case *rtcp.PictureLossIndication:
 				u.plis[layer].Add(1)
 				s.key.Store(true)
@@ -104,6 +107,29 @@ func TestCongestedUplinkRepairsOnlyLowestLayer(t *testing.T) {
 		u.send(25, 0)
 		if u.forwarded[1].Load() == before {
 			t.Error("the upper layer does not return after the congestion")
+		}
+	})
+}
+
+func TestFeedbackOmitsLossOnlyAtOnsetOfCongestion(t *testing.T) {
+	runUplinkTest(t, func(u *uplinkTest) {
+		var seq uint16
+		u.camera[0].transportSeq = &seq
+		lose := func() (reported int64) {
+			for range 10 {
+				u.send(1, 0)
+				seq++
+			}
+			u.send(10, 0)
+			return u.reportedLost.Swap(0)
+		}
+		before := lose()
+		u.send(30, 10*time.Millisecond)
+		onset := lose()
+		u.send(50, 0)
+		lasting := lose()
+		if before == 0 || onset != 0 || lasting == 0 {
+			t.Errorf("losses reported: %d before the congestion, %d at its onset, %d later", before, onset, lasting)
 		}
 	})
 }

@@ -26,6 +26,9 @@ const (
 	// If the queue persists after uplinkCuts consecutive rate reductions, it is attributed to cross traffic. No limit
 	// is then applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
 	uplinkCuts, uplinkYield = 2, 30e9
+	// Congestion is new for uplinkOnset nanoseconds, in which a browser reacts to the delay alone. It can be new again
+	// after uplinkCalm nanoseconds without congestion.
+	uplinkOnset, uplinkCalm = 1500e6, 3000e6
 	// After a pause of streamPause nanoseconds, a stream's RTP timestamps may no longer match the elapsed time.
 	streamPause = 1e9
 )
@@ -66,6 +69,7 @@ type Uplink struct {
 	queue                float64
 	fullSince            int64   // start of the congestion; 0 if there is none
 	fullBytes, fullAudio float64 // bytes since the congestion started or since the last rate reduction
+	onsetEnd, calmAt     int64   // see uplinkOnset and uplinkCalm
 
 	limit      float64 // 0 if unlimited
 	capacity   float64 // video rate at the time of the first rate reduction
@@ -111,7 +115,10 @@ func (u *Uplink) update(now int64) {
 }
 
 func (u *Uplink) congested(now int64) {
-	u.lastQueued = now
+	if now >= u.calmAt {
+		u.onsetEnd = now + uplinkOnset
+	}
+	u.lastQueued, u.calmAt = now, now+uplinkCalm
 	if u.fullSince == 0 {
 		u.fullSince, u.fullBytes, u.fullAudio = now, 0, 0
 		return
@@ -145,6 +152,9 @@ func (u *Uplink) Queue() int64 {
 	}
 	return int64(u.queue)
 }
+
+// Onset reports whether the path has only just become congested.
+func (u *Uplink) Onset(now int64) bool { return now < u.onsetEnd }
 
 // Limit returns the rate limit for the publisher's video in bytes per second, or 0 if there is none.
 func (u *Uplink) Limit() float64 { return u.limit }

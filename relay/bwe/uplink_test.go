@@ -131,3 +131,26 @@ func TestStreamDelayRestartsAfterPause(t *testing.T) {
 		t.Errorf("queue %.0f after a pause in which the timestamps stopped", queue)
 	}
 }
+
+func TestUplinkOnsetIsBriefAndNeedsACalmPath(t *testing.T) {
+	p := newPublisher(.03*mbit, 1.4*mbit)
+	for i, step := range []struct {
+		rate  float64
+		lasts time.Duration
+		onset bool
+	}{
+		{20 * mbit, time.Second, false},
+		{.4 * mbit, time.Second, true},
+		{.4 * mbit, 4 * time.Second, false},
+		{20 * mbit, time.Second, false},
+		{.4 * mbit, time.Second, false},
+		{20 * mbit, 4 * time.Second, false},
+		{.4 * mbit, time.Second, true},
+	} {
+		p.rate = step.rate
+		p.run(step.lasts)
+		if got := p.Onset(p.now); got != step.onset {
+			t.Errorf("step %d: onset is %t", i, got)
+		}
+	}
+}

@@ -20,6 +20,7 @@ const (
 type silence struct {
 	firstFrame     [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
 	stopped        bool                    // a lower layer has sent a second frame
+	reported       bool                    // by Stalled, so the layer is not merely unrequested
 	withdrawnUntil int64                   // until then, the layer's packets do not show that it is running
 }
 
@@ -40,7 +41,11 @@ func (s *Selector) recordSilence(p *relay.Packet) {
 // selector then falls back without first requesting the lower layers to see whether they are running.
 func (s *Selector) Stalled(running relay.LayerSet, now int64) {
 	if !s.svc && s.current != none && !running.HasSpatial(uint8(s.current)) {
-		s.silence[s.current].stopped = true
+		for spatial := range uint8(s.current) + 1 {
+			if !running.HasSpatial(spatial) {
+				s.silence[spatial].stopped, s.silence[spatial].reported = true, true
+			}
+		}
 		s.Live(running, now)
 	}
 }
@@ -169,9 +174,18 @@ func (s *Selector) choose() {
 	if !keepWaiting && settled {
 		// If the current layer stopped long ago, the whole track was muted, so the layer is not put on probation.
 		if !s.svc && best < s.current && s.current <= wanted && s.now-s.seen[s.current] < probation {
-			s.probationEnd[s.current] = s.now + probation
+			s.startProbation(best)
 		}
 		s.setTarget(best)
+	}
+}
+
+// startProbation puts the current layer on probation, and those above the fallback that have stopped too.
+func (s *Selector) startProbation(fallback int8) {
+	for spatial := fallback + 1; spatial <= s.current; spatial++ {
+		if spatial == s.current || spatial == s.target || s.silence[spatial].reported {
+			s.probationEnd[spatial] = s.now + probation
+		}
 	}
 }
 

@@ -160,6 +160,10 @@ func (s *Selector) decide(p *relay.Packet) Verdict {
 	case s.svc:
 		return s.decideLayered(p)
 	case spatial != s.current && p.Keyframe && p.FrameStart && s.canSwitchTo(spatial):
+		if s.current != none && spatial < s.target {
+			s.startProbation(spatial)
+			s.setTarget(spatial)
+		}
 		s.switchTo(spatial)
 		return Verdict{Forward: true, Switched: true, Top: true}
 	case spatial == s.current:
@@ -175,9 +179,19 @@ func (s *Selector) decide(p *relay.Packet) Verdict {
 // canSwitchTo reports whether to switch to the given layer at its keyframe. The layer must be the target or, before the
 // first frame, any requested layer up to the wanted one, such as an offered layer. A layer that is no longer requested
 // is rejected, because its later packets may not arrive.
+//
+// A congested publisher stops its layers one after the other. If the current layer has stopped and its fallback has
+// timed out too, a lower layer's keyframe ends the freeze sooner than another request would.
 func (s *Selector) canSwitchTo(spatial int8) bool {
-	return spatial == s.target ||
-		s.current == none && spatial <= int8(s.want.Spatial) && s.needs.HasSpatial(uint8(spatial))
+	switch {
+	case spatial == s.target:
+		return true
+	case !s.needs.HasSpatial(uint8(spatial)):
+		return false
+	case s.current == none:
+		return spatial <= int8(s.want.Spatial)
+	}
+	return spatial < s.target && s.target < s.current && s.silence[s.current].stopped && !s.sent(s.target)
 }
 
 // switchTo starts forwarding the given spatial layer in place of the current one.

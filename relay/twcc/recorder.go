@@ -14,6 +14,9 @@ const (
 // Recorder records the arrival times of a connection's packets and builds feedback messages for the sender. It is not
 // safe for concurrent use. The zero value is ready to use.
 type Recorder struct {
+	// OmitLosses ends each message before a missing packet, which is then reported neither as received nor as lost.
+	OmitLosses bool
+
 	ticks    [window]int64 // arrival times in units of deltaUnit; 0 if the packet has not arrived
 	from, to int64         // half-open range of extended sequence numbers still to be reported
 	started  bool
@@ -62,6 +65,9 @@ func (r *Recorder) Append(b []byte) []byte {
 	n, last := 0, reference*perReference
 	for ; n < perMessage && r.from+int64(n) < r.to; n++ {
 		at := r.ticks[(r.from+int64(n))%window]
+		if at == 0 && r.OmitLosses {
+			break
+		}
 		if at == 0 {
 			r.status[n] = 0
 			continue

@@ -129,3 +129,17 @@ func TestRecorderAllocatesNothing(t *testing.T) {
 		t.Errorf("%v allocations for 100 packets and their feedback", n)
 	}
 }
+
+func TestRecorderOmitsLosses(t *testing.T) {
+	r := Recorder{OmitLosses: true}
+	arrived := []uint16{65533, 65535, 0, 4}
+	for _, seq := range arrived {
+		r.Arrived(seq, 1e9)
+	}
+	got := messages(t, &r, new(Reader))
+	for _, seq := range arrived {
+		if got[seq] == 0 || len(got) != len(arrived) {
+			t.Fatalf("reported %v, want only the arrivals of %v", got, arrived)
+		}
+	}
+}

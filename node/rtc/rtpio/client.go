@@ -52,6 +52,7 @@ type Client struct {
 	sealer     atomic.Pointer[srtp.Sealer]
 	route      atomic.Pointer[Route]
 	ccID       atomic.Uint32 // transport-cc header extension ID, 0 if not negotiated
+	omitLosses atomic.Bool   // see OmitLosses
 	out        outbox
 	next       *Client // next in the sender.ready list
 	job        *Job
@@ -109,6 +110,9 @@ func (c *Client) SetKeys(p srtp.Profile, material []byte, server bool) error {
 // SetCongestionControl sets the ID of the header extension that carries the client's transport-wide sequence numbers.
 // Once it is set, the client receives feedback with the arrival time of each packet.
 func (c *Client) SetCongestionControl(id uint8) { c.ccID.Store(uint32(id)) }
+
+// OmitLosses sets whether transport-cc feedback leaves out missing packets. Receiver reports still count them.
+func (c *Client) OmitLosses(omit bool) { c.omitLosses.Store(omit) }
 
 // Close stops the connection's media and waits for packets that are still being processed.
 func (c *Client) Close() {

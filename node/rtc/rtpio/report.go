@@ -114,6 +114,7 @@ func (c *Client) tick(now int64) (next int64) {
 		b := append(c.scratch[:0], transportFeedback, messageType, 0, 0)
 		b = binary.BigEndian.AppendUint32(b, c.ssrc)
 		b = binary.BigEndian.AppendUint32(b, c.lastSSRC)
+		c.arrivals.OmitLosses = c.omitLosses.Load()
 		c.sendControl(c.arrivals.Append(b))
 	}
 	switch {

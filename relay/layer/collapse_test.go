@@ -1,0 +1,64 @@
+package layer
+
+import (
+	"testing"
+
+	"maille/relay"
+)
+
+// collapse is a subscriber of the highest of three layers, whose publisher then runs out of bandwidth.
+type collapse struct {
+	*Selector
+	at int64
+}
+
+func newCollapse() *collapse {
+	c := &collapse{Selector: New(false, Want{Spatial: 2}, 1e9), at: 1e9}
+	c.send(1, 2, true)
+	c.send(20, 2, false)
+	return c
+}
+
+// send sends frames of the layers up to top at 20 fps, and returns the layer that is forwarded afterwards.
+func (c *collapse) send(frames int, top uint8, keyframes bool) int8 {
+	for range frames {
+		c.at += 50 * ms
+		for spatial := range top + 1 {
+			c.Packet(&relay.Packet{
+				Encoding: spatial, Spatial: spatial, Arrived: c.at,
+				FrameStart: true, Keyframe: keyframes, Payload: []byte{1},
+			})
+		}
+	}
+	return c.current
+}
+
+func TestSkippedLayerIsOnProbation(t *testing.T) {
+	c := newCollapse()
+	c.send(3, 0, false)
+	c.Stalled(relay.Spatial(0), c.at)
+	if got := c.send(100, 0, true); got != 0 {
+		t.Fatalf("layer %d after the upper layers have stopped", got)
+	}
+	if got := c.send(20, 1, true); got != 0 {
+		t.Errorf("switched to layer %d, which has run for only a second", got)
+	}
+	if got := c.send(50, 1, true); got != 1 {
+		t.Errorf("layer %d after the probation", got)
+	}
+}
+
+func TestFreezeEndsAtAnyKeyframeOnceTheFallbackTimesOut(t *testing.T) {
+	c := newCollapse()
+	c.send(10, 1, false)
+	if got := c.send(1, 0, true); got != 2 || c.target != 1 {
+		t.Fatalf("layer %d with target %d, while the keyframe of layer 1 may still follow", got, c.target)
+	}
+	c.at += stopMin
+	if got := c.send(1, 0, true); got != 0 {
+		t.Errorf("still frozen on layer %d", got)
+	}
+	if got := c.send(20, 1, true); got != 0 {
+		t.Errorf("switched to layer %d without a probation", got)
+	}
+}
