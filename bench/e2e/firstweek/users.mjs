@@ -1,6 +1,5 @@
 // What the users of these acts do, with Puppeteer in either browser.
 import { until } from "../lib/check.mjs";
-import { need, start } from "../lib/program.mjs";
 import { visit } from "../lib/visit.mjs";
 import { startAudioServer } from "../soak/audioserver.mjs";
 import { openOffice, shows } from "../workday/office.mjs";
@@ -8,21 +7,15 @@ import { recordOutput } from "./page/devices.mjs";
 
 /** A name of the node in Chromium, which floats a window only for HTTPS and localhost. */
 export const LOCAL_NAME = "meet.localhost";
-
-/** Even headless, Firefox has WebGL only with an X display. */
-async function startDisplay(ctx) {
-  need("Xvfb", "xvfb");
-  const server = start(ctx, "xvfb", "Xvfb", ["-displayfd", "1"]), number = () => server.printed.match(/^\d+$/m)?.[0];
-  await until("Xvfb listens", 5, () => Boolean(number()) || server.printed);
-  return `:${number()}`;
-}
+/** In Hz. It differs from the noise filter's, which older versions of Firefox cannot convert. */
+const SOUND_CARD_RATE = 44100;
 
 /** Starts a node, the browser under test and a Chromium for the other participant. Their network has no other hosts. */
 export async function setUp(ctx, browser, access) {
   const office = await openOffice(ctx, {
-    access, chromiumFlags: ["--enable-unsafe-swiftshader"],
-    firefoxEnv: browser === "firefox" && { ...await startAudioServer(ctx), DISPLAY: await startDisplay(ctx) },
-    firefoxPrefs: { "webgl.force-enabled": true, "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
+    access,
+    firefoxEnv: browser === "firefox" && await startAudioServer(ctx, SOUND_CARD_RATE),
+    firefoxPrefs: { "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
     settings: () => ({ meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" } }),
   });
   office.deployment.chromiumFlags.push(`--host-resolver-rules=MAP ${LOCAL_NAME} ${new URL(office.guestURL).hostname}`);

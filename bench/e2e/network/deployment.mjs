@@ -150,7 +150,7 @@ export class Deployment {
    * @param {"chromium" | "firefox"} name
    * @param {string} participant
    * @param {string} [siteName]
-   * @param {object} [options] of launch in lib/browser.mjs; tabs selects launchWithTabs
+   * @param {object} [options] of launch or launchFirefox in lib/browser.mjs; tabs selects launchWithTabs
    * @returns {Promise<import("playwright-core").Browser | import("puppeteer-core").Browser>}
    */
   async launch(name, participant, siteName = name, options = {}) {
@@ -160,6 +160,7 @@ export class Deployment {
     const origins = [this.testPage, ...this.regions.map((region) => this.served.nodes[region].page)];
     const browser = name === "firefox"
       ? await launchFirefox({
+        ...options,
         executable: await site.launcher(script, process.env.FIREFOX || "/usr/bin/firefox-esr"),
         debuggingPort: await this.network.reach(siteName),
         env: { ...process.env, ...this.firefoxEnv },

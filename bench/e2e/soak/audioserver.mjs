@@ -8,15 +8,16 @@ import { need, start } from "../lib/program.mjs";
 
 /**
  * @param {object} ctx the act's context; the server ends with the act
+ * @param {number} [rate] of its output device, in Hz
  * @returns {Promise<Record<string, string>>} the environment variables for its clients
  */
-export async function startAudioServer(ctx) {
+export async function startAudioServer(ctx, rate = 48000) {
   need("pulseaudio");
   const home = await mkdtemp(path.join(os.tmpdir(), "maille-audio-"));
   ctx.undo.push(() => rm(home, { recursive: true, force: true }));
   const socket = path.join(home, "socket");
   const server = start(ctx, "pulseaudio", "pulseaudio", [
-    "-n", "--exit-idle-time=-1", "--use-pid-file=false", "--load=module-null-sink rate=48000 norewinds=1",
+    "-n", "--exit-idle-time=-1", "--use-pid-file=false", `--load=module-null-sink rate=${rate} norewinds=1`,
     `--load=module-native-protocol-unix auth-anonymous=1 socket=${socket}`,
   ], { HOME: home, XDG_RUNTIME_DIR: home });
   await until("PulseAudio listens", 5, () => existsSync(socket) || server.printed);

@@ -124,7 +124,9 @@ test("an iPhone's camera is measured after its first frame", async (t) => {
   assert.deepEqual([width, height], [360, 640]);
 });
 
-for (const [agent, limit, layers] of [["chrome", 1080, 3], ["safari", undefined, 3], ["firefox", 1080, 1]]) {
+for (const [agent, limit, layers] of [
+  ["chrome", 1080, 3], ["safari", undefined, 3], ["firefox", 1080, 3], ["oldFirefox", 1080, 1],
+]) {
   test(`${agent}: a screen's size limit, layers and unfiltered audio`, async (t) => {
     const browser = start(t, agent), capture = { ...await open("screen", ""), width: 1920, height: 1080 }, { video, audio } = browser.constraints;
     assert.deepEqual([video.height?.max, describe(Source.SCREEN_SHARE, "", capture).encodings.length], [limit, layers]);
@@ -206,7 +208,7 @@ test("SDP gets audio NACK, stereo, a start bitrate and Firefox's Opus limit", (t
   assert.equal(localAnswer(audio() + audio(), audio() + audio(";sprop-stereo=1") + nack), audio() + audio(";stereo=1") + nack);
   assert.deepEqual([remoteAnswer(video, 200), remoteAnswer(video, 3000)], [`${video}a=fmtp:96 x-google-start-bitrate=900\r\n`, video]);
   assert.deepEqual([...offeredTracks(audio() + video)], [["1", "TR_1"]]);
-  platform.firefox = true;
+  platform.firefox = 140;
   assert.equal(remoteAnswer(audio() + audio(";maxaveragebitrate=510000"), 0), audio(";maxaveragebitrate=32000") + audio(";maxaveragebitrate=96000"));
 });
 

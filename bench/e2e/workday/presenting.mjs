@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { KeyboardUser } from "../lib/accessibility.mjs";
 import { assert, until } from "../lib/check.mjs";
+import { startDisplay } from "../lib/display.mjs";
 import { Playback } from "../lib/playback.mjs";
 import { need } from "../lib/program.mjs";
 import { all } from "../network/deployment.mjs";
@@ -14,11 +15,17 @@ import { median } from "../weak/figures.mjs";
 import { openOffice, PATH, shows } from "./office.mjs";
 import { restingFrame, shareDocument } from "./page/document.mjs";
 
-/** In bit/s, and the seconds that must bring a new frame. */
-const LINES = { slow: { rate: 800_000, target: 33 }, slower: { rate: 400_000, target: 25 } };
+/** In bit/s. */
+const LINES = { slow: 800_000, slower: 400_000 };
+/**
+ * By the presenter's browser: the seconds that must bring a new frame, and the share of the words that OCR must find.
+ * Firefox's encoder skips more frames, so after 2 s the slower line may still show an earlier part of the document.
+ */
+const TARGETS = {
+  chromium: { slow: { moving: 33, read: 0.9 }, slower: { moving: 25, read: 0.9 } },
+  firefox: { slow: { moving: 30, read: 0.8 }, slower: { moving: 18, read: 0.45 } },
+};
 const SETTLE_MS = 12_000, WATCH_S = 35, FRAMES_TO_READ = 5;
-/** The share of the words on the screen that OCR must find. */
-const READABLE = 0.9;
 
 async function meet(ctx, prepare, context) {
   const office = await openOffice(ctx), instance = await office.deployment.launch("chromium", "viewer", "home");
@@ -58,23 +65,34 @@ async function watch(viewer, presenter, out) {
   return { seconds, frames };
 }
 
-async function slowLines(ctx) {
+/** Starts a Firefox whose page fills a display. */
+async function launchKiosk(ctx, deployment) {
+  deployment.firefoxEnv = { DISPLAY: await startDisplay(ctx, 1280, 720) };
+  deployment.firefoxPrefs = { "privacy.webrtc.hideGlobalIndicator": true };
+  const args = ["--kiosk", "--width=1280", "--height=720"];
+  return deployment.launch("firefox", "presenter", "chromium", { headless: false, args });
+}
+
+async function slowLines(ctx, browser) {
   need("tesseract", "tesseract-ocr");
-  const sites = Object.keys(LINES), pathOf = (_, site) => ({ ...PATH, rate: LINES[site]?.rate }), context = { viewport: { width: 500, height: 500 } };
+  const sites = Object.keys(LINES), pathOf = (_, site) => ({ ...PATH, rate: LINES[site] });
+  const context = { viewport: { width: 500, height: 500 } };
   const { deployment, enter } = await openOffice(ctx, { clientSites: ["chromium", ...sites], pathOf });
+  const instance = browser === "firefox" ? await launchKiosk(ctx, deployment) : undefined;
   // A viewer on a fast line keeps the highest layer running, which takes bitrate from the others.
   const [presenter, , ...viewers] = await all([
-    enter("presenter", { prepare: shareDocument, context }), enter("fast", { context }),
+    enter("presenter", { prepare: shareDocument, context, instance }), enter("fast", { context }),
     ...sites.map(async (site) => enter(site, { instance: await deployment.launch("chromium", site, site) })),
   ]);
   await presenter.ask(5, "screen", true);
   const results = await all(viewers.map((viewer) => watch(viewer, presenter, deployment.out)));
   await presenter.ask(5, "screen", false);
   await all(results.map(async ({ seconds, frames }, i) => {
-    const { rate, target } = LINES[sites[i]], moving = seconds.filter(Boolean).length, read = await all(frames.map(legibility));
+    const rate = LINES[sites[i]], target = TARGETS[browser][sites[i]];
+    const moving = seconds.filter(Boolean).length, read = await all(frames.map(legibility));
     const figures = `new frames in ${moving} of ${WATCH_S} s; ${read.map((share) => Math.round(100 * share))}% of the words read after 2 s`;
-    ctx.report.figure(`screen at ${rate / 1000} kbit/s`, figures);
-    assert(moving >= target && median(read) >= READABLE, `${figures}; heights ${seconds}`);
+    ctx.report.figure(`screen of ${browser} at ${rate / 1000} kbit/s`, figures);
+    assert(moving >= target.moving && median(read) >= target.read, `${figures}; heights ${seconds}`);
   }));
 }
 
@@ -140,7 +158,10 @@ async function poorLine(ctx) {
 const act = (act, name, run) => ({ name: `page-${act}`, cases: [{ name, seconds: 40, run }] });
 
 export default [
-  act("slow-lines", "a scrolled document moves and can be read at 800 and 400 kbit/s", slowLines),
+  ...["chromium", "firefox"].map((browser) => act(
+    `slow-lines-${browser}`, `a document scrolled in ${browser} can be followed at 800 and 400 kbit/s`,
+    (ctx) => slowLines(ctx, browser),
+  )),
   act("phone", "the newest presenter's slide fills a phone, and can be zoomed", phone),
   act("poor-line", "only the participant with the poor line is offered the low-bandwidth mode", poorLine),
 ];

@@ -6,6 +6,7 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
+import { startDisplay } from "../lib/display.mjs";
 import { need, start } from "../lib/program.mjs";
 import { installDevices } from "../soak/page/devices.mjs";
 import { openOffice, say, shows } from "./office.mjs";
@@ -14,7 +15,7 @@ const TAB_LIMIT = 40;
 
 /** Starts a desktop of its own, whose speech goes nowhere. */
 async function startOrca(ctx) {
-  for (const program of ["orca", "Xvfb", "xdotool"]) need(program, program.toLowerCase());
+  for (const program of ["orca", "xdotool"]) need(program);
   const home = await mkdtemp(path.join(os.tmpdir(), "maille-orca-"));
   ctx.undo.push(() => rm(home, { recursive: true, force: true, maxRetries: 3 }));
   await mkdir(`${home}/.config/speech-dispatcher`, { recursive: true });
@@ -27,7 +28,7 @@ async function startOrca(ctx) {
     await until(`${program} starts`, 5, () => ready.test(child.printed) || child.printed);
     return Object.assign(child, { address: child.printed.match(ready)[0] });
   }
-  env.DISPLAY = `:${(await serve("Xvfb", ["-displayfd", "1", "-screen", "0", "1100x800x24"], /^\d+$/m)).address}`;
+  env.DISPLAY = await startDisplay(ctx, 1100, 800);
   env.DBUS_SESSION_BUS_ADDRESS = (await serve("dbus-daemon", ["--session", "--nofork", "--print-address", `--address=unix:path=${home}/bus`], /unix:\S+/)).address;
   // Orca buffers its log unless that is a terminal.
   const orca = await serve("script", ["-qc", "exec setpriv --pdeathsig KILL orca --debug-file /dev/tty", "/dev/null"], /SPEECH OUTPUT/);

@@ -17,7 +17,7 @@ export function stageDevices() {
     }
     clock.postMessage(125);
   })();
-  const context = new AudioContext({ sampleRate: 48000 }), output = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
+  const context = new AudioContext(), output = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
   let source;
   const play = (buffer) => {
     source?.stop();

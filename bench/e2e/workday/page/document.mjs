@@ -1,6 +1,7 @@
 /**
  * Replaces the screen with a dense document that scrolls for two seconds and rests for two. The function is serialised,
- * so it must be self-contained.
+ * so it must be self-contained. Firefox encodes a canvas like a camera, so there the document covers the window, and
+ * the real screen is captured.
  */
 export function shareDocument() {
   const [WIDTH, HEIGHT, LINE_HEIGHT, LINES, FRAME_MS, CYCLE_MS] = [1280, 720, 24, 200, 200, 4000];
@@ -8,7 +9,8 @@ export function shareDocument() {
   let state = 1;
   const next = () => (state = (state * 16807) % 2147483647);
   const lines = Array.from({ length: LINES }, () => Array.from({ length: 16 }, (_, i) => (i % 4 ? WORDS[next() % WORDS.length] : next() % 100000)).join(" "));
-  navigator.mediaDevices.getDisplayMedia = async () => {
+  const captureScreen = navigator.mediaDevices.getDisplayMedia.bind(navigator.mediaDevices);
+  navigator.mediaDevices.getDisplayMedia = async (options) => {
     const canvas = Object.assign(document.createElement("canvas"), { width: WIDTH, height: HEIGHT }), g = canvas.getContext("2d", { alpha: false });
     let top = 0;
     setInterval(() => {
@@ -18,7 +20,9 @@ export function shareDocument() {
       g.fillStyle = "#111";
       lines.forEach((line, i) => Math.abs(i * LINE_HEIGHT - top - HEIGHT / 2) < HEIGHT && g.fillText(line, 60, i * LINE_HEIGHT - top));
     }, FRAME_MS);
-    return canvas.captureStream();
+    if (!navigator.userAgent.includes("Firefox/")) return canvas.captureStream();
+    Object.assign(document.body.appendChild(canvas).style, { position: "fixed", inset: 0, zIndex: 100 });
+    return captureScreen(options);
   };
 }
 

@@ -6,6 +6,8 @@ import { platform } from "./platform.js";
 /** @typedef {{lines: number, bitrate: number, fps: number}} Layer lines is the shorter side, in pixels */
 
 export const VOICE_BITRATE = 32_000, MUSIC_BITRATE = 96_000;
+/** The first version that encodes several layers of a screen (Mozilla bug 1692873). */
+const FIREFOX_SCREEN_SIMULCAST = 134;
 const RIDS = ["q", "h", "f"];
 const NAMES = { [Source.CAMERA]: "camera", [Source.MICROPHONE]: "microphone", [Source.SCREEN_SHARE]: "screen", [Source.SCREEN_SHARE_AUDIO]: "screen_audio" };
 
@@ -33,8 +35,10 @@ function cameraLayers(lines) {
  */
 function screenLayers(lines) {
   const full = { lines, bitrate: 2_500_000, fps: 15 }, low = Math.min(lines * 2 / 3, 480);
-  // Firefox's simulcast does not work for screens.
-  return platform.firefox ? [full] : [{ lines: low, bitrate: 300_000, fps: 5 }, { lines: low * 9 / 8, bitrate: 450_000, fps: 5 }, full];
+  if (platform.firefox && platform.firefox < FIREFOX_SCREEN_SIMULCAST) return [full];
+  // Firefox always adds a temporal layer, and so needs more bits for the same text.
+  const middle = { lines: low * 9 / 8, bitrate: platform.firefox ? 540_000 : 450_000, fps: 5 };
+  return [{ lines: low, bitrate: 300_000, fps: 5 }, middle, full];
 }
 
 /**

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {object} Platform
- * @property {boolean} firefox with its own engine
+ * @property {number} firefox its major version, or 0; also 0 on iOS, where it uses WebKit
  * @property {boolean} webkit Safari, or any browser on iOS
  * @property {number} safari its major version, or 0
  * @property {boolean} ios
@@ -20,7 +20,8 @@ export function identify({ userAgent = "", maxTouchPoints = 0 } = {}) {
   const ios = /iPhone|iPad/.test(userAgent) || (mac && maxTouchPoints > 1); // an iPad claims to be a Mac
   const webkit = ios || (userAgent.includes("AppleWebKit") && !userAgent.includes("Chrome/"));
   return {
-    firefox: userAgent.includes("Firefox/"), webkit, safari: webkit ? Number(userAgent.match(/Version\/(\d+)/)?.[1] ?? 0) : 0,
+    firefox: Number(userAgent.match(/Firefox\/(\d+)/)?.[1] ?? 0),
+    webkit, safari: webkit ? Number(userAgent.match(/Version\/(\d+)/)?.[1] ?? 0) : 0,
     ios, apple: mac || ios, mobile: ios || userAgent.includes("Android"),
   };
 }

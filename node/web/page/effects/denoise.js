@@ -21,6 +21,20 @@ function newContext() {
   return new AudioContext({ sampleRate: SAMPLE_RATE });
 }
 
+/**
+ * Reports a context that does not run, because the filter then outputs silence.
+ * @param {AudioContext} context
+ * @param {(err: Error) => void} failed
+ * @returns {number} the interval's ID
+ */
+export function watch(context, failed) {
+  return setInterval(() => {
+    // iOS interrupts all audio for a phone call, and the microphone with it.
+    if (context.state === "interrupted") context.resume().catch(() => {});
+    else if (context.state !== "running") failed(new Error(`the audio context is ${context.state}`));
+  }, START_TIMEOUT);
+}
+
 /** @returns {Promise<Filter>} */
 export async function load() {
   const context = shared ??= newContext();
@@ -34,11 +48,7 @@ export async function load() {
     const output = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
     input.connect(filter).connect(output);
     context.resume();
-    const watchdog = setInterval(() => {
-      // iOS interrupts all audio for a phone call, and the microphone with it.
-      if (context.state === "interrupted") context.resume().catch(() => {});
-      else if (context.state !== "running") failed(new Error(`the audio context is ${context.state}`));
-    }, START_TIMEOUT);
+    const watchdog = watch(context, failed);
     return {
       ...capture, track: output.stream.getTracks()[0], source: capture.track,
       release() {
