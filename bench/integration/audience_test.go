@@ -15,12 +15,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	sdk "maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
 	"maille/proto/livekit"
 )
 
-var audienceSize = flag.Int("audience", 0, "viewers in TestAudienceAtScale, which compares them with a tenth")
+var audienceSize = flag.Int("audience", fasttest.IfFull(200, 0),
+	"viewers in TestAudienceAtScale, which compares them with a tenth")
 
 // spectator is a member of a webinar's audience. It connects its media, but nobody publishes any.
 type spectator struct {
@@ -155,7 +157,7 @@ func TestAudienceCostsEachViewerTheSame(t *testing.T) {
 
 func TestAudienceAtScale(t *testing.T) {
 	if *audienceSize == 0 {
-		t.Skip("set -audience")
+		t.Skip("set -audience or FULL_TESTS=1")
 	}
 	// A viewer and its share of the nodes keep about 0.5 MB alive, which exceeds the limit of package fasttest.
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
