@@ -73,6 +73,8 @@ async function denoise({ user, viewer }) {
 }
 
 async function float({ user, viewer, office, out }) {
+  const supported = await user.evaluate(() => "documentPictureInPicture" in window);
+  if (!supported) throw new Skip("needs Chrome 116 or Firefox 151");
   await press(viewer, "#camera.off");
   await press(user, "#more", "#floating");
   await user.evaluate(() => { // browsers differ in whether such a tab counts as hidden
