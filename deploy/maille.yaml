@@ -425,7 +425,7 @@ record:
 # Subtitles, transcripts and minutes from your own servers; see docs/subtitles.md.
 transcribe:
   # Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of
-  # Kyutai's server or of vLLM's /v1/realtime. This or transcribe.regions enables subtitles.
+  # Kyutai's server or of vLLM's /v1/realtime. Not needed with the installed speech engine.
   # url: http://127.0.0.1:8080/v1
   # Speech servers by the region that they are in. A node prefers its own region's. A room
   # with a region limit only uses the servers of its regions, and never transcribe.url.
@@ -448,7 +448,8 @@ transcribe:
   # Send an http(s) speech server each utterance only once, after it has ended. This takes
   # far fewer requests, but subtitles of fluent speech are up to 15 s late.
   whole_utterances: false
-  # Maximum number of concurrent requests from this node to a speech server. 0 means 16.
+  # Maximum number of concurrent requests from this node to a speech server.
+  # 0 means 16, or 2 for the installed speech engine.
   concurrency: 0
   # Agent name whose dispatches start a transcription, instead of going to a worker, if a
   # speech server is set. The default is the one that La Suite Meet dispatches. Empty means

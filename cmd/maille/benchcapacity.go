@@ -74,7 +74,7 @@ Exit codes:
 	fs.StringVar(&f.secret, "api-secret", auth.DevSecret, "API secret")
 	fs.StringVar(&f.slo, "slo", "loss<0.1%,e2e.p99<50ms", "goals that each size must meet; they replace the scenario's")
 	fs.StringVar(&f.room, "room", "capacity", "prefix of the room names")
-	fs.StringVar(&f.layout, "layout", "", "video layout of each participant: speaker, 3x3, 4x4, 5x5 or all")
+	fs.StringVar(&f.layout, "layout", "", layoutHelp)
 	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
 	fs.IntVar(&f.meetingSize, "meeting-size", 0, "participants per meeting, each with a camera and a microphone, instead of the scenario's")
 	fs.IntVar(&f.start, "start", 0, "number of participants to continue with after the first meeting")

@@ -20,6 +20,9 @@ import (
 	"maille/node/auth"
 )
 
+const layoutHelp = "video layout of each participant: speaker, 3x3, 4x4, 5x5, " +
+	"all (everyone at full size), audio or none"
+
 // Exit codes of maille bench run, in addition to 0 for success and 1 for other errors.
 const (
 	exitGoalsMissed exitCode = 2
@@ -42,8 +45,7 @@ type benchFlags struct {
 func (f *benchFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.wan, "wan", "", "WAN profile between the nodes that a run starts: lan, france, europe, world, bad or awful")
-	fs.StringVar(&f.layout, "layout", "",
-		"video layout of each participant: speaker, 3x3, 4x4, 5x5, all (everyone at full size), audio or none")
+	fs.StringVar(&f.layout, "layout", "", layoutHelp)
 	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
 	fs.StringVar(&f.room, "room", "", "room name, or the prefix of several")
 	fs.StringVar(&f.slo, "slo", "", "goals that determine the exit code of bench run, such as 'e2e.p99<250ms,gap.p95<3s'")

@@ -74,7 +74,8 @@ const maxVocabularySize = 400
 var transcribeFields = []Field{
 	{
 		Key: "transcribe.url", Example: "http://127.0.0.1:8080/v1", ptr: func(c *Config) any { return &c.Transcribe.URL },
-		Doc: "Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of\nKyutai's server or of vLLM's /v1/realtime. This or transcribe.regions enables subtitles.",
+		Doc: "Speech server: the http(s) base URL of an OpenAI-compatible API, or the ws(s) URL of\n" +
+			"Kyutai's server or of vLLM's /v1/realtime. Not needed with the installed speech engine.",
 	},
 	{
 		Key: "transcribe.regions", Example: `{paris: "http://10.1.0.9:8080/v1"}`, ptr: func(c *Config) any { return &c.Transcribe.Regions },
@@ -114,7 +115,8 @@ var transcribeFields = []Field{
 	},
 	{
 		Key: "transcribe.concurrency", Example: "16", ptr: func(c *Config) any { return &c.Transcribe.Concurrency },
-		Doc: "Maximum number of concurrent requests from this node to a speech server. 0 means 16.",
+		Doc: "Maximum number of concurrent requests from this node to a speech server.\n" +
+			"0 means 16, or 2 for the installed speech engine.",
 	},
 	{
 		Key: "transcribe.agent_name", Example: "subtitles", ptr: func(c *Config) any { return &c.Transcribe.AgentName },
