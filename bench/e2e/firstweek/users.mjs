@@ -27,6 +27,8 @@ export async function setUp(ctx, browser, access) {
 export async function press(page, ...selectors) {
   for (const selector of selectors) {
     await shows(page, selector);
+    // In Firefox, Puppeteer would click beside a popover instead of scrolling it.
+    await page.$eval(selector, (target) => target.scrollIntoView({ block: "nearest" }));
     await page.click(selector);
   }
 }
