@@ -53,13 +53,14 @@ Each command's section says which of these it accepts.
 %s
 ### Setting flags
 
-Every [setting](config.md#sources-and-precedence) that is not secret has a flag that overrides it, such as ´--ports-ice-tcp´ for ´ports.ice_tcp´.
+Every [setting](config.md#sources-and-precedence) that is not secret has a flag that overrides it,
+such as ´--ports-ice-tcp´ for ´ports.ice_tcp´.
 %s
 This page is generated from ´cmd/maille´. To update it, run ´make docs´.
 `
 
-// commonFlags are described once, as the named command defines them. A flag with the same name but another description or
-// default keeps its own row.
+// commonFlags are described once, as the named command defines them. A flag with the same name but another
+// description or default keeps its own row.
 var commonFlags = []struct{ command, name string }{
 	{"status", "admin"}, {"status", "json"}, {"serve", "key-file"}, {"serve", "keys"}, {"serve", "node-ip"},
 }
@@ -143,7 +144,8 @@ func writeFlags(b *strings.Builder, cmd *cobra.Command, common []string) {
 	})
 	b.WriteString(flagTable(rows))
 	if path := sibling.CommandPath(); siblingNames != nil {
-		fmt.Fprintf(b, "\nFlags shared with [%s](#%s): %s.\n", path, strings.ReplaceAll(path, " ", "-"), strings.Join(siblingNames, ", "))
+		fmt.Fprintf(b, "\nFlags shared with [%s](#%s): %s.\n",
+			path, strings.ReplaceAll(path, " ", "-"), strings.Join(siblingNames, ", "))
 	}
 	if hasSettings {
 		commonNames = append(commonNames, "the [setting flags](#setting-flags)")

@@ -44,8 +44,9 @@ A node reads its settings from four sources. Each overrides the ones before it:
    A key such as ´ports.signal´ is written as ´signal´ in the ´ports´ section. In maille's own format, unknown keys, YAML anchors
    and aliases are rejected, and relative paths are resolved against the directory of the file, unless they only exist relative to the
    working directory.
-3. Environment variables. A variable is ´MAILLE_´ and the key in upper case, with underscores for dots: ´MAILLE_PORTS_ICE_TCP´ sets
-   ´ports.ice_tcp´. Lists of strings are comma-separated. Maps and lists of maps are inline YAML, as in
+3. Environment variables. A variable is ´MAILLE_´ and the key in upper case, with underscores for dots:
+   ´MAILLE_PORTS_ICE_TCP´ sets ´ports.ice_tcp´. Lists of strings are comma-separated.
+   Maps and lists of maps are inline YAML, as in
    ´MAILLE_KEYS="{APIq8mD2: SECRET}"´. An empty variable counts as unset, and an unknown ´MAILLE_*´ variable is an error.
 4. Flags. A flag is named after its key, with dashes for dots and underscores: ´--ports-ice-tcp´ sets ´ports.ice_tcp´. Settings marked
    *secret* have no flag (except LiveKit's ´--keys´), because process arguments are visible to every user of a machine.
@@ -87,7 +88,10 @@ var liveSettings = []struct {
 	keys []string
 	how  string
 }{
-	{[]string{"certs_dir", "https.cert", "https.key", "turn.cert", "turn.key", "sip.cert", "sip.key"}, "The node reloads these files when they change. Changing a path requires a restart."},
+	{
+		[]string{"certs_dir", "https.cert", "https.key", "turn.cert", "turn.key", "sip.cert", "sip.key"},
+		"The node reloads these files when they change. Changing a path requires a restart.",
+	},
 	{[]string{"keys"}, "`maille keys add` and `maille keys withdraw KEY` change the API keys on all nodes, and take precedence over the file."},
 	{[]string{"gossip_keys"}, "`maille keys rotate gossip` replaces the key on all nodes, and takes precedence over the file."},
 	{[]string{"sip.trunks"}, "The server API can add trunks in addition to those in the file."},

@@ -26,8 +26,8 @@ const (
 	// If the queue persists after uplinkCuts consecutive rate reductions, it is attributed to cross traffic. No limit
 	// is then applied for uplinkYield nanoseconds, after which that queue counts as part of the path's base delay.
 	uplinkCuts, uplinkYield = 2, 30e9
-	// Congestion is new for uplinkOnset nanoseconds, in which a browser reacts to the delay alone. It can be new again
-	// after uplinkCalm nanoseconds without congestion.
+	// The onset of congestion lasts uplinkOnset nanoseconds, long enough for a browser to react to the growing delay.
+	// Another onset requires uplinkCalm nanoseconds without congestion.
 	uplinkOnset, uplinkCalm = 1500e6, 3000e6
 	// After a pause of streamPause nanoseconds, a stream's RTP timestamps may no longer match the elapsed time.
 	streamPause = 1e9

@@ -20,7 +20,7 @@ const (
 type silence struct {
 	firstFrame     [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
 	stopped        bool                    // a lower layer has sent a second frame
-	reported       bool                    // by Stalled, so the layer is not merely unrequested
+	reported       bool                    // Stalled has confirmed the stop; an unrequested layer is silent too
 	withdrawnUntil int64                   // until then, the layer's packets do not show that it is running
 }
 

@@ -84,6 +84,7 @@ async function slowLines(ctx, browser) {
     enter("presenter", { prepare: shareDocument, context, instance }), enter("fast", { context }),
     ...sites.map(async (site) => enter(site, { instance: await deployment.launch("chromium", site, site) })),
   ]);
+  await presenter.view.page.mouse.click(1, 1); // capturing a real screen needs a recent user gesture
   await presenter.ask(5, "screen", true);
   const results = await all(viewers.map((viewer) => watch(viewer, presenter, deployment.out)));
   await presenter.ask(5, "screen", false);
