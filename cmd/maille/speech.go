@@ -94,13 +94,15 @@ func startSpeech(t config.Transcribe, log *slog.Logger) (s localSpeech, err erro
 	return s, nil
 }
 
+// The engine works on one request at a time, and a second one keeps it busy.
+const engineConcurrency = 2
+
 // configure makes the engine the speech server of nodes in the given regions.
 func (s localSpeech) configure(t config.Transcribe, regions ...string) config.Transcribe {
 	if s.engine == nil || t.Enabled() {
 		return t
 	}
-	// The engine works on one request at a time, and a second one keeps it busy.
-	t.Key, t.Concurrency, t.Regions = s.key, cmp.Or(t.Concurrency, 2), make(map[string]string)
+	t.Key, t.Concurrency, t.Regions = s.key, cmp.Or(t.Concurrency, engineConcurrency), make(map[string]string)
 	for _, region := range regions {
 		t.Regions[region] = s.url
 	}
