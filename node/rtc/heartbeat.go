@@ -80,7 +80,7 @@ func (p *Peer) Ping() {
 }
 
 // SilentFor returns the time since the client's last packet, or since an ICE restart began. It is 0 for a client that
-// has never answered Ping.
+// has never answered Ping, and while its packets arrive from a new port.
 func (p *Peer) SilentFor() time.Duration {
 	h := &p.transport.heartbeats
 	h.mu.Lock()
@@ -89,5 +89,9 @@ func (p *Peer) SilentFor() time.Duration {
 	if connecting, connected := p.Progress(); !answers || !connecting && !connected {
 		return 0
 	}
-	return time.Duration(p.engine.now() - p.transport.ice.Heard())
+	now := p.engine.now()
+	if p.transport.ice.Rebinding(now) {
+		return 0
+	}
+	return time.Duration(now - p.transport.ice.Heard())
 }

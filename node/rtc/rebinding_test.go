@@ -80,6 +80,37 @@ func TestRebindingCostsOneCheck(t *testing.T) {
 	})
 }
 
+// A silent client is moved to another node, which a NAT rebinding must not cause before the next check is due.
+func TestRebindingIsNotSilence(t *testing.T) {
+	for _, blocked := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newTestEnv(t)
+			defer w.close()
+			nat := w.behindNAT()
+			u := w.uplink(func(s *webrtc.SettingEngine, _ *webrtc.MediaEngine) { s.SetICETimeouts(time.Hour, 0, 0) })
+			defer u.pc.GracefulClose()
+			mic := u.audio("mic")
+			u.negotiate()
+			time.Sleep(time.Second)
+			h := &u.peer.transport.heartbeats
+			locked(&h.mu, func() { h.answered = true })
+			defer every(100*time.Millisecond, mic.sendAudio)()
+			time.Sleep(time.Second)
+
+			w.router.AddChunkFilter(func(c vnet.Chunk) bool { return !blocked && !stun.IsMessage(c.UserData()) })
+			nat.shift.Add(2000)
+			time.Sleep(6 * time.Second)
+			if silent := u.peer.SilentFor(); (silent > 0) != blocked {
+				t.Errorf("blocked %t: silent for %v after 6 s", blocked, silent)
+			}
+			time.Sleep(2 * time.Second)
+			if silent := u.peer.SilentFor(); silent < 7*time.Second {
+				t.Errorf("blocked %t: silent for %v after 8 s without a check", blocked, silent)
+			}
+		})
+	}
+}
+
 // Media and data keep a session alive without checks, but replays of them do not.
 func TestAuthenticatedTrafficRenewsConsent(t *testing.T) {
 	for _, kind := range []string{"media", "data"} {

@@ -33,6 +33,8 @@ type Responder struct {
 	cfg  Config
 	unit *fault.Unit // a panic drops one datagram
 
+	strays strays
+
 	mu      sync.RWMutex // guards the fields below; lock order: Session.mu, then mu
 	byUfrag map[string]*Session
 	byAddr  map[netip.AddrPort]*Session // the UDP addresses that have passed a check
@@ -77,6 +79,8 @@ func (r *Responder) take(b []byte, on Path) (accepted bool) {
 		s := r.sessionAt(on)
 		if s != nil {
 			s.receive(b, on)
+		} else {
+			r.strays.from(on.Remote.Addr()).Store(r.cfg.Now())
 		}
 		return s != nil
 	}
