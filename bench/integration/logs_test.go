@@ -51,3 +51,16 @@ func TestQuietLogs(t *testing.T) {
 		}
 	})
 }
+
+func TestLostLeaderIsLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log logBuffer
+		logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		c := start(t, 47, 20*time.Millisecond, func(o *node.Options) { o.Log = logger }, "paris", "lyon", "marseille")
+		c.Kill("lyon")
+		c.Kill("marseille")
+		c.waitFor(10*time.Second, "the warning", func() bool {
+			return strings.Contains(log.String(), `have to wait" node=paris`)
+		})
+	})
+}

@@ -12,16 +12,22 @@ import (
 	"maille/relay/track"
 )
 
+// leaderlessGrace delays the warning about a missing leader. A new server can forget its leader for one round trip,
+// because hashicorp/raft does not count the AppendEntries that an empty log rejects as contact.
+const leaderlessGrace = 500 * time.Millisecond
+
 // watchLeader counts and logs Raft leader changes until Close is called.
 func (s *Service) watchLeader() {
 	last, hadLeader := "", false
+	var overdue <-chan time.Time
 	for {
 		changes := s.mesh.Raft().Changes()
 		now := s.mesh.Raft().Leader()
 		switch {
 		case now == "" && hadLeader:
-			s.cfg.Log.Warn("raft has no leader; existing rooms continue, new ones have to wait")
+			overdue = time.After(leaderlessGrace)
 		case now != "" && (now != last || !hadLeader):
+			overdue = nil
 			s.cfg.Log.Info("raft leader", "leader", now)
 		}
 		if hadLeader = now != ""; hadLeader && now != last {
@@ -30,6 +36,8 @@ func (s *Service) watchLeader() {
 		}
 		select {
 		case <-changes:
+		case <-overdue:
+			s.cfg.Log.Warn("raft has no leader; existing rooms continue, new ones have to wait")
 		case <-s.ctx.Done():
 			return
 		}
