@@ -2,8 +2,8 @@ package detour
 
 import "maille/relay"
 
-// historySize is how many pings are remembered for each route: 3.2 s at fastInterval.
-const historySize = 64
+// historySize is how many pings are remembered for each route: lossWindow at fastInterval, and those in flight.
+const historySize = 88
 
 // history holds the latest pings on one route, oldest first.
 type history struct {
@@ -34,6 +34,9 @@ func (h *history) answer(nonce uint64, now int64) (sentAt int64, ok bool) {
 	}
 	return 0, false
 }
+
+// latest returns a view of the newest n pings.
+func (h *history) latest(n int) *history { return &history{h.pings[max(len(h.pings)-n, 0):], h.rtt} }
 
 // count returns how many of the pings sent after from, up to and including to, were and were not answered.
 func (h *history) count(from, to int64) (answered, missed int) {

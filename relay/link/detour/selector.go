@@ -18,24 +18,29 @@ const (
 	urgentTime   = int64(2 * time.Second)
 
 	// A route has failed when another one has answered minEvidence pings since its own last reply. A route that loses
-	// packets at random gets up to maxEvidence.
+	// packets at random gets up to maxEvidence, depending on its latest evidencePings.
 	minEvidence, maxEvidence = 4, 12
+	evidencePings            = 64
 
 	// After a pause of the peer, the replies on all routes arrive together. Those of the current route get replyMargin.
 	replyMargin = int64(30 * time.Millisecond)
 
-	// Loss is compared over lossWindow. A route that loses heavyLoss of its round trips, about 12% in each direction,
-	// yields to one that loses at most cleanLoss. Below that, repair costs less than a detour.
-	lossWindow           = int64(3 * time.Second)
-	heavyLoss, cleanLoss = .22, .04
-	minLossSamples       = 40
+	// Loss is compared over lossWindow, which holds 80 pings. A route that loses heavyMisses of them (22%, or about 12%
+	// in each direction) yields to one that loses at most cleanLoss. Below that, repair costs less than a detour. It is
+	// a count, not a share of the pings so far: 3% loss in each direction reaches 22% in one of 2,000 samples of 40
+	// pings, but in under one of a million samples of 80.
+	lossWindow     = int64(4 * time.Second)
+	heavyMisses    = 18
+	cleanLoss      = .04
+	minLossSamples = 40
 
 	// Traffic returns to a better route when that has been stable for a hold time, which doubles from minHold up to
 	// maxHold each time that the direct route fails within holdMemory of a return.
 	minHold    = int64(10 * time.Second)
 	maxHold    = int64(2 * time.Minute)
 	holdMemory = int64(5 * time.Minute)
-	// A route is stable while it misses at most stableMisses pings per lossWindow, and no two in a row.
+	// A route is stable while it misses at most stableMisses pings per stableWindow, and no two in a row.
+	stableWindow = int64(3 * time.Second)
 	stableMisses = 2
 )
 
@@ -176,7 +181,7 @@ func (s *selector) replacement(now, readUpTo int64, options []option) (Route, bo
 	}
 	current := s.history(s.Route)
 	from, to := max(current.lastAnswered(), s.silentSince-1), current.settled(readUpTo, s.rtt)
-	_, earlierMisses := current.count(from-holdMemory, from)
+	_, earlierMisses := current.latest(evidencePings).count(from-holdMemory, from)
 	needed := min(minEvidence+earlierMisses/4, maxEvidence)
 	for _, o := range options {
 		// A costly route needs more, so that a cheaper one has time to answer even if it is longer.
@@ -190,18 +195,21 @@ func (s *selector) replacement(now, readUpTo int64, options []option) (Route, bo
 
 // cleaner returns a route that is almost free of loss, if the current one loses heavily.
 func (s *selector) cleaner(now int64, options []option) (Route, bool) {
-	loss := func(r Route) (share float64, known bool) {
-		h := s.history(r)
-		to := h.settled(now, s.rtt)
+	current := s.history(s.Route)
+	// A ping only counts as lost once a later one has been answered. Until then, the peer may just be paused.
+	known := current.answeredBy(now - replyMargin)
+	for _, o := range options {
+		// Both routes are judged over the same period, so that an outage of both favours neither.
+		h := s.history(o.Route)
+		to := min(current.settled(now, s.rtt), h.settled(now, s.rtt))
+		if _, missed := current.count(to-lossWindow, min(to, known)); missed < heavyMisses {
+			continue
+		}
 		answered, missed := h.count(to-lossWindow, to)
-		return float64(missed) / float64(max(answered+missed, 1)), answered+missed >= minLossSamples
-	}
-	if share, known := loss(s.Route); known && share >= heavyLoss {
-		for _, o := range options {
-			// Every room is still heard on a lossy route, so none is given up for a clean one.
-			if share, known := loss(o.Route); known && share <= cleanLoss && o.cost == 0 {
-				return o.Route, true
-			}
+		sent := answered + missed
+		// Every room is still heard on a lossy route, so none is given up for a clean one.
+		if sent >= minLossSamples && float64(missed) <= cleanLoss*float64(sent) && o.cost == 0 {
+			return o.Route, true
 		}
 	}
 	return Route{}, false
@@ -215,7 +223,7 @@ func (s *selector) recovered(now int64, options []option) (Route, bool) {
 		}
 		h := s.history(o.Route)
 		to := h.settled(now, s.rtt)
-		_, missed := h.count(to-lossWindow, to)
+		_, missed := h.count(to-stableWindow, to)
 		since, stable := s.stableSince[o.Route]
 		switch {
 		case to-h.lastAnswered() >= 2*slowInterval || missed > stableMisses:
