@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// The router is asked for a better route when a probe's reply is lateEcho late, or when lossyShare of lossSamples
-	// probes get no reply. It makes its own measurements, so a false alarm only costs a few pings.
+	// The router is asked for a better route when a probe's reply is lateEcho late, or when lostProbes of lossSamples
+	// probes get no reply. It makes its own measurements, so a false alarm only costs a few pings. With a limit of
+	// three, one sample in seven would overlook 20% loss in each direction.
 	lateEcho                = int64(100 * time.Millisecond)
-	lossyShare, lossSamples = .25, 12
+	lostProbes, lossSamples = 2, 12
 )
 
 // routing connects a session to its endpoint's detour.Router.
@@ -84,7 +85,8 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 	}
 	if probes := s.routing.probes.Load(); probes >= lossSamples {
 		s.routing.probes.Store(0)
-		if echoes := s.routing.echoes.Swap(0); float64(probes-echoes) >= lossyShare*float64(probes) && !s.legacy {
+		echoes := s.routing.echoes.Swap(0)
+		if probes-echoes >= lostProbes && !s.legacy {
 			router.Lossy(s.peer)
 		}
 	}
