@@ -70,6 +70,9 @@ func (o *outStream) Push(p *relay.Packet) {
 		o.noteOmitted(p)
 		return
 	}
+	if replayed {
+		o.noteReplayed(p)
+	}
 	o.s.queue.push(entry{p: p, out: o, at: relay.Now(), replayed: replayed})
 }
 
@@ -226,6 +229,15 @@ func (o *outStream) noteOmitted(p *relay.Packet) {
 		o.omissions[p.Encoding] = l
 	}
 	l.Add(p.Seq, p.Omitted)
+}
+
+// noteReplayed undoes noteOmitted. Otherwise, if the packet were lost or late, the peer would not wait for it.
+func (o *outStream) noteReplayed(p *relay.Packet) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if l := o.omissions[p.Encoding]; l != nil {
+		l.Remove(p.Seq)
+	}
 }
 
 // noteSent records that a packet was sent. It returns the previously sent sequence number and whether the frame should

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"maps"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -54,6 +55,37 @@ func TestWithdrawalCrossesALink(t *testing.T) {
 		settle(100 * ms)
 		if got := relay.LayerSet(sink.remaining.Load()); got != relay.Spatial(0) {
 			t.Errorf("the remaining layers are %v", got)
+		}
+	})
+}
+
+// The peer's subscribers leave no sequence numbers for omitted packets, so they could not use one that arrives late.
+func TestReplayedPacketsNoLongerCountAsOmitted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: 10 * ms})
+		defer p.stop()
+		_, b := p.sessions(t)
+		origin, here := p.track("TR_v", relay.Video)
+		defer origin.Close()
+		defer here.Close()
+		got := make(map[uint16]uint16)
+		tap := here.Attach(sinkFunc(func(p *relay.Packet) { got[p.Seq] = p.Omitted }), relay.Spatial(0))
+		b.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
+		push := func(seq uint16, temporal uint8) {
+			p := fill(seq, 100)
+			p.Encoding, p.Spatial, p.Temporal, p.FrameStart, p.Keyframe = 1, 1, temporal, true, seq == 2
+			origin.Push(p)
+		}
+		settle(100 * ms)
+		for i, temporal := range []uint8{0, 0, 0, 1, 0} {
+			push(uint16(1+i), temporal)
+		}
+		tap.Want(relay.Layer(1, 0))
+		settle(100 * ms)
+		push(6, 0)
+		settle(100 * ms)
+		if want := map[uint16]uint16{2: 1, 3: 0, 5: 1, 6: 0}; !maps.Equal(got, want) {
+			t.Errorf("omitted before each packet: %v, want %v", got, want)
 		}
 	})
 }

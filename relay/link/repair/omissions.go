@@ -37,6 +37,14 @@ func (l *Omissions) Add(seq, omitted uint16) {
 	s.seq, s.run = l.extend(seq), 1+max(omitted, l.Before(seq))
 }
 
+// Remove records that seq is sent after all. The skipped packets that follow it must be added again, in order.
+func (l *Omissions) Remove(seq uint16) {
+	ext := l.extend(seq)
+	if s := &l.slots[seq%omissionsWindow]; s.seq == ext {
+		s.run = 0
+	}
+}
+
 // Before returns how many packets immediately before seq were omitted. Call it for every packet that is sent.
 func (l *Omissions) Before(seq uint16) uint16 {
 	if s := l.slots[(seq-1)%omissionsWindow]; s.seq == l.extend(seq)-1 {
