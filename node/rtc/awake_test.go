@@ -140,3 +140,20 @@ func TestReportsAllocateNothing(t *testing.T) {
 		t.Errorf("%v allocations for each of %d sender reports", n, s.active.reportAt)
 	}
 }
+
+func TestJobRunsWhenStalledLayerTimesOut(t *testing.T) {
+	m := newManualMeeting(2)
+	p := m.join(t, nil)
+	s, last := p.down.subs["TR_1"], m.clock.Add(1e6)
+	s.Select(1, 3)
+	locked(&s.mu, func() {
+		s.out.selector.Packet(&relay.Packet{
+			Encoding: 1, Spatial: 1, Arrived: last, FrameStart: true, Keyframe: true, Payload: []byte{1},
+		})
+	})
+	s.Stalled(relay.Spatial(0), m.clock.Add(400e6))
+	next := p.sendReports(m.clock.Load())
+	if next != last+500e6 {
+		t.Errorf("the job runs %d ms after the last frame, want 500", (next-last)/1e6)
+	}
+}

@@ -218,6 +218,14 @@ func (f *forwarder) keyframe(now int64) (spatial uint8, ok bool) {
 	return f.selector.Keyframe(now)
 }
 
+// deadline returns when the layer selector needs its next tick, or relay.Never if the regular ones suffice.
+func (f *forwarder) deadline() int64 {
+	if f.selector == nil {
+		return relay.Never
+	}
+	return f.selector.Deadline()
+}
+
 // spatial returns the spatial layer being sent, or -1 if there is none.
 func (f *forwarder) spatial() int {
 	if !f.video {

@@ -265,9 +265,11 @@ func (p *Peer) sendReports(now int64) (next int64) {
 		return rtpio.Never // Subscriber.wake schedules it again
 	}
 	reports := awake.reports[:0]
+	next = now + int64(reportTick)
 	for _, s := range awake.subs {
 		locked(&s.mu, func() {
 			s.tick(now)
+			next = min(next, s.out.deadline())
 			reports = s.appendSenderReport(reports, now)
 			if !s.timerPending(now) {
 				s.sleep()
@@ -278,7 +280,7 @@ func (p *Peer) sendReports(now int64) (next int64) {
 		p.media.Control(datagram)
 	}
 	awake.reports = reports
-	return now + int64(reportTick)
+	return next
 }
 
 // appendSenderReport appends a sender report with the publisher's NTP time, extrapolated to now, so that the publisher's

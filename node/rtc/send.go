@@ -252,4 +252,5 @@ func (s *Subscriber) fallBack(running relay.LayerSet, now int64, notify func(*la
 		notify(s.out.selector, running, now)
 	}
 	s.tick(now)
+	s.peer.jobs.report.RunAt(min(s.out.deadline(), now+int64(reportTick)))
 }

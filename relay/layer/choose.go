@@ -82,9 +82,12 @@ func (s *Selector) recordArrival(p *relay.Packet) {
 	case !s.running(spatial):
 		*trusted = p.Arrived + probation
 	}
-	// Ignore gaps during which the layer was stopped or not requested.
+	// Ignore gaps during which the layer was stopped or not requested, and those that lost packets have left.
 	gap := p.Arrived - *seen
-	if *seen != 0 && p.FrameStart && (*trusted == 0 || gap <= maxFrameGap) && (spatial == s.current || *seen >= s.grown) {
+	afterLoss := !s.svc && *quiet > 0 && int16(p.Seq-p.Omitted-s.lastSeq[spatial]) > 1
+	s.lastSeq[spatial] = p.Seq
+	betweenFrames := *seen != 0 && p.FrameStart && !afterLoss
+	if betweenFrames && (*trusted == 0 || gap <= maxFrameGap) && (spatial == s.current || *seen >= s.grown) {
 		*quiet = min(max(gap, *quiet-*quiet/8), maxFrameGap)
 	}
 	*seen, s.silence[spatial] = max(*seen, p.Arrived, 1), silence{}
@@ -102,11 +105,29 @@ func (s *Selector) sent(spatial int8) bool {
 	if s.svc {
 		return at != 0 && spatial < s.layered.active && (s.layered.absent[spatial] < absentLimit || s.now-at < inactiveTimeout)
 	}
-	limit := int64(inactiveTimeout)
-	if quiet := s.frameGap[spatial]; quiet > 0 {
-		limit = max(min(limit, stopFrames*quiet), 2*quiet, stopMin)
+	return at != 0 && s.now-at < s.timeout(spatial)
+}
+
+// timeout returns how long a simulcast layer may be silent.
+func (s *Selector) timeout(spatial int8) int64 {
+	quiet := s.frameGap[spatial]
+	if quiet == 0 {
+		return inactiveTimeout
 	}
-	return at != 0 && s.now-at < limit
+	limit := stopFrames * quiet
+	if s.silence[spatial].reported { // lower layers keep arriving, so allow only for one lost frame and jitter
+		limit = 2*quiet + quiet/4
+	}
+	return max(min(limit, inactiveTimeout), 2*quiet, stopMin)
+}
+
+// Deadline returns when the current layer times out after a call of Stalled, or relay.Never. The video is already
+// frozen, so a later Tick prolongs the freeze.
+func (s *Selector) Deadline() int64 {
+	if s.current == none || !s.silence[s.current].reported || !s.sent(s.current) {
+		return relay.Never
+	}
+	return s.seen[s.current] + s.timeout(s.current)
 }
 
 // best returns the active spatial layer closest to the wanted one. It prefers lower layers because they need less

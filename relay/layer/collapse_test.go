@@ -62,3 +62,28 @@ func TestFreezeEndsAtAnyKeyframeOnceTheFallbackTimesOut(t *testing.T) {
 		t.Errorf("switched to layer %d without a probation", got)
 	}
 }
+
+func TestStalledScreenFallsBackAtDeadline(t *testing.T) {
+	for name, frames := range map[string][]uint16{"no loss": {1, 2, 3, 4, 5, 6}, "a lost frame": {1, 2, 3, 5, 6}} {
+		s, at := New(false, Want{Spatial: 1}, 1e9), int64(0)
+		for _, n := range frames {
+			at = 1e9 + int64(n)*200*ms
+			s.Packet(&relay.Packet{
+				Encoding: 1, Spatial: 1, Seq: n, Arrived: at, FrameStart: true, Keyframe: n == 1, Payload: []byte{1},
+			})
+		}
+		if s.Deadline() != relay.Never {
+			t.Errorf("%s: a running layer has a deadline", name)
+		}
+		s.Stalled(relay.Spatial(0), at+400*ms)
+		deadline := s.Deadline()
+		if s.target != 1 || deadline != at+450*ms {
+			t.Fatalf("%s: target %d, and a deadline %d ms after the last frame", name, s.target, (deadline-at)/ms)
+		}
+		s.Tick(deadline)
+		spatial, ask := s.Keyframe(deadline)
+		if !ask || spatial != 0 || s.Deadline() != relay.Never {
+			t.Errorf("%s: keyframe request %t for layer %d, next deadline %d", name, ask, spatial, s.Deadline())
+		}
+	}
+}

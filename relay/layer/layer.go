@@ -73,6 +73,7 @@ type Selector struct {
 	probationEnd [relay.MaxSpatial]int64 // when a stopped layer's probation ends; 0 if not on probation
 	asked        [relay.MaxSpatial]int64 // time of the last keyframe request; 0 if none is outstanding
 	silence      [relay.MaxSpatial]silence
+	lastSeq      [relay.MaxSpatial]uint16 // of each spatial layer's last packet
 	needs        relay.LayerSet
 	grown        int64 // when a layer was last added to needs
 }
@@ -119,7 +120,7 @@ func (s *Selector) Offer(spatial uint8) {
 	}
 }
 
-// Tick must be called about every 100 ms, to detect layers that are no longer sent.
+// Tick must be called several times per second, and at Deadline, to detect layers that are no longer sent.
 func (s *Selector) Tick(now int64) {
 	s.now = max(s.now, now)
 	s.choose()

@@ -32,7 +32,7 @@ type simulation struct {
 	dropped   [relay.MaxSpatial]int    // consecutive dropped frames
 	shed      relay.LayerSet           // layers that a congested link omits
 	spacing   int64                    // ms between the layers of a picture
-	seq       uint16
+	seq       [relay.MaxSpatial]uint16 // by encoding
 
 	asks     []string // keyframe requests, as "ms:layer"
 	due      [relay.MaxSpatial]int64
@@ -82,7 +82,8 @@ const linger = 1500
 const wrapAt = 2500
 
 func newSimulation(svc bool, want Want, layers ...int) *simulation {
-	sim := &simulation{svc: svc, path: 20, period: 33, now: 1000, seq: 1<<16 - 100, last: map[relay.Drop]int{}, decoded: map[int]bool{}}
+	sim := &simulation{svc: svc, path: 20, period: 33, now: 1000, last: map[relay.Drop]int{}, decoded: map[int]bool{}}
+	sim.seq[0] = 1<<16 - 100
 	for _, l := range layers {
 		sim.live[l], sim.sending[l] = true, true
 	}
@@ -190,7 +191,7 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 	for _, c := range frames {
 		if !demand.Has(c.spatial, c.temporal) {
 			*omitted += 2
-			sim.seq += 2
+			sim.seq[c.encoding] += 2
 			continue
 		}
 		arrival := sim.now + sim.path + sim.spacing*int64(c.spatial)
@@ -204,8 +205,8 @@ func (sim *simulation) send(c coded, demand relay.LayerSet) {
 			if i == 0 {
 				p.ActiveLayers = c.layers
 			}
-			sim.seq++
-			p.Seq = sim.seq
+			sim.seq[c.encoding]++
+			p.Seq = sim.seq[c.encoding]
 			p.Omitted, *omitted = *omitted, 0
 			sim.wire = append(sim.wire, sent{arrival, p, c, i == 1})
 		}
