@@ -69,13 +69,14 @@ const (
 	uriDescriptor  = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
 	uriCaptureTime = "http://www.webrtc.org/experiments/rtp-hdrext/abs-capture-time"
 	uriPlayout     = "http://www.webrtc.org/experiments/rtp-hdrext/playout-delay"
+	uriAllocation  = "http://www.webrtc.org/experiments/rtp-hdrext/video-layers-allocation00"
 )
 
 // receivedExtensions are negotiated on connections on which the client sends media, and sentExtensions on all others.
 var (
 	receivedExtensions = map[relay.Kind][]string{
 		relay.Audio: {uriMid, uriRid, uriLevel, uriTransportCC, uriCaptureTime},
-		relay.Video: {uriMid, uriRid, uriRepairedRid, uriTransportCC, uriDescriptor, uriCaptureTime},
+		relay.Video: {uriMid, uriRid, uriRepairedRid, uriTransportCC, uriDescriptor, uriCaptureTime, uriAllocation},
 	}
 	sentExtensions = map[relay.Kind][]string{
 		// Audio does not use transport-cc. Opus has no RTX format, so a retransmission reuses the sequence number, and

@@ -137,7 +137,7 @@ func (e extensionIDs) add(uri string) {
 func (e extensionIDs) perPacket() packet.ExtMap {
 	return packet.ExtMap{
 		AudioLevel: e[uriLevel], Descriptor: e[uriDescriptor], CaptureTime: e[uriCaptureTime],
-		TransportCC: e[uriTransportCC], PlayoutDelay: e[uriPlayout],
+		TransportCC: e[uriTransportCC], PlayoutDelay: e[uriPlayout], Allocation: e[uriAllocation],
 	}
 }
 

@@ -41,6 +41,7 @@ type reader struct {
 	inspect *codec.Inspector
 	gaps    gapList
 	delay   bwe.StreamDelay
+	layers  announcedLayers
 	shed    bool // the layer is dropped until its next keyframe, so that subscribers fall back immediately
 }
 
@@ -66,6 +67,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	t, now, queue := r.pub.track, p.Arrived, math.Inf(1)
 	congested := r.pub.peer.inbound.queue.Load() > 0
 	var opened, shed, broken bool
+	var remaining relay.LayerSet
 	wait := int64(nackInterval)
 	locked(&r.mu, func() {
 		if retransmitted && !congested {
@@ -82,6 +84,9 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 		}
 		if r.simulcast {
 			p.Spatial = r.encoding // ignore spatial layers within an encoding
+		}
+		if r.simulcast && r.encoding == 0 && p.FrameStart {
+			remaining = r.layers.update(p.Buffer()[:n], r.codec.extensions.Allocation, p.Timestamp)
 		}
 		if fresh {
 			queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
@@ -104,6 +109,9 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 	if r.excessive(now) || shed {
 		r.drop(p, relay.DropShed)
 		return
+	}
+	if remaining != relay.NoLayers {
+		t.Withdrawn(remaining, now) // before Push, because p may start the keyframe that the subscribers need
 	}
 	t.Push(p)
 	if opened {

@@ -204,7 +204,7 @@ func (s *Selector) choose() {
 // startProbation puts the current layer on probation, and those above the fallback that have stopped too.
 func (s *Selector) startProbation(fallback int8) {
 	for spatial := fallback + 1; spatial <= s.current; spatial++ {
-		if spatial == s.current || spatial == s.target || s.silence[spatial].reported {
+		if spatial == s.current || spatial == s.target || s.silence[spatial].reported || s.withdrawn(spatial) {
 			s.probationEnd[spatial] = s.now + probation
 		}
 	}

@@ -34,9 +34,14 @@ func (c *collapse) send(frames int, top uint8, keyframes bool) int8 {
 }
 
 func TestSkippedLayerIsOnProbation(t *testing.T) {
+	t.Run("stalled", func(t *testing.T) { testSkippedLayer(t, (*Selector).Stalled) })
+	t.Run("withdrawn", func(t *testing.T) { testSkippedLayer(t, (*Selector).Withdrawn) })
+}
+
+func testSkippedLayer(t *testing.T, notify func(*Selector, relay.LayerSet, int64)) {
 	c := newCollapse()
 	c.send(3, 0, false)
-	c.Stalled(relay.Spatial(0), c.at)
+	notify(c.Selector, relay.Spatial(0), c.at)
 	if got := c.send(100, 0, true); got != 0 {
 		t.Fatalf("layer %d after the upper layers have stopped", got)
 	}

@@ -22,7 +22,7 @@ func distinct(t *rapid.T, highest int) ExtMap {
 		}
 		return uint8(ids[i])
 	}
-	return ExtMap{at(0), at(1), at(2), at(3), at(4), at(5), at(6)}
+	return ExtMap{at(0), at(1), at(2), at(3), at(4), at(5), at(6), 0}
 }
 
 func draw(t *rapid.T) (Header, ExtMap) {
@@ -121,7 +121,7 @@ func TestAppendHeaderAllocatesNothing(t *testing.T) {
 func TestMaxHeader(t *testing.T) {
 	long := make([]byte, 255)
 	h := Header{HasLevel: true, Descriptor: long, CaptureTime: long, Mid: string(long)}
-	ids := ExtMap{1, 2, 3, 4, 5, 6, 7}
+	ids := ExtMap{1, 2, 3, 4, 5, 6, 7, 0}
 	if n := len(AppendHeader(nil, &h, &ids)); n > MaxHeader {
 		t.Fatalf("%d bytes, MaxHeader says %d", n, MaxHeader)
 	}

@@ -36,6 +36,7 @@ type ExtMap struct {
 	TransportCC  uint8
 	AbsSendTime  uint8
 	PlayoutDelay uint8
+	Allocation   uint8 // see ActiveEncodings
 }
 
 const (

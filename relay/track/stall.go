@@ -16,7 +16,8 @@ type StallSink interface {
 	// Stalled is called for each frame of the lowest encoding while an encoding that the sink receives is stalled, for
 	// up to one second. running holds the spatial layers that are still being sent.
 	Stalled(running relay.LayerSet, now int64)
-	// Withdrawn is called repeatedly when a link is about to stop all layers but the remaining ones, and briefly afterwards.
+	// Withdrawn is called when all layers but the remaining ones stop: once if the publisher announces that, and
+	// repeatedly, before and briefly after, if a link stops them.
 	Withdrawn(remaining relay.LayerSet, now int64)
 }
 
@@ -48,7 +49,7 @@ func (t *Track) Stalled(running relay.LayerSet, now int64) {
 	t.startFallback(running, now, StallSink.Stalled)
 }
 
-// Withdrawn is like Stalled, for layers that an upstream link is about to stop.
+// Withdrawn is like Stalled, for layers whose end the publisher or an upstream link has announced.
 func (t *Track) Withdrawn(remaining relay.LayerSet, now int64) {
 	t.startFallback(remaining, now, StallSink.Withdrawn)
 }
