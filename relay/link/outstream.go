@@ -29,7 +29,8 @@ type outStream struct {
 	replaying bool // pending starts with replayed packets
 	closed    bool
 
-	replays replays
+	replays   replays
+	keyframes sentKeyframes
 
 	mu        sync.Mutex // guards history and omissions
 	history   [relay.MaxSpatial]*repair.History
@@ -70,10 +71,13 @@ func (o *outStream) Push(p *relay.Packet) {
 		o.noteOmitted(p)
 		return
 	}
+	now := relay.Now()
 	if replayed {
 		o.noteReplayed(p)
+	} else if p.Keyframe && p.FrameStart {
+		o.keyframes[p.Spatial].Store(now)
 	}
-	o.s.queue.push(entry{p: p, out: o, at: relay.Now(), replayed: replayed})
+	o.s.queue.push(entry{p: p, out: o, at: now, replayed: replayed})
 }
 
 // Clock implements relay.Sink.

@@ -57,6 +57,9 @@ func (o *outStream) setLayers(layers relay.LayerSet) {
 	}
 	tap.Observe(observed)
 	old, now := relay.LayerSet(o.layers.Load()), relay.Now()
+	if layers&^old != 0 {
+		defer o.keyframes.forget()
+	}
 	var groups, refused [relay.MaxSpatial]bool
 	active := uint32(0)
 	for enc := range uint8(relay.MaxSpatial) {
@@ -115,15 +118,4 @@ func (s *Session) spendReplay(n int, now int64) bool {
 // replayPace returns how many bytes per second the link may send during a replay.
 func (b *bundler) replayPace() float64 {
 	return replayOverDemand*math.Float64frombits(b.s.counters.demand.Load()) + replayRateAboveDemand
-}
-
-// keyframeRequested forwards the peer's keyframe request. It ignores requests that the peer sent before receiving a
-// replay, because the replay already satisfies them.
-func (o *outStream) keyframeRequested(spatial uint8) {
-	if o.isShed(spatial) {
-		return
-	}
-	if at := o.replays.sentAt[spatial]; at == 0 || relay.Now()-at > o.s.liveness.smoothedResponse.Load()+keyframeRequestSlack {
-		o.keyframe(spatial)
-	}
 }
