@@ -12,7 +12,8 @@ import (
 	"maille/node/files"
 )
 
-var minutesLayout = regexp.MustCompile(`(?s)^# Minutes\n\n> Machine-written.*## Summary\n\n\S.*## Decisions.*## Actions`)
+var minutesLayout = regexp.MustCompile(`(?s)^# Minutes – \S.*\*\*Participants:\*\* \S.*` +
+	`\n\n> Machine-written.*## Summary\n\n\S.*## Decisions.*## Actions`)
 
 // minutes holds a short meeting, and checks the layout of its minutes. The test model is too small to judge their content.
 func (r *rig) minutes(ctx context.Context) error {
@@ -48,7 +49,7 @@ func (r *rig) minutes(ctx context.Context) error {
 	document, err := os.ReadFile(found[0])
 	fmt.Printf("%s\n\n%s", found[0], document)
 	if err == nil && !minutesLayout.Match(document) {
-		err = errors.New("the minutes lack the notice or a section")
+		err = errors.New("the minutes lack the title, the participants, the notice or a section")
 	}
 	return err
 }
