@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -227,6 +228,25 @@ func TestClockOffsetIsMeasured(t *testing.T) {
 		settle(3 * time.Second)
 		if offset, known := sa.ClockOffset(); !known || (offset+2*time.Minute).Abs() > 5*ms {
 			t.Errorf("offset %v", offset)
+		}
+	})
+}
+
+// Once b has left the path, a's probes are answered over the detour, and no longer show the loss.
+func TestPeersDetourStartsComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := newTriangle(t)
+		defer tr.stop()
+		const pingSize = 14 // bytes; QUIC packets are larger
+		var pings atomic.Int32
+		tr.Drop(func(from, to netip.AddrPort, payload []byte) bool {
+			direct := from.Addr().String() == tr.b.host.ip && to.Addr().String() == tr.a.host.ip
+			return direct && len(payload) == pingSize && pings.Add(1)%5 < 3
+		})
+		tr.b.router.Lossy("a")
+		settle(10 * time.Second)
+		if a, b := tr.a.Route("b"), tr.b.Route("a"); a.Direct() || b.Direct() {
+			t.Errorf("routes: %+v from a, %+v from b", a, b)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package detour
 import (
 	"encoding/binary"
 	"net/netip"
+	"sync/atomic"
 
 	"maille/relay"
 	"maille/relay/link/quicio"
@@ -22,6 +23,8 @@ type entry struct {
 	linked bool
 	to     []byte // the header of a packet for this peer
 	from   []byte // the header of a packet from this peer
+
+	detoured *atomic.Bool // see peer
 }
 
 // publish replaces the table. The caller holds mu.
@@ -35,7 +38,7 @@ func (r *Router) publish() {
 		if !addr.IsValid() {
 			continue
 		}
-		e := &entry{name, addr, p.session.IsValid(), header(typeTo, id), header(typeFrom, id)}
+		e := &entry{name, addr, p.session.IsValid(), header(typeTo, id), header(typeFrom, id), &p.detoured}
 		t.byID[id], t.byAddr[addr], t.hosts[addr.Addr()] = e, e, true
 		if !p.Direct() && !r.mustRestart(p) {
 			t.hops[addr] = r.hop(name, p.Route)
@@ -84,6 +87,7 @@ func (r *Router) Receive(b []byte, from netip.AddrPort) (packet []byte, origin n
 	case payload[0] == typePong && len(payload) == pingSize:
 		r.answered(named.name, binary.BigEndian.Uint64(payload[1:]))
 	default:
+		named.detoured.Store(true)
 		return payload, named.addr
 	}
 	return nil, origin

@@ -55,6 +55,8 @@ type peer struct {
 	session    netip.AddrPort // invalid without a session; differs from advertised behind NAT
 	// carried limits the current session, and wanted also includes the limits that Admit has refused.
 	carried, wanted regionLimit
+	// detoured is set by the packet path when the peer has sent over a detour.
+	detoured atomic.Bool
 }
 
 // addr returns the address by which QUIC knows the peer.
@@ -115,6 +117,12 @@ func (r *Router) SetRegion(name, region string) {
 func (r *Router) Linked(name string, addr netip.AddrPort, rtt time.Duration) {
 	r.change(name, func(p *peer) bool {
 		p.rtt, p.silentSince = int64(rtt), never
+		// Replies that take a detour hide half of the direct route's loss from the session.
+		detoured := p.detoured.Swap(false)
+		if detoured && p.Direct() {
+			p.compareLoss(relay.Now())
+			r.wake()
+		}
 		return replace(&p.session, addr)
 	})
 }
