@@ -60,8 +60,10 @@ async function run(ctx) {
 
   await shows(view.page, "#mirror");
   await says(/Your name/, () => xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus"));
+  // Orca reads a new page aloud, which can move the focus to its first link. The Control key stops that.
+  await says(/control/, key("Control_L"));
   // Orca can stay in browse mode on a field that got the focus while the page loaded, and would take the name for commands.
-  await says(/Microphone check box/, key("Tab"));
+  await says(/Microphone check box/, () => tabTo("with-microphone"));
   await says(/Focus mode/, key("shift+Tab"));
   await xdotool("type", "Guest");
   await says(/Camera check box checked/, () => tabTo("with-camera"));
