@@ -78,14 +78,18 @@ type Cast struct {
 	stores        []*fileQueue
 	playout       *playout
 
+	// inputMu guards hls and the fields below, and is taken before mu. It is held while a segment is spooled to disk,
+	// so the streams must not need it.
+	inputMu    sync.Mutex
+	program    program
+	err        error
+	closed     bool // no more media is accepted
+	handedOver bool // another node continues the outputs
+
 	mu      sync.Mutex // guards the fields below
-	program program
-	err     error
-	// handedOver is set if another node continues the outputs. closed is set once no more media is accepted.
-	handedOver, closed bool
-	streams            []*stream
-	results            Results
-	changed            chan struct{} // capacity 1
+	streams []*stream
+	results Results
+	changed chan struct{} // capacity 1
 }
 
 // Results describes the state of the outputs.
@@ -235,8 +239,8 @@ func (c *Cast) Audio(r io.Reader) {
 
 // add adds audio or video units to the program and dispatches those that are ready.
 func (c *Cast) add(until time.Duration, units ...unit) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.inputMu.Lock()
+	defer c.inputMu.Unlock()
 	if c.closed { // the encoder continues if it also produces the file
 		return nil
 	}
@@ -244,17 +248,23 @@ func (c *Cast) add(until time.Duration, units ...unit) error {
 	return c.dispatch(c.program.ready())
 }
 
-// dispatch passes the next units to all outputs. The caller must hold mu.
+// dispatch passes the next units to all outputs. The caller must hold inputMu.
 func (c *Cast) dispatch(units []unit) error {
+	if c.hasStreams() {
+		c.playout.put(units)
+	}
 	for _, u := range units {
 		if c.hls != nil && c.err == nil {
 			c.err = c.hls.add(u)
 		}
 	}
-	if len(c.streams) > 0 {
-		c.playout.put(units)
-	}
 	return c.err
+}
+
+func (c *Cast) hasStreams() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.streams) > 0
 }
 
 // send sends a unit that is due to all streams.
@@ -269,8 +279,8 @@ func (c *Cast) send(u unit) {
 // HandOver disconnects the streams, so that another node can connect in their place. Close then leaves the playlists
 // open for that node.
 func (c *Cast) HandOver() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.inputMu.Lock()
+	defer c.inputMu.Unlock()
 	c.handedOver = true
 	c.stopStreaming()
 }
@@ -303,8 +313,8 @@ func (c *Cast) Close(ctx context.Context) error {
 
 // flush dispatches the units that are still waiting, and ends the playlists.
 func (c *Cast) flush(ctx context.Context) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.inputMu.Lock()
+	defer c.inputMu.Unlock()
 	err := c.dispatch(c.program.take(len(c.program.waiting)))
 	if c.closed = true; c.hls == nil || ctx.Err() != nil {
 		return err

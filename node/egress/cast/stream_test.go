@@ -303,3 +303,31 @@ func TestEndedStreamsAreForgotten(t *testing.T) {
 		}
 	})
 }
+
+// The HLS output spools each segment to disk, which can take long.
+func TestStreamsDoNotWaitForSegments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c *Cast
+		cuts := 0
+		// The clock is read while a segment is cut. Waiting for a mutex would stop virtual time, so only try it.
+		clock := func(at time.Duration) time.Time {
+			cuts++
+			synctest.Wait()
+			if !c.mu.TryLock() {
+				t.Error("the lock of the streams is held while a segment is cut")
+				return origin
+			}
+			defer c.mu.Unlock()
+			return origin.Add(at)
+		}
+		c = New(Config{
+			Dir: t.TempDir(), Clock: clock, Audio: true, Video: true, Log: discard,
+			Segments: &Segments{Files: filesFunc(func(string, []byte) {}), Writer: paris.get, Length: time.Second},
+		})
+		feed(c, 0, 3*time.Second, time.Second)
+		err := c.Close(t.Context())
+		if err != nil || cuts != 3 {
+			t.Errorf("%d segments, error %v", cuts, err)
+		}
+	})
+}
