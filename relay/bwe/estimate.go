@@ -5,7 +5,10 @@
 // Rates are in bytes per second. Times are in nanoseconds and are passed in as arguments.
 package bwe
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Sample describes one received datagram.
 type Sample struct {
@@ -293,7 +296,8 @@ func (e *Estimator) decide(now int64, dt float64) {
 	if e.lossy {
 		limit = min(limit, shortQueue)
 	}
-	limit += e.slack(e.capacity)
+	// Before the first decrease, the receive rate is what that decrease would take for the capacity.
+	limit += e.slack(cmp.Or(e.capacity, max(e.average, e.rate.mean())))
 	switch {
 	case e.queue <= limit:
 		e.overuseCount = 0

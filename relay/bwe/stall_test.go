@@ -313,3 +313,31 @@ func TestFakedStallsGainNothing(t *testing.T) {
 		})
 	}
 }
+
+// A busy browser delays packets by a few tens of milliseconds. At a low bitrate, that is less than one packet takes.
+func TestThinStreamIsLimitedOnlyByAQueue(t *testing.T) {
+	for _, tt := range []struct {
+		delay   time.Duration
+		loss    float64
+		limited bool
+	}{
+		{15 * time.Millisecond, .06, false},
+		{45 * time.Millisecond, 0, false},
+		{90 * time.Millisecond, 0, true},
+	} {
+		s := NewSender()
+		for i := range int64(100) { // 40 kB/s
+			sent, delay := 1e12+i*40e6, int64(20e6)
+			if i >= 90 {
+				delay += int64(tt.delay)
+			}
+			s.estimate.Report(sent+delay+40e6, tt.loss, []Sample{
+				{Sent: sent, Arrived: sent + delay, Size: 800},
+				{Sent: sent + 20e6, Arrived: sent + 20e6 + delay, Size: 800},
+			})
+		}
+		if s.Narrow() != tt.limited {
+			t.Errorf("%v of delay at %.0f%% loss: cap of %.0f bytes per second", tt.delay, 100*tt.loss, s.estimate.cap)
+		}
+	}
+}
