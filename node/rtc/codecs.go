@@ -68,6 +68,7 @@ const (
 	uriTransportCC = "http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01"
 	uriDescriptor  = "https://aomediacodec.github.io/av1-rtp-spec/#dependency-descriptor-rtp-header-extension"
 	uriCaptureTime = "http://www.webrtc.org/experiments/rtp-hdrext/abs-capture-time"
+	uriSendTime    = "http://www.webrtc.org/experiments/rtp-hdrext/abs-send-time"
 	uriPlayout     = "http://www.webrtc.org/experiments/rtp-hdrext/playout-delay"
 	uriAllocation  = "http://www.webrtc.org/experiments/rtp-hdrext/video-layers-allocation00"
 )
@@ -76,7 +77,9 @@ const (
 var (
 	receivedExtensions = map[relay.Kind][]string{
 		relay.Audio: {uriMid, uriRid, uriLevel, uriTransportCC, uriCaptureTime},
-		relay.Video: {uriMid, uriRid, uriRepairedRid, uriTransportCC, uriDescriptor, uriCaptureTime, uriAllocation},
+		relay.Video: {
+			uriMid, uriRid, uriRepairedRid, uriTransportCC, uriDescriptor, uriCaptureTime, uriAllocation, uriSendTime,
+		},
 	}
 	sentExtensions = map[relay.Kind][]string{
 		// Audio does not use transport-cc. Opus has no RTX format, so a retransmission reuses the sequence number, and

@@ -7,6 +7,7 @@ import (
 
 	"maille/relay"
 	"maille/relay/bwe"
+	"maille/relay/packet"
 )
 
 const (
@@ -27,11 +28,23 @@ const (
 // receives the client's packets.
 type pathFromClient struct {
 	estimate  bwe.Uplink
+	sendDelay bwe.SendDelay
 	packets   [2]packetRate // by relay.Kind
 	queue     atomic.Int64  // see bwe.Uplink.Queue
 	updatedAt int64         // when estimate was last updated
 	releases  int           // how many more times to send rembUnlimited
 	simulcast bool          // the client has sent an upper simulcast layer
+}
+
+// queueingDelay returns how long a packet of n bytes has waited on the uplink, in nanoseconds. Only video has send
+// times, which also bound the delay of audio. The caller holds mu.
+func (r *reader) queueingDelay(p *relay.Packet, n int) float64 {
+	sendDelay := &r.pub.peer.inbound.sendDelay
+	sendTime, ok := packet.SendTime(p.Buffer()[:n], r.codec.extensions.AbsSendTime)
+	if ok {
+		sendDelay.Packet(p.Arrived, sendTime)
+	}
+	return min(r.delay.Queue(p.Arrived, p.Timestamp, r.stream.ClockRate()), sendDelay.Bound(p.Arrived))
 }
 
 // measure adds a packet of n bytes to the uplink estimate; see bwe.Uplink.Packet for queue. If the publisher must be

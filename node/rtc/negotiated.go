@@ -144,6 +144,7 @@ func (e extensionIDs) perPacket() packet.ExtMap {
 // sendingCodec returns the sectionCodec for a section that uses the first codec in list.
 func sendingCodec(list []sdp.Codec, ids extensionIDs) sectionCodec {
 	c := sectionCodec{mime: formatOf(list[0].Mime).mime, extensions: ids.perPacket()}
+	c.extensions.AbsSendTime = ids[uriSendTime] // not in perPacket, because the node does not write it
 	c.pt, c.rtx, _ = payloadTypes(list, c.mime)
 	c.opus, _, _ = payloadTypes(list, webrtc.MimeTypeOpus)
 	return c

@@ -89,7 +89,7 @@ func (r *reader) push(p *relay.Packet, n int, retransmitted bool) {
 			remaining = r.layers.update(p.Buffer()[:n], r.codec.extensions.Allocation, p.Timestamp)
 		}
 		if fresh {
-			queue = r.delay.Queue(now, p.Timestamp, r.stream.ClockRate())
+			queue = r.queueingDelay(p, n)
 		}
 		if p.Keyframe && p.FrameStart && p.Spatial == r.encoding {
 			r.gaps.Keyframe(p.Seq)

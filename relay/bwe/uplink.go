@@ -79,8 +79,8 @@ type Uplink struct {
 	relief     relief
 }
 
-// Packet records a packet of size bytes, including all headers. queue comes from StreamDelay, and must be infinite for
-// retransmissions and padding. Packet reports whether Queue and Limit were updated.
+// Packet records a packet of size bytes, including all headers. queue comes from StreamDelay and SendDelay, and must
+// be infinite for retransmissions and padding. Packet reports whether Queue and Limit were updated.
 func (u *Uplink) Packet(now int64, size int, audio bool, queue float64) (updated bool) {
 	if updated = now-u.windowStart >= uplinkWindow; updated {
 		if u.windowStart != 0 && !math.IsInf(u.minDelay, 1) {

@@ -60,3 +60,16 @@ func Element(header []byte, id uint8) []byte {
 	}
 	return nil
 }
+
+// SendTime returns a packet's abs-send-time, in the format of Header.AbsSendTime. ok is false if it has none.
+func SendTime(b []byte, id uint8) (sendTime uint32, ok bool) {
+	n, err := HeaderLen(b)
+	if err != nil {
+		return 0, false
+	}
+	e := Element(b[:n], id)
+	if len(e) != 3 {
+		return 0, false
+	}
+	return uint32(e[0])<<16 | uint32(e[1])<<8 | uint32(e[2]), true
+}
