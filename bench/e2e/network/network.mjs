@@ -54,8 +54,11 @@ export class Site {
    */
   async launcher(script, program) {
     // As root, a browser would raise the priority of its threads and starve the nodes. Nor may it inherit a raised one.
-    const command = this.command("nice", "-n", String(Math.max(0, -getPriority())), "setpriv", "--bounding-set=-sys_nice", `'${program}'`);
-    await writeFile(script, `#!/bin/sh\nexec ${command.join(" ")} "$@"\n`, { mode: 0o755 });
+    const nice = Math.max(0, -getPriority());
+    const command = this.command("nice", "-n", String(nice), "setpriv", "--bounding-set=-sys_nice", `'${program}'`);
+    // A browser has a session of its own, and Linux first divides CPU time among sessions (see autogroup in sched(7)).
+    const yieldCPU = `[ ! -e /proc/self/autogroup ] || echo ${nice} > /proc/self/autogroup`;
+    await writeFile(script, `#!/bin/sh\n${yieldCPU}\nexec ${command.join(" ")} "$@"\n`, { mode: 0o755 });
     return script;
   }
 

@@ -8,11 +8,11 @@ import { Playback } from "../lib/playback.mjs";
 import { start } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
-import { prioritiseAudio } from "./audiopriority.mjs";
 import { startAudioServer } from "./audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
 import { installDevices, resetCameraClock } from "./page/devices.mjs";
 import { observeMarks } from "./page/lipsync.mjs";
+import { prioritiseMediaThreads } from "./scheduling.mjs";
 
 const REGIONS = ["paris", "lyon", "reunion"];
 const RTT_MS = { "paris reunion": 180, "lyon reunion": 180 };
@@ -34,10 +34,15 @@ const PRESENTERS = {
 // The page then has a tile for everybody, also beside a shared screen.
 const VIEWPORT = { width: 1060, height: 800 };
 // Without a GPU, painting two such windows takes most of a core. The page still requests video for the full size.
-const HALF_SIZE_PAINTING = { chromiumFlags: ["--force-device-scale-factor=0.5"], firefoxPrefs: { "layout.css.devPixelsPerPx": "0.5" } };
+const CHEAP_PAINTING = {
+  chromiumFlags: ["--force-device-scale-factor=0.5"],
+  firefoxPrefs: { "layout.css.devPixelsPerPx": "0.3", "layout.frame_rate": 30 },
+};
 const SCREEN_HEIGHT = 540; // see devices.mjs
 const BOT_WITH_CAMERA = "paris-0";
 
+// All participants start on the same cores, so the first screen share waits for that load to pass. Freezes count.
+const LEAD_IN_S = 8;
 // A round consists of a screen share, a pause in which one round has the rebinding, and a measurement of lip sync.
 const ROUND_S = 120;
 const SHARE_S = 25;
@@ -70,7 +75,8 @@ class Meeting {
   async join() {
     const settings = () => ({ meetings: { enabled: true } });
     this.deployment = await Deployment.start(this.ctx, {
-      regions: REGIONS, pathOf, settings, firefoxEnv: await startAudioServer(this.ctx), ...this.onPage && HALF_SIZE_PAINTING,
+      regions: REGIONS, pathOf, settings, firefoxEnv: await startAudioServer(this.ctx),
+      ...this.onPage && CHEAP_PAINTING,
     });
     const { room, guest: link } = this.onPage ? await this.deployment.createMeeting() : this.ctx;
     this.people = await all(this.participants.map((p) => this.deployment.enter({ ...p, link, prepare: installDevices })));
@@ -83,8 +89,10 @@ class Meeting {
     this.cameras = (await all([...this.participants.map((p) => p.name), BOT_WITH_CAMERA].map((name) => this.watch(name, "camera")))).flat();
     // Browsers that decode 720p would leave two cores no reserve.
     await all(this.cameras.filter((c) => c.identity === BOT_WITH_CAMERA).map((c) => c.request("LOW")));
-    this.ctx.report.figure("soak: audio threads with priority", String(await prioritiseAudio()));
-    this.began = this.checkedUntil = Date.now();
+    this.ctx.report.figure("soak: media threads with priority", String(prioritiseMediaThreads()));
+    this.checkedUntil = Date.now();
+    await sleep(1000 * LEAD_IN_S);
+    this.began = Date.now();
   }
 
   startBots(room) {

@@ -2,7 +2,6 @@
 //
 //   node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak [--minutes 60] [--sdk]
 import { mkdir, rm } from "node:fs/promises";
-import os from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { playOnce } from "../lib/act.mjs";
@@ -10,6 +9,7 @@ import { Report } from "../lib/check.mjs";
 import { site } from "../lib/site.mjs";
 import { StarvationMonitor } from "../lib/starvation.mjs";
 import { soak } from "./meeting.mjs";
+import { prioritiseServers } from "./scheduling.mjs";
 
 // A rebinding lasts until the next connectivity check (at most 6 s, RFC 7675 section 5.1) and a keyframe.
 const LIMITS = { freezeMs: 1000, rebindingMs: 8000, lipSyncMs: 80 };
@@ -33,11 +33,7 @@ await rm(out, { recursive: true, force: true });
 await mkdir(out, { recursive: true });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
 
-// Real networks and servers do not wait for their clients' CPUs. Without priority, the browsers' many threads delay the
-// emulator and the nodes at the start of each screen share, and the nodes shed video.
-if (process.getuid() === 0) os.setPriority(os.constants.priority.PRIORITY_HIGH);
-// Seven Go processes share the machine, and the idle threads of each would spin.
-process.env.GOMAXPROCS ??= "1";
+if (process.getuid() === 0) prioritiseServers();
 
 const report = new Report();
 const ctx = { binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() };
