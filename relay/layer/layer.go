@@ -271,6 +271,11 @@ func (s *Selector) Keyframe(now int64) (spatial uint8, ask bool) {
 		if s.now-at < keyframeRetryInterval || s.current != none && !s.sent(s.target) {
 			return 0, false
 		}
+		// A busy encoder may still be working on the keyframe. A second one would exceed a low layer's bitrate, and
+		// the encoder would then skip frames for up to a second. Only a later frame shows that the request was lost.
+		if s.current != none && s.seen[s.target]-at < keyframeRetryInterval {
+			return 0, false
+		}
 	}
 	s.asked[spatial] = max(s.now, 1)
 	return spatial, true

@@ -243,7 +243,8 @@ func TestKeyframeRequestsArePaced(t *testing.T) {
 		}
 		sim.feedback()
 	}
-	equal(t, "requests", sim.asks, []string{"300:2", "800:2", "1300:2", "1800:2", "2300:2", "2800:2"})
+	// A request is repeated at the first frame after 500 ms.
+	equal(t, "requests", sim.asks, []string{"300:2", "815:2", "1343:2", "1871:2", "2399:2", "2927:2"})
 }
 
 func TestLatePacketsOfPreviousLayer(t *testing.T) {
@@ -354,4 +355,28 @@ func TestFallbackStopsBeforeItsKeyframe(t *testing.T) {
 	equal(t, "needs with a substitute", s.Needs(), relay.Spatial(1)|relay.Spatial(2))
 	s.Tick(1600 * ms)
 	equal(t, "needs without one", s.Needs(), relay.AllLayers)
+}
+
+func TestLateEncoderIsAskedForOneKeyframe(t *testing.T) {
+	s := New(false, Want{Spatial: 1}, ms)
+	frame := func(at int64, key bool) {
+		for spatial := range uint8(2) {
+			s.Packet(&relay.Packet{
+				Spatial: spatial, Encoding: spatial, Keyframe: key && spatial == 1, FrameStart: true,
+				Arrived: at * ms, Payload: []byte{1},
+			})
+		}
+	}
+	asks := func(at int64) bool {
+		_, ask := s.Keyframe(at * ms)
+		return ask
+	}
+	frame(100, true)
+	s.Want(Want{}, 200*ms)
+	equal(t, "first request", asks(200), true)
+	frame(300, false)
+	frame(500, false)
+	equal(t, "request while the next frame is late", asks(750), false)
+	frame(800, false)
+	equal(t, "request after that frame was no keyframe", asks(800), true)
 }
