@@ -5,6 +5,7 @@ import { Source } from "./messages.js";
 import { microphoneOff, pictures, track } from "./roster.js";
 import { tabMemory } from "./browser/storage.js";
 import { Seating } from "./seating.js";
+import { SizeHold } from "./sizehold.js";
 import { hands } from "./floor.js";
 import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
@@ -25,7 +26,10 @@ const FULL_SIZE = { width: 7680, height: 4320, fps: 0 };
 export class Grid {
   // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
   constructor(redraw, onPin, gone) {
+    this.redraw = redraw;
     this.onPin = onPin;
+    this.sizeHold = new SizeHold();
+    gone.addEventListener("abort", () => clearTimeout(this.holdTimer));
     this.pictures = new Map(); // of all pages, by key
     this.seating = new Seating();
     this.tiles = new Map(); // by picture key
@@ -87,7 +91,10 @@ export class Grid {
     }
     this.resize(layout);
     this.drawPager();
-    session.watch(this.videos(session.subscriptions));
+    const { sizes, remaining } = this.sizeHold.update(this.videos(session.subscriptions), Boolean(staged?.screen), now);
+    session.watch(sizes);
+    clearTimeout(this.holdTimer);
+    if (remaining) this.holdTimer = setTimeout(this.redraw, remaining);
   }
 
   // videos returns the size to request for each remote video on the page, by track sid. It is 0 in a background
