@@ -76,6 +76,12 @@ export class StandingChecks {
     this.#allowances.clear();
   }
 
+  /** @returns {Promise<Violation[]>} the violations that collect will return */
+  async peek() {
+    await this.#flush();
+    return [...this.#violations.values()];
+  }
+
   /** @returns {Promise<Violation[]>} the violations since the previous call */
   async collect() {
     await this.#flush();

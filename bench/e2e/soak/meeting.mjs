@@ -7,6 +7,7 @@ import { assert, until } from "../lib/check.mjs";
 import { Playback } from "../lib/playback.mjs";
 import { start } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
+import { standing } from "../lib/standing.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 import { startAudioServer } from "./audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
@@ -189,6 +190,7 @@ class Meeting {
       await this.round(n);
       const counters = Object.fromEntries(await all(this.cameras.map(async (c) => [c.name, await c.counters()])));
       await writeFile(path.join(out, "observations.json"), JSON.stringify({ freezes, lipSync, memory, counters }, null, 1));
+      assert((await standing.peek()).length === 0, `stopped after round ${n + 1} of ${this.rounds}`);
     }
     for (const { name, view } of this.people) await view.page.screenshot({ path: path.join(out, `${name}.png`) });
   }
