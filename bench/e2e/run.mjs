@@ -29,6 +29,7 @@ import background from "./cases/background.mjs";
 import broadcast from "./cases/broadcast.mjs";
 import codecs from "./cases/codecs.mjs";
 import components from "./cases/components.mjs";
+import consent from "./cases/consent.mjs";
 import crowd from "./cases/crowd.mjs";
 import doors, { early } from "./cases/doors.mjs";
 import operator from "./cases/console.mjs";
@@ -136,6 +137,7 @@ const after = [
   hungNode,
   ...matrix,
   ...soak,
+  consent,
   ...workday,
   ...organisation,
   { name: "alerts", cases: alerts },

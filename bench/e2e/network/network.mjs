@@ -110,6 +110,14 @@ export class Site {
       nft add rule inet media in tcp dport 7881 drop`);
   }
 
+  /** Drops the nodes' STUN packets, whose magic cookie follows the UDP header and four bytes (RFC 8489 section 5). */
+  dropStunResponses() {
+    return this.#shell(`
+      nft add table inet stun
+      nft add chain inet stun in '{ type filter hook input priority 0; }'
+      nft add rule inet stun in udp sport 7882 @th,96,32 0x2112a442 drop`);
+  }
+
   #translate() {
     const ports = `${this.#natPort}-${this.#natPort + NAT_RANGE_SIZE - 1}`;
     const rule = (to) => `add rule inet home out oifname ${this.device} meta l4proto { tcp, udp } snat ${to}:${ports} fully-random`;

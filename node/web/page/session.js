@@ -4,6 +4,7 @@ import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
+import { isLost } from "./browser/disconnection.js";
 import { Publications } from "./browser/publications.js";
 import { NODE_FAILURES } from "./model/connection.js";
 import { Outbox } from "./model/outbox.js";
@@ -16,7 +17,7 @@ import { fromServer, partOf } from "./webinar.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
-const GRACE = 3000; // ms that a peer connection may be disconnected before we act
+const GRACE = 3000; // ms that a peer connection may be disconnected and silent before we act
 const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
 const QUEUED = 4; // the reason of a RequestResponse that is no refusal
 const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
@@ -53,7 +54,7 @@ export class Session {
     this.recovering = true;
     this.socket?.close();
     this.socket = null;
-    clearTimeout(this.grace);
+    this.grace = null;
     this.data.hold();
     this.publications.hold(true);
     try {
@@ -177,16 +178,24 @@ export class Session {
   }
 
   peerState(state) {
-    if (this.peersUp()) clearTimeout(this.grace);
+    if (this.peersUp()) this.grace = null;
     if (this.waiter) {
       if (this.peersUp()) this.waiter();
       else if (state === "failed") this.waiter(new Refused("media"));
     } else if (state === "failed") {
       this.lost();
     } else if (state === "disconnected") {
-      clearTimeout(this.grace);
-      this.grace = setTimeout(() => this.peersUp() || this.lost(), GRACE);
+      this.grace = Symbol();
+      for (const { pc } of [this.publisher, this.subscriber]) this.awaitRecovery(pc, this.grace);
     }
+  }
+
+  // awaitRecovery reports a lost connection, unless that grace period has been cancelled or replaced.
+  async awaitRecovery(pc, grace) {
+    const lost = await isLost(pc, () => new Promise((resolve) => setTimeout(resolve, GRACE)));
+    if (!lost || this.grace !== grace) return;
+    this.grace = null;
+    this.lost();
   }
 
   arrived(tracks) {
@@ -400,7 +409,7 @@ export class Session {
   close(left) {
     if (left) this.send({ leave: { reason: 1, action: Action.DISCONNECT } });
     this.ended = true;
-    clearTimeout(this.grace);
+    this.grace = null;
     this.stats.stop();
     this.watchdog?.stop();
     this.waiter?.(new Refused("left", "1"));
