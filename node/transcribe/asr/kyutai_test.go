@@ -22,6 +22,7 @@ const (
 	endWord      = "\x82\xa4type\xa7EndWord\xa9stop_time" + zero64
 	markerReply  = "\x82\xa4type\xa6Marker\xa2id\x01"
 	fullMessage  = "\x82\xa4type\xa5Error\xa7message\xb0no free channels"
+	errorMessage = "\x82\xa4type\xa5Error\xa7message\xa7invalid"
 	frameField   = "\xa3pcm\xdc\x07\x80"  // an array of 1,920 elements
 	halfScale    = "\xca\x3f\x00\x00\x00" // 0.5 as a float32
 )
@@ -62,7 +63,10 @@ func delayedModel(t *testing.T, delay int) func(string) []string {
 			return nil
 		}
 		if m[0] != 0x82 || !strings.Contains(m, "\xa4type\xa5Audio") || !strings.Contains(m, frameField) {
-			t.Errorf("unexpected message %.40q", m)
+			// The client closes while it still sends silence, and coder/websocket can return the truncated
+			// message without an error. This reply fails only a client that is still connected.
+			t.Logf("unexpected message of %d bytes: %.40q", len(m), m)
+			return []string{errorMessage}
 		}
 		step++
 		if n := strings.Count(m, halfScale); n > 0 {
