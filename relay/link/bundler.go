@@ -247,9 +247,8 @@ func (b *bundler) add(bundle *wire.Bundle, e entry, via *lane) bool {
 			via.noteTail(&f, b.now)
 		}
 	}
-	if f.HasSSRC && f.HasPrev && !bundle.Holds(&f) {
-		f.HasSSRC = false // defer the SSRC to avoid a split, except on a stream's first packet
-		e.out.resendSSRC(e.p.Encoding)
+	if f.HasSSRC && !bundle.Holds(&f) {
+		f.HasSSRC = !e.out.deferSSRC(e.p.Encoding) // avoids a split
 	}
 	if bundle.Holds(&f) {
 		if !bundle.Add(&f) {

@@ -257,9 +257,9 @@ func (o *outStream) noteSent(p *relay.Packet) (prev uint16, hasPrev, ssrc bool) 
 	return h.Note(p.Seq, p.SSRC, p.Keyframe)
 }
 
-// resendSSRC makes the next packet carry the SSRC.
-func (o *outStream) resendSSRC(encoding uint8) {
+// deferSSRC makes the next packet carry the SSRC. It reports whether the latest one may go without it.
+func (o *outStream) deferSSRC(encoding uint8) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.history[encoding].ResendSSRC()
+	return o.history[encoding].DeferSSRC()
 }

@@ -194,7 +194,7 @@ func TestHistoryLimitsRepairs(t *testing.T) {
 	if _, has, ssrc := h.Note(5, 9, false); has || !ssrc {
 		t.Error("the first packet of a stream has a predecessor or lacks the SSRC")
 	}
-	if prev, has, ssrc := h.Note(7, 9, false); prev != 5 || !has || ssrc {
+	if prev, has, ssrc := h.Note(7, 9, false); prev != 5 || !has || !ssrc {
 		t.Error("second packet", prev, has, ssrc)
 	}
 	if _, _, ssrc := h.Note(8, 10, false); !ssrc {
@@ -215,6 +215,22 @@ func TestHistoryLimitsRepairs(t *testing.T) {
 	}
 	if h.MayRepair(6, now) || h.MayRepair(7+audioHistory, now) {
 		t.Error("a packet that was never sent may be repaired")
+	}
+}
+
+func TestHistoryAnnouncesAnSSRCAndThenRepeatsIt(t *testing.T) {
+	h := NewHistory(relay.Video)
+	for n := uint16(1); n <= 100; n++ {
+		if _, _, sent := h.Note(n, 9, false); sent != (n <= 32 || n == 64 || n == 96) {
+			t.Errorf("packet %d has the SSRC: %v", n, sent)
+		}
+	}
+	repetition := h.DeferSSRC()
+	h.Note(101, 10, false)
+	h.Note(102, 10, false)
+	announcement := h.DeferSSRC()
+	if !repetition || announcement {
+		t.Errorf("a repetition may be deferred: %v, and an announcement: %v", repetition, announcement)
 	}
 }
 

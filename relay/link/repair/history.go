@@ -15,6 +15,9 @@ const (
 	minRepairInterval = 9 * time.Millisecond
 	// The SSRC is repeated every ssrcInterval packets, so that a receiver that missed it recovers quickly.
 	ssrcInterval = 32
+	// A new SSRC is sent with each of its first ssrcAnnouncements packets, which outlast a burst of loss. A receiver
+	// that learns it later sees the stream restart in the middle of a GOP.
+	ssrcAnnouncements = 32
 )
 
 // History records which packets of one encoding were sent on this link. The wire frame of each packet carries the
@@ -25,6 +28,7 @@ type History struct {
 	started   bool
 	ssrc      uint32
 	sinceSSRC int // packets since a frame last carried the SSRC
+	announced int // packets of this SSRC, counted up to one more than ssrcAnnouncements
 }
 
 type sentPacket struct {
@@ -50,7 +54,11 @@ func (h *History) Note(seq uint16, ssrc uint32, keyframe bool) (prev uint16, has
 	prev, hasPrev = h.last, h.started
 	*h.slot(seq) = sentPacket{seq: seq, prev: prev, hasPrev: hasPrev, valid: true}
 	h.sinceSSRC++
-	sendSSRC = !h.started || ssrc != h.ssrc || keyframe || h.sinceSSRC >= ssrcInterval
+	if ssrc != h.ssrc {
+		h.announced = 0
+	}
+	h.announced = min(h.announced, ssrcAnnouncements) + 1
+	sendSSRC = h.announcing() || keyframe || h.sinceSSRC >= ssrcInterval
 	if sendSSRC {
 		h.sinceSSRC = 0
 	}
@@ -82,5 +90,10 @@ func (h *History) Previous(seq uint16) (prev uint16, ok bool) {
 	return s.prev, s.hasPrev
 }
 
-// ResendSSRC makes the next packet carry the SSRC.
-func (h *History) ResendSSRC() { h.sinceSSRC = ssrcInterval }
+func (h *History) announcing() bool { return h.announced <= ssrcAnnouncements }
+
+// DeferSSRC makes the next packet carry the SSRC. It reports whether the latest one may go without it.
+func (h *History) DeferSSRC() bool {
+	h.sinceSSRC = ssrcInterval
+	return !h.announcing()
+}
