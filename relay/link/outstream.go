@@ -32,9 +32,10 @@ type outStream struct {
 	replays   replays
 	keyframes sentKeyframes
 
-	mu        sync.Mutex // guards history and omissions
+	mu        sync.Mutex // guards history, omissions and breaks
 	history   [relay.MaxSpatial]*repair.History
 	omissions [relay.MaxSpatial]*repair.Omissions
+	breaks    gopBreaks
 
 	layers   atomic.Uint32
 	watchers atomic.Uint32 // downstream subscribers, as reported by the peer
@@ -75,6 +76,11 @@ func (o *outStream) Push(p *relay.Packet) {
 	if replayed {
 		o.noteReplayed(p)
 	} else if p.Keyframe && p.FrameStart {
+		if o.startsBrokenGOP(p) {
+			o.s.counters.drops.Add(relay.DropLate)
+			o.keyframe(p.Spatial)
+			return
+		}
 		o.keyframes[p.Spatial].Store(now)
 	}
 	o.s.queue.push(entry{p: p, out: o, at: now, replayed: replayed})
@@ -233,6 +239,7 @@ func (o *outStream) noteOmitted(p *relay.Packet) {
 		o.omissions[p.Encoding] = l
 	}
 	l.Add(p.Seq, p.Omitted)
+	o.breaks.note(p)
 }
 
 // noteReplayed undoes noteOmitted. Otherwise, if the packet were lost or late, the peer would not wait for it.
@@ -242,6 +249,7 @@ func (o *outStream) noteReplayed(p *relay.Packet) {
 	if l := o.omissions[p.Encoding]; l != nil {
 		l.Remove(p.Seq)
 	}
+	o.breaks[p.Spatial] = gopBreak{}
 }
 
 // noteSent records that a packet was sent. It returns the previously sent sequence number and whether the frame should

@@ -2,6 +2,7 @@ package link
 
 import (
 	"maps"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -86,6 +87,37 @@ func TestReplayedPacketsNoLongerCountAsOmitted(t *testing.T) {
 		settle(100 * ms)
 		if want := map[uint16]uint16{2: 1, 3: 0, 5: 1, 6: 0}; !maps.Equal(got, want) {
 			t.Errorf("omitted before each packet: %v, want %v", got, want)
+		}
+	})
+}
+
+// The uplink loses the first packet of a keyframe, and the peer asks for the layer before it has been repaired.
+func TestLateKeyframeIsWithheldIfItsRestWasOmitted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: 10 * ms})
+		defer p.stop()
+		_, b := p.sessions(t)
+		origin, here := p.track("TR_v", relay.Video)
+		defer origin.Close()
+		defer here.Close()
+		var got []uint16
+		tap := here.Attach(sinkFunc(func(p *relay.Packet) { got = append(got, p.Seq) }), relay.Spatial(0))
+		b.Pull(TrackRef{Room: "r", ID: "TR_v"}, here)
+		push := func(seqs ...uint16) {
+			settle(100 * ms)
+			for _, seq := range seqs {
+				p, key := fill(seq, 100), seq == 2 || seq == 5
+				p.Encoding, p.Spatial, p.Temporal, p.FrameStart, p.Keyframe = 1, 1, 0, key, key
+				origin.Push(p)
+			}
+		}
+		push(1, 3)
+		tap.Want(relay.Spatial(1))
+		push(2, 4)
+		push(6, 5)
+		settle(100 * ms)
+		if want := []uint16{4, 6, 5}; !slices.Equal(got, want) {
+			t.Errorf("the peer got %v, want %v", got, want)
 		}
 	})
 }
