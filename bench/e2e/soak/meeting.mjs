@@ -8,6 +8,7 @@ import { Playback } from "../lib/playback.mjs";
 import { start } from "../lib/program.mjs";
 import { file } from "../lib/site.mjs";
 import { standing } from "../lib/standing.mjs";
+import { starvation } from "../lib/starvation.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 import { startAudioServer } from "./audioserver.mjs";
 import { lipSyncOffset, trend } from "./figures.mjs";
@@ -184,13 +185,14 @@ class Meeting {
     }
   }
 
-  async run() {
+  async run(limits) {
     const { freezes, lipSync, memory, deployment: { out } } = this;
     for (let n = 0; n < this.rounds; n++) {
       await this.round(n);
       const counters = Object.fromEntries(await all(this.cameras.map(async (c) => [c.name, await c.counters()])));
       await writeFile(path.join(out, "observations.json"), JSON.stringify({ freezes, lipSync, memory, counters }, null, 1));
       assert((await standing.peek()).length === 0, `stopped after round ${n + 1} of ${this.rounds}`);
+      this.checkFreezes(limits);
     }
     for (const { name, view } of this.people) await view.page.screenshot({ path: path.join(out, `${name}.png`) });
   }
@@ -207,7 +209,10 @@ class Meeting {
     const count = this.freezes.filter((f) => !f.rebinding).length;
     this.ctx.report.figure(`soak: freezes of ${NOTABLE_FREEZE_MS} ms or more`, `${count}, the longest ${this.longestFreeze(false)} ms; at the rebinding ${this.longestFreeze(true)} ms`);
     const long = this.freezes.filter((f) => f.ms > (f.rebinding ? rebindingMs : freezeMs));
-    assert(long.length === 0, long.map((f) => `${f.video} froze for ${f.ms} ms at ${f.at.toISOString()}`).join("\n"));
+    assert(long.length === 0, long.map(({ video, ms, at }) => {
+      const starved = starvation(this.ctx.starvation.samples, at.getTime(), at.getTime() + ms);
+      return `${video} froze for ${ms} ms at ${at.toISOString()} (${starved ?? "not starved then"})`;
+    }).join("\n"));
   }
 
   checkLipSync({ lipSyncMs }) {
@@ -238,9 +243,11 @@ export function soak(minutes, limits, client) {
     name: `soak-${client}`,
     cases: [
       { name: "browsers and simulated participants join", seconds: 40, vital: true, run: (ctx) => (meeting = new Meeting(ctx, rounds, client, limits)).join() },
-      { name: `${minutes} minutes with screen shares and a NAT rebinding`, seconds: rounds * ROUND_S, vital: true, run: () => meeting.run() },
+      {
+        name: `${minutes} minutes with screen shares and a NAT rebinding, and no freeze over ${limits.freezeMs} ms`,
+        seconds: rounds * ROUND_S, vital: true, run: () => meeting.run(limits),
+      },
       check("the simulated participants stayed connected", () => meeting.checkBots()),
-      check(`no freeze over ${limits.freezeMs} ms`, () => meeting.checkFreezes(limits)),
       check(`lip sync within ${limits.lipSyncMs} ms`, () => meeting.checkLipSync(limits)),
       ...(limits.growth ? [check("memory is flat", () => meeting.checkMemory(limits))] : []),
     ],
