@@ -120,6 +120,31 @@ func TestFaultOfAllNodesLeavesThemReady(t *testing.T) {
 	})
 }
 
+// A partition ends when the others have declared Paris dead, but before Paris has given up on them. It can then call
+// them long before gossip tells them that it is back.
+func TestEndOfPartitionMovesNobody(t *testing.T) {
+	const gossipPort = 7946
+	for _, length := range []time.Duration{2500 * time.Millisecond, 3 * time.Second, 3500 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			c := Start(t, 7506, 20*time.Millisecond, "paris", "lyon", "brest")
+			ann, bob := c.Join("paris", "standup", "ann"), c.Join("lyon", "standup", "bob")
+			c.Join("brest", "standup", "cleo")
+			ann.OpenData()
+			c.Net.Cut("node-paris", "node-lyon")
+			c.Net.Cut("node-paris", "node-brest")
+			time.Sleep(length)
+			c.Net.Drop(func(_, to netip.AddrPort, _ []byte) bool { return to.Port() == gossipPort })
+			c.Net.Heal("node-paris", "node-lyon")
+			c.Net.Heal("node-paris", "node-brest")
+			time.Sleep(4 * time.Second)
+			c.Net.Drop(nil)
+			time.Sleep(20 * time.Second) // includes a full gossip sync
+			ann.SendData(true, []byte("still here"))
+			bob.Wait("Ann's message", func() bool { return len(bob.Data()) == 1 })
+		})
+	}
+}
+
 func TestPartitionTellsWhoIsUnheard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 7504, 20*time.Millisecond, "paris", "lyon", "brest")

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/mesh/rpc"
 	"maille/node/cluster"
 	"maille/node/feature"
 	"maille/node/room"
@@ -57,10 +58,7 @@ type Service struct {
 func New(d feature.Deps, mesh *cluster.Mesh, rooms func() []*room.Room) *Service {
 	s := &Service{deps: d, mesh: mesh, rooms: rooms}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	linksMethod.Serve(d.Cluster,
-		func(context.Context, cluster.Scope, *meshpb.LinksRequest) (*meshpb.LinksAnswer, error) {
-			return s.ownReport(), nil
-		})
+	linksMethod.Serve(d.Cluster, s.answer)
 	d.Problems(s.problems)
 	d.Metrics(NewMetrics(s.stats))
 	return s
@@ -117,6 +115,16 @@ func (s *Service) occupants(record *meshpb.Room) []string {
 		return nodes
 	}
 	return occupied
+}
+
+// answer reports this node's links to a peer, unless gossip still takes that peer for dead, as just after a partition.
+// This node then neither dials it nor answers its pings, so the missing link does not show that there is no route.
+func (s *Service) answer(ctx context.Context, _ cluster.Scope, _ *meshpb.LinksRequest) (*meshpb.LinksAnswer, error) {
+	peer, ok := rpc.PeerFrom(ctx)
+	if ok && !slices.Contains(s.mesh.OtherNodes(), peer) {
+		return nil, cluster.ErrAbsent
+	}
+	return s.ownReport(), nil
 }
 
 func (s *Service) ownReport() *meshpb.LinksAnswer {
