@@ -29,6 +29,8 @@ var defaultCost = [relay.MaxSpatial]float64{20_000, 65_000, 220_000}
 const (
 	// layerStep is the approximate factor by which the bitrate grows when the resolution doubles.
 	layerStep = 3
+	// narrowLayerStep is the factor between layers that are closer together, such as 360p and 540p.
+	narrowLayerStep = 2
 	// maxDeclaredFactor caps a publisher's declared bitrate at this multiple of defaultCost. The cap is needed because
 	// the node probes each subscriber's link at the declared bitrate.
 	maxDeclaredFactor = 4
@@ -121,7 +123,8 @@ func (o *layerCosts) guess(s int, below float64) float64 {
 	case s > 0 && o.known.Has(uint8(s-1), 0):
 		return layerStep * below
 	case s+1 < relay.MaxSpatial && o.known.Has(uint8(s+1), 0):
-		return min(fallback, o.measured(s+1)/layerStep)
+		// A low guess would keep the path congested until the layer is measured, which takes up to three seconds.
+		return min(fallback, o.measured(s+1)/narrowLayerStep)
 	}
 	return fallback
 }

@@ -59,6 +59,15 @@ func TestCostAsDeclared(t *testing.T) {
 	}
 }
 
+func TestUndeclaredLayerMayCostHalfOfTheOneAbove(t *testing.T) {
+	for above, want := range map[float64]float64{100_000: 50_000, 300_000: defaultCost[1]} {
+		costs := layerCosts{rates: track.Rates{2: {above}}, known: relay.Spatial(2)}
+		if got := costs.estimate()[1][full]; got != want {
+			t.Errorf("below a layer of %.0f: %.0f, want %.0f", above, got, want)
+		}
+	}
+}
+
 // A layer is absent only if it is requested and does not arrive. Layers below the current one are not requested, so
 // they do not count as absent.
 func TestFindAbsent(t *testing.T) {
