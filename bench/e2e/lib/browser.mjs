@@ -77,7 +77,7 @@ async function profile(browser, url, options) {
 /** Opens a page in a profile of its own, and keeps what it prints. The standing checks watch it unless watch is false. */
 export async function open(browser, name, url, out, { watch = true, ...options } = {}) {
   const { page, end } = await profile(browser, url, options);
-  const file = createWriteStream(path.join(out, `${name}.console.log`));
+  const file = createWriteStream(path.join(out, `${name}.console.log`), { flags: "a" }); // acts reuse names
   const lines = [];
   const warnings = [];
   const t0 = Date.now();
