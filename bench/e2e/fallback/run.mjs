@@ -54,6 +54,12 @@ const secondsSince = (time) => `${((Date.now() - time) / 1000).toFixed(1)} s`;
 
 async function start(ctx) {
   ctx.deployment = await Deployment.start(ctx, { regions: ["lyon", "paris"], pathOf: () => ({ rtt: 10 }) });
+  // Starting Firefox saturates two cores for many seconds, so it must not overlap the joins that are timed.
+  ctx.firefoxes = {};
+  for (const [browser, client] of CLIENTS) {
+    const name = `${browser}-${client}`;
+    if (browser === "firefox") ctx.firefoxes[name] = await ctx.deployment.launch(browser, name);
+  }
   const enter = (name, client, region) => ctx.deployment.enter({ name, browser: "chromium", client, region, prepare: countFrames });
   const speaker = await enter("speaker", "1pc", "lyon");
   await speaker.ask(10, "camera", true);
@@ -72,6 +78,7 @@ async function block(ctx) {
     const name = `${browser}-${client}`;
     const person = await ctx.deployment.enter({
       name, browser, client, region: "paris", entry: "lyon", fallsBack: true, connect: SDK_DEFAULTS, prepare: countFrames,
+      instance: ctx.firefoxes[name],
     });
     ctx.report.figure(`${name}, time to connect`, secondsSince(await person.do(5, () => window.firstDescriptionAt)));
     await decodes(ctx, person, "lyon", 15);
