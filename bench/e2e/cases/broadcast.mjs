@@ -22,6 +22,9 @@ const KILL_AT_S = 8;
 const GAP_MS = 100;
 // ffmpeg holds the first packets back while it looks at the stream.
 const SETTLE_S = 5;
+// The server replaces each packet's PTS with the wall-clock time. Arrival times taken in this process would include
+// the stalls of its own event loop.
+const STAMP_ARRIVAL = ["-bsf", "setts=dts=DTS:pts=time(0)/TB"];
 
 /** Starts a server, which stores what it gets. For video and sound it lists each packet's time in the stream and of its arrival, in ms. */
 function receive(ctx, protocol, name = protocol) {
@@ -29,14 +32,15 @@ function receive(ctx, protocol, name = protocol) {
   const copy = (map) => ["-map", map, "-c", "copy", "-flush_packets", 1];
   const { url, listen } = servers[protocol];
   const child = start(ctx, name, "ffmpeg", [
-    "-v", "error", "-analyzeduration", "1M", ...listen, "-i", url, ...copy("0"), file, "-map", "0:v", ...copy("0:a"), "-max_interleave_delta", 1, "-f", "framecrc", "-",
+    "-v", "error", "-analyzeduration", "1M", ...listen, "-i", url, ...copy("0"), file,
+    "-map", "0:v", ...copy("0:a"), ...STAMP_ARRIVAL, "-max_interleave_delta", 1, "-f", "framecrc", "-",
   ]);
   const tracks = [];
   createInterface(child.stdout).on("line", (line) => {
     const base = line.match(/^#tb (\d): (\d+)\/(\d+)/);
     if (base) tracks[base[1]] = { tick: (1000 * base[2]) / base[3], packets: [] };
-    const [index, dts] = line.split(",").map(Number);
-    tracks[index]?.packets.push({ at: dts * tracks[index].tick, came: performance.now() });
+    const [index, dts, pts] = line.split(",").map(Number);
+    tracks[index]?.packets.push({ at: dts * tracks[index].tick, came: pts * tracks[index].tick });
   });
   const seconds = () => (tracks.length < 2 ? 0 : Math.min(...tracks.map((t) => t.packets.at(-1)?.at ?? 0)) / 1000);
   const has = (s) => until(`the ${protocol} server has ${s} s`, s + 10, () => {
@@ -118,7 +122,7 @@ async function continued(ctx) {
   await ctx.served.restart("lyon");
   standing.allow({ reconnects: ["chair"] });
   await ctx.served.crash("paris");
-  const killed = performance.now();
+  const killed = Date.now();
   const again = [];
   for (const { child, protocol } of ctx.receivers) { // ffmpeg takes one connection only
     child.kill("SIGKILL");
