@@ -6,6 +6,10 @@ const (
 	// A client is sent heartbeats on its media path after heartbeatAfter of silence. One that only listens may
 	// otherwise send nothing for 5 s. One that receives video reports every second, and needs none.
 	heartbeatAfter = 1200 * time.Millisecond
+	// A client is streaming if its silence was below streamGap at streamUpdates consecutive updates. Its heartbeats
+	// start at streamGap, because its next ping can take another 2 s. Opus sends comfort noise every 400 ms.
+	streamGap     = 500 * time.Millisecond
+	streamUpdates = 3
 	// Media is blocked after blockedAfter of silence, if signalling has worked meanwhile. It gets recoveryTime after
 	// that sign of life, for one heartbeat's round trip, in case the whole network has just come back.
 	blockedAfter = 2500 * time.Millisecond
@@ -15,6 +19,7 @@ const (
 // Silence detects that a client's media has stopped while its signalling works, as when a firewall closes the node's
 // media ports. If both stop, the client's own network is down, and another node would not help.
 type Silence struct {
+	streamed    int       // consecutive updates below streamGap
 	heartbeats  int       // sent during this silence
 	signalledAt time.Time // the first sign of life since AskSignalling
 }
@@ -32,7 +37,11 @@ const (
 
 // Update is called at regular intervals with the time since the client's last media packet.
 func (s *Silence) Update(now time.Time, silent time.Duration) Step {
-	if silent < heartbeatAfter {
+	switch {
+	case silent < streamGap && s.heartbeats == 0:
+		s.streamed++
+		return Wait
+	case silent < streamGap, silent < heartbeatAfter && s.streamed < streamUpdates:
 		*s = Silence{}
 		return Wait
 	}
