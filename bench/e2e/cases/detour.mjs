@@ -23,6 +23,7 @@ const RETURN_SECONDS = 20;
  * @param {string} [entry] the node that carries Bob's signalling
  */
 async function meet(ctx, browser, client, entry) {
+  ctx.tested = { browser, client };
   ctx.deployment = await Deployment.start(ctx, { regions: [HERE, THERE, THIRD], pathOf: () => ({ rtt: 40 }) });
   const audio = { prepare: continuousMicrophone, room: { publishDefaults: { dtx: false } } };
   const prepare = browser === "firefox" ? undefined : audio.prepare; // Firefox's own test tone is continuous
@@ -61,7 +62,7 @@ async function takeDetour(ctx) {
   const since = Date.now();
   await cutPath(ctx, true);
   await sleep(2000);
-  ctx.report.measure("path cut: audio gap", await gap(ctx, since), "ms");
+  ctx.report.measure(`path cut: audio gap, ${ctx.tested.browser}`, await gap(ctx, since), "ms");
   const shown = await status(ctx);
   assert(shown.includes(`the link passes through ${THIRD}`), `the status does not name the fault: ${shown}`);
 }
@@ -71,7 +72,7 @@ async function comeBack(ctx) {
   const since = Date.now();
   await cutPath(ctx, false);
   await until("the link is direct", RETURN_SECONDS, async () => !(await status(ctx)).includes("passes through"));
-  ctx.report.measure("path repaired: audio gap", await gap(ctx, since), "ms");
+  ctx.report.measure(`path repaired: audio gap, ${ctx.tested.browser}`, await gap(ctx, since), "ms");
 }
 
 /** @param {Context} ctx */
@@ -80,7 +81,7 @@ async function closeMediaPorts(ctx) {
   const since = Date.now();
   await ctx.deployment.network.sites[THERE].closeMediaPorts();
   await sleep(4000);
-  ctx.report.measure("media ports closed: audio gap", await gap(ctx, since), "ms");
+  ctx.report.measure(`media ports closed: audio gap, ${ctx.tested.client}`, await gap(ctx, since), "ms");
 }
 
 /**

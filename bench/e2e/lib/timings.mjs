@@ -49,10 +49,10 @@ export const limits = {
   "failover-frozen-page": { "node frozen: audio gap, page": PAGE_FAILOVER },
   "failover-twice": { "destination lost: audio gap, 1pc": 3000, "destination lost: audio gap, 2pc": 3000 },
   "failover-false-alarms": {},
-  "detour-chromium": { "path cut: audio gap": 2000, "path repaired: audio gap": 200 },
-  "detour-firefox": { "path cut: audio gap": 2000, "path repaired: audio gap": 200 },
-  "detour-ports-page": { "media ports closed: audio gap": 5000 },
-  "detour-ports-sdk": { "media ports closed: audio gap": 5500 },
+  "detour-chromium": { "path cut: audio gap, chromium": 2000, "path repaired: audio gap, chromium": 200 },
+  "detour-firefox": { "path cut: audio gap, firefox": 2000, "path repaired: audio gap, firefox": 200 },
+  "detour-ports-page": { "media ports closed: audio gap, page": 5000 },
+  "detour-ports-sdk": { "media ports closed: audio gap, 1pc": 5500 },
 };
 
 /**

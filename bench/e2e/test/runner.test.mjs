@@ -61,3 +61,8 @@ test("a timing fails if it exceeds its limit or is missing", async () => {
     assert.equal(report.failed.length, failures, `for ${value}`);
   }
 });
+
+test("no act overwrites the timing of another", () => {
+  const names = Object.values(limits).flatMap(Object.keys);
+  assert.deepEqual(names.filter((name, i) => names.indexOf(name) !== i), []);
+});
