@@ -44,6 +44,22 @@ func (c *Cluster) startReceiver(t *testing.T, answer func(*livekit.WebhookEvent)
 	return r
 }
 
+// acceptAfterPause ends an outage between two retries. Right after a failed retry the sender probes with a later event,
+// which is meant to overtake if the backend accepts it.
+func (r *receiver) acceptAfterPause() {
+	const pause = 250 * time.Millisecond // longer than the delay of a probe, and shorter than any backoff
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	refusedAt := time.Now()
+	r.answer = func(*livekit.WebhookEvent) int {
+		if time.Since(refusedAt) >= pause {
+			return http.StatusOK
+		}
+		refusedAt = time.Now()
+		return http.StatusServiceUnavailable
+	}
+}
+
 func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	e := new(livekit.WebhookEvent)
 	body, err := io.ReadAll(request.Body)
@@ -78,9 +94,7 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 		ann.PublishAudio(20)
 		time.Sleep(5 * time.Second)
 		c.Kill("paris")
-		meet.mu.Lock()
-		meet.answer = func(*livekit.WebhookEvent) int { return http.StatusOK }
-		meet.mu.Unlock()
+		meet.acceptAfterPause()
 		time.Sleep(time.Minute)
 
 		meet.mu.Lock()
