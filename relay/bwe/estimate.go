@@ -132,7 +132,9 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 		return
 	}
 	e.newest = newest
-	queue, excused := e.stall.filter(now, e.pace.mean(), float64(minDelay-e.base.add(now, minDelay)), e.queue)
+	// The mean is zero during the first frame after a pause, and any receive rate would then count as a burst.
+	pace := max(e.pace.mean(), e.pace.filling())
+	queue, excused := e.stall.filter(now, pace, float64(minDelay-e.base.add(now, minDelay)), e.queue)
 	e.queue = min(queue, e.transit.bound(now))
 	if !e.ready {
 		e.ready, e.limit, e.lastReport, e.cutAt, e.ignoreUntil = true, queueLimit, now, now, now

@@ -3,6 +3,7 @@ package bwe
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"testing"
 	"time"
@@ -338,6 +339,34 @@ func TestThinStreamIsLimitedOnlyByAQueue(t *testing.T) {
 		}
 		if s.Narrow() != tt.limited {
 			t.Errorf("%v of delay at %.0f%% loss: cap of %.0f bytes per second", tt.delay, 100*tt.loss, s.estimate.cap)
+		}
+	}
+}
+
+// At 500 kbit/s, one packet takes as long as a short stall. The rest of its frame is not the burst that follows a
+// stall, even if nothing was sent before that frame.
+func TestLargeFrameAfterPauseRevealsBottleneck(t *testing.T) {
+	const size, packets, perReport, spacing = 1250, 20, 3, 19e6
+	for _, pause := range []time.Duration{160 * time.Millisecond, 240 * time.Millisecond, time.Second} {
+		s, sent := NewSender(), int64(1e12)
+		for range 30 { // 1.25 Mbit/s
+			sent += 160e6
+			s.estimate.Report(sent, 0, slices.Repeat([]Sample{{Sent: sent, Arrived: sent, Size: size}}, packets))
+		}
+		sent += int64(pause)
+		// The link's token bucket lets the first packets through without delay.
+		report := slices.Repeat([]Sample{{Sent: sent, Arrived: sent, Size: size}}, 7)
+		arrived := sent + minStall + 1e6
+		for i := 0; i < packets && !s.Narrow(); i++ {
+			report = append(report, Sample{Sent: sent, Arrived: arrived, Size: size})
+			if i%perReport == 0 {
+				s.estimate.Report(arrived, 0, report)
+				report = nil
+			}
+			arrived += spacing
+		}
+		if took := time.Duration(arrived - sent); !s.Narrow() || took > 250*time.Millisecond {
+			t.Errorf("pause of %v: congestion detected: %v, after %v", pause, s.Narrow(), took)
 		}
 	}
 }

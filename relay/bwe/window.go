@@ -62,6 +62,9 @@ func (m *rateMeter) add(at int64, size int) {
 // mean returns the rate over the last 200 ms, in units per second.
 func (m *rateMeter) mean() float64 { return m.over(rateSlots) }
 
+// filling returns what the newest slot will add to mean, which leaves it out until it is complete.
+func (m *rateMeter) filling() float64 { return *m.slot(m.newest) / (float64(rateSlots*rateSlot) / 1e9) }
+
 // recent returns the rate over the last 80 ms. While there is a queue, this equals the capacity of the path.
 func (m *rateMeter) recent() float64 { return m.over(recentSlots) }
 
