@@ -25,6 +25,8 @@ export const limits = {
   "sharp-busy": { "camera, busy machine: first frame to full width": 2, "screen_share, busy machine: first frame to full width": 2 },
   narrow: {
     "congested link: time to the lowest layer": 3,
+    // About 280 ms. One 25 kB frame of the highest layer, sent before any feedback shows the narrower link, delays
+    // audio by about as much. How much of that is concealed depends on where it falls between the microphone's beeps.
     "congested link: concealed audio": 3,
     "congested link: time on the highest layer": 0,
     "recovered link: time to the highest layer": 15,
