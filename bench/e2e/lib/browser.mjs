@@ -74,8 +74,11 @@ async function profile(browser, url, options) {
   return { page: await context.newPage(), end: () => context.close() };
 }
 
-/** Opens a page in a profile of its own, and keeps what it prints. The standing checks watch it unless watch is false. */
-export async function open(browser, name, url, out, { watch = true, ...options } = {}) {
+/**
+ * Opens a page in a profile of its own, and keeps what it prints. The standing checks watch it unless watch is false.
+ * beforeLoad is called with the page while it is still blank.
+ */
+export async function open(browser, name, url, out, { watch = true, beforeLoad, ...options } = {}) {
   const { page, end } = await profile(browser, url, options);
   const file = createWriteStream(path.join(out, `${name}.console.log`), { flags: "a" }); // acts reuse names
   const lines = [];
@@ -96,6 +99,7 @@ export async function open(browser, name, url, out, { watch = true, ...options }
   page.on("crash", () => keep("[crash] the page's process ended"));
   page.on("requestfailed", (r) => keep(`[request failed] ${r.method()} ${r.url()} ${r.failure()?.errorText}`));
   if (watch) await standing.watchPage(name, page);
+  await beforeLoad?.(page);
   await page.goto(url);
   const close = async () => {
     await end();

@@ -21,6 +21,10 @@ async function startOrca(ctx) {
   await mkdir(`${home}/.config/speech-dispatcher`, { recursive: true });
   await writeFile(`${home}/.config/speech-dispatcher/speechd.conf`, 'AudioOutputMethod "libao"\n');
   await writeFile(`${home}/.libao`, "default_driver=null\n");
+  // Orca would read a new page aloud. Any key stops that, and moves the focus to whatever it happened to be reading.
+  const settings = { general: { sayAllOnLoad: false }, profiles: { default: {} }, pronunciations: {}, keybindings: {} };
+  await mkdir(`${home}/.local/share/orca`, { recursive: true });
+  await writeFile(`${home}/.local/share/orca/user-settings.conf`, JSON.stringify(settings));
   const env = { ...process.env, HOME: home, XDG_RUNTIME_DIR: home, ACCESSIBILITY_ENABLED: "1" };
   async function serve(program, args, ready) {
     const child = start(ctx, program, program, args, env);
@@ -40,7 +44,13 @@ async function run(ctx) {
   const office = await openOffice(ctx, { access: "waiting_room", chromiumFlags: ["--force-renderer-accessibility"] }), { out } = office.deployment;
   ctx.undo.push(() => writeFile(path.join(out, "speech.txt"), speech()));
   const { view: { page: host } } = await office.enter("Chair", { link: office.meeting.host, prepare: installDevices });
-  const view = await open(await office.deployment.launch("chromium", "guest", "home", { env, headless: false }), "guest", office.guestURL, out, { viewport: null });
+  // If a field has the focus by the time Orca handles a new document, Orca moves there without announcing it. Orca lags
+  // by seconds while a browser starts, so the request that brings up the form waits for it.
+  let showForm;
+  const caughtUp = new Promise((resolve) => { showForm = resolve; });
+  const beforeLoad = (page) => page.route("**/open", (route) => caughtUp.then(() => route.continue()), { times: 1 });
+  const browser = await office.deployment.launch("chromium", "guest", "home", { env, headless: false });
+  const view = await open(browser, "guest", office.guestURL, out, { viewport: null, beforeLoad });
   ctx.guests.push({ view });
   const xdotool = (...args) => promisify(execFile)("xdotool", args, { env }), key = (name) => () => xdotool("key", name);
   async function says(pattern, action) {
@@ -58,11 +68,10 @@ async function run(ctx) {
     for (const button of buttons) await host.click(button);
   };
 
+  await xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus");
+  await until("Orca has handled the page load", 3, () => /Page has.*\n./.test(speech()) || speech());
+  await says(/Your name/, showForm);
   await shows(view.page, "#mirror");
-  await says(/Your name/, () => xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus"));
-  // Orca reads a new page aloud, which can move the focus to its first link. The Control key stops that.
-  await says(/control/, key("Control_L"));
-  // Orca can stay in browse mode on a field that got the focus while the page loaded, and would take the name for commands.
   await says(/Microphone check box/, () => tabTo("with-microphone"));
   await says(/Focus mode/, key("shift+Tab"));
   await xdotool("type", "Guest");
