@@ -6,9 +6,7 @@
 package engine
 
 import (
-	"archive/zip"
 	"context"
-	"embed"
 	"errors"
 	"fmt"
 	"io"
@@ -34,9 +32,6 @@ const (
 	currentDir, nextDir, downloadDir = "current", "next", "download"
 	pythonLink, libraryDir, modelDir = "python", "lib", "model"
 )
-
-//go:embed python/*.py
-var scripts embed.FS
 
 // DefaultDir returns where this user installs the engine.
 func DefaultDir() string {
@@ -85,7 +80,8 @@ func Install(ctx context.Context, out io.Writer, from, dir string) error {
 	}
 	next, current := filepath.Join(dir, nextDir), filepath.Join(dir, currentDir)
 	defer os.RemoveAll(next)
-	fmt.Fprintf(out, "Converting the model with Python %s; the result takes 750 MB in %s\n", version, dir)
+	fmt.Fprintf(out, "Converting the model with Python %s; the result takes %.0f MB in %s\n", version,
+		installedSize/megabyte, dir)
 	if err := errors.Join(os.RemoveAll(next), build(ctx, python, pins, from, next)); err != nil {
 		return err
 	}
@@ -110,43 +106,6 @@ func findPython(ctx context.Context) (path, version string, err error) {
 	}
 	return "", "", errors.New("the speech engine needs Python 3.11 to 3.14; " +
 		"install it (Debian: apt-get install python3; RHEL 9: dnf install python3.12), and run this command again")
-}
-
-func build(ctx context.Context, python string, pins []pin, from, to string) error {
-	library, model := filepath.Join(to, libraryDir), filepath.Join(to, modelDir)
-	own, _ := fs.Sub(scripts, "python") // the name is valid
-	tokens, err := os.ReadFile(filepath.Join(from, "tokenizer.json"))
-	err = errors.Join(err, os.MkdirAll(model, 0o755), os.CopyFS(library, own),
-		os.Symlink(python, filepath.Join(to, pythonLink)),
-		os.WriteFile(filepath.Join(model, "tokenizer.json"), tokens, 0o644))
-	for _, p := range pins {
-		if err == nil && strings.HasSuffix(p.name(), ".whl") {
-			err = unzip(filepath.Join(from, p.name()), library)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	output, err := command(ctx, to, "convert.py", filepath.Join(from, "model.safetensors"), model).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("convert the model: %w\n%s", err, output)
-	}
-	w, err := startWorker(ctx, to)
-	if err != nil {
-		return err
-	}
-	defer w.stop()
-	_, err = w.transcribe(make([]byte, sampleSize*sampleRate), "")
-	return err
-}
-
-func unzip(file, dir string) error {
-	archive, err := zip.OpenReader(file)
-	if err != nil {
-		return err
-	}
-	defer archive.Close()
-	return os.CopyFS(dir, archive)
 }
 
 func makeReadable(dir string) error {
