@@ -14,6 +14,10 @@ const (
 	PageLanguageAttribute   = "maille.page_language"
 )
 
+// RoomMicrophoneAttribute is "true" for a participant whose microphone several people share, and otherwise empty.
+// The speech engine separates the voices of such a microphone.
+const RoomMicrophoneAttribute = "maille.room_microphone"
+
 var languageCode = regexp.MustCompile(`^[a-z]{0,3}$`)
 
 // setsOnlyLanguage reports whether an update is allowed in a transcribed room even without canUpdateOwnMetadata.
