@@ -52,6 +52,7 @@ type Service struct {
 	recognizers map[string]*recognizer // by URL
 	jobs        *store.Table[*transcribepb.Job]
 	health      *store.Table[*transcribepb.Health]
+	progress    *store.Table[*transcribepb.Progress]
 
 	// Leave ends the sessions by canceling listening. Their last utterances and the replicas continue until ctx is done.
 	ctx, listening        context.Context
@@ -102,6 +103,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	s.agent = p.Agents.Reserve(s.cfg.Agent(), s.check)
 	s.jobs = store.NewTable(d.Store, jobKind, func(j *transcribepb.Job) []string { return []string{j.State.String()} })
 	s.health = store.NewTable[*transcribepb.Health](d.Store, healthKind, nil)
+	s.progress = store.NewTable[*transcribepb.Progress](d.Store, progressKind, nil)
 	replicateMethod.Serve(d.Cluster, s.serveReplicate)
 	fetchMethod.Serve(d.Cluster, s.serveFetch)
 	p.Files.OnRetry(s.retryMinutes)

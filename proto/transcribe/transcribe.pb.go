@@ -173,6 +173,55 @@ func (Health_State) EnumDescriptor() ([]byte, []int) {
 	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8, 0}
 }
 
+type Progress_Stage int32
+
+const (
+	Progress_NOTES          Progress_Stage = 0
+	Progress_RECONCILIATION Progress_Stage = 1
+	Progress_SUMMARY        Progress_Stage = 2
+)
+
+// Enum value maps for Progress_Stage.
+var (
+	Progress_Stage_name = map[int32]string{
+		0: "NOTES",
+		1: "RECONCILIATION",
+		2: "SUMMARY",
+	}
+	Progress_Stage_value = map[string]int32{
+		"NOTES":          0,
+		"RECONCILIATION": 1,
+		"SUMMARY":        2,
+	}
+)
+
+func (x Progress_Stage) Enum() *Progress_Stage {
+	p := new(Progress_Stage)
+	*p = x
+	return p
+}
+
+func (x Progress_Stage) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Progress_Stage) Descriptor() protoreflect.EnumDescriptor {
+	return file_transcribe_transcribe_proto_enumTypes[3].Descriptor()
+}
+
+func (Progress_Stage) Type() protoreflect.EnumType {
+	return &file_transcribe_transcribe_proto_enumTypes[3]
+}
+
+func (x Progress_Stage) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Progress_Stage.Descriptor instead.
+func (Progress_Stage) EnumDescriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
+}
+
 // Describes a transcript. It contains nothing that was said.
 type Header struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -775,6 +824,83 @@ func (x *Health) GetState() Health_State {
 	return Health_RUNNING
 }
 
+// How far a node is with minutes. It contains nothing that was said.
+type Progress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stage         Progress_Stage         `protobuf:"varint,1,opt,name=stage,proto3,enum=maille.transcribe.Progress_Stage" json:"stage,omitempty"`
+	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`       // of the transcript, from 1
+	Parts         uint32                 `protobuf:"varint,3,opt,name=parts,proto3" json:"parts,omitempty"`     // an estimate
+	Words         uint32                 `protobuf:"varint,4,opt,name=words,proto3" json:"words,omitempty"`     // in all of the model's answers so far
+	Waiting       bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"` // the current request has no answer yet
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Progress) Reset() {
+	*x = Progress{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Progress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Progress) ProtoMessage() {}
+
+func (x *Progress) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Progress.ProtoReflect.Descriptor instead.
+func (*Progress) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Progress) GetStage() Progress_Stage {
+	if x != nil {
+		return x.Stage
+	}
+	return Progress_NOTES
+}
+
+func (x *Progress) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *Progress) GetParts() uint32 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *Progress) GetWords() uint32 {
+	if x != nil {
+		return x.Words
+	}
+	return 0
+}
+
+func (x *Progress) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
+}
+
 // The server API's Transcript/RetryMinutes.
 type RetryMinutesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -786,7 +912,7 @@ type RetryMinutesRequest struct {
 
 func (x *RetryMinutesRequest) Reset() {
 	*x = RetryMinutesRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -798,7 +924,7 @@ func (x *RetryMinutesRequest) String() string {
 func (*RetryMinutesRequest) ProtoMessage() {}
 
 func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -811,7 +937,7 @@ func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesRequest.ProtoReflect.Descriptor instead.
 func (*RetryMinutesRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RetryMinutesRequest) GetRoom() string {
@@ -836,7 +962,7 @@ type RetryMinutesResponse struct {
 
 func (x *RetryMinutesResponse) Reset() {
 	*x = RetryMinutesResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +974,7 @@ func (x *RetryMinutesResponse) String() string {
 func (*RetryMinutesResponse) ProtoMessage() {}
 
 func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +987,7 @@ func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesResponse.ProtoReflect.Descriptor instead.
 func (*RetryMinutesResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
 }
 
 var File_transcribe_transcribe_proto protoreflect.FileDescriptor
@@ -929,7 +1055,17 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\x05State\x12\v\n" +
 	"\aRUNNING\x10\x00\x12\b\n" +
 	"\x04SLOW\x10\x01\x12\b\n" +
-	"\x04DOWN\x10\x02\"N\n" +
+	"\x04DOWN\x10\x02\"\xd2\x01\n" +
+	"\bProgress\x127\n" +
+	"\x05stage\x18\x01 \x01(\x0e2!.maille.transcribe.Progress.StageR\x05stage\x12\x12\n" +
+	"\x04part\x18\x02 \x01(\rR\x04part\x12\x14\n" +
+	"\x05parts\x18\x03 \x01(\rR\x05parts\x12\x14\n" +
+	"\x05words\x18\x04 \x01(\rR\x05words\x12\x18\n" +
+	"\awaiting\x18\x05 \x01(\bR\awaiting\"3\n" +
+	"\x05Stage\x12\t\n" +
+	"\x05NOTES\x10\x00\x12\x12\n" +
+	"\x0eRECONCILIATION\x10\x01\x12\v\n" +
+	"\aSUMMARY\x10\x02\"N\n" +
 	"\x13RetryMinutesRequest\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12#\n" +
 	"\rtranscript_id\x18\x02 \x01(\tR\ftranscriptId\"\x16\n" +
@@ -947,38 +1083,41 @@ func file_transcribe_transcribe_proto_rawDescGZIP() []byte {
 	return file_transcribe_transcribe_proto_rawDescData
 }
 
-var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_transcribe_transcribe_proto_goTypes = []any{
 	(Utterance_State)(0),         // 0: maille.transcribe.Utterance.State
 	(Job_State)(0),               // 1: maille.transcribe.Job.State
 	(Health_State)(0),            // 2: maille.transcribe.Health.State
-	(*Header)(nil),               // 3: maille.transcribe.Header
-	(*Utterance)(nil),            // 4: maille.transcribe.Utterance
-	(*Turn)(nil),                 // 5: maille.transcribe.Turn
-	(*Batch)(nil),                // 6: maille.transcribe.Batch
-	(*ReplicateResponse)(nil),    // 7: maille.transcribe.ReplicateResponse
-	(*FetchRequest)(nil),         // 8: maille.transcribe.FetchRequest
-	(*FetchResponse)(nil),        // 9: maille.transcribe.FetchResponse
-	(*Job)(nil),                  // 10: maille.transcribe.Job
-	(*Health)(nil),               // 11: maille.transcribe.Health
-	(*RetryMinutesRequest)(nil),  // 12: maille.transcribe.RetryMinutesRequest
-	(*RetryMinutesResponse)(nil), // 13: maille.transcribe.RetryMinutesResponse
+	(Progress_Stage)(0),          // 3: maille.transcribe.Progress.Stage
+	(*Header)(nil),               // 4: maille.transcribe.Header
+	(*Utterance)(nil),            // 5: maille.transcribe.Utterance
+	(*Turn)(nil),                 // 6: maille.transcribe.Turn
+	(*Batch)(nil),                // 7: maille.transcribe.Batch
+	(*ReplicateResponse)(nil),    // 8: maille.transcribe.ReplicateResponse
+	(*FetchRequest)(nil),         // 9: maille.transcribe.FetchRequest
+	(*FetchResponse)(nil),        // 10: maille.transcribe.FetchResponse
+	(*Job)(nil),                  // 11: maille.transcribe.Job
+	(*Health)(nil),               // 12: maille.transcribe.Health
+	(*Progress)(nil),             // 13: maille.transcribe.Progress
+	(*RetryMinutesRequest)(nil),  // 14: maille.transcribe.RetryMinutesRequest
+	(*RetryMinutesResponse)(nil), // 15: maille.transcribe.RetryMinutesResponse
 }
 var file_transcribe_transcribe_proto_depIdxs = []int32{
 	0, // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
-	5, // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
-	3, // 2: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
-	4, // 3: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
-	6, // 4: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
-	3, // 5: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
+	6, // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
+	4, // 2: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
+	5, // 3: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
+	7, // 4: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
+	4, // 5: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
 	1, // 6: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
 	2, // 7: maille.transcribe.Health.state:type_name -> maille.transcribe.Health.State
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	3, // 8: maille.transcribe.Progress.stage:type_name -> maille.transcribe.Progress.Stage
+	9, // [9:9] is the sub-list for method output_type
+	9, // [9:9] is the sub-list for method input_type
+	9, // [9:9] is the sub-list for extension type_name
+	9, // [9:9] is the sub-list for extension extendee
+	0, // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_transcribe_transcribe_proto_init() }
@@ -991,8 +1130,8 @@ func file_transcribe_transcribe_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_transcribe_transcribe_proto_rawDesc), len(file_transcribe_transcribe_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   11,
+			NumEnums:      4,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
