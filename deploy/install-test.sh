@@ -7,7 +7,7 @@
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=80d6eff2
+released=8cbee37e
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then

@@ -8,7 +8,7 @@
 # Both together take 8 minutes.
 set -eu
 cd "$(dirname "$0")/.."
-released=${1:-80d6eff2}
+released=${1:-8cbee37e}
 
 old=$(mktemp -d)
 trap 'rm -rf "$old"' EXIT
