@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/asr"
 )
 
@@ -24,7 +25,7 @@ func (r *rig) accuracy(ctx context.Context, language string, n int) error {
 	}
 	var pair [2]*participant
 	for i := range pair {
-		if pair[i], err = join(ctx, language, i); err != nil {
+		if pair[i], err = join(ctx, language, i, nil); err != nil {
 			return err
 		}
 		defer pair[i].Close()
@@ -48,8 +49,8 @@ func (r *rig) accuracy(ctx context.Context, language string, n int) error {
 			return errors.New("a sentence has no subtitle; is the speech server too slow?")
 		}
 		total += len(words(s.text))
-		directErrors += editDistance(words(s.text), words(direct))
-		subtitleErrors += editDistance(words(s.text), words(subtitle))
+		directErrors += score.Distance(words(s.text), words(direct))
+		subtitleErrors += score.Distance(words(s.text), words(subtitle))
 		latencies = append(latencies, added.Round(time.Millisecond))
 	}
 	slices.Sort(latencies)

@@ -25,8 +25,10 @@ var backgrounds = []string{
 	"anoisesrc=c=pink:a=0.002:seed=1",
 	"anoisesrc=c=brown:a=0.1:seed=1",
 	"aevalsrc='0.03*sin(2*PI*100*t)+0.02*sin(2*PI*150*t)+0.004*(random(0)-0.5)'",
-	"aevalsrc='0.4*(random(0)-0.5)*exp(-120*mod(t+0.04*sin(9*t),0.19))'",
+	typing,
 }
+
+const typing = "aevalsrc='0.4*(random(0)-0.5)*exp(-120*mod(t+0.04*sin(9*t),0.19))'"
 
 // crowd measures how much audio reaches the server when one of many open microphones has a speaker.
 func (r *rig) crowd(ctx context.Context, microphones int) error {
@@ -49,7 +51,7 @@ func (r *rig) crowd(ctx context.Context, microphones int) error {
 	joins.SetLimit(len(nodePorts))
 	for i := range all {
 		joins.Go(func() (err error) {
-			all[i], err = join(ctx, "crowd", i)
+			all[i], err = join(ctx, "crowd", i, nil)
 			return err
 		})
 	}

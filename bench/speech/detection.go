@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/sip/dsp"
 	"maille/node/transcribe/segment"
 )
@@ -102,20 +100,9 @@ func (t *tally) words(file string) error {
 
 // meetings counts the frames in which somebody speaks according to the labels, which include short pauses.
 func (t *tally) meetings(dir, filter string) error {
-	labels, err := os.ReadFile(filepath.Join(dir, "meetings.rttm"))
+	turns, err := loadTurns(dir)
 	if err != nil {
 		return err
-	}
-	turns := make(map[string][][2]float64)
-	for line := range strings.Lines(string(labels)) {
-		if f := strings.Fields(line); len(f) > 4 && f[0] == "SPEAKER" {
-			start, err1 := strconv.ParseFloat(f[3], 64)
-			length, err2 := strconv.ParseFloat(f[4], 64)
-			if err := errors.Join(err1, err2); err != nil {
-				return err
-			}
-			turns[f[1]] = append(turns[f[1]], [2]float64{start, start + length})
-		}
 	}
 	for name, spans := range turns {
 		packets, err := encode("-i", filepath.Join(dir, name+".flac"), "-af", filter)
@@ -124,7 +111,7 @@ func (t *tally) meetings(dir, filter string) error {
 		}
 		for i, sent := range sentFrames(packets) {
 			at := float64(i) * dsp.FrameTime.Seconds()
-			if slices.ContainsFunc(spans, func(s [2]float64) bool { return s[0] <= at && at < s[1] }) {
+			if slices.ContainsFunc(spans, func(s score.Turn) bool { return s.Start <= at && at < s.End }) {
 				t.add(sent)
 			}
 		}

@@ -1,78 +1,133 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 )
 
-// Targets for the installed engine, from the end of a word to the screen.
-const (
-	engineLatency   = 4 * time.Second // median
-	engineErrorRate = 10              // percent
-)
+// withoutBrowser is the value of -browser that selects a Go participant.
+const withoutBrowser = "none"
 
-// measureEngine plays a long dialogue from the built-in page to nodes that run the engine in o.engine, and scores what
-// a participant in another region sees.
-func measureEngine(ctx context.Context, o options) error {
-	out, err := filepath.Abs(o.out)
-	if err = errors.Join(err, os.MkdirAll(out, 0o755)); err != nil {
-		return err
-	}
-	c, said, err := dialogue(o.language, o.duration)
-	if err != nil {
-		return err
-	}
-	shown, err := play(ctx, o.maille, out, o.engine, c)
-	if err != nil {
-		return err
-	}
-	rate := 100 * float64(editDistance(said.words, shown.words)) / float64(len(said.words))
-	fmt.Printf("== %s, %.0f s, %d words: word error rate %.1f%% on the screen\n", c.name, duration(c.pcm).Seconds(),
-		len(said.words), rate)
-	err = checkLatency(c, said, shown, engineLatency, o.duration)
-	if len(shown.times) == 0 || shown.times[len(shown.times)-1] < said.times[len(said.times)-1] {
-		err = errors.Join(err, errors.New("the subtitles stopped before the end"))
-	}
-	if rate >= engineErrorRate {
-		err = errors.Join(err, fmt.Errorf("the target is under %d%% word errors", engineErrorRate))
-	}
-	return err
+// measurement is one of the benchmarks of the installed engine.
+type measurement struct {
+	browser, language string // the defaults
+	// plan returns the meetings by name.
+	plan   func(options) (map[string]plan, error)
+	report func(options, []*meeting) error
 }
 
-// dialogue returns turns of one to four sentences, which only a breath separates. A word's time is estimated from its
-// place in the sentence.
-func dialogue(language string, length time.Duration) (c clip, said timedText, err error) {
-	const sentenceCount, breath, turnPause = 64, speechRate * 3 / 10, speechRate
-	c = clip{name: "dialogue-" + language, language: language}
-	sentences, err := loadSentences(language, sentenceCount)
-	random := rand.New(rand.NewPCG(1, 1))
-	for i := 0; err == nil && duration(c.pcm) < length; c.pcm = append(c.pcm, make([]int16, turnPause)...) {
-		for range 1 + random.IntN(4) {
-			s := sentences[i*7%len(sentences)]
-			i++
-			pcm, all := trimSilence(s.pcm), words(s.text)
-			for n, word := range all {
-				part := len(pcm) * len(strings.Join(all[:n+1], "")) / len(strings.Join(all, ""))
-				said.add(word, duration(c.pcm)+duration(pcm[:part]))
-			}
-			c.pcm = slices.Concat(c.pcm, pcm, make([]int16, breath))
+var measurements = map[string]measurement{
+	"subtitles": {"chromium", "fr", planSubtitles, reportSubtitles},
+	"speakers":  {withoutBrowser, "en", planSpeakers, reportSpeakers},
+	"answers":   {withoutBrowser, "en", planAnswers, reportAnswers},
+}
+
+// measureEngine plays meetings to a node that runs the engine, unless o.score is set, and scores their output.
+func measureEngine(ctx context.Context, o options) (err error) {
+	o.only = cmp.Or(o.only, "subtitles")
+	kind, ok := measurements[o.only]
+	if !ok {
+		return errors.New("with -engine or -score, -only must be subtitles, speakers or answers")
+	}
+	o.browser, o.language = cmp.Or(o.browser, kind.browser), cmp.Or(o.language, kind.language)
+	o.out, err = filepath.Abs(filepath.Join(o.out, o.only))
+	if err != nil {
+		return err
+	}
+	var playErr error
+	if !o.score {
+		meetings, err := prepareMeetings(o, kind)
+		if err != nil {
+			return err
+		}
+		// A run that failed, for example with an error in a node's log, may still have results.
+		playErr = playMeetings(ctx, o, meetings)
+	}
+	meetings, err := loadMeetings(o.out)
+	if err != nil {
+		return errors.Join(playErr, err)
+	}
+	for _, m := range meetings {
+		if err := m.writeTexts(); err != nil {
+			return err
 		}
 	}
-	return c, said, err
+	defer fmt.Printf("\nThe subtitles and transcripts are in %s\n", o.out)
+	return errors.Join(playErr, kind.report(o, meetings))
 }
 
-func trimSilence(pcm []int16) []int16 {
-	floor := slices.Max(pcm) / 100 // -40 dB
-	end := len(pcm)
-	for end > 1 && pcm[end-1] < floor {
-		end--
+// prepareMeetings replaces the meetings of an earlier run. It returns the longest first, so that concurrent ones end
+// at about the same time.
+func prepareMeetings(o options, kind measurement) (meetings []*meeting, err error) {
+	if !slices.Contains([]string{"chromium", "fr", "firefox", withoutBrowser}, o.browser) || o.meetings < 1 {
+		return nil, errors.New("-browser must be chromium, firefox or none, and -meetings at least 1")
 	}
-	return pcm[slices.IndexFunc(pcm, func(s int16) bool { return s >= floor }):end]
+	if _, err := os.Stat(filepath.Join(o.engine, "current")); err != nil {
+		return nil, fmt.Errorf("no engine is installed in %s: %w", o.engine, err)
+	}
+	plans, err := kind.plan(o)
+	if err != nil {
+		return nil, err
+	}
+	for _, dir := range meetingDirs(o.out) {
+		if err := os.RemoveAll(dir); err != nil {
+			return nil, err
+		}
+	}
+	for name, p := range plans {
+		m := &meeting{dir: filepath.Join(o.out, name), plan: p}
+		if err := m.prepare(); err != nil {
+			return nil, err
+		}
+		meetings = append(meetings, m)
+	}
+	slices.SortFunc(meetings, func(a, b *meeting) int {
+		return cmp.Or(cmp.Compare(b.length(), a.length()), cmp.Compare(a.dir, b.dir))
+	})
+	return meetings, nil
+}
+
+func meetingDirs(out string) (dirs []string) {
+	plans, _ := filepath.Glob(filepath.Join(out, "*", planFile)) // a malformed pattern matches nothing
+	for _, file := range plans {
+		dirs = append(dirs, filepath.Dir(file))
+	}
+	return dirs
+}
+
+// loadMeetings returns at least one meeting.
+func loadMeetings(out string) (meetings []*meeting, err error) {
+	for _, dir := range meetingDirs(out) {
+		m, err := loadMeeting(dir)
+		if err != nil {
+			return nil, err
+		}
+		meetings = append(meetings, m)
+	}
+	if len(meetings) == 0 {
+		return nil, fmt.Errorf("%s holds no run", out)
+	}
+	return meetings, nil
+}
+
+// selects reports whether -select includes a recording.
+func (o options) selects(name string) bool {
+	return slices.ContainsFunc(strings.Split(o.selection, ","), func(pattern string) bool {
+		matches, _ := filepath.Match(pattern, name) // a malformed pattern matches nothing
+		return matches
+	})
+}
+
+// percent returns 0 if there is no whole.
+func percent[T int | float64](part, whole T) float64 {
+	if whole == 0 {
+		return 0
+	}
+	return 100 * float64(part) / float64(whole)
 }

@@ -1,6 +1,6 @@
-// Command speech measures subtitles with a real speech server, three nodes and recorded human speech, and fails if they
-// miss a target. With -chat, it tests minutes instead. Run it with `make bench-speech`, `make bench-speech-server` or
-// `make minutes-test`.
+// Command speech measures subtitles and transcripts with recorded human speech, and fails if they miss a target. With
+// -engine it measures the installed engine (`make bench-speech`), and with -speech what maille adds to a speech server
+// (`make bench-speech-server`). With -chat, it tests minutes instead (`make minutes-test`).
 package main
 
 import (
@@ -11,15 +11,16 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 )
 
 type options struct {
 	maille, speech, chat, out             string
 	recordings, words, conversation, only string
 	sentences, microphones                int
-	engine, language                      string
-	duration                              time.Duration
+
+	engine, language, browser, selection, noise, baseline string
+	detect, transcribed, joined, diarize, score           bool
+	meetings                                              int
 }
 
 func main() {
@@ -30,13 +31,28 @@ func main() {
 	flag.StringVar(&o.out, "out", "bench/out/speech", "directory for logs and files")
 	flag.IntVar(&o.sentences, "sentences", 24, "sentences per language; 0 skips accuracy and latency")
 	flag.IntVar(&o.microphones, "microphones", 150, "open microphones in the large meeting; 0 skips it")
-	flag.StringVar(&o.recordings, "recordings", "", "a directory of recorded meetings: NAME.flac, and their labels in meetings.rttm")
+	flag.StringVar(&o.recordings, "recordings", "",
+		"a directory of NAME.wav, .flac or .mp3, with transcripts in NAME.txt or speakers in meetings.rttm")
 	flag.StringVar(&o.words, "words", "", "a recording with a single English word every 1.5 s; a .txt file beside it is the reference text")
 	flag.StringVar(&o.conversation, "conversation", "", "a recorded conversation in English; a .txt file beside it is the reference text")
-	flag.StringVar(&o.only, "only", "", "page: only play from the built-in page; script: only write the minutes of a scripted meeting, with -chat")
-	flag.StringVar(&o.engine, "engine", "", "a directory of `maille speech install`: measure that engine from the page")
-	flag.StringVar(&o.language, "language", "fr", "with -engine: fr or en")
-	flag.DurationVar(&o.duration, "duration", 10*time.Minute, "with -engine: the length of the dialogue")
+	flag.StringVar(&o.only, "only", "", "with -engine: subtitles (the default), speakers or answers; "+
+		"with -speech: page, or script with -chat")
+	flag.StringVar(&o.engine, "engine", "", "measure the engine that maille speech install put in this `directory`")
+	flag.StringVar(&o.language, "language", "",
+		"with -engine: the recordings' language (default fr for subtitles, or en)")
+	flag.BoolVar(&o.detect, "detect", false, "with -engine: do not set the meeting's language")
+	flag.StringVar(&o.browser, "browser", "",
+		"with -engine: the speaker is chromium (the default for subtitles), firefox, or none for a Go participant")
+	flag.IntVar(&o.meetings, "meetings", 3, "with -browser none: how many meetings are played concurrently")
+	flag.StringVar(&o.selection, "select", "*",
+		"with -engine: the names of the recordings to play, such as 'dev*,tst00'")
+	flag.BoolVar(&o.transcribed, "transcribed", false, "for subtitles: play only the recordings that have a transcript")
+	flag.StringVar(&o.baseline, "baseline", "",
+		"for subtitles: the -out of an earlier run; the transcript must have a third fewer word errors")
+	flag.BoolVar(&o.joined, "joined", true, "for speakers: also join the excerpts that have speakers in common")
+	flag.BoolVar(&o.diarize, "diarize", false, "for speakers: set transcribe.diarize instead of marking the microphone")
+	flag.StringVar(&o.noise, "noise", "", "for answers: a directory of recordings without speech")
+	flag.BoolVar(&o.score, "score", false, "score the engine's run in -out again, without playing it")
 	flag.Parse()
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
@@ -45,14 +61,15 @@ func main() {
 }
 
 func run(o options) error {
-	if o.speech == "" && o.engine == "" {
+	ofEngine := o.engine != "" || o.score
+	if o.speech == "" && !ofEngine {
 		return detection(o)
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var r rig
 	defer r.processes.Wait()
 	defer cancel()
-	if o.engine != "" {
+	if ofEngine {
 		return measureEngine(ctx, o)
 	}
 	if err := r.start(ctx, o); err != nil {

@@ -22,7 +22,7 @@ func (r *rig) minutes(ctx context.Context) error {
 		return err
 	}
 	room := fmt.Sprint("meeting-", time.Now().Unix()) // earlier runs leave their files
-	p, err := join(ctx, room, 0)
+	p, err := join(ctx, room, 0, nil)
 	if err != nil {
 		return err
 	}

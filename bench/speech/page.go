@@ -1,20 +1,16 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"syscall"
 	"time"
 
+	"maille/bench/speech/score"
 	"maille/node/transcribe/asr"
 )
 
@@ -64,26 +60,23 @@ func (r *rig) fromPage(ctx context.Context, o options) error {
 	return errs
 }
 
-// play returns the words on another participant's screen. speech is a server's URL, or the engine's directory.
-func play(ctx context.Context, maille, out, speech string, c clip) (shown timedText, err error) {
+// play returns the words on another participant's screen.
+func play(ctx context.Context, maille, out, serverURL string, c clip) (shown timedText, err error) {
 	dir, pcm := filepath.Join(out, c.name), slices.Concat(silence(leadIn), c.pcm, silence(leadOut))
 	if err := os.WriteFile(dir+".wav", asr.WAV(pcm), 0o644); err != nil {
 		return shown, err
 	}
-	seconds := strconv.Itoa(len(pcm) / speechRate)
-	cmd := exec.CommandContext(ctx, "node", "bench/e2e/speech/play.mjs", maille, dir, speech, dir+".wav", seconds)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return shown, fmt.Errorf("play %s: %w\n%s", c.name, err, output)
+	err = runPage(ctx, pageOptions{
+		Binary: maille, Out: dir, Audio: dir + ".wav", Seconds: duration(pcm).Seconds(), Browser: "chromium",
+		Server: serverURL,
+	})
+	if err != nil {
+		return shown, err
 	}
-	var seen []struct {
-		Word string
-		At   int64 // ms since the microphone was turned on
-	}
-	result, err := os.ReadFile(filepath.Join(dir, "words.json"))
-	err = cmp.Or(err, json.Unmarshal(result, &seen))
-	for _, w := range seen {
-		shown.add(w.Word, time.Duration(w.At)*time.Millisecond-leadIn*time.Second)
+	var seen observation
+	err = readJSON(filepath.Join(dir, observationFile), &seen)
+	for _, w := range seen.Words {
+		shown.add(w.Word, time.Duration(w.At-seen.Started)*time.Millisecond-leadIn*time.Second)
 	}
 	return shown, err
 }
@@ -103,7 +96,7 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 		}
 		stored = append(stored, words(text)...)
 	}
-	rate := func(text []string) float64 { return 100 * float64(editDistance(said, text)) / float64(len(said)) }
+	rate := func(text []string) float64 { return 100 * float64(score.Distance(said, text)) / float64(len(said)) }
 	fmt.Printf("  direct: %s\n  maille: %s\n== word error rate, %d words: %.1f%% directly, %.1f%% through maille\n", direct, stored, len(said), rate(direct), rate(stored))
 	if rate(stored)-rate(direct) > maxExtraErrors {
 		return fmt.Errorf("%s: the target is at most %d points more errors", c.name, maxExtraErrors)
@@ -111,15 +104,10 @@ func checkAccuracy(ctx context.Context, c clip, direct []string, utterances [][]
 	return nil
 }
 
-// checkLatency only counts a word next to another that both
-// texts share, because a lone "the" may match anywhere.
 func checkLatency(c clip, direct, shown timedText, median, most time.Duration) error {
-	_, matches := align(direct.words, shown.words)
 	var latencies []time.Duration
-	for m := range matches {
-		if matches[[2]int{m[0] - 1, m[1] - 1}] || matches[[2]int{m[0] + 1, m[1] + 1}] {
-			latencies = append(latencies, shown.times[m[1]]-direct.times[m[0]])
-		}
+	for _, m := range score.Anchors(direct.words, shown.words) {
+		latencies = append(latencies, shown.times[m.B]-direct.times[m.A])
 	}
 	n := len(latencies)
 	if n == 0 {

@@ -22,9 +22,9 @@ type participant struct {
 }
 
 // join adds the i-th participant to a room. Consecutive ones are in different regions.
-func join(ctx context.Context, room string, i int) (p *participant, err error) {
+func join(ctx context.Context, room string, i int, attributes map[string]string) (p *participant, err error) {
 	o := client.Options{URL: "ws://127.0.0.1:" + nodePorts[i%len(nodePorts)], NoAutoSubscribe: true, Single: true, Eager: true, Codecs: []string{"video/VP8"}}
-	if o.Token, err = token(room, fmt.Sprint("participant-", i)); err != nil {
+	if o.Token, err = token(room, fmt.Sprint("participant-", i), attributes); err != nil {
 		return nil, err
 	}
 	p = new(participant)

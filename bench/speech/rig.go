@@ -92,13 +92,15 @@ func poll(ctx context.Context, what string, done func() bool) error {
 	return nil
 }
 
-func token(room, identity string) (string, error) {
-	return auth.Mint("devkey", "secret", &auth.Claims{Identity: identity, Video: &auth.Grants{Room: room, RoomJoin: true, RoomAdmin: true}}, time.Hour)
+func token(room, identity string, attributes map[string]string) (string, error) {
+	grants := &auth.Grants{Room: room, RoomJoin: true, RoomAdmin: true}
+	claims := &auth.Claims{Identity: identity, Attributes: attributes, Video: grants}
+	return auth.Mint("devkey", "secret", claims, time.Hour)
 }
 
 // dispatch calls a method of AgentDispatchService, and returns the dispatch's ID.
 func dispatch(ctx context.Context, method string, request map[string]string) (string, error) {
-	key, err := token(request["room"], "backend")
+	key, err := token(request["room"], "backend", nil)
 	if err != nil {
 		return "", err
 	}

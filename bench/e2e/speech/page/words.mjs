@@ -36,3 +36,23 @@ export function startSpeaking(client) {
     client.microphone(true);
   });
 }
+
+/**
+ * Notes in window.lags by how many ms the microphone has fallen behind the clock. Chromium's file capture pauses
+ * whenever it misses its timer. Firefox does not report the captured duration, and PulseAudio catches up.
+ * @param {{sender: (input: string) => RTCRtpSender | undefined}} client
+ * @returns {void}
+ */
+export function watchLag(client) {
+  const POLL_MS = 2000;
+  let origin;
+  window.lags = [];
+  setInterval(async () => {
+    const rows = [...(await client.sender("microphone")?.getStats())?.values() ?? []];
+    const source = rows.find((row) => row.type === "media-source" && row.totalSamplesDuration > 0);
+    if (!source) return;
+    const start = source.timestamp - 1000 * source.totalSamplesDuration;
+    origin ??= start;
+    window.lags.push({ at: Date.now(), lag: start - origin });
+  }, POLL_MS);
+}
