@@ -32,6 +32,9 @@ const (
 // ErrRejected matches the errors of requests that would fail again if they were retried.
 var ErrRejected = errors.New("the server rejected the request")
 
+// ErrFormat is returned for a response that cannot be decoded.
+var ErrFormat = errors.New("the response is not in the OpenAI API's format; check the URL")
+
 // StatusError is an unexpected HTTP status.
 type StatusError int
 
@@ -86,13 +89,30 @@ func (e *Endpoint) Close() { e.HTTP.CloseIdleConnections() }
 
 // Post sends body and decodes the JSON response. It appends path to the URL, unless the URL already ends with it.
 func (e *Endpoint) Post(ctx context.Context, path, contentType string, body []byte, response any) error {
+	resp, err := e.send(ctx, path, contentType, body)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	data, err := readResponse(resp.Body)
+	if err != nil {
+		return err
+	}
+	if json.Unmarshal(data, response) != nil {
+		return ErrFormat
+	}
+	return nil
+}
+
+// send returns a response with the status 200, whose body the caller must close.
+func (e *Endpoint) send(ctx context.Context, path, contentType string, body []byte) (*http.Response, error) {
 	u := e.URL
 	if !strings.HasSuffix(u.Path, path) {
 		u = u.JoinPath(path)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), bytes.NewReader(body))
 	if err != nil {
-		return redact.Error(err)
+		return nil, redact.Error(err)
 	}
 	req.Header.Set("Content-Type", contentType)
 	if e.Key != "" {
@@ -100,20 +120,22 @@ func (e *Endpoint) Post(ctx context.Context, path, contentType string, body []by
 	}
 	resp, err := e.HTTP.Do(req)
 	if err != nil {
-		return redact.ConnectionError(err)
+		return nil, redact.ConnectionError(err)
 	}
-	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return ResponseError(resp)
+		defer resp.Body.Close()
+		return nil, ResponseError(resp)
 	}
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize+1))
+	return resp, nil
+}
+
+func readResponse(body io.Reader) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(body, maxResponseSize+1))
 	switch {
 	case err != nil:
-		return redact.ConnectionError(err)
+		return nil, redact.ConnectionError(err)
 	case len(data) > maxResponseSize:
-		return fmt.Errorf("the response is larger than %d bytes", maxResponseSize)
-	case json.Unmarshal(data, response) != nil:
-		return errors.New("the response is not in the OpenAI API's format; check the URL")
+		return nil, fmt.Errorf("the response is larger than %d bytes", maxResponseSize)
 	}
-	return nil
+	return data, nil
 }

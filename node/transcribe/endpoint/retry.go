@@ -45,15 +45,20 @@ func RetryAfter(err error) time.Duration {
 	return p.delay
 }
 
-// Retry makes up to three attempts. Those that the server postpones do not count, so ctx needs a deadline.
+// Retry makes up to three attempts. Those that the server postpones do not count, up to maxRetryAfter in total.
 func Retry(ctx context.Context, attempt func() error) error {
+	var postponedBy time.Duration
 	for delays := retryDelays; ; {
 		err := attempt()
 		delay := RetryAfter(err)
+		postponedBy += delay
 		if delay == 0 && len(delays) > 0 {
 			delay, delays = delays[0], delays[1:]
 		}
-		if err == nil || errors.Is(err, ErrRejected) || delay == 0 || !pause.For(ctx, delay) {
+		if err == nil || errors.Is(err, ErrRejected) || delay == 0 || postponedBy > maxRetryAfter {
+			return err
+		}
+		if !pause.For(ctx, delay) {
 			return err
 		}
 	}

@@ -2,15 +2,11 @@ package minutes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"time"
+	"net/http"
 
 	"maille/node/transcribe/endpoint"
 )
-
-// requestTimeout allows for a server without a GPU, which writes a few tokens a second.
-const requestTimeout = 5 * time.Minute
 
 type message struct {
 	Role    string  `json:"role"`
@@ -23,8 +19,9 @@ type chatRequest struct {
 	MaxTokens   int       `json:"max_tokens,omitempty"`
 	Temperature float64   `json:"temperature,omitempty"`
 	// MaxCompletionTokens replaces the two fields above for reasoning models, which refuse them.
-	MaxCompletionTokens int `json:"max_completion_tokens,omitempty"`
-	ResponseFormat      any `json:"response_format,omitempty"`
+	MaxCompletionTokens int  `json:"max_completion_tokens,omitempty"`
+	ResponseFormat      any  `json:"response_format,omitempty"`
+	Stream              bool `json:"stream,omitempty"`
 }
 
 type choice struct {
@@ -33,46 +30,55 @@ type choice struct {
 }
 
 // dialect holds what a server has refused.
-type dialect struct{ noSchema, reasoning bool }
+type dialect struct{ noStream, noSchema, reasoning bool }
 
-// negotiate repeats a refused request in the other dialects, and returns the one that was accepted, or else known.
-func (c *Client) negotiate(ctx context.Context, r chatRequest, known dialect) (answer choice, used dialect, err error) {
-	for _, d := range []dialect{{}, {noSchema: true}, {reasoning: true}, {noSchema: true, reasoning: true}} {
-		if known.noSchema && !d.noSchema || known.reasoning && !d.reasoning {
+// dialects is in order of preference. Some servers accept a schema or stream, but not both; the schema matters more.
+var dialects = []dialect{
+	{},
+	{noStream: true},
+	{noSchema: true},
+	{noSchema: true, noStream: true},
+	{reasoning: true},
+	{reasoning: true, noStream: true},
+	{reasoning: true, noSchema: true},
+	{reasoning: true, noSchema: true, noStream: true},
+}
+
+func (d dialect) avoids(refused dialect) bool {
+	return (d.noStream || !refused.noStream) && (d.noSchema || !refused.noSchema) && (d.reasoning || !refused.reasoning)
+}
+
+func (d dialect) apply(r chatRequest) chatRequest {
+	r.Stream = !d.noStream
+	if d.noSchema {
+		r.ResponseFormat = nil
+	}
+	if d.reasoning {
+		r.MaxTokens, r.Temperature, r.MaxCompletionTokens = 0, 0, r.MaxTokens
+	}
+	return r
+}
+
+// negotiate repeats a refused request in the other dialects, and keeps the one that was accepted.
+func (w *writer) negotiate(ctx context.Context, r chatRequest) (answer choice, err error) {
+	for _, d := range dialects {
+		if !d.avoids(w.dialect) {
 			continue
 		}
-		variant := r
-		if d.noSchema {
-			variant.ResponseFormat = nil
-		}
-		if d.reasoning {
-			variant.MaxTokens, variant.Temperature, variant.MaxCompletionTokens = 0, 0, r.MaxTokens
-		}
-		answer, err = c.complete(ctx, variant)
+		answer, err = w.complete(ctx, d.apply(r))
 		if err == nil {
-			return answer, d, nil
+			w.dialect = d
 		}
 		if !endpoint.BadRequest(err) {
 			break
 		}
 	}
-	return answer, known, err
+	return answer, err
 }
 
-func (c *Client) complete(ctx context.Context, r chatRequest) (choice, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	r.Model = c.model
-	body, err := json.Marshal(r)
-	if err != nil {
-		return choice{}, err
-	}
-	var response struct{ Choices []choice }
-	if err := c.server.Post(ctx, "/chat/completions", "application/json", body, &response); err != nil {
-		return choice{}, err
-	}
-	if len(response.Choices) == 0 {
-		return choice{}, errors.New("the response contains no completion; see the server's log")
-	}
-	return response.Choices[0], nil
+// mayNotStream reports whether err can come from a server or proxy that fails to stream, instead of refusing to.
+func mayNotStream(err error) bool {
+	status, _ := errors.AsType[endpoint.StatusError](err)
+	return status == http.StatusInternalServerError || status == http.StatusNotImplemented ||
+		errors.Is(err, endpoint.ErrFormat) || errors.Is(err, errNoCompletion)
 }

@@ -47,6 +47,10 @@ type Options struct {
 	ContextTokens int
 	Dial          endpoint.Dialer
 	Proxy         string // the setting outbound_proxy
+	// Progress, if it is not nil, is called by Write for each change, which can be for each word. It must not block.
+	Progress func(Progress)
+	// Failed, if it is not nil, is called by Write for each failed attempt, which it may then retry.
+	Failed func(error)
 }
 
 // Line is an utterance of the transcript.
@@ -108,6 +112,8 @@ type Client struct {
 	server                   *endpoint.Endpoint
 	model                    string
 	partTokens, answerTokens int
+	report                   func(Progress)
+	failed                   func(error)
 }
 
 // New returns a client. It does not connect.
@@ -121,7 +127,10 @@ func New(o Options) (*Client, error) {
 		return nil, err
 	}
 	answer := min(size/3, maxAnswerTokens)
-	return &Client{server: server, model: o.Model, answerTokens: answer, partTokens: min(size-answer-instructionTokens, maxPartTokens)}, nil
+	return &Client{
+		server: server, model: o.Model, report: o.Progress, failed: o.Failed,
+		answerTokens: answer, partTokens: min(size-answer-instructionTokens, maxPartTokens),
+	}, nil
 }
 
 // Close closes the idle connections.
@@ -130,12 +139,13 @@ func (c *Client) Close() { c.server.Close() }
 // Check requests a few tokens, which tests the URL, the key and the model.
 func (c *Client) Check(ctx context.Context) error {
 	r := chatRequest{Messages: []message{{"user", "Hello"}}, MaxTokens: 16, Temperature: temperature}
-	_, _, err := c.negotiate(ctx, r, dialect{noSchema: true})
+	w := writer{client: c, dialect: dialect{noStream: true, noSchema: true}}
+	_, err := w.negotiate(ctx, r)
 	return err
 }
 
 // Write returns the minutes in the language with the given BCP 47 tag, or in that of the transcript if it is empty.
-// It retries each request, so ctx needs a deadline.
+// It retries each request, and continues for as long as the server makes progress.
 func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minutes, error) {
 	m := Minutes{MachineWritten: true, Model: plaintext.Line(c.model, maxNameSize), Decisions: []string{}, Actions: []string{}}
 	var spoken []Line
@@ -150,11 +160,13 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 		return Minutes{}, ErrEmpty
 	}
 	w := writer{client: c, language: languages.Code(language), partTokens: c.partTokens}
+	w.progress.Stage = Notes
 	parts, err := w.read(ctx, takeNotes, spoken)
 	if err != nil {
 		return Minutes{}, err
 	}
 	outcomes := outcomesOf(parts)
+	w.progress.Stage = Reconciliation
 	err = w.reconcile(ctx, outcomes)
 	if m.Unreconciled = tooLong(err) || unusable(err); err != nil && !m.Unreconciled {
 		return Minutes{}, err
@@ -162,6 +174,7 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 	for _, o := range outcomes {
 		m.add(o)
 	}
+	w.progress.Stage = Summary
 	for len(parts) > 1 {
 		summaries := make([]Line, len(parts))
 		for i, p := range parts {
@@ -187,6 +200,7 @@ type writer struct {
 	language   string
 	partTokens int
 	dialect    dialect
+	progress   Progress
 }
 
 // read performs a task on each part of lines. Token counts are estimates, so it continues with smaller parts if a
@@ -196,8 +210,11 @@ func (w *writer) read(ctx context.Context, t task, lines []Line) (parts []part, 
 	for i, l := range lines {
 		texts[i] = l.String()
 	}
-	for text, size := strings.Join(texts, "\n"), w.partTokens; text != ""; {
+	text := strings.Join(texts, "\n")
+	tokensPerByte := float64(countTokens(text)) / float64(len(text))
+	for size := w.partTokens; text != ""; {
 		head, rest := splitTokens(text, size)
+		w.startPart(len(parts)+1, float64(len(rest))*tokensPerByte)
 		half := countTokens(head) / 2
 		split := func(err error) bool {
 			return half >= minPartTokens && tooLong(err) || errors.Is(err, errFull) && strings.Contains(head, "\n")

@@ -88,15 +88,15 @@ func TestThreeHoursFitASmallContext(t *testing.T) {
 		"as configured": {fails: func(r chatRequest) bool {
 			return len(r.Messages[0].Content+r.Messages[1].Content)/3+r.MaxTokens > minContextTokens
 		}},
-		"smaller context": {fails: func(r chatRequest) bool { return len(r.Messages[1].Content) > 2000 }, failures: 4},
+		"smaller context": {fails: func(r chatRequest) bool { return len(r.Messages[1].Content) > 2000 }, failures: 8},
 		"cut off":         {fails: func(r chatRequest) bool { return len(r.Messages[1].Content) > 2000 }, with: cutOff, failures: 1},
 		"reasoning model": {
 			fails: func(r chatRequest) bool {
 				return r.MaxTokens > 0 || r.Temperature > 0 || r.MaxCompletionTokens == 0
 			},
-			failures: 2,
+			failures: 4,
 		},
-		"no schemas": {fails: func(r chatRequest) bool { return r.ResponseFormat != nil }, failures: 1},
+		"no schemas": {fails: func(r chatRequest) bool { return r.ResponseFormat != nil }, failures: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			failures, instructions := 0, ""
@@ -206,10 +206,10 @@ func TestFailures(t *testing.T) {
 			"400": {}, "cut off": cutOff, "format": answer(notes{}),
 			"repeated": answer(notes{Summary: strings.Repeat("The budget was approved. ", 9)}),
 			"itself":   answer(notes{Summary: "Budget", Actions: slices.Repeat([]item{{Text: "Relire"}}, 7)}),
-			"timeout":  {},
+			"within":   {},
 		} {
 			_, err := connect(t, func(chatRequest) choice {
-				if want == "timeout" {
+				if want == "within" {
 					<-t.Context().Done()
 				}
 				return c

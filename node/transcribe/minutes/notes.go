@@ -95,8 +95,7 @@ func (w *writer) ask(ctx context.Context, t task, text string) (notes, error) {
 	}
 	r.ResponseFormat = json.RawMessage(
 		`{"type":"json_schema","json_schema":{"name":"minutes","strict":true,"schema":` + t.schema + `}}`)
-	answer, used, err := w.client.negotiate(ctx, r, w.dialect)
-	w.dialect = used
+	answer, err := w.negotiate(ctx, r)
 	if err != nil {
 		return notes{}, err
 	}
@@ -113,11 +112,23 @@ func (w *writer) ask(ctx context.Context, t task, text string) (notes, error) {
 	return n, err
 }
 
-// askWithRetries does not retry the errors that its caller handles.
+// askWithRetries does not retry the errors that its caller handles. Nor does it repeat a request for which the server
+// was too slow: it would start from the beginning, and be too slow again.
 func (w *writer) askWithRetries(ctx context.Context, t task, text string, handled func(error) bool) (n notes, err error) {
+	streamFailures := 0
 	_ = endpoint.Retry(ctx, func() error {
-		if n, err = w.ask(ctx, t, text); handled(err) {
+		n, err = w.ask(ctx, t, text)
+		if err == nil || handled(err) || errors.Is(err, errNoAnswer) || ctx.Err() != nil {
 			return nil
+		}
+		if w.client.failed != nil {
+			w.client.failed(err)
+		}
+		if mayNotStream(err) {
+			streamFailures++
+		}
+		if streamFailures == 2 { // the next attempt is the last
+			w.dialect.noStream = true
 		}
 		return err
 	})
