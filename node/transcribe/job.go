@@ -16,8 +16,13 @@ import (
 // jobKind holds the state of ended transcripts, by ID and labelled by state. Its Life is how long minutes can be retried.
 var jobKind = store.Kind{Name: "transcripts", Prefix: "transcribe/job/", MaxEntries: 200_000, MaxBytes: 48 << 20, Life: 7 * 24 * time.Hour}
 
-// claimTimeout frees the job of a node that is alive but has lost its disk or its configuration. It exceeds minutesTimeout.
-const claimTimeout = 2 * time.Hour
+const (
+	// claimTimeout frees the job of a node that is alive but has lost its disk or its configuration.
+	claimTimeout = 2 * time.Hour
+	// renewInterval is how often a node renews its claim while it writes minutes. The rest of claimTimeout allows for a
+	// lost quorum.
+	renewInterval = claimTimeout / 4
+)
 
 var errClaimed = errors.New("another node is working on the transcript")
 
@@ -55,6 +60,28 @@ func (s *Service) advance(claim *transcribepb.Job, change func(*transcribepb.Job
 		return nil
 	})
 	return err
+}
+
+// updateSummary changes a job unless another node has taken over its minutes. Unlike advance, it accepts any time of
+// the claim, because a renewal that has timed out may still have been committed.
+func (s *Service) updateSummary(ctx context.Context, id string, change func(*transcribepb.Job)) error {
+	_, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+		if job.State != transcribepb.Job_SUMMARISING || job.Node != s.self {
+			return errClaimed
+		}
+		change(job)
+		return nil
+	})
+	return err
+}
+
+// renewClaim renews this node's claim to minutes if that is due. It returns errClaimed if another node has taken over.
+func (s *Service) renewClaim(ctx context.Context, id string) error {
+	job, _ := s.jobs.Get(id)
+	if job.GetNode() == s.self && time.Since(time.UnixMilli(job.ClaimedMs)) < renewInterval {
+		return nil
+	}
+	return s.updateSummary(ctx, id, func(job *transcribepb.Job) { job.ClaimedMs = time.Now().UnixMilli() })
 }
 
 // Names of the webhook events.

@@ -3,6 +3,7 @@ package transcribe
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -11,6 +12,7 @@ import (
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
+	"maille/node/util/pause"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	transcribepb "maille/proto/transcribe"
@@ -19,11 +21,17 @@ import (
 const (
 	// maxSummaries limits the minutes that a node writes concurrently. The others wait in the store.
 	maxSummaries = 2
-	// minutesTimeout allows for a day-long meeting on a slow model, including the retries.
-	minutesTimeout = time.Hour
+	// minutesTimeout ends the work of a server that keeps answering, but too slowly to be of use. It allows for a
+	// day-long meeting at 20 minutes for each of 70 parts. Package minutes limits the wait for each request.
+	minutesTimeout = 24 * time.Hour
+	// superviseInterval is how soon a node stops a request whose answer is no longer needed.
+	superviseInterval = time.Minute
 )
 
-var errDeleted = errors.New("the host has deleted the pending minutes, or their meeting")
+var (
+	errDeleted = errors.New("the host has deleted the pending minutes, or their meeting")
+	errTooSlow = errors.New("the minutes were not finished within a day; use a faster model or server")
+)
 
 // startMinutes starts the minutes that are assigned to this node, or whose node has failed.
 func (s *Service) startMinutes() {
@@ -74,15 +82,22 @@ func (s *Service) summarise(id string) {
 		s.publish(minutesReady, h, int64(claim.Revision), results...)
 	}
 	if err == nil || errors.Is(err, errDeleted) {
-		_ = s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+		_ = s.updateSummary(s.ctx, id, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
 		return
 	}
-	// The state changes first, so that whoever learns of the failure can retry.
-	if s.ctx.Err() == nil && s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_MINUTES_FAILED }) == nil {
-		s.deps.Log.Warn("failed to write minutes; the transcript is stored", "transcript", id, "room", h.Room, "err", err)
-		s.markMinutes(h, filespb.State_FAILED)
-		s.publish(minutesFailed, h, claim.ClaimedMs)
+	if s.ctx.Err() != nil {
+		return
 	}
+	// The state changes first, so that whoever learns of the failure can retry. The problem is reported from ClaimedMs.
+	fail := func(job *transcribepb.Job) {
+		job.State, job.ClaimedMs = transcribepb.Job_MINUTES_FAILED, time.Now().UnixMilli()
+	}
+	if s.updateSummary(s.ctx, id, fail) != nil {
+		return
+	}
+	s.deps.Log.Warn("failed to write minutes; the transcript is stored", "transcript", id, "room", h.Room, "err", err)
+	s.markMinutes(h, filespb.State_FAILED)
+	s.publish(minutesFailed, h, claim.ClaimedMs)
 }
 
 func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
@@ -90,17 +105,28 @@ func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, err
 	if o.URL == "" {
 		return nil, errNoServer("transcribe.minutes", h.Regions)
 	}
-	o.Dial = s.dial
+	progress := new(latestProgress)
+	o.Dial, o.Progress = s.dial, progress.set
+	o.Failed = func(err error) { s.deps.Log.Info("a request for minutes failed", "transcript", h.Id, "err", err) }
 	client, err := minutes.New(o)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(s.ctx, minutesTimeout)
-	defer cancel()
 	listed := s.minutesListed(h)
-	doc, formats, err := s.draftMinutes(ctx, client, h)
 	deleted := func() bool { return listed && !s.minutesListed(h) }
+
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	ctx, cancel := context.WithTimeoutCause(s.ctx, minutesTimeout, errTooSlow)
+	defer cancel()
+	s.unit.Go(&helpers, func() { s.shareProgress(ctx, h.Id, progress) })
+	s.unit.Go(&helpers, func() {
+		s.supervise(ctx, h.Id, deleted)
+		cancel()
+	})
+
+	doc, formats, err := s.draftMinutes(ctx, client, h)
 	var results []*livekit.FileInfo
 	if err == nil {
 		err = endpoint.Retry(ctx, func() (err error) {
@@ -114,6 +140,16 @@ func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, err
 		return nil, errDeleted
 	}
 	return results, err
+}
+
+// supervise keeps this node's claim to minutes. It returns when ctx is done, or when they are no longer needed.
+func (s *Service) supervise(ctx context.Context, id string, deleted func() bool) {
+	for pause.For(ctx, superviseInterval) {
+		err := s.renewClaim(ctx, id) // without a quorum, the next pass retries
+		if errors.Is(err, errClaimed) || deleted() {
+			return
+		}
+	}
 }
 
 func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) (*transcript.Document, []file, error) {
