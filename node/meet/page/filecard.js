@@ -5,6 +5,7 @@ import { failure, t } from "/assets/i18n.js";
 import { ApiError } from "./api.js";
 import { editMinutes, editTranscript } from "./editors.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
+import { MinutesProgress } from "./minutesprogress.js";
 import { minutesText, transcriptText } from "./readers.js";
 import { cues } from "./timeline.js";
 import { Feedback, box, confirmed, heading, hint } from "./widgets.js";
@@ -18,6 +19,8 @@ const formatNames = { md: "Markdown", vtt: "WebVTT", odt: "ODT (LibreOffice, Wor
 export class FileCard {
   #context;
   #feedback = new Feedback();
+  /** @type {MinutesProgress | undefined} set while minutes are being written */
+  progress;
   /** @type {HTMLVideoElement | undefined} */
   #video;
   /** @type {TextTrack | undefined} */
@@ -52,12 +55,15 @@ export class FileCard {
     const content = state !== "ready"
       ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
       : kind === "recording" ? this.#player() : this.#document(editions, expanded);
+    if (kind === "minutes" && (state === "processing" || editions.rewrite === "processing")) {
+      this.progress = new MinutesProgress(item.id);
+    }
     const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
     const exported = shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [];
     const formats = [...exported, ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
-      content, this.#feedback.root,
+      content, this.progress?.root, this.#feedback.root,
       item.deletable && item.version && editions.rewrite !== "processing" && this.#review(editions, route, refresh),
       box("row",
         ...formats.map((format) => this.#downloadButton(name, format)),

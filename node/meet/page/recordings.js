@@ -53,7 +53,9 @@ export async function showRecordings(context) {
         return list.update(originals.map((item) => editionsOf(item, items)), editionsKey,
           (editions) => new FileCard(context, editions, { expanded: i === 0, refresh }));
       };
-      const transcripts = fill(section.texts, ["minutes", "transcript"]).filter(({ item }) => item.kind === "transcript" && item.state === "ready");
+      const texts = fill(section.texts, ["minutes", "transcript"]);
+      for (const card of texts) card.progress?.update(items);
+      const transcripts = texts.filter(({ item }) => item.kind === "transcript" && item.state === "ready");
       for (const card of fill(section.videos, ["recording"])) card.setSubtitles(transcripts);
       section.links.update(sharesOf(groups[i], shares), offerKey,
         (offer) => ({ root: shareControl(context, offer, refresh) }));
