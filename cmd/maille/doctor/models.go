@@ -29,5 +29,5 @@ func (e *examination) minutes(ctx context.Context) {
 		e.report(Warning, "start the chat server, or correct the transcribe.minutes settings", "%s cannot write minutes: %v", redact.URL(o.URL), err)
 		return
 	}
-	e.report(OK, "", "%s answered a test request", redact.URL(o.URL))
+	e.report(OK, "", "%s answered a test request; to test its minutes, run:  maille minutes check", redact.URL(o.URL))
 }
