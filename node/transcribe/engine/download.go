@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -28,7 +29,19 @@ func Download(ctx context.Context, out io.Writer, platform, dir string) error {
 	if err != nil {
 		return err
 	}
-	return download(ctx, out, pins, dir)
+	stock := takeStock(dir, pins, false)
+	const advice = "free some space, or choose a directory on another disk"
+	if err := requireSpace(freeSpace, dir, stock.missing-stock.staleSize, "the download", advice); err != nil {
+		return err
+	}
+	if err := removeStale(out, stock.stale); err != nil {
+		return err
+	}
+	err = download(ctx, out, pins, dir)
+	if isDiskFull(err) {
+		return fmt.Errorf("the disk of %s is full; free some space, and run the command again to continue", dir)
+	}
+	return err
 }
 
 // download continues where an earlier call was interrupted.
@@ -45,18 +58,34 @@ func download(ctx context.Context, out io.Writer, pins []pin, dir string) error 
 		Proxy: http.ProxyFromEnvironment, Redirects: httpclient.AnyOrigin, NoKeepAlive: true,
 	})
 	for _, file := range pins {
-		if err := file.fetch(ctx, client, dir, p); err != nil {
-			return fmt.Errorf("download %s: %w; run the command again to continue", file.url, err)
-		}
-		if err := file.verify(dir); err != nil {
-			return errors.Join(err, os.Remove(filepath.Join(dir, file.name())))
+		if err := file.store(ctx, client, dir, p); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (p pin) fetch(ctx context.Context, client *http.Client, dir string, done *progress) (err error) {
-	file, err := os.OpenFile(filepath.Join(dir, p.name()), os.O_CREATE|os.O_WRONLY, 0o644)
+// store gives a file its name only once it is verified.
+func (p pin) store(ctx context.Context, client *http.Client, dir string, done *progress) error {
+	complete, partial := filepath.Join(dir, p.name()), filepath.Join(dir, p.partialName())
+	if p.verify(dir) == nil {
+		done.add(p.size)
+		return nil
+	}
+	if err := os.Remove(complete); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := p.fetch(ctx, client, partial, done); err != nil {
+		return fmt.Errorf("download %s: %w; run the command again to continue", p.url, err)
+	}
+	if err := p.verifyFile(partial); err != nil {
+		return errors.Join(err, os.Remove(partial))
+	}
+	return os.Rename(partial, complete)
+}
+
+func (p pin) fetch(ctx context.Context, client *http.Client, path string, done *progress) (err error) {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
@@ -100,12 +129,19 @@ func (p pin) fetch(ctx context.Context, client *http.Client, dir string, done *p
 	return nil
 }
 
-func (p pin) verify(dir string) error {
-	file, err := os.Open(filepath.Join(dir, p.name()))
+func (p pin) verify(dir string) error { return p.verifyFile(filepath.Join(dir, p.name())) }
+
+func (p pin) verifyFile(path string) error {
+	const advice = "`maille speech download` of this release creates a complete directory"
+	file, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("%w; `maille speech download` of this release creates a complete directory", err)
+		return fmt.Errorf("%w; %s", err, advice)
 	}
 	defer file.Close()
+	if info, err := file.Stat(); err == nil && info.Size() != p.size {
+		return fmt.Errorf("%s is incomplete or from another release: it has %d bytes instead of %d; %s", path,
+			info.Size(), p.size, advice)
+	}
 	hash := sha256.New()
 	if _, err := io.Copy(hash, file); err != nil {
 		return err

@@ -12,10 +12,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 )
 
 // InstallCommand is what an operator runs to get subtitles.
@@ -29,8 +27,8 @@ const systemDir = "/var/lib/maille-speech"
 
 // The entries of an installation. current is replaced as a whole.
 const (
-	currentDir, nextDir, downloadDir = "current", "next", "download"
-	pythonLink, libraryDir, modelDir = "python", "lib", "model"
+	currentDir, nextDir, previousDir, downloadDir  = "current", "next", "previous", "download"
+	pythonLink, libraryDir, modelDir, checksumFile = "python", "lib", "model", "checksum"
 )
 
 // DefaultDir returns where this user installs the engine.
@@ -56,56 +54,159 @@ func Find(setting string) string {
 }
 
 // Install sets up the engine in dir. It downloads the files, unless from is a directory that Download has filled. An
-// earlier installation stays until the new one has passed a test.
+// earlier installation stays until the new one has passed a test, and is not replaced if it is identical.
 func Install(ctx context.Context, out io.Writer, from, dir string) error {
-	python, version, err := findPython(ctx)
+	if _, err := pinsFor(Platform, ""); err != nil {
+		return err
+	}
+	if err := checkCPU(cpuFeatures()); err != nil {
+		return err
+	}
+	service := findService(ctx)
+	python, err := choosePython(findPythons(ctx), service.checkPython(ctx))
 	if err != nil {
 		return err
 	}
-	pins, err := pinsFor(Platform, version)
+	warnings, err := service.judge(python.unreachable, service.checkDir(ctx, dir))
 	if err != nil {
 		return err
 	}
-	if from == "" {
-		from = filepath.Join(dir, downloadDir)
-		err = download(ctx, out, pins, from)
+	for _, warning := range append(warnings, memoryWarnings(memoryLimit())...) {
+		fmt.Fprintf(out, "Warning: %s.\n", warning)
+	}
+	pins, err := pinsFor(Platform, python.version)
+	if err != nil {
+		return err
+	}
+	i := installation{out: out, from: from, dir: dir, python: python, pins: pins, free: freeSpace, build: build}
+	return i.run(ctx)
+}
+
+// installation is a run of Install on a machine that has passed the checks.
+type installation struct {
+	out       io.Writer
+	from, dir string
+	python    interpreter
+	pins      []pin
+	// These functions are replaced in tests.
+	free  func(dir string) (uint64, bool)
+	build func(ctx context.Context, python string, pins []pin, from, to string) error
+}
+
+func (i installation) path(name string) string { return filepath.Join(i.dir, name) }
+
+func (i installation) run(ctx context.Context) error {
+	if err := i.tidy(); err != nil {
+		return i.explain(ctx, err)
+	}
+	if i.isCurrent() {
+		fmt.Fprintf(i.out, "The installation in %s is up to date and intact.\n", i.dir)
+		if err := errors.Join(createDir(i.dir), makeReadable(i.path(currentDir))); err != nil {
+			return i.explain(ctx, err)
+		}
 	} else {
-		fmt.Fprintf(out, "Checking the files in %s:\n%s\n", from, Licences)
-		for _, p := range pins {
-			err = errors.Join(err, p.verify(from))
+		stale, err := i.checkSpace()
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(i.path(nextDir)) // after explain, which looks for a full disk
+		if err := i.install(ctx, stale); err != nil {
+			return i.explain(ctx, err)
 		}
 	}
+	return errors.Join(os.RemoveAll(i.path(previousDir)), os.RemoveAll(i.path(downloadDir)))
+}
+
+// tidy undoes what a killed installation has left behind, except its download.
+func (i installation) tidy() error {
+	if !exists(i.path(currentDir)) && exists(i.path(previousDir)) {
+		if err := os.Rename(i.path(previousDir), i.path(currentDir)); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.RemoveAll(i.path(previousDir)), os.RemoveAll(i.path(nextDir)))
+}
+
+func (i installation) install(ctx context.Context, stale []string) error {
+	if err := createDir(i.dir); err != nil {
+		return err
+	}
+	from, err := i.obtain(ctx, stale)
 	if err != nil {
 		return err
 	}
-	next, current := filepath.Join(dir, nextDir), filepath.Join(dir, currentDir)
-	defer os.RemoveAll(next)
-	fmt.Fprintf(out, "Converting the model with Python %s; the result takes %.0f MB in %s\n", version,
-		installedSize/megabyte, dir)
-	if err := errors.Join(os.RemoveAll(next), build(ctx, python, pins, from, next)); err != nil {
+	fmt.Fprintf(i.out, "Converting the model with Python %s; the result takes %.0f MB in %s\n", i.python.version,
+		installedSize/megabyte, i.dir)
+	next := i.path(nextDir)
+	if err := i.build(ctx, i.python.path, i.pins, from, next); err != nil {
+		return buildError{err}
+	}
+	if err := i.writeChecksum(next); err != nil {
 		return err
 	}
 	// The service's user must be able to read it, whatever the umask.
-	err = errors.Join(os.Chmod(dir, 0o755), makeReadable(next), os.RemoveAll(current), os.Rename(next, current))
-	if err != nil {
+	if err := makeReadable(next); err != nil {
 		return err
 	}
-	return os.RemoveAll(filepath.Join(dir, downloadDir))
+	return i.activate()
 }
 
-// findPython returns an interpreter for which there are pinned wheels.
-func findPython(ctx context.Context) (path, version string, err error) {
-	const describe = `import os, sys; print("%d.%d" % sys.version_info[:2], os.path.realpath(sys.executable))`
-	names := []string{"/usr/bin/python3", "python3", "python3.14", "python3.13", "python3.12", "python3.11"}
-	for _, name := range names {
-		text, err := exec.CommandContext(ctx, name, "-I", "-c", describe).Output()
-		version, path, _ = strings.Cut(strings.TrimSpace(string(text)), " ")
-		if _, unsupported := pinsFor("linux/amd64", version); err == nil && version != "" && unsupported == nil {
-			return path, version, nil
+// obtain returns a directory with the verified files. It tests the libraries before it spends time on the models.
+func (i installation) obtain(ctx context.Context, stale []string) (from string, err error) {
+	if i.from != "" {
+		fmt.Fprintf(i.out, "Checking the files in %s:\n%s\n", i.from, Licences)
+		for _, p := range i.pins {
+			if err := p.verify(i.from); err != nil {
+				return "", err
+			}
+		}
+		if err := removeStale(i.out, stale); err != nil {
+			return "", err
+		}
+		return i.from, i.testLibraries(ctx, i.from)
+	}
+	if err := removeStale(i.out, stale); err != nil {
+		return "", err
+	}
+	from = i.path(downloadDir)
+	fmt.Fprintf(i.out, "Testing the engine's libraries with Python %s\n", i.python.version)
+	if err := download(ctx, io.Discard, wheels(i.pins), from); err != nil {
+		return "", err
+	}
+	if err := i.testLibraries(ctx, from); err != nil {
+		return "", err
+	}
+	return from, download(ctx, i.out, i.pins, from)
+}
+
+// activate makes next the current installation, or else keeps the current one.
+func (i installation) activate() error {
+	err := os.Rename(i.path(currentDir), i.path(previousDir))
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		err = os.Rename(i.path(nextDir), i.path(currentDir))
+	}
+	if err != nil {
+		return errors.Join(err, i.tidy())
+	}
+	return nil
+}
+
+// createDir lets other users enter dir, and the parents that root creates for it.
+func createDir(dir string) error {
+	existing := nearestExisting(dir)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for at := absolute(dir); at != existing && os.Geteuid() == 0; at = filepath.Dir(at) {
+		if err := os.Chmod(at, 0o755); err != nil {
+			return err
 		}
 	}
-	return "", "", errors.New("the speech engine needs Python 3.11 to 3.14; " +
-		"install it (Debian: apt-get install python3; RHEL 9: dnf install python3.12), and run this command again")
+	// The root of a container's volume can be writable without belonging to this user.
+	if err := os.Chmod(dir, 0o755); err != nil && !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	return nil
 }
 
 func makeReadable(dir string) error {
@@ -118,4 +219,25 @@ func makeReadable(dir string) error {
 		}
 		return os.Chmod(path, 0o644)
 	})
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// nearestExisting returns the absolute form of path, or of its closest ancestor that exists.
+func nearestExisting(path string) string {
+	path = absolute(path)
+	for !exists(path) && path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+	}
+	return path
+}
+
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return filepath.Clean(path) // the working directory was deleted
 }

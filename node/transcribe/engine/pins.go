@@ -23,6 +23,19 @@ type pin struct {
 
 func (p pin) name() string { return path.Base(p.url) }
 
+const partialSuffix = ".partial"
+
+// partialName is the name during the download. It contains the hash, because releases pin different files under one
+// name, and a download must not continue another release's file.
+func (p pin) partialName() string {
+	return fmt.Sprintf("%s.%.16s%s", p.name(), p.sha256, partialSuffix)
+}
+
+// wheels returns the Python packages among pins.
+func wheels(pins []pin) []pin {
+	return slices.DeleteFunc(slices.Clone(pins), func(p pin) bool { return path.Ext(p.name()) != ".whl" })
+}
+
 // pinsFor returns the files for a platform such as linux/amd64, and a Python version. "" stands for all versions.
 func pinsFor(platform, python string) (pins []pin, err error) {
 	supported := false
