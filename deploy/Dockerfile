@@ -9,8 +9,10 @@ RUN go run ./deploy/release -out /out image "linux/$(go env GOARCH)"
 FROM debian:bookworm-slim
 # ffmpeg is for composite recordings and ingress, ca-certificates for webhooks, S3 and ACME, and libcap2-bin for setcap.
 # The fonts are for participants' names in recordings, which use neither bold nor serif CJK (70 MB).
+# Python is for the speech engine, which `maille speech install` puts in the user's home directory, on the volume.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin fonts-noto-core fonts-noto-cjk fonts-noto-color-emoji \
+ && apt-get install -y --no-install-recommends ca-certificates ffmpeg libcap2-bin python3 \
+    fonts-noto-core fonts-noto-cjk fonts-noto-color-emoji \
  && rm -f /usr/share/fonts/opentype/noto/NotoSerifCJK-* /usr/share/fonts/opentype/noto/NotoSansCJK-Bold.ttc \
  && rm -rf /var/lib/apt/lists/* \
  && groupadd --gid 7880 maille \

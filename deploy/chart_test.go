@@ -101,13 +101,15 @@ type object struct {
 	}
 }
 
+type mount struct{ Name, MountPath, SubPath, SubPathExpr string }
+
 type pod struct {
 	HostNetwork                   bool
 	ServiceAccountName            string
 	ImagePullSecrets              []struct{ Name string }
 	DNSPolicy                     string
 	TerminationGracePeriodSeconds int
-	Containers                    []struct {
+	Containers, InitContainers    []struct {
 		Args []string
 		Env  []struct {
 			Name, Value string
@@ -126,7 +128,7 @@ type pod struct {
 				Port       any // a number, or the name of a port
 			}
 		}
-		VolumeMounts    []struct{ Name, MountPath, SubPath, SubPathExpr string }
+		VolumeMounts    []mount
 		SecurityContext struct {
 			AllowPrivilegeEscalation bool
 			Capabilities             struct{ Add []string }

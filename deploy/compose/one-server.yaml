@@ -1,7 +1,10 @@
 # One server with HTTPS, on a Linux machine whose host name resolves to it:
 #   DOMAIN=meet.example.org KEYS="APIq8mD2: $(openssl rand -hex 32)" docker compose -f deploy/compose/one-server.yaml up -d
 # Keep KEYS, for example in a .env file next to this one: your apps need the same key and secret.
-# For subtitles, also set COMPOSE_PROFILES=subtitles and SPEECH_URL=http://127.0.0.1:8080/v1.
+# For subtitles, install the speech engine in the volume, and restart the server:
+#   docker compose -f deploy/compose/one-server.yaml run --rm maille speech install
+#   docker compose -f deploy/compose/one-server.yaml restart maille
+# To use whisper.cpp instead, set COMPOSE_PROFILES=subtitles and SPEECH_URL=http://127.0.0.1:8080/v1.
 name: maille-server
 
 services:
@@ -21,7 +24,7 @@ services:
       MAILLE_REGION: "${REGION:-}"
       MAILLE_TRANSCRIBE_URL: "${SPEECH_URL:-}"
       MAILLE_RECORD_DIR: /var/lib/maille/recordings
-    # The volume holds the server's identity, certificates, state and recordings.
+    # The volume holds the server's identity, certificates, state, recordings and speech engine.
     volumes: ["data:/var/lib/maille"]
     restart: unless-stopped
     # drain_s (25 s) plus 30 s to shut down

@@ -14,6 +14,7 @@ description: |-
 
   ffmpeg is required for composite recordings and for transcoding ingress streams.
   The Noto fonts let recordings show names in all scripts, and emoji.
+  Python 3.11 or later runs the optional speech engine for subtitles.
 contents:
   - {src: maille, dst: /usr/bin/maille}
   - {src: maille.service, dst: /usr/lib/systemd/system/maille.service}
@@ -33,7 +34,7 @@ rpm:
 overrides:
   deb:
     depends: [passwd]
-    recommends: [ca-certificates, ffmpeg, fonts-noto-core, fonts-noto-cjk, fonts-noto-color-emoji]
+    recommends: [ca-certificates, ffmpeg, fonts-noto-core, fonts-noto-cjk, fonts-noto-color-emoji, python3]
   rpm: # paths, because the packages' names differ between distributions
     depends: [/bin/sh, /usr/sbin/useradd]
-    recommends: [ca-certificates, /usr/bin/ffmpeg]
+    recommends: [ca-certificates, /usr/bin/ffmpeg, /usr/bin/python3]

@@ -7,6 +7,7 @@ serviceAccount: {create: true, annotations: {example.org/role: recordings}}
 service: {type: LoadBalancer, annotations: {example.org/pool: public}}
 ingress: {enabled: true, className: nginx, host: paris.example.org, tlsSecret: paris-tls, annotations: {example.org/timeout: "60"}}
 storage: {whenScaled: Delete}
+speech: {enabled: true, from: /prompts/speech}
 priorityClassName: media
 podAnnotations: {example.org/owner: video}
 affinity: {nodeAffinity: {}}

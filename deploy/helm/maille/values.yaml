@@ -71,6 +71,14 @@ storage:
   # Delete removes the volume of a node that is scaled in, with its local recordings. The default keeps it.
   whenScaled: ""
 
+# The speech engine for subtitles. An init container installs it on each pod's volume, which takes minutes at the first
+# start and when a new image changes the engine. If that fails, the node still starts. Add the engine's memory to
+# resources; see docs/subtitles.md.
+speech:
+  enabled: false
+  # On a closed network: where extraVolumeMounts has the result of `maille speech download DIRECTORY`.
+  from: ""
+
 resources:
   requests: {cpu: "2", memory: 1Gi}
 

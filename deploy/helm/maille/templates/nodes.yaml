@@ -26,6 +26,7 @@
 {{- if and (eq .name "MAILLE_REGION") (eq (get . "value") "paris") }}{{ $paris = true }}{{ end }}
 {{- end }}{{ end }}
 {{- end }}
+{{- $speechDir := and (.Values.speech).enabled "/var/lib/maille/speech" }}
 {{- $low := false }}
 {{- range list $tcp $udp }}{{ range . }}
 {{- if and . (lt (int .) 1024) }}{{ $low = true }}{{ end }}
@@ -77,6 +78,31 @@ spec:
         runAsGroup: 7880
         fsGroup: 7880
         seccompProfile: {type: RuntimeDefault}
+{{- if $speechDir }}
+      initContainers:
+        - name: speech
+          image: {{ .Values.image }}
+          # Meetings must not depend on a download, so a failure does not stop the pod.
+          command: [sh, -c, '"$0" "$@" || echo "The node starts anyway. Restart the pod to retry."', maille]
+          args: [speech, install, --dir, {{ $speechDir }}{{ with .Values.speech.from }}, --from, {{ quote . }}{{ end }}]
+{{- with .Values.extraEnv }}
+          env: {{ toJson . }}
+{{- end }}
+{{- with .Values.extraEnvFrom }}
+          envFrom: {{ toJson . }}
+{{- end }}
+          resources: {{ toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/maille}
+            - {name: tmp, mountPath: /tmp}
+{{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+{{- end }}
+{{- end }}
       containers:
         - name: maille
           image: {{ .Values.image }}
@@ -89,6 +115,9 @@ spec:
             - {name: MAILLE_CERTS_DIR, value: /etc/maille/certs}
 {{- if and $paris (not (or $config.region .Values.credentialSecret)) }}
             - {name: MAILLE_REGION, value: paris}
+{{- end }}
+{{- with $speechDir }}
+            - {name: MAILLE_TRANSCRIBE_ENGINE_DIR, value: {{ . }}}
 {{- end }}
 {{- with $metrics }}
             - {name: MAILLE_METRICS, value: "[$(HOST_IP)]:{{ . }}"}
