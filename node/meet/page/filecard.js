@@ -52,18 +52,18 @@ export class FileCard {
       kind === "recording" && item.formats?.length && formatSize(item.formats[0].size),
       item.expires && t("keptUntil", { date: formatDate(item.expires) }),
     ];
-    const content = state !== "ready"
-      ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
-      : kind === "recording" ? this.#player() : this.#document(editions, expanded);
     if (kind === "minutes" && (state === "processing" || editions.rewrite === "processing")) {
       this.progress = new MinutesProgress(item.id);
     }
+    const content = state !== "ready"
+      ? element("p", { className: state === "failed" || state === "missing" ? "alert" : "alert calm" }, t(retryable ? "minutesFailed" : `state_${state}`))
+      : kind === "recording" ? this.#player() : this.#document(editions, expanded);
     const zone = new URLSearchParams({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
     const exported = shown.export ? [{ format: "odt", url: `${shown.export}?${zone}` }] : [];
     const formats = [...exported, ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
-      content, this.progress?.root, this.#feedback.root,
+      content, state !== "ready" && this.progress?.root, this.#feedback.root,
       item.deletable && item.version && editions.rewrite !== "processing" && this.#review(editions, route, refresh),
       box("row",
         ...formats.map((format) => this.#downloadButton(name, format)),
@@ -175,7 +175,7 @@ export class FileCard {
   #document({ original, shown, status, outdated, rewrite }, open) {
     const minutes = original.kind === "minutes";
     const note = rewrite === "processing" ? "rewriting" : outdated ? "approvalOutdated" : `status_${status}`;
-    return box("stack tight", element("p", { className: "alert calm" }, t(note)),
+    return box("stack tight", element("p", { className: "alert calm" }, t(note)), this.progress?.root,
       rewrite === "failed" && element("p", { className: "alert" }, t("rewriteFailed")),
       this.#reader(shown, t(minutes ? "readMinutes" : "readTranscript"), open),
       shown !== original && this.#reader(original, t("readOriginal"), false));

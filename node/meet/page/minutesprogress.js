@@ -28,7 +28,7 @@ export class MinutesProgress {
   /** @param {string} id of the original minutes */
   constructor(id) {
     this.#id = id;
-    this.#bar.style.width = "100%";
+    Object.assign(this.#bar.style, { width: "100%", accentColor: "var(--accent)" });
   }
 
   /** @param {(Item & {progress?: Progress})[]} items all of the meeting */
