@@ -28,7 +28,7 @@ var variants = map[string]map[string]string{
 }
 
 var (
-	typography   = strings.NewReplacer("’", "'", "œ", "oe", "ß", "ss")
+	typography   = strings.NewReplacer("’", "'", "œ", "oe", "ß", "ss", "et cetera", "etc", "etcetera", "etc")
 	contractions = strings.NewReplacer("can't", "can not", "cannot", "can not", "won't", "will not", "n't", " not",
 		"'m", " am", "'re", " are", "'ll", " will", "'ve", " have", "gonna", "going to", "wanna", "want to")
 	// Transcribers end a truncated word with a hyphen.

@@ -15,7 +15,7 @@ func TestWordsIgnoreHowSpeechIsWritten(t *testing.T) {
 		{"fr", "quatre-vingts deux cents", "quatre vingt deux cent"},
 		{"fr", "en 1989, 138 ou 200 000", "en mille neuf cent quatre vingt neuf cent trente huit ou deux cent mille"},
 		{"fr", "1er 5e 9ème 11e 20e 3 enfants", "premier cinquième neuvième onzième vingtième trois enfants"},
-		{"fr", "10% de 0", "dix pour cent de zéro"},
+		{"fr", "10% de 0, et cetera", "dix pour cent de zéro etc"},
 		{"en", "Uh, Mr. Scott, I didn't; I'm okay", "mister scott i did not i am ok"},
 		{"en", "1867, 2,300, 93, 0", "eighteen sixty seven two thousand three hundred ninety three zero"},
 		{"de", "Äh, die Straße 12", "die strasse 12"},
