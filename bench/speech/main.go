@@ -35,8 +35,8 @@ func main() {
 		"a directory of NAME.wav, .flac or .mp3, with transcripts in NAME.txt or speakers in meetings.rttm")
 	flag.StringVar(&o.words, "words", "", "a recording with a single English word every 1.5 s; a .txt file beside it is the reference text")
 	flag.StringVar(&o.conversation, "conversation", "", "a recorded conversation in English; a .txt file beside it is the reference text")
-	flag.StringVar(&o.only, "only", "", "with -engine: subtitles (the default), speakers or answers; "+
-		"with -speech: page, or script with -chat")
+	flag.StringVar(&o.only, "only", "",
+		"with -engine: subtitles (the default), speakers or answers; with -speech: page")
 	flag.StringVar(&o.engine, "engine", "", "measure the engine that maille speech install put in this `directory`")
 	flag.StringVar(&o.language, "language", "",
 		"with -engine: the recordings' language (default fr for subtitles, or en)")
@@ -78,10 +78,8 @@ func run(o options) error {
 	switch {
 	case o.only == "page":
 		return r.fromPage(ctx, o)
-	case o.only == "script" && o.chat != "":
-		return scriptedMinutes(ctx)
 	case o.only != "":
-		return errors.New("-only must be page, or script with -chat")
+		return errors.New("with -speech, -only must be page")
 	case o.chat != "":
 		return r.minutes(ctx)
 	}
