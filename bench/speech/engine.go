@@ -49,9 +49,9 @@ func measureEngine(ctx context.Context, o options) (err error) {
 		// A run that failed, for example with an error in a node's log, may still have results.
 		playErr = playMeetings(ctx, o, meetings)
 	}
-	meetings, err := loadMeetings(o.out)
-	if err != nil {
-		return errors.Join(playErr, err)
+	meetings, loadErr := loadMeetings(o.out)
+	if len(meetings) == 0 {
+		return errors.Join(playErr, loadErr)
 	}
 	for _, m := range meetings {
 		if err := m.writeTexts(); err != nil {
@@ -59,7 +59,7 @@ func measureEngine(ctx context.Context, o options) (err error) {
 		}
 	}
 	defer fmt.Printf("\nThe subtitles and transcripts are in %s\n", o.out)
-	return errors.Join(playErr, kind.report(o, meetings))
+	return errors.Join(playErr, loadErr, kind.report(o, meetings))
 }
 
 // prepareMeetings replaces the meetings of an earlier run. It returns the longest first, so that concurrent ones end
@@ -101,19 +101,19 @@ func meetingDirs(out string) (dirs []string) {
 	return dirs
 }
 
-// loadMeetings returns at least one meeting.
+// loadMeetings returns the meetings that are complete, and an error unless all are and there is at least one.
 func loadMeetings(out string) (meetings []*meeting, err error) {
 	for _, dir := range meetingDirs(out) {
-		m, err := loadMeeting(dir)
-		if err != nil {
-			return nil, err
+		m, loadErr := loadMeeting(dir)
+		if loadErr == nil {
+			meetings = append(meetings, m)
 		}
-		meetings = append(meetings, m)
+		err = errors.Join(err, loadErr)
 	}
-	if len(meetings) == 0 {
+	if len(meetings) == 0 && err == nil {
 		return nil, fmt.Errorf("%s holds no run", out)
 	}
-	return meetings, nil
+	return meetings, err
 }
 
 // selects reports whether -select includes a recording.
