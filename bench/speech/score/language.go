@@ -14,7 +14,7 @@ var markers = map[string][]string{
 		because there there's then than at if just like know think well yeah yes thank about people very some our his`),
 	"fr": strings.Fields(`le les et est une un je il elle nous vous ils que qui pas dans avec sur mais donc ça
 		c'est j'ai ce cette oui ouais voilà alors parce très aussi être fait tout au`),
-	"de": strings.Fields(`der das und ist nicht ich sie wir ein eine einen mit auf für von zu auch aber dass haben habe
+	"de": strings.Fields(`der das und ist nicht ich sie wir ein eine einen mit auf für zu auch aber dass haben habe
 		wird sind nein noch oder wenn`),
 	"es": strings.Fields(`el los las una pero por porque para muy está esto como sí gracias`),
 	"it": strings.Fields(`che della sono questo perché anche più gli è grazie`),

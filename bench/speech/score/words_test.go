@@ -34,6 +34,7 @@ func TestForeign(t *testing.T) {
 		{"fr", "On a vu, car il me l'a dit, son ton dans le but de l'an", nil, nil},
 		{"fr", "Moi, I chant the view, I dance la vie", []string{"moi [ i chant the view i ] dance la vie"}, nil},
 		{"fr", "Yeah, il a dit que ça va bien, well", nil, []string{"[ yeah ] il a dit", "ça va bien [ well ]"}},
+		{"fr", "Madame von der Leyen", nil, []string{"madame von [ der ] leyen"}},
 		{"fr", "Да.", []string{"[ да ]"}, nil},
 		{"de", "Was ist in die Stadt, so an dem Tag", nil, nil},
 		{"en", "We said c'est la vie et", []string{"we said [ c'est la vie et ]"}, nil},
