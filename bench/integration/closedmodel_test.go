@@ -75,7 +75,8 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 	case among("~/state ~/hand ~/subtitles ~/chat"):
 		return member
 	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
-		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/recording/start ~/recording/stop`):
+		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone
+		~/recording/start ~/recording/stop`):
 		return k.hosts() || member && k.holder.cohost
 	case slices.Contains([]string{"DELETE ~", "POST ~/organisers", "POST ~/owner"}, method+" "+path):
 		return false // only the owner

@@ -9,6 +9,7 @@ import (
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
+	"maille/node/transcribe"
 	meetpb "maille/proto/meet"
 )
 
@@ -45,9 +46,13 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 		s.noteUser(c, u)
 	}
 	speech := s.api.Deps.Config.Transcribe
+	var abilities transcribe.Abilities
+	if speech.Enabled() {
+		abilities = s.opts.Transcriber.Abilities()
+	}
 	return map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": speech.Enabled(), "minutes": speech.Minutes.Enabled(),
-		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand),
+		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
 	}, nil
 }
 

@@ -20,11 +20,21 @@ const RoomMicrophoneAttribute = "maille.room_microphone"
 
 var languageCode = regexp.MustCompile(`^[a-z]{0,3}$`)
 
-// setsOnlyLanguage reports whether an update is allowed in a transcribed room even without canUpdateOwnMetadata.
-// SDKs send the current name and metadata with every update.
+func isSpeechAttribute(key, value string) bool {
+	switch key {
+	case SpokenLanguageAttribute, PageLanguageAttribute:
+		return languageCode.MatchString(value)
+	case RoomMicrophoneAttribute:
+		return value == "true" || value == ""
+	}
+	return false
+}
+
+// setsOnlyLanguage reports whether an update only describes the participant's speech, which a transcribed room allows
+// even without canUpdateOwnMetadata. SDKs send the current name and metadata with every update.
 func setsOnlyLanguage(u *livekit.UpdateParticipantMetadata, now *livekit.ParticipantInfo) bool {
 	for key, value := range u.Attributes {
-		if key != SpokenLanguageAttribute && key != PageLanguageAttribute || !languageCode.MatchString(value) {
+		if !isSpeechAttribute(key, value) {
 			return false
 		}
 	}

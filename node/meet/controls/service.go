@@ -65,4 +65,5 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /end", s.end)
 	s.api.Meeting("POST /subtitles", s.startSubtitles)
 	s.api.Meeting("POST /transcription", s.setTranscription)
+	s.api.Meeting("POST /room-microphone", s.markRoomMicrophone)
 }

@@ -8,7 +8,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/meet/webapi"
+	"maille/node/room"
 	"maille/node/transcribe"
+	"maille/proto/livekit"
 )
 
 // startSubtitles is open to every participant, because subtitles are an accessibility aid and store nothing.
@@ -33,6 +35,26 @@ func (s *Service) setTranscription(c *webapi.Call) (any, error) {
 		c.Setting = "stored"
 	}
 	return nil, transcriptionError(s.opts.Transcriber.Set(c.Ctx, c.Room, o))
+}
+
+// markRoomMicrophone stores no decision, because the mark describes a device and a decision applies to a person.
+// Refreshed tokens carry the attribute through a reconnect, and the participant's page restores it after a reload.
+func (s *Service) markRoomMicrophone(c *webapi.Call) (any, error) {
+	identity, on, err := c.Toggle()
+	if err != nil {
+		return nil, err
+	}
+	if identity == "" {
+		return nil, webapi.Invalid("an identity is required")
+	}
+	value := ""
+	if on {
+		value = "true"
+	}
+	_, err = s.opts.Rooms.Call(c.Ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
+		Room: c.Room, Identity: identity, Attributes: map[string]string{room.RoomMicrophoneAttribute: value},
+	})
+	return nil, err
 }
 
 func transcriptionError(err error) error {

@@ -75,6 +75,7 @@ var rules = map[string]Audience{
 	"POST ~/chat/delete":     Moderators,
 	"POST ~/chat/history":    Moderators,
 	"POST ~/transcription":   Moderators,
+	"POST ~/room-microphone": Moderators,
 	"POST ~/recording/start": Moderators,
 	"POST ~/recording/stop":  Moderators,
 
