@@ -1,8 +1,10 @@
 package recordings
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"net/http"
 	"strconv"
 
@@ -69,20 +71,42 @@ func (s *Routes) revise(c *webapi.Call, version string, e files.Edition, change 
 	return fileFailure(err)
 }
 
+// segmentEdits is a JSON array of corrections, or an object with a revision. A revision has no field of its own in the
+// request, because a node of a release without revisions would ignore it and report success. Such a node cannot decode
+// the object, and responds with the code "invalid".
+type segmentEdits struct {
+	corrections []transcript.Correction
+	revision    *transcript.Revision
+}
+
+func (e *segmentEdits) UnmarshalJSON(data []byte) error {
+	if !bytes.HasPrefix(data, []byte("{")) {
+		return json.Unmarshal(data, &e.corrections)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.DisallowUnknownFields() // a later release's revision must not be applied in part either
+	return decoder.Decode(&e.revision)
+}
+
 func (s *Routes) edit(c *webapi.Call) (any, error) {
 	var q struct {
 		Version  string
-		Segments []transcript.Correction
+		Segments segmentEdits
 		minutes.Correction
 	}
 	if err := c.Decode(&q); err != nil {
 		return nil, err
 	}
 	return nil, s.revise(c, q.Version, files.Edited, func(t text) (err error) {
-		if t.minutes != nil {
+		switch {
+		case t.minutes != nil:
 			err = t.minutes.Correct(q.Correction)
-		} else {
-			err = t.transcript.Correct(q.Segments)
+		case q.Segments.revision != nil:
+			if err := t.transcript.Revise(*q.Segments.revision); err != nil {
+				return webapi.Fail(http.StatusBadRequest, "invalid_revision", err.Error())
+			}
+		default:
+			err = t.transcript.Correct(q.Segments.corrections)
 		}
 		if err != nil {
 			return webapi.Invalid("%v", err)
