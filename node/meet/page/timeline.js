@@ -51,6 +51,21 @@ export const callKey = (group) => (group.find(({ kind }) => kind === "recording"
 /** @param {Segment} segment */
 export const speakerOf = ({ name, speaker }) => (speaker ? `${name} (${speaker})` : name);
 
+/**
+ * Finds the recording that contains most of a passage. A failover can split a call into several.
+ * @param {Transcript} transcript
+ * @param {{start: number, end: number}} passage
+ * @param {Item[]} recordings
+ * @returns {{recording: Item, start: number, end: number} | undefined} seconds into the recording
+ */
+export function locate(transcript, passage, recordings) {
+  return recordings.map((recording) => {
+    const offset = (Date.parse(transcript.started) - Date.parse(recording.started)) / 1000;
+    const start = Math.max(0, passage.start + offset), end = Math.min(recording.duration_s ?? 0, passage.end + offset);
+    return { recording, start, end };
+  }).filter(({ start, end }) => start < end).sort((a, b) => (b.end - b.start) - (a.end - a.start))[0];
+}
+
 // The same limits as in the WebVTT file, which is only aligned with one recording.
 const CUE_LINE = /\S.{0,41}(?= [^?!:;»]|$)|\S.{41}/gu;
 const MAX_CUE_SECONDS = 7;
