@@ -44,6 +44,48 @@ async function subtitles(ctx) {
   await page.screenshot({ path: path.join(dir, "subtitles.png") });
 }
 
+/** Waits until the checkbox and the participant list, which shows the node's attribute, both have a state. */
+async function expectMark(page, marked) {
+  await page.waitForSelector(`#room-microphone${marked ? ":checked" : ":not(:checked)"}`, { state: "attached" });
+  if (!await page.isVisible("#people")) await page.click("#people-toggle");
+  await until(`the microphone is ${marked ? "" : "not "}marked`, 10, async () =>
+    (await page.textContent("#people-list .mark")).includes("Micro partagé") === marked);
+  assert(await page.isChecked("#room-microphone") === marked, "the checkbox differs from the participant list");
+}
+
+async function rejoin(page) {
+  await page.reload();
+  await page.click("#go");
+  await page.waitForSelector("#room-microphone-field:not([hidden])", { state: "attached" });
+}
+
+async function abilities({ page, dir }) {
+  const { speech } = await page.evaluate(async () => (await fetch("/m/api/session")).json());
+  assert(speech.room_microphones && speech.languages?.includes("fr"), `the engine can do ${JSON.stringify(speech)}`);
+  for (const menu of ["#own-language", "#spoken-language"]) {
+    const codes = await page.$$eval(`${menu} option`, (options) => options.map(({ value }) => value));
+    const complete = codes.toSorted().join() === ["", ...speech.languages].sort().join();
+    assert(complete && codes[1] === "fr", `${menu} offers ${codes}`);
+  }
+  for (const control of ["#more", "#transcript-toggle"]) await page.click(control);
+  await page.check("#room-microphone");
+  await page.screenshot({ path: path.join(dir, "room-microphone.png") });
+  await expectMark(page, true);
+
+  await page.evaluate(() => localStorage.setItem("maille.spoken-language", "zh"));
+  await rejoin(page);
+  assert(await page.$eval("#own-language", (menu) => menu.selectedIndex) === 0, "Chinese has not become automatic");
+  await expectMark(page, true);
+
+  // The host's order goes through the meeting service, and overrides the choice that the browser remembers.
+  await page.click("#people-list button[aria-expanded]");
+  await page.screenshot({ path: path.join(dir, "participant-menu.png") });
+  await page.click("#people-list .actions button:has-text('micro individuel')");
+  await expectMark(page, false);
+  await rejoin(page);
+  await expectMark(page, false);
+}
+
 async function exported({ page, dir }) {
   for (const control of ["#host-toggle", "#end", "#confirm-yes", "#open-recordings",
     ".edit"]) await page.click(control);
@@ -63,5 +105,6 @@ async function exported({ page, dir }) {
 
 export default [
   { name: "the installed engine subtitles French speech", seconds: 90, vital: true, run: subtitles },
+  { name: "the page offers the engine's languages, and marks a room's microphone", seconds: 60, run: abilities },
   { name: "the host corrects the transcript, and LibreOffice opens its export", seconds: 60, run: exported },
 ];

@@ -7,6 +7,7 @@
  * @property {{name: string, email: string} | null} user
  * @property {boolean} may_create
  * @property {boolean} subtitles whether a speech server is configured
+ * @property {{languages?: string[], room_microphones?: boolean}} [speech] what that server can do, if it is known
  * @property {boolean} minutes whether a language model is configured
  * @property {boolean} [unverified] the rules need an address that the provider has not verified
  * @property {import("./brand.js").Brand} [brand]

@@ -25,7 +25,7 @@ export class HostPanel {
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
   #minutes = this.#switch("minutes-on", (minutes) => this.#transcribe({ transcript: true, minutes }));
-  #language = element("select", { id: "spoken-language" }, ...languageOptions());
+  #language = element("select", { id: "spoken-language" });
 
   /**
    * @param {import("./api.js").Session} session
@@ -33,6 +33,7 @@ export class HostPanel {
    */
   constructor(session, command) {
     this.#command = command;
+    this.#language.append(...languageOptions(session.speech?.languages));
     this.#onChange(this.#language, () => this.#subtitles.checked && this.#transcribe({}));
     this.#onChange(this.#chatMode, () => this.#command("/chat/mode", { mode: this.#chatMode.value }));
     const title = heading("h2", t("hostControls"));

@@ -4,6 +4,7 @@ import { chime, cue } from "/assets/cues.js";
 import { byId, fold } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
+import { hasRoomMicrophone } from "/assets/roommicrophone.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
 import { reachable } from "/assets/toolbar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
@@ -40,6 +41,7 @@ export class InCall {
   #removals;
   #moderation;
   #interruption;
+  #speech;
   /** @type {State} */
   #state;
   /** Counts state requests, so that a late response cannot undo a newer one. */
@@ -54,6 +56,7 @@ export class InCall {
   constructor({ client, meeting, session, signal }, call) {
     this.#client = client;
     this.#call = call;
+    this.#speech = session.speech;
     this.#role = call.session.self.role;
     this.#state = { meeting, locked: false, screen_share: true, waiting: [] };
 
@@ -144,13 +147,19 @@ export class InCall {
    */
   actions(person) {
     const { identity, name, role } = person;
-    if (!this.#role || identity === this.#call.session.self.identity) return [];
+    const { self, transcription } = this.#call.session;
+    if (!this.#role) return [];
     /** @type {{label: string, run: () => Promise<void>, danger?: boolean}[]} */
     const actions = [];
     /** @type {(label: string, route: string, on?: boolean) => unknown} */
     const offer = (label, route, on) => actions.push({ label: t(label), run: () => this.#send(route, { identity, on }, t(`${label}Done`, { name })) });
-    if (!microphoneOff(person)) offer("muteOne", "/mute");
-    if (person.hand) offer("lowerOne", "/lower");
+    const other = identity !== self.identity, shared = hasRoomMicrophone(person);
+    if (other && !microphoneOff(person)) offer("muteOne", "/mute");
+    if (other && person.hand) offer("lowerOne", "/lower");
+    const running = transcription.state !== "stopped";
+    const separates = running ? transcription.roomMicrophones : this.#speech?.room_microphones;
+    if (separates) offer(shared ? "unmarkShared" : "markShared", "/room-microphone", !shared);
+    if (!other) return actions;
     const hasFloor = mayPublish(person, Source.MICROPHONE);
     if (!role && this.#state.webinar) offer(hasFloor ? "takeFloor" : "giveFloor", "/floor", !hasFloor);
     if (!role && !person.phone && hasFloor) {

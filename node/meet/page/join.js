@@ -135,7 +135,9 @@ async function admit(context, name) {
     const answer = await client.post("/join", body);
     const token = answer.token ?? await wait(context, body, waitingReason(answer));
     if (token && !answer.token) cue("admitted", lobby.controller);
-    return token && !signal.aborted ? { token, title: titleOf(meeting), invitation: invitationURL(meeting), renew: () => readmit(context, body) } : null;
+    if (!token || signal.aborted) return null;
+    const renew = () => readmit(context, body);
+    return { token, room: meeting.id, title: titleOf(meeting), invitation: invitationURL(meeting), renew };
   } catch (err) {
     if (signal.aborted) return null;
     if (!isRefusal(err)) throw err;

@@ -12,6 +12,7 @@ import { Session } from "./session.js";
 /**
  * @typedef {object} Admission
  * @property {string} token
+ * @property {string} [room] identifies the meeting, if the form does not
  * @property {string} [title] defaults to the room name
  * @property {string} [invitation] a link with which others can join; without one, the page offers none
  * @property {import("./browser/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage

@@ -18,6 +18,7 @@ import { ParticipantList } from "./participants.js";
 import { permissionChanges } from "./permissions.js";
 import { mayPublish, pictures } from "./roster.js";
 import { PrivacyNotices, notices } from "./privacy.js";
+import { RoomMicrophoneField } from "./roommicrophonefield.js";
 import { SpokenLanguage } from "./spokenlanguage.js";
 import { Subtitles } from "./subtitles.js";
 import { marks, place } from "./names.js";
@@ -60,6 +61,7 @@ export class Meeting {
     this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
     this.subtitles = new Subtitles(signal);
     this.spokenLanguage = new SpokenLanguage(() => this.draw(), signal);
+    this.roomMicrophone = new RoomMicrophoneField(admission.room || room, this);
     this.privacy = new PrivacyNotices(signal);
     this.mutedSpeech = new MutedSpeech(() => this.notice(t("mutedHint"), true));
     this.demo = "console" in document.documentElement.dataset ? new Demo(room, signal) : null;
@@ -304,6 +306,7 @@ export class Meeting {
       this.drawProblems();
       this.privacy.draw(notices(recording, transcription));
       this.spokenLanguage.announce(this.session);
+      this.roomMicrophone.draw(this.session);
       this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
       this.participants.draw(roster.list(), roster.me, roster.count);
       if (!$("people").hidden || this.grid.seating.page > 0) this.session.listAll();

@@ -4,6 +4,7 @@ import { drawAvatar } from "./avatar.js";
 import { byId, element, icon, setChildren } from "./dom.js";
 import { language, t } from "./i18n.js";
 import { caption, marks } from "./names.js";
+import { hasRoomMicrophone } from "./roommicrophone.js";
 import { microphoneOff } from "./roster.js";
 import { put } from "./tile.js";
 
@@ -119,7 +120,8 @@ class Row {
     const muted = microphoneOff(person);
     drawAvatar(this.#face, person.shortName);
     put(this.#name, caption(person.shortName, false, mine));
-    put(this.#marks, marks(person));
+    const shared = hasRoomMicrophone(person) && t("markRoomMicrophone");
+    put(this.#marks, [marks(person), shared].filter(Boolean).join(" · "));
     put(this.#state, [person.hand && t("handRaised"), muted && t("micOff")].filter(Boolean).map((text) => `, ${text}`).join(""));
     this.#hand.hidden = !person.hand;
     this.#muted.hidden = !muted;

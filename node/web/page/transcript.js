@@ -2,7 +2,8 @@
 // Reads the node's transcription packets, and joins their segments into paragraphs. It does not change the page.
 
 const STATUS_TOPIC = "maille.transcription";
-const STATUS_SIZE_LIMIT = 1024; // bytes; the node sends about 80
+const STATUS_SIZE_LIMIT = 1024; // bytes; the node sends about 80, and 5 for each language
+const LANGUAGE_CODE = /^[a-z]{2,3}$/; // Intl throws for a malformed one
 const SEGMENT_LENGTH_LIMIT = 2000; // characters; 30 s of speech has about 500
 const PARAGRAPH_LENGTH = 400; // characters after which a speaker's next segment starts a paragraph
 const PARAGRAPH_LIMIT = 2000; // more than three hours of conversation
@@ -10,7 +11,16 @@ const OPEN_PARAGRAPH_LIMIT = 20; // the latest paragraphs, whose segments an age
 const PARAGRAPH_PAUSE = 8000; // ms without text that end a paragraph
 
 /**
- * @typedef {{state: "running" | "slow" | "down" | "stopped", transcript: boolean, minutes: boolean, language?: string}} Status
+ * @typedef {object} Status
+ * @property {"running" | "slow" | "down" | "stopped"} state
+ * @property {boolean} transcript
+ * @property {boolean} minutes
+ * @property {string} [language]
+ * @property {string[]} [languages] those of the speech server, if they are known
+ * @property {boolean} [roomMicrophones] it separates the speakers of a shared microphone
+ */
+
+/**
  * @typedef {{id: string, text: string, language: string}} Segment
  * @typedef {object} Paragraph
  * @property {string} identity
@@ -34,10 +44,15 @@ export const STOPPED = { state: "stopped", transcript: false, minutes: false };
 export function readStatus({ participantIdentity, user }) {
   if (participantIdentity || user?.topic !== STATUS_TOPIC || user.payload.length > STATUS_SIZE_LIMIT) return null;
   try {
-    const { state, transcript, minutes, language } = JSON.parse(new TextDecoder().decode(user.payload));
+    const notice = JSON.parse(new TextDecoder().decode(user.payload)), { state, languages } = notice;
     if (state === "stopped") return STOPPED;
     // A state from a later release must still show the notice.
-    return { state: state === "slow" || state === "down" ? state : "running", transcript: Boolean(transcript), minutes: Boolean(minutes), language };
+    return {
+      state: state === "slow" || state === "down" ? state : "running",
+      transcript: Boolean(notice.transcript), minutes: Boolean(notice.minutes), language: notice.language,
+      languages: Array.isArray(languages) ? languages.filter((code) => LANGUAGE_CODE.test(code)) : undefined,
+      roomMicrophones: Boolean(notice.room_microphones),
+    };
   } catch {
     return null;
   }
