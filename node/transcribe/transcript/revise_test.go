@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	_ "maille/bench/fixedseed"
 )
 
 // council has two voices at one microphone, a gap in their utterance, and a remote participant who interrupts.
