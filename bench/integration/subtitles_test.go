@@ -122,6 +122,24 @@ func TestStreamedSubtitlesAppearDuringSpeech(t *testing.T) {
 	})
 }
 
+func TestTranscriptKeepsWhatTheSubtitlesShowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startSpeechCluster(t, 10, nil, "paris")
+		const first, second = "The budget is approved.", "Who is next?"
+		c.server.hear(func(audio time.Duration) string {
+			if audio > 4500*time.Millisecond { // the model omits a sentence once it hears more
+				return second
+			}
+			return first + " Who"
+		})
+		ann := c.talker("paris", "ann")
+		dispatch := c.transcribe("paris", `{"transcript":true}`)
+		ann.talk(6 * time.Second)
+		c.stopTranscribing("paris", dispatch)
+		wantLines(t, "transcript", spokenLines(c.nextTranscript()), "ann: "+first+" "+second)
+	})
+}
+
 func TestSubtitleButtonNeedsRoomAdmin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startSpeechCluster(t, 3, nil, "paris")

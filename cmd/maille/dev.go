@@ -21,6 +21,7 @@ import (
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet"
+	"maille/node/transcribe"
 	"maille/node/transcribe/engine"
 )
 
@@ -116,12 +117,7 @@ func dev(ctx context.Context, out io.Writer, common config.Config, regions []str
 	defer os.RemoveAll(dir)
 	fmt.Fprintf(out, "maille dev: %d nodes, dev keys, on this machine only\n\n", len(regions))
 	useHugePages(uint64(common.Capacity.MemoryMB) << 20)
-	speech, err := startSpeech(common.Transcribe, log)
-	if err != nil {
-		return err
-	}
-	defer speech.close()
-	common.Transcribe = speech.configure(common.Transcribe, regions...)
+	common.Transcribe.EngineDir = engineDir(common.Transcribe)
 	run, cancel := context.WithCancel(ctx)
 	m := &devMesh{common: common, regions: regions, dir: dir, log: log}
 	defer m.close()
@@ -202,7 +198,7 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 		}
 		fmt.Fprintf(out, "  %s\n", hook)
 	}
-	if !cfg.Transcribe.Enabled() {
+	if !transcribe.Enabled(cfg.Transcribe) {
 		fmt.Fprintf(out, "\nSubtitles are off. To turn them on:  %s\n", engine.InstallCommand)
 	}
 	token, err := auth.Mint(auth.DevKey, cfg.APIKeys()[auth.DevKey], &auth.Claims{

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -50,15 +49,8 @@ if a check fails.`,
 			if err != nil {
 				return err
 			}
-			speech, err := startSpeech(cfg.Transcribe, slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil)))
-			if err != nil {
-				return err
-			}
-			defer speech.close()
-			cfg.Transcribe = speech.configure(cfg.Transcribe, cfg.Region)
-			machine := thisMachine(cmd.Context(), cfg)
-			machine.SpeechEngine = speech.engine != nil
-			findings := doctor.Examine(cmd.Context(), cfg, machine)
+			cfg.Transcribe.EngineDir = engineDir(cfg.Transcribe)
+			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg))
 			if h := cfg.HTTPS; usesService(file) {
 				if err := checkServiceCanRead(cmd.Context(), h.Cert, h.Key); err != nil {
 					findings = append(findings, doctor.Finding{Check: "certificate", Status: doctor.Failed, Text: err.Error()})

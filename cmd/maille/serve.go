@@ -106,14 +106,9 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(cont
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	speech, err := startSpeech(cfg.Transcribe, log)
-	if err != nil {
-		return err
-	}
-	defer speech.close()
-	cfg.Transcribe = speech.configure(cfg.Transcribe, cfg.Region)
+	cfg, load = withDefaultEngine(cfg, load)
 	o := node.Options{
-		Config: cfg, LoadConfig: speech.reloading(load, cfg.Region), Identity: id, Log: log,
+		Config: cfg, LoadConfig: load, Identity: id, Log: log,
 		LogLevel: level, Spans: spans, Context: ctx,
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 
 	"github.com/spf13/cobra"
 
@@ -23,10 +22,11 @@ func speechInstallCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "install",
 		Short: "Download and set up the speech engine on this machine",
-		Long: `Download a speech model and its engine (2.6 GB, each file pinned by its SHA-256), and convert them
-(750 MB). It needs Python 3.11 to 3.14, and neither Docker nor a GPU. Run it as root for a packaged
-server. From their next start, maille dev and maille serve run the engine, unless transcribe.url or
-transcribe.regions is set. To remove it, delete its directory.
+		Long: `Download the speech models and their runtime (4 GB, each file pinned by its SHA-256), and convert
+them (1.2 GB). It needs Python 3.11 to 3.14, and neither Docker nor a GPU. It first checks the CPU,
+the disk space and Python, and does nothing if the installation is up to date. Run it as root for a
+packaged server. From their next start, maille dev and maille serve run the engine, unless
+transcribe.url or transcribe.regions is set. To remove it, delete its directory.
 
 ` + engine.Licences,
 		Example: "  maille speech install\n  maille speech install --from /media/usb/speech    # on a closed network",
@@ -70,61 +70,23 @@ func speechDownloadCommand() *cobra.Command {
 	return cmd
 }
 
-// localSpeech is the speech engine of this process. The zero value stands for none.
-type localSpeech struct {
-	engine   *engine.Engine
-	url, key string
-}
-
-// startSpeech starts the engine if it is installed and no speech server is configured.
-func startSpeech(t config.Transcribe, log *slog.Logger) (s localSpeech, err error) {
-	dir := engine.Find(t.EngineDir)
-	if dir == "" && !t.Enabled() && (t.EngineDir != "" || t.Minutes.Enabled()) {
-		log.Warn("subtitles and minutes are off, because no speech engine is installed",
-			"dir", cmp.Or(t.EngineDir, engine.DefaultDir()), "fix", engine.InstallCommand)
-	}
-	if t.Enabled() || dir == "" {
-		return s, nil
-	}
-	s.engine = engine.Start(dir, log)
-	if s.url, s.key, err = s.engine.Listen(); err != nil {
-		s.close()
-		return localSpeech{}, fmt.Errorf("start the speech engine: %w", err)
-	}
-	return s, nil
-}
-
-// The engine works on one request at a time, and a second one keeps it busy.
-const engineConcurrency = 2
-
-// configure makes the engine the speech server of nodes in the given regions.
-func (s localSpeech) configure(t config.Transcribe, regions ...string) config.Transcribe {
-	if s.engine == nil || t.Enabled() {
-		return t
-	}
-	t.Key, t.Concurrency, t.Regions = s.key, cmp.Or(t.Concurrency, engineConcurrency), make(map[string]string)
-	for _, region := range regions {
-		t.Regions[region] = s.url
-	}
-	return t
-}
+// engineDir returns transcribe.engine_dir, or else the default directory if the engine is installed there. Only these
+// commands look there, so that a program that embeds a node does not start an engine by surprise.
+func engineDir(t config.Transcribe) string { return cmp.Or(t.EngineDir, engine.Find("")) }
 
 type loader = func(context.Context) (config.Config, error)
 
-// reloading applies configure to what load returns, so that a reload does not see a change. load may be nil.
-func (s localSpeech) reloading(load loader, region string) loader {
+// withDefaultEngine applies engineDir, also to what load returns, so that a reload does not see a change. load may be
+// nil.
+func withDefaultEngine(cfg config.Config, load loader) (config.Config, loader) {
+	found := engineDir(config.Transcribe{})
+	cfg.Transcribe.EngineDir = cmp.Or(cfg.Transcribe.EngineDir, found)
 	if load == nil {
-		return nil
+		return cfg, nil
 	}
-	return func(ctx context.Context) (config.Config, error) {
-		cfg, err := load(ctx)
-		cfg.Transcribe = s.configure(cfg.Transcribe, region)
-		return cfg, err
-	}
-}
-
-func (s localSpeech) close() {
-	if s.engine != nil {
-		s.engine.Close()
+	return cfg, func(ctx context.Context) (config.Config, error) {
+		next, err := load(ctx)
+		next.Transcribe.EngineDir = cmp.Or(next.Transcribe.EngineDir, found)
+		return next, err
 	}
 }

@@ -103,11 +103,13 @@ var transcribeFields = []Field{
 		Key: "transcribe.engine_dir", Example: "/opt/maille-speech",
 		ptr: func(c *Config) any { return &c.Transcribe.EngineDir },
 		Doc: "Directory of the engine from `maille speech install`, which runs if no speech server is\n" +
-			"set. Empty means that command's default directory.",
+			"set. Empty means that command's default directory, or no engine for an embedded node.",
 	},
 	{
 		Key: "transcribe.diarize", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.Diarize },
-		Doc: "Ask the speech server to label the speakers who share a microphone (diarized_json).\nThe node then keeps 2.5 s of each voice in memory until the transcription ends.",
+		Doc: "Label the speakers of every microphone in transcripts. Without it, the speech engine only\n" +
+			"does so for microphones that are marked as a room's. A speech server must support\n" +
+			"diarized_json, and the node keeps 2.5 s of each voice in memory until the transcription ends.",
 	},
 	{
 		Key: "transcribe.whole_utterances", Example: "true", ptr: func(c *Config) any { return &c.Transcribe.WholeUtterances },

@@ -145,7 +145,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 }
 
 func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
-	if !p.info.Permission.CanUpdateMetadata && p.room.transcribed() && setsOnlyLanguage(u, p.info) {
+	if !p.info.Permission.CanUpdateMetadata && p.room.transcribed() && onlyDescribesSpeech(u, p.info) {
 		u.Name, u.Metadata = "", "" // in the history, they would override a later token's
 	} else if !p.info.Permission.CanUpdateMetadata {
 		p.Answer(u, livekit.RequestResponse_NOT_ALLOWED, "the token does not grant canUpdateOwnMetadata")

@@ -30,9 +30,9 @@ func isSpeechAttribute(key, value string) bool {
 	return false
 }
 
-// setsOnlyLanguage reports whether an update only describes the participant's speech, which a transcribed room allows
+// onlyDescribesSpeech reports whether an update only sets the attributes above, which a transcribed room allows
 // even without canUpdateOwnMetadata. SDKs send the current name and metadata with every update.
-func setsOnlyLanguage(u *livekit.UpdateParticipantMetadata, now *livekit.ParticipantInfo) bool {
+func onlyDescribesSpeech(u *livekit.UpdateParticipantMetadata, now *livekit.ParticipantInfo) bool {
 	for key, value := range u.Attributes {
 		if !isSpeechAttribute(key, value) {
 			return false

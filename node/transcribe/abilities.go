@@ -9,4 +9,4 @@ type Abilities struct {
 }
 
 // Abilities returns the zero value for a server that the operator has configured.
-func (s *Service) Abilities() Abilities { return Abilities{} }
+func (s *Service) Abilities() Abilities { return s.abilities }

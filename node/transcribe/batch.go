@@ -21,7 +21,7 @@ func (q *queue) next(now time.Time) batch {
 	var best *utterance
 	busy := make(map[string]bool)
 	for _, u := range q.utterances {
-		blocked := 2*q.requests >= q.window()
+		blocked := q.hasBackground || 2*q.requests >= q.window()
 		if !u.late(now) || u.awaited(now) {
 			blocked = busy[u.track]
 			busy[u.track] = blocked || u.sending || !newest

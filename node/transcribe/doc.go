@@ -1,4 +1,5 @@
-// Package transcribe produces subtitles, transcripts and minutes with the operator's own speech and chat servers.
+// Package transcribe produces subtitles, transcripts and minutes with the installed speech engine (localengine.go), or
+// the operator's own speech and chat servers.
 //
 // # From speech to subtitle
 //
@@ -14,7 +15,8 @@
 // # From subtitle to transcript
 //
 //  1. Each utterance is added to the node's journal (package draft) when it starts, when it ends, and with its text. One
-//     that never gets text, for whatever reason, thereby becomes a marked gap.
+//     that never gets text, for whatever reason, thereby becomes a marked gap. The engine's text comes from a second
+//     pass (secondpass.go), with voice prints that package voiceprint turns into speakers when the files are written.
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.

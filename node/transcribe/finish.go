@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/transcribe/transcript"
+	"maille/node/transcribe/voiceprint"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )
@@ -109,7 +110,8 @@ func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
 // write merges the journal with any earlier revision of the files, and stores the result.
 func (r *replica) write(claim *transcribepb.Job) error {
 	s, h := r.service, claim.Header
-	recordings := s.recordingsOf(h)
+	recordings, utterances := s.recordingsOf(h), r.journal.Utterances()
+	truncated := r.journal.Full()
 	if claim.Revision > 0 {
 		stored, err := s.readTranscript(h)
 		if status.Code(err) == codes.NotFound { // what the host has deleted stays deleted
@@ -117,13 +119,14 @@ func (r *replica) write(claim *transcribepb.Job) error {
 		} else if err != nil {
 			return err
 		}
-		r.journal.Add(&transcribepb.Batch{Utterances: stored.Utterances()})
+		utterances = stored.Merge(utterances) // the stored voices keep their numbers
+		truncated = truncated || stored.Truncated
 		if stored.Recording != "" { // it may no longer be listed
 			recordings = []transcript.Recording{{ID: stored.Recording, Start: stored.Started}}
 		}
 	}
-	doc := transcript.New(h, r.journal.Utterances(), recordings)
-	doc.Truncated = r.journal.Full()
+	doc := transcript.New(h, voiceprint.Label(utterances), recordings)
+	doc.Truncated = truncated
 	// The JSON file comes last, because journals are removed once it contains them.
 	text := doc.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()
 	results, err := s.writeFiles(h, filespb.Kind_TRANSCRIPT, doc,

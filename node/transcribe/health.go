@@ -20,6 +20,7 @@ import (
 type notice struct {
 	State string `json:"state"`
 	Options
+	*Abilities    // of this node, so that notices can be compared
 	showRecording bool
 }
 

@@ -18,6 +18,9 @@ const (
 // pace learns from the duration of requests how to use a slow server. Some servers process one request at a time, and
 // utterances would grow old in their queue. Some take the same time for any length of audio, and others do not.
 type pace struct {
+	// allowance is how much longer than usual a healthy server takes. It never changes.
+	allowance time.Duration
+
 	withheld   int // of the concurrent requests that are allowed
 	changedAt  time.Time
 	baseline   time.Duration // of a request that waits for no other
@@ -29,6 +32,7 @@ type pace struct {
 // observe takes a request that has ended. alone means that no other was in progress when it was sent. others is how
 // many still are.
 func (p *pace) observe(took time.Duration, alone bool, others, concurrency int, now time.Time) {
+	took = max(0, took-p.allowance)
 	if alone || took < p.baseline {
 		p.baseline = took
 	}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
-	"maille/node/transcribe/asr"
 	"maille/relay/fault"
 )
 
 // A server that does not stream gets previews: requests for the part of an utterance that has been spoken so far. They only
-// feed subtitles, and only use spare capacity. The transcript gets the text of the whole utterance.
+// feed subtitles, and only use spare capacity. The transcript gets the text of the whole utterance, and any sentence
+// that only the subtitles have.
 
 const (
 	// The first preview is due at firstPreview of audio, so that a short answer takes one request.
@@ -20,7 +20,9 @@ const (
 )
 
 // spareTime is how long a server with spare capacity takes at most for this much audio.
-func spareTime(audio time.Duration) time.Duration { return max(slowRequest, audio/2) }
+func (p *pace) spareTime(audio time.Duration) time.Duration {
+	return p.allowance + max(slowRequest, audio/2)
+}
 
 // previewIsDue reports whether an utterance has grown enough for another preview.
 func previewIsDue(before, after time.Duration) bool {
@@ -35,7 +37,8 @@ func (q *queue) nextPreview(now time.Time) (best *utterance) {
 	busy := make(map[string]bool)
 	for _, u := range q.utterances {
 		working := u.lane.failures == 0 && now.Sub(u.lane.previewFailedAt) >= previewBackoff
-		due := u.previewDue && u.ended.IsZero() && !u.sending && !busy[u.track]
+		due := u.previewDue && u.ended.IsZero() && !u.sending && !busy[u.track] &&
+			now.Sub(u.previewedAt) >= q.previewSpacing
 		if working && due && (best == nil || u.previewedAt.Before(best.previewedAt)) {
 			best = u
 		}
@@ -69,15 +72,18 @@ func (r *recognizer) sendPreview(u *utterance) error {
 	if pcm == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(r.service.ctx, spareTime(length))
+	ctx, cancel := context.WithTimeout(r.service.ctx, r.queue.pace.spareTime(length))
 	defer cancel()
-	request := asr.Request{
-		Audio: asr.Whole(pcm), Language: u.speaker.language(u.language, length, time.Now()), Prompt: u.prompt,
-		Preview: true,
-	}
+	request := u.request(pcm, length)
+	request.Preview = true
 	r.service.metrics.previews.Add(length.Seconds())
 	result, err := r.client.Transcribe(ctx, request)
-	if err == nil {
+	switch {
+	case err != nil:
+	case result.Progress != nil:
+		u.progress = result.Progress
+		u.show(u.phrases.Commit(result.Text()), result.Language)
+	default:
 		u.show(u.phrases.Propose(result.Text()), result.Language)
 	}
 	return err

@@ -77,6 +77,9 @@ type ticket struct {
 	separate  bool // it has failed, and is not merged again
 	skipped   bool // see lane.skipped
 
+	subtitled  bool // it only waits for its second pass
+	background bool // see queue.nextBackground
+
 	previewDue  bool
 	previewedAt time.Time
 }
@@ -88,7 +91,7 @@ func (t *ticket) age(now time.Time) time.Duration {
 	return now.Sub(t.ended)
 }
 
-func (t *ticket) late(now time.Time) bool { return t.overtaken || t.age(now) >= lateAge }
+func (t *ticket) late(now time.Time) bool { return t.subtitled || t.overtaken || t.age(now) >= lateAge }
 
 // awaited reports whether the answer to a request in progress becomes a subtitle.
 func (t *ticket) awaited(now time.Time) bool { return t.sending && t.live && t.age(now) < staleAge }
@@ -104,6 +107,10 @@ type queue struct {
 	slowAt      time.Time // when a request last took its spareTime
 	answeredAt  time.Time // when a request last succeeded
 	pace        pace
+
+	previewSpacing time.Duration // the least time between the previews of an utterance
+	// hasBackground means that the server takes one further request, which does not delay the others.
+	hasBackground, backgroundBusy bool
 }
 
 func (q *queue) window() int { return q.concurrency - q.pace.withheld }
@@ -116,9 +123,13 @@ func (q *queue) begin(t *ticket, now time.Time) {
 
 func (q *queue) finish(t *ticket, now time.Time) {
 	t.sending = false
+	if t.background {
+		q.backgroundBusy = false
+		return
+	}
 	t.lane.requests--
 	q.requests--
-	if now.Sub(t.sentAt) >= spareTime(t.length) {
+	if now.Sub(t.sentAt) >= q.pace.spareTime(t.length) {
 		q.slowAt = now
 	}
 }
@@ -134,13 +145,17 @@ func (q *queue) done(b batch, err error, now time.Time) (retry bool) {
 	switch q.finish(first, now); {
 	case errors.Is(err, errCrosstalk): // says nothing about the server
 		err = nil
-	case err == nil:
+	case err == nil || errors.Is(err, errSecondPass):
 		first.lane.failures, first.lane.err, q.answeredAt = 0, nil, now
-		if !q.streaming { // which takes as long as the speech
+		if !q.streaming && !first.background { // which take as long as the speech, or as the other requests
 			q.pace.observe(now.Sub(first.sentAt), first.alone, q.requests, q.concurrency, now)
 		}
 	case first.attempts <= downFailures: // further failures may be due to this utterance alone
 		first.lane.failures, first.lane.err = first.lane.failures+1, err
+	}
+	if errors.Is(err, errSecondPass) {
+		first.subtitled, first.attempts = true, 0
+		return true
 	}
 	if err == nil || errors.Is(err, asr.ErrRejected) && len(b) == 1 {
 		q.utterances = slices.DeleteFunc(q.utterances, func(u *utterance) bool { return slices.Contains(b, u) })
@@ -157,7 +172,7 @@ func (q *queue) done(b batch, err error, now time.Time) (retry bool) {
 func (q *queue) expire(now time.Time) (expired []*utterance) {
 	q.utterances = slices.DeleteFunc(q.utterances, func(u *utterance) bool {
 		age, missed := u.age(now), u.late(now) && !u.awaited(now)
-		if missed && !u.skipped && !u.noisy {
+		if missed && !u.skipped && !u.noisy && !u.subtitled {
 			u.skipped, u.lane.skipped = true, true
 		}
 		if age >= slowAge && !missed {

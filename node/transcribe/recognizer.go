@@ -25,7 +25,7 @@ const (
 // recognizer sends this node's utterances to one speech server.
 type recognizer struct {
 	service *Service
-	name    string // the redacted URL
+	name    string // the redacted URL, or engineName
 	client  asr.Client
 	wake    chan struct{} // capacity 1
 
@@ -34,11 +34,17 @@ type recognizer struct {
 }
 
 func (s *Service) newRecognizer(url string) (*recognizer, error) {
+	if url == engineName {
+		return s.newEngineRecognizer(), nil
+	}
 	o := speechOptions(s.deps.Config, url)
 	o.Dial = s.dial
 	client, err := asr.New(o)
 	if err != nil {
 		return nil, err
+	}
+	if s.cfg.Diarize && client.Streaming() {
+		s.deps.Log.Warn("transcribe.diarize has no effect, because a streaming speech server does not label speakers")
 	}
 	return &recognizer{
 		service: s, name: redact.URL(url), client: client, wake: make(chan struct{}, 1),
@@ -122,6 +128,9 @@ func (r *recognizer) dispatch(now time.Time) bool {
 	for b := r.queue.next(now); b != nil; b = r.queue.next(now) {
 		r.service.unit.Go(&r.service.workers, func() { r.attempt(b) })
 	}
+	if b := r.queue.nextBackground(now); b != nil {
+		r.service.unit.Go(&r.service.workers, func() { r.attempt(b) })
+	}
 	for u := r.queue.nextPreview(now); u != nil; u = r.queue.nextPreview(now) {
 		r.service.unit.Go(&r.service.workers, func() { r.preview(u) })
 	}
@@ -129,6 +138,9 @@ func (r *recognizer) dispatch(now time.Time) bool {
 }
 
 func (r *recognizer) retire(u *utterance, outcome string) {
+	if u.subtitled && outcome != outcomeTranscribed { // the second pass has failed
+		u.record(transcribepb.Utterance_TRANSCRIBED, u.subtitles, nil)
+	}
 	r.service.metrics.utterances.WithLabelValues(outcome).Inc()
 	u.replica.release()
 }
@@ -138,11 +150,14 @@ func (r *recognizer) attempt(b batch) {
 	outcomes, err := slices.Repeat([]string{outcomeRejected}, len(b)), fault.ErrPanic // until transcribe returns
 	defer r.update(func() {
 		now := time.Now()
+		if errors.Is(err, errSecondPass) {
+			metrics.latency.Observe(b[0].age(now).Seconds())
+		}
 		if r.queue.done(b, err, now) {
 			return
 		}
 		for i, u := range b {
-			if outcomes[i] == outcomeTranscribed || outcomes[i] == outcomeLate {
+			if !u.subtitled && (outcomes[i] == outcomeTranscribed || outcomes[i] == outcomeLate) {
 				metrics.latency.Observe(u.age(now).Seconds())
 			}
 			r.retire(u, outcomes[i])
@@ -163,12 +178,25 @@ func (r *recognizer) attempt(b batch) {
 			u.record(transcribepb.Utterance_TRANSCRIBED, result, nil)
 			continue
 		}
+		if result.Progress != nil && u.stored {
+			u.progress, u.subtitles, err = result.Progress, result, errSecondPass
+			u.show(u.phrases.Commit(result.Text()), result.Language)
+			return
+		}
 		metrics.audio.Add(u.duration().Seconds())
-		outcomes[i] = outcomeLate
-		if u.show(u.phrases.Commit(result.Text()), result.Language) {
+		result, outcomes[i] = u.withShown(result), outcomeLate
+		if u.subtitled || u.show(u.phrases.Commit(result.Text()), result.Language) {
 			outcomes[i] = outcomeTranscribed
 		}
 		u.record(transcribepb.Utterance_TRANSCRIBED, result, r.identifyVoices(ctx, u, result))
+	}
+}
+
+// request asks for the text of audio that ends with this utterance, and contains speech of the given length.
+func (u *utterance) request(pcm []int16, length time.Duration) asr.Request {
+	return asr.Request{
+		Audio: asr.Whole(pcm), Prompt: u.prompt, Language: u.speaker.language(u.language, length, time.Now()),
+		Assumed: u.speaker.fixedLanguage(u.language) == "", Progress: u.progress, Background: u.background,
 	}
 }
 
@@ -191,15 +219,13 @@ func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]as
 		return nil, errCrosstalk
 	}
 	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())
-	language := last.speaker.language(last.language, length, time.Now())
-	result, err := r.client.Transcribe(ctx, asr.Request{
-		Audio: asr.Whole(joined.PCM), Language: language,
-		Prompt: last.prompt,
-	})
+	request := last.request(joined.PCM, length)
+	request.VoicePrints = last.stored && (last.shared || r.service.cfg.Diarize)
+	result, err := r.client.Transcribe(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	last.speaker.learn(result, language == "", length, time.Now())
+	last.speaker.learn(result, result.Language != languages.Code(request.Language), length, time.Now())
 	// Some servers do not say what they have detected, and the transcript needs a language for its headings.
 	result.Language = cmp.Or(result.Language, languages.Code(last.speaker.language(last.language, 0, time.Now())))
 	results := make(map[*utterance]asr.Result)
@@ -226,7 +252,7 @@ func (r *recognizer) stream(ctx context.Context, u *utterance) (map[*utterance]a
 
 // identifyVoices is not retried, because the text is worth more than its labels.
 func (r *recognizer) identifyVoices(ctx context.Context, u *utterance, result asr.Result) map[string]string {
-	if !r.service.cfg.Diarize || !u.stored {
+	if !r.service.cfg.Diarize || !u.stored || r.name == engineName {
 		return nil
 	}
 	ids, err := u.speaker.identify(u.audio.Samples(), result.Segments, func(pcm []int16) ([]asr.Segment, error) {

@@ -40,7 +40,8 @@ type Parts struct {
 type Service struct {
 	deps         feature.Deps
 	parts        Parts
-	cfg          config.Transcribe
+	cfg          config.Transcribe // see withEngine
+	abilities    Abilities
 	self, region string
 	dir          string // of the journals
 	metrics      *Metrics
@@ -75,7 +76,7 @@ var _ interface {
 // New returns a Service, which only refuses requests if no speech server is configured.
 func New(d feature.Deps, p Parts) (*Service, error) {
 	s := &Service{
-		deps: d, parts: p, cfg: d.Config.Transcribe, self: d.Cluster.Self(), region: d.Config.Region,
+		deps: d, parts: p, cfg: withEngine(d.Config), self: d.Cluster.Self(), region: d.Config.Region,
 		dir: filepath.Join(d.Config.DataDir, "transcripts"), metrics: NewMetrics(), unit: d.Faults.Unit(fault.AgentJob, nil),
 		sessions: make(map[*room.Room]*session), replicas: make(map[string]*replica), summarising: make(map[string]bool),
 	}
@@ -87,6 +88,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 	d.HTTP.Handle("OPTIONS /subtitles", start)
 	d.API(map[string]api.Method{"Transcript/RetryMinutes": api.NewMethod(api.RoomAdmin, s.serveRetryMinutes)})
 	if !s.cfg.Enabled() {
+		s.reportMissingEngine()
 		return s, nil
 	}
 

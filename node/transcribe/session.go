@@ -110,7 +110,8 @@ func (n *session) follow() bool {
 	}
 	n.language = a.Language
 	n.updatePrompt(time.Now())
-	n.announce(notice{State: n.roomState(), Options: a.Options, showRecording: a.showRecording})
+	abilities := &n.service.abilities
+	n.announce(notice{State: n.roomState(), Options: a.Options, Abilities: abilities, showRecording: a.showRecording})
 	if n.recognizer != nil && a.transcriptID() != n.replica.transcriptID() {
 		n.cut() // an utterance is stored entirely or not at all
 		n.replica.release()

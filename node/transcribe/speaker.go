@@ -38,6 +38,7 @@ type speaker struct {
 	chosen, page, detected string // languages
 	detectedAt             time.Time
 	emptyResults           int
+	shared                 bool // see room.RoomMicrophoneAttribute
 }
 
 func newSpeaker(identity string, sampleRate int) *speaker {
@@ -50,13 +51,14 @@ func (s *speaker) update(info *livekit.ParticipantInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.name = plaintext.Line(info.Name, maxNameSize)
+	s.shared = info.Attributes[room.RoomMicrophoneAttribute] == "true"
 	s.chosen, s.page = languages.Known(info.Attributes[room.SpokenLanguageAttribute]), languages.Known(info.Attributes[room.PageLanguageAttribute])
 }
 
-func (s *speaker) describe() (name string, noisy bool) {
+func (s *speaker) describe() (name string, noisy, shared bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.name, s.emptyResults >= noisyResults
+	return s.name, s.emptyResults >= noisyResults, s.shared
 }
 
 // fixedLanguage returns the language that a person has chosen, or "".

@@ -1,7 +1,9 @@
 package transcribe
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"maille/node/room/sid"
@@ -21,20 +23,24 @@ type utterance struct {
 	speaker  *speaker
 	id, name string
 	prompt   string
+	shared   bool // its microphone is marked as a room's
 	overlaps overlaps
 
-	phrases phrases // owned by the request in progress
+	// These fields are owned by the request in progress.
+	phrases   phrases
+	progress  any        // see asr.Result
+	subtitles asr.Result // of the first pass; see secondpass.go
 }
 
 func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance {
-	name, noisy := m.speaker.describe()
+	name, noisy, shared := m.speaker.describe()
 	u := &utterance{
 		ticket: ticket{
 			lane: &n.lane, track: string(m.track.ID()), language: n.language, stored: n.replica != nil,
 			noisy: noisy,
 		},
 		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
-		name: name, prompt: n.prompt,
+		name: name, prompt: n.prompt, shared: shared,
 	}
 	u.replica.retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
@@ -74,7 +80,15 @@ func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result
 		Language: u.languageTag(result.Language),
 	}
 	for _, s := range result.Segments {
-		entry.Turns = append(entry.Turns, &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text})
+		turn := &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text}
+		if p := s.Print; s.Missing {
+			turn.Missing, turn.Text = true, strings.TrimSpace(skipMark)
+		} else if p.Duration > 0 {
+			turn.Print = &transcribepb.VoicePrint{
+				Embedding: p.Embedding, DurationMs: uint32(p.Duration.Milliseconds()), Speaker: p.Speaker,
+			}
+		}
+		entry.Turns = append(entry.Turns, turn)
 	}
 	u.replica.add(&transcribepb.Batch{Utterances: []*transcribepb.Utterance{entry}})
 }
@@ -108,6 +122,30 @@ func (u *utterance) show(phrase, language string) bool {
 		u.session.room.SendSubtitle(s.identity, s.packets(now))
 	}
 	return true
+}
+
+// withShown adds the sentences that the subtitles have shown, but that the final result lacks.
+func (u *utterance) withShown(r asr.Result) asr.Result {
+	if !slices.Equal(u.ownSpeech(), u.audio.Samples()) { // they may have been a neighbour's
+		return r
+	}
+	segments := slices.Clone(r.Segments)
+	if r.Text() == "" {
+		segments = []asr.Segment{{End: u.duration()}}
+	}
+	var texts []string
+	for _, s := range segments {
+		texts = append(texts, s.Text)
+	}
+	restored := u.phrases.Restore(texts)
+	if slices.Equal(restored, texts) {
+		return r
+	}
+	for i, text := range restored {
+		segments[i].Text, segments[i].Missing = text, segments[i].Missing && text == ""
+	}
+	r.Segments = slices.DeleteFunc(segments, func(s asr.Segment) bool { return s.Text == "" && !s.Missing })
+	return r
 }
 
 // showStreamed takes a streaming server's text so far.

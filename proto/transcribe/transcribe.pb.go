@@ -121,7 +121,7 @@ func (x Job_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Job_State.Descriptor instead.
 func (Job_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8, 0}
 }
 
 type Health_State int32
@@ -170,7 +170,7 @@ func (x Health_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Health_State.Descriptor instead.
 func (Health_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type Progress_Stage int32
@@ -219,7 +219,7 @@ func (x Progress_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_Stage.Descriptor instead.
 func (Progress_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10, 0}
 }
 
 // Describes a transcript. It contains nothing that was said.
@@ -430,7 +430,9 @@ type Turn struct {
 	EndMs         int64                  `protobuf:"varint,2,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
 	Speaker       string                 `protobuf:"bytes,3,opt,name=speaker,proto3" json:"speaker,omitempty"` // the speech server's label, which only 747d563f stores
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
-	Voice         string                 `protobuf:"bytes,5,opt,name=voice,proto3" json:"voice,omitempty"` // SET/NUMBER; one person can have a number in several sets
+	Voice         string                 `protobuf:"bytes,5,opt,name=voice,proto3" json:"voice,omitempty"`      // SET/NUMBER; one person can have a number in several sets
+	Missing       bool                   `protobuf:"varint,6,opt,name=missing,proto3" json:"missing,omitempty"` // speech that was not understood; its text is only a mark for v1.2.0, which lacks this field
+	Print         *VoicePrint            `protobuf:"bytes,7,opt,name=print,proto3" json:"print,omitempty"`      // replaced by voice when the transcript is written
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -500,6 +502,81 @@ func (x *Turn) GetVoice() string {
 	return ""
 }
 
+func (x *Turn) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
+func (x *Turn) GetPrint() *VoicePrint {
+	if x != nil {
+		return x.Print
+	}
+	return nil
+}
+
+// Describes the voice of a turn. It is personal data, which only journals hold.
+type VoicePrint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Embedding     []byte                 `protobuf:"bytes,1,opt,name=embedding,proto3" json:"embedding,omitempty"`                      // a direction, with a byte for each dimension; empty if the turn is too short
+	DurationMs    uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // of the speech from which it was computed
+	Speaker       uint32                 `protobuf:"varint,3,opt,name=speaker,proto3" json:"speaker,omitempty"`                         // the same for the turns of one utterance that seem to have the same speaker
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoicePrint) Reset() {
+	*x = VoicePrint{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoicePrint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoicePrint) ProtoMessage() {}
+
+func (x *VoicePrint) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoicePrint.ProtoReflect.Descriptor instead.
+func (*VoicePrint) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *VoicePrint) GetEmbedding() []byte {
+	if x != nil {
+		return x.Embedding
+	}
+	return nil
+}
+
+func (x *VoicePrint) GetDurationMs() uint32 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
+func (x *VoicePrint) GetSpeaker() uint32 {
+	if x != nil {
+		return x.Speaker
+	}
+	return 0
+}
+
 // A part of a transcript: one record of a journal file, or one replication request.
 type Batch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -511,7 +588,7 @@ type Batch struct {
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	mi := &file_transcribe_transcribe_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +600,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	mi := &file_transcribe_transcribe_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +613,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{3}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Batch) GetHeader() *Header {
@@ -563,7 +640,7 @@ type ReplicateResponse struct {
 
 func (x *ReplicateResponse) Reset() {
 	*x = ReplicateResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[4]
+	mi := &file_transcribe_transcribe_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +652,7 @@ func (x *ReplicateResponse) String() string {
 func (*ReplicateResponse) ProtoMessage() {}
 
 func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[4]
+	mi := &file_transcribe_transcribe_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +665,7 @@ func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateResponse.ProtoReflect.Descriptor instead.
 func (*ReplicateResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{4}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReplicateResponse) GetInstance() string {
@@ -609,7 +686,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[5]
+	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +698,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[5]
+	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +711,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{5}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FetchRequest) GetId() string {
@@ -667,7 +744,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[6]
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +756,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[6]
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +769,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{6}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FetchResponse) GetBatch() *Batch {
@@ -716,7 +793,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +805,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +818,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Job) GetHeader() *Header {
@@ -789,7 +866,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +878,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +891,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Health) GetState() Health_State {
@@ -838,7 +915,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +927,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +940,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Progress) GetStage() Progress_Stage {
@@ -912,7 +989,7 @@ type RetryMinutesRequest struct {
 
 func (x *RetryMinutesRequest) Reset() {
 	*x = RetryMinutesRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -924,7 +1001,7 @@ func (x *RetryMinutesRequest) String() string {
 func (*RetryMinutesRequest) ProtoMessage() {}
 
 func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1014,7 @@ func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesRequest.ProtoReflect.Descriptor instead.
 func (*RetryMinutesRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetryMinutesRequest) GetRoom() string {
@@ -962,7 +1039,7 @@ type RetryMinutesResponse struct {
 
 func (x *RetryMinutesResponse) Reset() {
 	*x = RetryMinutesResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1051,7 @@ func (x *RetryMinutesResponse) String() string {
 func (*RetryMinutesResponse) ProtoMessage() {}
 
 func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1064,7 @@ func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesResponse.ProtoReflect.Descriptor instead.
 func (*RetryMinutesResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{12}
 }
 
 var File_transcribe_transcribe_proto protoreflect.FileDescriptor
@@ -1018,13 +1095,21 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\x05State\x12\v\n" +
 	"\aSTARTED\x10\x00\x12\t\n" +
 	"\x05ENDED\x10\x01\x12\x0f\n" +
-	"\vTRANSCRIBED\x10\x02\"|\n" +
+	"\vTRANSCRIBED\x10\x02\"\xcb\x01\n" +
 	"\x04Turn\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x18\n" +
 	"\aspeaker\x18\x03 \x01(\tR\aspeaker\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x14\n" +
-	"\x05voice\x18\x05 \x01(\tR\x05voice\"x\n" +
+	"\x05voice\x18\x05 \x01(\tR\x05voice\x12\x18\n" +
+	"\amissing\x18\x06 \x01(\bR\amissing\x123\n" +
+	"\x05print\x18\a \x01(\v2\x1d.maille.transcribe.VoicePrintR\x05print\"e\n" +
+	"\n" +
+	"VoicePrint\x12\x1c\n" +
+	"\tembedding\x18\x01 \x01(\fR\tembedding\x12\x1f\n" +
+	"\vduration_ms\x18\x02 \x01(\rR\n" +
+	"durationMs\x12\x18\n" +
+	"\aspeaker\x18\x03 \x01(\rR\aspeaker\"x\n" +
 	"\x05Batch\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x12<\n" +
 	"\n" +
@@ -1084,7 +1169,7 @@ func file_transcribe_transcribe_proto_rawDescGZIP() []byte {
 }
 
 var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_transcribe_transcribe_proto_goTypes = []any{
 	(Utterance_State)(0),         // 0: maille.transcribe.Utterance.State
 	(Job_State)(0),               // 1: maille.transcribe.Job.State
@@ -1093,31 +1178,33 @@ var file_transcribe_transcribe_proto_goTypes = []any{
 	(*Header)(nil),               // 4: maille.transcribe.Header
 	(*Utterance)(nil),            // 5: maille.transcribe.Utterance
 	(*Turn)(nil),                 // 6: maille.transcribe.Turn
-	(*Batch)(nil),                // 7: maille.transcribe.Batch
-	(*ReplicateResponse)(nil),    // 8: maille.transcribe.ReplicateResponse
-	(*FetchRequest)(nil),         // 9: maille.transcribe.FetchRequest
-	(*FetchResponse)(nil),        // 10: maille.transcribe.FetchResponse
-	(*Job)(nil),                  // 11: maille.transcribe.Job
-	(*Health)(nil),               // 12: maille.transcribe.Health
-	(*Progress)(nil),             // 13: maille.transcribe.Progress
-	(*RetryMinutesRequest)(nil),  // 14: maille.transcribe.RetryMinutesRequest
-	(*RetryMinutesResponse)(nil), // 15: maille.transcribe.RetryMinutesResponse
+	(*VoicePrint)(nil),           // 7: maille.transcribe.VoicePrint
+	(*Batch)(nil),                // 8: maille.transcribe.Batch
+	(*ReplicateResponse)(nil),    // 9: maille.transcribe.ReplicateResponse
+	(*FetchRequest)(nil),         // 10: maille.transcribe.FetchRequest
+	(*FetchResponse)(nil),        // 11: maille.transcribe.FetchResponse
+	(*Job)(nil),                  // 12: maille.transcribe.Job
+	(*Health)(nil),               // 13: maille.transcribe.Health
+	(*Progress)(nil),             // 14: maille.transcribe.Progress
+	(*RetryMinutesRequest)(nil),  // 15: maille.transcribe.RetryMinutesRequest
+	(*RetryMinutesResponse)(nil), // 16: maille.transcribe.RetryMinutesResponse
 }
 var file_transcribe_transcribe_proto_depIdxs = []int32{
-	0, // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
-	6, // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
-	4, // 2: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
-	5, // 3: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
-	7, // 4: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
-	4, // 5: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
-	1, // 6: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
-	2, // 7: maille.transcribe.Health.state:type_name -> maille.transcribe.Health.State
-	3, // 8: maille.transcribe.Progress.stage:type_name -> maille.transcribe.Progress.Stage
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	9, // [9:9] is the sub-list for extension type_name
-	9, // [9:9] is the sub-list for extension extendee
-	0, // [0:9] is the sub-list for field type_name
+	0,  // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
+	6,  // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
+	7,  // 2: maille.transcribe.Turn.print:type_name -> maille.transcribe.VoicePrint
+	4,  // 3: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
+	5,  // 4: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
+	8,  // 5: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
+	4,  // 6: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
+	1,  // 7: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
+	2,  // 8: maille.transcribe.Health.state:type_name -> maille.transcribe.Health.State
+	3,  // 9: maille.transcribe.Progress.stage:type_name -> maille.transcribe.Progress.Stage
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_transcribe_transcribe_proto_init() }
@@ -1131,7 +1218,7 @@ func file_transcribe_transcribe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_transcribe_transcribe_proto_rawDesc), len(file_transcribe_transcribe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -47,8 +47,6 @@ type Machine struct {
 	FFmpeg func(context.Context) error
 	// Effects is true if this build contains the libraries for background blur and the noise filter.
 	Effects bool
-	// SpeechEngine is true if the configured speech server is the installed engine.
-	SpeechEngine bool
 	// Running is true if a node answers on the configured admin port.
 	Running bool
 	// Peers is the number of other nodes that this node knew when it last ran.

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"time"
 
-	"maille/node/sip/dsp"
-	"maille/node/sip/prompts"
 	"maille/node/transcribe"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/engine"
@@ -19,45 +18,91 @@ import (
 // slowSpeechTime is the latency from which participants are told that subtitles are slow.
 const slowSpeechTime = 5 * time.Second
 
+// engineStartTimeout allows the speech engine to load its models at the lowest CPU priority.
+const engineStartTimeout = 2 * time.Minute
+
 // speech only warns, because meetings work without a speech server.
 func (e *examination) speech(ctx context.Context) {
-	o := transcribe.SpeechOptions(e.cfg)
-	if o.URL == "" {
+	t := e.cfg.Transcribe
+	switch {
+	case t.Enabled():
+		e.speechServer(ctx)
+	case transcribe.Enabled(t):
+		e.speechEngine(ctx)
+	case t.EngineDir != "":
+		e.report(Warning, engine.InstallCommand+" --dir "+t.EngineDir,
+			"subtitles are off, because transcribe.engine_dir contains no speech engine")
+	default:
 		e.report(OK, "", "subtitles are off; to turn them on, run:  %s", engine.InstallCommand)
-		return
 	}
-	name, fix := redact.URL(o.URL), "start the speech server, or correct the transcribe settings"
-	if e.SpeechEngine {
-		name, fix = "the speech engine", engine.InstallCommand
-	}
+}
+
+func (e *examination) speechServer(ctx context.Context) {
+	const fix = "start the speech server, or correct the transcribe settings"
+	o := transcribe.SpeechOptions(e.cfg)
 	o.Dial = e.Net.DialContext
+	name := redact.URL(o.URL)
 	client, err := asr.New(o)
 	var speakers float64
 	var took time.Duration
 	if err == nil {
 		defer client.Close()
-		speakers, took, err = measureSpeech(ctx, client,
-			int(cmp.Or(e.cfg.Transcribe.Concurrency, transcribe.DefaultConcurrency)))
+		concurrency := int(cmp.Or(e.cfg.Transcribe.Concurrency, transcribe.DefaultConcurrency))
+		speakers, took, err = measureSpeech(ctx, client, concurrency, modelTimeout)
 	}
-	switch took = took.Round(10 * time.Millisecond); {
-	case err != nil:
+	if err != nil {
 		e.report(Warning, fix, "%s cannot transcribe: %v", name, err)
-	case speakers < 1 || took > slowSpeechTime:
-		e.report(Warning, "give the speech server a GPU, more cores or a smaller model",
-			"%s took %v for a sentence, and can follow %.1f speakers, so subtitles will be late", name, took, speakers)
-	default:
-		e.report(OK, "", "%s took %v for a sentence, and can follow about %.0f simultaneous speakers", name, took,
-			min(speakers, 999))
+		return
 	}
+	e.reportSpeed(name, speakers, took, "give the speech server a GPU, more cores or a smaller model")
+}
+
+func (e *examination) speechEngine(ctx context.Context) {
+	dir, install := e.cfg.Transcribe.EngineDir, engine.InstallCommand
+	if dir != engine.DefaultDir() {
+		install += " --dir " + dir
+	}
+	client := engine.Start(dir, slog.New(slog.DiscardHandler)) // requests return its errors
+	defer client.Close()
+	e.measureEngine(ctx, client, install)
+	if client.Outdated() {
+		e.report(Warning, install, "%s", engine.OutdatedNotice)
+	}
+}
+
+func (e *examination) measureEngine(ctx context.Context, client asr.Client, install string) {
+	const name = "the speech engine"
+	const moreCPU = "it only gets spare CPU time: try again when the machine is idle, add cores, or set transcribe.url"
+	speakers, took, err := measureSpeech(ctx, client, 1, engineStartTimeout)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, engine.ErrBusy):
+		e.report(Warning, moreCPU, "%s did not answer in time; the machine seems to be busy", name)
+	case err != nil:
+		e.report(Warning, install, "%s cannot transcribe: %v", name, err)
+	default:
+		e.reportSpeed(name, speakers, took, moreCPU)
+	}
+}
+
+func (e *examination) reportSpeed(name string, speakers float64, took time.Duration, fix string) {
+	took = took.Round(10 * time.Millisecond)
+	if speakers < 1 || took > slowSpeechTime {
+		e.report(Warning, fix, "%s took %v for a sentence, and can follow %.1f speakers, so subtitles will be late",
+			name, took, speakers)
+		return
+	}
+	e.report(OK, "", "%s took %v for a sentence, and can follow about %.0f simultaneous speakers", name, took,
+		min(speakers, 999))
 }
 
 // measureSpeech returns how many seconds of speech the server transcribes per second, and the time for one sentence.
 func measureSpeech(
-	ctx context.Context, c asr.Client, concurrency int,
+	ctx context.Context, c asr.Client, concurrency int, timeout time.Duration,
 ) (speakers float64, one time.Duration, err error) {
-	pcm, length, err := testSentence(c.SampleRate())
+	pcm, err := engine.TestSentence(c.SampleRate())
+	length := time.Duration(len(pcm)) * time.Second / time.Duration(c.SampleRate())
 	round := func(n int) (time.Duration, error) {
-		ctx, cancel := context.WithTimeout(ctx, modelTimeout)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		var wg sync.WaitGroup
 		start, errs := time.Now(), make([]error, n)
@@ -90,14 +135,4 @@ func measureSpeech(
 		speakers = max(speakers, float64(n)*length.Seconds()/took.Seconds())
 	}
 	return speakers, one, err
-}
-
-// testSentence returns a voice prompt at a rate that divides dsp.Rate.
-func testSentence(rate int) (pcm []int16, length time.Duration, err error) {
-	clips, _, err := prompts.Load("en", "")
-	clip := clips[prompts.Code]
-	for i := 0; i < len(clip); i += dsp.Rate / rate { // the prompts contain nothing above 8 kHz
-		pcm = append(pcm, clip[i])
-	}
-	return pcm, clip.Duration(), err
 }

@@ -14,9 +14,12 @@ const unspaced = `\p{Han}\p{Hiragana}\p{Katakana}\p{Thai}`
 // wordPattern includes the space before a word, and the punctuation after it, which French separates with a space.
 var wordPattern = regexp.MustCompile(`\s*(?:[` + unspaced + `][\pM\pP]*|[^\s` + unspaced + `]+)(?:\s[?!:;»%]\pP*)*`)
 
+var unspacedStart = regexp.MustCompile(`^[` + unspaced + `]`)
+
 // Text is one utterance. The zero value is ready to use.
 type Text struct {
 	committed []rune   // as returned by letters
+	shown     []string // the committed words
 	pending   []string // the rest of the previous transcription
 	overdue   int      // how many words were already pending in the one before that
 }
@@ -40,6 +43,7 @@ func (t *Text) Adds(text string) bool { return len(t.uncommitted(text)) > 0 }
 
 func (t *Text) commit(words []string) string {
 	text := strings.Join(words, "")
+	t.shown = append(t.shown, words...)
 	t.committed = append(t.committed, []rune(letters(text))...)
 	return strings.TrimSpace(text)
 }

@@ -51,10 +51,18 @@ type Request struct {
 	Audio *Audio
 	// Language is a BCP 47 tag, or empty to let the server detect it. Streaming servers always detect it.
 	Language string
+	// Assumed means that nobody has chosen Language. A client that detects the language at no cost may overrule it.
+	Assumed bool
+	// VoicePrints asks the speech engine for Segment.Print. Other clients ignore it.
+	VoicePrints bool
 	// Prompt lists words whose spelling the server should prefer, separated by commas. Only some servers use it.
 	Prompt string
 	// Preview marks the start of an unfinished utterance, which needs no speaker labels.
 	Preview bool
+	// Progress is that of the utterance's previous result.
+	Progress any
+	// Background means that no subtitle waits for the result.
+	Background bool
 	// Partial, unless nil, receives the whole text so far from a streaming client, on the caller's goroutine.
 	Partial func(text string)
 	// Unit owns the goroutine that a streaming client runs during the call. If it is nil, a panic ends the process.
@@ -67,6 +75,9 @@ type Result struct {
 	Language string
 	// Segments has one element for each speaker turn, and none if the audio contained no speech.
 	Segments []Segment
+	// Progress is nil unless the client works incrementally. The text then only grows from one result to the next, and
+	// is good enough for subtitles. A Background request gives a better one.
+	Progress any
 
 	marks []mark // in order; empty without timestamps
 }
@@ -75,7 +86,9 @@ type Result struct {
 func (r Result) Text() string {
 	var parts []string
 	for _, s := range r.Segments {
-		parts = append(parts, s.Text)
+		if !s.Missing {
+			parts = append(parts, s.Text)
+		}
 	}
 	return strings.Join(parts, " ")
 }
@@ -86,6 +99,19 @@ type Segment struct {
 	Start, End time.Duration
 	// Speaker is the server's label, which only holds within this result.
 	Speaker, Text string
+	// Missing marks speech that was detected, but not understood. It has no text.
+	Missing bool
+	Print   VoicePrint
+}
+
+// VoicePrint describes the voice of a segment. It is personal data. The zero value stands for none.
+type VoicePrint struct {
+	// Embedding is a direction, with a byte for each dimension. It is empty if the segment is too short.
+	Embedding []byte
+	// Duration is the speech from which it was computed.
+	Duration time.Duration
+	// Speaker is the same for the segments of one result that seem to have the same speaker.
+	Speaker uint32
 }
 
 // New returns a client. It does not connect.

@@ -22,6 +22,9 @@ var credits = regexp.MustCompile(`(?i)(^|[.!?…] )(?:` + strings.Join([]string{
 // fillers are what Whisper most often writes for a noise. People say them too, so the server must also be in doubt.
 var fillers = regexp.MustCompile(`(?i)^\W*(?:you|thank you|thanks|bye|merci|au revoir)\W*$`)
 
+// TypicalOfNoise reports whether models often write this text when nothing was said.
+func TypicalOfNoise(text string) bool { return fillers.MatchString(text) }
+
 const (
 	// Whisper's own thresholds for a segment without speech.
 	noSpeechProbability = 0.6
@@ -35,7 +38,7 @@ const (
 
 // noSpeech takes the fields of a verbose_json segment, which are 0 if the server omits them.
 func noSpeech(text string, probability, logProbability float64) bool {
-	return probability > noSpeechProbability && (logProbability < lowLogProbability || fillers.MatchString(text))
+	return probability > noSpeechProbability && (logProbability < lowLogProbability || TypicalOfNoise(text))
 }
 
 // withoutInventions removes credits, and all but the first round of a loop.

@@ -35,6 +35,18 @@ func spokenText(s string, maxBytes int) string {
 	return s
 }
 
+// Spoken applies spokenText to the segments of an utterance, and removes those without words, except for gaps.
+func Spoken(segments []Segment) (out []Segment) {
+	room := maxTextSize
+	for _, s := range segments {
+		s.Text = spokenText(s.Text, max(0, room))
+		if s.Text != "" || s.Missing {
+			out, room = append(out, s), room-len(s.Text)-len(" ")
+		}
+	}
+	return out
+}
+
 // offset converts a server's time in seconds to one between from and to.
 func offset(seconds float64, from, to time.Duration) time.Duration {
 	return max(from, min(time.Duration(min(seconds, to.Seconds()+1)*float64(time.Second)), to))

@@ -9,41 +9,63 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+
+	"maille/node/sip/dsp"
+	"maille/node/sip/prompts"
 )
 
 //go:embed python/*.py
 var scripts embed.FS
 
 // installedSize is what build writes, in bytes, rounded up.
-const installedSize = 750e6
+const installedSize = 1250e6
 
 func build(ctx context.Context, python string, pins []pin, from, to string) error {
 	library, model := filepath.Join(to, libraryDir), filepath.Join(to, modelDir)
 	own, _ := fs.Sub(scripts, "python") // the name is valid
-	tokens, err := os.ReadFile(filepath.Join(from, "tokenizer.json"))
-	err = errors.Join(err, os.MkdirAll(model, 0o755), os.CopyFS(library, own),
-		os.Symlink(python, filepath.Join(to, pythonLink)),
-		os.WriteFile(filepath.Join(model, "tokenizer.json"), tokens, 0o644))
-	for _, p := range pins {
-		if err == nil && strings.HasSuffix(p.name(), ".whl") {
+	err := errors.Join(os.MkdirAll(model, 0o755), os.CopyFS(library, own),
+		os.Symlink(python, filepath.Join(to, pythonLink)))
+	for _, p := range wheels(pins) {
+		if err == nil {
 			err = unzip(filepath.Join(from, p.name()), library)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	output, err := command(ctx, to, "convert.py", filepath.Join(from, "model.safetensors"), model).CombinedOutput()
+	output, err := command(ctx, to, "convert.py", from, model).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("convert the model: %w\n%s", err, output)
 	}
-	w, err := startWorker(ctx, to)
+	return selfTest(ctx, to)
+}
+
+// selfTest runs all models. It needs real speech, because the worker does not transcribe anything else.
+func selfTest(ctx context.Context, dir string) error {
+	pcm, err := TestSentence(sampleRate)
+	if err != nil {
+		return err
+	}
+	w, err := startWorker(ctx, dir)
 	if err != nil {
 		return err
 	}
 	defer w.stop()
-	_, err = w.transcribe(make([]byte, sampleSize*sampleRate), "")
+	a, err := w.ask(question{Language: "en", Voices: true, background: true}, pcm)
+	if err == nil && (len(a.Words) == 0 || len(a.Turns) == 0) {
+		return errors.New("the speech engine found no words or no speaker in a spoken sentence")
+	}
 	return err
+}
+
+// TestSentence returns an English voice prompt at a rate that divides dsp.Rate.
+func TestSentence(rate int) (pcm []int16, err error) {
+	clips, _, err := prompts.Load("en", "")
+	clip := clips[prompts.Code]
+	for i := 0; i < len(clip); i += dsp.Rate / rate { // the prompts contain nothing above 8 kHz
+		pcm = append(pcm, clip[i])
+	}
+	return pcm, err
 }
 
 func unzip(file, dir string) error {

@@ -27,7 +27,8 @@ func TestEveryPlatformHasAllFiles(t *testing.T) {
 				name, _, _ := strings.Cut(p.name(), "-")
 				names = append(names, name)
 			}
-			const want = "onnxruntime numpy onnx ml_dtypes protobuf typing_extensions tokenizer.json model.safetensors"
+			const want = "onnxruntime numpy onnx ml_dtypes protobuf typing_extensions " +
+				"Resemblyzer model.onnx tokenizer.json model.safetensors"
 			if strings.Join(names, " ") != want {
 				t.Errorf("%s with Python %s: %v, %v", platform, python, names, err)
 			}
@@ -64,19 +65,23 @@ func TestDownloadContinuesAndVerifies(t *testing.T) {
 	}
 }
 
-// fakeWorker answers with its niceness and whether it sees the test's environment, and crashes on German.
+// fakeWorker speaks format 1. It answers with its niceness and whether it sees the test's environment, or in Italian
+// with its process ID. It crashes on German.
 const fakeWorker = `#!/bin/sh
 echo '[]'
 while read -r request; do
-	case $request in *'"de"'*) printf 'Traceback\nMemoryError\n' >&2; exit 1 ;; esac
+	word=$(ps -o nice= -p $$)$ENGINE_SECRET
+	case $request in
+	*'"de"'*) printf 'Traceback\nMemoryError\n' >&2; exit 1 ;;
+	*'"it"'*) word=$$ ;;
+	esac
 	dd bs=1 count=8 of=/dev/null 2>/dev/null
-	echo '[{"word":"'$(ps -o nice= -p $$)$ENGINE_SECRET'","start":0,"end":1}]'
+	echo '[{"word":"'$word'","start":0,"end":1}]'
 done
 `
 
-func TestWorkerIsConfinedAndRestarted(t *testing.T) {
-	t.Setenv("ENGINE_SECRET", "leaked")
-	dir := t.TempDir()
+func installFake(t *testing.T) (dir string) {
+	dir = t.TempDir()
 	if Find(dir) != "" {
 		t.Error("found an engine in an empty directory")
 	}
@@ -84,28 +89,41 @@ func TestWorkerIsConfinedAndRestarted(t *testing.T) {
 		os.WriteFile(filepath.Join(dir, currentDir, pythonLink), []byte(fakeWorker), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	e := Start(Find(dir), slog.New(slog.DiscardHandler))
+	return Find(dir)
+}
+
+func transcribe(t *testing.T, e *Engine, language string) (string, error) {
+	request := asr.Request{Audio: asr.Whole(slices.Repeat([]int16{10}, 4)), Language: language}
+	result, err := e.Transcribe(t.Context(), request)
+	return result.Text(), err
+}
+
+func TestWorkerIsConfinedAndRestarted(t *testing.T) {
+	t.Setenv("ENGINE_SECRET", "leaked")
+	e := Start(installFake(t), slog.New(slog.DiscardHandler))
 	defer e.Close()
-	url, key, err := e.Listen()
-	if err != nil {
-		t.Fatal(err)
+	if text, err := transcribe(t, e, ""); text != "19" || !e.Outdated() {
+		t.Errorf("got %q, %v; outdated: %v", text, err, e.Outdated())
 	}
-	transcribe := func(key string) (string, error) {
-		client, _ := asr.New(asr.Options{URL: url, Key: key})
-		defer client.Close()
-		result, err := client.Transcribe(t.Context(), asr.Request{Audio: asr.Whole(slices.Repeat([]int16{10}, 4))})
-		return result.Text(), err
-	}
-	if text, err := transcribe(key); text != "19" {
-		t.Errorf("got %q, %v", text, err)
-	}
-	if _, err := transcribe("other"); !errors.Is(err, asr.ErrRejected) {
-		t.Errorf("with another key: %v", err)
-	}
-	if _, err := e.Transcribe(t.Context(), nil, "de"); !strings.HasSuffix(fmt.Sprint(err), ": MemoryError") {
+	if _, err := transcribe(t, e, "de"); !strings.HasSuffix(fmt.Sprint(err), ": MemoryError") {
 		t.Errorf("after a crash: %v", err)
 	}
 	for text := ""; text != "19"; time.Sleep(minRestartDelay / 10) { // the test times out unless the worker restarts
-		text, _ = transcribe(key)
+		text, _ = transcribe(t, e, "")
+	}
+}
+
+func TestNodesOfOneProcessShareAWorker(t *testing.T) {
+	dir, log := installFake(t), slog.New(slog.DiscardHandler)
+	first, second := Start(dir, log), Start(dir, log)
+	before, _ := transcribe(t, first, "it")
+	first.Close()
+	first.Close()
+	if after, err := transcribe(t, second, "it"); after != before || err != nil {
+		t.Errorf("process %s answered one node, and %s the other: %v", before, after, err)
+	}
+	second.Close()
+	if _, err := transcribe(t, second, "it"); err == nil {
+		t.Error("the worker has outlived its last node")
 	}
 }

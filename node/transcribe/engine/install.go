@@ -1,5 +1,5 @@
-// Package engine installs and runs the optional speech engine: NVIDIA's Parakeet model on ONNX Runtime, in a Python
-// process (directory python). Nodes reach it like any OpenAI-compatible speech server (server.go).
+// Package engine installs and runs the optional speech engine: speech and speaker models on ONNX Runtime, in a Python
+// process (directory python). The process only runs the models; the Go code decides what their output means.
 //
 // An installation is a directory that works with any later release. Its only outside dependency is the machine's
 // Python.

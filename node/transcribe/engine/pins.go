@@ -12,8 +12,10 @@ import (
 var pinned string
 
 // Licences describes what is downloaded.
-const Licences = `  model   Parakeet TDT 0.6B v3 by NVIDIA, for 25 European languages   CC BY 4.0
-  engine  ONNX Runtime, with NumPy, ONNX and their dependencies       MIT, BSD, Apache 2.0, PSF`
+const Licences = `  speech    Canary 1B v2 by NVIDIA, for 25 European languages         CC BY 4.0
+  speakers  segmentation 3.0 by pyannote (CNRS)                       MIT
+            Resemblyzer's speaker encoder by Resemble AI              Apache 2.0
+  runtime   ONNX Runtime, with NumPy, ONNX and their dependencies     MIT, BSD, Apache 2.0, PSF`
 
 // pin is a file to download.
 type pin struct {
@@ -31,9 +33,11 @@ func (p pin) partialName() string {
 	return fmt.Sprintf("%s.%.16s%s", p.name(), p.sha256, partialSuffix)
 }
 
-// wheels returns the Python packages among pins.
+// wheels returns the Python libraries among pins. Resemblyzer's package only supplies weights.
 func wheels(pins []pin) []pin {
-	return slices.DeleteFunc(slices.Clone(pins), func(p pin) bool { return path.Ext(p.name()) != ".whl" })
+	return slices.DeleteFunc(slices.Clone(pins), func(p pin) bool {
+		return path.Ext(p.name()) != ".whl" || strings.HasPrefix(p.name(), "Resemblyzer-")
+	})
 }
 
 // pinsFor returns the files for a platform such as linux/amd64, and a Python version. "" stands for all versions.

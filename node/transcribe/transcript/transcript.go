@@ -35,7 +35,7 @@ type Document struct {
 
 // Segment is one speaker's turn, or a gap.
 type Segment struct {
-	// ID identifies the utterance, which has several segments if its speakers share a microphone.
+	// ID identifies the utterance, which has several segments if its speakers share a microphone, or a part is a gap.
 	ID       string  `json:"id"`
 	Start    Seconds `json:"start"`
 	End      Seconds `json:"end"`
@@ -79,6 +79,10 @@ func New(h *transcribepb.Header, utterances []*transcribepb.Utterance, recording
 		}
 		for _, t := range u.Turns {
 			s.Start, s.End, s.Speaker, s.Voice, s.Text = since(t.StartMs), since(t.EndMs), t.Speaker, t.Voice, t.Text
+			s.Missing = t.Missing
+			if t.Missing {
+				s.Text = ""
+			}
 			d.Segments = append(d.Segments, s)
 		}
 	}
@@ -186,18 +190,43 @@ func (d *Document) utterancesByID() map[string]*transcribepb.Utterance {
 			u = &transcribepb.Utterance{Id: s.ID, State: transcribepb.Utterance_ENDED, Identity: s.Identity, Name: s.Name, Language: s.Language, StartMs: start}
 			out[s.ID] = u
 		}
-		if u.EndMs = end; !s.Missing {
+		u.EndMs = end
+		if !s.Missing {
 			u.State = transcribepb.Utterance_TRANSCRIBED
-			u.Turns = append(u.Turns, &transcribepb.Turn{StartMs: start, EndMs: end, Speaker: s.Speaker, Voice: s.Voice, Text: s.Text})
+		}
+		u.Turns = append(u.Turns, &transcribepb.Turn{
+			StartMs: start, EndMs: end, Speaker: s.Speaker, Voice: s.Voice, Text: s.Text, Missing: s.Missing,
+		})
+	}
+	for _, u := range out {
+		if u.State != transcribepb.Utterance_TRANSCRIBED {
+			u.Turns = nil
 		}
 	}
 	return out
+}
+
+// Merge returns the document's utterances, with those of the given ones that add something.
+func (d *Document) Merge(utterances []*transcribepb.Utterance) []*transcribepb.Utterance {
+	known := d.utterancesByID()
+	for _, u := range utterances {
+		if adds(u, known[u.Id]) {
+			known[u.Id] = u
+		}
+	}
+	return slices.Collect(maps.Values(known))
+}
+
+// adds reports whether u is news to a document that has old, which may be nil.
+func adds(u, old *transcribepb.Utterance) bool {
+	onlyGaps := len(u.Turns) > 0 && !slices.ContainsFunc(u.Turns, func(t *transcribepb.Turn) bool { return !t.Missing })
+	return old == nil || old.State < u.State && !onlyGaps
 }
 
 // Contains reports whether the utterances would add nothing to the document.
 func (d *Document) Contains(utterances []*transcribepb.Utterance) bool {
 	known := d.utterancesByID()
 	return d.Truncated || !slices.ContainsFunc(utterances, func(u *transcribepb.Utterance) bool {
-		return known[u.Id] == nil || known[u.Id].State < u.State
+		return adds(u, known[u.Id])
 	})
 }

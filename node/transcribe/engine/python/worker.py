@@ -1,92 +1,115 @@
-"""Transcribes utterances, one at a time, until standard input is closed.
+"""Transcribes utterances until standard input is closed.
 
-usage: worker.py DIRECTORY THREADS
+usage: worker.py DIRECTORY THREADS [BACKGROUND_INPUT BACKGROUND_OUTPUT]
 
-A request is a line of JSON with "samples" and "language", followed by that many 16-bit samples at 16 kHz. Its answer is
-a line of JSON: a list of words with their start and end in seconds. The first line is an empty list, and means ready.
+A request is a line of JSON, followed by 16-bit samples at 16 kHz. Its answer is a line of JSON. The types question and
+answer in worker.go describe them. The first line is an empty list, and means ready.
+
+The two file descriptors carry the same protocol, without that first line, for requests that give way to the others.
 """
 
 import json
+import os
 import sys
-import unicodedata
+import threading
+import time
+import traceback
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
 import numpy as np
 import onnxruntime
-from features import FRAME_SECONDS, RATE, encoder_inputs
+from canary import Canary
+from features import FRAME_SECONDS, MAX_FRAMES, RATE
 from numpy.typing import NDArray
+from speakers import Speakers, speech_in
 
-# From the model's config.json. The scores of the durations, 0 to 4 frames, follow those of the tokens.
-BLANK, STATE_SIZE, MAX_TOKENS_PER_FRAME = 8192, 4 * 640, 10
-WORD_START = "▁"
-MIN_SAMPLES = RATE // 10
-# The model detects the language by itself, and can mistake a short word for Russian. A known language at least fixes
-# the alphabet.
-ALPHABETS = {"bg": "CYRILLIC", "ru": "CYRILLIC", "uk": "CYRILLIC", "el": "GREEK"}
+MIN_SAMPLES, MAX_SAMPLES = RATE // 10, int(MAX_FRAMES * FRAME_SECONDS * RATE)
+# From this probability of speech, the model may not answer that nothing was said.
+CERTAIN_SPEECH = 0.9
+# A background request gives way for at most this long, so that it ends before the node's timeout.
+YIELD_SECONDS = 40
 
 
-class Model:
+class Priority(threading.local):
+    """Holds a background request between two graphs while another request is in progress."""
+
+    idle = threading.Event()  # shared by all threads
+    yield_until = 0.0
+
+    def wait(self) -> None:
+        self.idle.wait(max(0, self.yield_until - time.monotonic()))
+
+
+PRIORITY = Priority()
+
+
+class Session:
+    def __init__(self, path: Path, threads: int) -> None:
+        options = onnxruntime.SessionOptions()
+        options.intra_op_num_threads = threads
+        options.add_session_config_entry("session.intra_op.allow_spinning", "0")
+        self.session = onnxruntime.InferenceSession(path, options, ["CPUExecutionProvider"])
+
+    def run(self, inputs: dict[str, NDArray[Any]]) -> Any:
+        PRIORITY.wait()
+        return self.session.run(None, inputs)
+
+
+class Worker:
     def __init__(self, directory: Path, threads: int) -> None:
-        def load(name: str, threads: int) -> Any:
-            options = onnxruntime.SessionOptions()
-            options.intra_op_num_threads = threads
-            options.add_session_config_entry("session.intra_op.allow_spinning", "0")
-            return onnxruntime.InferenceSession(directory / f"{name}.onnx", options, ["CPUExecutionProvider"])
+        def loader(threads: int) -> Callable[[str], Session]:
+            return lambda name: Session(directory / f"{name}.onnx", threads)
 
-        self.encoder, self.predictor, self.joint = load("encoder", threads), load("predictor", 1), load("joint", 1)
-        vocabulary = json.loads((directory / "tokenizer.json").read_bytes())["model"]["vocab"]
-        self.tokens: list[str] = sorted(vocabulary, key=vocabulary.get)
-        self.foreign = [
-            i for i, token in enumerate(self.tokens)
-            if any(unicodedata.name(c, "").split(" ")[0] in ALPHABETS.values() for c in token)
-        ]
+        self.canary, self.speakers = Canary(directory, loader(threads)), Speakers(loader(1))
 
-    def decode(self, frames: NDArray[Any], excluded: list[int]) -> list[tuple[str, int, int]]:
-        """Returns the most likely token of each step, with its first frame and the one after its last."""
-
-        def predict(token: int, state: NDArray[Any]) -> Any:
-            return self.predictor.run(None, {"token": np.array([token], np.int64), "state": state})
-
-        prediction, state = predict(BLANK, np.zeros((1, STATE_SIZE), np.float32))
-        found, at, in_frame = [], 0, 0
-        while at < len(frames):
-            scores = self.joint.run(None, {"sum": frames[at] + prediction})[0][0]
-            scores[excluded] = -np.inf
-            token, duration = int(scores[: BLANK + 1].argmax()), int(scores[BLANK + 1 :].argmax())
-            if token != BLANK:
-                found.append((self.tokens[token], at, at + max(duration, 1)))
-                prediction, state = predict(token, state)
-            in_frame += 1
-            if duration > 0 or token == BLANK or in_frame == MAX_TOKENS_PER_FRAME:
-                at, in_frame = at + max(duration, 1), 0
-        return found
-
-    def transcribe(self, samples: NDArray[Any], language: str) -> list[dict[str, Any]]:
+    def answer(self, question: dict[str, Any], samples: NDArray[Any]) -> dict[str, Any]:
         if len(samples) < MIN_SAMPLES:
-            return []
-        frames = self.encoder.run(None, encoder_inputs(samples))[0]
-        words: list[dict[str, Any]] = []
-        for token, start, end in self.decode(frames, self.foreign if language and language not in ALPHABETS else []):
-            if token.startswith("<") and token.endswith(">"):
-                continue
-            if token.startswith(WORD_START) or not words:
-                words.append({"word": "", "start": round(start * FRAME_SECONDS, 2), "end": 0})
-            words[-1]["word"] += token.removeprefix(WORD_START)
-            if any(c.isalnum() for c in token) or not words[-1]["end"]:  # punctuation can follow long after its word
-                words[-1]["end"] = round(end * FRAME_SECONDS, 2)
-        return words
+            return {"words": []}
+        classes = self.speakers.classify(samples)
+        speech = speech_in(classes)
+        if not speech:
+            return {"words": []}
+        language, words = self.canary.transcribe(
+            samples, question["language"], assumed=question.get("assumed", False), earlier=question.get("earlier", []),
+            insist=max(s["probability"] for s in speech) >= CERTAIN_SPEECH,
+        )
+        turns = self.speakers.turns(samples, classes) if question.get("voices") else []
+        return {"language": language, "words": words, "speech": speech, "turns": turns}
+
+    def serve(self, requests: BinaryIO, answers: BinaryIO, *, background: bool) -> None:
+        for line in requests:
+            question = json.loads(line)
+            samples = np.frombuffer(requests.read(2 * question["samples"]), "<i2")
+            if background:
+                PRIORITY.yield_until = time.monotonic() + YIELD_SECONDS
+            else:
+                PRIORITY.idle.clear()
+            answer = self.answer(question, samples[:MAX_SAMPLES].astype(np.float32) / 32768)
+            if not background:
+                PRIORITY.idle.set()
+            # After a rollback, v1.2.0 names no format, and expects only the words.
+            answers.write(json.dumps(answer if "format" in question else answer["words"]).encode() + b"\n")
+            answers.flush()
 
 
-def main() -> None:
+def exit_with_thread(failure: threading.ExceptHookArgs) -> None:
+    traceback.print_exception(failure.exc_value)
+    os._exit(1)
+
+
+def main(directory: str, threads: str, *descriptors: str) -> None:
     onnxruntime.disable_telemetry_events()
-    model = Model(Path(sys.argv[1]), int(sys.argv[2]))
+    worker = Worker(Path(directory), int(threads))
+    PRIORITY.idle.set()
+    if descriptors:
+        threading.excepthook = exit_with_thread
+        requests, answers = open(int(descriptors[0]), "rb"), open(int(descriptors[1]), "wb")
+        threading.Thread(target=lambda: worker.serve(requests, answers, background=True), daemon=True).start()
     print("[]", flush=True)
-    while line := sys.stdin.buffer.readline():
-        request = json.loads(line)
-        samples = np.frombuffer(sys.stdin.buffer.read(2 * request["samples"]), "<i2")
-        print(json.dumps(model.transcribe(samples, request["language"])), flush=True)
+    worker.serve(sys.stdin.buffer, sys.stdout.buffer, background=False)
 
 
 if __name__ == "__main__":
-    main()
+    main(*sys.argv[1:])

@@ -1,0 +1,54 @@
+package transcribe
+
+import (
+	"cmp"
+	"time"
+
+	"maille/node/config"
+	"maille/node/transcribe/engine"
+)
+
+const (
+	// engineName takes the place of a speech server's URL.
+	engineName = "the speech engine"
+	// The engine works on one request at a time, and a second one keeps it busy.
+	engineConcurrency = 2
+	// engineAllowance is for an engine that runs on a CPU, and finishes a preview before it starts on an utterance.
+	engineAllowance = 4 * time.Second
+	// enginePreviewSpacing leaves the engine time for the second pass on two cores.
+	enginePreviewSpacing = 2 * time.Second
+)
+
+// Enabled reports whether a node has a speech server or the speech engine.
+func Enabled(t config.Transcribe) bool { return t.Enabled() || hasEngine(t) }
+
+func hasEngine(t config.Transcribe) bool { return t.EngineDir != "" && engine.Find(t.EngineDir) != "" }
+
+// withEngine makes the engine the speech server of the node's own region, unless there is another server.
+func withEngine(c config.Config) config.Transcribe {
+	t := c.Transcribe
+	if !t.Enabled() && hasEngine(t) {
+		t.Regions = map[string]string{c.Region: engineName}
+	}
+	return t
+}
+
+func (s *Service) reportMissingEngine() {
+	if s.cfg.EngineDir != "" || s.cfg.Minutes.Enabled() {
+		s.deps.Log.Warn("subtitles and minutes are off, because no speech engine is installed",
+			"dir", cmp.Or(s.cfg.EngineDir, engine.DefaultDir()), "fix", engine.InstallCommand)
+	}
+}
+
+func (s *Service) newEngineRecognizer() *recognizer {
+	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
+	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}
+	q := queue{concurrency: int(cmp.Or(s.cfg.Concurrency, engineConcurrency)), previews: !s.cfg.WholeUtterances}
+	if e.Outdated() {
+		s.deps.Log.Warn(engine.OutdatedNotice, "fix", engine.InstallCommand)
+		q.merges = true
+	} else {
+		q.pace.allowance, q.previewSpacing, q.hasBackground = engineAllowance, enginePreviewSpacing, true
+	}
+	return &recognizer{service: s, name: engineName, client: e, wake: make(chan struct{}, 1), queue: q}
+}
