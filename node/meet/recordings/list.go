@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/files"
+	"maille/node/transcribe/minutes"
 	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	"maille/relay/fault"
@@ -46,6 +47,10 @@ type Item struct {
 	Export  string `json:"export,omitempty"`
 	// Rewrite is processing or failed for minutes that a host has asked to be written again.
 	Rewrite string `json:"rewrite,omitempty"`
+	// Progress is set while a node is writing minutes, unless it runs an earlier release.
+	Progress *minutes.Progress `json:"progress,omitempty"`
+
+	group string
 }
 
 // Format is one file of an Item that is ready.
@@ -60,7 +65,7 @@ func newItem(f *filespb.File, state string) Item {
 		ID: files.Item(f), Kind: strings.ToLower(f.Kind.String()), State: state, Formats: []Format{},
 		Started: time.Unix(0, f.StartedNs).UTC().Truncate(time.Millisecond), DurationS: time.Duration(f.DurationNs).Seconds(),
 	}
-	item.Edition = files.EditionOf(f.Group)
+	item.group, item.Edition = f.Group, files.EditionOf(f.Group)
 	if item.Edition != files.Original {
 		item.Original = files.Item(&filespb.File{Group: files.Original.Of(f.Group), Kind: f.Kind})
 	}
@@ -85,6 +90,16 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 	}
 	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
 	return items, nil
+}
+
+// withProgress adds the progress of the minutes that are being written.
+func (s *Routes) withProgress(items []Item) []Item {
+	for i, item := range items {
+		if item.Kind == "minutes" && (item.State == processing || item.Rewrite == processing) {
+			items[i].Progress = s.Transcriber.MinutesProgress(item.group)
+		}
+	}
+	return items
 }
 
 // Shared is like List for those of the given items that are stored, in no particular order.

@@ -125,7 +125,7 @@ func (s *Routes) stopRecording(c *webapi.Call) (any, error) {
 func (s *Routes) listFiles(c *webapi.Call) (any, error) {
 	items, err := s.Recordings.List(c.Ctx, c.Room, webapi.MeetingsPath+"/"+c.Meeting.Id+"/files/")
 	return map[string]any{
-		"retention_days": s.API.Deps.Config.Meetings.RecordingRetentionDays, "items": items,
+		"retention_days": s.API.Deps.Config.Meetings.RecordingRetentionDays, "items": s.withProgress(items),
 		"shares": s.shareViews(c.Meeting), "attendance": s.HasAttendance(c.Meeting.Id),
 	}, err
 }
