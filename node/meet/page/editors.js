@@ -5,8 +5,6 @@ import { t } from "/assets/i18n.js";
 import { openEditor, textArea } from "./editordialog.js";
 import { Feedback, box, button, field, hint } from "./widgets.js";
 
-export { editTranscript } from "./transcripteditor.js";
-
 /** @import { Save } from "./editordialog.js" */
 /** @import { Minutes } from "./readers.js" */
 

@@ -3,11 +3,12 @@
 import { element, icon } from "/assets/dom.js";
 import { failure, t } from "/assets/i18n.js";
 import { ApiError } from "./api.js";
-import { editMinutes, editTranscript } from "./editors.js";
+import { editMinutes } from "./editors.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
 import { MinutesProgress } from "./minutesprogress.js";
 import { minutesText, transcriptText } from "./readers.js";
 import { cues } from "./timeline.js";
+import { editTranscript } from "./transcripteditor.js";
 import { Feedback, box, confirmed, heading, hint } from "./widgets.js";
 
 /** @import { Item, Transcript } from "./timeline.js" */
@@ -154,8 +155,11 @@ export class FileCard {
       await refresh();
       shell.feedback.confirm(t(done));
     };
-    const editor = kind === "minutes" ? editMinutes : editTranscript;
-    const edit = async () => editor(await this.#json(), (correction) => post("edit", correction, "changesSaved"));
+    /** @type {import("./editordialog.js").Save} */
+    const save = (correction) => post("edit", correction, "changesSaved");
+    const files = { client: this.#context.client, source: this.#source.bind(this) };
+    const edit = async () =>
+      (kind === "minutes" ? editMinutes(await this.#json(), save) : editTranscript(await this.#json(), save, files));
     const rewrite = async () => {
       const agreed = await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"));
       if (agreed) await post("rewrite", {}, "rewriting");

@@ -9,7 +9,6 @@ import { installIcons } from "./icons.js";
 import { showJoin } from "./join.js";
 import { repair } from "./links.js";
 import { showFailure } from "./outcome.js";
-import { playRecordingsOf } from "./passageplayer.js";
 import { showRecordings } from "./recordings.js";
 import { showSettings } from "./settings.js";
 import { GUIDE, HOME, Shell } from "./shell.js";
@@ -87,7 +86,6 @@ async function showMeeting(context) {
   const hostScreen = hostScreens.get(location.hash);
   if (hostScreen && meeting.role !== "host") throw new ApiError("host_only");
   if (meeting.access === "signed_in" && meeting.role === "guest") throw new ApiError("sign_in_required");
-  playRecordingsOf(client);
   await (hostScreen ?? showJoin)({ ...context, client, meeting });
 }
 

@@ -10,17 +10,17 @@ import { locate } from "./timeline.js";
 /** In seconds before and after a passage, because its times are estimates. */
 const MARGIN = 0.25;
 
-/** @type {import("./api.js").MeetingClient | undefined} */
-let openMeeting;
-
-/** @param {import("./api.js").MeetingClient} client of the meeting whose transcripts the page shows from now on */
-export function playRecordingsOf(client) { openMeeting = client; }
+/**
+ * @typedef {object} Files
+ * @property {import("./api.js").MeetingClient} client
+ * @property {(path: string) => Promise<string>} source returns a URL that a media element can load
+ */
 
 export class PassagePlayer {
   #audio = element("audio");
   #transcript;
   #feedback;
-  #client = openMeeting;
+  #files;
   /** @type {Item[]} */
   #recordings = [];
   /** @type {Map<Item, Promise<string>>} */
@@ -31,8 +31,10 @@ export class PassagePlayer {
   /**
    * @param {Transcript} transcript
    * @param {Feedback} feedback
+   * @param {Files} files
    */
-  constructor(transcript, feedback) {
+  constructor(transcript, feedback, files) {
+    this.#files = files;
     this.#transcript = transcript;
     this.#feedback = feedback;
     this.#audio.addEventListener("timeupdate", () => {
@@ -44,9 +46,9 @@ export class PassagePlayer {
 
   /** Lists the recordings. Until then, no passage can be played. */
   async load() {
-    /** @type {{items: Item[]} | undefined} */
-    const files = await this.#client?.request("GET", "/files");
-    this.#recordings = files?.items.filter(({ kind, state }) => kind === "recording" && state === "ready") ?? [];
+    /** @type {{items: Item[]}} */
+    const files = await this.#files.client.request("GET", "/files");
+    this.#recordings = files.items.filter(({ kind, state }) => kind === "recording" && state === "ready");
   }
 
   /** @param {{start: number, end: number}} passage */
@@ -77,17 +79,9 @@ export class PassagePlayer {
     }
   }
 
-  /**
-   * A media element cannot send the pass that another node needs, so after a failover the file is fetched first.
-   * @param {Item} recording
-   */
+  /** @param {Item} recording */
   #sourceOf(recording) {
-    const client = this.#client, path = recording.formats?.[0].url ?? "";
-    const load = async () => {
-      await client?.fetch("HEAD", path);
-      return client?.failedOver ? URL.createObjectURL(await (await client.fetch("GET", path)).blob()) : path;
-    };
-    const source = this.#sources.get(recording) ?? load();
+    const source = this.#sources.get(recording) ?? this.#files.source(recording.formats?.[0].url ?? "");
     this.#sources.set(recording, source);
     return source;
   }
@@ -104,12 +98,11 @@ export class PassagePlayer {
     this.#playing = undefined;
   }
 
-  /** Stops, and releases the files. */
+  /** Stops, and forgets the files. */
   close() {
     this.stop();
     this.#audio.removeAttribute("src");
     this.#audio.load();
-    for (const source of this.#sources.values()) source.then(URL.revokeObjectURL, () => { /* toggle reports it */ });
     this.#sources.clear();
   }
 }

@@ -18,9 +18,10 @@ const REVISION_SIZE_LIMIT = 511 * 1024;
 /**
  * @param {import("./timeline.js").Transcript} transcript
  * @param {Save} save
+ * @param {import("./passageplayer.js").Files} files
  */
-export async function editTranscript(transcript, save) {
-  const feedback = new Feedback(), player = new PassagePlayer(transcript, feedback);
+export async function editTranscript(transcript, save, files) {
+  const feedback = new Feedback(), player = new PassagePlayer(transcript, feedback, files);
   await player.load();
   const passages = new Passages(transcript.segments ?? []);
   const voices = new VoiceCards(passages, player, (voice) => list.rename(voice));
