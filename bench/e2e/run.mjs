@@ -69,6 +69,7 @@ import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
 import speechEngine from "./cases/speechengine.mjs";
 import subtitles from "./cases/subtitles.mjs";
+import transcriptEditor from "./cases/transcripteditor.mjs";
 import talk from "./cases/talk.mjs";
 import turn from "./cases/turn.mjs";
 import turnProxy from "./cases/turnproxy.mjs";
@@ -124,6 +125,7 @@ const after = [
   { name: "hls", cases: hls },
   { name: "ingress", cases: ingress },
   { name: "subtitles", cases: subtitles },
+  { name: "transcript-editor", cases: transcriptEditor },
   { name: "speech-engine", cases: speechEngine },
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
