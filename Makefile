@@ -219,7 +219,7 @@ bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
 
 SPEECH_ENGINE ?= $(HOME)/.cache/maille/test-speech
 speech-engine: build ## install the speech engine for tests, in SPEECH_ENGINE
-	[ -e $(SPEECH_ENGINE)/current ] || bin/maille speech install --dir $(SPEECH_ENGINE)
+	bin/maille speech install --dir $(SPEECH_ENGINE)
 
 bench-speech: speech-engine $(NODE_MODULES) ## measure the speech engine's subtitles, transcript and speaker labels (requires root); ARGS='-recordings DIR', see bench/README.md
 	go run ./bench/speech -engine $(SPEECH_ENGINE) $(ARGS)

@@ -440,10 +440,11 @@ transcribe:
   # as the prompt, with the participants' names.
   # vocabulary: [DINUM, ProConnect]
   # Directory of the engine from `maille speech install`, which runs if no speech server is
-  # set. Empty means that command's default directory.
+  # set. Empty means that command's default directory, or no engine for an embedded node.
   # engine_dir: /opt/maille-speech
-  # Ask the speech server to label the speakers who share a microphone (diarized_json).
-  # The node then keeps 2.5 s of each voice in memory until the transcription ends.
+  # Label the speakers of every microphone in transcripts. Without it, the speech engine only
+  # does so for microphones that are marked as a room's. A speech server must support
+  # diarized_json, and the node keeps 2.5 s of each voice in memory until the transcription ends.
   diarize: false
   # Send an http(s) speech server each utterance only once, after it has ended. This takes
   # far fewer requests, but subtitles of fluent speech are up to 15 s late.

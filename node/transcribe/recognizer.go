@@ -178,14 +178,15 @@ func (r *recognizer) attempt(b batch) {
 			u.record(transcribepb.Utterance_TRANSCRIBED, result, nil)
 			continue
 		}
-		if result.Progress != nil && u.stored {
+		if result.Progress != nil && u.stored { // such a client gets no merged requests
 			u.progress, u.subtitles, err = result.Progress, result, errSecondPass
 			u.show(u.phrases.Commit(result.Text()), result.Language)
 			return
 		}
 		metrics.audio.Add(u.duration().Seconds())
 		result, outcomes[i] = u.withShown(result), outcomeLate
-		if u.subtitled || u.show(u.phrases.Commit(result.Text()), result.Language) {
+		inTime := u.show(u.phrases.Commit(result.Text()), result.Language)
+		if inTime || u.subtitled {
 			outcomes[i] = outcomeTranscribed
 		}
 		u.record(transcribepb.Utterance_TRANSCRIBED, result, r.identifyVoices(ctx, u, result))

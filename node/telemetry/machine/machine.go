@@ -20,7 +20,7 @@ const ticksPerSecond = 100
 // Sample is one measurement.
 type Sample struct {
 	overload.Usage
-	// MemoryLimit is the memory available in bytes, or 0 if it is unknown. ChildMemory is the part that ffmpeg uses.
+	// MemoryLimit is the memory available in bytes, or 0 if it is unknown. ChildMemory is that of the child processes.
 	MemoryLimit, ChildMemory uint64
 	// Cores is the capacity that OwnCPU is a fraction of.
 	Cores float64
