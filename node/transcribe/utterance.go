@@ -81,9 +81,10 @@ func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result
 	}
 	for _, s := range result.Segments {
 		turn := &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text}
-		if p := s.Print; s.Missing {
+		if s.Missing {
 			turn.Missing, turn.Text = true, strings.TrimSpace(skipMark)
-		} else if p.Duration > 0 {
+		}
+		if p := s.Print; p != nil {
 			turn.Print = &transcribepb.VoicePrint{
 				Embedding: p.Embedding, DurationMs: uint32(p.Duration.Milliseconds()), Speaker: p.Speaker,
 			}

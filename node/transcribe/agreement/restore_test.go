@@ -13,13 +13,14 @@ import (
 
 func TestShownSentencesAreRestored(t *testing.T) {
 	const first, second, third = "Le budget est voté.", "Passons à la cantine de l'école.", "Qui veut la parole ?"
+	const all = first + " " + second + " " + third
 	for _, tt := range []struct{ name, shown, final, want string }{
-		{"the start", first + " " + second, second + " " + third, first + " " + second + " " + third},
-		{"the middle", first + " " + second + " " + third, first + " " + third, first + " " + second + " " + third},
+		{"the start", first + " " + second, second + " " + third, all},
+		{"the middle", all, first + " " + third, all},
 		{"the end", first + " " + second, first, first + " " + second},
 		{"everything", "Oui,", "", "Oui,"},
-		{"a gap", first + " " + second + " " + third, first + "||" + third, first + "|" + second + "|" + third},
-		{"a stray word", first + " " + second + " " + third, first + " La. " + third, first + " " + second + " " + third},
+		{"a gap", all, first + "||" + third, first + "|" + second + "|" + third},
+		{"a stray word", all, first + " La. " + third, all},
 		{"a correction stays", "Le but jet est vos thés, oui.", "Le budget est voté, oui.", "Le budget est voté, oui."},
 		{"a stutter stays out", "Je je je vote contre", "Je vote contre.", "Je vote contre."},
 		{"a repetition stays out", first + " Le budget est voté. " + third, first + " " + third, first + " " + third},

@@ -101,10 +101,10 @@ type Segment struct {
 	Speaker, Text string
 	// Missing marks speech that was detected, but not understood. It has no text.
 	Missing bool
-	Print   VoicePrint
+	Print   *VoicePrint // nil unless it was asked for
 }
 
-// VoicePrint describes the voice of a segment. It is personal data. The zero value stands for none.
+// VoicePrint describes the voice of a segment. It is personal data.
 type VoicePrint struct {
 	// Embedding is a direction, with a byte for each dimension. It is empty if the segment is too short.
 	Embedding []byte

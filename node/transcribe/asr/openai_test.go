@@ -75,8 +75,8 @@ func TestOpenAI(t *testing.T) {
 			`{"text":"all","segments":[{"speaker":"A","start":-1,"end":0.1,"text":"Hi."},{"speaker":"A","start":0.1,"end":0.25,"text":"Ready?"},
 			{"speaker":"C","text":"(coughs)"},{"speaker":"B","start":0.5,"end":1e99,"text":"Yes."}]}`,
 			Result{Language: "", Segments: []Segment{
-				{0, 250 * ms, "A", "Hi. Ready?"},
-				{500 * ms, time.Second, "B", "Yes."},
+				{End: 250 * ms, Speaker: "A", Text: "Hi. Ready?"},
+				{Start: 500 * ms, End: time.Second, Speaker: "B", Text: "Yes."},
 			}},
 		},
 	} {

@@ -42,7 +42,10 @@ func audio(seconds int) *asr.Audio { return asr.Whole(make([]int16, seconds*samp
 func describe(r asr.Result) string {
 	var parts []string
 	for _, s := range r.Segments {
-		text := s.Text + string(s.Print.Embedding)
+		text := s.Text
+		if s.Print != nil {
+			text += string(s.Print.Embedding)
+		}
 		if s.Missing {
 			text = "GAP"
 		}
@@ -60,7 +63,7 @@ func TestAnswersBecomeSegments(t *testing.T) {
 		want    string
 	}{
 		{"a noise", false, []answer{{Words: said("Merci.", 0, -0.5), Speech: heard(0, 0.4, 0.6)}}, ""},
-		{"a faint but clear word", false, []answer{{Words: said("Six", 0, -0.1), Speech: heard(0, 0.1, 0.5)}}, "0-6 Six"},
+		{"a faint word", false, []answer{{Words: said("Six", 0, -0.1), Speech: heard(0, 0.1, 0.5)}}, "0-6 Six"},
 		{"an unclear word", false, []answer{{Words: said("Deux", 0, -2), Speech: heard(0, 0.4, 0.9)}}, "0-6 Deux"},
 		{"faint speech", false, []answer{{Words: said("Je crois", 0, -0.7), Speech: heard(0, 3, 0.6)}}, "0-6 Je crois"},
 		{
@@ -140,7 +143,8 @@ func TestDetectedSpeechBecomesTextOrAGap(t *testing.T) {
 			t.Fatalf("got %q for %q", r.Text(), texts)
 		}
 		for _, at := range lost {
-			if !slices.ContainsFunc(r.Segments, func(s asr.Segment) bool { return s.Missing && s.Start <= at && at < s.End }) {
+			covers := func(s asr.Segment) bool { return s.Missing && s.Start <= at && at < s.End }
+			if !slices.ContainsFunc(r.Segments, covers) {
 				t.Fatalf("no gap at %v: %s", at, describe(r))
 			}
 		}

@@ -144,7 +144,7 @@ func segmentsOf(words []word, gaps []span, turns []turn, whole span) (segments [
 		s := asr.Segment{Start: start, End: duration(whole.End), Text: w.Word}
 		if len(turns) > 0 {
 			t := turns[at]
-			s.Print = asr.VoicePrint{Embedding: t.Print, Duration: duration(t.PrintSeconds), Speaker: t.Speaker}
+			s.Print = &asr.VoicePrint{Embedding: t.Print, Duration: duration(t.PrintSeconds), Speaker: t.Speaker}
 			if last >= 0 {
 				s.Start = duration(t.Start)
 			}

@@ -19,7 +19,8 @@ class Safetensors(Mapping[str, NDArray[Any]]):
         self.path = path
         with path.open("rb") as file:
             size = int.from_bytes(file.read(8), "little")
-            self.index, self.start = json.loads(file.read(size)), 8 + size
+            self.index: dict[str, Any] = json.loads(file.read(size))
+            self.start = 8 + size
 
     def __getitem__(self, name: str) -> NDArray[Any]:
         begin, end = self.index[name]["data_offsets"]
