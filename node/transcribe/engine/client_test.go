@@ -63,6 +63,8 @@ func TestAnswersBecomeSegments(t *testing.T) {
 		want    string
 	}{
 		{"a noise", false, []answer{{Words: said("Merci.", 0, -0.5), Speech: heard(0, 0.4, 0.6)}}, ""},
+		{"a sneeze", false, []answer{{Words: said("Yeah.", 0, -0.5), Speech: heard(0, 0.6, 0.9)}}, ""},
+		{"an answer", false, []answer{{Words: said("Yeah.", 0, -0.5), Speech: heard(0, 0.6, 1)}}, "0-6 Yeah."},
 		{"a faint word", false, []answer{{Words: said("Six", 0, -0.1), Speech: heard(0, 0.1, 0.5)}}, "0-6 Six"},
 		{"an unclear word", false, []answer{{Words: said("Deux", 0, -2), Speech: heard(0, 0.4, 0.9)}}, "0-6 Deux"},
 		{"faint speech", false, []answer{{Words: said("Je crois", 0, -0.7), Speech: heard(0, 3, 0.6)}}, "0-6 Je crois"},

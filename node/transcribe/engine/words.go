@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,11 @@ const (
 	// minRetryScore separates a second attempt's words from guesses.
 	minRetryScore = -1
 )
+
+// backchannels are what the model writes for a sneeze or a note of music. They are doubtful below clearSpeech.
+var backchannels = regexp.MustCompile(`(?i)^(?:(?:yeah|okay|sure|mm-hmm|hm+)\W*)+$`)
+
+const clearSpeech = 0.95
 
 func byStart(a, b span) int { return cmp.Compare(a.Start, b.Start) }
 
@@ -48,7 +54,9 @@ func (a answer) credibleWords() []word {
 	for _, s := range a.Speech {
 		length, probability = length+s.length(), max(probability, s.Probability)
 	}
-	doubtful := probability < likelySpeech && length < minDoubtfulLength || asr.TypicalOfNoise(textOf(a.Words))
+	text := textOf(a.Words)
+	doubtful := probability < likelySpeech && length < minDoubtfulLength || asr.TypicalOfNoise(text) ||
+		probability < clearSpeech && backchannels.MatchString(text)
 	if doubtful && meanScore(a.Words) < minDoubtfulScore || !slices.ContainsFunc(a.Words, word.hasLetters) {
 		return nil
 	}
