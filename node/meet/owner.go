@@ -45,13 +45,13 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 		user, unverified = map[string]string{"name": u.Name, "email": u.Email}, u.Email == "" && len(cfg.OIDC.CreatorDomains) > 0
 		s.noteUser(c, u)
 	}
-	speech := s.api.Deps.Config.Transcribe
+	subtitles, minutes := s.opts.Transcriber.Enabled(), s.api.Deps.Config.Transcribe.Minutes.Enabled()
 	var abilities transcribe.Abilities
-	if speech.Enabled() {
+	if subtitles {
 		abilities = s.opts.Transcriber.Abilities()
 	}
 	return map[string]any{
-		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": speech.Enabled(), "minutes": speech.Minutes.Enabled(),
+		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
 		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
 	}, nil
 }

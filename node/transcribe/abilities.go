@@ -8,5 +8,8 @@ type Abilities struct {
 	RoomMicrophones bool `json:"room_microphones,omitempty"`
 }
 
+// Enabled reports whether the node has started with a speech server or the speech engine. s may be nil.
+func (s *Service) Enabled() bool { return s != nil && s.cfg.Enabled() }
+
 // Abilities returns the zero value for a server that the operator has configured.
 func (s *Service) Abilities() Abilities { return s.abilities }

@@ -88,7 +88,7 @@ func (s *Routes) Deleted(room string) bool {
 func (s *Routes) notices(c *webapi.Call) (any, error) {
 	active := s.Egress(&livekit.ListEgressRequest{RoomName: c.Room, Active: true}).GetItems()
 	out := map[string]bool{"recording": slices.ContainsFunc(active, Running), "attendance": c.Meeting.Attendance}
-	if transcribe.Enabled(s.API.Deps.Config.Transcribe) {
+	if s.Transcriber.Enabled() {
 		o, on := s.Transcriber.Requested(c.Room)
 		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes
 	}

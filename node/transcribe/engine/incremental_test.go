@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	"maille/node/transcribe/asr"
 )
 
