@@ -64,13 +64,13 @@ func (e *examination) speechEngine(ctx context.Context) {
 	}
 	client := engine.Start(dir, slog.New(slog.DiscardHandler)) // requests return its errors
 	defer client.Close()
-	e.measureEngine(ctx, client, install)
+	e.measureEngine(ctx, client, client.Passes(), install)
 	if client.Outdated() {
 		e.report(Warning, install, "%s", engine.OutdatedNotice)
 	}
 }
 
-func (e *examination) measureEngine(ctx context.Context, client asr.Client, install string) {
+func (e *examination) measureEngine(ctx context.Context, client asr.Client, passes float64, install string) {
 	const name = "the speech engine"
 	const moreCPU = "it only gets spare CPU time: try again when the machine is idle, add cores, or set transcribe.url"
 	speakers, took, err := measureSpeech(ctx, client, 1, engineStartTimeout)
@@ -80,7 +80,7 @@ func (e *examination) measureEngine(ctx context.Context, client asr.Client, inst
 	case err != nil:
 		e.report(Warning, install, "%s cannot transcribe: %v", name, err)
 	default:
-		e.reportSpeed(name, speakers, took, moreCPU)
+		e.reportSpeed(name, speakers/passes, took, moreCPU)
 	}
 }
 

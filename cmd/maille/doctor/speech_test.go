@@ -37,6 +37,7 @@ func (s slowEngine) Transcribe(ctx context.Context, _ asr.Request) (asr.Result, 
 func TestOnlyABrokenEngineIsReinstalled(t *testing.T) {
 	for client, want := range map[slowEngine]string{
 		{delay: time.Second}:                 "",
+		{delay: 3 * time.Second}:             "idle", // enough for one pass, but not for all
 		{delay: 40 * time.Second}:            "idle",
 		{delay: time.Hour}:                   "idle",
 		{err: engine.ErrBusy}:                "idle",
@@ -44,7 +45,7 @@ func TestOnlyABrokenEngineIsReinstalled(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var e examination
-			e.measureEngine(t.Context(), client, engine.InstallCommand)
+			e.measureEngine(t.Context(), client, 2.5, engine.InstallCommand)
 			if f := e.findings[0]; !strings.Contains(f.Fix, want) || (f.Status == OK) != (want == "") {
 				t.Errorf("%+v: got %+v", client, f)
 			}

@@ -48,6 +48,15 @@ func Start(dir string, log *slog.Logger) *Engine {
 // Outdated reports whether OutdatedNotice applies.
 func (e *Engine) Outdated() bool { return e.outdated }
 
+// Passes returns about how often the engine must process each second of a long utterance that is stored: in overlapping
+// windows, and then as a whole. Format 1 can omit its previews.
+func (e *Engine) Passes() float64 {
+	if e.outdated {
+		return 1
+	}
+	return 2.5
+}
+
 // Close ends the worker, unless another node of this process uses it.
 func (e *Engine) Close() { e.release() }
 
