@@ -40,13 +40,13 @@ func (s *Service) reportMissingEngine() {
 	}
 }
 
+// newEngineRecognizer does not merge requests, because the engine's time grows with the length of the audio.
 func (s *Service) newEngineRecognizer() *recognizer {
 	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
 	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}
 	q := queue{concurrency: int(cmp.Or(s.cfg.Concurrency, engineConcurrency)), previews: !s.cfg.WholeUtterances}
 	if e.Outdated() {
 		s.deps.Log.Warn(engine.OutdatedNotice, "fix", engine.InstallCommand)
-		q.merges = true
 	} else {
 		q.pace.allowance, q.previewSpacing, q.hasBackground = engineAllowance, enginePreviewSpacing, true
 	}
