@@ -7,12 +7,11 @@ import { buffer } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { DESKTOP, KeyboardUser } from "../lib/accessibility.mjs";
-import { launch, launchFirefox, open } from "../lib/browser.mjs";
+import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
-import { cli } from "../lib/cluster.mjs";
 import { need } from "../lib/program.mjs";
-import { Served } from "../lib/served.mjs";
 import { shows } from "../lib/visit.mjs";
+import { Deployment } from "../network/deployment.mjs";
 import { startAudioServer } from "../soak/audioserver.mjs";
 
 /** What the two people at the shared microphone say in every utterance. */
@@ -36,16 +35,16 @@ async function startDiarizer() {
     response.end(JSON.stringify({ text: segments.map((s) => s.text).join(" "), segments }));
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
-  return { url: `http://127.0.0.1:${server.address().port}/v1`, close: () => server.close().closeAllConnections() };
+  return { port: server.address().port, close: () => server.close().closeAllConnections() };
 }
 
-/** Returns a Chromium whose microphone repeats about 4 s of speech and a pause. */
-async function speakingChromium(ctx) {
+/** Returns a file with about 4 s of speech and a pause. */
+async function councilRecording(ctx) {
   const prompt = fileURLToPath(new URL("../../../node/sip/prompts/en/joined.opus", import.meta.url));
   const speech = path.join(ctx.out, "council.wav");
   const filter = "atrim=0.1:1.1,aloop=loop=3:size=48000,apad=pad_dur=1.2";
   await promisify(execFile)("ffmpeg", ["-y", "-i", prompt, "-af", filter, speech]);
-  return launch({ more: [`--use-file-for-fake-audio-capture=${speech}`] });
+  return speech;
 }
 
 /** Records and transcribes three utterances, and leaves the page on the meeting's files. */
@@ -185,49 +184,42 @@ async function timeLongTranscript(page) {
   return `opens in ${opening} ms, takes a name of 5 letters in ${renaming} ms, splits in ${splitting} ms`;
 }
 
-/** Stops its node and browsers when it ends, because the next case needs their ports and CPU time. */
 const editing = (browserName) => async (ctx) => {
   need("ffmpeg");
-  const undo = [], findings = new Set();
-  const finish = async () => {
-    while (undo.length) await undo.pop()();
+  const diarizer = await startDiarizer(), findings = new Set();
+  ctx.undo.push(diarizer.close);
+  const deployment = await Deployment.start(ctx, {
+    regions: ["paris"], clientSites: ["chromium", "firefox"], pathOf: () => ({ rtt: 10 }),
+    chromiumFlags: [`--use-file-for-fake-audio-capture=${await councilRecording(ctx)}`],
+    firefoxEnv: browserName === "Firefox" ? await startAudioServer(ctx) : undefined,
+    async settings(network, region) {
+      const url = `http://${network.sites[region].ipv4}:${await network.serve(region, diarizer.port)}/v1`;
+      return { meetings: { enabled: true }, transcribe: { url, diarize: true, whole_utterances: true } };
+    },
+  });
+  const link = deployment.served.nodes.paris.page + (await deployment.createMeeting()).host;
+  const visit = async (browser, name, options) => {
+    const view = await open(await browser, name, link, deployment.out, options);
+    ctx.undo.push(view.close);
+    return view;
   };
-  ctx.undo.push(finish);
-  const diarizer = await startDiarizer();
-  const served = new Served(ctx.binary, ctx.out, "127.0.0.1", ["paris"], () => ({
-    drain_s: 1, meetings: { enabled: true }, transcribe: { url: diarizer.url, diarize: true, whole_utterances: true },
-  }));
-  undo.push(diarizer.close, () => served.stop());
-  try {
-    await served.start(40);
-    const link = (await cli(ctx.binary, "meeting", "create", "Conseil")).match(/http\S+#host=\S+/)[0];
-    const visit = async (browser, name, options) => {
-      undo.push(() => browser.close());
-      const view = await open(browser, name, link, ctx.out, options);
-      undo.push(view.close);
-      return view;
-    };
-    const chair = await visit(await speakingChromium(ctx), "chair", { locale: "fr", ...DESKTOP });
-    await holdCouncil(chair.page);
-    let { page } = chair;
-    let screenshot = (name) => new KeyboardUser(chair, findings, ctx.out).check(`editor-${name}`, "dialog.editor");
-    if (browserName === "Firefox") {
-      const env = { ...process.env, ...await startAudioServer(ctx) };
-      ({ page } = await visit(await launchFirefox({ env }), "secretary"));
-      await shows(page, "#open-settings");
-      await page.evaluate(() => { location.hash = "#recordings"; });
-      await shows(page, "[data-kind=transcript] .edit");
-      screenshot = (name) => page.screenshot({ path: path.join(ctx.out, `firefox-editor-${name}.png`) });
-    }
-    await correct(page, screenshot);
-    assert(findings.size === 0, [...findings].join("\n"));
-    ctx.report.figure(`${LONG_TRANSCRIPT} passages in ${browserName}`, await timeLongTranscript(page));
-  } finally {
-    await finish();
+  const chair = await visit(deployment.chromium(), "chair", { locale: "fr", ...DESKTOP });
+  await holdCouncil(chair.page);
+  let { page } = chair;
+  let screenshot = (name) => new KeyboardUser(chair, findings, ctx.out).check(`editor-${name}`, "dialog.editor");
+  if (browserName === "Firefox") {
+    ({ page } = await visit(deployment.launch("firefox", "secretary"), "secretary"));
+    await shows(page, "#open-settings");
+    await page.evaluate(() => { location.hash = "#recordings"; });
+    await shows(page, "[data-kind=transcript] .edit");
+    screenshot = (name) => page.screenshot({ path: path.join(ctx.out, `firefox-editor-${name}.png`) });
   }
+  await correct(page, screenshot);
+  assert(findings.size === 0, [...findings].join("\n"));
+  ctx.report.figure(`${LONG_TRANSCRIPT} passages in ${browserName}`, await timeLongTranscript(page));
 };
 
-export default ["Chromium", "Firefox"].map((browser) => ({
-  name: `in ${browser}, the host names voices, and splits, merges and inserts passages`, seconds: 150,
-  run: editing(browser),
-}));
+/** @param {"Chromium" | "Firefox"} browser */
+export default (browser) => [
+  { name: "the host names voices, and splits, merges and inserts passages", seconds: 150, run: editing(browser) },
+];

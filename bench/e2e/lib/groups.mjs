@@ -11,7 +11,7 @@ export const groups = {
   timings: Object.keys(limits),
   clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
   codecs: ["codecs", "matrix-"],
-  service: ["screens-", "service-", "subtitles", "transcript-editor", "speech-engine"],
+  service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
   page: ["page-"],
   organisation: ["organisation-"],
   recording: ["record", "hls"],
