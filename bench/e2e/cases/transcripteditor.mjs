@@ -192,6 +192,7 @@ const editing = (browserName) => async (ctx) => {
     regions: ["paris"], clientSites: ["chromium", "firefox"], pathOf: () => ({ rtt: 10 }),
     chromiumFlags: [`--use-file-for-fake-audio-capture=${await councilRecording(ctx)}`],
     firefoxEnv: browserName === "Firefox" ? await startAudioServer(ctx) : undefined,
+    firefoxPrefs: { "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
     async settings(network, region) {
       const url = `http://${network.sites[region].ipv4}:${await network.serve(region, diarizer.port)}/v1`;
       return { meetings: { enabled: true }, transcribe: { url, diarize: true, whole_utterances: true } };
