@@ -21,6 +21,7 @@ type Text struct {
 	committed []rune   // as returned by letters
 	shown     []string // the committed words
 	pending   []string // the rest of the previous transcription
+	proposed  bool     // the final transcription may continue beyond the committed words
 	overdue   int      // how many words were already pending in the one before that
 }
 
@@ -31,7 +32,7 @@ func (t *Text) Propose(text string) string {
 	for n < len(words)-1 && n < len(t.pending) && (n < t.overdue || letters(words[n]) == letters(t.pending[n])) {
 		n++ // never the last word, which may be cut off, and gets a full stop in any case
 	}
-	t.overdue, t.pending = len(t.pending)-n, words[n:]
+	t.overdue, t.pending, t.proposed = len(t.pending)-n, words[n:], true
 	return t.commit(words[:n])
 }
 
@@ -52,28 +53,34 @@ func (t *Text) commit(words []string) string {
 // differently. In doubt, it repeats a word rather than losing one.
 func (t *Text) uncommitted(text string) []string {
 	words := wordPattern.FindAllString(text, -1)
-	row := make([]int, len(t.committed)+1)
+	cut, _ := closestPrefix(words, t.committed)
+	return words[cut:]
+}
+
+// closestPrefix returns how many words have the smallest edit distance to the letters, and that distance.
+func closestPrefix(words []string, committed []rune) (cut, best int) {
+	row := make([]int, len(committed)+1)
 	for i := range row {
 		row[i] = i
 	}
-	cut, best := 0, len(t.committed)
+	best = len(committed)
 	for n, word := range words {
 		key := letters(word)
 		for _, r := range key {
 			diagonal := row[0]
 			row[0]++
-			for i, c := range t.committed {
+			for i, c := range committed {
 				if r != c {
 					diagonal++
 				}
 				diagonal, row[i+1] = row[i+1], min(diagonal, row[i]+1, row[i+1]+1)
 			}
 		}
-		if distance := row[len(t.committed)]; distance < best {
+		if distance := row[len(committed)]; distance < best {
 			cut, best = n+1, distance
 		}
 	}
-	return words[cut:]
+	return cut, best
 }
 
 // letters drops case, spaces and punctuation, which vary between transcriptions.

@@ -30,9 +30,12 @@ func (t *Text) Restore(parts []string) []string {
 	matches, unique := anchors(t.shown, final)
 	for _, match := range append(matches, [2]int{len(t.shown), len(final)}) {
 		shown, own := t.shown[shownAt:match[0]], final[finalAt:match[1]]
-		lost := min(len(shown)-len(own), countTrue(unique[shownAt:match[0]]))
-		if lost >= max(minLostWords, len(own)) || lost > 0 && len(final) == 0 {
-			own, restored = place(shown, partAt(final, finalAt, match[1], parts)), true
+		absent, part := countTrue(unique[shownAt:match[0]]), partAt(final, finalAt, match[1], parts)
+		switch lost := min(len(shown)-len(own), absent); {
+		case t.proposed && match[1] == len(final) && absent >= minLostWords && unrelated(shown, own):
+			own, restored = append(place(shown, part), own...), true // own was spoken after the last subtitle
+		case lost >= max(minLostWords, len(own)), lost > 0 && len(final) == 0:
+			own, restored = place(shown, part), true
 		}
 		out = append(out, own...)
 		if match[1] < len(final) {
@@ -51,6 +54,18 @@ func (t *Text) Restore(parts []string) []string {
 		texts[i] = strings.TrimSpace(texts[i])
 	}
 	return texts
+}
+
+// unrelated reports whether the words do not start with another spelling of the shown ones. Different sentences of one
+// language still share some letters.
+func unrelated(shown []string, own []placed) bool {
+	words := make([]string, len(own))
+	for i, word := range own {
+		words[i] = word.text
+	}
+	committed := []rune(letters(strings.Join(shown, "")))
+	_, distance := closestPrefix(words, committed)
+	return 5*distance > 3*len(committed)
 }
 
 func countTrue(values []bool) (n int) {

@@ -35,6 +35,22 @@ func TestShownSentencesAreRestored(t *testing.T) {
 	}
 }
 
+func TestFinalTextAfterTheLastPreviewIsKeptToo(t *testing.T) {
+	const preview = "Le but jet est vos thés ce soir. Qui"
+	for final, want := range map[string]string{
+		"Qui parle ?":                 "Le but jet est vos thés ce soir. Qui parle ?",
+		"Passons à la cantine, donc.": "Le but jet est vos thés ce soir. Passons à la cantine, donc.",
+		"Le budget était voté, soit.": "Le budget était voté, soit.",
+	} {
+		var text Text
+		text.Propose(preview)
+		text.Propose(preview)
+		if got := text.Restore([]string{final}); got[0] != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // Whichever sentences the final transcription omits, the result has each of them once and in order.
 func TestNoShownSentenceIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
