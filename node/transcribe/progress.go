@@ -65,7 +65,7 @@ func encodeProgress(p *minutes.Progress) *transcribepb.Progress {
 
 // MinutesProgress returns how far any node is with the minutes in a group of files, or nil if that is unknown.
 func (s *Service) MinutesProgress(group string) *minutes.Progress {
-	if !s.cfg.Enabled() {
+	if !s.Enabled() {
 		return nil
 	}
 	m, found := s.progress.Get(group)
