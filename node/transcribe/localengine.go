@@ -40,7 +40,7 @@ func (s *Service) reportMissingEngine() {
 	}
 }
 
-// newEngineRecognizer does not merge requests, because the engine's time grows with the length of the audio.
+// newEngineRecognizer does not merge requests for subtitles, because the engine's time grows with the length of the audio.
 func (s *Service) newEngineRecognizer() *recognizer {
 	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
 	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}
@@ -50,5 +50,5 @@ func (s *Service) newEngineRecognizer() *recognizer {
 	} else {
 		q.pace.allowance, q.previewSpacing, q.hasBackground = engineAllowance, enginePreviewSpacing, true
 	}
-	return &recognizer{service: s, name: engineName, client: e, wake: make(chan struct{}, 1), queue: q}
+	return &recognizer{service: s, name: engineName, client: e, engine: e, wake: make(chan struct{}, 1), queue: q}
 }

@@ -27,6 +27,7 @@ type recognizer struct {
 	service *Service
 	name    string // the redacted URL, or engineName
 	client  asr.Client
+	engine  secondPasser  // nil for a speech server
 	wake    chan struct{} // capacity 1
 
 	mu    sync.Mutex // guards queue, with its tickets and lanes
@@ -181,6 +182,7 @@ func (r *recognizer) attempt(b batch) {
 		if result.Progress != nil && u.stored { // such a client gets no merged requests
 			u.progress, u.subtitles, err = result.Progress, result, errSecondPass
 			u.show(u.phrases.Commit(result.Text()), result.Language)
+			u.record(transcribepb.Utterance_ENDED, result, nil) // in case this node fails before the second pass
 			return
 		}
 		metrics.audio.Add(u.duration().Seconds())
@@ -197,7 +199,7 @@ func (r *recognizer) attempt(b batch) {
 func (u *utterance) request(pcm []int16, length time.Duration) asr.Request {
 	return asr.Request{
 		Audio: asr.Whole(pcm), Prompt: u.prompt, Language: u.speaker.language(u.language, length, time.Now()),
-		Assumed: u.speaker.fixedLanguage(u.language) == "", Progress: u.progress, Background: u.background,
+		Assumed: u.speaker.fixedLanguage(u.language) == "", Progress: u.progress,
 	}
 }
 
@@ -219,9 +221,11 @@ func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]as
 	if own == nil {
 		return nil, errCrosstalk
 	}
+	if b[0].background {
+		return r.secondPass(ctx, own, clips)
+	}
 	last, joined := own[len(own)-1], asr.Join(clips, r.client.SampleRate())
 	request := last.request(joined.PCM, length)
-	request.VoicePrints = last.stored && (last.shared || r.service.cfg.Diarize)
 	result, err := r.client.Transcribe(ctx, request)
 	if err != nil {
 		return nil, err

@@ -130,6 +130,9 @@ func (u *utterance) withShown(r asr.Result) asr.Result {
 	if !slices.Equal(u.ownSpeech(), u.audio.Samples()) { // they may have been a neighbour's
 		return r
 	}
+	if r.Text() == "" && asr.TypicalOfNoise(u.subtitles.Text()) { // with more context, the engine heard a noise
+		return r
+	}
 	segments := slices.Clone(r.Segments)
 	if r.Text() == "" {
 		segments = []asr.Segment{{End: u.duration()}}

@@ -61,8 +61,6 @@ type Request struct {
 	Preview bool
 	// Progress is that of the utterance's previous result.
 	Progress any
-	// Background means that no subtitle waits for the result.
-	Background bool
 	// Partial, unless nil, receives the whole text so far from a streaming client, on the caller's goroutine.
 	Partial func(text string)
 	// Unit owns the goroutine that a streaming client runs during the call. If it is nil, a panic ends the process.
@@ -76,7 +74,7 @@ type Result struct {
 	// Segments has one element for each speaker turn, and none if the audio contained no speech.
 	Segments []Segment
 	// Progress is nil unless the client works incrementally. The text then only grows from one result to the next, and
-	// is good enough for subtitles. A Background request gives a better one.
+	// is good enough for subtitles. A second pass gives a better one.
 	Progress any
 
 	marks []mark // in order; empty without timestamps

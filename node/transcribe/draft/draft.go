@@ -81,12 +81,21 @@ func (j *Journal) Add(b *transcribepb.Batch) (changed bool) {
 		j.header, changed = b.Header, true
 	}
 	for _, u := range b.Utterances {
-		if old := j.latest[u.Id]; old == nil && j.size < maxSize || old != nil && old.State < u.State {
+		if old := j.latest[u.Id]; old == nil && j.size < maxSize || old != nil && advances(u, old) {
 			j.entries, j.latest[u.Id], changed = append(j.entries, u), u, true
 			j.size += proto.Size(u)
+			if len(old.GetTurns()) > 0 { // a provisional text must not shorten the longest transcript
+				j.size -= proto.Size(old)
+			}
 		}
 	}
 	return changed
+}
+
+// advances reports whether u is a later state of an utterance. One that has ended can get a provisional text.
+func advances(u, old *transcribepb.Utterance) bool {
+	provisional := u.State == transcribepb.Utterance_ENDED && len(u.Turns) > 0
+	return old.State < u.State || provisional && old.State == u.State && len(old.Turns) == 0
 }
 
 func replaces(h, old *transcribepb.Header) bool {

@@ -85,3 +85,30 @@ func TestUnreadableFileIsMergedLater(t *testing.T) {
 		t.Errorf("%d utterances in memory and %d on disk, want 2", inMemory, onDisk)
 	}
 }
+
+func TestProvisionalTextLastsUntilTheFinalOne(t *testing.T) {
+	j, _ := Open(filepath.Join(t.TempDir(), "journal"))
+	for _, step := range []struct {
+		state      transcribepb.Utterance_State
+		text, want string
+	}{
+		{transcribepb.Utterance_ENDED, "", ""},
+		{transcribepb.Utterance_ENDED, "subtitle", "subtitle"},
+		{transcribepb.Utterance_ENDED, "", "subtitle"},
+		{transcribepb.Utterance_TRANSCRIBED, "final", "final"},
+		{transcribepb.Utterance_ENDED, "subtitle", "final"},
+	} {
+		u := &transcribepb.Utterance{Id: "a", State: step.state}
+		if step.text != "" {
+			u.Turns = []*transcribepb.Turn{{Text: step.text}}
+		}
+		j.Add(&transcribepb.Batch{Utterances: []*transcribepb.Utterance{u}})
+		var got string
+		for _, turn := range j.Utterances()[0].Turns {
+			got += turn.Text
+		}
+		if got != step.want {
+			t.Errorf("after %v: got %q", step, got)
+		}
+	}
+}

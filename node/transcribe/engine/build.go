@@ -2,6 +2,7 @@ package engine
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -18,7 +19,7 @@ import (
 var scripts embed.FS
 
 // installedSize is what build writes, in bytes, rounded up.
-const installedSize = 1250e6
+const installedSize = 1950e6
 
 func build(ctx context.Context, python string, pins []pin, from, to string) error {
 	library, model := filepath.Join(to, libraryDir), filepath.Join(to, modelDir)
@@ -51,8 +52,10 @@ func selfTest(ctx context.Context, dir string) error {
 		return err
 	}
 	defer w.stop()
-	a, err := w.ask(question{Language: "en", Voices: true, background: true}, pcm)
-	if err == nil && (len(a.Words) == 0 || len(a.Turns) == 0) {
+	text, textErr := w.ask(question{Task: passageTask, Language: "en", background: true}, pcm)
+	speakers, speakersErr := w.ask(question{Task: speakersTask, Voices: true}, pcm)
+	err = cmp.Or(textErr, speakersErr)
+	if err == nil && (len(text.Words) == 0 || len(text.Verbatim) == 0 || len(speakers.Turns) == 0) {
 		return errors.New("the speech engine found no words or no speaker in a spoken sentence")
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/languages"
@@ -23,11 +24,14 @@ const OutdatedNotice = "the installed speech engine is from an earlier release: 
 	"in English, reports no language, and does not separate speakers"
 
 const (
-	// maxSamples is the input limit of the model. It exceeds segment.MaxDuration.
-	maxSamples = 20 * sampleRate
+	// MaxAudio is the input limit of the models. It exceeds segment.MaxDuration.
+	MaxAudio   = 20 * time.Second
+	maxSamples = int(MaxAudio / time.Second * sampleRate)
 	// retryMargin is the audio on both sides of skipped speech that is transcribed again with it, in seconds.
 	retryMargin = 0.2
 )
+
+var errTooLong = fmt.Errorf("%w: the speech engine takes at most %v of audio", asr.ErrRejected, MaxAudio)
 
 // Engine is the asr.Client of an installation.
 type Engine struct {
@@ -49,12 +53,12 @@ func Start(dir string, log *slog.Logger) *Engine {
 func (e *Engine) Outdated() bool { return e.outdated }
 
 // Passes returns about how often the engine must process each second of a long utterance that is stored: in overlapping
-// windows, and then as a whole. Format 1 can omit its previews.
+// windows, and then with both models. Format 1 can omit its previews.
 func (e *Engine) Passes() float64 {
 	if e.outdated {
 		return 1
 	}
-	return 2.5
+	return 3
 }
 
 // Close ends the worker, unless another node of this process uses it.
@@ -70,15 +74,14 @@ func (e *Engine) Streaming() bool { return false }
 func (e *Engine) Transcribe(ctx context.Context, r asr.Request) (asr.Result, error) {
 	pcm := r.Audio.Samples()
 	if len(pcm) > maxSamples {
-		return asr.Result{}, fmt.Errorf("%w: the speech engine takes at most %d s of audio", asr.ErrRejected,
-			maxSamples/sampleRate)
+		return asr.Result{}, errTooLong
 	}
-	q := question{Language: languages.Code(r.Language), Assumed: r.Assumed, background: r.Background && !e.outdated}
+	q := question{Language: languages.Code(r.Language), Assumed: r.Assumed}
 	d, _ := r.Progress.(draft)
-	if !e.outdated && (r.Preview || !r.Background && d.from > 0) {
+	if !e.outdated && (r.Preview || d.from > 0) {
 		return e.advance(ctx, q, pcm, d, !r.Preview)
 	}
-	q.Voices, q.Earlier = r.VoicePrints, tokensOf(d.words)
+	q.Earlier = tokensOf(d.words)
 	return e.transcribeWhole(ctx, q, pcm)
 }
 
@@ -87,12 +90,26 @@ func (e *Engine) transcribeWhole(ctx context.Context, q question, pcm []int16) (
 	if err != nil {
 		return asr.Result{}, err
 	}
-	words := a.credibleWords()
-	var gaps []span
-	for _, s := range skipped(a.Speech, words) {
-		found, err := e.retry(ctx, question{Language: a.Language, background: q.background}, pcm, s)
+	words, gaps, err := e.retrySkipped(ctx, question{Language: a.Language}, pcm, a.Speech, a.credibleWords())
+	if err != nil {
+		return asr.Result{}, err
+	}
+	words = timed(words, a.spoken(gaps))
+	result := asr.Result{Language: a.Language, Segments: segmentsOf(words, gaps, nil, spanOf(pcm))}
+	if !e.outdated && len(result.Segments) > 0 {
+		result.Progress = draft{words: words, settled: len(words), language: a.Language}
+	}
+	return result, nil
+}
+
+// retrySkipped adds words for the detected speech that has none, and returns the speech that still has none.
+func (e *Engine) retrySkipped(
+	ctx context.Context, q question, pcm []int16, detected []speech, words []word,
+) (_ []word, gaps []span, _ error) {
+	for _, s := range skipped(detected, words) {
+		found, err := e.retry(ctx, q, pcm, s)
 		if err != nil {
-			return asr.Result{}, err
+			return nil, nil, err
 		}
 		if len(found) == 0 {
 			gaps = append(gaps, s)
@@ -101,8 +118,7 @@ func (e *Engine) transcribeWhole(ctx context.Context, q question, pcm []int16) (
 		found = found[repeated(words[:at], found):]
 		words = slices.Insert(words, at, found[:len(found)-anticipated(found, words[at:])]...)
 	}
-	words = timed(words, a.spoken(gaps))
-	return asr.Result{Language: a.Language, Segments: segmentsOf(words, gaps, a.Turns, spanOf(pcm))}, nil
+	return words, gaps, nil
 }
 
 func spanOf(pcm []int16) span { return span{End: float64(len(pcm)) / sampleRate} }

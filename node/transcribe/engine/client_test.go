@@ -89,22 +89,9 @@ func TestAnswersBecomeSegments(t *testing.T) {
 			[]answer{{Words: said("Nous allons voter le budget.", 3.5, 0), Speech: heard(3.5, 6, 1)}},
 			"0-6 Nous allons voter",
 		},
-		{
-			"turns change between sentences", false,
-			[]answer{{
-				Words: said("Qui vote ici? Pas moi. Non.", 1, 0), Speech: heard(1, 4, 1),
-				Turns: []turn{
-					{span: span{0, 2.2}, Print: []byte("A")},
-					{span: span{2.2, 2.4}, Print: []byte("B")},
-					{span: span{2.4, 3.7}, Print: []byte("C")},
-					{span: span{3.7, 6}, Print: []byte("D")},
-				},
-			}},
-			"0-2.4 Qui vote ici?A|2.4-3.7 Pas moi.C|3.7-6 Non.D",
-		},
 	} {
 		r, err := scripted(tt.answers...).Transcribe(t.Context(), asr.Request{Audio: audio(6), Preview: tt.preview})
-		if got := describe(r); got != tt.want || (r.Progress != nil) != tt.preview || err != nil {
+		if got := describe(r); got != tt.want || (r.Progress != nil) != (got != "") || err != nil {
 			t.Errorf("%s: got %q, progress %v, %v; want %q", tt.name, got, r.Progress, err, tt.want)
 		}
 	}
@@ -113,6 +100,11 @@ func TestAnswersBecomeSegments(t *testing.T) {
 func TestTooMuchAudioIsRefused(t *testing.T) {
 	if _, err := scripted().Transcribe(t.Context(), asr.Request{Audio: audio(21)}); !errors.Is(err, asr.ErrRejected) {
 		t.Errorf("got %v", err)
+	}
+	requests := []asr.Request{{Audio: audio(11)}, {Audio: audio(10)}}
+	_, err := scripted(answer{Speech: heard(0, 11, 1)}).TranscribePassage(t.Context(), requests)
+	if !errors.Is(err, asr.ErrRejected) {
+		t.Errorf("a passage: got %v", err)
 	}
 }
 
@@ -140,7 +132,13 @@ func TestDetectedSpeechBecomesTextOrAGap(t *testing.T) {
 				lost = append(lost, duration(start))
 			}
 		}
-		r, _ := scripted(a).Transcribe(t.Context(), asr.Request{Audio: audio(slots / 2), VoicePrints: true})
+		a.Verbatim = a.Words
+		r, _ := scripted(a).Transcribe(t.Context(), asr.Request{Audio: audio(slots / 2)})
+		if rapid.Bool().Draw(t, "second pass") {
+			request := asr.Request{Audio: audio(slots / 2), VoicePrints: true}
+			results, _ := scripted(a, a).TranscribePassage(t.Context(), []asr.Request{request})
+			r = results[0]
+		}
 		if r.Text() != strings.Join(texts, " ") {
 			t.Fatalf("got %q for %q", r.Text(), texts)
 		}

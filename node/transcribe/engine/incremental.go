@@ -47,10 +47,7 @@ func (e *Engine) advance(ctx context.Context, q question, pcm []int16, d draft, 
 
 // add takes the answer for the window from d.from to end.
 func (d draft) add(a answer, end float64, ended bool) draft {
-	found := slices.Clone(timed(a.credibleWords(), a.spoken(nil)))
-	for i, w := range found {
-		found[i].span = span{w.Start + d.from, w.End + d.from}
-	}
+	found := movedWords(timed(a.credibleWords(), a.spoken(nil)), d.from)
 	if len(found) > 0 {
 		d.language = a.Language
 	}

@@ -55,15 +55,16 @@ func TestWindowsShowEachWordOnce(t *testing.T) {
 }
 
 func TestSecondPassHearsTheWholeUtteranceInTheBackground(t *testing.T) {
-	var asked question
+	var asked []question
 	var samples int
 	e := &Engine{ask: func(_ context.Context, q question, pcm []int16) (answer, error) {
-		asked, samples = q, len(pcm)
-		return answer{Words: said("Oui.", 0, 0)}, nil
+		asked, samples = append(asked, q), len(pcm)
+		return answer{Words: said("Oui.", 0, 0), Speech: heard(0, 1, 1)}, nil
 	}}
 	first := draft{words: []word{{Tokens: []int{7, 8}}}, settled: 1, from: 4}
-	r, _ := e.Transcribe(t.Context(), asr.Request{Audio: audio(6), Progress: first, Background: true, VoicePrints: true})
-	if r.Progress != nil || samples != 6*sampleRate || !asked.background || !asked.Voices || len(asked.Earlier) != 2 {
+	r, _ := e.TranscribePassage(t.Context(), []asr.Request{{Audio: audio(6), Progress: first, VoicePrints: true}})
+	speakers, text := asked[0], asked[1]
+	if r[0].Progress != nil || samples != 6*sampleRate || !speakers.Voices || !text.background || len(text.Earlier) != 2 {
 		t.Errorf("asked %+v with %d samples, and got %+v", asked, samples, r)
 	}
 }

@@ -13,6 +13,7 @@ var pinned string
 
 // Licences describes what is downloaded.
 const Licences = `  speech    Canary 1B v2 by NVIDIA, for 25 European languages         CC BY 4.0
+            Parakeet TDT 0.6B v3 by NVIDIA, for transcripts           CC BY 4.0
   speakers  segmentation 3.0 by pyannote (CNRS)                       MIT
             Resemblyzer's speaker encoder by Resemble AI              Apache 2.0
   runtime   ONNX Runtime, with NumPy, ONNX and their dependencies     MIT, BSD, Apache 2.0, PSF`
@@ -23,7 +24,13 @@ type pin struct {
 	sha256, url string
 }
 
-func (p pin) name() string { return path.Base(p.url) }
+// name starts with the model's, because the files of all models on Hugging Face have the same names.
+func (p pin) name() string {
+	if model, _, found := strings.Cut(p.url, "/resolve/"); found {
+		return path.Base(model) + "-" + path.Base(p.url)
+	}
+	return path.Base(p.url)
+}
 
 const partialSuffix = ".partial"
 

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// The model has no timestamps, and its attention runs up to a second ahead of the audio. A word's time is therefore
+// Canary has no timestamps, and its attention runs up to a second ahead of the audio. A word's time is therefore
 // the mean of two estimates: its attention, stretched over the detected speech, and its share of that speech by its
 // letters. Against a transducer's timestamps, the median error is 0.2 s, and the 90th percentile 0.5 s.
 
@@ -76,7 +76,7 @@ func wordsBefore(words []word, at float64) int {
 			return cost - sentenceAttraction/2
 		}
 		switch last, _ := utf8.DecodeLastRuneInString(words[n-1].Word); {
-		case strings.ContainsRune(".?!…", last):
+		case strings.ContainsRune(sentenceEnds, last):
 			return cost - sentenceAttraction
 		case last == ',':
 			return cost - sentenceAttraction/2

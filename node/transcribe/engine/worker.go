@@ -44,6 +44,7 @@ func command(ctx context.Context, dir, script string, args ...string) *exec.Cmd 
 // question precedes the samples of a request.
 type question struct {
 	Format   int    `json:"format"`
+	Task     task   `json:"task,omitempty"`
 	Samples  int    `json:"samples"`
 	Language string `json:"language"` // an ISO 639 code, or "" to detect it
 	Assumed  bool   `json:"assumed"`  // see asr.Request
@@ -54,6 +55,14 @@ type question struct {
 	background bool // it gives way to other questions; format 1 cannot do that
 }
 
+// task selects the models to run. Without one, the answer has Language, Words and Speech.
+type task string
+
+const (
+	speakersTask task = "speakers" // Speech and Turns
+	passageTask  task = "passage"  // Language, Words and Verbatim
+)
+
 // protocolFormat is the version of question and answer.
 const protocolFormat = 2
 
@@ -61,6 +70,7 @@ const protocolFormat = 2
 type answer struct {
 	Language string
 	Words    []word
+	Verbatim []word // see verbatim.go
 	Speech   []speech
 	Turns    []turn
 }
@@ -68,8 +78,9 @@ type answer struct {
 // span is a part of an utterance, in seconds.
 type span struct{ Start, End float64 }
 
-func (s span) length() float64 { return s.End - s.Start }
-func (s span) middle() float64 { return (s.Start + s.End) / 2 }
+func (s span) length() float64       { return s.End - s.Start }
+func (s span) middle() float64       { return (s.Start + s.End) / 2 }
+func (s span) moved(by float64) span { return span{s.Start + by, s.End + by} }
 
 type word struct {
 	span

@@ -35,3 +35,14 @@ func TestGapsWithinUtterancesSurviveAMerge(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+// The node has failed between the subtitles and the second pass.
+func TestProvisionalTextFillsAGap(t *testing.T) {
+	h, ended := new(transcribepb.Header), transcribepb.Utterance_ENDED
+	provisional := []*transcribepb.Utterance{{Id: "a", State: ended, Turns: []*transcribepb.Turn{{Text: "Adopté."}}}}
+	gap := New(h, []*transcribepb.Utterance{{Id: "a", State: ended}}, nil)
+	d := New(h, gap.Merge(provisional), nil)
+	if len(d.Segments) != 1 || d.Segments[0].Text != "Adopté." || d.Segments[0].Missing || !d.Contains(provisional) {
+		t.Errorf("got %+v", d.Segments)
+	}
+}

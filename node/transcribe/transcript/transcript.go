@@ -72,7 +72,8 @@ func New(h *transcribepb.Header, utterances []*transcribepb.Utterance, recording
 	since := func(ms int64) Seconds { return Seconds(ms-origin) / 1000 }
 	for _, u := range utterances {
 		s := Segment{ID: u.Id, Start: since(u.StartMs), End: since(u.EndMs), Identity: u.Identity, Name: cmp.Or(u.Name, u.Identity), Language: u.Language}
-		if s.Missing = u.State != transcribepb.Utterance_TRANSCRIBED; s.Missing {
+		s.Missing = u.State != transcribepb.Utterance_TRANSCRIBED && len(u.Turns) == 0
+		if s.Missing {
 			d.Segments = append(d.Segments, s)
 		} else if len(u.Turns) == 0 {
 			d.NoSpeech = append(d.NoSpeech, u.Id)
@@ -219,8 +220,9 @@ func (d *Document) Merge(utterances []*transcribepb.Utterance) []*transcribepb.U
 
 // adds reports whether u is news to a document that has old, which may be nil.
 func adds(u, old *transcribepb.Utterance) bool {
-	onlyGaps := len(u.Turns) > 0 && !slices.ContainsFunc(u.Turns, func(t *transcribepb.Turn) bool { return !t.Missing })
-	return old == nil || old.State < u.State && !onlyGaps
+	hasText := slices.ContainsFunc(u.Turns, func(t *transcribepb.Turn) bool { return !t.Missing })
+	isNoise := u.State == transcribepb.Utterance_TRANSCRIBED && len(u.Turns) == 0
+	return old == nil || old.State != transcribepb.Utterance_TRANSCRIBED && (hasText || isNoise)
 }
 
 // Contains reports whether the utterances would add nothing to the document.

@@ -1,20 +1,19 @@
 """Speech recognition with the graphs of canary_graphs.py."""
 
-import json
 from collections.abc import Callable
-from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Any
 
 import numpy as np
-from features import ENCODER_STAGES, FRAME_SECONDS, HEAD_WIDTH, HEADS, RATE, WIDTH, encoder_inputs, sinusoids
+from features import CANARY_STAGES, FRAME_SECONDS, HEAD_WIDTH, HEADS, RATE, WIDTH, encode, sinusoids
 from numpy.typing import NDArray
+from vocabulary import WORD_START, Vocabulary, Word, spoken
 
 # From the model card, and its chat_template.jinja. The two languages, spoken and written, go between these tokens.
 LANGUAGES = "bg cs da de el en es et fi fr hr hu it lt lv mt nl pl pt ro ru sk sl sv uk".split()
 BEFORE_LANGUAGES = ["<|startofcontext|>", "<|startoftranscript|>", "<|emo:undefined|>"]
 AFTER_LANGUAGES = ["<|pnc|>", "<|noitn|>", "<|notimestamp|>", "<|nodiarize|>"]
-END, WORD_START = "<|endoftext|>", "▁"
+END = "<|endoftext|>"
 # Fast speech has 10 tokens per second, so a longer text is a loop.
 MIN_TOKEN_LIMIT, TOKENS_PER_SECOND = 12, 14
 # An assumed language gets this many nats, divided by the seconds of audio: a single word says little about its own.
@@ -25,14 +24,6 @@ ALIGNMENT_HEADS = [9, 24, 25]
 LAST_TOKEN_FRAMES = 4
 # A step of the decoder mostly waits for its weights, so it checks several guessed tokens for the price of two.
 GUESS_LENGTH, MATCH_LENGTH = 12, 2
-
-
-class Word(TypedDict):
-    word: str
-    start: float
-    end: float
-    score: float  # the mean log probability of its tokens
-    tokens: list[int]
 
 
 class Decoder:
@@ -61,10 +52,6 @@ class Decoder:
         self.text = [x[:, : self.length] if i % 2 else x[:, :, : self.length] for i, x in enumerate(self.text)]
 
 
-def spoken(text: str) -> bool:
-    return any(map(str.isalnum, text))
-
-
 def guess(found: list[int], earlier: list[int]) -> list[int]:
     """Returns what followed the latest tokens in an earlier transcription, at about the same place."""
     if not found:
@@ -87,19 +74,13 @@ def align(attention: NDArray[Any]) -> list[int]:
 
 class Canary:
     def __init__(self, directory: Path, load: Callable[[str], Any]) -> None:
-        self.stages, self.decoder = [load(f"encoder{i}") for i in range(ENCODER_STAGES)], load("decoder")
-        self.ids: dict[str, int] = json.loads((directory / "tokenizer.json").read_bytes())["model"]["vocab"]
-        self.tokens = sorted(self.ids, key=self.ids.__getitem__)
+        self.stages, self.decoder = [load(f"encoder{i}") for i in range(CANARY_STAGES)], load("decoder")
+        self.vocabulary = Vocabulary(directory / "tokenizer.json")
+        self.ids = self.vocabulary.ids
         self.wordless = [
-            i for i, token in enumerate(self.tokens)
-            if token.startswith("<") or token != WORD_START and not spoken(token)
+            i for i, token in enumerate(self.vocabulary.tokens)
+            if self.vocabulary.is_special(i) or token != WORD_START and not spoken(token)
         ]
-
-    def encode(self, samples: NDArray[Any]) -> list[NDArray[Any]]:
-        inputs = encoder_inputs(samples)
-        for stage in self.stages[:-1]:
-            inputs["input"] = stage.run(inputs)[0]
-        return list(self.stages[-1].run(inputs))
 
     def detect(self, scores: NDArray[Any], assumed: str, seconds: float) -> str:
         def score(language: str) -> float:
@@ -114,7 +95,7 @@ class Canary:
 
         With insist, the text must start with a word. earlier only makes it faster, if it is a similar text.
         """
-        seconds, decoder = len(samples) / RATE, Decoder(self.decoder, self.encode(samples))
+        seconds, decoder = len(samples) / RATE, Decoder(self.decoder, encode(self.stages, samples))
         prompt = BEFORE_LANGUAGES
         if assumed or language not in LANGUAGES:
             scores, _ = decoder.append([self.ids[token] for token in prompt])
@@ -134,25 +115,11 @@ class Canary:
                     decoder.remove(len(guessed) - i)
                     break
             known = found[-1:]
-        kept = [i for i, token in enumerate(found) if not self.tokens[token].startswith("<")]
+        kept = [i for i, token in enumerate(found) if not self.vocabulary.is_special(token)]
         if not kept:
             return language, []
-        found, frames = [found[i] for i in kept], align(np.array([rows[i][1] for i in kept]))
-        return language, self.words(found, frames, [rows[i][0] for i in kept], seconds)
-
-    def words(self, tokens: list[int], frames: list[int], scores: list[float], seconds: float) -> list[Word]:
-        texts = [self.tokens[token] for token in tokens]
-        # Punctuation that stands alone, as in French, stays with the word before it.
-        starts = [i for i, text in enumerate(texts) if i == 0 or text.startswith(WORD_START)]
-        starts = [i for i, j in pairwise([*starts, len(texts)]) if i == 0 or spoken("".join(texts[i:j]))]
-        words: list[Word] = []
-        for first, after in pairwise([*starts, len(texts)]):
-            # The attention for punctuation is on the pause that follows.
-            heard = [frames[i] for i in range(first, after) if spoken(texts[i])] or [frames[first]]
-            end = min([heard[-1] + LAST_TOKEN_FRAMES, *frames[after : after + 1]])
-            words.append({
-                "word": "".join(texts[first:after]).replace(WORD_START, " ").strip(),
-                "start": round(heard[0] * FRAME_SECONDS, 2), "end": round(min(end * FRAME_SECONDS, seconds), 2),
-                "score": round(float(np.mean(scores[first:after])), 2), "tokens": tokens[first:after],
-            })
-        return words
+        times = [
+            (frame * FRAME_SECONDS, min((frame + LAST_TOKEN_FRAMES) * FRAME_SECONDS, seconds))
+            for frame in align(np.array([rows[i][1] for i in kept]))
+        ]
+        return language, self.vocabulary.words([found[i] for i in kept], times, [rows[i][0] for i in kept])

@@ -11,8 +11,9 @@ from typing import Any
 
 import canary_graphs
 import numpy as np
+import parakeet_graphs
 from checkpoints import Safetensors, torch_checkpoint
-from features import ENCODER_STAGES
+from features import CANARY_STAGES, PARAKEET_STAGES
 from graph import Graph
 from numpy.typing import NDArray
 from onnx import TensorProto
@@ -37,13 +38,28 @@ def voice(g: Graph) -> None:
     g.save({"bands": TensorProto.FLOAT}, [g.op("Relu", x)])
 
 
+def canary(downloads: Path, directory: Path) -> None:
+    shutil.copyfile(downloads / "canary-1b-v2-tokenizer.json", directory / "tokenizer.json")
+    weights = Safetensors(downloads / "canary-1b-v2-model.safetensors")
+    for stage in range(CANARY_STAGES):
+        canary_graphs.encoder(Graph(weights, directory, f"encoder{stage}"), stage)
+    canary_graphs.decoder(Graph(weights, directory, "decoder"))
+
+
+def parakeet(downloads: Path, directory: Path) -> None:
+    directory.mkdir()
+    shutil.copyfile(downloads / "parakeet-tdt-0.6b-v3-tokenizer.json", directory / "tokenizer.json")
+    weights = Safetensors(downloads / "parakeet-tdt-0.6b-v3-model.safetensors")
+    for stage in range(PARAKEET_STAGES):
+        parakeet_graphs.encoder(Graph(weights, directory, f"encoder{stage}"), stage)
+    parakeet_graphs.predictor(Graph(weights, directory, "predictor"))
+    parakeet_graphs.joint(Graph(weights, directory, "joint"))
+
+
 def main(downloads: Path, directory: Path) -> None:
-    shutil.copyfile(downloads / "tokenizer.json", directory / "tokenizer.json")
-    shutil.copyfile(downloads / "model.onnx", directory / "segmentation.onnx")
-    canary = Safetensors(downloads / "model.safetensors")
-    for stage in range(ENCODER_STAGES):
-        canary_graphs.encoder(Graph(canary, directory, f"encoder{stage}"), stage)
-    canary_graphs.decoder(Graph(canary, directory, "decoder"))
+    canary(downloads, directory)
+    parakeet(downloads, directory / "parakeet")
+    shutil.copyfile(downloads / "pyannote-segmentation-3.0-model.onnx", directory / "segmentation.onnx")
     with zipfile.ZipFile(downloads / "Resemblyzer-0.1.4-py3-none-any.whl") as wheel:
         voice(Graph(torch_checkpoint(wheel.read("resemblyzer/pretrained.pt"), "model_state"), directory, "voice"))
 

@@ -1,4 +1,4 @@
-"""Spectrograms, and the other inputs of Canary's encoder, with the parameters of its processor_config.json."""
+"""Spectrograms, and the other inputs of the speech encoders, with the parameters of their processor_config.json."""
 
 from typing import Any
 
@@ -8,10 +8,10 @@ from numpy.typing import NDArray
 RATE, FFT_SIZE, WINDOW_SIZE, HOP_SIZE, BANDS, PRE_EMPHASIS = 16000, 512, 400, 160, 128, 0.97
 SUBSAMPLING, WIDTH, HEADS, HEAD_WIDTH = 8, 1024, 8, 128
 FRAME_SECONDS = SUBSAMPLING * HOP_SIZE / RATE
-# The encoder takes 20 s, which exceeds the longest utterance of a node.
+# An encoder takes 20 s, which exceeds the longest utterance of a node.
 MAX_FRAMES = 250
 # It consists of this many graphs, so that an urgent request need not wait for all of it.
-ENCODER_STAGES = 8
+CANARY_STAGES, PARAKEET_STAGES = 16, 12
 
 
 def mel_filters(bands: int, fft_size: int) -> NDArray[Any]:
@@ -59,3 +59,11 @@ def encoder_inputs(samples: NDArray[Any]) -> dict[str, NDArray[Any]]:
         "last": np.array([MAX_FRAMES + n - 1], np.int64),
         "distances": np.tile(rows.astype(np.int64), (HEADS, 1, 1)),
     }
+
+
+def encode(stages: list[Any], samples: NDArray[Any]) -> list[NDArray[Any]]:
+    """Returns the outputs of an encoder's last stage."""
+    inputs = encoder_inputs(samples)
+    for stage in stages[:-1]:
+        inputs["input"] = stage.run(inputs)[0]
+    return list(stages[-1].run(inputs))

@@ -70,10 +70,16 @@ class Graph:
         )
         return self.op("Mul", product, peaks)
 
+    def bias(self, name: str) -> NDArray[Any]:
+        """Returns zeros for a layer that has no bias."""
+        bias = self.weights.get(name + ".bias")
+        return np.zeros(len(self.weights[name + ".weight"]), np.float32) if bias is None else bias
+
     def linear(self, x: str, *names: str, scale: float = 1) -> str:
         """Returns the outputs of the named layers side by side."""
-        weight, bias = (np.concatenate([self.weights[n + part] for n in names]) for part in (".weight", ".bias"))
-        return self.op("Add", self.multiply(x, weight * scale), bias * scale)
+        product = self.multiply(x, np.concatenate([self.weights[name + ".weight"] for name in names]) * scale)
+        bias = np.concatenate([self.bias(name) for name in names])
+        return self.op("Add", product, bias * scale) if bias.any() else product
 
     def norm(self, x: str, name: str) -> str:
         weight, bias = self.weights[name + ".weight"], self.weights[name + ".bias"]

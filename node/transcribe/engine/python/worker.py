@@ -23,6 +23,7 @@ import onnxruntime
 from canary import Canary
 from features import FRAME_SECONDS, MAX_FRAMES, RATE
 from numpy.typing import NDArray
+from parakeet import Parakeet
 from speakers import Speakers, speech_in
 
 MIN_SAMPLES, MAX_SAMPLES = RATE // 10, int(MAX_FRAMES * FRAME_SECONDS * RATE)
@@ -62,21 +63,29 @@ class Worker:
         def loader(threads: int) -> Callable[[str], Session]:
             return lambda name: Session(directory / f"{name}.onnx", threads)
 
-        self.canary, self.speakers = Canary(directory, loader(threads)), Speakers(loader(1))
+        self.canary, self.parakeet = Canary(directory, loader(threads)), Parakeet(directory, loader(threads))
+        self.speakers = Speakers(loader(1))
+
+    def text(self, question: dict[str, Any], samples: NDArray[Any], *, insist: bool) -> dict[str, Any]:
+        language, words = self.canary.transcribe(
+            samples, question["language"], assumed=question.get("assumed", False), earlier=question.get("earlier", []),
+            insist=insist,
+        )
+        return {"language": language, "words": words}
 
     def answer(self, question: dict[str, Any], samples: NDArray[Any]) -> dict[str, Any]:
         if len(samples) < MIN_SAMPLES:
             return {"words": []}
+        if question.get("task") == "passage":
+            return self.text(question, samples, insist=True) | {"verbatim": self.parakeet.transcribe(samples)}
         classes = self.speakers.classify(samples)
         speech = speech_in(classes)
         if not speech:
             return {"words": []}
-        language, words = self.canary.transcribe(
-            samples, question["language"], assumed=question.get("assumed", False), earlier=question.get("earlier", []),
-            insist=max(s["probability"] for s in speech) >= CERTAIN_SPEECH,
-        )
-        turns = self.speakers.turns(samples, classes) if question.get("voices") else []
-        return {"language": language, "words": words, "speech": speech, "turns": turns}
+        if question.get("task") == "speakers":
+            return {"speech": speech, "turns": self.speakers.turns(samples, classes) if question["voices"] else []}
+        insist = max(s["probability"] for s in speech) >= CERTAIN_SPEECH
+        return self.text(question, samples, insist=insist) | {"speech": speech}
 
     def serve(self, requests: BinaryIO, answers: BinaryIO, *, background: bool) -> None:
         for line in requests:
