@@ -49,11 +49,10 @@ func (q *queue) nextBackground(now time.Time) batch {
 	return nil
 }
 
-// passageOf returns the passage that an utterance starts, and whether no further one can join it. The engine would
-// translate an utterance in another language than the rest, so only those join whose subtitles have shown theirs.
+// passageOf returns the passage that an utterance starts, and whether no further one can join it.
 func passageOf(first *utterance, later []*utterance, now time.Time) (b batch, complete bool) {
 	b, length := batch{first}, first.length
-	if !first.subtitled || first.separate {
+	if first.separate {
 		return b, true
 	}
 	for _, u := range later {
@@ -64,14 +63,22 @@ func passageOf(first *utterance, later []*utterance, now time.Time) (b batch, co
 		switch {
 		case length > engine.MaxAudio, !u.stored, u.separate, u.start.Sub(b[len(b)-1].ended) >= passagePause:
 			return b, true
-		case !u.subtitled:
-			return b, u.late(now)
-		case u.subtitles.Language != first.subtitles.Language:
+		case u.sending || !u.late(now): // its subtitles come first
+			return b, false
+		case !sameLanguage(first, u):
 			return b, true
 		}
 		b = append(b, u)
 	}
 	return b, b[len(b)-1].age(now) >= passagePause
+}
+
+// sameLanguage is false in doubt, because the engine would translate an utterance into the language of its passage.
+func sameLanguage(a, b *utterance) bool {
+	if a.subtitled && b.subtitled {
+		return a.subtitles.Language == b.subtitles.Language
+	}
+	return a.language != "" && a.language == b.language
 }
 
 // secondPass takes the audio of each utterance.

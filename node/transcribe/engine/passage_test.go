@@ -49,6 +49,7 @@ func TestVerbatimAmendsTheText(t *testing.T) {
 		{"an ending", "On peut voter. Qui vient?", "on peut voter quoi qui vient", "", "On peut voter quoi. Qui vient?"},
 		{"a start", "On peut voter.", "écoutez on peut voter", "", "Écoutez on peut voter."},
 		{"a short sentence", "On vote. Qui vient?", "On vote. Bien. Qui vient?", "", "On vote. Bien. Qui vient?"},
+		{"a new sentence", "Oui, on vote.", "Oui. Alors on vote.", "", "Oui. Alors on vote."},
 		{"an added ne", "Je ne sais pas, il n'y a rien.", "je sais pas il y a rien", "", "Je sais pas, il y a rien."},
 		{"a ne that matters", "Il n'y en a plus.", "il y en a plus", "", "Il n'y en a plus."},
 		{"Parakeet omits", "Je suis contre ce texte.", "je suis", "", "Je suis contre ce texte."},

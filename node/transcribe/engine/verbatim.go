@@ -77,6 +77,9 @@ func withVerbatim(words, verbatim, shown []word, language string) (out []word) {
 		outvoted := len(said) > 0 && len(said) >= len(own)-1 && !slices.Contains(confirmed[from.other:to.other], false)
 		switch {
 		case len(own) == 0 && (outvoted || isCredibleAddition(said)):
+			if !startsSentence(out) && verbatim[from.other-1].endsSentence() { // said starts with a capital
+				out[len(out)-1] = out[len(out)-1].withMarksOf(verbatim[from.other-1])
+			}
 			out, next = add(out, said, next, verbatim[to.other:])
 		case outvoted, language == "fr" && addsNe(own, said, words[to.own:]):
 			out = replace(out, own, said)

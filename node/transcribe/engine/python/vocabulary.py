@@ -23,7 +23,7 @@ def spoken(text: str) -> bool:
 class Vocabulary:
     def __init__(self, path: Path) -> None:
         self.ids: dict[str, int] = json.loads(path.read_bytes())["model"]["vocab"]
-        self.tokens = sorted(self.ids, key=self.ids.__getitem__)
+        self.tokens: list[str] = sorted(self.ids, key=self.ids.__getitem__)
 
     def is_special(self, token: int) -> bool:
         return self.tokens[token].startswith("<")

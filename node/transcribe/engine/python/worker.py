@@ -30,7 +30,7 @@ MIN_SAMPLES, MAX_SAMPLES = RATE // 10, int(MAX_FRAMES * FRAME_SECONDS * RATE)
 # From this probability of speech, the model may not answer that nothing was said.
 CERTAIN_SPEECH = 0.9
 # A background request gives way for at most this long, so that it ends before the node's timeout.
-YIELD_SECONDS = 40
+YIELD_SECONDS = 60
 
 
 class Priority(threading.local):
