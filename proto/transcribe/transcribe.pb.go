@@ -519,7 +519,7 @@ func (x *Turn) GetPrint() *VoicePrint {
 // Describes the voice of a turn. It is personal data, which only journals hold.
 type VoicePrint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Embedding     []byte                 `protobuf:"bytes,1,opt,name=embedding,proto3" json:"embedding,omitempty"`                      // a direction, with a byte for each dimension; empty if the turn is too short
+	Embedding     []byte                 `protobuf:"bytes,1,opt,name=embedding,proto3" json:"embedding,omitempty"`                      // a direction, with 4 bits for each dimension; empty if the turn is too short
 	DurationMs    uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // of the speech from which it was computed
 	Speaker       uint32                 `protobuf:"varint,3,opt,name=speaker,proto3" json:"speaker,omitempty"`                         // the same for the turns of one utterance that seem to have the same speaker
 	unknownFields protoimpl.UnknownFields

@@ -104,7 +104,7 @@ type Segment struct {
 
 // VoicePrint describes the voice of a segment. It is personal data.
 type VoicePrint struct {
-	// Embedding is a direction, with a byte for each dimension. It is empty if the segment is too short.
+	// Embedding is a direction, with 4 bits for each dimension. It is empty if the segment is too short.
 	Embedding []byte
 	// Duration is the speech from which it was computed.
 	Duration time.Duration

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// maxSize limits a journal to about 40 hours of conversation, or 15 with voice prints, in bytes. Later
+	// maxSize limits a journal to about 40 hours of conversation, or 11 with voice prints, in bytes. Later
 	// utterances are dropped.
 	maxSize = 12 << 20
 	// pageSize keeps a Page well below the size limit of a call between nodes, in bytes.

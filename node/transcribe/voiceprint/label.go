@@ -14,13 +14,18 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
+// maxPauseMs is the longest time between two utterances during which a speaker keeps the turn.
+const maxPauseMs = 1500
+
 // Label returns the utterances with voices instead of voice prints, and with one turn for consecutive ones of the same
 // voice. It does not modify its argument, and its result does not depend on the order.
 func Label(utterances []*transcribepb.Utterance) (out []*transcribepb.Utterance) {
 	byIdentity := make(map[string][]*transcribepb.Utterance)
 	for _, u := range utterances {
-		if slices.ContainsFunc(u.Turns, func(t *transcribepb.Turn) bool { return t.Print != nil }) {
+		if !lacksPrints(u) {
 			u = proto.CloneOf(u)
+		}
+		if len(u.Turns) > 0 || u.State != transcribepb.Utterance_TRANSCRIBED { // a noise does not end a turn
 			byIdentity[u.Identity] = append(byIdentity[u.Identity], u)
 		}
 		out = append(out, u)
@@ -34,6 +39,10 @@ func Label(utterances []*transcribepb.Utterance) (out []*transcribepb.Utterance)
 	return out
 }
 
+func lacksPrints(u *transcribepb.Utterance) bool {
+	return !slices.ContainsFunc(u.Turns, func(t *transcribepb.Turn) bool { return t.Print != nil })
+}
+
 func labelMicrophone(utterances []*transcribepb.Utterance) {
 	var samples []sample
 	var turns []*transcribepb.Turn
@@ -45,10 +54,20 @@ func labelMicrophone(utterances []*transcribepb.Utterance) {
 		}
 	}
 	for i, voice := range cluster(samples) {
-		turns[i].Voice = utterances[0].Id + "/" + strconv.Itoa(voice+1)
+		turns[i].Voice = utterances[samples[0].utterance].Id + "/" + strconv.Itoa(voice+1)
 	}
+	var last *transcribepb.Turn
 	for _, u := range utterances {
+		if lacksPrints(u) {
+			last = nil
+			continue
+		}
 		u.Turns = joined(u.Turns)
+		next := u.Turns[0]
+		if next.Voice != "" && next.Voice == last.GetVoice() && next.StartMs-last.EndMs <= maxPauseMs {
+			last.EndMs = max(last.EndMs, next.StartMs)
+		}
+		last = u.Turns[len(u.Turns)-1]
 	}
 }
 

@@ -2,6 +2,7 @@ package voiceprint
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -13,27 +14,47 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
-// meeting invents voice prints. Like real ones, those of different people have a similarity of about 0.5, and those of
-// one person about 0.8.
+// meeting invents voice prints.
 type meeting struct {
-	random     *rand.Rand
-	utterances []*transcribepb.Utterance
+	random *rand.Rand
+	// The similarities of the voice prints of one person, and of different people.
+	same, different float64
+	utterances      []*transcribepb.Utterance
 }
 
-func newMeeting() *meeting { return &meeting{random: rand.New(rand.NewPCG(1, 2))} }
+func newMeeting() *meeting {
+	return &meeting{random: rand.New(rand.NewPCG(1, 2)), same: 0.8, different: 0.5}
+}
+
+func (m *meeting) embedding(person int) []byte {
+	common, own := rand.New(rand.NewPCG(0, 1)), rand.New(rand.NewPCG(uint64(person), 0))
+	embedding := make([]byte, dimensions/2)
+	for i := range dimensions {
+		x := math.Sqrt(m.different)*common.NormFloat64() + math.Sqrt(m.same-m.different)*own.NormFloat64() +
+			math.Sqrt(1-m.same)*m.random.NormFloat64()
+		embedding[i/2] = embedding[i/2]<<4 | byte(int8(max(-7, min(math.Round(2.5*x), 7))))&15
+	}
+	return embedding
+}
+
+func (m *meeting) countVoices() int {
+	voices := make(map[string]bool)
+	for _, u := range Label(m.utterances) {
+		for _, turn := range u.Turns {
+			voices[turn.Voice] = true
+		}
+	}
+	return len(voices)
+}
 
 // say adds an utterance with a turn of 3 s for each person. A turn's text is its person.
 func (m *meeting) say(identity string, people ...int) *transcribepb.Utterance {
 	at := int64(len(m.utterances)) * 60_000
 	u := &transcribepb.Utterance{Id: fmt.Sprint("SG_", len(m.utterances)), Identity: identity, StartMs: at}
 	for _, person := range people {
-		own, embedding := rand.New(rand.NewPCG(uint64(person), 0)), make([]byte, dimensions)
-		for i := range embedding {
-			embedding[i] = byte(120*(own.IntN(3)/2) + 100*(m.random.IntN(6)/5))
-		}
 		u.Turns = append(u.Turns, &transcribepb.Turn{
 			StartMs: at, EndMs: at + 3000, Text: fmt.Sprint(person),
-			Print: &transcribepb.VoicePrint{Embedding: embedding, DurationMs: 3000, Speaker: uint32(person)},
+			Print: &transcribepb.VoicePrint{Embedding: m.embedding(person), DurationMs: 3000, Speaker: uint32(person)},
 		})
 		at += 3000
 	}
@@ -71,12 +92,72 @@ func TestOutliersOfALongMeetingGetNoVoiceOfTheirOwn(t *testing.T) {
 			m.say("chamber", 100+i)
 		}
 	}
-	voices := make(map[string]bool)
-	for _, u := range Label(m.utterances) {
-		voices[u.Turns[0].Voice] = true
+	if got := m.countVoices(); got != 2 {
+		t.Errorf("got %d voices", got)
 	}
-	if len(voices) != 2 {
-		t.Errorf("got %v", voices)
+}
+
+func TestThresholdFollowsTheMicrophone(t *testing.T) {
+	for name, tt := range map[string]struct {
+		same, different float64
+		people          int
+	}{
+		"one distant speaker":           {0.72, 0.5, 1},
+		"one speaker in clear audio":    {0.95, 0.74, 1},
+		"similar voices in clear audio": {0.95, 0.74, 3},
+	} {
+		m := newMeeting()
+		m.same, m.different = tt.same, tt.different
+		for i := range 2 * batchSize {
+			m.say("chamber", i%tt.people, i%tt.people)
+		}
+		if got := m.countVoices(); got != tt.people {
+			t.Errorf("%s: got %d voices", name, got)
+		}
+	}
+}
+
+func TestOnlyAClearVoicePrintSplitsASentence(t *testing.T) {
+	for name, tt := range map[string]struct {
+		durationMs, speaker uint32
+		turns               int
+	}{
+		"short":                              {200, 1, 1},
+		"long":                               {1500, 1, 3},
+		"short, but the segmentation agrees": {200, 2, 3},
+	} {
+		m := newMeeting()
+		p := m.say("chamber", 1, 2, 1).Turns[1].Print
+		p.DurationMs, p.Speaker = tt.durationMs, tt.speaker
+		for range 5 {
+			m.say("chamber", 1, 2)
+		}
+		if got := len(Label(m.utterances)[0].Turns); got != tt.turns {
+			t.Errorf("%s: got %d turns, want %d", name, got, tt.turns)
+		}
+	}
+}
+
+func TestASpeakerKeepsTheTurnDuringAShortPause(t *testing.T) {
+	const noise, gap = transcribepb.Utterance_TRANSCRIBED, transcribepb.Utterance_ENDED
+	for name, tt := range map[string]struct {
+		next            int
+		between         transcribepb.Utterance_State
+		pauseMs, keptMs int64
+	}{
+		"short pause":     {1, noise, maxPauseMs, maxPauseMs},
+		"long pause":      {1, noise, maxPauseMs + 1, 0},
+		"another speaker": {2, noise, maxPauseMs, 0},
+		"missing speech":  {1, gap, maxPauseMs, 0},
+	} {
+		m := newMeeting()
+		end := m.say("chamber", 1).Turns[0].EndMs
+		between, next := m.say("chamber"), m.say("chamber", tt.next)
+		between.State, between.StartMs = tt.between, end
+		next.StartMs, next.Turns[0].StartMs = end+tt.pauseMs, end+tt.pauseMs
+		if got := Label(m.utterances)[0].Turns[0].EndMs - end; got != tt.keptMs {
+			t.Errorf("%s: the turn has grown by %d ms, want %d", name, got, tt.keptMs)
+		}
 	}
 }
 
@@ -85,7 +166,7 @@ func TestTurnsOfOneVoiceAreJoined(t *testing.T) {
 	u := m.say("chamber", 1, 1, 3, 2, 4, 2)
 	u.Turns[2].Print.Embedding = nil
 	u.Turns[4].Print, u.Turns[4].Missing = nil, true
-	m.say("chamber", 1).Turns[0].Print.Embedding = make([]byte, dimensions) // invalid
+	m.say("chamber", 1).Turns[0].Print.Embedding = make([]byte, dimensions/2) // invalid
 	var got []string
 	for _, turn := range Label(m.utterances)[0].Turns {
 		got = append(got, fmt.Sprintf("%d-%d %s %s", turn.StartMs/1000, turn.EndMs/1000, turn.Voice, turn.Text))
