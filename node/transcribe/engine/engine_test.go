@@ -28,7 +28,7 @@ func TestEveryPlatformHasAllFiles(t *testing.T) {
 				names = append(names, name)
 			}
 			const want = "onnxruntime numpy onnx ml_dtypes protobuf typing_extensions " +
-				"Resemblyzer pyannote canary canary parakeet parakeet"
+				"Resemblyzer jadia pyannote canary canary parakeet parakeet"
 			if strings.Join(names, " ") != want {
 				t.Errorf("%s with Python %s: %v, %v", platform, python, names, err)
 			}

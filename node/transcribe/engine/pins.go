@@ -16,6 +16,7 @@ const Licences = `  speech    Canary 1B v2 by NVIDIA, for 25 European languages 
             Parakeet TDT 0.6B v3 by NVIDIA, for transcripts           CC BY 4.0
   speakers  segmentation 3.0 by pyannote (CNRS)                       MIT
             Resemblyzer's speaker encoder by Resemble AI              Apache 2.0
+            jadia's speaker encoder by Sergey Skrebnev                MIT
   runtime   ONNX Runtime, with NumPy, ONNX and their dependencies     MIT, BSD, Apache 2.0, PSF`
 
 // pin is a file to download.
@@ -40,10 +41,11 @@ func (p pin) partialName() string {
 	return fmt.Sprintf("%s.%.16s%s", p.name(), p.sha256, partialSuffix)
 }
 
-// wheels returns the Python libraries among pins. Resemblyzer's package only supplies weights.
+// wheels returns the Python libraries among pins. The speaker encoders' packages only supply weights.
 func wheels(pins []pin) []pin {
 	return slices.DeleteFunc(slices.Clone(pins), func(p pin) bool {
-		return path.Ext(p.name()) != ".whl" || strings.HasPrefix(p.name(), "Resemblyzer-")
+		project, _, _ := strings.Cut(p.name(), "-")
+		return path.Ext(p.name()) != ".whl" || project == "Resemblyzer" || project == "jadia"
 	})
 }
 

@@ -3,6 +3,7 @@
 import io
 import json
 import pickle
+import zipfile
 from collections import OrderedDict
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -41,6 +42,7 @@ class TensorUnpickler(pickle.Unpickler):
         return {
             "collections.OrderedDict": OrderedDict,
             "torch.FloatStorage": None,
+            "torch.LongStorage": None,
             "torch._utils._rebuild_tensor_v2": lambda key, offset, shape, *_: (key, offset, shape),
         }[f"{module}.{name}"]
 
@@ -56,4 +58,15 @@ def torch_checkpoint(data: bytes, entry: str) -> dict[str, NDArray[Any]]:
     return {
         name: storages[key][offset : offset + np.prod(shape)].reshape(shape)
         for name, (key, offset, shape) in checkpoint[entry].items()
+    }
+
+
+def torch_archive(data: bytes) -> dict[str, NDArray[Any]]:
+    """Reads the ZIP format of PyTorch since 1.6. It omits the scalars, which are integer counters."""
+    with zipfile.ZipFile(io.BytesIO(data)) as archive:
+        files = {name.partition("/")[2]: archive.read(name) for name in archive.namelist()}
+    return {
+        name: np.frombuffer(files[f"data/{key}"], "<f4")[offset : offset + np.prod(shape)].reshape(shape)
+        for name, (key, offset, shape) in TensorUnpickler(io.BytesIO(files["data.pkl"])).load().items()
+        if shape
     }

@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any
 
 import canary_graphs
+import janet_graph
 import numpy as np
 import parakeet_graphs
-from checkpoints import Safetensors, torch_checkpoint
+from checkpoints import Safetensors, torch_archive, torch_checkpoint
 from features import CANARY_STAGES, PARAKEET_STAGES
 from graph import Graph
 from numpy.typing import NDArray
@@ -62,6 +63,8 @@ def main(downloads: Path, directory: Path) -> None:
     shutil.copyfile(downloads / "pyannote-segmentation-3.0-model.onnx", directory / "segmentation.onnx")
     with zipfile.ZipFile(downloads / "Resemblyzer-0.1.4-py3-none-any.whl") as wheel:
         voice(Graph(torch_checkpoint(wheel.read("resemblyzer/pretrained.pt"), "model_state"), directory, "voice"))
+    with zipfile.ZipFile(downloads / "jadia-0.1.1-py3-none-any.whl") as wheel:
+        janet_graph.encoder(Graph(torch_archive(wheel.read("jadia/assets/lite_v2.pt")), directory, "janet"))
 
 
 if __name__ == "__main__":
