@@ -22,8 +22,8 @@ func speechInstallCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "install",
 		Short: "Download and set up the speech engine on this machine",
-		Long: `Download the speech models and their runtime (4 GB, each file pinned by its SHA-256), and convert
-them (1.2 GB). It needs Python 3.11 to 3.14, and neither Docker nor a GPU. It first checks the CPU,
+		Long: `Download the speech models and their runtime (6.5 GB, each file pinned by its SHA-256), and convert
+them (1.9 GB). It needs Python 3.11 to 3.14, and neither Docker nor a GPU. It first checks the CPU,
 the disk space and Python, and does nothing if the installation is up to date. Run it as root for a
 packaged server. From their next start, maille dev and maille serve run the engine, unless
 transcribe.url or transcribe.regions is set. To remove it, delete its directory.

@@ -51,6 +51,7 @@ class Session:
         options = onnxruntime.SessionOptions()
         options.intra_op_num_threads = threads
         options.add_session_config_entry("session.intra_op.allow_spinning", "0")
+        options.add_session_config_entry("session.use_env_allocators", "1")
         self.session = onnxruntime.InferenceSession(path, options, ["CPUExecutionProvider"])
 
     def run(self, inputs: dict[str, NDArray[Any]]) -> Any:
@@ -103,6 +104,13 @@ class Worker:
             answers.flush()
 
 
+def share_memory() -> None:
+    """Gives all graphs one arena. Otherwise each would keep the memory that its longest input has needed."""
+    arena = onnxruntime.OrtAllocatorType.ORT_ARENA_ALLOCATOR
+    memory = onnxruntime.OrtMemoryInfo("Cpu", arena, 0, onnxruntime.OrtMemType.DEFAULT)
+    onnxruntime.create_and_register_allocator(memory, onnxruntime.OrtArenaCfg({}))
+
+
 def exit_with_thread(failure: threading.ExceptHookArgs) -> None:
     traceback.print_exception(failure.exc_value)
     os._exit(1)
@@ -110,6 +118,7 @@ def exit_with_thread(failure: threading.ExceptHookArgs) -> None:
 
 def main(directory: str, threads: str, *descriptors: str) -> None:
     onnxruntime.disable_telemetry_events()
+    share_memory()
     worker = Worker(Path(directory), int(threads))
     PRIORITY.idle.set()
     if descriptors:
