@@ -42,8 +42,12 @@ func (e *Engine) TranscribePassage(ctx context.Context, requests []asr.Request) 
 	if err != nil {
 		return nil, err
 	}
+	byPart := p.divide(p.words(text))
+	if p.isMisplaced(text, byPart) {
+		return e.transcribeEach(ctx, requests)
+	}
 	retry := question{Language: text.Language, background: true}
-	for i, words := range p.divide(p.words(text)) {
+	for i, words := range byPart {
 		part := p.parts[i]
 		words = answer{Words: words, Speech: part.speakers.Speech}.credibleWords()
 		words, gaps, err := e.retrySkipped(ctx, retry, part.pcm, part.speakers.Speech, words)
@@ -52,6 +56,17 @@ func (e *Engine) TranscribePassage(ctx context.Context, requests []asr.Request) 
 		}
 		segments := segmentsOf(words, gaps, part.speakers.Turns, spanOf(part.pcm))
 		results[part.index] = asr.Result{Language: text.Language, Segments: segments}
+	}
+	return results, nil
+}
+
+func (e *Engine) transcribeEach(ctx context.Context, requests []asr.Request) (results []asr.Result, _ error) {
+	for one := range slices.Chunk(requests, 1) {
+		result, err := e.TranscribePassage(ctx, one)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, result...)
 	}
 	return results, nil
 }
@@ -102,6 +117,13 @@ func (p passage) divide(words []word) [][]word {
 		byPart[at] = append(byPart[at], w)
 	}
 	return byPart
+}
+
+// isMisplaced reports whether an utterance has probably lost its words to a neighbour, because most times are only
+// estimates. That happens in a series of numbers, which one text spells out and another does not.
+func (p passage) isMisplaced(text answer, byPart [][]word) bool {
+	matched := max(len(align(text.Words, p.shown)), len(align(text.Words, text.Verbatim)))
+	return 2*matched < len(text.Words) && slices.ContainsFunc(byPart, func(words []word) bool { return len(words) == 0 })
 }
 
 func movedWords(words []word, by float64) []word {

@@ -32,6 +32,13 @@ func TestWordsReturnToTheirUtterance(t *testing.T) {
 		"0-3 Il y a eu", "", "0-3 un amendement supplémentaire.")
 }
 
+func TestMisplacedWordsAreTranscribedSeparately(t *testing.T) {
+	speech, text := answer{Speech: heard(0, 1, 1)}, func(s string) answer { return answer{Words: said(s, 0, 0)} }
+	e := scripted(speech, speech, text("7 4"), speech, text("Sept."), speech, text("Quatre."))
+	requests := []asr.Request{{Audio: audio(1)}, {Audio: audio(1), Progress: draft{words: said("Quatre.", 0, 0)}}}
+	wantPassage(t, e, requests, "0-1 Sept.", "0-1 Quatre.")
+}
+
 func TestTurnsChangeBetweenSentences(t *testing.T) {
 	e := scripted(answer{Speech: heard(1, 4, 1), Turns: []turn{
 		{span: span{0, 2.2}, Print: []byte("A")},
