@@ -65,7 +65,7 @@ func measureEngine(ctx context.Context, o options) (err error) {
 // prepareMeetings replaces the meetings of an earlier run. It returns the longest first, so that concurrent ones end
 // at about the same time.
 func prepareMeetings(o options, kind measurement) (meetings []*meeting, err error) {
-	if !slices.Contains([]string{"chromium", "fr", "firefox", withoutBrowser}, o.browser) || o.meetings < 1 {
+	if !slices.Contains([]string{"chromium", "firefox", withoutBrowser}, o.browser) || o.meetings < 1 {
 		return nil, errors.New("-browser must be chromium, firefox or none, and -meetings at least 1")
 	}
 	if _, err := os.Stat(filepath.Join(o.engine, "current")); err != nil {

@@ -11,9 +11,9 @@ import (
 	"maille/node/telemetry/machine"
 )
 
-// comfortableMemory is in bytes. The worker holds all the weights, and needs up to half as much again for its work.
-// The rest is for the node.
-const comfortableMemory = 2 * installedSize
+// comfortableMemory is in bytes. The worker holds all the weights, and needs a little more for its work. The rest
+// is for the node.
+const comfortableMemory = 1.5 * installedSize
 
 type cpuFeature struct {
 	name    string
