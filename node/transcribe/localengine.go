@@ -40,7 +40,7 @@ func (s *Service) reportMissingEngine() {
 	}
 }
 
-// newEngineRecognizer does not merge requests for subtitles, because the engine's time grows with the length of the audio.
+// newEngineRecognizer does not merge requests for subtitles, because the engine's time grows with their audio.
 func (s *Service) newEngineRecognizer() *recognizer {
 	e := engine.Start(s.cfg.EngineDir, s.deps.Log)
 	s.abilities = Abilities{Languages: engine.Languages(), RoomMicrophones: !e.Outdated()}

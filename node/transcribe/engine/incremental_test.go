@@ -64,7 +64,8 @@ func TestSecondPassHearsTheWholeUtteranceInTheBackground(t *testing.T) {
 	first := draft{words: []word{{Tokens: []int{7, 8}}}, settled: 1, from: 4}
 	r, _ := e.TranscribePassage(t.Context(), []asr.Request{{Audio: audio(6), Progress: first, VoicePrints: true}})
 	speakers, text := asked[0], asked[1]
-	if r[0].Progress != nil || samples != 6*sampleRate || !speakers.Voices || !text.background || len(text.Earlier) != 2 {
+	if r[0].Progress != nil || samples != 6*sampleRate || !speakers.Voices || !text.background ||
+		len(text.Earlier) != 2 {
 		t.Errorf("asked %+v with %d samples, and got %+v", asked, samples, r)
 	}
 }

@@ -123,7 +123,8 @@ func (p passage) divide(words []word) [][]word {
 // estimates. That happens in a series of numbers, which one text spells out and another does not.
 func (p passage) isMisplaced(text answer, byPart [][]word) bool {
 	matched := max(len(align(text.Words, p.shown)), len(align(text.Words, text.Verbatim)))
-	return 2*matched < len(text.Words) && slices.ContainsFunc(byPart, func(words []word) bool { return len(words) == 0 })
+	anyEmpty := slices.ContainsFunc(byPart, func(words []word) bool { return len(words) == 0 })
+	return anyEmpty && 2*matched < len(text.Words)
 }
 
 func movedWords(words []word, by float64) []word {

@@ -53,7 +53,7 @@ func TestTurnsChangeBetweenSentences(t *testing.T) {
 func TestVerbatimAmendsTheText(t *testing.T) {
 	for _, tt := range []struct{ name, canary, parakeet, shown, want string }{
 		{"an aside", "Il faut le voter.", "il faut tu vois le euh voter", "", "Il faut tu vois le voter."},
-		{"an ending", "On peut voter. Qui vient?", "on peut voter quoi qui vient", "", "On peut voter quoi. Qui vient?"},
+		{"an end", "On peut voter. Qui vient?", "on peut voter quoi qui vient", "", "On peut voter quoi. Qui vient?"},
 		{"a start", "On peut voter.", "écoutez on peut voter", "", "Écoutez on peut voter."},
 		{"a short sentence", "On vote. Qui vient?", "On vote. Bien. Qui vient?", "", "On vote. Bien. Qui vient?"},
 		{"a new sentence", "Oui, on vote.", "Oui. Alors on vote.", "", "Oui. Alors on vote."},
