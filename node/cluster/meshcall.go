@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
 
+	"maille/mesh/rpc"
 	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 )
@@ -63,6 +64,9 @@ func (m *Mesh) Call(ctx context.Context, node string, call *meshpb.RoomCall) (*m
 	if err != nil {
 		return nil, err
 	}
+	if !m.admitsCall(node, call.Room) {
+		return nil, &UnreachableError{Node: node, Cause: ErrOutsideRegions}
+	}
 	if call.Method != hearsMethod { // a liveness query must not wait for Raft: the suspect node may be the leader
 		call.Index = m.raft.State().Index()
 	}
@@ -77,5 +81,8 @@ type callServer struct {
 
 func (s *callServer) Call(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	s.mesh.placement.CatchUp(ctx, call.Index)
+	if caller, _ := rpc.PeerFrom(ctx); !s.mesh.admitsCall(caller, call.Room) {
+		return nil, ErrOutsideRegions
+	}
 	return s.mesh.cluster.Dispatch(ctx, call)
 }

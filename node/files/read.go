@@ -148,5 +148,8 @@ func (s *Service) answerRead(ctx context.Context, _ cluster.Scope, q *filespb.Re
 		return nil, status.Error(codes.InvalidArgument, "invalid range")
 	}
 	data, err := s.readVolume(ctx, f, q.Offset, q.Length)
+	if !s.deps.Cluster.AdmitAnswer(ctx, f.Regions) {
+		return nil, cluster.ErrOutsideRegions
+	}
 	return &filespb.ReadResponse{Data: data}, err
 }

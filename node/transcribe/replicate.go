@@ -153,13 +153,17 @@ func (r *replica) fetchFrom(node string) error {
 	}
 }
 
-func (s *Service) serveFetch(_ context.Context, _ cluster.Scope, q *transcribepb.FetchRequest) (*transcribepb.FetchResponse, error) {
+func (s *Service) serveFetch(
+	ctx context.Context, _ cluster.Scope, q *transcribepb.FetchRequest,
+) (*transcribepb.FetchResponse, error) {
 	r := s.findReplica(q.Id)
 	switch {
 	case r == nil:
 		return nil, cluster.ErrAbsent
 	case !within(r.journal.Header().Regions, q.Region): // the caller was down when the room's regions were narrowed
 		return &transcribepb.FetchResponse{Batch: &transcribepb.Batch{Header: r.journal.Header()}}, nil
+	case !s.deps.Cluster.AdmitAnswer(ctx, r.journal.Header().Regions):
+		return nil, cluster.ErrOutsideRegions
 	case r.writers.Load() > 0:
 		return new(transcribepb.FetchResponse), nil
 	}

@@ -29,6 +29,7 @@ func (s *Service) answer(ctx context.Context, _ cluster.Scope, q *pb.NodeQuery) 
 		return &pb.NodeAnswer{Disabled: true}, nil
 	}
 	r := &responder{service: s, query: q}
+	r.admit = func(regions []string) bool { return s.deps.Cluster.AdmitAnswer(ctx, regions) }
 	err := s.disk.do(ctx, func(a *archive.Archive) error {
 		r.answer.Incomplete = s.disk.health.err() != nil
 		switch {
@@ -49,16 +50,22 @@ func (s *Service) answer(ctx context.Context, _ cluster.Scope, q *pb.NodeQuery) 
 type responder struct {
 	service *Service
 	query   *pb.NodeQuery
+	admit   func(regions []string) bool // see cluster.Cluster.AdmitAnswer
 	answer  pb.NodeAnswer
 }
 
-// release reports whether a part may be sent to the asking node's region, and notes in the answer if not.
+// release reports whether a part may be sent to the asking node, on the current route, and notes in the answer if not.
 func (r *responder) release(p *pb.Session) bool {
 	c, to := &r.service.deps.Config, r.query.Region
-	if to == c.Region || allows(p.AllowedRegions, to) && allows(c.AllowedRegions(p.Room), to) {
+	configured := c.AllowedRegions(p.Room)
+	switch {
+	case to != c.Region && !(allows(p.AllowedRegions, to) && allows(configured, to)):
+		r.answer.WithheldRegion = c.Region
+	case !r.admit(p.AllowedRegions) || !r.admit(configured):
+		r.answer.Incomplete = true
+	default:
 		return true
 	}
-	r.answer.WithheldRegion = c.Region
 	return false
 }
 
