@@ -81,3 +81,37 @@ func TestOnlyASessionThatOutlastedALockGetsPastIt(t *testing.T) {
 		f.expect("", "Bearer "+guest.Pass, at+"/join", "")
 	})
 }
+
+func TestWaitingPageEntersOnlyByAHostsDecision(t *testing.T) {
+	for name, pass := range map[string]func(f *fixture, id string){
+		"the room closes": func(f *fixture, id string) {
+			room := &livekit.Room{Name: directory.RoomName(id), Sid: "RM_1"}
+			f.observe(&livekit.WebhookEvent{Event: events.RoomFinished, Room: room})
+		},
+		"the hold expires": func(*fixture, string) { time.Sleep(25 * time.Hour) },
+		"the next meeting starts": func(f *fixture, id string) {
+			f.expect("", "user=ann", "POST /"+id+"/end", "")
+			f.expect("", "user=ann", "POST /"+id+"/join", "")
+		},
+	} {
+		run(t, withProvider, func(t *testing.T, f *fixture) {
+			const browser = "__Host-" + webapi.BrowserCookie + "=laptop"
+			m := f.expect("", "user=ann", "POST", `{"access":"link"}`)
+			at, poll := "POST /"+m.ID, `{"waiting":true,`+joinBody(m)[1:]
+			guest := f.expect("", browser, at+"/join", joinBody(m))
+			f.expect("", "user=ann", at+"/hold", fmt.Sprintf(`{"identity":%q}`, guest.Identity))
+			pass(f, m.ID)
+			if f.expect("", browser, at+"/join", poll).Token != "" {
+				t.Fatalf("%s: the page enters by itself", name)
+			}
+			waiting := f.expect("", "user=ann", "GET /"+m.ID+"/state", "").Waiting
+			f.expect("", "user=ann", at+"/admit", fmt.Sprintf(`{"ids":[%q]}`, waiting[0].ID))
+			if f.expect("", browser, at+"/join", poll).Token == "" {
+				t.Errorf("%s: the page stays out after its admission", name)
+			}
+			if f.expect("", "", at+"/join", joinBody(m)).Token == "" {
+				t.Errorf("%s: the open link still asks for admission", name)
+			}
+		})
+	}
+}

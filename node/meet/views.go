@@ -88,7 +88,7 @@ func (s *Service) state(c *webapi.Call) (any, error) {
 	}
 	egress := s.opts.Recordings(&livekit.ListEgressRequest{RoomName: c.Room}).GetItems()
 	return map[string]any{
-		"meeting": s.viewFor(c, c.Meeting), "waiting": waiting, "removed": removed,
+		"meeting": s.viewFor(c, c.Meeting), "waiting": waiting, "removed": removed, "screening": decided.Screens(),
 		"locked": decided.InForce(decided.Lock), "screen_share": decided.MayShare(rights.Standing{}),
 		"webinar": decided.InForce(decided.Webinar), "chat_history": decided.InForce(decided.Chat),
 		"chat": decided.ChatMode(), "interrupted_recording": recordings.Interrupted(egress),

@@ -71,6 +71,9 @@ type Join struct {
 	// Amend, unless it is nil, changes the state that a returning client inherits from its earlier session. A feature uses
 	// it for rights that have changed while the client was away. It runs on the room's loop.
 	Amend func(*livekit.ParticipantInfo)
+	// Admitted is when a feature let the client in, on this node's clock. It then gets no stored video from before that
+	// time. Zero means that it could have joined earlier.
+	Admitted time.Time
 	// Client is never nil. The browser and OS are taken from the User-Agent header if the client does not send them.
 	Client *livekit.ClientInfo
 

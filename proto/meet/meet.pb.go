@@ -865,6 +865,8 @@ type Decision struct {
 	MadeMs        int64                  `protobuf:"varint,3,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`                 // Unix time
 	EarlierMs     []int64                `protobuf:"varint,4,rep,packed,name=earlier_ms,json=earlierMs,proto3" json:"earlier_ms,omitempty"` // when a lock or a removal was switched on before, oldest first
 	Waiting       bool                   `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`                             // a removal to the waiting room, which earlier releases treat like any other
+	Lasting       bool                   `protobuf:"varint,6,opt,name=lasting,proto3" json:"lasting,omitempty"`                             // a restriction that outlasts an empty room; v1.2.0 lets it lapse
+	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                    // of a removed participant
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -932,6 +934,20 @@ func (x *Decision) GetWaiting() bool {
 		return x.Waiting
 	}
 	return false
+}
+
+func (x *Decision) GetLasting() bool {
+	if x != nil {
+		return x.Lasting
+	}
+	return false
+}
+
+func (x *Decision) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 // A request to be admitted from the waiting room.
@@ -1098,14 +1114,16 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\n" +
 	"may_create\x18\x04 \x01(\bR\tmayCreate\x12\x1c\n" +
 	"\tcolleague\x18\x05 \x01(\bR\tcolleague\x12\x1e\n" +
-	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\x86\x01\n" +
+	"\vsigned_in_s\x18\x06 \x01(\x03R\tsignedInS\"\xb4\x01\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\x12\x18\n" +
 	"\apresent\x18\x02 \x03(\tR\apresent\x12\x17\n" +
 	"\amade_ms\x18\x03 \x01(\x03R\x06madeMs\x12\x1d\n" +
 	"\n" +
 	"earlier_ms\x18\x04 \x03(\x03R\tearlierMs\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\bR\awaiting\"\x9d\x01\n" +
+	"\awaiting\x18\x05 \x01(\bR\awaiting\x12\x18\n" +
+	"\alasting\x18\x06 \x01(\bR\alasting\x12\x12\n" +
+	"\x04name\x18\a \x01(\tR\x04name\"\x9d\x01\n" +
 	"\x05Knock\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12\x19\n" +

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"maille/node/meet/decisions"
@@ -20,12 +21,13 @@ type Visitor struct {
 	Held     bool            `json:"held,omitempty"` // a host has sent this participant to the waiting room
 }
 
-// Knocking returns the newcomers who wait for an answer, in order of arrival. A locked meeting has none.
+// Knocking returns the newcomers who wait for an answer, in order of arrival. A lock leaves only those who were
+// present at it, and whose admission has lapsed.
 func (s *Service) Knocking(c rights.Controls) []Visitor {
-	if c.InForce(c.Lock) {
-		return nil
-	}
-	return s.queue(c).list()
+	return slices.DeleteFunc(s.queue(c).list(), func(v Visitor) bool {
+		return c.InForce(c.Lock) &&
+			c.Decide(s.api.Decisions.Standing(c.Meeting, v.ID), rights.Proof{}, s.api.Now()) != rights.NeedsApproval
+	})
 }
 
 // admit lets attendees pass the waiting room, and undoes their removal.
@@ -51,8 +53,8 @@ func (s *Service) refuse(c *webapi.Call) (any, error) {
 	attendees, err := c.Attendees()
 	for _, a := range attendees {
 		if removal := s.api.Decisions.Standing(c.Meeting, a).Removal; c.Controls.InForce(removal) && removal.Waiting {
-			subject := decisions.AboutRemoval + string(a)
-			err = cmp.Or(err, s.api.Decisions.Keep(c.Ctx, c.Controls, subject, &meetpb.Decision{On: true}))
+			subject, final := decisions.AboutRemoval+string(a), &meetpb.Decision{On: true, Name: removal.Name}
+			err = cmp.Or(err, s.api.Decisions.Keep(c.Ctx, c.Controls, subject, final))
 		} else {
 			err = cmp.Or(err, s.queue(c.Controls).refuse(a))
 		}

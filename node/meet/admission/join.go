@@ -43,7 +43,7 @@ type joinResponse struct {
 
 // join returns a token, or says why the caller must wait and ask again.
 func (s *Service) join(c *webapi.Call) (any, error) {
-	if err := introduce(c); err != nil {
+	if err := introduce(c, s.api.Now()); err != nil {
 		return nil, err
 	}
 	p, queue, now := &c.Pass, s.queue(c.Controls), s.api.Now()
@@ -55,7 +55,7 @@ func (s *Service) join(c *webapi.Call) (any, error) {
 		return s.enter(c)
 	case rights.Ended:
 	case rights.Held: // the decision keeps the place
-		reason = string(rights.NeedsApproval)
+		reason, p.WaitingMs = string(rights.NeedsApproval), now.UnixMilli()
 	case rights.NeedsApproval:
 		if queue.refused(p.Attendee) {
 			return nil, errRefused
@@ -76,11 +76,12 @@ func (s *Service) join(c *webapi.Call) (any, error) {
 }
 
 // introduce updates the caller's pass from a join request.
-func introduce(c *webapi.Call) (err error) {
+func introduce(c *webapi.Call, now time.Time) (err error) {
 	p := &c.Pass
 	var q struct {
 		Name, Tab, Language string
 		Returning           bool // the page asks by itself, after an outage
+		Waiting             bool // for a host, which can take longer than a pass lasts
 	}
 	if err := c.Decode(&q); err != nil {
 		return err
@@ -101,8 +102,12 @@ func introduce(c *webapi.Call) (err error) {
 	case p.Round < c.Meeting.Round && q.Returning:
 		return webapi.Refusal(rights.Ended)
 	case p.Round < c.Meeting.Round:
-		p.Round, p.WaitingMs, p.AdmittedMs, c.Proof.AdmittedMs = c.Meeting.Round, 0, 0, 0
+		p.Round, p.AdmittedMs, c.Proof.AdmittedMs = c.Meeting.Round, 0, 0
 	}
+	if q.Waiting {
+		p.WaitingMs = cmp.Or(p.WaitingMs, now.UnixMilli())
+	}
+	c.Proof.WaitingMs = p.WaitingMs
 	if c.Standing.FormerHost {
 		p.Attendee, p.AdmittedMs = p.Attendee.As(rights.User), 0
 	}

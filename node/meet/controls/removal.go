@@ -15,14 +15,14 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// removedKind has the names of removed participants. It is shared, so that they never reach a disk.
+// removedKind has the names of those whom a node of v1.2.0 has removed. Later releases store them in the decision.
 var removedKind = store.Kind{
 	Name: "removed participants", Prefix: "meet/removed/", MaxEntries: 20_000, MaxBytes: 8 << 20,
 	Life: credentials.PassLife, Relay: true,
 }
 
-// expel removes a person with all of their tabs, even one who has just left, or sends them to the waiting room. New
-// guests then need approval, because the person could return from a private window.
+// expel removes a person with all of their tabs, even one who has just left, or sends them to the waiting room. See
+// also rights.Controls.Screens.
 func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 	o, err := c.Order()
 	if err != nil {
@@ -46,13 +46,11 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 	if role := c.Controls.Role(s.api.Decisions.Standing(c.Meeting, a)); role == rights.Host || role == c.Role() {
 		return webapi.ErrForbidden
 	}
-	// The name only labels an entry in the hosts' list, so the removal does not wait for another node to confirm it.
-	label := &meetpb.Knock{Name: webapi.Truncate(webapi.OneLine(name), webapi.NameLimit)}
-	_ = s.removed.Share(directory.RoundKey(c.Meeting, a), label)
-	if c.Meeting.Access == meetpb.Access_LINK && !c.Controls.InForce(c.Controls.Screening) {
+	if c.Meeting.Access == meetpb.Access_LINK && !c.Controls.Screens() {
 		err = s.Restrict(c, decisions.AboutScreening, true)
 	}
-	removal := &meetpb.Decision{On: true, Waiting: toWaitingRoom}
+	name = webapi.Truncate(webapi.OneLine(name), webapi.NameLimit)
+	removal := &meetpb.Decision{On: true, Waiting: toWaitingRoom, Name: name}
 	return cmp.Or(s.decide(c, decisions.AboutRemoval+string(a), removal), err)
 }
 
@@ -62,8 +60,8 @@ func (s *Service) Absent(c rights.Controls) (held, removed []admission.Visitor) 
 	for _, who := range s.api.Decisions.Removed(c) {
 		label, _ := s.removed.Get(directory.RoundKey(c.Meeting, who.Attendee))
 		v := admission.Visitor{
-			ID: who.Attendee, Name: label.GetName(), Role: who.Kind(), Since: time.UnixMilli(who.Removal.MadeMs).UTC(),
-			Held: who.Removal.Waiting,
+			ID: who.Attendee, Name: cmp.Or(who.Removal.Name, label.GetName()), Role: who.Kind(),
+			Since: time.UnixMilli(who.Removal.MadeMs).UTC(), Held: who.Removal.Waiting,
 		}
 		if v.Held {
 			held = append(held, v)

@@ -109,6 +109,10 @@ func (ds *Store) Controls(m *meetpb.Meeting) rights.Controls {
 	for _, finish := range ds.table.List(directory.RoundKey(m, aboutFinish)) {
 		c.FinishedMs = max(c.FinishedMs, finish.Value.MadeMs)
 	}
+	if c.InForce(c.Screening) {
+		inForce := func(row store.Row[*meetpb.Decision]) bool { return c.InForce(row.Value) }
+		c.AnyoneOut = slices.ContainsFunc(ds.table.List(directory.RoundKey(m, AboutRemoval)), inForce)
+	}
 	about := func(subject string) *meetpb.Decision { return ds.orPreset(m, subject, c.FinishedMs) }
 	c.Screen, c.Webinar, c.Chat = about(AboutScreens), about(AboutWebinar), about(AboutChat)
 	c.ChatClosed, c.ChatOff = about(aboutChatClosed), about(aboutChatOff)
@@ -181,9 +185,11 @@ func (ds *Store) Put(c rights.Controls, subject string, d *meetpb.Decision) erro
 	if old == nil && len(ds.table.List(directory.ShardOf(m.Id))) >= ShardLimit {
 		return ErrFull
 	}
-	if subject == AboutLock || strings.HasPrefix(subject, AboutRemoval) {
+	keepsOut := subject == AboutLock || strings.HasPrefix(subject, AboutRemoval)
+	if keepsOut {
 		d.EarlierMs = rights.History(old)
 	}
+	d.Lasting = d.On && (keepsOut || subject == AboutScreening)
 	d.MadeMs = max(ds.Stamp(c), old.GetMadeMs()+1)
 	return ds.table.Put(directory.RoundKey(m, subject), d)
 }
@@ -256,7 +262,8 @@ func (ds *Store) Readmit(ctx context.Context, c rights.Controls, a rights.Attend
 }
 
 // Finish makes a meeting's decisions lapse when its room closes, so that the next meeting on the same link starts
-// afresh. That includes chat which an unreachable node has kept.
+// afresh. That includes chat which an unreachable node has kept. Restrictions stay, because a room also closes when
+// its hosts lose their connection.
 func (ds *Store) Finish(m *meetpb.Meeting, sid string, hadChat bool) error {
 	c, round := ds.Controls(m), directory.RoundKey(m, "")
 	current := func(row store.Row[*meetpb.Decision]) bool { return row.Value.MadeMs > c.FinishedMs }

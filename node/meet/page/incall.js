@@ -6,6 +6,7 @@ import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { hasRoomMicrophone } from "/assets/roommicrophone.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
+import { put } from "/assets/tile.js";
 import { reachable } from "/assets/toolbar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
@@ -13,9 +14,10 @@ import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
 import { InterruptionAlert } from "./recordingnotices.js";
 import { Removals } from "./removals.js";
+import { describeRestrictions } from "./restrictions.js";
 import { GUIDE } from "./shell.js";
 import { WaitingRoom } from "./waitingroom.js";
-import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
+import { Feedback, box, button, confirmed, hint, keepingFocus } from "./widgets.js";
 
 /** @typedef {import("/assets/meeting.js").Meeting} Call */
 
@@ -23,6 +25,7 @@ import { Feedback, box, button, confirmed, keepingFocus } from "./widgets.js";
  * @typedef {object} State the response of the route /state
  * @property {import("./api.js").Meeting} meeting
  * @property {boolean} locked
+ * @property {boolean} [screening] new guests need approval although the link is open
  * @property {boolean} screen_share
  * @property {boolean} [webinar]
  * @property {boolean} [chat_history]
@@ -39,6 +42,7 @@ export class InCall {
   #panel;
   #waitingRoom;
   #removals;
+  #restrictions = Object.assign(hint(""), { id: "restrictions" });
   #moderation;
   #interruption;
   #speech;
@@ -72,6 +76,7 @@ export class InCall {
     this.#moderation = box("moderation stack tight", feedback.root, this.#waitingRoom.root, this.#removals.root, box("row fill",
       feedback.button(t("muteAll"), { id: "mute-all", className: "small", icon: "mic-off" }, () => this.#send("/mute", { all: true }, t("mutedAll"))),
       feedback.button(t("lowerAll"), { id: "lower-all", className: "small", icon: "hand" }, () => this.#send("/lower", { all: true }, t("loweredAll")))));
+    this.#removals.root.after(this.#restrictions);
 
     this.#interruption = new InterruptionAlert(() => chime(call.controller));
     this.#mount("cards-extra", this.#interruption.root);
@@ -98,6 +103,8 @@ export class InCall {
     byId(slot).append(child);
     this.#call.signal.addEventListener("abort", () => child.remove());
   }
+
+  get state() { return this.#state; }
 
   async #poll() {
     const { signal } = this.#call;
@@ -136,6 +143,8 @@ export class InCall {
       for (const part of [this.#moderation, this.#panel.toggle, this.#panel.root]) part.hidden = !this.#role;
       this.#waitingRoom.draw(this.#role ? this.#state.waiting : []);
       this.#removals.draw(this.#state.removed ?? []);
+      put(this.#restrictions, describeRestrictions(this.#state));
+      this.#restrictions.hidden = !this.#restrictions.textContent;
       this.#panel.draw(this.#state, recording, transcription);
     }, () => reachable(byId("people").hidden ? "people-toggle" : "people-search"));
     this.#call.grid.floating.draw(); // it mirrors the knock

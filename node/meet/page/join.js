@@ -82,7 +82,7 @@ function createLobby({ session }) {
       if (joined.signal.aborted) call.leave();
       else inCall = new InCall(joined, call);
     },
-    leave: (call) => leave(call, joined.client),
+    leave: (call) => leave(call, joined.client, inCall?.state),
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),
@@ -188,6 +188,7 @@ async function wait({ client, signal }, body, reason) {
   try {
     while (!signal.aborted) {
       view.dataset.reason = reason;
+      if (["held", "approval", "no_host"].includes(reason)) body = { ...body, waiting: true };
       put(status, t(`waiting_${reason}`));
       await sleep(POLL_INTERVAL, waiting.signal);
       if (waiting.signal.aborted) break;

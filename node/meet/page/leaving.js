@@ -2,19 +2,22 @@
 // The question to the last host who leaves.
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
+import { describeRestrictions } from "./restrictions.js";
 import { Feedback, box, button, openDialog } from "./widgets.js";
 
 /**
- * Leaves, unless that would abandon participants or a recording.
+ * Leaves, unless that would abandon participants, a recording or a restriction.
  * @param {import("./incall.js").Call} call
  * @param {import("./api.js").MeetingClient} client
+ * @param {import("./incall.js").State} [state]
  */
-export function leave(call, client) {
+export function leave(call, client, state) {
   const { self, roster, recording, transcription, recovering } = call.session;
   /** @type {import("/assets/participants.js").Person[]} */
   const others = roster.list().filter((/** @type {{identity: string}} */ p) => p.identity !== self.identity);
   const transcript = transcription.state !== "stopped" && transcription.transcript, storing = recording || transcript;
-  if (!self.role || recovering || others.some((p) => p.role) || !(others.length || storing)) return call.leave();
+  const restrictions = state ? describeRestrictions(state) : "", abandons = others.length || storing || restrictions;
+  if (!self.role || recovering || others.some((p) => p.role) || !abandons) return call.leave();
 
   async function stopAndLeave() {
     if (transcript) await client.post("/transcription", { on: true, language: transcription.language });
@@ -22,10 +25,13 @@ export function leave(call, client) {
     call.leave();
   }
   const feedback = new Feedback();
-  const dialog = openDialog(t("lastHost"), element("p", { id: "consequence" }, `${t("lastHostHint")} ${storing ? t("lastHostRecording") : ""}`), feedback.root,
+  const consequence = [t("lastHostHint"), storing && t("lastHostRecording"), restrictions].filter(Boolean).join(" ");
+  const dialog = openDialog(t("lastHost"), element("p", { id: "consequence" }, consequence), feedback.root,
     box("stack tight",
       storing && feedback.button(t("stopAndLeave"), { id: "stop-and-leave", className: "primary" }, stopAndLeave),
       button(t("justLeave"), { id: "just-leave", className: storing ? "" : "primary" }, () => call.leave()),
+      Boolean(state?.locked) && feedback.button(t("unlockAndLeave"), { id: "unlock-and-leave" },
+        () => client.post("/lock", { on: false }).then(() => call.leave())),
       feedback.button(t("endForAll"), { id: "end-and-leave", className: "caution" }, () => client.post("/end")),
       button(t("cancel"), { className: "plain" }, () => { dialog.close(); })));
   dialog.setAttribute("aria-describedby", "consequence");

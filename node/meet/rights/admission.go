@@ -82,15 +82,16 @@ const (
 type Controls struct {
 	Meeting *meetpb.Meeting
 	Lock    *meetpb.Decision
-	// Screening cancels the earlier tokens of those who are not present. If it is on, new guests also need approval.
+	// Screening cancels the earlier tokens of those who are not present. If it is on, see Screens.
 	Screening *meetpb.Decision
+	AnyoneOut bool             // a removal is in force; only set while Screening is
 	Screen    *meetpb.Decision // screen sharing
 	Webinar   *meetpb.Decision
 	Chat      *meetpb.Decision // everyone may read the earlier messages
 	// ChatClosed lets only hosts and co-hosts write, and ChatOff nobody.
 	ChatClosed, ChatOff *meetpb.Decision
 	Reopened            bool // a host has joined since the meeting was ended
-	// FinishedMs is when the room last closed. Earlier decisions and tokens have lapsed.
+	// FinishedMs is when the room last closed. Earlier tokens and decisions have lapsed, except for restrictions.
 	FinishedMs int64
 }
 
@@ -122,8 +123,10 @@ type Proof struct {
 	Round      uint32
 	// The holder's session lasted at least from JoinedMs to SeenMs.
 	JoinedMs, SeenMs int64
-	Resuming         bool
-	Colleague        bool
+	// WaitingMs is since when the holder's page has been waiting for a host.
+	WaitingMs int64
+	Resuming  bool
+	Colleague bool
 	// Revoked is true if the credential derives from a sign-in that has been ended.
 	Revoked bool
 }
@@ -131,7 +134,9 @@ type Proof struct {
 // Connected is the value of Proof.SeenMs for a session that is running.
 const Connected = math.MaxInt64
 
-func (c Controls) valid(d *meetpb.Decision) bool { return d.GetMadeMs() > c.FinishedMs }
+func (c Controls) valid(d *meetpb.Decision) bool {
+	return d.GetLasting() || d.GetMadeMs() > c.FinishedMs
+}
 
 // InForce reports whether a decision is on and has not lapsed.
 func (c Controls) InForce(d *meetpb.Decision) bool { return c.valid(d) && d.On }
@@ -219,13 +224,43 @@ func (c Controls) Decide(s Standing, p Proof, now time.Time) Verdict {
 		return SignInRequired
 	case c.Closed(now):
 		return Ended
-	case c.InForce(s.Admission), access == meetpb.Access_SIGNED_IN, access == meetpb.Access_LINK && (signedIn || !c.InForce(c.Screening)),
-		access == meetpb.Access_COLLEAGUES && p.Colleague:
+	case c.InForce(s.Admission), c.isOpenTo(signedIn, p):
 		return Admitted
-	case c.InForce(c.Lock): // a former host who was present; the hosts of a locked meeting see no waiting room
+	case c.InForce(c.Lock) && c.Lock.MadeMs > c.FinishedMs: // a former host who was present
 		return Locked
 	}
 	return NeedsApproval
+}
+
+// isOpenTo reports whether the meeting's access lets someone in without approval. A page that waits asks again by
+// itself, so for it the end of a restriction is not enough: a host must have changed the access since.
+func (c Controls) isOpenTo(signedIn bool, p Proof) bool {
+	accessChanged := c.Screening.GetMadeMs() >= p.WaitingMs && !c.Screening.GetOn()
+	if p.WaitingMs != 0 && !accessChanged {
+		return false
+	}
+	switch c.Meeting.Access {
+	case meetpb.Access_SIGNED_IN:
+		return signedIn
+	case meetpb.Access_LINK:
+		return signedIn || !c.Screens()
+	}
+	return c.Meeting.Access == meetpb.Access_COLLEAGUES && p.Colleague
+}
+
+// Screens reports whether new guests need approval although the link is open, because someone who was sent out could
+// return from a private window.
+func (c Controls) Screens() bool { return c.InForce(c.Screening) && c.AnyoneOut }
+
+// AdmittedSince returns the time before which an attendee who is now admitted may have been kept out, or 0.
+func (c Controls) AdmittedSince(s Standing, p Proof, now time.Time) int64 {
+	if c.Role(s) == Host {
+		return 0
+	}
+	if c.Decide(s, Proof{Colleague: p.Colleague}, now) != Admitted { // this node has not received the approval yet
+		return p.AdmittedMs
+	}
+	return max(s.Admission.GetMadeMs(), s.Removal.GetMadeMs(), c.Lock.GetMadeMs(), c.Screening.GetMadeMs())
 }
 
 // spans reports whether the holder's session was running at the given time.

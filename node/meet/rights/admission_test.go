@@ -19,6 +19,7 @@ func TestDecide(t *testing.T) {
 	held := Standing{Attendee: "guest-a", Removal: &meetpb.Decision{On: true, Waiting: true, MadeMs: made}}
 	former := Standing{Attendee: "host-a", FormerHost: true}
 	exemptHost := &meetpb.Decision{On: true, MadeMs: made, Present: []string{"host-a"}}
+	screened := Controls{Meeting: link, Screening: on, AnyoneOut: true}
 	for _, tt := range []struct {
 		name     string
 		controls Controls
@@ -31,8 +32,8 @@ func TestDecide(t *testing.T) {
 		{"user in a waiting room", Controls{Meeting: waiting}, user, Proof{}, NeedsApproval},
 		{"approval not replicated yet", Controls{Meeting: waiting}, guest, Proof{AdmittedMs: made}, Admitted},
 		{"approval of the last meeting", Controls{Meeting: waiting, FinishedMs: made}, Standing{Attendee: "guest-a", Admission: on}, Proof{AdmittedMs: made}, NeedsApproval},
-		{"token hoarded before a removal", Controls{Meeting: link, Screening: on}, guest, Proof{AdmittedMs: made}, NeedsApproval},
-		{"user after another's removal", Controls{Meeting: link, Screening: on}, user, Proof{}, Admitted},
+		{"token hoarded before a removal", screened, guest, Proof{AdmittedMs: made}, NeedsApproval},
+		{"user after another's removal", screened, user, Proof{}, Admitted},
 		{"present when access changed", Controls{Meeting: users, Screening: exempt}, guest, Proof{}, Admitted},
 		{"removed co-host", Controls{Meeting: link, Lock: exempt}, Standing{Attendee: "guest-a", Cohost: on, Removal: on}, Proof{}, Removed},
 		{"host and a lock", Controls{Meeting: users, Lock: on}, Standing{Attendee: "host-a"}, Proof{}, Admitted},
