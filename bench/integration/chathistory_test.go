@@ -8,8 +8,30 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/load/client"
 	"maille/node/config"
+	"maille/proto/livekit"
 )
+
+// chat writes a message as the built-in page and LiveKit's components do.
+func (p *Client) chat(id, text string, to ...string) {
+	p.c.t.Helper()
+	p.OpenData()
+	for _, packet := range []*livekit.DataPacket{
+		{Value: &livekit.DataPacket_StreamHeader{StreamHeader: &livekit.DataStream_Header{
+			StreamId: id, Topic: "lk.chat",
+			ContentHeader: &livekit.DataStream_Header_TextHeader{TextHeader: new(livekit.DataStream_TextHeader)},
+		}}},
+		{Value: &livekit.DataPacket_StreamChunk{
+			StreamChunk: &livekit.DataStream_Chunk{StreamId: id, Content: []byte(text)},
+		}},
+		{Value: &livekit.DataPacket_StreamTrailer{StreamTrailer: &livekit.DataStream_Trailer{StreamId: id}}},
+	} {
+		packet.DestinationIdentities = to
+		check(p.c.t, p.SendPacket(true, packet))
+	}
+	time.Sleep(propagation)
+}
 
 // chatVia sends a request to a node with the client's token, and returns the texts in the response or its error code.
 func (p *Client) chatVia(node, method string, body object) (texts string) {
@@ -41,8 +63,8 @@ func TestChatHistoryOfARestrictedRoom(t *testing.T) {
 		c := StartWith(t, 7305, 10*time.Millisecond, func(cfg *config.Config) {
 			cfg.RoomRegions = config.RoomRegions{"board": {"lyon", "paris"}}
 		}, "paris", "lyon", "brest")
-		ann := c.Join("paris", "board", "ann")
-		say := func(text string) { ann.chatVia("paris", "POST", object{"id": text, "text": text}) }
+		ann := c.JoinWith("paris", "board", "ann", client.Options{BuiltInPage: true})
+		say := func(text string) { ann.chat(text, text) }
 		reads := func(p *Client, node, want string) {
 			t.Helper()
 			if got := p.chatVia(node, "GET", nil); got != want {
@@ -60,6 +82,7 @@ func TestChatHistoryOfARestrictedRoom(t *testing.T) {
 		bob := c.Join("lyon", "board", "bob")
 		reads(bob, "lyon", "")
 		say("b")
+		bob.chat("sdk", "another application's")
 		bob = returns(bob.Drop, "c")
 		reads(bob, "lyon", "bc")
 		bob = returns(bob.Close, "d")

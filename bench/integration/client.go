@@ -239,7 +239,7 @@ func (c *Cluster) connect(region, entry string, o client.Options, query string) 
 	defer cancel()
 	host := c.newHost(region)
 	o.URL = fmt.Sprintf("ws://%s:7880%s", c.Nodes[entry].Host.IP(), query)
-	o.Dial, o.Net, o.Single = host.DialContext, host.Pion(), o.Single || c.Single
+	o.Dial, o.Net, o.Single = host.DialContext, host.Pion(), o.Single || c.Single && !o.BuiltInPage
 	cl, err := client.Connect(ctx, o)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 )
 
 // observe has the owner say and write a line, and compares what everyone gets with the model.
-func (j *jury) observe(line string) {
+func (j *jury) observe() {
 	heardBy := func(a *attendee) (packets uint64) {
 		for _, p := range a.clients {
 			packets += p.Packets(j.microphone.microphone.Info.Sid)
@@ -33,13 +33,9 @@ func (j *jury) observe(line string) {
 	before, callerBefore := make(map[*attendee]uint64), fromCaller()
 	for _, a := range j.people {
 		before[a] = heardBy(a)
-		a.witness(line)
 	}
-	j.said = append(j.said, line)
-	j.speech.hear(func(time.Duration) string { return line })
-	j.chair.SendData(true, []byte(line))
-	j.chair.expect("", "POST chat", object{"id": strings.ReplaceAll(line, " ", ""), "text": line})
-	j.microphone.say()
+	j.write(j.chair, true)
+	j.speak(0)
 
 	for _, a := range j.people {
 		if got := heardBy(a) > before[a]; got != (a.inside != nil) {
@@ -48,15 +44,15 @@ func (j *jury) observe(line string) {
 		var chat, subtitles []string
 		for _, p := range a.clients {
 			for _, d := range p.Data() {
-				if u := d.GetUser(); u != nil && u.GetTopic() == "" {
-					chat = append(chat, string(u.Payload))
+				if chunk := d.GetStreamChunk(); markerPattern.MatchString(chunk.GetStreamId()) {
+					chat = append(chat, string(chunk.Content))
 				} else if v, ok := d.Value.(*livekit.DataPacket_Transcription); ok &&
 					v.Transcription.TranscribedParticipantIdentity == j.chair.ownIdentity {
 					subtitles = append(subtitles, v.Transcription.Segments[0].Text)
 				}
 			}
 		}
-		wantLines(j.t, "the chat of "+a.name, chat, a.heard...)
+		wantLines(j.t, "the chat of "+a.name, chat, a.read...)
 		wantLines(j.t, "the subtitles of "+a.name, subtitles, a.heard...)
 	}
 	if got := j.callerInfo() != nil; got != (j.caller.inside != nil) {
@@ -66,6 +62,7 @@ func (j *jury) observe(line string) {
 		j.t.Errorf("the caller is heard: %t", got)
 	}
 	j.presentCredentials()
+	j.searchInboxes()
 }
 
 // presentation is an HTTP request that presents one credential on one route, with the check of its response.
@@ -88,6 +85,7 @@ func (j *jury) presentCredentials() {
 			allowed := j.allows(k, method, path)
 			p := presentation{method, strings.Replace(fill.Replace(path), "{key}", j.chair.link, 1), k.header, nil}
 			p.check = func(status int, body []byte) {
+				k.inbox.add(body)
 				if refused(status, body) == allowed {
 					j.t.Errorf("%s with %s: %d %.200s; want allowed: %t", route, j.describe(k), status, body, allowed)
 				}
@@ -127,6 +125,7 @@ func (j *jury) describe(k *credential) string {
 
 // checkHistory accepts that the credential of another tab does not show the running session's messages yet.
 func (j *jury) checkHistory(k *credential, status int, body []byte) {
+	k.inbox.add(body)
 	var r struct{ Messages []struct{ Text string } }
 	check(j.t, json.Unmarshal(body, &r))
 	var got []string

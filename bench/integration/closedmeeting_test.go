@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -22,8 +23,9 @@ var closedSeeds = flag.String("closed-seeds", "", "the seeds of TestClosedMeetin
 
 const closedSteps = 12
 
-// Random admissions, absences, role changes, sign-outs and restarts. After each, every credential issued so far gets on
-// every route what the model says, and each person has received the chat, subtitles and media that it says.
+// Random admissions, absences, messages, role changes, sign-outs, restarts and empty rooms, in meetings and webinars.
+// After each, every credential issued so far gets on every route what the model says, and each person has received the
+// chat, subtitles, media and names that it says.
 func TestClosedMeeting(t *testing.T) {
 	first, last := uint64(1), fasttest.IfFull[uint64](10, 1)
 	if *closedSeeds != "" {
@@ -39,7 +41,7 @@ func TestClosedMeeting(t *testing.T) {
 					if what := j.act(); what != "" {
 						step++
 						t.Log(step, what)
-						j.observe(fmt.Sprint("line ", step))
+						j.observe()
 					}
 				}
 			})
@@ -52,8 +54,9 @@ func TestClosedMeeting(t *testing.T) {
 type jury struct {
 	*Cluster
 	juryModel
-	random *rand.Rand
-	speech *speechServer
+	random  *rand.Rand
+	speech  *speechServer
+	markers int
 
 	chair      *visitor
 	microphone *talker
@@ -73,10 +76,13 @@ type jury struct {
 type attendee struct {
 	*visitor
 	juror
-	signedIn bool
-	tab      int
-	tabHosts bool      // the role in which the tab last entered
-	clients  []*Client // all sessions so far
+	inbox     inbox
+	anonymous []string // at the last search of the inbox
+	usesPage  bool     // and not an SDK
+	signedIn  bool
+	tab       int
+	tabHosts  bool      // the role in which the tab last entered
+	clients   []*Client // all sessions so far
 }
 
 func startJury(t *testing.T, seed uint64) *jury {
@@ -92,17 +98,26 @@ func startJury(t *testing.T, seed uint64) *jury {
 		Cluster: c, random: rand.New(rand.NewPCG(seed, 0)), speech: c.startSpeechServer("main", "paris"),
 		shares: make(map[string]bool),
 	}
-	j.colleaguesEnter = j.random.IntN(2) == 0
+	hasCaller := seed%4 == 1 // a call triples the CPU time
+	access := []string{"colleagues", "waiting_room"}[j.random.IntN(2)]
+	if !hasCaller && j.random.IntN(2) == 0 {
+		access = "link"
+	}
+	j.colleaguesEnter, j.linkSuffices = access == "colleagues", access == "link"
 	j.chair = c.visit("paris", "Chair", "").signIn()
-	link := j.chair.owns(map[bool]string{true: "colleagues", false: "waiting_room"}[j.colleaguesEnter])
-	j.microphone = newTalker(j.chair.enters("host").Client, livekit.Encryption_NONE)
-	j.chair.OpenData()
+	link := j.chair.owns(access)
+	j.seatChair()
 	j.recordTranscript()
-	if seed%4 == 1 { // a call triples the CPU time
+	if j.random.IntN(2) == 0 {
+		j.toggleWebinar()
+	}
+	t.Log("access:", access, "webinar:", j.webinar)
+	if hasCaller {
 		j.pin = j.chair.expect("", "POST open", nil).DialIn.PIN
 	}
-	for i, name := range []string{"Ann", "Bob", "Eve"}[j.random.IntN(2):] {
-		a := &attendee{visitor: c.visit([]string{"lyon", "paris"}[i%2], name, link), juror: juror{user: name != "Eve"}}
+	for i, name := range []string{"Annabelle", "Bartholomew", "Evangeline"}[j.random.IntN(2):] {
+		a := &attendee{visitor: c.visit([]string{"lyon", "paris"}[i%2], name, link), juror: juror{user: name[0] != 'E'}}
+		a.usesPage = j.random.IntN(2) == 0
 		j.people = append(j.people, a)
 		j.signIn(a)
 		if a.user && j.random.IntN(3) == 0 {
@@ -111,6 +126,10 @@ func startJury(t *testing.T, seed uint64) *jury {
 		j.tryToEnter(a)
 	}
 	return j
+}
+
+func (j *jury) seatChair() {
+	j.microphone = newTalker(j.chair.entersByPage("host").Client, livekit.Encryption_NONE)
 }
 
 func (j *jury) recordTranscript() {
@@ -131,7 +150,7 @@ func (j *jury) recordTranscript() {
 func (j *jury) issue(a *attendee, kind, header string, asHost, admitted bool) *credential {
 	k := &credential{
 		kind: kind, header: header, holder: &a.juror, signOuts: a.signOuts, asHost: asHost,
-		admitted: admitted,
+		admitted: admitted, inbox: &a.inbox,
 	}
 	j.issued = append(j.issued, k)
 	return k
@@ -159,6 +178,8 @@ func (j *jury) act() string {
 	switch n := j.random.IntN(100); {
 	case j.pin != "" && j.random.IntN(2) == 0:
 		return j.actOnPhone()
+	case j.random.IntN(5) == 0:
+		return j.sendSomething(a)
 	case n < 35:
 		return j.tryToEnter(a)
 	case n < 50:
@@ -167,8 +188,10 @@ func (j *jury) act() string {
 		return j.decideAbout(a)
 	case n < 84:
 		return j.signOut(a)
-	case n < 96:
+	case n < 94:
 		return j.decide()
+	case n < 97:
+		return j.emptyRoom()
 	}
 	return j.restart()
 }
@@ -203,6 +226,11 @@ func (j *jury) tryToEnter(a *attendee) string {
 	if a.tabHosts != a.organiser {
 		a.tab, a.tabHosts, a.catchUpBy = a.tab+1, a.organiser, time.Time{}
 	}
+	if j.random.IntN(3) == 0 { // the subtitle arrives after the person has entered
+		const delay = 4 * time.Second
+		j.speak(delay)
+		defer time.Sleep(delay)
+	}
 	if margin := 3 * time.Second; time.Until(a.catchUpBy).Abs() < margin { // the node's clock starts a little later
 		time.Sleep(2 * margin)
 	}
@@ -228,7 +256,8 @@ func (j *jury) tryToEnter(a *attendee) string {
 	j.issue(a, "pass", bearerHeader(r.Pass), a.organiser, true)
 	a.enter(j.issue(a, "token", bearerHeader(r.Token), a.organiser, true), time.Now())
 	a.inside.identity = r.Identity
-	a.ownIdentity, a.clients = r.Identity, append(a.clients, a.connects(r.Token, "").Client)
+	a.connectsWith(a.inbox.watching(client.Options{Token: r.Token, BuiltInPage: a.usesPage}), "")
+	a.ownIdentity, a.clients, a.saidWhenLastIn = r.Identity, append(a.clients, a.Client), len(j.said)
 	return a.name + " enters"
 }
 
@@ -238,7 +267,7 @@ func (j *jury) sneakIn(a *attendee) {
 		return
 	}
 	o := client.Options{Token: a.Token(), SDK: livekit.ClientInfo_JS, After: a.Client.Client}
-	if p, err := j.Connect("lyon", o, ""); err == nil {
+	if p, err := j.Connect("lyon", a.inbox.watching(o), ""); err == nil {
 		a.clients = append(a.clients, p)
 	}
 }
@@ -280,6 +309,8 @@ func (j *jury) decideAbout(a *attendee) string {
 	case a.out != "":
 		j.chair.act(map[string]string{"held": "admit", "removed": "readmit"}[a.out], object{"ids": []string{seat}})
 		a.out, a.approved, a.passesLock, a.cohost = "", true, true, false
+		a.passesScreening = true
+		j.anyoneOut = slices.ContainsFunc(j.people, func(a *attendee) bool { return a.out != "" })
 		return a.name + " is allowed back"
 	case n == 1 && a.inside != nil:
 		a.cohost = !a.cohost
@@ -288,6 +319,12 @@ func (j *jury) decideAbout(a *attendee) string {
 	}
 	route := []string{"hold", "remove"}[j.random.IntN(2)]
 	j.chair.act(route, object{"identity": a.ownIdentity})
+	for _, other := range j.people {
+		if !j.anyoneOut {
+			other.passesScreening = other.inside != nil
+		}
+	}
+	j.anyoneOut = true
 	a.out, a.catchUpBy = map[string]string{"hold": "held", "remove": "removed"}[route], time.Time{}
 	return a.name + " is " + a.out
 }
@@ -314,13 +351,15 @@ func (j *jury) signOut(a *attendee) string {
 }
 
 func (j *jury) decide() string {
-	switch j.random.IntN(4) {
+	switch j.random.IntN(5) {
 	case 0:
 		j.chatShared = !j.chatShared
 		j.chair.act("chat/history", object{"on": j.chatShared})
 		return fmt.Sprint("the chat is shared: ", j.chatShared)
 	case 1:
 		return j.toggleShare()
+	case 2:
+		return j.toggleWebinar()
 	}
 	j.locked = !j.locked
 	j.chair.act("lock", object{"on": j.locked})
@@ -330,6 +369,13 @@ func (j *jury) decide() string {
 		}
 	}
 	return fmt.Sprint("the meeting is locked: ", j.locked)
+}
+
+func (j *jury) toggleWebinar() string {
+	j.caller.muted = j.caller.muted || !j.maySpeak(&j.caller)
+	j.webinar, j.caller.floor = !j.webinar, false
+	j.chair.act("webinar", object{"on": j.webinar})
+	return fmt.Sprint("webinar: ", j.webinar)
 }
 
 func (j *jury) toggleShare() string {
@@ -382,9 +428,7 @@ func (j *jury) actOnPhone() string {
 	defer func() { c.muted = c.muted || !spoke && j.maySpeak(c) }()
 	switch n := j.random.IntN(8); {
 	case n < 2:
-		j.webinar, c.floor = !j.webinar, false
-		j.chair.act("webinar", object{"on": j.webinar})
-		return fmt.Sprint("webinar: ", j.webinar)
+		return j.toggleWebinar()
 	case j.phone == nil:
 		spoke = true
 		return j.dial()
@@ -392,6 +436,9 @@ func (j *jury) actOnPhone() string {
 		j.chair.act("admit", object{"ids": []string{j.callerSeat}})
 		c.out, c.inside = "", new(credential)
 		return "the caller is brought back"
+	case n == 2:
+		j.phone.press("*9")
+		return "the caller presses *9"
 	case n < 4:
 		j.phone.press("*6")
 		c.muted = !c.muted

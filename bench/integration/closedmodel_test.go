@@ -8,23 +8,24 @@ import (
 
 // This file says who may do and see what in a meeting, as the manual does. It shares nothing with package rights.
 
-// juryModel is the state of a meeting whose owner is always present.
+// juryModel is the state of a meeting.
 type juryModel struct {
-	colleaguesEnter, locked, webinar, chatShared bool
+	colleaguesEnter, linkSuffices, anyoneOut, locked, webinar, chatShared bool
 
 	said []string
 }
 
 // juror is what the hosts have decided about a person, and what the person may have heard.
 type juror struct {
-	user, organiser, cohost, approved bool
-	out                               string // "removed", "held" or ""
-	passesLock                        bool
-	signOuts                          int
+	user, organiser, cohost, approved  bool
+	out                                string // "removed", "held" or ""
+	passesLock, passesScreening, wrote bool
+	signOuts                           int
 
-	inside  *credential // with which the person is connected, or nil
-	heard   []string    // live
-	mayRead []string
+	inside         *credential // with which the person is connected, or nil
+	heard, read    []string    // live
+	mayRead        []string
+	saidWhenLastIn int // how much of a shared chat they may read
 	// missed is what was said since a reload or an outage, which the person gets if they return by catchUpBy.
 	missed    []string
 	catchUpBy time.Time
@@ -37,6 +38,7 @@ type juror struct {
 type credential struct {
 	kind, header string
 	holder       *juror
+	inbox        *inbox // of the holder
 	signOuts     int    // of the holder when it was issued
 	asHost       bool   // issued to a co-organiser
 	admitted     bool   // issued on entering
@@ -53,7 +55,8 @@ func (k *credential) hosts() bool {
 // admits reports whether the holder of a credential may be in the meeting.
 func (m *juryModel) admits(k *credential) bool {
 	j := k.holder
-	invited := j.approved || m.colleaguesEnter && j.user
+	invited := j.approved || m.colleaguesEnter && j.user ||
+		m.linkSuffices && (j.user || !m.anyoneOut || j.passesScreening)
 	return k.hosts() || !k.revoked() && j.out == "" && (j.cohost || invited && (!m.locked || j.passesLock))
 }
 
@@ -86,10 +89,12 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 
 func (m *juryModel) history(j *juror) []string {
 	if m.chatShared {
-		return m.said
+		return m.said[:j.saidWhenLastIn]
 	}
 	return j.mayRead
 }
+
+func (m *juryModel) inAudience(j *juror) bool { return m.webinar && !j.organiser && !j.cohost }
 
 func (m *juryModel) onAir(caller *juror) bool {
 	return caller.inside != nil && !caller.muted && m.maySpeak(caller)
@@ -107,10 +112,16 @@ func (j *juror) enter(k *credential, now time.Time) {
 // exit takes the time by which the person must return to catch up, which is zero if they will not.
 func (j *juror) exit(catchUpBy time.Time) { j.inside, j.catchUpBy = nil, catchUpBy }
 
-func (j *juror) witness(line string) {
+func (j *juror) witness(line string, said int) {
 	if j.inside == nil {
 		j.missed = append(j.missed, line)
 	} else {
-		j.heard, j.mayRead = append(j.heard, line), append(j.mayRead, line)
+		j.mayRead, j.saidWhenLastIn = append(j.mayRead, line), said
 	}
+}
+
+// outlastRoom keeps the restrictions when the room closes, and forgets the rest.
+func (j *juror) outlastRoom() {
+	j.exit(time.Time{})
+	j.approved, j.cohost, j.mayRead, j.saidWhenLastIn = false, false, nil, 0
 }

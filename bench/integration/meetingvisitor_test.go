@@ -54,6 +54,7 @@ type meetingReply struct {
 	Waiting                                                []struct{ ID, Name string }
 	Meetings                                               []struct{ Title string }
 	Messages                                               []struct{ Text string }
+	Deleted                                                []struct{ ID string }
 	DialIn                                                 struct{ PIN string } `json:"dial_in"`
 	Items                                                  []struct{ Formats []struct{ URL string } }
 	Shares                                                 []struct{ Path string }
@@ -156,10 +157,21 @@ func (v *visitor) enters(role string) *visitor {
 	return v.connects(v.firstToken, "")
 }
 
+// entersByPage is like enters, for a client whose chat the node records.
+func (v *visitor) entersByPage(role string) *visitor {
+	v.c.t.Helper()
+	return v.connectsWith(client.Options{Token: v.gets(role).firstToken, BuiltInPage: true}, "")
+}
+
 func (v *visitor) connects(token, query string) *visitor {
 	v.c.t.Helper()
+	return v.connectsWith(client.Options{Token: token}, query)
+}
+
+func (v *visitor) connectsWith(o client.Options, query string) *visitor {
+	v.c.t.Helper()
 	var err error
-	v.Client, err = v.c.Connect(v.node, client.Options{Token: token}, query)
+	v.Client, err = v.c.Connect(v.node, o, query)
 	check(v.c.t, err)
 	time.Sleep(propagation)
 	return v

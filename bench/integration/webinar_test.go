@@ -115,14 +115,17 @@ func TestAudienceIsNamedOnlyAfterWritingOrSpeaking(t *testing.T) {
 func TestHostDeletesMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, host, link := startWebinar(t, 7603)
-		ann := c.visit("lyon", "Ann", link).enters("guest")
-		ann.act("chat", object{"id": "1", "text": "rude"})
-		ann.act("chat", object{"id": "2", "text": "polite"})
+		ann := c.visit("lyon", "Ann", link).entersByPage("guest")
+		ann.chat("1", "rude")
+		ann.chat("2", "polite")
 		ann.expect("forbidden", "POST chat/delete", object{"identity": ann.ownIdentity, "id": "2"})
 		for _, id := range []string{"1", "3"} {
 			host.act("chat/delete", object{"identity": ann.ownIdentity, "id": id})
 		}
-		ann.act("chat", object{"id": "3", "text": "a copy that arrives after the deletion"})
+		ann.chat("3", "a repetition that arrives after the deletion")
+		if got, _ := json.Marshal(ann.expect("", "GET chat", nil).Deleted); string(got) != `[{"ID":"1"},{"ID":"3"}]` {
+			t.Errorf("a page that was offline learns of these deletions: %s", got)
+		}
 		if got, _ := json.Marshal(ann.expect("", "GET chat", nil).Messages); string(got) != `[{"Text":"polite"}]` {
 			t.Errorf("the history is %s", got)
 		}

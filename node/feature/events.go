@@ -21,6 +21,7 @@ type Events struct {
 	repeat      func(*livekit.WebhookEvent)
 	witness     func(*livekit.WebhookEvent, string)
 	departures  []func(events.Departure)
+	chats       []func(events.Chat)
 	refusals    []func(RefusedCall)
 	connections []func(connevent.Event)
 	calls       sync.Map // netip.Addr by call ID
@@ -72,6 +73,19 @@ func (es *Events) SubscribeDepartures(fn func(events.Departure)) {
 func (es *Events) Departed(d events.Departure) {
 	for _, fn := range es.departures {
 		fn(d)
+	}
+}
+
+// SubscribeChat is like Subscribe, for the chat of this node's built-in pages. Different rooms call fn concurrently.
+func (es *Events) SubscribeChat(fn func(events.Chat)) {
+	u := es.Faults.Unit(fault.Service, nil)
+	es.chats = append(es.chats, func(c events.Chat) { _ = u.Do(func() { fn(c) }) })
+}
+
+// Carried passes a chat message to all subscribers.
+func (es *Events) Carried(c events.Chat) {
+	for _, fn := range es.chats {
+		fn(c)
 	}
 }
 

@@ -12,21 +12,28 @@ import (
 
 	"maille/node/meet/directory"
 	"maille/node/room/events"
+	"maille/node/store/storetest"
 	"maille/proto/livekit"
 )
 
-func TestChatHistory(t *testing.T) {
+// The participants are on a node that, like v1.2.0, does not record their chat.
+func TestUploadedChatHistory(t *testing.T) {
 	run(t, withProvider, func(t *testing.T, f *fixture) {
+		old := f.network.Add("old")
+		defer storetest.Open(t, old, t.TempDir()).Close()
+		old.Start()
 		m, _ := f.hostMeeting()
 		f.base += "/" + m.ID
 		permission := &livekit.ParticipantPermission{CanPublishData: true}
 		joinedMs := make(map[string]int64)
 		f.call = func(_ context.Context, _ string, q proto.Message) (proto.Message, error) {
 			if who, ok := q.(*livekit.RoomParticipantIdentity); ok {
-				return &livekit.ParticipantInfo{
+				p := &livekit.ParticipantInfo{
 					Identity: who.Identity, Permission: permission,
 					JoinedAtMs: joinedMs[who.Identity],
-				}, nil
+				}
+				livekit.SetNode(p, "old")
+				return p, nil
 			}
 			return nil, nil
 		}
@@ -81,4 +88,27 @@ func TestChatHistory(t *testing.T) {
 			t.Error("messages outlast the meeting")
 		}
 	})
+}
+
+func TestFloodOnlyDisplacesItsSendersMessages(t *testing.T) {
+	for _, size := range []int{1, 15_000} {
+		run(t, withProvider, func(t *testing.T, f *fixture) {
+			m, _ := f.hostMeeting()
+			f.call = func(context.Context, string, proto.Message) (proto.Message, error) {
+				return new(livekit.ParticipantInfo), nil
+			}
+			say := func(identity, id, text string) {
+				sender := &livekit.ParticipantInfo{Identity: identity}
+				f.chat.Record(events.Chat{Room: directory.RoomName(m.ID), Sender: sender, ID: id, Text: text})
+			}
+			say("ann", "first", "agenda")
+			for i := range 210 {
+				say(fmt.Sprint("guest-aaaaaaaaaaaaaaaa-tab", i), fmt.Sprint(i), strings.Repeat("x", size))
+			}
+			got := f.expect("", "user=host", "GET /"+m.ID+"/chat", "").Messages
+			if got[0].Text != "agenda" || len(got) != map[int]int{1: 200, 15_000: 14}[size] {
+				t.Errorf("after messages of %d bytes, %d remain, from %.10q", size, len(got), got[0].Text)
+			}
+		})
+	}
 }

@@ -40,9 +40,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // session, and every user except "visitor" is a colleague who can create meetings.
 type fixture struct {
 	*Service
-	t    *testing.T
-	base string
-	call api.Invoker // the server API
+	t       *testing.T
+	base    string
+	call    api.Invoker // the server API
+	network *clustertest.Network
 }
 
 func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixture)) {
@@ -50,7 +51,9 @@ func run(t *testing.T, change func(*config.Config), test func(*testing.T, *fixtu
 		cfg := config.Default()
 		cfg.DataDir, cfg.Meetings.Enabled = t.TempDir(), true
 		change(&cfg)
-		f := start(t, storetest.Network(t).Add("a"), cfg)
+		network := storetest.Network(t)
+		f := start(t, network.Add("a"), cfg)
+		f.network = network
 		defer f.stop()
 		test(t, f)
 	})

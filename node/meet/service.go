@@ -102,6 +102,7 @@ func New(d feature.Deps, o Options) *Service {
 	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
 	d.Events.Subscribe(s.observe)
 	d.Events.SubscribeDepartures(s.observeDeparture)
+	d.Events.SubscribeChat(s.chat.Record)
 	d.Events.SubscribeConnections(s.observeConnection)
 	d.Metrics(s.api.Metrics)
 	if s.cfg.On() {

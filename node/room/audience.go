@@ -36,14 +36,16 @@ type crowd struct{ room *Room }
 
 func (c crowd) Listener(identity string) bool { return c.room.participantView.Listener(identity) }
 
+func (c crowd) Wrote(identity string) bool { return c.room.participantView.Wrote(identity) }
+
 func (c crowd) Crowded() bool { return c.room.participantView.Crowded() }
 
 // Introduce immediately sends a participant's update if it is still queued for the next batch, and adds the participant
 // to the lists that omit it.
-func (c crowd) Introduce(identity string) {
+func (c crowd) Introduce(identity string, wrote bool) {
 	r := c.room
 	r.sendUpdates(r.participantView.Introduce(identity))
-	update, toShort, toAudience := r.participantView.Promote(identity)
+	update, toShort, toAudience := r.participantView.Promote(identity, wrote)
 	if toShort {
 		r.promoted = append(r.promoted, identity)
 	}

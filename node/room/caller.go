@@ -164,7 +164,8 @@ func (c *Call) Press(code uint32, digit string) {
 	c.f.into.post(func() {
 		m, _, over := c.f.state()
 		if info := m.Info; !over && info.Permission.GetCanPublishData() {
-			c.f.into.data.SendFrom(info.Identity, c.Sid, &livekit.DataPacket{Value: &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: code, Digit: digit}}})
+			dtmf := &livekit.DataPacket_SipDtmf{SipDtmf: &livekit.SipDTMF{Code: code, Digit: digit}}
+			c.f.into.data.SendFrom(info, c.Sid, &livekit.DataPacket{Value: dtmf})
 		}
 	})
 }
@@ -237,8 +238,8 @@ func (f *forwarded) handleCallerRequest(c *Caller, request proto.Message) (proto
 
 // canHear reports whether a caller can hear a track. Phones cannot decrypt end-to-end encrypted tracks.
 func (f *forwarded) canHear(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) bool {
-	return t.Type == livekit.TrackType_AUDIO && t.Encryption == livekit.Encryption_NONE && owner.Identity != f.info.Identity &&
-		f.info.GetPermission().GetCanSubscribe()
+	return t.Type == livekit.TrackType_AUDIO && t.Encryption == livekit.Encryption_NONE &&
+		owner.Identity != f.info.Identity
 }
 
 func (r *Room) notifyCallers() {

@@ -10,6 +10,8 @@
 // exchange (the protocol between nodes), media (tracks), data (packets, blobs and data tracks) and quirks
 // (client-specific workarounds).
 //
+// Every output asks package disclosure what its recipient may receive.
+//
 // fault.go limits the damage of a panic.
 //
 // # Joining

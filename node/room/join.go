@@ -281,7 +281,7 @@ func (p *Participant) sendJoinResponse() {
 	if err := r.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
 	}
-	p.data.SendReceipt()
+	p.data.Greet()
 	for len(others) > 0 {
 		update := new(livekit.ParticipantUpdate)
 		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes, r.rosterEncoder.Size)

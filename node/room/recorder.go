@@ -1,6 +1,9 @@
 package room
 
 import (
+	"slices"
+
+	"maille/node/room/disclosure"
 	"maille/node/room/media"
 	"maille/node/room/roster"
 	"maille/node/room/sid"
@@ -53,16 +56,21 @@ func (r *Room) removeRecorder(rec *Recorder) {
 }
 
 func (r *Room) notifyRecorders() {
-	if len(r.recorders) == 0 {
-		return
+	for _, rec := range r.recorders {
+		to := disclosure.Recipient{Info: rec.member.Info, Capture: true}
+		people := slices.DeleteFunc(r.presentFor(to), func(p *livekit.ParticipantInfo) bool {
+			return p.Kind != livekit.ParticipantInfo_STANDARD && p.Kind != livekit.ParticipantInfo_SIP
+		})
+		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(to, rec.Want), people) })
 	}
-	var participants []*livekit.ParticipantInfo
+}
+
+// presentFor returns the participants that a recipient may know of.
+func (r *Room) presentFor(to disclosure.Recipient) (out []*livekit.ParticipantInfo) {
 	for _, m := range r.roster.Members() {
-		if k := m.Info.Kind; !m.Hidden && (k == livekit.ParticipantInfo_STANDARD || k == livekit.ParticipantInfo_SIP) {
-			participants = append(participants, m.Info)
+		if disclosure.Allows(to, disclosure.Item{Kind: disclosure.Presence, From: m}) {
+			out = append(out, m.Info)
 		}
 	}
-	for _, rec := range r.recorders {
-		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(rec.member.Info, rec.Want), participants) })
-	}
+	return out
 }

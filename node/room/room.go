@@ -188,6 +188,10 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
 	r.data = data.NewHub(env, r.roster, r.exchange, crowd{r}, r.log)
+	r.data.OnChat = func(c events.Chat) {
+		c.Room = r.name
+		env.Events().Carried(c)
+	}
 	r.applySettings()
 	r.participantView = clientview.NewParticipants(r.roster)
 	r.activity = env.Events().Room(r.roster)
@@ -288,6 +292,7 @@ func (p *Participant) tick() {
 	if p.moveDeferred && p.session.State == liveness.Present {
 		p.room.Sessions.migrate(p)
 	}
+	p.subscriber.StartDeferred()
 	p.subscriber.AdmitWaiting()
 	p.subscriber.SelectAudio()
 	if p.conn != nil {

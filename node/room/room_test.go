@@ -43,6 +43,7 @@ type eventSink struct {
 
 func (s eventSink) Publish(*livekit.WebhookEvent)       { s.published() }
 func (eventSink) Repeat(*livekit.WebhookEvent)          {}
+func (eventSink) Carried(events.Chat)                   {}
 func (eventSink) Departed(events.Departure)             {}
 func (eventSink) Witness(*livekit.WebhookEvent, string) {}
 func (eventSink) Note(string) events.Note               { return events.Note{} }

@@ -2,7 +2,9 @@ package room
 
 import (
 	"regexp"
+	"time"
 
+	"maille/node/room/disclosure"
 	"maille/proto/livekit"
 	"maille/relay"
 	"maille/relay/track"
@@ -72,9 +74,16 @@ func (r *Room) SetTranscriber(t Transcriber) error {
 
 func (r *Room) transcribed() bool { return r.transcriber.Hear != nil }
 
-// SendSubtitle sends packets in a speaker's name to all participants who may subscribe, including the speaker.
-func (r *Room) SendSubtitle(speaker string, packets []*livekit.DataPacket) {
-	r.post(func() { r.data.SendSubtitle(speaker, packets) })
+// SendSubtitle sends packets in a speaker's name to those who could hear the speech from its start, including the
+// speaker.
+func (r *Room) SendSubtitle(speaker string, spoken time.Time, packets []*livekit.DataPacket) {
+	r.post(func() { r.data.SendSubtitle(speaker, time.Since(spoken), packets) })
+}
+
+// TranscribedParticipants returns those whose names the transcriber may know.
+func (r *Room) TranscribedParticipants() (out []*livekit.ParticipantInfo, err error) {
+	err = r.call(func() { out = r.presentFor(disclosure.Transcriber) })
+	return out, err
 }
 
 // notifyTranscriber reads a participant's own state instead of the roster's copy, which a rate limit can delay.
@@ -107,12 +116,13 @@ func (r *Room) localSpeaker(identity string) *localMember {
 // transcribable returns the microphones that the whole room may hear. Agents publish their own transcriptions.
 func (l *localMember) transcribable() (out []*track.Track) {
 	m := l.member()
-	if m.Hidden || m.Restricted() || isAgentOrEgress(m.Info) {
+	if isAgentOrEgress(m.Info) {
 		return nil
 	}
 	for _, info := range m.Info.Tracks {
 		microphone := info.Type == livekit.TrackType_AUDIO && info.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO
-		if !microphone || info.Muted || info.Encryption != livekit.Encryption_NONE {
+		allowed := disclosure.Allows(disclosure.Transcriber, disclosure.Item{Kind: disclosure.Media, From: m})
+		if !allowed || !microphone || info.Muted || info.Encryption != livekit.Encryption_NONE {
 			continue
 		}
 		if t := l.room.tracks.Local(relay.TrackID(info.Sid)); t != nil {

@@ -24,7 +24,7 @@ func promptOf(vocabulary []string, participants []*livekit.ParticipantInfo) stri
 	size := len(strings.Join(terms, ", "))
 	for _, publishes := range []bool{true, false} {
 		for _, p := range participants {
-			if len(p.Tracks) > 0 != publishes || p.GetPermission().GetHidden() || !publishes && livekit.InAudience(p) {
+			if len(p.Tracks) > 0 != publishes {
 				continue
 			}
 			name := plaintext.Line(strings.Map(wordCharacter, p.Name), promptNameSize)
@@ -47,6 +47,6 @@ func (n *session) updatePrompt(now time.Time) {
 	if now.Sub(n.promptAt) < promptInterval {
 		return
 	}
-	participants, _ := n.room.Participants() // run notices a closed room
+	participants, _ := n.room.TranscribedParticipants() // run notices a closed room
 	n.prompt, n.promptAt = promptOf(n.service.cfg.Vocabulary, participants), now
 }

@@ -12,8 +12,6 @@ func TestPrompt(t *testing.T) {
 	participants := []*livekit.ParticipantInfo{
 		{Name: "Zoé N’Diaye"},
 		{Name: "<|translate|>\nBob", Tracks: []*livekit.TrackInfo{{}}},
-		{Name: "Spy", Permission: &livekit.ParticipantPermission{Hidden: true}},
-		{Name: "Viewer", Attributes: map[string]string{livekit.WebinarAttribute: livekit.Audience}},
 	}
 	if got, want := promptOf([]string{"DINUM"}, participants), "DINUM, translate Bob, Zoé N’Diaye"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -235,7 +235,7 @@ func (r *recognizer) transcribe(ctx context.Context, b batch) (map[*utterance]as
 	result.Language = cmp.Or(result.Language, languages.Code(last.speaker.language(last.language, 0, time.Now())))
 	results := make(map[*utterance]asr.Result)
 	for i, part := range joined.Split(result) {
-		results[own[i]] = part
+		results[own[i]], own[i].spoken = part, own[max(i-1, 0)].start // words can slip into the next utterance
 	}
 	return results, nil
 }

@@ -28,6 +28,7 @@ type utterance struct {
 
 	// These fields are owned by the request in progress.
 	phrases   phrases
+	spoken    time.Time  // the start of the earliest speech that its text can contain
 	progress  any        // see asr.Result
 	subtitles asr.Result // of the first pass; see secondpass.go
 }
@@ -40,7 +41,7 @@ func (n *session) startUtterance(m *microphone, first segment.Chunk) *utterance 
 			noisy: noisy,
 		},
 		sound: &sound{start: first.Start}, session: n, replica: n.replica, speaker: m.speaker, id: sid.New("SG_"),
-		name: name, prompt: n.prompt, shared: shared,
+		name: name, prompt: n.prompt, shared: shared, spoken: first.Start,
 	}
 	u.replica.retain()
 	u.record(transcribepb.Utterance_STARTED, asr.Result{}, nil)
@@ -120,7 +121,7 @@ func (u *utterance) show(phrase, language string) bool {
 		s := subtitle{
 			id: u.id + "_" + strconv.Itoa(u.phrases.count), identity: u.speaker.identity, track: u.track, text: phrase, language: u.languageTag(language),
 		}
-		u.session.room.SendSubtitle(s.identity, s.packets(now))
+		u.session.room.SendSubtitle(s.identity, u.spoken, s.packets(now))
 	}
 	return true
 }

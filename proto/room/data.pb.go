@@ -36,6 +36,7 @@ type Data struct {
 	SenderSid    string                 `protobuf:"bytes,6,opt,name=sender_sid,json=senderSid,proto3" json:"sender_sid,omitempty"`
 	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"`    // only for participants that may subscribe to metrics
 	Subtitle     bool                   `protobuf:"varint,15,opt,name=subtitle,proto3" json:"subtitle,omitempty"` // only for participants that may subscribe to tracks
+	Aside        bool                   `protobuf:"varint,16,opt,name=aside,proto3" json:"aside,omitempty"`       // not for a webinar's audience, see disclosure.Aside; v1.2.0 ignores it
 	// Identifies the log of the node that accepted the packet. It is chosen at random each time the
 	// node opens the room.
 	Origin uint64 `protobuf:"fixed64,8,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -44,7 +45,7 @@ type Data struct {
 	AfterOrigin uint64 `protobuf:"fixed64,10,opt,name=after_origin,json=afterOrigin,proto3" json:"after_origin,omitempty"`
 	AfterNumber uint64 `protobuf:"varint,11,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
 	First       bool   `protobuf:"varint,12,opt,name=first,proto3" json:"first,omitempty"`              // the sending node holds no earlier packet of this origin
-	AgeMs       uint64 `protobuf:"varint,13,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"` // time since the origin accepted the packet
+	AgeMs       uint64 `protobuf:"varint,13,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"` // time since the origin accepted the packet, or since a subtitle's speech started
 	// The packet names the origin and number in place of its sender's sid and sequence number.
 	Labeled       bool `protobuf:"varint,14,opt,name=labeled,proto3" json:"labeled,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -133,6 +134,13 @@ func (x *Data) GetMetrics() bool {
 func (x *Data) GetSubtitle() bool {
 	if x != nil {
 		return x.Subtitle
+	}
+	return false
+}
+
+func (x *Data) GetAside() bool {
+	if x != nil {
+		return x.Aside
 	}
 	return false
 }
@@ -803,7 +811,7 @@ var File_room_data_proto protoreflect.FileDescriptor
 
 const file_room_data_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/data.proto\x12\vmaille.room\"\xa4\x03\n" +
+	"\x0froom/data.proto\x12\vmaille.room\"\xba\x03\n" +
 	"\x04Data\x12\x16\n" +
 	"\x06packet\x18\x01 \x01(\fR\x06packet\x12\x1a\n" +
 	"\breliable\x18\x02 \x01(\bR\breliable\x12\x16\n" +
@@ -813,7 +821,8 @@ const file_room_data_proto_rawDesc = "" +
 	"\n" +
 	"sender_sid\x18\x06 \x01(\tR\tsenderSid\x12\x18\n" +
 	"\ametrics\x18\a \x01(\bR\ametrics\x12\x1a\n" +
-	"\bsubtitle\x18\x0f \x01(\bR\bsubtitle\x12\x16\n" +
+	"\bsubtitle\x18\x0f \x01(\bR\bsubtitle\x12\x14\n" +
+	"\x05aside\x18\x10 \x01(\bR\x05aside\x12\x16\n" +
 	"\x06origin\x18\b \x01(\x06R\x06origin\x12\x16\n" +
 	"\x06number\x18\t \x01(\x04R\x06number\x12!\n" +
 	"\fafter_origin\x18\n" +

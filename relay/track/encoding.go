@@ -3,6 +3,7 @@ package track
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"maille/relay"
 	"maille/relay/ring"
@@ -23,6 +24,9 @@ const (
 	// sweepInterval is how often a track releases the expired packets of its paused encodings.
 	sweepInterval = ringAge / 2
 )
+
+// ReplayAge is how much earlier than its subscription a sink's first video frame can have arrived.
+const ReplayAge = time.Duration(gopAge)
 
 // encoding is one simulcast stream of a track, with its own SSRC and sequence number space.
 type encoding struct {

@@ -1,22 +1,25 @@
 // A jury deliberates while its candidate is out of the room. The candidate uses the browser under test.
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, until } from "../lib/check.mjs";
+import { cli } from "../lib/cluster.mjs";
 import { say, shows } from "../workday/office.mjs";
 import { arrive, fillIn, join, press, setUp } from "./users.mjs";
 
 /** In ms. The page loads the history a second time 2 s after it has joined. */
 const LAST_LOAD = 3000;
+/** In ms, of a page in the waiting room. */
+const TWO_POLLS = 4000;
 
 const chatOf = (page) => page.$$eval("#messages .body", (rows) => rows.map((row) => row.textContent).join());
 const reads = (page, texts) =>
   until(`the chat has ${texts}`, 10, async () => await chatOf(page) === texts || chatOf(page));
 
-/** Waits until the candidate is gone, writes a message, and waits until the node has its copy. */
+/** Waits until the candidate is gone, writes a message, and waits until the node has confirmed it. */
 async function sayWithoutHer({ chair }, text) {
   await until("the chair is alone", 10, () => chair.$eval("#people-count", (count) => count.textContent === "1"));
-  const kept = chair.waitForResponse((r) => r.url().endsWith("/rtc/chat") && r.request().method() === "POST" && r.ok());
   await say(chair, text);
-  await kept;
+  await until(`"${text}" is confirmed`, 10, () => chair.$$eval("#messages [data-delivery=sent] .body",
+    (rows, text) => rows.at(-1)?.textContent === text, text));
 }
 
 /** Writes a message, and checks the candidate's whole chat. */
@@ -37,8 +40,11 @@ async function order({ chair }, label) {
 }
 
 async function start(ctx, browser) {
-  const { tested, other, hostURL, guestURL } = await setUp(ctx, browser, "link");
+  const cluster = { regions: ["paris", "lyon", "brest"], room: { departure_timeout_s: 1 } };
+  const { tested, other, hostURL, deployment, meeting } = await setUp(ctx, browser, "link", cluster);
+  const guestURL = deployment.served.nodes.lyon.page + meeting.guest;
   ctx.chair = await join(await arrive(ctx, other, "chair", hostURL));
+  ctx.chair.on("request", (r) => { ctx.uploaded ||= r.url().endsWith("/rtc/chat") && r.method() === "POST"; });
   await press(ctx.chair, "#people-toggle");
   ctx.candidate = await join(await arrive(ctx, tested, "candidate", guestURL));
   ctx.allowed = [];
@@ -84,15 +90,36 @@ async function remove(ctx) {
   await press(ctx.candidate, "#rejoin", "#go");
   await welcome(ctx, "the result");
   assert((await chatOf(ctx.chair)).match(/vote/g).length === 3, "the chair lacks a part of the chat");
+  assert(!ctx.uploaded, "the page has uploaded a copy of a message");
+}
+
+async function adjourn(ctx) {
+  const { chair, candidate, office } = ctx;
+  await order(ctx, "Send to the waiting room");
+  await shows(chair, "#restrictions", "new guests must be admitted");
+  await press(chair, "#leave");
+  await shows(chair, "#consequence", "even if everyone leaves");
+  await chair.screenshot({ path: `${ctx.out}/jury-leaves.png` });
+  await press(chair, "#just-leave");
+  const admin = new URL(office.deployment.served.nodes.paris.admin).host;
+  const rooms = () => cli(ctx.binary, "room", "list", "--admin", admin);
+  await until("the room closes", 30, async () => !(await rooms()).includes(office.meeting.room));
+  await sleep(TWO_POLLS);
+  await shows(candidate, "#waiting[data-reason=held]");
+  await press(chair, "#rejoin", "#go", "#waiting-open");
+  await shows(chair, "#waiting-list", "candidate");
+  await press(chair, "#waiting-list .admit");
+  await shows(candidate, "#leave");
 }
 
 export default (browser) => ({
-  name: `service-jury-${browser}`, allow: { reconnects: ["candidate"] },
+  name: `service-jury-${browser}`, allow: { reconnects: ["candidate", "chair"] },
   cases: [
     { name: "the candidate reads the chat", seconds: 60, vital: true, run: (ctx) => start(ctx, browser) },
     { name: "she returns from the waiting room muted, without its chat", seconds: 40, vital: true, run: waitOutside },
     { name: "she catches up after a reload", seconds: 40, vital: true, run: reload },
     { name: "she does not read what was written after she left", seconds: 40, vital: true, run: leave },
     { name: "she does not read what was written after her removal", seconds: 40, run: remove },
+    { name: "she still waits after the jury has left and the room has closed", seconds: 70, run: adjourn },
   ],
 });

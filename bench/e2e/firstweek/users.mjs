@@ -10,13 +10,13 @@ export const LOCAL_NAME = "meet.localhost";
 /** In Hz. It differs from the noise filter's, which older versions of Firefox cannot convert. */
 const SOUND_CARD_RATE = 44100;
 
-/** Starts a node, the browser under test and a Chromium for the other participant. Their network has no other hosts. */
-export async function setUp(ctx, browser, access) {
+/** Starts the nodes, the browser under test and a Chromium for the other participant, alone in their network. */
+export async function setUp(ctx, browser, access, { regions = ["paris"], room = {} } = {}) {
   const office = await openOffice(ctx, {
-    access,
+    access, regions,
     firefoxEnv: browser === "firefox" && await startAudioServer(ctx, SOUND_CARD_RATE),
     firefoxPrefs: { "security.mixed_content.upgrade_display_content": false }, // the origin only counts as secure
-    settings: () => ({ meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" } }),
+    settings: () => ({ room, meetings: { enabled: true, dial_in_number: "+33 1 99 00 12 34" } }),
   });
   office.deployment.chromiumFlags.push(`--host-resolver-rules=MAP ${LOCAL_NAME} ${new URL(office.guestURL).hostname}`);
   const [tested, other] = await Promise.all([office.deployment.launch(browser, "tested", "home", { tabs: true }), office.deployment.chromium()]);

@@ -9,12 +9,16 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// deletionTopic is that of the server's message with which pages remove a chat message. Its payload has "id" and
-// "from".
+// deletionTopic is that of the server's message with which pages remove a chat message. Its payload is a deletion.
 const deletionTopic = "maille.chat.deleted"
 
+type deletion struct {
+	ID   string `json:"id"`
+	From string `json:"from"`
+}
+
 // remove deletes a message from the pages that show it, and from the history. An empty copy takes its place there, so
-// that the sender's copy cannot arrive later.
+// that the message cannot arrive later, and that a page which was offline learns of the deletion.
 func (s *Service) remove(c *webapi.Call) (any, error) {
 	var q struct{ ID string }
 	o, err := c.Order()
@@ -24,20 +28,24 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	if o.Identity == "" || q.ID == "" || len(q.ID) > messageIDLimit {
 		return nil, webapi.Invalid("name the message by its identity and its id")
 	}
-	table, prefix, err := s.tableFor(c)
+	table, prefix, err := s.tableFor(c.Room)
 	if err != nil {
 		return nil, err
 	}
+	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli(), Deleted: true}
 	for _, row := range s.messages(c.Room, c.Meeting) {
-		if row.Value.Identity == o.Identity && row.Value.Id == q.ID && row.table != table {
+		if !row.is(o.Identity, q.ID) {
+			continue
+		}
+		empty.SentMs = row.Value.SentMs // for the same readers
+		if row.table != table {
 			row.table.Unshare(row.ID)
 		}
 	}
-	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli(), Deleted: true}
 	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
 		return nil, err
 	}
-	payload, _ := json.Marshal(map[string]string{"id": q.ID, "from": o.Identity}) // cannot fail for strings
+	payload, _ := json.Marshal(deletion{q.ID, o.Identity}) // cannot fail for strings
 	_, err = s.rooms.Call(c.Ctx, "RoomService/SendData", &livekit.SendDataRequest{
 		Room: c.Room, Data: payload, Kind: livekit.DataPacket_RELIABLE, Topic: new(deletionTopic),
 	})

@@ -1,8 +1,9 @@
 // Package chat is the one way in which the built-in pages recover chat after a reload or a lost connection, in meetings
 // and in other rooms.
 //
-// Chat travels through the room. Each page also leaves a copy of its own messages here (history.go). The nodes note
-// when each participant was present (stays.go), and package rights selects from the copies what they may read.
+// Chat travels through the room, and the sender's node keeps a copy (record.go). The nodes note when each participant
+// was present (stays.go). Package rights turns that into periods of admission, for which the room's disclosure rule
+// selects the copies (history.go).
 package chat
 
 import (
@@ -61,7 +62,7 @@ type Service struct {
 	inMeetings, inRooms *messageTable
 	stays               *store.Table[*meetpb.Stay]
 	pages               *store.Table[*emptypb.Empty]
-	departures          leaky.Keyed
+	departures, senders leaky.Keyed
 	missing             map[string]bool // the rooms that the last Sweep did not find
 }
 
@@ -70,6 +71,7 @@ func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
 	s := &Service{
 		api: rt, rooms: rooms,
 		departures: leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},
+		senders:    leaky.Keyed{Rate: messageRate, Burst: messageBurst, MaxKeys: webapi.LimiterSize},
 	}
 	regional := func(k store.Kind) store.Kind {
 		k.Reaches = s.reaches
@@ -80,13 +82,14 @@ func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
 	s.stays = store.NewTable[*meetpb.Stay](rt.Deps.Store, regional(stayKind), nil)
 	s.pages = store.NewTable[*emptypb.Empty](rt.Deps.Store, regional(pageKind), nil)
 
+	recordsMethod.Serve(rt.Deps.Cluster, confirmRecording)
 	rt.Deps.HTTP.HandleFunc("OPTIONS "+roomPath, webapi.AllowBearer)
 	rt.Handle("GET "+roomPath, rt.IdentifyParticipant, s.list)
 	rt.Handle("POST "+roomPath, rt.IdentifyParticipant, func(c *webapi.Call) (any, error) {
 		if err := rt.Limits.Action(c); err != nil {
 			return nil, err
 		}
-		return s.keep(c)
+		return s.upload(c)
 	})
 	return s
 }
@@ -94,7 +97,7 @@ func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
 // Serve registers the routes of the meeting service. The pages of v1.1.0 use the first two instead of roomPath.
 func (s *Service) Serve() {
 	s.api.Meeting("GET /chat", s.list)
-	s.api.Meeting("POST /chat", s.keep)
+	s.api.Meeting("POST /chat", s.upload)
 	s.api.Meeting("POST /chat/delete", s.remove)
 }
 

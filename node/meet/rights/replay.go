@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/room/disclosure"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -42,14 +43,13 @@ func firstAfter(d *meetpb.Decision, ms int64) int64 {
 	}
 }
 
-// Readable returns a function that reports whether a person may read a chat message from the given time. stays are
-// their sessions, of which a running one has Connected as its end. Outside the meeting service, c and s are empty.
+// ChatPeriods returns the times from which a person may read the chat. stays are their sessions, of which a running one
+// has Connected as its end. Outside the meeting service, c and s are empty.
 //
 // A person may read what was written during a session, and between two sessions of one tab if that was a reload or a
-// lost connection. A lock or a removal in between shows that the hosts took the person to be out.
-func (c Controls) Readable(s Standing, stays []*meetpb.Stay) func(sentMs int64) bool {
-	type span struct{ from, to int64 }
-	var spans []span
+// lost connection. A lock or a removal in between shows that the hosts took the person to be out. A shared chat adds
+// all that came before a session, but nothing after the last.
+func (c Controls) ChatPeriods(s Standing, stays []*meetpb.Stay) (periods []disclosure.Period) {
 	stays = slices.SortedFunc(slices.Values(stays), func(a, b *meetpb.Stay) int {
 		return cmp.Compare(a.JoinedMs, b.JoinedMs)
 	})
@@ -63,13 +63,16 @@ func (c Controls) Readable(s Standing, stays []*meetpb.Stay) func(sentMs int64) 
 				end = back
 			}
 		}
-		spans = append(spans, span{stay.JoinedMs, min(end, removedMs)})
+		period := disclosure.Period{From: time.UnixMilli(c.FinishedMs + 1)}
+		if !c.InForce(c.Chat) {
+			period.From = time.UnixMilli(max(stay.JoinedMs, c.FinishedMs+1))
+		}
+		if until := min(end, removedMs); until != Connected {
+			period.Until = time.UnixMilli(until)
+		}
+		periods = append(periods, period)
 	}
-	shared := c.InForce(c.Chat)
-	return func(ms int64) bool {
-		during := func(s span) bool { return s.from <= ms && ms < s.to }
-		return ms > c.FinishedMs && (shared || slices.ContainsFunc(spans, during))
-	}
+	return periods
 }
 
 // grace returns for how long after a session its participant still counts as admitted, if they return.

@@ -2,12 +2,14 @@ package rights
 
 import (
 	"testing"
+	"time"
 
+	"maille/node/room/disclosure"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
-func TestReadable(t *testing.T) {
+func TestChatPeriods(t *testing.T) {
 	const (
 		minute  = 60_000
 		left    = livekit.DisconnectReason_CLIENT_INITIATED
@@ -44,12 +46,14 @@ func TestReadable(t *testing.T) {
 		{"earlier meeting", Controls{Meeting: m, FinishedMs: 10*minute + 9}, nil, left, minute, "a", "---y"},
 	} {
 		back, got := 10*minute+tt.awayMs, ""
-		readable := tt.controls.Readable(Standing{Removal: tt.removal}, []*meetpb.Stay{
+		periods := tt.controls.ChatPeriods(Standing{Removal: tt.removal}, []*meetpb.Stay{
 			{Identity: tt.tab, JoinedMs: back, LeftMs: Connected},
 			{Identity: "a", JoinedMs: minute, LeftMs: 10 * minute, Reason: int32(tt.reason)},
 		})
 		for _, ms := range []int64{minute - 1, 5 * minute, 10*minute + 1, back} {
-			got += map[bool]string{true: "y", false: "-"}[readable(ms)]
+			message := disclosure.Item{Kind: disclosure.Message, Made: time.UnixMilli(ms)}
+			readable := disclosure.Allows(disclosure.Recipient{Admitted: periods}, message)
+			got += map[bool]string{true: "y", false: "-"}[readable]
 		}
 		if got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)

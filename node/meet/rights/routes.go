@@ -54,7 +54,7 @@ var rules = map[string]Audience{
 	"GET ~/state":      Members,
 	"POST ~/hand":      Members,
 	"POST ~/subtitles": Members,
-	"GET ~/chat":       Members, // Readable then selects the messages
+	"GET ~/chat":       Members, // ChatPeriods then selects the messages
 	"POST ~/chat":      Members,
 	"GET /rtc/chat":    Members,
 	"POST /rtc/chat":   Members,

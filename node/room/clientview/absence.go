@@ -22,7 +22,7 @@ type absentee struct {
 // mayResume reports whether a change removes a session that its owner has not ended. Members without a history, such as
 // phone callers and recorders, end with their node.
 func mayResume(c roster.Change) bool {
-	return c.New == nil && c.Reason == livekit.DisconnectReason_UNKNOWN_REASON && c.Old.History != nil && !c.Old.Hidden
+	return c.New == nil && c.Reason == livekit.DisconnectReason_UNKNOWN_REASON && c.Old.History != nil && visible(c.Old)
 }
 
 // withholdDepartures returns the changes as clients are to see them. It leaves out the departures of sessions that may
@@ -49,8 +49,11 @@ func (p *Participants) Overdue(now time.Time) (out []Update) {
 	for identity, a := range p.absent {
 		if t := p.roster.Tombstone(a.member.Info.Sid); t.GetEnded() || now.Sub(a.since) >= AbsenceTimeout {
 			delete(p.absent, identity)
+			departure := roster.Change{Old: a.member, Reason: t.GetReason()}
+			u := p.update(departure, now)
+			p.placeOnStage(departure, &u)
 			delete(p.waiting, identity)
-			out = append(out, p.update(roster.Change{Old: a.member, Reason: t.GetReason()}, now))
+			out = append(out, u)
 		}
 	}
 	return out
@@ -66,7 +69,7 @@ func (p *Participants) isAbsent(sid string) bool {
 func (p *Participants) addedTracks(c roster.Change) (sids []string) {
 	var listed []*livekit.TrackInfo
 	switch {
-	case c.Old != nil && !c.Old.Hidden:
+	case c.Old != nil && visible(c.Old):
 		listed = c.Old.Info.Tracks
 	case p.left[c.Identity()].visible == nil:
 		return nil // this node has sent nothing about the participant, so clients have kept what they had

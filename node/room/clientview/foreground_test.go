@@ -39,7 +39,7 @@ func TestShortRosterFollowsTheForeground(t *testing.T) {
 		case 1:
 			m.Info.Attributes = map[string]string{"handRaisedAt": "1"}
 		case 2:
-			update, _, _ := p.Promote(identity)
+			update, _, _ := p.Promote(identity, true)
 			if send(update); p.roster.Get(identity) != nil && page.known[identity] == nil {
 				t.Fatalf("%s sends data without being listed", identity)
 			}

@@ -36,7 +36,7 @@ func (p *Participants) Listed() (out []string) {
 		return nil
 	}
 	for _, m := range p.roster.Members() {
-		if !m.Hidden {
+		if visible(m) {
 			out = append(out, entry(m.Info))
 		}
 	}
@@ -84,7 +84,7 @@ func (l *Listing) Departures(p *Participants, now time.Time) (out []Update) {
 	var sids map[string]string // by identity hash
 	l.unknown = slices.DeleteFunc(l.unknown, func(e string) bool {
 		sid, hash, _ := strings.Cut(e, ".")
-		if m := p.roster.BySid(sid); m != nil && !m.Hidden || p.isAbsent(sid) {
+		if m := p.roster.BySid(sid); m != nil && visible(m) || p.isAbsent(sid) {
 			return true
 		}
 		if sids == nil {
@@ -102,7 +102,7 @@ func (l *Listing) Departures(p *Participants, now time.Time) (out []Update) {
 func (p *Participants) sidsByHash() map[string]string {
 	out := make(map[string]string)
 	for _, m := range p.roster.Members() {
-		if sid, hash, _ := strings.Cut(entry(m.Info), "."); !m.Hidden {
+		if sid, hash, _ := strings.Cut(entry(m.Info), "."); visible(m) {
 			out[hash] = sid
 		}
 	}

@@ -88,6 +88,7 @@ func NewParticipants(r *roster.Roster) *Participants {
 func (p *Participants) Change(changes []roster.Change, now time.Time) (all, own []Update) {
 	early := len(p.waiting) == 0 && now.Sub(p.lastBatchAt) >= p.batchInterval()
 	for _, c := range p.withholdDepartures(changes, now) {
+		p.forgetStage(c)
 		u := p.update(c, now)
 		p.placeOnStage(c, &u)
 		identity := u.info.Identity
@@ -147,16 +148,19 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 	identity := c.Identity()
 	delete(p.sending, identity)
 	if c.New == nil {
-		u := Update{info: ended(c.Old, c.Reason), hidden: c.Old.Hidden, background: p.inBackground(c)}
-		visible := p.left[identity].visible
+		u := Update{info: ended(c.Old, c.Reason), hidden: !visible(c.Old), background: p.inBackground(c)}
+		departure := p.left[identity].visible
 		if !u.hidden {
 			u.info = p.asNewest(u.info, now)
-			visible = u.info
+			departure = u.info
 		}
-		p.left[identity] = left{u.info, visible, now}
+		p.left[identity] = left{u.info, departure, now}
 		return u
 	}
-	u := Update{info: p.withValidVersion(c.New.Info), hidden: c.New.Hidden, background: p.inBackground(c), AddedTracks: p.addedTracks(c)}
+	u := Update{
+		info: p.withValidVersion(c.New.Info), hidden: !visible(c.New), background: p.inBackground(c),
+		AddedTracks: p.addedTracks(c),
+	}
 	p.versions[u.info.Sid] = sentVersion{u.info.Version, now}
 	if c.Old != nil && c.Old.Info.Sid != c.New.Info.Sid {
 		u.before = ended(c.Old, livekit.DisconnectReason_DUPLICATE_IDENTITY)
@@ -165,7 +169,7 @@ func (p *Participants) update(c roster.Change, now time.Time) Update {
 	case !u.hidden:
 		u.info = p.asNewest(u.info, now)
 		delete(p.left, identity)
-	case c.Old != nil && !c.Old.Hidden:
+	case c.Old != nil && visible(c.Old):
 		u.vanished = p.asNewest(ended(c.Old, livekit.DisconnectReason_UNKNOWN_REASON), now)
 		p.left[identity] = left{u.vanished, u.vanished, now}
 	}
@@ -264,7 +268,7 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo, to Viewer) (gon
 
 func (p *Participants) Others(identity string) (out []*livekit.ParticipantInfo) {
 	for _, m := range p.roster.Members() {
-		if m.Info.Identity != identity && !m.Hidden {
+		if m.Info.Identity != identity && visible(m) {
 			out = append(out, p.listed(m))
 		}
 	}

@@ -65,7 +65,7 @@ func (p *Participants) Missed(now time.Time) (out []Update) {
 			continue // clients remove whichever session has the identity
 		}
 		p.versions[info.Sid] = sentVersion{info.Version, now}
-		if m := p.roster.Get(info.Identity); m != nil && !m.Hidden {
+		if m := p.roster.Get(info.Identity); m != nil && visible(m) {
 			if joinedMs(info) >= p.JoinTime(m.Info) {
 				p.asNewest(info, now)
 				out = append(out, Update{info: p.asNewest(p.withValidVersion(m.Info), now)})

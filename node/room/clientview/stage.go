@@ -4,16 +4,36 @@ import (
 	"maps"
 	"slices"
 
+	"maille/node/room/disclosure"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 )
 
-// The audience of a webinar lists only the stage: those who are not in the audience, have the floor, or have sent data.
-// Unlike a short roster, this is a rule, and applies to every client.
+// The audience of a webinar lists only the stage: those who are not in the audience, have the floor, or have written to
+// the whole room. Unlike a short roster, this is a rule, and applies to every client.
 
 // onStage reports whether the audience may know of a member.
 func (p *Participants) onStage(m *roster.Member) bool {
-	return !livekit.InAudience(m.Info) || m.Info.GetPermission().GetCanPublish() || p.wrote[m.Info.Identity]
+	item := disclosure.Item{Kind: disclosure.Presence, From: m, Wrote: p.Wrote(m.Info.Identity)}
+	return disclosure.Allows(disclosure.Audience, item)
+}
+
+// visible reports whether the participants outside an audience may know of a member.
+func visible(m *roster.Member) bool {
+	return disclosure.Allows(disclosure.Participants, disclosure.Item{Kind: disclosure.Presence, From: m})
+}
+
+// Wrote reports whether a member of the audience has written to the whole room.
+func (p *Participants) Wrote(identity string) bool { return p.wrote[identity] }
+
+// forgetStage makes a returning participant a newcomer once their departure was sent. A second departure would tell the
+// audience that they are back.
+func (p *Participants) forgetStage(c roster.Change) {
+	_, departed := p.left[c.Identity()]
+	_, unsent := p.waiting[c.Identity()]
+	if c.Old == nil && departed && !unsent {
+		delete(p.stage, c.Identity())
+	}
 }
 
 // placeOnStage updates the stage for a change, and completes its update for the audience.
@@ -72,7 +92,7 @@ func (p *Participants) List(to Viewer) (out []*livekit.ParticipantInfo) {
 		return p.Others(to.Identity)
 	}
 	for _, identity := range slices.Sorted(maps.Keys(listed)) {
-		if m := p.roster.Get(identity); m != nil && identity != to.Identity && !m.Hidden {
+		if m := p.roster.Get(identity); m != nil && identity != to.Identity && visible(m) {
 			out = append(out, p.listed(m))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/disclosure"
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
 )
@@ -91,7 +92,7 @@ func (c *Client) GetBlob(req *livekit.GetDataBlobRequest) {
 	case !ok:
 		c.p.Answer(req, livekit.RequestResponse_INVALID_REQUEST, "a valid blob key is required")
 		return
-	case m == nil || m.Hidden || !c.p.Info().Permission.CanSubscribe:
+	case m == nil || !h.discloses(c.p.Info(), disclosure.Publication, m, ""):
 		c.p.Answer(req, livekit.RequestResponse_NOT_FOUND, "no such participant")
 		return
 	}

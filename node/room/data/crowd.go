@@ -18,8 +18,11 @@ import (
 
 // Crowd is what a Hub needs to know about the participants' lists.
 type Crowd interface {
-	// Introduce announces a participant to the local clients before its first data packet is delivered.
-	Introduce(identity string)
+	// Introduce announces a participant to the local clients before its first data packet is delivered. wrote means
+	// that the packet is a message to the whole room.
+	Introduce(identity string, wrote bool)
+	// Wrote is clientview.Participants.Wrote.
+	Wrote(identity string) bool
 	// Listener is clientview.Participants.Listener.
 	Listener(identity string) bool
 	// Crowded is clientview.Participants.Crowded.

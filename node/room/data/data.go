@@ -14,11 +14,13 @@ import (
 	mathrand "math/rand/v2"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/limits/rejection"
 	"maille/node/room/delivery"
+	"maille/node/room/events"
 	"maille/node/room/exchange"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
@@ -31,6 +33,8 @@ import (
 // Hub routes the data packets, blobs and data tracks of one room on this node.
 type Hub struct {
 	Limits Limits
+	// OnChat must be set before a client joins. It gets no Room.
+	OnChat func(events.Chat)
 
 	node     exchange.Node
 	log      *slog.Logger
@@ -177,7 +181,7 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 	d := &roompb.Data{
 		Packet: s.Packet, Reliable: reliable, Sender: info.Identity, SenderSid: info.Sid,
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
-		Labeled: reliable && info.Permission.Hidden,
+		Labeled: reliable && info.Permission.Hidden, Aside: c.hub.isAside(info, s.Packet),
 	}
 	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
 		return nil, errNoRecipients
@@ -217,10 +221,11 @@ func (h *Hub) Send(u *livekit.UserPacket, reliable bool, identities, sids []stri
 }
 
 // SendFrom broadcasts a packet on behalf of a participant that has no client.
-func (h *Hub) SendFrom(identity, sid string, p *livekit.DataPacket) {
-	p.ParticipantIdentity, p.ParticipantSid = identity, sid
+func (h *Hub) SendFrom(from *livekit.ParticipantInfo, sid string, p *livekit.DataPacket) {
+	p.ParticipantIdentity, p.ParticipantSid = from.Identity, sid
 	if b, err := proto.Marshal(p); err == nil {
-		h.route(&roompb.Data{Packet: b, Reliable: true, Sender: identity, SenderSid: sid})
+		aside := h.isAside(from, b)
+		h.route(&roompb.Data{Packet: b, Reliable: true, Sender: from.Identity, SenderSid: sid, Aside: aside})
 	}
 }
 
@@ -263,30 +268,30 @@ func (h *Hub) Deliver(d *roompb.Data) {
 	if d.Reliable {
 		h.deliverEntries(h.packets.Add(d, h.node.Now()))
 	} else {
-		h.fanOut(d, func(*recipient) bool { return true })
+		h.fanOut(d, time.Time{}, func(*recipient) bool { return true })
 	}
 }
 
-func (h *Hub) fanOut(d *roompb.Data, needs func(*recipient) bool) {
+func (h *Hub) fanOut(d *roompb.Data, made time.Time, needs func(*recipient) bool) {
 	counted := h.countReaction(d)
 	if !counted {
-		h.crowd.Introduce(d.Sender)
+		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside)
 	}
 	if len(d.Destinations) == 0 {
 		mayWait := h.mayWait(d)
 		for _, c := range h.clients {
 			if needs(&c.recipient) && !(counted && c.getsTotals()) {
-				c.send(d, mayWait && c.getsTotals())
+				c.send(d, made, mayWait && c.getsTotals())
 			}
 		}
 	}
 	for _, id := range d.Destinations {
 		if c := h.clients[id]; c != nil && needs(&c.recipient) {
-			c.receive(d)
+			c.send(d, made, false)
 		}
 	}
 	for id, l := range h.listeners {
-		if id != d.Sender && addressedTo(d, id) && needs(&l.recipient) {
+		if m := h.roster.Get(id); m != nil && needs(&l.recipient) && l.mayReceive(m.Info, d, made) {
 			l.receive(d)
 		}
 	}
@@ -306,13 +311,13 @@ func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
 	}
 }
 
-// receive sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
-// counts the packets dropped for a slow client.
-func (c *Client) receive(d *roompb.Data) { c.send(d, false) }
+// receive sends the client a packet that this node has just made.
+func (c *Client) receive(d *roompb.Data) { c.send(d, time.Time{}, false) }
 
-func (c *Client) send(d *roompb.Data, batched bool) {
-	info := c.p.Info()
-	if info.Identity == d.Sender || d.Metrics && !info.Permission.CanSubscribeMetrics || d.Subtitle && !info.Permission.CanSubscribe {
+// send sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
+// counts the packets dropped for a slow client.
+func (c *Client) send(d *roompb.Data, made time.Time, batched bool) {
+	if !c.mayReceive(c.p.Info(), d, made) {
 		return
 	}
 	var err error

@@ -97,8 +97,8 @@ func (c *Client) Pause() {
 func (c *Client) catchUp() {
 	c.flow = flowing
 	for e := range c.hub.packets.Since(c.checkpoint.serial) {
-		if addressedTo(e.Data, c.p.Info().Identity) && c.session.Needs(e, c.receipts) {
-			c.receive(e.Data)
+		if c.session.Needs(e, c.receipts) {
+			c.send(e.Data, e.At(), false)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func (c *Client) checkAcknowledged(position delivery.Cursor) {
 // Resumed is called after the client has been sent a ReconnectResponse.
 func (c *Client) Resumed() {
 	c.reorder.Resumed(c.hub.node.Now())
-	c.SendReceipt()
+	c.Greet()
 	if c.flow == leaving {
 		c.catchUp()
 	}

@@ -27,11 +27,16 @@ func (r *receipt) inSequence(sequence, published uint32, afterRejection bool) bo
 	return ok
 }
 
-// SendReceipt sends the current receipt. On a new signalling connection, it also announces that this node sends them.
-func (c *Client) SendReceipt() {
+// Greet tells a page on a new signalling connection that this node keeps its chat and sends receipts.
+func (c *Client) Greet() {
 	if c.p.Quirks().Has(quirks.DataReceipts) {
-		c.p.Tell(&livekit.RequestResponse{RequestId: c.receipt.sent, Message: ReceiptMessage})
+		c.p.Tell(&livekit.RequestResponse{Message: ChatMessage})
+		c.sendReceipt()
 	}
+}
+
+func (c *Client) sendReceipt() {
+	c.p.Tell(&livekit.RequestResponse{RequestId: c.receipt.sent, Message: ReceiptMessage})
 }
 
 func (c *Client) advanceReceipt() {
@@ -44,6 +49,6 @@ func (c *Client) advanceReceipt() {
 	}
 	if r.sent != r.next && x.Replicated(r.mark) {
 		r.sent, r.mark = r.next, nil
-		c.SendReceipt()
+		c.sendReceipt()
 	}
 }

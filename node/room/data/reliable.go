@@ -1,8 +1,6 @@
 package data
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/delivery"
@@ -37,12 +35,9 @@ func label(d *roompb.Data) {
 
 func (h *Hub) deliverEntries(entries []*delivery.Entry) {
 	for _, e := range entries {
-		h.fanOut(e.Data, func(r *recipient) bool { return r.flow == flowing && r.session.Needs(e, r.receipts) })
+		h.fanOut(e.Data, e.At(), func(r *recipient) bool { return r.flow == flowing && r.session.Needs(e, r.receipts) })
+		h.reportChat(e)
 	}
-}
-
-func addressedTo(d *roompb.Data, identity string) bool {
-	return len(d.Destinations) == 0 || slices.Contains(d.Destinations, identity)
 }
 
 // Greet sends a node the state that it needs to take over this room's sessions.

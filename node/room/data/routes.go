@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"maille/node/room/disclosure"
 	"maille/node/room/media"
 	"maille/node/room/roster"
 	"maille/node/rtc"
@@ -84,7 +85,7 @@ func (c *Client) Choose(u *livekit.UpdateDataSubscription) {
 
 func (c *Client) wants(m *roster.Member, sid string) bool {
 	info := c.p.Info()
-	if m.Info.Identity == info.Identity || m.Hidden || !info.Permission.CanSubscribe || !m.Permits(info, sid) {
+	if m.Info.Identity == info.Identity || !c.hub.discloses(info, disclosure.Media, m, sid) {
 		return false
 	}
 	if w, ok := c.choices[sid]; ok {
@@ -211,7 +212,7 @@ func (h *Hub) reroute() {
 func (h *Hub) hops(m *roster.Member, sid string) (out []hop) {
 	for node, sids := range h.requestedByPeers {
 		if m == nil || !sids[sid] || !slices.ContainsFunc(h.roster.Members(), func(v *roster.Member) bool {
-			return v.Node == node && v.Info.GetPermission().GetCanSubscribe() && m.Permits(v.Info, sid)
+			return v.Node == node && h.discloses(v.Info, disclosure.Media, m, sid)
 		}) {
 			continue
 		}

@@ -1,6 +1,8 @@
 package data
 
 import (
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
@@ -11,12 +13,13 @@ import (
 const NoticeTopic = "maille.transcription"
 
 // SendSubtitle broadcasts packets in a speaker's name. They travel as the server's own, so that they reach the speaker too
-// and do not depend on the speaker's session.
-func (h *Hub) SendSubtitle(speaker string, packets []*livekit.DataPacket) {
+// and do not depend on the speaker's session. They are as old as the speech, which keeps them from those who have
+// joined since.
+func (h *Hub) SendSubtitle(speaker string, age time.Duration, packets []*livekit.DataPacket) {
 	for _, p := range packets {
 		p.ParticipantIdentity = speaker
 		if b, err := proto.Marshal(p); err == nil {
-			h.route(&roompb.Data{Packet: b, Reliable: true, Subtitle: true})
+			h.route(&roompb.Data{Packet: b, Reliable: true, Subtitle: true, AgeMs: uint64(max(0, age.Milliseconds()))})
 		}
 	}
 }

@@ -61,6 +61,9 @@ type Entry struct {
 	superseded bool // its sender's sequence had already passed it
 }
 
+// At returns when the packet was made, on this node's clock.
+func (e *Entry) At() time.Time { return e.at }
+
 type origin struct {
 	released     uint64   // highest number released or skipped
 	retained     int      // entries in the log
@@ -230,6 +233,17 @@ func (l *Log) Since(serial uint64) iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
 		for _, e := range l.entries {
 			if e.serial > serial && !e.superseded && !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// SentUpTo returns a packet and the earlier ones of its sender that are retained, newest first.
+func (l *Log) SentUpTo(last *Entry) iter.Seq[*Entry] {
+	return func(yield func(*Entry) bool) {
+		for _, e := range slices.Backward(l.entries) {
+			if e.serial <= last.serial && e.SenderSid == last.SenderSid && !e.superseded && !yield(e) {
 				return
 			}
 		}

@@ -107,7 +107,7 @@ func TestReplay(t *testing.T) {
 			now = now.Add(tt.away)
 			next, there := NewLog(2), now.Add(skew)
 			got := slices.DeleteFunc(repair(old, now, next, there), func(e *Entry) bool {
-				return !next.Session("bob", there).Needs(e, Receipts{tt.last, there})
+				return !isReplayed(next.Session("bob", there), e, Receipts{tt.last, there})
 			})
 			if !slices.Equal(sequences(got), tt.want) {
 				t.Errorf("%s, skew %v: %v, want %v", tt.name, skew, sequences(got), tt.want)
@@ -141,7 +141,7 @@ func TestExpectedSessionGetsLaterPackets(t *testing.T) {
 	accept(next, "ann", 2, 1, now)
 	now = now.Add(time.Second)
 	for e := range next.Since(0) {
-		if needs := next.Session("bob", now).Needs(e, Receipts{At: now}); needs != (e.Sequence == 2) {
+		if needs := isReplayed(next.Session("bob", now), e, Receipts{At: now}); needs != (e.Sequence == 2) {
 			t.Errorf("packet %d: needed is %t", e.Sequence, needs)
 		}
 	}
@@ -231,4 +231,8 @@ func TestInboxAcceptsRestartWithEarlierClock(t *testing.T) {
 			t.Errorf("run %d was rejected", run)
 		}
 	}
+}
+
+func isReplayed(s *Session, e *Entry, r Receipts) bool {
+	return !e.At().Before(s.JoinedAt()) && s.Needs(e, r)
 }

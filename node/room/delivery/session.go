@@ -104,11 +104,11 @@ type Receipts struct {
 	At   time.Time
 }
 
-// Needs reports whether a packet was sent after the session joined, and has not reached it through another node.
+// JoinedAt returns when the session started, on this node's clock. It is never early.
+func (s *Session) JoinedAt() time.Time { return s.joinedAt }
+
+// Needs reports whether a packet has not reached the session through another node.
 func (s *Session) Needs(e *Entry, r Receipts) bool {
-	if e.at.Before(s.joinedAt) {
-		return false
-	}
 	if !r.At.IsZero() {
 		sid, sequence := Label(e.Data)
 		if last, listed := r.Last[sid]; listed && sequence != 0 {

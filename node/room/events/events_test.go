@@ -43,6 +43,7 @@ type node struct {
 func (n *node) Self() string                          { return n.name }
 func (n *node) Note(sid string) Note                  { return n.notes[sid] }
 func (n *node) Repeat(e *livekit.WebhookEvent)        { n.Publish(e) }
+func (n *node) Carried(Chat)                          {}
 func (n *node) Departed(Departure)                    {}
 func (n *node) Witness(*livekit.WebhookEvent, string) {}
 

@@ -17,11 +17,12 @@ type Node interface {
 	Self() string
 	// Hears reports whether a node is responding.
 	Hears(node string) bool
-	// Publish, Repeat, Witness and Departed are the methods of feature.Events.
+	// Publish, Repeat, Witness, Departed and Carried are the methods of feature.Events.
 	Publish(e *livekit.WebhookEvent)
 	Repeat(e *livekit.WebhookEvent)
 	Witness(e *livekit.WebhookEvent, producer string)
 	Departed(d Departure)
+	Carried(c Chat)
 	// Note returns a session's note with the highest number, or the zero Note. AddNote sends one to all nodes.
 	Note(sid string) Note
 	AddNote(sid string, n Note)

@@ -3,6 +3,7 @@ package media
 import (
 	"time"
 
+	"maille/node/room/disclosure"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -133,7 +134,7 @@ func (s *Subscriber) applyAudioLayer(sub *subscription) {
 // Hear is like Record for a phone caller, who hears the loudest of the tracks. r is the caller's ranking.
 func (t *Tracks) Hear(caller *livekit.ParticipantInfo, r *audio.Ranking, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) []Recordable {
 	r.SetLimit(t.loudest)
-	heard, excluded := t.Record(caller, want), 0
+	heard, excluded := t.Record(disclosure.Recipient{Info: caller}, want), 0
 	for _, m := range t.roster.Publishers() {
 		for _, info := range m.Info.Tracks {
 			if openMicrophone(info) {

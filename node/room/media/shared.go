@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"maille/node/room/disclosure"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -21,7 +22,8 @@ const mutedPullLimit = 512
 
 func (t *Tracks) shareable(m *roster.Member, info *livekit.TrackInfo) bool {
 	mime := m.Mime(info.Sid)
-	return ranked(info) && !info.Stereo && info.Encryption == livekit.Encryption_NONE && !m.Hidden && !m.Restricted() &&
+	return ranked(info) && !info.Stereo && info.Encryption == livekit.Encryption_NONE &&
+		disclosure.AllowsLive(disclosure.Audience.Info, m, info.Sid) &&
 		t.loudest > 0 && t.loudest+audio.Overlap <= rtc.SharedStreams &&
 		(strings.EqualFold(mime, rtc.MimeRED) || strings.EqualFold(mime, "audio/opus"))
 }

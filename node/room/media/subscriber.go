@@ -8,6 +8,7 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/room/clientview"
+	"maille/node/room/disclosure"
 	"maille/node/room/exchange"
 	"maille/node/room/quirks"
 	"maille/node/room/rating"
@@ -15,6 +16,7 @@ import (
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
+	"maille/relay/track"
 )
 
 // Limits for one client.
@@ -50,6 +52,8 @@ type Subscriber struct {
 	lacksDescriptor bool
 	// tracksChanged is true if a track may have been unpublished since the last Check.
 	tracksChanged bool
+	// videoDeferred is true if mayStart has refused a track since the last StartDeferred.
+	videoDeferred bool
 }
 
 func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *clientview.Client) *Subscriber {
@@ -150,6 +154,14 @@ func (s *Subscriber) Set(u *livekit.UpdateTrackSettings) {
 	s.SelectAudio()
 }
 
+// StartDeferred retries the video that mayStart has refused.
+func (s *Subscriber) StartDeferred() {
+	if s.videoDeferred {
+		s.videoDeferred = false
+		s.Update()
+	}
+}
+
 // Check notifies the client of requested tracks that do not exist.
 func (s *Subscriber) Check() {
 	if s.tracksChanged {
@@ -219,14 +231,16 @@ func (s *Subscriber) follow(c roster.Change) {
 // review adds to want the tracks of m that the client should receive. It refreshes those that the client is already
 // subscribed to, and returns the others as candidates.
 func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (added []candidate) {
-	if m.Info.Identity == s.p.Info().Identity || m.Hidden {
+	to := disclosure.Recipient{Info: s.p.Info()}
+	offered := disclosure.Allows(to, disclosure.Item{Kind: disclosure.Publication, From: m})
+	if m.Info.Identity == to.Info.Identity || !offered {
 		return nil
 	}
 	for _, info := range m.Info.Tracks {
 		if !s.wants(m, info) || m.Mime(info.Sid) == "" {
 			continue
 		}
-		allowed := m.Permits(s.p.Info(), info.Sid)
+		allowed := disclosure.AllowsLive(to.Info, m, info.Sid)
 		if u := s.clientView.Permission(m.Info.Sid, info.Sid, allowed); u != nil {
 			s.p.Introduce(m.Info.Identity)
 			s.p.Tell(u)
@@ -244,6 +258,8 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 		switch {
 		case sub != nil:
 			s.refresh(sub, m, info)
+		case !s.mayStart(m, info):
+			s.videoDeferred = true
 		case !s.held:
 			added = append(added, candidate{m, info, s.tracks.priority(m.Info.Identity, info)})
 		}
@@ -251,9 +267,18 @@ func (s *Subscriber) review(m *roster.Member, want map[relay.TrackID]bool) (adde
 	return added
 }
 
+// mayStart is false for video while its stored frames can be from before the client's admission. Omitting the replay
+// would not do, because the publisher's node also replays them into the link.
+func (s *Subscriber) mayStart(m *roster.Member, info *livekit.TrackInfo) bool {
+	to := disclosure.Recipient{Info: s.p.Info(), Admitted: []disclosure.Period{{From: s.p.Join().Admitted}}}
+	return info.Type != livekit.TrackType_VIDEO || disclosure.Allows(to, disclosure.Item{
+		Kind: disclosure.Media, From: m, Track: info.Sid, Made: s.tracks.node.Now().Add(-track.ReplayAge),
+	})
+}
+
 func (s *Subscriber) wants(m *roster.Member, info *livekit.TrackInfo) bool {
 	chosen, ok := s.choices[info.Sid]
-	return s.p.Info().Permission.CanSubscribe && (chosen || !ok && (s.p.Join().AutoSubscribe || s.needsOwnAudio(m, info)))
+	return chosen || !ok && (s.p.Join().AutoSubscribe || s.needsOwnAudio(m, info))
 }
 
 func (s *Subscriber) Resumed() {

@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/disclosure"
 	"maille/node/room/exchange"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
@@ -289,7 +290,7 @@ func (t *Tracks) entitled(node string, m *roster.Member, sid string) bool {
 	for _, viewer := range t.roster.Members() {
 		behind := viewer.Node == node || t.node.RegionOf(viewer.Node) == region ||
 			viewer.Node != t.node.Self() && !t.node.Linked(viewer.Node)
-		if behind && viewer.Info.GetPermission().GetCanSubscribe() && m.Permits(viewer.Info, sid) {
+		if behind && disclosure.AllowsLive(viewer.Info, m, sid) {
 			return true
 		}
 	}
@@ -315,13 +316,13 @@ type Recordable struct {
 
 // Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. Remote tracks
 // are pulled for as long as a sink is attached to them.
-func (t *Tracks) Record(recorder *livekit.ParticipantInfo, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) (out []Recordable) {
+func (t *Tracks) Record(
+	to disclosure.Recipient, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool,
+) (out []Recordable) {
 	for _, m := range t.roster.Publishers() {
-		if m.Hidden {
-			continue
-		}
 		for _, info := range m.Info.Tracks {
-			if m.Mime(info.Sid) == "" || !m.Permits(recorder, info.Sid) || !want(m.Info, info) {
+			allowed := disclosure.Allows(to, disclosure.Item{Kind: disclosure.Media, From: m, Track: info.Sid})
+			if m.Mime(info.Sid) == "" || !allowed || !want(m.Info, info) {
 				continue
 			}
 			if source := t.primaryTrack(m, info); source != nil {

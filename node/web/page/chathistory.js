@@ -1,5 +1,5 @@
 // @ts-check
-// Leaves the user's chat messages with the nodes, and shows the earlier ones that the server lets the user read.
+// Shows the earlier chat messages that the server lets the user read.
 import { t } from "./i18n.js";
 import { marks } from "./names.js";
 
@@ -37,8 +37,12 @@ export class ChatHistory {
     this.#call = call;
   }
 
-  /** @param {import("./model/outbox.js").Message} message that a node has acknowledged */
+  /**
+   * Uploads a copy if the session's node, like those up to v1.2.0, does not record the chat.
+   * @param {import("./model/outbox.js").Message} message that the node has acknowledged
+   */
   keep({ id, text, sentAt }) {
+    if (this.#call.session.socket?.recordsChat) return;
     const shown = [...this.#call.panel.rows.keys()].map((key) => key.split("/").at(-1)).concat(id);
     const follows = shown[shown.indexOf(id) - 1]?.match(STORABLE_ID)?.[0];
     const copy = { id, follows, text: text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text };
@@ -63,7 +67,9 @@ export class ChatHistory {
       if (sid !== this.#sid || signal.aborted) return;
       const response = await this.#request(() => ({}));
       const history = response?.ok && await response.json().catch(() => null);
-      if (history && !signal.aborted) this.#show(history.messages);
+      if (!history || signal.aborted) continue;
+      for (const message of history.deleted ?? []) this.#call.panel.remove(message);
+      this.#show(history.messages);
     }
   }
 

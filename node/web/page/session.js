@@ -21,6 +21,7 @@ const GRACE = 3000; // ms that a peer connection may be disconnected and silent 
 const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
 const QUEUED = 4; // the reason of a RequestResponse that is no refusal
 const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
+const RECORDS_CHAT = "chat"; // that of one which says that the node keeps the chat history
 
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
@@ -241,6 +242,8 @@ export class Session {
     if (reason && reason !== QUEUED) {
       console.warn("request refused:", message);
       if (addTrack) this.publications.refused(addTrack.cid);
+    } else if (message === RECORDS_CHAT) {
+      this.socket.recordsChat = true;
     } else if (message === RECEIPT) {
       this.socket.receipts = true;
       this.acknowledged(requestId);

@@ -1,0 +1,96 @@
+package chat
+
+import (
+	"slices"
+
+	"maille/node/meet/credentials"
+	"maille/node/meet/webapi"
+	"maille/node/room/events"
+	meetpb "maille/proto/meet"
+)
+
+const (
+	// A room keeps messageLimit messages, up to sizeLimit bytes of text.
+	messageLimit = 200
+	sizeLimit    = 64 << 10
+	// fairShare of either limit is safe from another person's messages.
+	fairShare = 0.25
+	// messageIDLimit fits a UUID, in bytes.
+	messageIDLimit = 40
+	// textLimit is what is kept of one message, in characters.
+	textLimit = 5000
+	// A node keeps messageRate messages of one participant per second. The burst exceeds the page's outbox.
+	messageRate, messageBurst = 5, 50
+)
+
+// Record adds a message that a room on this node has carried. It runs on the room's loop.
+func (s *Service) Record(c events.Chat) {
+	now := s.api.Now()
+	if len(c.ID) > messageIDLimit || !s.senders.Take(roomKey(c.Room)+c.Sender.Identity, now) {
+		return
+	}
+	m := &meetpb.ChatMessage{
+		Id: c.ID, Identity: c.Sender.Identity, Name: c.Sender.Name, Text: webapi.Truncate(c.Text, textLimit),
+		SentMs: now.Add(-c.Age).UnixMilli(),
+	}
+	if m.Text != c.Text {
+		m.Text += "…"
+	}
+	meeting := s.meetingOf(c.Room)
+	if _, seated := credentials.SeatOf(c.Sender.Attributes); seated && meeting != nil {
+		m.Role = c.Sender.Attributes[credentials.RoleAttribute]
+	}
+	earlier := s.messages(c.Room, meeting)
+	if len(earlier) > 0 && earlier[0].Value.SentMs >= now.UnixMilli() { // by a clock that is ahead, or in a burst
+		m.SentMs = earlier[0].Value.SentMs + 1
+	}
+	_ = s.add(c.Room, m, earlier) // maille status reports a full quota
+}
+
+// add stores a message unless it is known, and drops those of the earlier ones that no longer fit.
+func (s *Service) add(room string, m *meetpb.ChatMessage, earlier []copied) error {
+	table, prefix, err := s.tableFor(room)
+	if err != nil || slices.ContainsFunc(earlier, func(old copied) bool { return old.is(m.Identity, m.Id) }) {
+		return err
+	}
+	for i := displaced(m, earlier); i >= 0; i = displaced(m, earlier) {
+		earlier[i].table.Unshare(earlier[i].ID)
+		earlier = slices.Delete(earlier, i, i+1)
+	}
+	return table.Share(prefix+m.Identity+"/"+m.Id, m)
+}
+
+// displaced returns the index of the message that must make room for a new one, or -1. It is the oldest of the person
+// who exceeds their fairShare the most, so that nobody can erase what the others wrote. Otherwise it is the oldest.
+func displaced(next *meetpb.ChatMessage, earlier []copied) int {
+	size := len(next.Text)
+	for _, row := range earlier {
+		size += len(row.Value.Text)
+	}
+	if size <= sizeLimit && len(earlier) < messageLimit {
+		return -1
+	}
+	shareOf := func(m *meetpb.ChatMessage) float64 {
+		if size > sizeLimit {
+			return float64(len(m.Text)) / sizeLimit
+		}
+		return 1.0 / messageLimit
+	}
+	shares, largest, oldest := map[string]float64{authorOf(next): shareOf(next)}, fairShare, len(earlier)-1
+	for i, row := range earlier {
+		author := authorOf(row.Value)
+		shares[author] += shareOf(row.Value)
+		if shares[author] > largest {
+			largest, oldest = shares[author], i
+		}
+	}
+	return oldest
+}
+
+// authorOf is the same for all tabs of a person.
+func authorOf(m *meetpb.ChatMessage) string {
+	if a := credentials.ParseAttendee(m.Identity); a != "" {
+		return a.Person()
+	}
+	return m.Identity
+}
