@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/proto/livekit"
@@ -55,9 +56,11 @@ func TestStoredVideoStaysInTheClosedSession(t *testing.T) {
 		camera := chair.PublishVideo(1, 5, 200).Info.Sid
 		_, ids := chair.queue()
 		admitted := time.Now()
-		chair.act("admit", object{"ids": ids})
-		candidate.enters("guest")
-		c.waitFor(track.ReplayAge+time.Second, "video", func() bool { return candidate.Packets(camera) > 0 })
+		chair.expect("", "POST admit", object{"ids": ids})
+		time.Sleep(100 * time.Millisecond) // for the decision to reach Lyon
+		back, err := c.Connect("lyon", client.Options{Token: candidate.gets("guest").firstToken}, "")
+		check(t, err)
+		c.waitFor(track.ReplayAge+time.Second, "video", func() bool { return back.Packets(camera) > 0 })
 		if after := time.Since(admitted); after < track.ReplayAge {
 			t.Errorf("video starts %v after the admission, with frames that can be %v old", after, track.ReplayAge)
 		}

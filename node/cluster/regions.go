@@ -11,7 +11,7 @@ import (
 )
 
 // ErrOutsideRegions means that Admit or AdmitAnswer has returned false.
-var ErrOutsideRegions = status.Error(codes.Unavailable, "the route to the other node leaves the room's regions; retry")
+var ErrOutsideRegions = status.Error(codes.Unavailable, "the route to the other node leaves the room's regions")
 
 // AdmitAnswer is like Admit, for the answer to the call that ctx belongs to. Each node routes its own direction of a
 // link, so the caller's Admit only covers the request.
