@@ -130,7 +130,7 @@ robustness: ## simulate meetings under overlapping faults, one for each of SEEDS
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 
 CLOSED_SEEDS ?= 1-1000
-closed-meetings: ## compare who may do and see what in random meetings with a model (40 min); CLOSED_SEEDS=7-7 replays one
+closed-meetings: ## compare who may do and see what in random meetings with a model (70 min); CLOSED_SEEDS=7-7 replays one
 	go test -count=1 -timeout 0 -run '^TestClosedMeeting$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
 
 exhaustive: ## run at full size what the group full only samples: every API boundary, more seeds and a long webhook outage

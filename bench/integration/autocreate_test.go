@@ -25,12 +25,17 @@ func (c *Cluster) createRoom(node string, q *livekit.CreateRoomRequest) *livekit
 	return r
 }
 
-func (c *Cluster) wantRooms(node string, want int) {
+func (c *Cluster) listRooms(node string) []*livekit.Room {
 	c.t.Helper()
 	list := new(livekit.ListRoomsResponse)
 	c.backend(node, &auth.Grants{RoomList: true}).do("RoomService/ListRooms", new(livekit.ListRoomsRequest), list)
-	if len(list.Rooms) != want {
-		c.t.Errorf("%s has the rooms %v, want %d", node, list.Rooms, want)
+	return list.Rooms
+}
+
+func (c *Cluster) wantRooms(node string, want int) {
+	c.t.Helper()
+	if rooms := c.listRooms(node); len(rooms) != want {
+		c.t.Errorf("%s has the rooms %v, want %d", node, rooms, want)
 	}
 }
 

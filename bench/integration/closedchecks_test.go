@@ -17,9 +17,11 @@ import (
 
 // observe has the owner say and write a line, and compares what everyone gets with the model.
 func (j *jury) observe() {
-	heardBy := func(a *attendee) (packets uint64) {
+	type counts struct{ audio, video uint64 }
+	receivedBy := func(a *attendee) (packets counts) {
 		for _, p := range a.clients {
-			packets += p.Packets(j.microphone.microphone.Info.Sid)
+			packets.audio += p.Packets(j.microphone.microphone.Info.Sid)
+			packets.video += p.Packets(j.camera)
 		}
 		return packets
 	}
@@ -30,16 +32,20 @@ func (j *jury) observe() {
 		return packets
 	}
 	time.Sleep(propagation / 2)
-	before, callerBefore := make(map[*attendee]uint64), fromCaller()
+	defer j.noteStage(time.Now())
+	before, callerBefore := make(map[*attendee]counts), fromCaller()
 	for _, a := range j.people {
-		before[a] = heardBy(a)
+		before[a] = receivedBy(a)
 	}
 	j.write(j.chair, true)
 	j.speak(0)
 
 	for _, a := range j.people {
-		if got := heardBy(a) > before[a]; got != (a.inside != nil) {
+		if got := receivedBy(a).audio > before[a].audio; got != (a.inside != nil) {
 			j.t.Errorf("%s receives audio: %t", a.name, got)
+		}
+		if got := receivedBy(a).video > before[a].video; got != (a.inside != nil && j.camera != "") {
+			j.t.Errorf("%s receives video: %t", a.name, got)
 		}
 		var chat, subtitles []string
 		for _, p := range a.clients {

@@ -94,6 +94,7 @@ func (j *jury) speak(delay time.Duration) {
 			a.heard = append(a.heard, marker)
 		}
 	}
+	j.spoken = append(j.spoken, marker)
 	j.speech.behave(delay, false)
 	j.speech.hear(func(time.Duration) string { return marker })
 	j.microphone.say()
@@ -146,6 +147,7 @@ func (j *jury) emptyRoom() string {
 	if j.pin != "" {
 		return ""
 	}
+	j.searchCapture()
 	for _, a := range j.people {
 		if a.inside != nil {
 			j.noteToken(a)
@@ -157,6 +159,6 @@ func (j *jury) emptyRoom() string {
 	j.awaitEmptyCluster()
 	j.said = nil
 	j.seatChair()
-	j.chair.act("subtitles", nil)
+	j.startOutputs()
 	return "the room closes"
 }

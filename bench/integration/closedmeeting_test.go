@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -15,17 +16,21 @@ import (
 	"maille/bench/load/client"
 	"maille/bench/sim"
 	"maille/node"
+	"maille/node/config"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
 )
 
 var closedSeeds = flag.String("closed-seeds", "", "the seeds of TestClosedMeeting, such as 1-1000")
 
-const closedSteps = 12
+const (
+	closedSteps = 12
+	callerName  = "Phone 3601"
+)
 
-// Random admissions, absences, messages, role changes, sign-outs, restarts and empty rooms, in meetings and webinars.
+// Random admissions, absences, messages, role changes, sign-outs, faults and empty rooms, in meetings and webinars.
 // After each, every credential issued so far gets on every route what the model says, and each person has received the
-// chat, subtitles, media and names that it says.
+// chat, subtitles, media and names that it says. Recordings, streams, documents and disks are searched at the end.
 func TestClosedMeeting(t *testing.T) {
 	first, last := uint64(1), fasttest.IfFull[uint64](10, 1)
 	if *closedSeeds != "" {
@@ -44,13 +49,17 @@ func TestClosedMeeting(t *testing.T) {
 						j.observe()
 					}
 				}
+				j.searchCapture()
+				j.searchDocuments()
+				j.cutRegions()
+				j.searchDisks()
 			})
 		})
 	}
 }
 
 // jury drives a meeting and its model. The owner acts on paris. The checks use lyon, which is also the one that
-// restarts.
+// fails.
 type jury struct {
 	*Cluster
 	juryModel
@@ -58,8 +67,15 @@ type jury struct {
 	speech  *speechServer
 	markers int
 
+	// The seed switches these on: a region limit that excludes brest, a recording with a live stream, and a transcript.
+	limited, captured, transcribed bool
+	egress                         string
+	stages                         []stageNote
+	spoken                         []string // markers, over all rooms of the meeting
+
 	chair      *visitor
 	microphone *talker
+	camera     string // the owner's track, unless the meeting is captured
 	people     []*attendee
 	issued     []*credential
 	file       string          // the name of a transcript
@@ -80,23 +96,37 @@ type attendee struct {
 	anonymous []string // at the last search of the inbox
 	usesPage  bool     // and not an SDK
 	signedIn  bool
+	servedBy  string
 	tab       int
 	tabHosts  bool      // the role in which the tab last entered
 	clients   []*Client // all sessions so far
 }
 
 func startJury(t *testing.T, seed uint64) *jury {
+	random, nodes := rand.New(rand.NewPCG(seed, 0)), []string{"paris", "lyon"}
+	if random.IntN(3) == 0 {
+		nodes = append(nodes, "brest")
+	}
+	limited := len(nodes) == 3 && random.IntN(2) == 0
 	c := StartOn(t, sim.New(seed), 10*time.Millisecond, func(o *node.Options) {
 		enableSignIn(o)
 		enableInboundSIP(&o.Config)
 		o.Config.Meetings.DialInNumber, o.Config.Transcribe.URL, o.Config.DrainS = "+33 100", speechURL("main"), 1
-	}, "paris", "lyon")
+		o.Config.Transcribe.Minutes.URL = speechURL("main")
+		if limited {
+			o.Config.RoomRegions = config.RoomRegions{"*": {"paris", "lyon"}}
+			servers := map[string]string{"paris": speechURL("main")}
+			o.Config.Transcribe.Regions, o.Config.Transcribe.Minutes.Regions = servers, servers
+		}
+	}, nodes...)
+	_, noFFmpeg := exec.LookPath("ffmpeg")
 	c.Single = true
 	c.Net.Resolution(5 * time.Millisecond) // fewer distinct instants cost less CPU time
 	c.startProvider("paris")
 	j := &jury{
-		Cluster: c, random: rand.New(rand.NewPCG(seed, 0)), speech: c.startSpeechServer("main", "paris"),
-		shares: make(map[string]bool),
+		Cluster: c, random: random, speech: c.startSpeechServer("main", "paris"),
+		shares: make(map[string]bool), limited: limited,
+		captured: random.IntN(4) == 0 && noFFmpeg == nil, transcribed: random.IntN(2) == 0,
 	}
 	hasCaller := seed%4 == 1 // a call triples the CPU time
 	access := []string{"colleagues", "waiting_room"}[j.random.IntN(2)]
@@ -108,10 +138,12 @@ func startJury(t *testing.T, seed uint64) *jury {
 	link := j.chair.owns(access)
 	j.seatChair()
 	j.recordTranscript()
+	j.startOutputs()
 	if j.random.IntN(2) == 0 {
 		j.toggleWebinar()
 	}
-	t.Log("access:", access, "webinar:", j.webinar)
+	t.Logf("access: %s, webinar: %t, nodes: %d, limited: %t, captured: %t, transcribed: %t",
+		access, j.webinar, len(nodes), j.limited, j.captured, j.transcribed)
 	if hasCaller {
 		j.pin = j.chair.expect("", "POST open", nil).DialIn.PIN
 	}
@@ -125,11 +157,24 @@ func startJury(t *testing.T, seed uint64) *jury {
 		}
 		j.tryToEnter(a)
 	}
+	j.noteStage(time.Now())
 	return j
 }
 
 func (j *jury) seatChair() {
 	j.microphone = newTalker(j.chair.entersByPage("host").Client, livekit.Encryption_NONE)
+	if !j.captured { // ffmpeg cannot decode simulated video
+		j.camera = j.chair.PublishVideo(1, 2, 100).Info.Sid
+	}
+}
+
+func (j *jury) startOutputs() {
+	if j.transcribed {
+		j.chair.act("transcription", object{"on": true, "transcript": true, "minutes": true})
+	} else {
+		j.chair.act("subtitles", nil)
+	}
+	j.startCapture()
 }
 
 func (j *jury) recordTranscript() {
@@ -144,7 +189,6 @@ func (j *jury) recordTranscript() {
 		}
 		return j.file != ""
 	})
-	j.chair.act("subtitles", nil)
 }
 
 func (j *jury) issue(a *attendee, kind, header string, asHost, admitted bool) *credential {
@@ -178,6 +222,8 @@ func (j *jury) act() string {
 	switch n := j.random.IntN(100); {
 	case j.pin != "" && j.random.IntN(2) == 0:
 		return j.actOnPhone()
+	case len(j.Nodes) == 3 && j.random.IntN(10) == 0:
+		return j.fail()
 	case j.random.IntN(5) == 0:
 		return j.sendSomething(a)
 	case n < 35:
@@ -193,7 +239,7 @@ func (j *jury) act() string {
 	case n < 97:
 		return j.emptyRoom()
 	}
-	return j.restart()
+	return j.fail()
 }
 
 // dropUnwelcome applies to the model what a node does to those who may no longer stay.
@@ -250,7 +296,7 @@ func (j *jury) tryToEnter(a *attendee) string {
 		j.t.Fatalf("%s asks to join, and gets %q %q; want admitted: %t", a.name, r.Code, r.State, want)
 	}
 	if r.Token == "" {
-		j.sneakIn(a)
+		j.sneakIn(a, "lyon")
 		return a.name + " stays out"
 	}
 	j.issue(a, "pass", bearerHeader(r.Pass), a.organiser, true)
@@ -258,16 +304,17 @@ func (j *jury) tryToEnter(a *attendee) string {
 	a.inside.identity = r.Identity
 	a.connectsWith(a.inbox.watching(client.Options{Token: r.Token, BuiltInPage: a.usesPage}), "")
 	a.ownIdentity, a.clients, a.saidWhenLastIn = r.Identity, append(a.clients, a.Client), len(j.said)
+	a.servedBy = livekit.NodeOf(a.Join().Participant)
 	return a.name + " enters"
 }
 
 // sneakIn tries to resume the last session. observe checks that this client receives nothing.
-func (j *jury) sneakIn(a *attendee) {
+func (j *jury) sneakIn(a *attendee, node string) {
 	if a.Client == nil {
 		return
 	}
 	o := client.Options{Token: a.Token(), SDK: livekit.ClientInfo_JS, After: a.Client.Client}
-	if p, err := j.Connect("lyon", a.inbox.watching(o), ""); err == nil {
+	if p, err := j.Connect(node, a.inbox.watching(o), ""); err == nil {
 		a.clients = append(a.clients, p)
 	}
 }
@@ -393,29 +440,6 @@ func (j *jury) toggleShare() string {
 	return "the file is shared"
 }
 
-// restart is an outage for those on lyon, who then return.
-func (j *jury) restart() string {
-	var affected []*attendee
-	for _, a := range j.people {
-		if a.inside != nil && livekit.NodeOf(a.Join().Participant) == "lyon" {
-			j.noteToken(a)
-			affected = append(affected, a)
-		}
-	}
-	j.Stop(j.Nodes["lyon"])
-	for _, a := range affected {
-		_ = a.Drop()
-		a.exit(time.Now().Add(15 * time.Minute))
-	}
-	j.Restart(j.Nodes["lyon"])
-	j.ready(len(j.Nodes))
-	time.Sleep(2 * propagation)
-	for _, a := range affected {
-		j.tryToEnter(a)
-	}
-	return "lyon restarts"
-}
-
 func (j *jury) hangUp() {
 	if j.phone != nil {
 		j.phone.close()
@@ -468,7 +492,7 @@ func (j *jury) dial() string {
 	j.phone.tone.Store(tones[0])
 	time.Sleep(110 * time.Millisecond) // until the mock's RTP clock runs, two equal digits would look like one
 	j.phone.press(j.pin)
-	j.chair.answer("admit", "Phone 3601")
+	j.chair.answer("admit", callerName)
 	j.chair.Wait("the caller", func() bool { return j.callerInfo() != nil })
 	j.callerID, j.callerSeat = j.callerInfo().Identity, strings.Fields(j.callerInfo().Attributes["maille.seat"])[0]
 	j.caller.inside, j.caller.muted = new(credential), j.webinar

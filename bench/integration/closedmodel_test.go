@@ -96,6 +96,11 @@ func (m *juryModel) history(j *juror) []string {
 
 func (m *juryModel) inAudience(j *juror) bool { return m.webinar && !j.organiser && !j.cohost }
 
+// onStage is false for a new co-organiser until they enter again.
+func (m *juryModel) onStage(j *juror) bool {
+	return j.inside != nil && (!m.webinar || j.cohost || j.inside.hosts())
+}
+
 func (m *juryModel) onAir(caller *juror) bool {
 	return caller.inside != nil && !caller.muted && m.maySpeak(caller)
 }

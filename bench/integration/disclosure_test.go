@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"maille/bench/load/client"
-	"maille/node/auth"
 	"maille/node/config"
 	"maille/proto/livekit"
 	"maille/relay/track"
@@ -16,15 +15,9 @@ import (
 func (c *Cluster) awaitEmptyCluster() {
 	c.waitFor(5*time.Minute, "the room to close", func() bool {
 		time.Sleep(5 * time.Second)
-		return len(c.listRooms()) == 0
+		return len(c.listRooms("paris")) == 0
 	})
 	time.Sleep(2 * propagation)
-}
-
-func (c *Cluster) listRooms() []*livekit.Room {
-	all := new(livekit.ListRoomsResponse)
-	c.backend("paris", &auth.Grants{RoomList: true}).do("RoomService/ListRooms", new(livekit.ListRoomsRequest), all)
-	return all.Rooms
 }
 
 func startHearing(t *testing.T, seed uint64, nodes ...string) (c *Cluster, chair, candidate *visitor) {

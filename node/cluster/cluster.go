@@ -29,6 +29,8 @@ type Transport interface {
 	Hears(peer string) bool
 	// Admit implements Cluster.Admit.
 	Admit(peer string, regions []string) bool
+	// Caller returns the node that has made the call that ctx belongs to, unless it is a local call.
+	Caller(ctx context.Context) (node string, remote bool)
 	// Send queues a message on an ordered channel of the link. It blocks while the channel is full.
 	Send(ctx context.Context, peer, channel string, msg []byte) error
 	// Ping checks that a node responds to RPCs.

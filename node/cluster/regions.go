@@ -16,9 +16,12 @@ var ErrOutsideRegions = status.Error(codes.Unavailable, "the route to the other 
 // AdmitAnswer is like Admit, for the answer to the call that ctx belongs to. Each node routes its own direction of a
 // link, so the caller's Admit only covers the request.
 func (c *Cluster) AdmitAnswer(ctx context.Context, regions []string) bool {
-	caller, remote := rpc.PeerFrom(ctx)
+	caller, remote := c.transport.Caller(ctx)
 	return !remote || c.Admit(caller, regions)
 }
+
+// Caller implements Transport.
+func (m *Mesh) Caller(ctx context.Context) (node string, remote bool) { return rpc.PeerFrom(ctx) }
 
 // admitsCall applies a room's region limit to one direction of a call about it. A backend may use the server API
 // through a node outside these regions, so the limit only applies between two nodes within them.

@@ -219,6 +219,20 @@ func TestRegionLimit(t *testing.T) {
 	})
 }
 
+func TestRegionLimitCoversBothDirections(t *testing.T) {
+	for _, direction := range [][2]string{{"lyon", "paris"}, {"paris", "lyon"}} {
+		run(t, storages[:1], func(f *fixture) {
+			limited, free := draft("room", "a"), draft("room", "b")
+			limited.Regions = []string{"paris", "lyon"}
+			f.write("paris", limited, []byte("text"))
+			f.write("paris", free, []byte("text"))
+			f.net.Detour(direction[0], direction[1], "nice")
+			f.read("lyon", free, codes.OK)
+			f.read("lyon", limited, codes.Unavailable)
+		})
+	}
+}
+
 func TestRetention(t *testing.T) {
 	run(t, storages, func(f *fixture) {
 		expiring, deleted := draft("room", "a"), draft("room", "b")

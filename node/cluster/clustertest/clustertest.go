@@ -30,8 +30,9 @@ type Network struct {
 	// Faults recovers the panics of nodes that are added after it is set.
 	Faults *fault.Monitor
 
-	t  testing.TB
-	wg sync.WaitGroup
+	t       testing.TB
+	wg      sync.WaitGroup
+	detours sync.Map // transit regions, by sender and receiver
 
 	mu       sync.Mutex // guards the fields below, and the marked fields of Node and pipe
 	nodes    map[string]*Node
@@ -100,6 +101,9 @@ func (n *Network) Add(name string) *Node {
 	node.replica = n.log.open(name)
 	return node
 }
+
+// Detour makes one direction of a link pass through a region.
+func (n *Network) Detour(from, to, region string) { n.detours.Store([2]string{from, to}, region) }
 
 // Start opens the node's links.
 func (node *Node) Start() { node.net.change(func() { node.started = true }) }
@@ -237,7 +241,10 @@ func (t transport) Peers() (peers []string) {
 func (t transport) Linked(peer string) bool { return t.pipe(peer) != nil }
 func (t transport) Hears(peer string) bool  { return t.Linked(peer) }
 
-func (transport) Admit(string, []string) bool { return true }
+func (t transport) Admit(peer string, regions []string) bool {
+	region, detoured := t.net.detours.Load([2]string{t.Name, peer})
+	return !detoured || len(regions) == 0 || slices.Contains(regions, region.(string))
+}
 
 func (t transport) Send(ctx context.Context, peer, channel string, msg []byte) error {
 	p := t.pipe(peer)
@@ -267,11 +274,18 @@ func (t transport) Call(ctx context.Context, node string, call *meshpb.RoomCall)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := to.Cluster.Dispatch(ctx, proto.CloneOf(call))
+	answer, err := to.Cluster.Dispatch(context.WithValue(ctx, callerKey{}, t.Name), proto.CloneOf(call))
 	if _, lost := t.travel(ctx, node); lost != nil {
 		return nil, lost
 	}
 	return answer, status.Convert(err).Err()
+}
+
+type callerKey struct{}
+
+func (transport) Caller(ctx context.Context) (node string, remote bool) {
+	node, remote = ctx.Value(callerKey{}).(string)
+	return node, remote
 }
 
 // travel simulates network latency: it waits for Delay, then returns the target node if it is still reachable.

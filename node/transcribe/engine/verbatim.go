@@ -13,7 +13,8 @@ import (
 // two mostly agree.
 
 const (
-	// minAgreement is the share of Parakeet's words that Canary must have too. In English, it stays below a third.
+	// minAgreement is the share of Parakeet's words that Canary must have too.
+	// Below it, Parakeet has probably written another language.
 	minAgreement = 0.6
 	// An addition has at most maxAddedWords, because a whole sentence could be in another language, and a mean log
 	// probability of minAddedScore.
