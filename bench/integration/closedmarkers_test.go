@@ -55,6 +55,11 @@ func (j *jury) newMarker() string {
 // searchInboxes checks what has arrived since its last call, and allows what the model allowed then or allows now.
 func (j *jury) searchInboxes() {
 	for _, a := range j.people {
+		if a.inside != nil {
+			a.wasListed = j.onStage(&a.juror)
+		}
+	}
+	for _, a := range j.people {
 		text := a.inbox.take()
 		for _, marker := range markerPattern.FindAllString(text, -1) {
 			if !slices.Contains(slices.Concat(a.heard, a.read, j.history(&a.juror)), marker) {
@@ -62,8 +67,8 @@ func (j *jury) searchInboxes() {
 			}
 		}
 		for _, secret := range j.anonymousTo(a) {
-			if slices.Contains(a.anonymous, secret) && strings.Contains(text, secret) {
-				j.t.Errorf("%s has learned of %q in the audience", a.name, secret)
+			if at := strings.Index(text, secret); at >= 0 && slices.Contains(a.anonymous, secret) {
+				j.t.Errorf("%s has learned of %q in the audience: %.200q", a.name, secret, text[max(at-60, 0):])
 			}
 		}
 		a.anonymous = j.anonymousTo(a)
@@ -76,7 +81,8 @@ func (j *jury) anonymousTo(a *attendee) (secrets []string) {
 		return nil
 	}
 	for _, other := range j.people {
-		if other != a && j.inAudience(&other.juror) && !other.wrote {
+		// A client that resumes is reminded of departures from the stage.
+		if other != a && j.inAudience(&other.juror) && !other.wrote && !other.wasListed {
 			secrets = append(secrets, other.name, other.ownIdentity)
 		}
 	}

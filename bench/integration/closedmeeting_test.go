@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"maille/bench/fasttest"
@@ -21,7 +20,7 @@ import (
 	"maille/proto/livekit"
 )
 
-var closedSeeds = flag.String("closed-seeds", "", "the seeds of TestClosedMeeting, such as 1-1000")
+var closedSeeds = flag.String("closed-seeds", fasttest.IfFull("1-10", "1-1"), "the seeds of TestClosedMeeting")
 
 const (
 	closedSteps = 12
@@ -32,30 +31,31 @@ const (
 // After each, every credential issued so far gets on every route what the model says, and each person has received the
 // chat, subtitles, media and names that it says. Recordings, streams, documents and disks are searched at the end.
 func TestClosedMeeting(t *testing.T) {
-	first, last := uint64(1), fasttest.IfFull[uint64](10, 1)
-	if *closedSeeds != "" {
-		_, err := fmt.Sscanf(*closedSeeds, "%d-%d", &first, &last)
-		check(t, err)
+	fasttest.RunSeeds(t, *closedSeeds, playClosedMeeting)
+}
+
+// In seed 137, a node replays a caller's digits from before a webinar. In seed 172, a stay outlasts its room.
+func TestClosedMeetingRareCases(t *testing.T) {
+	fasttest.OnlyIfFull(t)
+	for _, seeds := range []string{"137-137", "172-172"} {
+		fasttest.RunSeeds(t, seeds, playClosedMeeting)
 	}
-	for seed := first; seed <= last; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				j := startJury(t, seed)
-				defer j.hangUp()
-				for step := 0; step < closedSteps && !t.Failed(); {
-					if what := j.act(); what != "" {
-						step++
-						t.Log(step, what)
-						j.observe()
-					}
-				}
-				j.searchCapture()
-				j.searchDocuments()
-				j.cutRegions()
-				j.searchDisks()
-			})
-		})
+}
+
+func playClosedMeeting(t *testing.T, seed uint64) {
+	j := startJury(t, seed)
+	defer j.hangUp()
+	for step := 0; step < closedSteps && !t.Failed(); {
+		if what := j.act(); what != "" {
+			step++
+			t.Log(step, what)
+			j.observe()
+		}
 	}
+	j.searchCapture()
+	j.searchDocuments()
+	j.cutRegions()
+	j.searchDisks()
 }
 
 // jury drives a meeting and its model. The owner acts on paris. The checks use lyon, which is also the one that
@@ -94,6 +94,7 @@ type attendee struct {
 	juror
 	inbox     inbox
 	anonymous []string // at the last search of the inbox
+	wasListed bool     // by the audience, when last seen inside
 	usesPage  bool     // and not an SDK
 	signedIn  bool
 	servedBy  string
@@ -304,6 +305,7 @@ func (j *jury) tryToEnter(a *attendee) string {
 	a.inside.identity = r.Identity
 	a.connectsWith(a.inbox.watching(client.Options{Token: r.Token, BuiltInPage: a.usesPage}), "")
 	a.ownIdentity, a.clients, a.saidWhenLastIn = r.Identity, append(a.clients, a.Client), len(j.said)
+	a.wasListed = j.onStage(&a.juror)
 	a.servedBy = livekit.NodeOf(a.Join().Participant)
 	return a.name + " enters"
 }

@@ -51,8 +51,10 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 		s.markRoom(c.Room)
 	}
 	messages, deleted := []*meetpb.ChatMessage{}, []deletion{}
-	reader := disclosure.Recipient{Admitted: c.Controls.ChatPeriods(c.Standing, stays)}
+	// The entries of an earlier room may not have been swept yet.
 	openedMs := s.api.Deps.Raft.State().Room(c.Room).GetCreatedMs()
+	stays = slices.DeleteFunc(stays, func(stay *meetpb.Stay) bool { return stay.LeftMs < openedMs })
+	reader := disclosure.Recipient{Admitted: c.Controls.ChatPeriods(c.Standing, stays)}
 	for _, row := range slices.Backward(s.messages(c.Room, m)) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
 		item := disclosure.Item{Kind: disclosure.Message, Made: time.UnixMilli(row.Value.SentMs)}

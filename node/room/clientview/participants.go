@@ -252,7 +252,7 @@ func (p *Participants) Everything(self *livekit.ParticipantInfo, to Viewer) (gon
 	for identity, l := range p.left {
 		// A participant that became hidden must not see itself leave.
 		if l.visible != nil && identity != self.Identity && p.Lists(to, identity) {
-			gone = append(gone, Update{info: l.visible})
+			gone = append(gone, Update{info: l.departureFor(self)})
 		}
 	}
 	for identity, a := range p.absent {

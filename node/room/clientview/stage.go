@@ -3,10 +3,12 @@ package clientview
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"maille/node/room/disclosure"
 	"maille/node/room/roster"
 	"maille/proto/livekit"
+	roompb "maille/proto/room"
 )
 
 // The audience of a webinar lists only the stage: those who are not in the audience, have the floor, or have written to
@@ -59,6 +61,18 @@ func anonymousDeparture(info *livekit.ParticipantInfo) *livekit.ParticipantInfo 
 		Sid: info.Sid, Identity: info.Identity, Version: info.Version, JoinedAtMs: info.JoinedAtMs,
 		State: livekit.ParticipantInfo_DISCONNECTED,
 	}
+}
+
+// departureFor names a departed participant only to those who were in the room with them. The others still get the
+// departure, because the clocks of two nodes can differ.
+func (l left) departureFor(viewer *livekit.ParticipantInfo) *livekit.ParticipantInfo {
+	to := disclosure.Participants
+	to.Admitted = []disclosure.Period{{From: time.UnixMilli(joinedMs(viewer))}}
+	from := &roster.Member{Member: &roompb.Member{Info: l.visible}}
+	if disclosure.Allows(to, disclosure.Item{Kind: disclosure.Presence, From: from, Made: l.at}) {
+		return l.visible
+	}
+	return anonymousDeparture(l.visible)
 }
 
 // EnterAudience returns the updates that reduce a client's list to the stage.

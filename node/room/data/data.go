@@ -182,6 +182,7 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 		Packet: s.Packet, Reliable: reliable, Sender: info.Identity, SenderSid: info.Sid,
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
 		Labeled: reliable && info.Permission.Hidden, Aside: c.hub.isAside(info, s.Packet),
+		OutsideAudience: !livekit.InAudience(info),
 	}
 	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
 		return nil, errNoRecipients
@@ -224,8 +225,10 @@ func (h *Hub) Send(u *livekit.UserPacket, reliable bool, identities, sids []stri
 func (h *Hub) SendFrom(from *livekit.ParticipantInfo, sid string, p *livekit.DataPacket) {
 	p.ParticipantIdentity, p.ParticipantSid = from.Identity, sid
 	if b, err := proto.Marshal(p); err == nil {
-		aside := h.isAside(from, b)
-		h.route(&roompb.Data{Packet: b, Reliable: true, Sender: from.Identity, SenderSid: sid, Aside: aside})
+		h.route(&roompb.Data{
+			Packet: b, Reliable: true, Sender: from.Identity, SenderSid: sid,
+			Aside: h.isAside(from, b), OutsideAudience: !livekit.InAudience(from),
+		})
 	}
 }
 
@@ -275,7 +278,7 @@ func (h *Hub) Deliver(d *roompb.Data) {
 func (h *Hub) fanOut(d *roompb.Data, made time.Time, needs func(*recipient) bool) {
 	counted := h.countReaction(d)
 	if !counted {
-		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside)
+		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside && !d.OutsideAudience && !d.Subtitle)
 	}
 	if len(d.Destinations) == 0 {
 		mayWait := h.mayWait(d)
