@@ -133,6 +133,11 @@ CLOSED_SEEDS ?= 1-1000
 closed-meetings: ## compare who may do and see what in random meetings with a model (70 min); CLOSED_SEEDS=7-7 replays one
 	go test -count=1 -timeout 0 -run '^TestClosedMeeting$$' ./bench/integration -closed-seeds $(CLOSED_SEEDS)
 
+WAN_SEEDS ?= 1-500
+untidy-networks: ## hold a meeting over generated networks, and compare it with their best routes (25 min); WAN_SEEDS=7-7 replays one
+	go test -count=1 -timeout 0 -run '^TestUntidyNetworks$$' ./relay/link -wan-seeds $(WAN_SEEDS)
+	go test -count=1 -timeout 0 -run '^TestUntidyNetworks$$' ./bench/integration -wan-seeds 1-30
+
 exhaustive: ## run at full size what the group full only samples: every API boundary, more seeds and a long webhook outage
 	FULL_TESTS=1 EXHAUSTIVE=1 GOMAXPROCS=2 go test -count=1 -timeout 3h ./bench/integration -meeting-seeds 10 -transcript-seeds 10
 	FULL_TESTS=1 GOMAXPROCS=2 go test -count=1 -timeout 1h ./bench/attack ./bench/scale ./mesh/gossip ./relay/link

@@ -129,7 +129,7 @@ func (m *Mux) Serve(c net.Conn) {
 	}
 	fault.Critical(&m.done, func() {
 		defer m.release(host)
-		m.handshake(m.add(c, ""))
+		m.handshake(m.add(c, "", noTunnel))
 	})
 }
 

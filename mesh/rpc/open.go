@@ -15,12 +15,13 @@ type openConns struct {
 // listedConn is a TCP connection, below TLS, that leaves its list when it is closed.
 type listedConn struct {
 	net.Conn
-	list *openConns
+	list   *openConns
+	tunnel tunnelUse // guarded by list.mu
 }
 
 // add lists a connection. peer is empty until the handshake has named it.
-func (o *openConns) add(c net.Conn, peer string) *listedConn {
-	listed := &listedConn{c, o}
+func (o *openConns) add(c net.Conn, peer string, tunnel tunnelUse) *listedConn {
+	listed := &listedConn{c, o, tunnel}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.peers == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
@@ -29,9 +30,10 @@ type Pool struct {
 	Tunnel func(ctx context.Context, peer string) net.Conn
 
 	openConns
-	mu     sync.Mutex // guards conns, closed
-	conns  map[string]pooledConn
-	closed bool
+	mu      sync.Mutex // guards the fields below
+	conns   map[string]pooledConn
+	retired map[*grpc.ClientConn]*time.Timer // see LeaveTunnels
+	closed  bool
 }
 
 type pooledConn struct {
@@ -58,7 +60,7 @@ func (p *Pool) Conn(peer, addr string) (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///"+addr, append([]grpc.DialOption{
 		grpc.WithTransportCredentials(clientCreds{p.Identity, peer}),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			return p.dial(ctx, peer, addr)
+			return p.dial(ctx, peer, addr, forCalls)
 		}),
 		grpc.WithAuthority(peer),
 		grpc.WithNoProxy(),
@@ -91,24 +93,24 @@ func (p *Pool) Forget(peer string) {
 	}
 }
 
-func (p *Pool) dial(ctx context.Context, peer, addr string) (net.Conn, error) {
+func (p *Pool) dial(ctx context.Context, peer, addr string, use tunnelUse) (net.Conn, error) {
 	if p.Tunnel != nil {
 		if raw := p.Tunnel(ctx, peer); raw != nil {
-			return p.add(raw, peer), nil
+			return p.add(raw, peer, use), nil
 		}
 	}
 	raw, err := p.Net.DialContext(mesh.WithSmallSegments(ctx), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	return p.add(raw, peer), nil
+	return p.add(raw, peer, noTunnel), nil
 }
 
 // Verify returns an error unless the named node presents an acceptable certificate in a new handshake.
 func (p *Pool) Verify(ctx context.Context, peer, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	raw, err := p.dial(ctx, peer, addr)
+	raw, err := p.dial(ctx, peer, addr, noTunnel)
 	if err != nil {
 		return fmt.Errorf("rpc: dial %s: %w", peer, err)
 	}
@@ -119,7 +121,7 @@ func (p *Pool) Verify(ctx context.Context, peer, addr string) error {
 
 // DialRaft opens a connection to the Raft listener of the named node. The caller closes it.
 func (p *Pool) DialRaft(ctx context.Context, peer, addr string) (net.Conn, error) {
-	raw, err := p.dial(ctx, peer, addr)
+	raw, err := p.dial(ctx, peer, addr, forRaft)
 	if err != nil {
 		return nil, fmt.Errorf("rpc: dial raft on %s: %w", peer, err)
 	}
@@ -139,6 +141,10 @@ func (p *Pool) Close() error {
 	for _, c := range p.conns {
 		errs = append(errs, c.conn.Close())
 	}
-	p.conns = nil
+	for conn, timer := range p.retired {
+		timer.Stop()
+		errs = append(errs, conn.Close())
+	}
+	p.conns, p.retired = nil, nil
 	return errors.Join(errs...)
 }

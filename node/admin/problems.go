@@ -273,6 +273,9 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 			p = add(true, "", "", "the path from %s to %s carries %.0f of %.0f Mbit/s: participants receive less video", l.Node, l.Peer, l.EstimateBps/1e6, l.DemandBps/1e6)
 		case summary.LinkLossy:
 			p = add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
+		case summary.LinkReordering:
+			p = add(false, "", "look for per-packet load balancing between them",
+				"the path from %s to %s reorders packets by %.0f ms, which adds latency", l.Peer, l.Node, l.ReorderingMs)
 		default:
 			continue // the other end's report may still show a problem
 		}
@@ -285,6 +288,8 @@ func detourText(l *adminpb.LinkStatus) string {
 	switch detour.Cause(l.Detour) {
 	case detour.Lossy:
 		fault = "loses many packets"
+	case detour.Congested:
+		fault = "has too little bandwidth"
 	case detour.Unstable:
 		fault = "keeps failing"
 	}

@@ -56,7 +56,8 @@ func windowProblems(err error) []*adminpb.Problem {
 		return nil
 	}
 	return []*adminpb.Problem{{
-		Text: fmt.Sprintf("lossy links carry little video, because this build's quic-go is not supported (%v)", err),
+		Text: fmt.Sprintf("links that lose or reorder packets carry little video, "+
+			"because this build's quic-go is not supported (%v)", err),
 		Next: "build the program with the version of quic-go in maille's go.mod",
 	}}
 }

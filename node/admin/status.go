@@ -164,6 +164,7 @@ func fillLink(l *adminpb.LinkStatus, st link.Stats, totals map[metrics.Key]metri
 	l.Loss, l.Lanes, l.EstimateBps = st.Loss, uint32(st.Lanes), st.Cap*bits
 	l.PacketsOut, l.BytesOut = st.Sent.Packets, st.Sent.Bytes
 	l.PacketsIn, l.BytesIn = st.Received.Packets, st.Received.Bytes
+	l.ReorderingMs, l.Duplicates = ms(st.Reordering), st.Duplicates
 	l.DemandBps = st.Demand * bits
 	l.RepairsAsked, l.RepairsAnswered, l.RepairsLate = st.Asked, st.Answered, st.RepairsLate
 	l.FecRatio, l.FecBytesOut, l.FecRecovered = st.ParityRatio, st.ParityBytes, st.Recovered

@@ -155,7 +155,7 @@ func (m *Mesh) watchProcess(s *link.Session) {
 }
 
 // watchConnection returns when the connection cannot be opened, when it was shut down because the peer's address
-// changed, or when ctx ends.
+// changed, when calls have left it for TCP, or when ctx ends.
 func (m *Mesh) watchConnection(ctx context.Context, s *link.Session) {
 	conn, err := m.Conn(s.Peer())
 	if err != nil {
@@ -171,7 +171,10 @@ func (m *Mesh) watchConnection(ctx context.Context, s *link.Session) {
 		}
 		conn.Connect()
 		before = now
-		if !conn.WaitForStateChange(ctx, now) {
+		wait, cancel := context.WithTimeout(ctx, tunnelCheckInterval)
+		conn.WaitForStateChange(wait, now)
+		cancel()
+		if ctx.Err() != nil || m.pool.Retired(conn) {
 			return
 		}
 	}

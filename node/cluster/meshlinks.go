@@ -78,6 +78,7 @@ func (h linkHandler) Up(s *link.Session) {
 	m.log.Info("link up", "peer", s.Peer())
 	m.stalled.clear(s.Peer())
 	fault.Critical(&m.wg, func() { m.watchProcess(s) })
+	fault.Critical(&m.wg, func() { m.leaveTunnels(s) })
 	if !m.links.Route(s.Peer()).Direct() {
 		m.followDetour(s)
 	}

@@ -69,9 +69,11 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 	m.admission.notify()
 	present := make(map[string]bool)
 	for _, n := range m.admission.filter(v).Nodes {
+		if n.State != view.Left {
+			m.links.Describe(n.Name, asTransit(n))
+		}
 		if n.Name != m.self.Name && n.State != view.Left {
 			present[n.Name] = true
-			m.links.SetRegion(n.Name, n.Region)
 			m.links.Peer(n.Name, n.Link)
 		}
 	}

@@ -9,8 +9,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/mesh/view"
 	"maille/relay/fault"
 	"maille/relay/link"
+	"maille/relay/link/detour"
 )
 
 // answerValidity is how long a peer counts as running after it has answered a ping on some route.
@@ -36,6 +38,44 @@ func (m *Mesh) Forwarded() uint64 {
 		return 0
 	}
 	return m.links.Forwarded()
+}
+
+const (
+	// A node forwards for others until transitCeiling of its bandwidth is in use. It always spares minTransitShare,
+	// for handshakes and the messages of rooms.
+	transitCeiling, minTransitShare = .8, .02
+	// tunnelCheckInterval is how often TCP is tried again while calls pass through a link that is direct.
+	tunnelCheckInterval = 5 * time.Second
+)
+
+// asTransit describes a node to the links. Its advertised bit rates exclude what it forwards.
+func asTransit(n view.Node) detour.Node {
+	l := n.Load
+	spareBits := max(transitCeiling*l.Bandwidth-max(l.BitsIn, l.BitsOut), minTransitShare*l.Bandwidth)
+	busy := l.Busy || l.Overload != view.AcceptsAll || l.Shedding != view.NoShortage || n.State == view.Draining
+	return detour.Node{Region: n.Region, Busy: busy, Spare: spareBits / 8}
+}
+
+// leaveTunnels returns the calls to a peer to TCP once the link is direct and TCP works. It runs until the session,
+// and with it every tunnel, has ended.
+func (m *Mesh) leaveTunnels(s *link.Session) {
+	tick := time.NewTicker(tunnelCheckInterval)
+	defer tick.Stop()
+	for peer := s.Peer(); ; {
+		select {
+		case <-s.Done():
+			return
+		case <-tick.C:
+		}
+		if !m.pool.Tunnelled(peer) || !m.links.Route(peer).Direct() {
+			continue
+		}
+		node, _ := m.Members().Node(peer)
+		if err := m.pool.Verify(m.ctx, peer, node.Cluster); err == nil {
+			m.log.Info("the cluster port is reachable again; calls leave the link", "peer", peer)
+			m.pool.LeaveTunnels(peer)
+		}
+	}
 }
 
 // dialTunnel returns a connection to a peer's cluster port through the link, if the link takes a detour. Otherwise it

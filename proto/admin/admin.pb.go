@@ -2363,9 +2363,11 @@ type LinkStatus struct {
 	FecRatio        float64                `protobuf:"fixed64,23,opt,name=fec_ratio,json=fecRatio,proto3" json:"fec_ratio,omitempty"`                                                        // parity bytes currently sent per media byte; 0 on a clean path
 	FecBytesOut     uint64                 `protobuf:"varint,24,opt,name=fec_bytes_out,json=fecBytesOut,proto3" json:"fec_bytes_out,omitempty"`                                              // the part of bytes_out that is parity
 	FecRecovered    uint64                 `protobuf:"varint,25,opt,name=fec_recovered,json=fecRecovered,proto3" json:"fec_recovered,omitempty"`                                             // datagrams from the peer that were recovered from parity
-	// Why this node does not send on the direct path: silent, lossy or unstable. Empty if it does.
-	Detour        string `protobuf:"bytes,26,opt,name=detour,proto3" json:"detour,omitempty"`
-	Via           string `protobuf:"bytes,27,opt,name=via,proto3" json:"via,omitempty"` // the node that forwards the packets; empty if the detour is another source port
+	// Why this node does not send on the direct path: silent, lossy, unstable or congested. Empty if it does.
+	Detour        string  `protobuf:"bytes,26,opt,name=detour,proto3" json:"detour,omitempty"`
+	Via           string  `protobuf:"bytes,27,opt,name=via,proto3" json:"via,omitempty"`                                         // the node that forwards the packets; empty if the detour is another source port
+	ReorderingMs  float64 `protobuf:"fixed64,28,opt,name=reordering_ms,json=reorderingMs,proto3" json:"reordering_ms,omitempty"` // by how much the path from the peer keeps reordering packets
+	Duplicates    uint64  `protobuf:"varint,29,opt,name=duplicates,proto3" json:"duplicates,omitempty"`                          // copies of packets that the path from the peer has delivered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2587,6 +2589,20 @@ func (x *LinkStatus) GetVia() string {
 		return x.Via
 	}
 	return ""
+}
+
+func (x *LinkStatus) GetReorderingMs() float64 {
+	if x != nil {
+		return x.ReorderingMs
+	}
+	return 0
+}
+
+func (x *LinkStatus) GetDuplicates() uint64 {
+	if x != nil {
+		return x.Duplicates
+	}
+	return 0
 }
 
 type RoomShowRequest struct {
@@ -3402,7 +3418,7 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\b_loudest\"7\n" +
 	"\aServing\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\x14\n" +
-	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\xbb\a\n" +
+	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\x80\b\n" +
 	"\n" +
 	"LinkStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3437,7 +3453,11 @@ const file_admin_admin_proto_rawDesc = "" +
 	"\rfec_bytes_out\x18\x18 \x01(\x04R\vfecBytesOut\x12#\n" +
 	"\rfec_recovered\x18\x19 \x01(\x04R\ffecRecovered\x12\x16\n" +
 	"\x06detour\x18\x1a \x01(\tR\x06detour\x12\x10\n" +
-	"\x03via\x18\x1b \x01(\tR\x03via\x1a8\n" +
+	"\x03via\x18\x1b \x01(\tR\x03via\x12#\n" +
+	"\rreordering_ms\x18\x1c \x01(\x01R\freorderingMs\x12\x1e\n" +
+	"\n" +
+	"duplicates\x18\x1d \x01(\x04R\n" +
+	"duplicates\x1a8\n" +
 	"\n" +
 	"DropsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -44,6 +44,9 @@ type Estimator struct {
 	cutAt       int64 // time of the last decrease
 	fullAt      int64 // time of the last decrease caused by queueing
 	lossy       bool
+	delay       int64 // minimum of the last report
+	reordering  int64 // see SetReordering
+	review      decreaseReview
 	cuts        int     // decreases since the queue last drained
 	bestAverage float64 // highest recent average; see bestAverageDecay
 	lastReport  int64
@@ -131,10 +134,11 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	if !ok {
 		return
 	}
-	e.newest = newest
+	e.newest, e.delay = newest, minDelay
+	base := e.base.add(now, minDelay)
 	// The mean is zero during the first frame after a pause, and any receive rate would then count as a burst.
 	pace := max(e.pace.mean(), e.pace.filling())
-	queue, excused := e.stall.filter(now, pace, float64(minDelay-e.base.add(now, minDelay)), e.queue)
+	queue, excused := e.stall.filter(now, pace, float64(e.withoutReordering(minDelay, samples)-base), e.queue)
 	e.queue = min(queue, e.transit.bound(now))
 	if !e.ready {
 		e.ready, e.limit, e.lastReport, e.cutAt, e.ignoreUntil = true, queueLimit, now, now, now
@@ -147,6 +151,7 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	e.bestAverage = max(e.bestAverage*(1-dt/bestAverageDecay), e.average)
 	e.relax(dt)
 	e.lossy = loss > shortLoss
+	e.reviewDecrease(now)
 	if !excused && !e.probed() {
 		e.decide(now, dt)
 	}
@@ -216,6 +221,7 @@ func (e *Estimator) relax(dt float64) {
 // decrease lowers the cap. If several decreases have failed to shorten the queue, cross traffic is keeping it full and
 // would starve this flow. In that case decrease raises the overuse threshold and the cap instead.
 func (e *Estimator) decrease(now int64) {
+	e.startReview()
 	e.limited, e.client.overused = false, true
 	e.cutAt, e.fullAt = now, now
 	if !e.exceeded() {

@@ -115,6 +115,13 @@ func (cs *channels) enqueueInWindow(name string, msg []byte) (freed <-chan struc
 	return cs.freed, nil
 }
 
+// empty reports whether QUIC has accepted all messages.
+func (cs *channels) empty() bool {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return cs.bytes == 0
+}
+
 // fits reports whether a message stays within the limits of its channel and of the session.
 func (cs *channels) fits(c *channel, size int) bool {
 	budget := channelsBytes

@@ -129,6 +129,7 @@ func (r *repairRequests) requestDue(now int64) (next int64) {
 	r.mu.Lock()
 	r.handled, r.withGaps = r.withGaps, r.handled[:0]
 	r.mu.Unlock()
+	rtt, reordering := r.s.liveness.smoothedResponse.Load(), r.s.arrivals.RepairWait(now)
 	for _, u := range r.handled {
 		u.inGapList.Store(false)
 		soonest := relay.Never
@@ -136,7 +137,7 @@ func (r *repairRequests) requestDue(now int64) (next int64) {
 			in := &u.encodings[enc]
 			locked(&in.Mutex, func() {
 				if in.Chain != nil {
-					soonest = min(soonest, in.RequestDue(now, r.s.liveness.smoothedResponse.Load(), func(from uint16, mask uint32) {
+					soonest = min(soonest, in.RequestDue(now, rtt, reordering, func(from uint16, mask uint32) {
 						gaps = append(gaps, wire.Gap{Handle: u.handle, Encoding: uint8(enc), From: from, Mask: mask})
 						if len(gaps) == cap(gaps) {
 							flush()

@@ -42,6 +42,7 @@ type bareConn struct {
 	size int
 }
 
+func (bareConn) Duplicates() uint64             { return 0 }
 func (bareConn) WindowOpen() bool               { return true }
 func (c bareConn) DatagramSize() int            { return c.size }
 func (bareConn) LastSent() quicio.Stamp         { return quicio.Stamp{} }

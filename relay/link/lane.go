@@ -19,6 +19,7 @@ type lane struct {
 	s        *Session
 	conn     datagramConn
 	queue    chan []byte
+	port     portKind
 	echoedAt atomic.Int64 // when the peer last answered a probe on this lane
 
 	// The fields below are accessed only by the bundler.
@@ -27,8 +28,10 @@ type lane struct {
 	lastSize int // of the last datagram, in bytes
 
 	// The fields below are accessed only by the goroutine that reads the lane.
-	decoder *fec.Decoder // allocated on first use
-	joiner  wire.Joiner
+	decoder   *fec.Decoder // allocated on first use
+	joiner    wire.Joiner
+	newestSeq uint16
+	newestAt  int64 // when that datagram arrived
 }
 
 // datagramConn is a *quicio.Conn, except in tests without a network.
@@ -39,6 +42,7 @@ type datagramConn interface {
 	OpenWindow(size int)
 	WindowOpen() bool
 	DatagramSize() int
+	Duplicates() uint64
 	LastSent() quicio.Stamp
 	ArrivalOf(packet uint64) (at int64, ok bool)
 }

@@ -30,7 +30,7 @@ const (
 //
 // Lane 0 carries audio and feedback, and uses the same ports as the control connection. A busy link spreads its video
 // over more lanes. Each has a source port of its own if the firewall allows that, and thereby its own NIC queue, ECMP
-// path and goroutines.
+// path and goroutines. Only the link port takes detours, so such lanes are replaced for the time of one.
 //
 // The media of a lane that is not open takes lane 0, or else the control connection.
 type lanes struct {
@@ -44,6 +44,15 @@ type lanes struct {
 	accepted chan acceptedLane     // unbuffered
 }
 
+// portKind says from which port a lane was dialed.
+type portKind uint8
+
+const (
+	linkPort portKind = iota
+	ownPort
+	detourPort // the link port, because of a detour; only the dialer knows this kind
+)
+
 type acceptedLane struct {
 	index int
 	conn  *quic.Conn
@@ -51,10 +60,28 @@ type acceptedLane struct {
 
 // get returns where the media of a lane is sent.
 func (ls *lanes) get(index int) *lane {
-	if l := ls.open[index].Load(); l != nil {
+	if l := ls.usable(index); l != nil {
 		return l
 	}
 	return ls.primary()
+}
+
+// usable returns a lane if it is open and follows the link's route, and otherwise nil.
+func (ls *lanes) usable(index int) *lane {
+	l := ls.open[index].Load()
+	if l != nil && l.port == ownPort && ls.s.routing.detoured.Load() {
+		return nil
+	}
+	return l
+}
+
+func (ls *lanes) duplicates() (packets uint64) {
+	for i := range ls.open {
+		if l := ls.open[i].Load(); l != nil {
+			packets += l.conn.Duplicates()
+		}
+	}
+	return packets
 }
 
 // primary returns where audio and feedback are sent.
@@ -69,7 +96,7 @@ func (ls *lanes) primary() *lane {
 func (ls *lanes) count() int {
 	n := 1
 	for i := 1; i < int(ls.inUse.Load()); i++ {
-		if ls.open[i].Load() != nil {
+		if ls.usable(i) != nil {
 			n++
 		}
 	}
@@ -83,7 +110,7 @@ func (ls *lanes) route(o *outStream, now int64) *lane {
 		// Fibonacci hashing, because consecutive handles tend to alternate between audio and video.
 		wanted = int(o.handle*40503) * int(ls.inUse.Load()) >> 16
 	}
-	if ls.open[wanted].Load() == nil {
+	if ls.usable(wanted) == nil {
 		wanted = 0
 	}
 	if wanted != o.lane && now-o.sentAt > flowletGap && now-o.sentAt > flowletGap+ls.skew(o.lane, wanted) {
@@ -109,9 +136,6 @@ func lanesFor(rate uint64, current, limit int) int {
 func (ls *lanes) tune() {
 	s := ls.s
 	inUse := lanesFor(s.rates.sentBytes.perSecond.Load()/wire.MaxDatagram, int(ls.inUse.Load()), ls.limit)
-	if s.routing.detoured.Load() {
-		inUse = 1 // a lane with a port of its own would still take the direct path
-	}
 	ls.inUse.Store(int32(inUse))
 	if s.dialer {
 		// The peer's datagrams are counted rather than its bytes, so this is at least what the peer wants to use.
@@ -129,6 +153,8 @@ func (ls *lanes) tune() {
 		l.conn.SetQueueLimit(s.unprocessedLimit() / lanesFor(s.rates.received.perSecond.Load(), 0, ls.limit))
 		switch {
 		case i == 0:
+		case s.dialer && ls.hasWrongPort(l, i):
+			_ = l.conn.QUIC().CloseWithError(codeClosed, "the route has changed")
 		case ls.control.echoedAt.Load()-l.echoedAt.Load() > laneTimeout:
 			_ = l.conn.QUIC().CloseWithError(codeFailed, "no reply to probes")
 			s.resetLossStats() // the send rate did not cause that loss
@@ -137,6 +163,13 @@ func (ls *lanes) tune() {
 			l.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, 0))
 		}
 	}
+}
+
+// hasWrongPort reports whether a lane must be dialed again because a detour has started or ended. After one, the lanes
+// change one at a time, because each loses the packets that are in flight.
+func (ls *lanes) hasWrongPort(l *lane, index int) bool {
+	direct := ls.s.routing.directFor.Load()
+	return l.port == ownPort && direct == 0 || l.port == detourPort && direct > int64(index)*int64(time.Second)
 }
 
 // accept replies to the hello of a lane and passes it to the session. It returns false if that lane is already open, in
@@ -162,7 +195,11 @@ func (ls *lanes) serve() {
 		select {
 		case a := <-ls.accepted:
 			s.unit.Go(&s.wg, func() {
-				ls.use(a.index, a.conn)
+				port := ownPort
+				if addrPort(a.conn.RemoteAddr()) == addrPort(s.conn.RemoteAddr()) {
+					port = linkPort
+				}
+				ls.use(a.index, a.conn, port)
 				ls.taken[a.index].Store(false)
 			})
 		case <-s.ctx.Done():
@@ -176,7 +213,16 @@ func (ls *lanes) serve() {
 func (ls *lanes) keepOpen(index int) {
 	s := ls.s
 	for failures := 0; s.ctx.Err() == nil; failures++ {
-		if ls.dial(index, index > 0 && failures%2 == 0) {
+		port := linkPort
+		switch {
+		case index == 0:
+		case s.routing.directFor.Load() == 0:
+			port = detourPort
+		case failures%2 == 0:
+			port = ownPort
+		}
+		wasOpen := ls.dial(index, port)
+		if wasOpen {
 			failures = -1
 		}
 		select {
@@ -187,20 +233,20 @@ func (ls *lanes) keepOpen(index int) {
 }
 
 // dial opens a lane and uses it until it closes. It reports whether the lane was open.
-func (ls *lanes) dial(index int, ownPort bool) bool {
+func (ls *lanes) dial(index int, port portKind) bool {
 	s := ls.s
-	socket, release := s.endpoint.sockets.get(ownPort)
+	socket, release := s.endpoint.sockets.get(port == ownPort)
 	defer release()
 	hello := &linkpb.Hello{Kind: linkpb.Hello_KIND_LANE, Session: s.id, Lane: uint32(index)}
 	g, err := s.endpoint.dial(s.ctx, socket, s.peer, s.remote.String(), hello)
 	if err == nil {
-		ls.use(index, g.conn)
+		ls.use(index, g.conn, port)
 	}
 	return err == nil
 }
 
 // use sends and receives on a connection until it closes or the session ends.
-func (ls *lanes) use(index int, conn *quic.Conn) {
+func (ls *lanes) use(index int, conn *quic.Conn, port portKind) {
 	s := ls.s
 	var writer sync.WaitGroup
 	defer writer.Wait()
@@ -209,6 +255,7 @@ func (ls *lanes) use(index int, conn *quic.Conn) {
 	defer context.AfterFunc(s.ctx, closeConn)()
 
 	l := newLane(s, conn)
+	l.port = port
 	l.conn.OpenWindow(s.sent.SteadySize())
 	s.unit.Go(&writer, l.write)
 	ls.open[index].Store(l)

@@ -148,7 +148,7 @@ func TestNACKsAreForwardedWhenTheLinkGivesUp(t *testing.T) {
 	}
 	c.Receive(2, 1, true, 1)
 	for now := int64(0); now < relay.Never; {
-		now = c.RequestDue(now, rtt, func(uint16, uint32) {})
+		now = c.RequestDue(now, rtt, 0, func(uint16, uint32) {})
 		u.Resend(1, []uint16{3})
 		if got := forwarded(&c); now < relay.Never && len(got) > 0 {
 			t.Errorf("%v forwarded while the link asks for it", got)

@@ -69,6 +69,7 @@ func limitedBurst(rate float64, buffer time.Duration) float64 {
 
 // tryLimit finds out whether heavy loss is caused by the send rate. It runs once per probe interval.
 func (s *Session) tryLimit(now int64) {
+	s.sent.Expire(now)
 	running := s.trial.Running()
 	limit, lift := s.trial.Decide(now, s.sent.Arrived.Load(), s.sent.Lost.Load())
 	switch {

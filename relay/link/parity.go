@@ -98,7 +98,7 @@ func (l *lane) receiveParity(b []byte, at, now int64) error {
 	if err != nil {
 		return err
 	}
-	l.s.noteArrival(p.Seq, len(b), at, now)
+	l.noteArrival(p.Seq, len(b), at, now)
 	return l.decoder.AddParity(p, at)
 }
 
@@ -107,7 +107,7 @@ func (l *lane) receiveProtected(b []byte, at, now int64) error {
 	if err != nil {
 		return err
 	}
-	l.s.noteArrival(seq, len(b), at, now)
+	l.noteArrival(seq, len(b), at, now)
 	if err := l.decoder.AddSource(index, frames, at); err != nil {
 		return err
 	}

@@ -59,16 +59,22 @@ func (l *lane) receiveBundle(b []byte, at, now int64) error {
 	if err != nil {
 		return err
 	}
-	l.s.noteArrival(seq, len(b), at, now)
+	l.noteArrival(seq, len(b), at, now)
 	return l.receiveFrames(rest, false, now)
 }
 
 // noteArrival counts a bundle or parity datagram, and includes it in the next report.
-func (s *Session) noteArrival(seq uint16, size int, at, now int64) {
+func (l *lane) noteArrival(seq uint16, size int, at, now int64) {
+	s := l.s
 	s.counters.received.datagrams.Add(1)
 	s.counters.received.bytes.Add(uint64(size))
 	if s.arrivals.Note(seq, at, now) {
 		s.wake()
+	}
+	if int16(seq-l.newestSeq) < 0 && at-l.newestAt < int64(probeInterval) { // the numbers wrap while a lane is idle
+		s.arrivals.NoteOvertaken(seq, at)
+	} else {
+		l.newestSeq, l.newestAt = seq, at
 	}
 }
 

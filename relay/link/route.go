@@ -1,6 +1,7 @@
 package link
 
 import (
+	"math"
 	"net"
 	"net/netip"
 	"sync/atomic"
@@ -17,6 +18,16 @@ const (
 	// three, one sample in seven would overlook 20% loss in each direction.
 	lateEcho                = int64(100 * time.Millisecond)
 	lostProbes, lossSamples = 2, 12
+	// Probes are small, so the router also checks a route that loses over heavyLoss of the large datagrams, or
+	// largeControlLoss bytes of the control connection in one probe interval.
+	heavyLoss        = .18
+	largeControlLoss = 500
+	// reportTimeout, plus the response time, is when a datagram should have been reported despite reordering.
+	reportTimeout = int64(250 * time.Millisecond)
+	// A route is congested when the demand has exceeded its rate limit for congestionTime. A burst ends sooner.
+	congestionTime = int64(3 * time.Second)
+	// After flushTime without a loss of such size, QUIC has nothing old left to retransmit.
+	flushTime = int64(10 * time.Second)
 )
 
 // routing connects a session to its endpoint's detour.Router.
@@ -25,13 +36,20 @@ type routing struct {
 	changed  atomic.Bool // the route has changed since the last call of tuneRoute
 	// probes and echoes count those since the loss was last evaluated.
 	probes, echoes atomic.Int32
+	// directFor is for how many nanoseconds both directions have been direct.
+	directFor atomic.Int64
+
+	// The fields below are accessed only by the maintain goroutine.
+	controlLost              int64 // bytes
+	flushedFor, congestedFor int64
 }
 
-// SetRegion tells the endpoint where a peer is, for Admit.
-func (e *Endpoint) SetRegion(peer, region string) { e.router.SetRegion(peer, region) }
+// Describe gives the region and the load of a peer or of this node, for Admit and the choice of transit nodes.
+func (e *Endpoint) Describe(name string, node detour.Node) { e.router.Describe(name, node) }
 
-// Admit reports whether data that must stay within the given regions may be sent to a peer. Once it has returned true,
-// the current session never passes through a node in another region. An empty list allows all regions.
+// Admit reports whether data that must stay within the given regions may be sent to a peer. If so, the session passes
+// through no node in another region, until it has delivered what was sent in the next 30 seconds or has ended. An empty
+// list allows all regions.
 func (e *Endpoint) Admit(peer string, regions []string) bool { return e.router.Admit(peer, regions) }
 
 // Route returns the route on which this node sends to a peer.
@@ -71,6 +89,8 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 	if s.routing.changed.Swap(false) {
 		s.trial = path.LossTrial{}
 		s.sent.NewPath()
+		s.shedding.shedder, s.routing.congestedFor = path.Shedder{}, 0
+		s.routing.detoured.Store(!router.State(s.peer).Direct())
 	}
 	probedAt := s.liveness.early.probedAt.Load()
 	silent := probedAt != 0 && now-probedAt > s.liveness.smoothedResponse.Load()+lateEcho
@@ -80,8 +100,13 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 	case (silent || unheard) && !s.legacy:
 		router.Suspect(s.peer)
 	case probing:
-		router.Linked(s.peer, addrPort(s.conn.RemoteAddr()), s.RTT())
-		s.routing.detoured.Store(!router.State(s.peer).Direct())
+		peerDetours := router.Linked(s.peer, addrPort(s.conn.RemoteAddr()), s.RTT())
+		detoured := !router.State(s.peer).Direct()
+		s.routing.detoured.Store(detoured)
+		s.routing.directFor.Store(lasted(s.routing.directFor.Load(), !detoured && !peerDetours))
+	}
+	if probing && !s.legacy {
+		s.reportTraffic(now)
 	}
 	if probes := s.routing.probes.Load(); probes >= lossSamples {
 		s.routing.probes.Store(0)
@@ -90,6 +115,40 @@ func (s *Session) tuneRoute(now int64, probing bool) {
 			router.Lossy(s.peer)
 		}
 	}
+}
+
+// reportTraffic tells the router what the route does to media and messages. It runs once per probe interval.
+func (s *Session) reportTraffic(now int64) {
+	r, controlLost := &s.routing, int64(s.conn.ConnectionStats().BytesLost)
+	losesMessages := controlLost-r.controlLost >= largeControlLoss
+	r.controlLost, r.flushedFor = controlLost, lasted(r.flushedFor, !losesMessages)
+	if r.flushedFor >= flushTime && s.channels.empty() {
+		s.endpoint.router.Flushed(s.peer)
+	}
+	mediaLoss := s.sent.LargeLoss(now - s.liveness.slowestResponse.Load() - reportTimeout)
+	traffic := detour.Traffic{
+		Demand:     math.Float64frombits(s.counters.demand.Load()),
+		LosesLarge: losesMessages || mediaLoss > heavyLoss, LargeLoss: mediaLoss,
+	}
+	// While layers are shed, the limit grows beyond what the route carries, so that does not end the congestion.
+	switch limit := s.sent.RateCap(); {
+	case limit > 0 && traffic.Demand > limit:
+		r.congestedFor += int64(probeInterval)
+	case !s.shedding.active:
+		r.congestedFor = 0
+	}
+	if r.congestedFor >= congestionTime {
+		traffic.Limit = s.sent.Delivered()
+	}
+	s.endpoint.router.Observe(s.peer, traffic)
+}
+
+// lasted returns for how long a condition has held that is checked once per probe interval.
+func lasted(before int64, holds bool) int64 {
+	if !holds {
+		return 0
+	}
+	return before + int64(probeInterval)
 }
 
 // addrPort returns an address in the form in which package udp reports it.

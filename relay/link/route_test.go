@@ -34,7 +34,7 @@ func newTriangle(t *testing.T, change ...func(*Config)) *triangle {
 		for _, to := range all {
 			if from != to {
 				n.set(from.host, to.host, wan)
-				from.SetRegion(to.name, "region-"+to.name)
+				from.Describe(to.name, detour.Node{Region: "region-" + to.name})
 				from.Peer(to.name, to.host.ip+":7883")
 			}
 		}

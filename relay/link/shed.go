@@ -2,6 +2,7 @@ package link
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,7 @@ type shedding struct {
 	layerLoads  []path.Layer
 	tunedAt     int64
 	lastDropped uint64
+	active      bool // some layer is shed
 }
 
 const (
@@ -55,6 +57,7 @@ func (d *shedding) tune(now int64) {
 		}
 	}
 	d.s.counters.demand.Store(math.Float64bits(demand))
+	d.active = slices.ContainsFunc(d.layerLoads, func(l path.Layer) bool { return l.Shed })
 	capacity := max(d.s.sent.RateCap(), d.s.sent.Delivered())
 	if d.s.sent.RateCap() > 0 && wait > earlyOverloadWait && sentRate > overloadFactor*capacity {
 		overloaded = true

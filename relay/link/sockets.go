@@ -17,9 +17,9 @@ type sockets struct {
 	unsent map[string]uint64 // of the sockets that have been closed
 }
 
-// get returns a socket to dial from. It has a new port if ownPort is set and one is available.
-func (all *sockets) get(ownPort bool) (s *quicio.Socket, release func()) {
-	if !ownPort || all.listen == nil {
+// get returns a socket to dial from. It has a new port if newPort is set and one is available.
+func (all *sockets) get(newPort bool) (s *quicio.Socket, release func()) {
+	if !newPort || all.listen == nil {
 		return all.shared, func() {}
 	}
 	conn, err := all.listen()
@@ -57,6 +57,6 @@ func addCounts(total, counts map[string]uint64) {
 	}
 }
 
-// WindowErr returns why media is limited by QUIC's congestion control, or nil. That happens if the program was built
-// with a version of quic-go whose internals package quicio does not know.
+// WindowErr returns why QUIC limits the rate of media or discards reordered packets, or nil. That happens if the
+// program was built with a version of quic-go whose internals package quicio does not know.
 func (e *Endpoint) WindowErr() error { return e.sockets.shared.Err() }

@@ -42,6 +42,10 @@ type Stats struct {
 	Loss  float64
 	Queue time.Duration
 	Cap   float64
+	// Reordering is by how much the path from the peer keeps reordering datagrams, and Duplicates counts the copies of
+	// packets that the open media connections have discarded.
+	Reordering time.Duration
+	Duplicates uint64
 	// Doubled counts redundant copies of audio packets, sent to compensate for loss.
 	Doubled uint64
 	// ParityRatio is the current ratio of parity to other bytes, and ParityBytes is the part of Sent.Bytes that was
@@ -105,6 +109,7 @@ func (s *Session) Stats() Stats {
 		st.Drops["channel_full"] = n
 	}
 	st.Loss, st.Queue, st.Cap = s.sent.State()
+	st.Reordering, st.Duplicates = s.arrivals.Reordering(relay.Now()), s.lanes.duplicates()
 	for _, o := range s.outgoing.all() {
 		st.Streams = append(st.Streams, StreamStats{
 			Track: string(o.ref.ID), Room: o.ref.Room, Kind: o.track.Kind(), Outgoing: true, Layers: relay.LayerSet(o.layers.Load()),

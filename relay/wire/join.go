@@ -1,16 +1,19 @@
 package wire
 
-import "maille/relay"
+import (
+	"slices"
+
+	"maille/relay"
+)
 
 // pendingHalves limits the number of split packets that are waiting for their other half. The two halves are sent in
-// consecutive datagrams, so more than a few packets are pending only if there is packet loss.
-const pendingHalves = 32
+// consecutive datagrams, so more than a few packets are pending only if the path loses or reorders them.
+const pendingHalves = 256
 
 // Joiner reassembles split packets. It stores at most pendingHalves halves and evicts the oldest first. It is not safe
 // for concurrent use.
 type Joiner struct {
-	slots [pendingHalves]half
-	next  int
+	pending []half // oldest first
 }
 
 type half struct {
@@ -26,35 +29,34 @@ type half struct {
 // otherwise. The packet's SSRC and arrival time are not set. lost is the number of packets that were dropped, either
 // because the Joiner was full or because their halves did not match.
 func (j *Joiner) Add(f *Frame) (p *relay.Packet, lost int) {
-	for i := range j.slots {
-		h := &j.slots[i]
+	for i := len(j.pending) - 1; i >= 0; i-- {
+		h := &j.pending[i]
 		// A half whose counterpart was lost can stay until its sequence number recurs, so compare timestamps too.
-		if h.p == nil || h.handle != f.Handle || h.p.Seq != f.Seq || h.p.Timestamp != f.Timestamp || h.p.Encoding != f.Encoding {
+		if h.handle != f.Handle || h.p.Seq != f.Seq || h.p.Timestamp != f.Timestamp || h.p.Encoding != f.Encoding {
 			continue
 		}
 		if h.have == f.Part {
 			return nil, 0
 		}
 		p, ok := h.complete(f)
-		*h = half{}
+		j.pending = slices.Delete(j.pending, i, i+1)
 		if !ok {
 			p.Release()
 			return nil, 1
 		}
 		return p, 0
 	}
-	h := &j.slots[j.next]
-	j.next = (j.next + 1) % pendingHalves
-	if h.p != nil {
-		h.p.Release()
-		lost = 1
+	if len(j.pending) == pendingHalves {
+		j.pending[0].p.Release()
+		j.pending, lost = slices.Delete(j.pending, 0, 1), 1
 	}
-	*h = half{
+	h := half{
 		p: relay.NewPacket(), handle: f.Handle, have: f.Part,
 		ext: len(f.Descriptor) + len(f.CaptureTime),
 		at:  int(f.Offset), end: int(f.Offset) + len(f.Payload),
 	}
 	f.Fill(h.p)
+	j.pending = append(j.pending, h)
 	return nil, lost
 }
 
@@ -81,10 +83,8 @@ func (h *half) complete(f *Frame) (*relay.Packet, bool) {
 
 // Reset releases all halves.
 func (j *Joiner) Reset() {
-	for i := range j.slots {
-		if p := j.slots[i].p; p != nil {
-			p.Release()
-		}
-		j.slots[i] = half{}
+	for _, h := range j.pending {
+		h.p.Release()
 	}
+	j.pending = nil
 }

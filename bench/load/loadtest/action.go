@@ -36,6 +36,7 @@ const (
 	Rate          Verb = "rate"
 	Block         Verb = "block"
 	MTU           Verb = "mtu"
+	Reorder       Verb = "reorder"
 )
 
 // actions lists an example of each action, for error messages and help.
@@ -57,9 +58,10 @@ var actions = []struct{ example, about string }{
 	{"cut paris-lyon", "drops all packets; paris>lyon cuts one direction"},
 	{"block paris-lyon udp", "drops the UDP between nodes; with flow instead of udp, another source port gets through"},
 	{"mtu paris-lyon 1280", "silently drops larger packets"},
-	{"heal paris-lyon", "undoes cut, block, mtu, loss, delay and rate"},
+	{"heal paris-lyon", "undoes cut, block, mtu, loss, delay, reorder and rate"},
 	{"loss paris-lyon 5%", "sets the random packet loss"},
 	{"delay paris-lyon 100ms", "sets the one-way latency"},
+	{"reorder paris-lyon 40ms", "delays a random half of the packets by that much more, as two unequal paths do"},
 	{"rate paris-lyon 5Mbit", "limits the bandwidth in each direction"},
 }
 
@@ -116,7 +118,7 @@ func ParseAction(text string) (Action, error) {
 		if len(words) == 2 {
 			return a, nil
 		}
-	case Loss, Delay, Rate, Block, MTU:
+	case Loss, Delay, Rate, Block, MTU, Reorder:
 		if len(words) == 3 && a.parseValue(words[2]) {
 			return a, nil
 		}
@@ -156,7 +158,7 @@ func (a *Action) parseValue(s string) bool {
 	case MTU:
 		a.MTU, err = strconv.Atoi(s)
 		return err == nil && a.MTU >= minMTU && a.MTU <= netpath.DefaultMTU
-	case Delay:
+	case Delay, Reorder:
 		a.Delay, err = time.ParseDuration(s)
 		return err == nil && a.Delay >= 0 && a.Delay <= maxDelay
 	default:

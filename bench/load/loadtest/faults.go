@@ -143,6 +143,11 @@ func (r *run) changePath(a Action, from, to string) error {
 			p.Loss = a.Loss
 		case Delay:
 			p.Delay = a.Delay
+		case Reorder:
+			p.Reorder, p.ReorderDelay = 0, a.Delay
+			if a.Delay > 0 {
+				p.Reorder = .5
+			}
 		case MTU:
 			p.MTU = a.MTU
 		case Rate:

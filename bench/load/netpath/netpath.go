@@ -4,6 +4,8 @@
 package netpath
 
 import (
+	"cmp"
+	"math"
 	"math/rand/v2"
 	"time"
 )
@@ -19,8 +21,13 @@ type Path struct {
 	// Burst is the mean number of consecutive packets lost, in a Gilbert-Elliott model that drops every packet in its
 	// bad state. If it is 1 or less, losses are independent.
 	Burst float64
-	// Reorder is the fraction of packets that get up to 5 ms of extra delay, so that later packets overtake them.
-	Reorder float64
+	// BitErrors is the fraction of packets of DefaultMTU bytes that are lost to bit errors. Smaller ones are hit less.
+	BitErrors float64
+	// Reorder is the fraction of the packets over ReorderAbove bytes that get an extra delay, so that later packets
+	// overtake them. The delay is ReorderDelay, or else random and up to 5 ms.
+	Reorder      float64
+	ReorderAbove int
+	ReorderDelay time.Duration
 	// Duplicate is the fraction of packets that arrive twice.
 	Duplicate float64
 	// Rate is the bandwidth in bits per second, including IP headers. 0 means unlimited.
@@ -31,6 +38,11 @@ type Path struct {
 	// MTU is the size of the largest IP packet; 0 means 1500. Larger packets are dropped
 	// without an ICMP message, as on paths that filter ICMP.
 	MTU int
+}
+
+// Damaged returns the fraction of the packets of a size, in bytes, that are lost to bit errors.
+func (p *Path) Damaged(size int) float64 {
+	return 1 - math.Pow(1-p.BitErrors, float64(size)/DefaultMTU)
 }
 
 // DefaultMTU is the default for Path.MTU, in bytes.
@@ -117,7 +129,7 @@ func (f *Flow) Carry(p *Pipe, now int64, size int) (int64, Fate) {
 	switch {
 	case size > p.MTU:
 		return 0, TooBig
-	case f.Lost(p):
+	case f.Lost(p), p.BitErrors > 0 && f.rng.Float64() < p.Damaged(size):
 		return 0, Lost
 	}
 	leaves := now
@@ -130,8 +142,8 @@ func (f *Flow) Carry(p *Pipe, now int64, size int) (int64, Fate) {
 		leaves = p.busyUntil
 	}
 	at := leaves + f.Flight(p)
-	if p.Reorder > 0 && f.rng.Float64() < p.Reorder {
-		return at + f.rng.Int64N(int64(maxReorderDelay)), Arrives
+	if p.Reorder > 0 && size > p.ReorderAbove && f.rng.Float64() < p.Reorder {
+		return at + cmp.Or(int64(p.ReorderDelay), f.rng.Int64N(int64(maxReorderDelay))), Arrives
 	}
 	f.last = max(f.last, at)
 	return f.last, Arrives

@@ -75,7 +75,8 @@ chat: 0s
 #   nodes:    drain node lyon, add node lyon, kill leader, restart node lyon, start node lyon (after a kill),
 #             freeze node lyon (for 10 s), upgrade node lyon (from --older), downgrade node lyon (to --older)
 #   CPU:      starve node lyon 1/10 (of a core, for 20 s; the goal recovery.max limits the time back to full quality)
-#   network:  cut paris-lyon, heal paris-lyon, delay paris-lyon 100ms, rate paris-lyon 5Mbit
+#   network:  cut paris-lyon, heal paris-lyon, delay paris-lyon 100ms, rate paris-lyon 5Mbit,
+#             reorder paris-lyon 40ms, mtu paris-lyon 1280, block paris-lyon udp
 #   disks:    fill disk lyon, free disk lyon, damage disk lyon (after a kill)
 #   rooms:    open room lyon
 # Without a region, kill and drain choose the node with the most participants. paris>lyon affects only one direction.

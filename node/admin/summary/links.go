@@ -12,7 +12,10 @@ import (
 // retransmitted.
 const highLoss = 0.05
 
-// LinkProblem returns LinkDown, LinkCongested, LinkDetour or LinkLossy, or "" for a healthy link.
+// highReorderingMs is the reordering from which it is reported as a problem: the duration of an audio frame.
+const highReorderingMs = 20
+
+// LinkProblem returns LinkDown, LinkCongested, LinkDetour, LinkLossy or LinkReordering, or "" for a healthy link.
 func LinkProblem(l *adminpb.LinkStatus) string {
 	switch {
 	case !l.Up:
@@ -23,11 +26,13 @@ func LinkProblem(l *adminpb.LinkStatus) string {
 		return LinkDetour
 	case l.Loss > highLoss:
 		return LinkLossy
+	case l.ReorderingMs >= highReorderingMs:
+		return LinkReordering
 	}
 	return ""
 }
 
-var severity = map[string]int{LinkDown: 4, LinkCongested: 3, LinkDetour: 2, LinkLossy: 1}
+var severity = map[string]int{LinkDown: 4, LinkCongested: 3, LinkDetour: 2, LinkLossy: 1, LinkReordering: 0}
 
 // UnhealthyLinks returns the worse report for each pair of nodes whose link has a problem, worst first. It omits the
 // links of a node that is missing or does not respond, because that node is the problem.

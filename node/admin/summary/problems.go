@@ -30,6 +30,7 @@ const (
 	LinkDown            = "link_down"
 	LinkCongested       = "link_congested"
 	LinkLossy           = "link_lossy"
+	LinkReordering      = "link_reordering"
 	PoorCalls           = "poor_calls"
 )
 
@@ -53,6 +54,7 @@ var headlines = map[string]string{
 	LinkDown:            "links are down",
 	LinkCongested:       "links are congested",
 	LinkLossy:           "links are lossy",
+	LinkReordering:      "links reorder packets",
 	PoorCalls:           "nodes had poor call quality in the last minute",
 }
 

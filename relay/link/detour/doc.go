@@ -2,8 +2,8 @@
 // survives a change of route, and a transit node cannot read what it forwards.
 //
 // Each node chooses the route on which it sends. When a session reports trouble, or there is no session, the Router
-// pings the peer on every possible route, and a selector (selector.go) decides from the replies. A healthy link is
-// never pinged.
+// pings the peer on the most promising routes (transits.go), and a selector (selector.go) decides from the replies. It
+// also considers the loss of large packets (large.go) and congestion (congestion.go). A healthy link is never pinged.
 //
 // A ping's reply retraces its path, so a route that is broken in either direction is avoided by both nodes.
 package detour
@@ -24,9 +24,10 @@ type Cause string
 
 // The values appear in the status.
 const (
-	Silent   Cause = "silent"   // it stopped carrying packets
-	Lossy    Cause = "lossy"    // it lost many more than another route
-	Unstable Cause = "unstable" // it failed again soon after a recovery
+	Silent    Cause = "silent"    // it stopped carrying packets
+	Lossy     Cause = "lossy"     // it lost many more than another route
+	Unstable  Cause = "unstable"  // it failed again soon after a recovery
+	Congested Cause = "congested" // it carried less than the link's demand
 )
 
 // State describes the route to a peer.

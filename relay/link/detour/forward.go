@@ -3,9 +3,11 @@ package detour
 import (
 	"encoding/binary"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 
 	"maille/relay"
+	"maille/relay/leaky"
 	"maille/relay/link/quicio"
 )
 
@@ -74,16 +76,15 @@ func (r *Router) Receive(b []byte, from netip.AddrPort) (packet []byte, origin n
 	switch {
 	case named == nil || named == sender && b[0] == typeTo || !t.hosts[from.Addr()]:
 	case b[0] == typeTo && sender != nil && sender.linked && named.linked:
-		r.cfg.Socket.Send(sender.from, payload, named.addr)
-		r.forwarded.Add(uint64(len(payload)))
+		r.forward(sender, payload, named)
 	case b[0] != typeFrom:
-	case payload[0] == typePing && len(payload) == pingSize:
+	case payload[0] == typePing:
 		back := r.fromSelf
 		if sender != nil && sender != named {
 			back = named.to
 		}
 		payload[0] = typePong
-		r.cfg.Socket.Send(back, payload, from)
+		r.cfg.Socket.Send(back, payload[:pingSize], from)
 	case payload[0] == typePong && len(payload) == pingSize:
 		r.answered(named.name, binary.BigEndian.Uint64(payload[1:]))
 	default:
@@ -91,6 +92,43 @@ func (r *Router) Receive(b []byte, from netip.AddrPort) (packet []byte, origin n
 		return payload, named.addr
 	}
 	return nil, origin
+}
+
+const (
+	// Packets of up to smallPacketSize bytes are forwarded beyond the budget, because they carry audio and feedback.
+	smallPacketSize = 400
+	// budgetBurst is how many seconds of the budget may be used in one burst.
+	budgetBurst = .05
+)
+
+// budget limits what a node forwards to the bandwidth that its own meetings leave. The links that pass through it
+// adapt as they do to any policer.
+type budget struct {
+	rate atomic.Int64 // bytes per second; 0 is unlimited
+
+	mu     sync.Mutex // guards bucket; packets to forward only arrive on the link port, so it is not contended
+	bucket leaky.Bucket
+}
+
+func (b *budget) take(size int) bool {
+	rate := float64(b.rate.Load())
+	if rate == 0 || size <= smallPacketSize {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.bucket.Take(float64(size), relay.Now(), rate, max(rate*budgetBurst, float64(size)))
+}
+
+func (r *Router) forward(from *entry, payload []byte, to *entry) {
+	affordable := r.budget.take(len(payload))
+	if !affordable {
+		return
+	}
+	sent := r.cfg.Socket.Forward(from.from, payload, to.addr)
+	if sent {
+		r.forwarded.Add(uint64(len(payload)))
+	}
 }
 
 func (r *Router) answered(name string, nonce uint64) {

@@ -5,7 +5,18 @@ import "maille/relay"
 // historySize is how many pings are remembered for each route: lossWindow at fastInterval, and those in flight.
 const historySize = 88
 
-// history holds the latest pings on one route, oldest first.
+// size is that of a ping, in bytes.
+type size int
+
+const small, large size = pingSize, largePingSize
+
+// probe is a kind of ping.
+type probe struct {
+	Route
+	size size
+}
+
+// history holds the latest pings of one kind, oldest first.
 type history struct {
 	pings []sample
 	rtt   int64 // of the latest reply, in nanoseconds
@@ -51,6 +62,9 @@ func (h *history) count(from, to int64) (answered, missed int) {
 	}
 	return answered, missed
 }
+
+// share returns the fraction of pings that were missed.
+func share(missed, answered int) float64 { return float64(missed) / float64(max(missed+answered, 1)) }
 
 // lastAnswered returns when the newest answered ping was sent, or never.
 func (h *history) lastAnswered() int64 { return h.answeredBy(relay.Never) }

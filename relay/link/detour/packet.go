@@ -3,6 +3,8 @@ package detour
 import (
 	"encoding/binary"
 	"hash/fnv"
+
+	"maille/relay/link/quicio"
 )
 
 // A packet starts with a type and a node ID. The types leave the two highest bits clear, which no QUIC packet does
@@ -22,6 +24,8 @@ const (
 	typePong = 4
 
 	pingSize = 9
+	// largePingSize gives a packet of the size that QUIC needs. The reply is not padded, so it tests one direction.
+	largePingSize = quicio.MinPacketSize - headerSize
 )
 
 // nodeID is a hash of a node's name. If two names had the same ID, one of them could not use detours.
@@ -37,4 +41,9 @@ func header(kind byte, id nodeID) []byte {
 	return binary.BigEndian.AppendUint32([]byte{kind}, uint32(id))
 }
 
-func ping(nonce uint64) []byte { return binary.BigEndian.AppendUint64([]byte{typePing}, nonce) }
+func ping(nonce uint64, size size) []byte {
+	b := make([]byte, size)
+	b[0] = typePing
+	binary.BigEndian.PutUint64(b[1:], nonce)
+	return b
+}

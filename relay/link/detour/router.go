@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,14 +14,8 @@ import (
 	"maille/relay/link/quicio"
 )
 
-const (
-	// At most maxTransits nodes are tried at a time, nearest first. While none of them works, the next ones are tried
-	// every transitTurn.
-	maxTransits = 3
-	transitTurn = int64(2 * time.Second)
-	// unlinkedInterval is how often the route to a peer is checked while it answers pings but has no session.
-	unlinkedInterval = int64(time.Second)
-)
+// unlinkedInterval is how often the route to a peer is checked while it answers pings but has no session.
+const unlinkedInterval = int64(time.Second)
 
 // Config configures a Router.
 type Config struct {
@@ -41,20 +34,24 @@ type Router struct {
 	fromSelf  []byte
 	table     atomic.Pointer[table]
 	forwarded atomic.Uint64
+	budget    budget
 	wakeup    chan struct{} // capacity 1
 
-	mu    sync.Mutex // guards the fields below
-	peers map[string]*peer
-	spare *spare // nil while it is closed
+	mu     sync.Mutex // guards the fields below
+	region string
+	peers  map[string]*peer
+	spare  *spare // nil while it is closed
 }
 
 type peer struct {
 	selector
-	region     string
+	Node
+	rate       float64  // the demand on the link, in bytes per second
+	options    []option // as of the last pings
 	advertised netip.AddrPort
 	session    netip.AddrPort // invalid without a session; differs from advertised behind NAT
 	// carried limits the current session, and wanted also includes the limits that Admit has refused.
-	carried, wanted regionLimit
+	carried, wanted regionLimits
 	// detoured is set by the packet path when the peer has sent over a detour.
 	detoured atomic.Bool
 }
@@ -108,32 +105,69 @@ func (r *Router) SetAddr(name string, addr netip.AddrPort) {
 	r.change(name, func(p *peer) bool { return replace(&p.advertised, addr) })
 }
 
-// SetRegion sets a peer's region.
-func (r *Router) SetRegion(name, region string) {
-	r.change(name, func(p *peer) bool { return replace(&p.region, region) })
+// Describe gives the region and the load of a peer, or of this node.
+func (r *Router) Describe(name string, node Node) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if name == r.cfg.Self {
+		r.region = node.Region
+		r.budget.rate.Store(int64(node.Spare))
+		return
+	}
+	p := r.peer(name)
+	moved := p.Region != node.Region
+	p.Node = node
+	if moved {
+		r.publish()
+	}
 }
 
-// Linked records that a peer's session is working, with its remote address and its round-trip time.
-func (r *Router) Linked(name string, addr netip.AddrPort, rtt time.Duration) {
+// Linked records that a peer's session is working, with its remote address and its round-trip time. It reports whether
+// the peer has sent over a detour since the last call.
+func (r *Router) Linked(name string, addr netip.AddrPort, rtt time.Duration) (detoured bool) {
 	r.change(name, func(p *peer) bool {
 		p.rtt, p.silentSince = int64(rtt), never
 		// Replies that take a detour hide half of the direct route's loss from the session.
-		detoured := p.detoured.Swap(false)
+		detoured = p.detoured.Swap(false)
 		if detoured && p.Direct() {
 			p.compareLoss(relay.Now())
 			r.wake()
 		}
 		return replace(&p.session, addr)
 	})
+	return detoured
+}
+
+// Traffic is what a session has observed of its own packets. Rates are in bytes per second.
+type Traffic struct {
+	Demand float64
+	// Limit is the rate that the route carries, if that has been too little for some time, and otherwise 0.
+	Limit float64
+	// LosesLarge is set if messages or many large datagrams are lost. LargeLoss is the fraction of the latter.
+	LosesLarge bool
+	LargeLoss  float64
+}
+
+// Observe must be called several times a second while a peer has a session.
+func (r *Router) Observe(name string, t Traffic) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p, now := r.peer(name), relay.Now()
+	p.rate = t.Demand
+	if t.LosesLarge {
+		p.checkLarge(t.LargeLoss, now)
+		r.wake()
+	}
+	if t.Limit > 0 {
+		p.noteCongestion(p.current(p.options).site, t.Limit, now)
+		r.wake()
+	}
 }
 
 // Unlinked records that a session has ended, and sends no more packets.
 func (r *Router) Unlinked(name string) {
 	r.change(name, func(p *peer) bool {
-		if p.Direct() {
-			p.wanted = regionLimit{}
-		}
-		p.session, p.carried = netip.AddrPort{}, regionLimit{}
+		p.session, p.carried = netip.AddrPort{}, nil
 		return true
 	})
 }
@@ -141,7 +175,7 @@ func (r *Router) Unlinked(name string) {
 // Forget stops looking for a route to a peer.
 func (r *Router) Forget(name string) {
 	r.change(name, func(p *peer) bool {
-		p.advertised, p.region = netip.AddrPort{}, "" // step removes the peer when its session has ended
+		p.advertised, p.Region = netip.AddrPort{}, "" // step removes the peer when its session has ended
 		return true
 	})
 }
@@ -220,9 +254,12 @@ func (r *Router) step(now int64) (actions []func(), next int64) {
 		case p.session.IsValid():
 		case p.advertised.IsValid() && now-p.lastPing >= unlinkedInterval:
 			p.suspect(now) // the dial may need another route
+			if p.answeredSince(now - 2*unlinkedInterval) {
+				p.checkLarge(0, now) // a handshake needs large packets
+			}
 		case p.advertised.IsValid():
 			next = min(next, p.lastPing+unlinkedInterval)
-		case p.region == "":
+		case p.Region == "":
 			delete(r.peers, name)
 			continue
 		default:
@@ -231,18 +268,20 @@ func (r *Router) step(now int64) (actions []func(), next int64) {
 		if p.idle(now) {
 			continue
 		}
-		before, options := p.Route, r.options(name, now)
-		p.decide(now, r.cfg.Socket.ReadUpTo(now), options)
+		if now >= p.nextPing(now) {
+			p.options = r.options(name, now)
+		}
+		before := p.Route
+		p.decide(now, r.cfg.Socket.ReadUpTo(now), p.options)
 		if p.Route != before {
 			r.publish()
 			state, restart := p.State, r.mustRestart(p)
 			actions = append(actions, func() { r.cfg.Changed(name, state, restart) })
 		}
-		routes, due := p.due(now, options)
-		for _, route := range routes {
-			actions = append(actions, r.ping(name, route, now))
+		for _, kind := range p.due(now, p.options) {
+			actions = append(actions, r.ping(name, kind, now))
 		}
-		next = min(next, due)
+		next = min(next, p.nextPing(now))
 	}
 	if r.spare != nil {
 		next = min(next, now+spareLife)
@@ -251,49 +290,15 @@ func (r *Router) step(now int64) (actions []func(), next int64) {
 }
 
 // ping records a ping, and returns the function that sends it. The caller holds mu.
-func (r *Router) ping(name string, route Route, now int64) (send func()) {
-	if route.OtherPort {
+func (r *Router) ping(name string, kind probe, now int64) (send func()) {
+	if kind.OtherPort {
 		r.openSpare(now)
 	}
-	nonce, hop := rand.Uint64(), r.hop(name, route)
-	r.peers[name].history(route).add(nonce, now)
+	nonce, hop := rand.Uint64(), r.hop(name, kind.Route)
+	r.peers[name].history(kind.Route, kind.size).add(nonce, now)
 	return func() {
 		if hop != nil {
-			hop.Socket.Send(hop.Header, ping(nonce), hop.To)
+			hop.Socket.Send(hop.Header, ping(nonce, kind.size), hop.To)
 		}
 	}
-}
-
-// mustRestart reports whether a session has carried data that must not take the peer's route. The caller holds mu.
-func (r *Router) mustRestart(p *peer) bool {
-	return p.Via != "" && !p.carried.allows(r.regionOf(p.Via))
-}
-
-// options returns the routes to try, in order of preference. The caller holds mu.
-func (r *Router) options(name string, now int64) []option {
-	p, out := r.peers[name], []option{{}}
-	if r.cfg.ListenAnyPort != nil {
-		out = append(out, option{Route: Route{OtherPort: true}})
-	}
-	var transits []option
-	for via, t := range r.peers {
-		if via == p.Via || via != name && t.session.IsValid() && t.Direct() {
-			transits = append(transits, option{Route{Via: via}, p.cost(t.region)})
-		} else {
-			delete(p.histories, Route{Via: via})
-		}
-	}
-	slices.SortFunc(transits, func(a, b option) int {
-		return cmp.Or(a.cost-b.cost, cmp.Compare(r.peers[a.Via].rtt, r.peers[b.Via].rtt), cmp.Compare(a.Via, b.Via))
-	})
-	first := 0
-	if p.silentSince != never && len(transits) > maxTransits {
-		first = int((now-p.silentSince)/transitTurn) * maxTransits % len(transits)
-	}
-	for i, o := range transits {
-		if o.Via == p.Via || (i-first+len(transits))%len(transits) < maxTransits {
-			out = append(out, o)
-		}
-	}
-	return out
 }

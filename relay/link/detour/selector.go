@@ -24,14 +24,16 @@ const (
 
 	// After a pause of the peer, the replies on all routes arrive together. Those of the current route get replyMargin.
 	replyMargin = int64(30 * time.Millisecond)
+	// A large ping can arrive reorderMargin after the small one that was sent with it.
+	reorderMargin = int64(120 * time.Millisecond)
 
 	// Loss is compared over lossWindow, which holds 80 pings. A route that loses heavyMisses of them (22%, or about 12%
-	// in each direction) yields to one that loses at most cleanLoss. Below that, repair costs less than a detour. It is
-	// a count, not a share of the pings so far: 3% loss in each direction reaches 22% in one of 2,000 samples of 40
-	// pings, but in under one of a million samples of 80.
+	// in each direction) yields to one that loses cleanerFactor times less. Below that, repair costs less than a
+	// detour. It is a count, not a share of the pings so far: 3% loss in each direction reaches 22% in one of 2,000
+	// samples of 40 pings, but in under one of a million samples of 80.
 	lossWindow     = int64(4 * time.Second)
 	heavyMisses    = 18
-	cleanLoss      = .04
+	cleanerFactor  = 5
 	minLossSamples = 40
 
 	// Traffic returns to a better route when that has been stable for a hold time, which doubles from minHold up to
@@ -44,22 +46,17 @@ const (
 	stableMisses = 2
 )
 
-// option is a route that may be used.
-type option struct {
-	Route
-	// cost is higher for a route that fewer of the link's rooms may use. The direct route's is 0.
-	cost int
-}
-
 // selector chooses the route to one peer. It does no I/O and reads no clock.
 type selector struct {
 	State
-	histories map[Route]*history
+	histories map[probe]*history
 	rtt       int64 // the session's, or 0
 
-	silentSince int64 // when the current route became suspect; never once it has answered
-	lossyUntil  int64
-	lastPing    int64
+	silentSince              int64 // when the current route became suspect; never once it has answered
+	lossyUntil               int64
+	lastPing, lastComparison int64
+	check                    sizeCheck
+	congestion               congestion
 
 	hold        int64
 	returnedAt  int64
@@ -68,8 +65,9 @@ type selector struct {
 
 func newSelector() selector {
 	return selector{
-		histories: make(map[Route]*history), stableSince: make(map[Route]int64),
-		silentSince: never, lossyUntil: never, lastPing: never, returnedAt: never,
+		histories: make(map[probe]*history), stableSince: make(map[Route]int64),
+		silentSince: never, lossyUntil: never, lastPing: never, returnedAt: never, lastComparison: never,
+		check: noCheck, congestion: congestion{until: never, since: never},
 	}
 }
 
@@ -85,18 +83,24 @@ func (s *selector) suspect(now int64) bool {
 // compareLoss pings all routes for long enough to compare their loss.
 func (s *selector) compareLoss(now int64) { s.lossyUntil = now + lossWindow }
 
-func (s *selector) history(r Route) *history {
-	if s.histories[r] == nil {
-		s.histories[r] = new(history)
+func (s *selector) history(route Route, size size) *history {
+	kind := probe{route, size}
+	if s.histories[kind] == nil {
+		s.histories[kind] = new(history)
 	}
-	return s.histories[r]
+	return s.histories[kind]
+}
+
+func (s *selector) forget(route Route) {
+	delete(s.histories, probe{route, small})
+	delete(s.histories, probe{route, large})
 }
 
 // answer records the reply to a ping, and reports whether it was expected.
 func (s *selector) answer(nonce uint64, now int64) bool {
-	for route, h := range s.histories {
+	for kind, h := range s.histories {
 		if sentAt, ok := h.answer(nonce, now); ok {
-			if route == s.Route && sentAt >= s.silentSince {
+			if kind.Route == s.Route && sentAt >= s.silentSince {
 				s.silentSince = never
 			}
 			return true
@@ -117,43 +121,79 @@ func (s *selector) answeredSince(at int64) bool {
 
 // idle reports whether there is nothing to ping or to decide.
 func (s *selector) idle(now int64) bool {
-	return s.Direct() && s.silentSince == never && now >= s.lossyUntil
+	return s.Direct() && s.silentSince == never && !s.urgent(now)
 }
 
-// due returns the routes to ping now, and when to call it again. The caller adds the pings to their histories. options
-// is in order of preference and starts with the direct route.
-func (s *selector) due(now int64, options []option) (routes []Route, next int64) {
-	if s.idle(now) {
-		return nil, relay.Never
+func (s *selector) urgent(now int64) bool {
+	return now-s.silentSince < urgentTime || now < s.lossyUntil || now < s.check.until
+}
+
+// nextPing returns when pings are due.
+func (s *selector) nextPing(now int64) int64 {
+	switch {
+	case s.idle(now):
+		return relay.Never
+	case s.urgent(now):
+		return s.lastPing + fastInterval
 	}
-	interval, all := slowInterval, s.silentSince != never
-	if now-s.silentSince < urgentTime || now < s.lossyUntil {
-		interval, all = fastInterval, true
-	}
-	if now < s.lastPing+interval {
-		return nil, s.lastPing + interval
+	return s.lastPing + slowInterval
+}
+
+// due returns the pings to send now, which the caller adds to their histories. options is in order of preference and
+// starts with the direct route.
+func (s *selector) due(now int64, options []option) (pings []probe) {
+	if now < s.nextPing(now) {
+		return nil
 	}
 	s.lastPing = now
+	s.endNeedlessCheck(now)
+	// A route to return to is compared with the current one.
+	comparing := now-s.lastComparison >= slowInterval &&
+		slices.ContainsFunc(options, func(o option) bool { return s.better(o, options, now) && s.alive(o.Route, now) })
+	if comparing {
+		s.lastComparison = now
+	}
 	for _, o := range options {
-		if all || s.better(o, options) {
-			routes = append(routes, o.Route)
+		better := s.better(o, options, now)
+		compared := comparing && (better || o.Route == s.Route)
+		if better || compared || s.silentSince != never || s.urgent(now) {
+			pings = append(pings, probe{o.Route, small})
+		}
+		if (compared || s.wantsLarge(o.Route, now)) && s.alive(o.Route, now) {
+			pings = append(pings, probe{o.Route, large})
 		}
 	}
-	return routes, now + interval
+	return pings
+}
+
+// current returns the option that is in use. It has the highest cost if its transit node has left the cluster.
+func (s *selector) current(options []option) option {
+	if i := slices.IndexFunc(options, func(o option) bool { return o.Route == s.Route }); i >= 0 {
+		return options[i]
+	}
+	return option{Route: s.Route, cost: math.MaxInt8}
 }
 
 // better reports whether traffic should return to a route although the current one works.
-func (s *selector) better(o option, options []option) bool {
-	i := slices.IndexFunc(options, func(c option) bool { return c.Route == s.Route })
-	return o.Route != s.Route && (o.Direct() || i < 0 || o.cost < options[i].cost)
+func (s *selector) better(o option, options []option, now int64) bool {
+	if o.rank() < s.current(options).rank() {
+		return true
+	}
+	return o.Direct() && !s.Direct() && !s.isFull(o.site, now)
 }
 
 // decide changes the route if the replies so far justify it. Those that arrived after readUpTo may be unread.
 func (s *selector) decide(now, readUpTo int64, options []option) {
 	if to, ok := s.replacement(now, readUpTo, options); ok {
 		s.move(to, Silent, now)
-	} else if to, ok := s.cleaner(now, options); ok {
+	} else if to, ok := s.unfiltered(now, options); ok {
 		s.move(to, Lossy, now)
+	} else if to, ok := s.cleaner(now, options, small); ok {
+		s.move(to, Lossy, now)
+	} else if to, ok := s.cleaner(now, options, large); ok {
+		s.move(to, Lossy, now)
+	} else if to, ok := s.wider(now, options); ok {
+		s.move(to, Congested, now)
 	} else if to, ok := s.recovered(now, options); ok {
 		s.move(to, s.Cause, now)
 	}
@@ -164,12 +204,13 @@ func (s *selector) move(to Route, cause Cause, now int64) {
 	case to.Direct():
 		s.Cause, s.returnedAt = "", now
 	case !s.Direct(): // the direct route's fault is still the one to report
-	case now-s.returnedAt < holdMemory:
+	case now-s.returnedAt < holdMemory && cause != Congested:
 		s.Cause, s.hold = Unstable, min(2*s.hold, maxHold)
 	default:
 		s.Cause, s.hold = cause, minHold
 	}
-	s.Route, s.silentSince, s.lossyUntil, s.rtt = to, never, never, s.history(to).rtt
+	s.Route, s.silentSince, s.lossyUntil, s.rtt = to, never, never, s.history(to, small).rtt
+	s.check, s.congestion.since = noCheck, never
 	clear(s.stableSince)
 }
 
@@ -179,36 +220,37 @@ func (s *selector) replacement(now, readUpTo int64, options []option) (Route, bo
 	if s.silentSince == never {
 		return Route{}, false
 	}
-	current := s.history(s.Route)
+	current := s.history(s.Route, small)
 	from, to := max(current.lastAnswered(), s.silentSince-1), current.settled(readUpTo, s.rtt)
 	_, earlierMisses := current.latest(evidencePings).count(from-holdMemory, from)
 	needed := min(minEvidence+earlierMisses/4, maxEvidence)
 	for _, o := range options {
 		// A costly route needs more, so that a cheaper one has time to answer even if it is longer.
-		h := s.history(o.Route)
-		if answered, _ := h.count(from, min(to, h.answeredBy(now-replyMargin))); answered >= needed+2*o.cost {
+		h := s.history(o.Route, small)
+		if answered, _ := h.count(from, min(to, h.answeredBy(now-replyMargin))); answered >= needed+o.rank() {
 			return o.Route, true
 		}
 	}
 	return Route{}, false
 }
 
-// cleaner returns a route that is almost free of loss, if the current one loses heavily.
-func (s *selector) cleaner(now int64, options []option) (Route, bool) {
-	current := s.history(s.Route)
+// cleaner returns a route that loses far fewer pings of a size, if the current one loses heavily.
+func (s *selector) cleaner(now int64, options []option, size size) (Route, bool) {
+	current := s.history(s.Route, size)
 	// A ping only counts as lost once a later one has been answered. Until then, the peer may just be paused.
 	known := current.answeredBy(now - replyMargin)
 	for _, o := range options {
 		// Both routes are judged over the same period, so that an outage of both favours neither.
-		h := s.history(o.Route)
+		h := s.history(o.Route, size)
 		to := min(current.settled(now, s.rtt), h.settled(now, s.rtt))
-		if _, missed := current.count(to-lossWindow, min(to, known)); missed < heavyMisses {
+		answered, missed := current.count(to-lossWindow, min(to, known))
+		// Every room is still heard on a lossy route, so none is given up for a clean one.
+		if missed < heavyMisses || o.cost > 0 || s.dropsMore(o.Route, now) {
 			continue
 		}
-		answered, missed := h.count(to-lossWindow, to)
-		sent := answered + missed
-		// Every room is still heard on a lossy route, so none is given up for a clean one.
-		if sent >= minLossSamples && float64(missed) <= cleanLoss*float64(sent) && o.cost == 0 {
+		acceptable := share(missed, answered) / cleanerFactor
+		answered, missed = h.count(to-lossWindow, to)
+		if answered+missed >= minLossSamples && share(missed, answered) <= acceptable {
 			return o.Route, true
 		}
 	}
@@ -218,21 +260,27 @@ func (s *selector) cleaner(now int64, options []option) (Route, bool) {
 // recovered returns a better route that has been stable for the hold time.
 func (s *selector) recovered(now int64, options []option) (Route, bool) {
 	for _, o := range options {
-		if !s.better(o, options) {
-			continue
-		}
-		h := s.history(o.Route)
-		to := h.settled(now, s.rtt)
-		_, missed := h.count(to-stableWindow, to)
-		since, stable := s.stableSince[o.Route]
+		since, wasStable := s.stableSince[o.Route]
 		switch {
-		case to-h.lastAnswered() >= 2*slowInterval || missed > stableMisses:
+		case !s.better(o, options, now) || !s.stable(o.Route, now):
 			delete(s.stableSince, o.Route)
-		case !stable:
+		case !wasStable:
 			s.stableSince[o.Route] = now
-		case now-since >= s.hold || !o.Direct():
+		case now-since >= s.hold || !o.Direct() && o.cost < s.current(options).cost: // rooms are waiting for the latter
 			return o.Route, true
 		}
 	}
 	return Route{}, false
+}
+
+// stable reports whether a route answers small pings, and large ones about as well as the current route.
+func (s *selector) stable(route Route, now int64) bool {
+	h := s.history(route, small)
+	to := h.settled(now, s.rtt)
+	misses := func(route Route, size size) int {
+		_, missed := s.history(route, size).count(to-stableWindow, to)
+		return missed
+	}
+	return to-h.lastAnswered() < 2*slowInterval && misses(route, small) <= stableMisses &&
+		misses(route, large) <= misses(s.Route, large)+stableMisses
 }

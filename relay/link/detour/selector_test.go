@@ -26,7 +26,7 @@ func compare(replyAt func(route Route, sentAt int64) int64) State {
 	for sentAt := fastInterval; sentAt <= lossWindow; sentAt += fastInterval {
 		for _, o := range options {
 			nonce, at := uint64(len(events)), replyAt(o.Route, sentAt)
-			events = append(events, event{sentAt, func() { s.history(o.Route).add(nonce, sentAt) }})
+			events = append(events, event{sentAt, func() { s.history(o.Route, small).add(nonce, sentAt) }})
 			if at != never {
 				events = append(events, event{at, func() { s.answer(nonce, at) }})
 			}

@@ -41,7 +41,7 @@ func (r *Router) retireSpare(now int64) (old *spare) {
 	}
 	for _, p := range r.peers {
 		works := p.OtherPort && (p.silentSince == never || now-p.silentSince < spareLife)
-		if works || p.history(Route{OtherPort: true}).lastAnswered() > now-spareLife {
+		if works || p.history(Route{OtherPort: true}, small).lastAnswered() > now-spareLife {
 			return nil
 		}
 	}

@@ -40,6 +40,7 @@ type Arrivals struct {
 	lateCount   uint16 // datagrams that arrived too late for any report
 	reports     [maxPastReports]pastReport
 	reportCount int
+	reordering  reordering
 }
 
 // pastReport records the end of a sent report's sequence number range and when the report was sent.
@@ -53,6 +54,8 @@ type arrival struct {
 	got bool
 	at  uint32
 }
+
+func ticks(at int64) uint32 { return uint32(at / wire.Tick) }
 
 // Note records that datagram seq arrived at time at. It returns true if the reporting goroutine must be woken because a
 // report is now due before nextCheck.
@@ -77,7 +80,7 @@ func (a *Arrivals) Note(seq uint16, at, now int64) (wake bool) {
 	if int16(seq-a.firstSeq) < 0 {
 		a.lateCount++
 	} else {
-		a.ring[int(seq)%len(a.ring)] = arrival{seq: seq, got: true, at: uint32(at / wire.Tick)}
+		a.ring[int(seq)%len(a.ring)] = arrival{seq: seq, got: true, at: ticks(at)}
 	}
 	a.unreported++
 	switch a.unreported {
@@ -144,8 +147,8 @@ func (a *Arrivals) NextReport(now int64, dst []wire.Arrival) (base, late uint16,
 			break
 		}
 	}
-	old := 0
-	for old < a.reportCount && (now-a.reports[old].at >= reportRepeatTime || a.reportCount == maxPastReports && old == 0) {
+	old, repeatTime := 0, reportRepeatTime+a.repairWait(now)
+	for old < a.reportCount && (now-a.reports[old].at >= repeatTime || a.reportCount == maxPastReports && old == 0) {
 		a.firstSeq = a.reports[old].end
 		old++
 	}

@@ -84,7 +84,8 @@ type tally struct{ arrived, lost uint64 }
 type outcome struct{ arrived, lost float64 }
 
 func (a tally) until(b tally) outcome {
-	return outcome{float64(b.arrived - a.arrived), float64(b.lost - a.lost)}
+	// The loss count decreases when a datagram turns out to have been late.
+	return outcome{float64(b.arrived - a.arrived), float64(max(b.lost, a.lost) - a.lost)}
 }
 
 func (o outcome) sent() float64 { return o.arrived + o.lost }

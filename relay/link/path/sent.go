@@ -22,6 +22,9 @@ const FullPacket = wire.MaxDatagram + Overhead
 // lossGain makes lossRate an average over about 500 datagrams.
 const lossGain = 1.0 / 500
 
+// lossMemory is how long an idle link keeps reporting its loss.
+const lossMemory = int64(time.Minute)
+
 // A datagram counts as lost only after one that was sent reorderTime later has arrived. A busy link's lanes overtake
 // each other, and its reports come in several parts.
 const reorderTime = int64(40 * time.Millisecond)
@@ -42,6 +45,8 @@ type Sent struct {
 	sizer         sizer
 	estimate      bwe.Estimator
 	overflow      overflowDetector
+	reordering    reordering
+	large         largeLoss
 	newestArrived int64 // send time of the newest datagram that has arrived
 	lastDelay     int64 // its one-way delay, including the offset between the clocks
 	samples       []bwe.Sample
@@ -97,6 +102,18 @@ func (g *Sent) LiftLimit() {
 	g.publish()
 }
 
+// Expire removes a rate limit whose cause has long ended, and forgets the loss of a link that has become idle.
+func (g *Sent) Expire(now int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.log.ring != nil && now-g.log.at(g.log.next-1).at > lossMemory {
+		g.lossRate = 0
+		g.lossBits.Store(0)
+	}
+	g.estimate.Expire(now)
+	g.publish()
+}
+
 // Buffer returns the queueing delay at which the path last overflowed, or 0.
 func (g *Sent) Buffer() time.Duration { return time.Duration(g.bufferTime.Load()) }
 
@@ -143,15 +160,18 @@ func (g *Sent) Report(base, late uint16, arrivals []wire.Arrival, now int64) {
 	g.samples = g.samples[:0]
 	for i, a := range arrivals[:min(uint64(len(arrivals)), g.log.next-first)] {
 		if a.Got {
-			g.noteArrived(g.log.at(first+uint64(i)), a.At, now)
+			g.noteArrived(first+uint64(i), a.At, now)
 		}
 	}
+	extent, _ := g.reordering.extent(now)
+	g.estimate.SetReordering(extent)
 	g.settle(first, now)
 	if n := late - g.late; n > 0 && n < maxLate {
 		// These datagrams arrived after the last report that could have included them, and were wrongly counted as
-		// lost.
-		g.late = late
-		g.Lost.Add(-min(uint64(n), g.Lost.Load()))
+		// lost. Those that have not been counted yet are corrected with a later report.
+		n = uint16(min(uint64(n), g.Lost.Load()))
+		g.late += n
+		g.Lost.Add(-uint64(n))
 		g.Arrived.Add(uint64(n))
 		g.lossRate = max(0, g.lossRate-float64(n)*lossGain)
 	}
@@ -180,7 +200,8 @@ func (g *Sent) extend(base uint16, arrivals []wire.Arrival, now int64) (first ui
 	return first, ok
 }
 
-func (g *Sent) noteArrived(d *sentDatagram, tick uint32, now int64) {
+func (g *Sent) noteArrived(number uint64, tick uint32, now int64) {
+	d := g.log.at(number)
 	if d.state == lost {
 		g.correctLost(d)
 	}
@@ -189,6 +210,8 @@ func (g *Sent) noteArrived(d *sentDatagram, tick uint32, now int64) {
 	}
 	at := g.clock.at(tick, now)
 	d.state, d.delay = arrived, at-d.at
+	g.compareOrder(number-1, now)
+	g.compareOrder(number, now)
 	g.newestArrived, g.lastDelay = max(g.newestArrived, d.at), d.delay
 	g.sizer.noteArrived(int(d.size)-Overhead, d.at)
 	g.Arrived.Add(1)
@@ -245,6 +268,10 @@ func (g *Sent) NewPath() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.estimate, g.overflow, g.lossRate = bwe.Estimator{}, overflowDetector{}, 0
+	g.reordering, g.large.rate = reordering{}, 0
+	if g.sizer.index > 0 {
+		g.sizer = startingSizer
+	}
 	g.publish()
 	g.lossBits.Store(0)
 }

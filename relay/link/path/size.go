@@ -43,11 +43,13 @@ type sizer struct {
 	probesSent    int // datagrams sent in the current probe of the larger size
 }
 
+var startingSizer = sizer{index: 1, wait: firstSizeProbeInterval / 2}
+
 // StartSmall makes the link use full-size datagrams only after a probe of that size has arrived.
 func (g *Sent) StartSmall() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sizer = sizer{index: 1, wait: firstSizeProbeInterval / 2}
+	g.sizer = startingSizer
 }
 
 // max returns the size of the probe that is due, or else that of the largest datagram.

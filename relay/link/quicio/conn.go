@@ -45,6 +45,7 @@ type Conn struct {
 	// congestion control and limits apply.
 	wantedSize, size atomic.Int32
 	queueLimit       atomic.Int32
+	duplicates       atomic.Uint64
 
 	mu       sync.Mutex // guards received
 	received []Datagram
@@ -53,6 +54,9 @@ type Conn struct {
 	// The fields below are accessed only by the connection's goroutine.
 	internals *internals
 	failed    bool // the internals are not as expected
+	window    replayWindow
+	history   *history
+	noHistory bool // like failed
 
 	once noWait // accessed only by collect
 }
@@ -68,7 +72,7 @@ func (s *Socket) Trace(context.Context, bool, quic.ConnectionID) qlogwriter.Trac
 // Attach starts to receive the datagrams of a connection whose tracer is Socket.Trace.
 func Attach(conn *quic.Conn) *Conn {
 	c := conn.QlogTrace().(tracer).c
-	c.collect(conn, relay.Now()) // the connection's goroutine takes over with the next line
+	c.collect(conn, relay.Now(), true) // the connection's goroutine takes over with the next line
 	c.quic.Store(conn)
 	return c
 }
@@ -117,12 +121,15 @@ func (c *Conn) Receive(previous []Datagram) ([]Datagram, error) {
 }
 
 // collect empties quic-go's queue after each packet, so that it cannot overflow.
-func (c *Conn) collect(conn *quic.Conn, at int64) {
+func (c *Conn) collect(conn *quic.Conn, at int64, deliver bool) {
 	for {
 		c.once.checked = false
 		b, err := conn.ReceiveDatagram(&c.once)
 		if err != nil {
 			return
+		}
+		if !deliver {
+			continue
 		}
 		c.mu.Lock()
 		waiting := len(c.received)
@@ -152,7 +159,7 @@ func (c *Conn) override() {
 	}
 	if err != nil {
 		c.failed, size = true, 0
-		c.socket.fail(err)
+		c.socket.noWindow.set(err)
 	}
 	c.size.Store(size)
 }
@@ -184,13 +191,17 @@ func (t tracer) RecordEvent(event qlogwriter.Event) {
 			at = relay.Now()
 			c.socket.route(e.Header.DestConnectionID, &c.inbox) // the ID from the handshake
 		}
+		isNew := c.admit(int64(e.Header.PacketNumber), at)
 		if conn := c.QUIC(); conn != nil {
-			c.collect(conn, at)
+			c.collect(conn, at, isNew)
 		}
 		c.override()
 	case qlog.PacketDropped:
 		if e.Header.PacketType == qlog.PacketType1RTT {
 			c.inbox.take(e.Raw.Length)
+		}
+		if e.Trigger == qlog.PacketDropDuplicate {
+			c.duplicates.Add(1)
 		}
 	}
 }

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 )
 
 // This is the only file that depends on quic-go's private fields. quic-go has no hook for another congestion
 // controller, although RFC 9002 section 7 allows one. Its path MTU discovery never lowers the packet size, so it cannot
-// be used either.
+// be used either. Nor can its tolerance of reordering be set (latepackets.go).
 
 // openWindowSize, in bytes, exceeds the 20,000 packets that quic-go keeps in flight at most.
 const openWindowSize = 32 << 20
@@ -71,6 +72,53 @@ func (in *internals) override(packetSize, maxPayload int) error {
 	*in.window, *in.lastCutback, *in.packetSize = openWindowSize, math.MaxInt64, int64(packetSize)
 	in.maxPayload.Store(uint32(maxPayload))
 	return nil
+}
+
+// maxRanges is one less than the number of ranges at which quic-go raises deletedBelow by itself.
+const maxRanges = 63
+
+// history is a quic.Conn's record of the packets that it has received. It must only be used on that connection's
+// goroutine.
+type history struct {
+	ranges       *[]numberRange // to acknowledge, lowest first
+	deletedBelow *int64         // lower packet numbers are discarded
+}
+
+type numberRange struct{ start, end int64 }
+
+// findHistory is like findInternals.
+func findHistory(conn any) (*history, error) {
+	root, err := field(reflect.ValueOf(conn), reflect.Struct, "receivedPacketHandler", "appDataPackets", "packetHistory")
+	if err != nil {
+		return nil, err
+	}
+	deletedBelow, err := int64Field(root, "deletedBelow")
+	if err != nil {
+		return nil, err
+	}
+	ranges, err := field(root, reflect.Slice, "ranges")
+	if err != nil {
+		return nil, err
+	}
+	t := ranges.Type().Elem()
+	is := func(i int, name string) bool {
+		return t.Field(i).Name == name && t.Field(i).Type.Kind() == reflect.Int64
+	}
+	if t.Kind() != reflect.Struct || t.NumField() != 2 || !is(0, "Start") || !is(1, "End") {
+		return nil, fmt.Errorf("ranges has type %v", ranges.Type())
+	}
+	return &history{(*[]numberRange)(ranges.Addr().UnsafePointer()), deletedBelow}, nil
+}
+
+// acceptFrom makes quic-go accept the packets from the given number on, unless they are in its ranges.
+func (h *history) acceptFrom(number int64) {
+	if excess := len(*h.ranges) - maxRanges; excess > 0 {
+		*h.ranges = slices.Delete(*h.ranges, 0, excess)
+	}
+	if len(*h.ranges) > 0 {
+		number = min(number, (*h.ranges)[0].start) // quic-go would never delete a range below the limit
+	}
+	*h.deletedBelow = number
 }
 
 func int64Field(v reflect.Value, name string) (*int64, error) {

@@ -34,6 +34,12 @@ func (s *Socket) Send(header, payload []byte, to netip.AddrPort) {
 	s.enqueue(header, udp.Message{B: payload, To: to}, nil)
 }
 
+// Forward is Send for the traffic of other nodes. That has its own queue, and is dropped rather than delaying this
+// node's packets.
+func (s *Socket) Forward(header, payload []byte, to netip.AddrPort) (sent bool) {
+	return s.transit.offer(header, udp.Message{B: payload, To: to, From: s.localFor(to)})
+}
+
 // ReadUpTo returns the time up to which all datagrams have been read. It is before now while the node is overloaded.
 func (s *Socket) ReadUpTo(now int64) int64 { return min(cmp.Or(s.batchAt.Load(), now), now) }
 

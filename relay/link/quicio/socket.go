@@ -1,6 +1,7 @@
 package quicio
 
 import (
+	"cmp"
 	"encoding/binary"
 	"hash/maphash"
 	"net"
@@ -38,10 +39,12 @@ type Socket struct {
 	router   Router // may be nil
 	arrivals arrivalTable
 	writers  []writer
+	transit  *writer // the last of writers; see Forward
 	seed     maphash.Seed
 	wg       sync.WaitGroup
-	err      atomic.Pointer[error]
 	batchAt  atomic.Int64 // when the datagrams that are being read arrived; 0 while waiting for more
+
+	noWindow, noHistory failure
 	// inspect returns the value whose private fields are overridden. Tests substitute another version of quic-go.
 	inspect func(*quic.Conn) any
 
@@ -68,11 +71,12 @@ type remote struct {
 func NewSocket(conn net.PacketConn) *Socket {
 	s := &Socket{
 		udp: udp.New(conn, relay.Now), seed: maphash.MakeSeed(), timer: time.NewTimer(time.Hour),
-		writers: make([]writer, min(max(runtime.GOMAXPROCS(0)/2, 1), maxWriters)),
+		writers: make([]writer, min(max(runtime.GOMAXPROCS(0)/2, 1), maxWriters)+1),
 		remotes: make(map[netip.AddrPort]*remote), inboxes: make(map[uint32]*inbox),
 		inspect: func(c *quic.Conn) any { return c },
 	}
 	s.timer.Stop()
+	s.transit = &s.writers[len(s.writers)-1]
 	for i := range s.writers {
 		w := &s.writers[i]
 		w.udp, w.changed.L = s.udp, &w.mu
@@ -101,15 +105,20 @@ func (s *Socket) closeWriters() {
 	s.wg.Wait()
 }
 
-// Err returns why Conn.OpenWindow has no effect, or nil.
-func (s *Socket) Err() error {
-	if err := s.err.Load(); err != nil {
+// Err returns why quic-go's congestion control or its limit on reordering still applies, or nil.
+func (s *Socket) Err() error { return cmp.Or(s.noWindow.err(), s.noHistory.err()) }
+
+// failure is why one of the overrides has no effect.
+type failure struct{ atomic.Pointer[error] }
+
+func (f *failure) set(err error) { f.Store(&err) }
+
+func (f *failure) err() error {
+	if err := f.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
-
-func (s *Socket) fail(err error) { s.err.Store(&err) }
 
 // Unsent returns the number of packets that the kernel failed to send, as udp.Socket.Unsent does.
 func (s *Socket) Unsent() map[string]uint64 { return s.udp.Unsent() }
@@ -201,15 +210,21 @@ func (s *Socket) write(b []byte, addr net.Addr) {
 
 // enqueue sends a datagram with a header. peer is the remote whose Stamp it updates, or nil.
 func (s *Socket) enqueue(header []byte, m udp.Message, peer *remote) {
-	if next := s.remoteAt(m.To); next != nil {
-		m.From = next.local
-	}
+	m.From = s.localFor(m.To)
 	s.writerFor(m.To).add(header, m, peer)
+}
+
+// localFor returns the address from which a remote expects packets, if that is known.
+func (s *Socket) localFor(addr netip.AddrPort) netip.Addr {
+	if r := s.remoteAt(addr); r != nil {
+		return r.local
+	}
+	return netip.Addr{}
 }
 
 // writerFor returns the same writer for all packets to an address, which keeps their order.
 func (s *Socket) writerFor(to netip.AddrPort) *writer {
-	return &s.writers[maphash.Comparable(s.seed, to)%uint64(len(s.writers))]
+	return &s.writers[maphash.Comparable(s.seed, to)%uint64(len(s.writers)-1)]
 }
 
 // packetConn is the Socket as quic-go sees it.

@@ -11,6 +11,8 @@ import (
 const (
 	// maxBatchSize, in bytes, is where a writer starts to block quic-go, and thereby the link's queue.
 	maxBatchSize = 64 << 10
+	// maxOfferedSize, in bytes, is where offer drops packets. It is 16 ms at 2 Gbit/s.
+	maxOfferedSize = 4 << 20
 	// A write that takes longer than maxStampError was interrupted, so the time at which its packets left is unknown.
 	maxStampError = int64(2 * time.Millisecond)
 )
@@ -43,9 +45,24 @@ func (w *writer) add(header []byte, m udp.Message, to *remote) {
 	for len(w.next.b) >= maxBatchSize && !w.closed {
 		w.changed.Wait()
 	}
-	if w.closed {
-		return
+	if !w.closed {
+		w.append(header, m, to)
 	}
+}
+
+// offer is like add, but returns false instead of waiting.
+func (w *writer) offer(header []byte, m udp.Message) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed || len(w.next.b) >= maxOfferedSize {
+		return false
+	}
+	w.append(header, m, nil)
+	return true
+}
+
+// append is called with mu held.
+func (w *writer) append(header []byte, m udp.Message, to *remote) {
 	if len(w.next.b) == 0 {
 		w.changed.Broadcast()
 	}

@@ -19,10 +19,10 @@ const (
 	// maxRequests is the maximum number of times that a missing packet is requested and retransmitted. At 5% loss in
 	// bursts, about one attempt in ten fails, and a packet that stays lost freezes its video until the next keyframe.
 	maxRequests = 4
-	// Packets can be reordered, so a repair is requested only after a short wait. The wait adapts to the observed
-	// reordering within these limits.
+	// A repair is first requested after minReorderWait, or later if the path reorders packets.
 	minReorderWait = int64(3 * time.Millisecond)
-	maxReorderWait = int64(15 * time.Millisecond)
+	// earlyRetryDelay is how long the rest of an answer may follow its first packet.
+	earlyRetryDelay = int64(15 * time.Millisecond)
 	// The chain is reset after chainIdleTimeout without a packet. At 3,000 packets per second, sequence numbers cannot
 	// wrap within that time.
 	chainIdleTimeout = int64(10 * time.Second)
@@ -44,7 +44,6 @@ type Chain struct {
 	restart       bool  // see Restart
 	lastAt        int64 // when the last packet arrived
 	gaps          []gap
-	reorderWait   int64 // current wait before a repair is requested
 	maxRepairTime int64 // maximum useful delay of a repair; 0 means unlimited
 
 	// Lost counts packets that were never repaired, and Repaired counts packets recovered by retransmission.
@@ -101,7 +100,7 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	}
 	c.lastAt, c.restart = now, false
 	if !c.started {
-		c.started, c.newest, c.reorderWait = true, seq-1, minReorderWait
+		c.started, c.newest = true, seq-1
 		if hasPrev {
 			c.newest = prev - 1
 		}
@@ -115,7 +114,7 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 		c.Duplicates++
 		return true, false
 	case seenMissing:
-		c.fillMissing(seq, now)
+		c.fillMissing(seq)
 	}
 	c.Received++
 	*c.at(seq) = seenPacket{seq: seq, state: seenReceived}
@@ -126,7 +125,7 @@ func (c *Chain) Receive(seq, prev uint16, hasPrev bool, now int64) (duplicate, g
 	return false, gapped
 }
 
-// Recover is like Receive for a packet that was recovered from parity, which is neither reordered nor retransmitted.
+// Recover is like Receive for a packet that was recovered from parity, which does not count as a repair.
 func (c *Chain) Recover(seq, prev uint16, hasPrev bool, now int64) (duplicate, gapped bool) {
 	if c.state(seq) == seenMissing && c.gapWith(seq) >= 0 {
 		*c.at(seq) = seenPacket{}
@@ -166,7 +165,7 @@ func (c *Chain) Expect(seq uint16, now int64) (gapped bool) {
 	if len(c.gaps) >= maxGaps {
 		c.giveUp(0)
 	}
-	c.gaps = append(c.gaps, gap{from: c.unknownBefore(seq), to: seq, noticed: now, due: now + c.reorderWait})
+	c.gaps = append(c.gaps, gap{from: c.unknownBefore(seq), to: seq, noticed: now, due: now + minReorderWait})
 	return true
 }
 
@@ -191,8 +190,8 @@ func (c *Chain) unknownBefore(seq uint16) uint16 {
 	return seq
 }
 
-// fillMissing records that a missing packet has arrived, and adapts reorderWait.
-func (c *Chain) fillMissing(seq uint16, now int64) {
+// fillMissing records that a missing packet has arrived.
+func (c *Chain) fillMissing(seq uint16) {
 	i := c.gapWith(seq)
 	if i < 0 {
 		c.Repaired++ // the gap was abandoned too early
@@ -200,12 +199,8 @@ func (c *Chain) fillMissing(seq uint16, now int64) {
 		c.Lost--
 		return
 	}
-	g := &c.gaps[i]
-	if g.requests == 0 {
-		c.reorderWait = min(max(c.reorderWait, (now-g.noticed)*3/2), maxReorderWait)
-	} else {
+	if c.gaps[i].requests > 0 {
 		c.Repaired++
-		c.reorderWait = max(c.reorderWait-c.reorderWait/64, minReorderWait)
 	}
 }
 
@@ -222,7 +217,7 @@ func (c *Chain) shrink(i int, now int64) {
 		g.to--
 	}
 	if g.requests > 0 && g.requests < maxRequests {
-		g.due = min(g.due, now+maxReorderWait)
+		g.due = min(g.due, now+earlyRetryDelay)
 	}
 }
 
@@ -246,11 +241,14 @@ func (c *Chain) giveUp(i int) {
 }
 
 // RequestDue calls ask for every gap that is due and abandons gaps that are too old. It returns the time at which it
-// should be called again.
-func (c *Chain) RequestDue(now, rtt int64, ask func(from uint16, mask uint32)) (next int64) {
+// should be called again. reordering is how long a missing packet may still be on its way.
+func (c *Chain) RequestDue(now, rtt, reordering int64, ask func(from uint16, mask uint32)) (next int64) {
 	next = relay.Never
 	for i := 0; i < len(c.gaps); {
 		g := &c.gaps[i]
+		if g.requests == 0 {
+			g.due = max(g.due, g.noticed+reordering)
+		}
 		if now < g.due {
 			next = min(next, g.due)
 			i++
@@ -262,7 +260,7 @@ func (c *Chain) RequestDue(now, rtt int64, ask func(from uint16, mask uint32)) (
 		}
 		c.request(g, ask)
 		g.requests++
-		g.due = now + rtt + rtt/8 + int64(10*time.Millisecond)
+		g.due = now + rtt + rtt/8 + reordering + int64(10*time.Millisecond)
 		if g.requests == maxRequests {
 			g.due = now + rtt + repairDeadline
 		}

@@ -13,7 +13,7 @@ import (
 
 // collect runs RequestDue and returns the requested packets.
 func collect(c *Chain, now, rtt int64) (asked []uint16, next int64) {
-	next = c.RequestDue(now, rtt, func(from uint16, mask uint32) {
+	next = c.RequestDue(now, rtt, 0, func(from uint16, mask uint32) {
 		for i := range uint16(32) {
 			if mask>>i&1 != 0 {
 				asked = append(asked, from+i)
@@ -37,11 +37,11 @@ func TestChainDistinguishesLostFromSkipped(t *testing.T) {
 		t.Fatalf("asked for %v", asked)
 	}
 	c.Receive(1, 65535, true, next-1) // repaired; its predecessor is also missing
-	asked, _ = collect(&c, next+maxReorderWait, rtt)
+	asked, _ = collect(&c, next+earlyRetryDelay, rtt)
 	if !slices.Equal(asked, []uint16{65534, 65535}) {
 		t.Fatalf("then asked for %v", asked)
 	}
-	c.Receive(65535, 65533, true, next+maxReorderWait+1)
+	c.Receive(65535, 65533, true, next+earlyRetryDelay+1)
 	if asked, again := collect(&c, next+int64(time.Minute), rtt); len(asked) != 0 || again != relay.Never {
 		t.Fatalf("asked for %v although nothing is missing", asked)
 	}
@@ -58,7 +58,7 @@ func TestChainRequestsBurstTogether(t *testing.T) {
 	c.Receive(1, 0, false, 0)
 	c.Receive(9, 8, true, 1) // arrives before 8; 2 to 7 are lost
 	c.Receive(8, 7, true, 2)
-	asked, _ := collect(&c, maxReorderWait+2, rtt)
+	asked, _ := collect(&c, earlyRetryDelay+2, rtt)
 	if !slices.Equal(asked, []uint16{2, 3, 4, 5, 6, 7}) {
 		t.Fatalf("asked for %v", asked)
 	}
@@ -79,7 +79,7 @@ func TestChainDetectsLossBeforeLatePacket(t *testing.T) {
 	c.Receive(65535, 65533, true, 1)
 	c.Receive(65534, 1, true, 2) // 0 and 1 are lost
 	c.Receive(2, 65534, true, 3)
-	if asked, _ := collect(&c, maxReorderWait, int64(100*ms)); !slices.Equal(asked, []uint16{0, 1}) {
+	if asked, _ := collect(&c, earlyRetryDelay, int64(100*ms)); !slices.Equal(asked, []uint16{0, 1}) {
 		t.Errorf("asked for %v, want [0 1]", asked)
 	}
 }
