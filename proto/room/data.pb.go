@@ -37,8 +37,8 @@ type Data struct {
 	Metrics      bool                   `protobuf:"varint,7,opt,name=metrics,proto3" json:"metrics,omitempty"`    // only for participants that may subscribe to metrics
 	Subtitle     bool                   `protobuf:"varint,15,opt,name=subtitle,proto3" json:"subtitle,omitempty"` // only for participants that may subscribe to tracks
 	Aside        bool                   `protobuf:"varint,16,opt,name=aside,proto3" json:"aside,omitempty"`       // not for a webinar's audience, see disclosure.Aside; v1.2.0 ignores it
-	// The sender was in no audience, so a replay during a later webinar must not show them to it.
-	OutsideAudience bool `protobuf:"varint,17,opt,name=outside_audience,json=outsideAudience,proto3" json:"outside_audience,omitempty"`
+	// Everyone knew of the sender anyway. A replay after they have joined the audience must not show them again.
+	OnStage bool `protobuf:"varint,17,opt,name=on_stage,json=onStage,proto3" json:"on_stage,omitempty"`
 	// Identifies the log of the node that accepted the packet. It is chosen at random each time the
 	// node opens the room.
 	Origin uint64 `protobuf:"fixed64,8,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -147,9 +147,9 @@ func (x *Data) GetAside() bool {
 	return false
 }
 
-func (x *Data) GetOutsideAudience() bool {
+func (x *Data) GetOnStage() bool {
 	if x != nil {
-		return x.OutsideAudience
+		return x.OnStage
 	}
 	return false
 }
@@ -820,7 +820,7 @@ var File_room_data_proto protoreflect.FileDescriptor
 
 const file_room_data_proto_rawDesc = "" +
 	"\n" +
-	"\x0froom/data.proto\x12\vmaille.room\"\xe5\x03\n" +
+	"\x0froom/data.proto\x12\vmaille.room\"\xd5\x03\n" +
 	"\x04Data\x12\x16\n" +
 	"\x06packet\x18\x01 \x01(\fR\x06packet\x12\x1a\n" +
 	"\breliable\x18\x02 \x01(\bR\breliable\x12\x16\n" +
@@ -831,8 +831,8 @@ const file_room_data_proto_rawDesc = "" +
 	"sender_sid\x18\x06 \x01(\tR\tsenderSid\x12\x18\n" +
 	"\ametrics\x18\a \x01(\bR\ametrics\x12\x1a\n" +
 	"\bsubtitle\x18\x0f \x01(\bR\bsubtitle\x12\x14\n" +
-	"\x05aside\x18\x10 \x01(\bR\x05aside\x12)\n" +
-	"\x10outside_audience\x18\x11 \x01(\bR\x0foutsideAudience\x12\x16\n" +
+	"\x05aside\x18\x10 \x01(\bR\x05aside\x12\x19\n" +
+	"\bon_stage\x18\x11 \x01(\bR\aonStage\x12\x16\n" +
 	"\x06origin\x18\b \x01(\x06R\x06origin\x12\x16\n" +
 	"\x06number\x18\t \x01(\x04R\x06number\x12!\n" +
 	"\fafter_origin\x18\n" +

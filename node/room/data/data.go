@@ -182,7 +182,7 @@ func (c *Client) accept(reliable bool, raw []byte) (*roompb.Data, error) {
 		Packet: s.Packet, Reliable: reliable, Sender: info.Identity, SenderSid: info.Sid,
 		Sequence: s.Sequence, Destinations: c.hub.identities(s.Identities, s.Sids), Metrics: s.Metrics,
 		Labeled: reliable && info.Permission.Hidden, Aside: c.hub.isAside(info, s.Packet),
-		OutsideAudience: !livekit.InAudience(info),
+		OnStage: onStage(info),
 	}
 	if len(s.Identities)+len(s.Sids) > 0 && len(d.Destinations) == 0 {
 		return nil, errNoRecipients
@@ -227,9 +227,14 @@ func (h *Hub) SendFrom(from *livekit.ParticipantInfo, sid string, p *livekit.Dat
 	if b, err := proto.Marshal(p); err == nil {
 		h.route(&roompb.Data{
 			Packet: b, Reliable: true, Sender: from.Identity, SenderSid: sid,
-			Aside: h.isAside(from, b), OutsideAudience: !livekit.InAudience(from),
+			Aside: h.isAside(from, b), OnStage: onStage(from),
 		})
 	}
+}
+
+// onStage reports whether the sender is in no audience, or has the floor.
+func onStage(sender *livekit.ParticipantInfo) bool {
+	return !livekit.InAudience(sender) || sender.GetPermission().GetCanPublish()
 }
 
 // route delivers a packet locally and sends it to other nodes. It returns the approximate number of recipients.
@@ -278,7 +283,7 @@ func (h *Hub) Deliver(d *roompb.Data) {
 func (h *Hub) fanOut(d *roompb.Data, made time.Time, needs func(*recipient) bool) {
 	counted := h.countReaction(d)
 	if !counted {
-		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside && !d.OutsideAudience && !d.Subtitle)
+		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside && !d.OnStage && !d.Subtitle)
 	}
 	if len(d.Destinations) == 0 {
 		mayWait := h.mayWait(d)
