@@ -102,8 +102,8 @@ bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 ran
 upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
-broken-test: build ## check that maille bench fails on eleven broken deployments, and passes on a healthy one (1 min)
-	go test ./bench/broken -count=1 -v -parallel 6 -maille $(CURDIR)/bin/maille
+broken-test: build ## check that maille bench fails on broken deployments, and passes on healthy ones (4 min)
+	go test ./bench/broken -count=1 -v -parallel 6 -maille $(CURDIR)/bin/maille $(ARGS)
 
 install-test: $(NODE_MODULES) ## install the Debian package on three systemd machines, following the manual and the program's messages, and upgrade it (5 min)
 	@deploy/install-test.sh
@@ -170,7 +170,8 @@ bench-results: build ## run the meeting scenarios, and compare those in bench/RE
 	@rm -rf $(RESULTS:%=bench/out/results/%); $(call scenarios,$(RESULTS),bench/out/results,--fit); \
 		bin/maille bench table $(RESULTS:%=bench/out/results/%) && go run ./bench/published $(addprefix bench/out/results/,$(filter $(PUBLISHED),$(RESULTS))) && exit $$status
 
-CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut chaos-paths chaos-udp drain restart restart-spare
+CHAOS := chaos-kill chaos-quorum chaos-leader chaos-freeze chaos-disks chaos-cut chaos-paths chaos-udp \
+	chaos-partial drain restart restart-spare
 chaos: build ## kill and freeze nodes, partition the network and fill disks during a meeting, and print the media gaps (8 min); CHAOS=chaos-kill selects scenarios
 	@$(call scenarios,$(CHAOS),bench/out/chaos); bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%) && exit $$status
 

@@ -1,6 +1,7 @@
 package broken
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -24,6 +25,20 @@ const exitMissed, exitTainted = 2, 4
 
 func dropping(drop func(packet) bool) fault { return fault{drop: drop} }
 
+// delaying holds back what the participants send, so that the server takes it for no congestion of its own.
+func delaying(which func(packet) bool, d time.Duration) fault {
+	return fault{delay: func(p packet) time.Duration {
+		if p.upstream && which(p) {
+			return d
+		}
+		return 0
+	}}
+}
+
+// The participants of bridgedScenario are on two servers, and only chat.
+const bridgedScenario = `{ramp: 1s, settle: 3s, duration: 10s, chat: 200ms, goals: [participants>=0%], regions: [
+  {name: paris, people: 1}, {name: lyon, people: 1}]}`
+
 func TestBrokenDeployments(t *testing.T) {
 	if *binary == "" {
 		t.Skip("needs -maille; run make broken-test")
@@ -32,9 +47,11 @@ func TestBrokenDeployments(t *testing.T) {
 	const halfway = 14 * time.Second
 	for name, tc := range map[string]struct {
 		fault
-		args   []string
-		missed string // the metrics of the missed goals
-		named  string // a pattern in the output
+		scenario string
+		bridge   func(n int) []time.Duration
+		args     []string
+		missed   string // the metrics of the missed goals
+		named    string // a pattern in the output
 	}{
 		"healthy": {named: `Served by another region \(2\): "lyon by paris"`},
 		"two unconnected servers": {
@@ -80,6 +97,51 @@ func TestBrokenDeployments(t *testing.T) {
 			}),
 			missed: "chat", named: `Missing chat.* Worst subscribers: lyon-0 \(`,
 		},
+		"a quarter of the frames": {
+			fault: fault{request: func(m *livekit.SignalRequest) {
+				if settings := m.GetTrackSetting(); settings != nil {
+					settings.Fps = 7
+				}
+			}},
+			args: []string{"--frame-rate", "30"}, missed: "frame_rate", named: `(?s)360p, 7.\d fps.*Video was jerky`,
+		},
+		"video 5 s late": {
+			fault: delaying(packet.video, 5*time.Second), scenario: strings.Replace(scenario, "3s", "15s", 1),
+			missed: "timely_video lip_sync", named: `Late video: 0.0 of`,
+		},
+		"audio 0.8 s late": {
+			fault:  delaying(packet.audio, 800*time.Millisecond),
+			missed: "timely_audio lip_sync", named: `Late audio: 0.0 of`,
+		},
+		"audio 3 s late": {
+			fault:  delaying(packet.audio, 3*time.Second),
+			missed: "audio timely_audio lip_sync", named: `\n\nsymptom  Speech arrived too late`,
+		},
+		"chat stalls for 13 s": {
+			fault: fault{delay: func(p packet) time.Duration {
+				if p.sctp() && p.age > 6*time.Second {
+					return 19*time.Second - p.age
+				}
+				return 0
+			}},
+			missed: "timely_chat", named: `Late chat`,
+		},
+		"chat over a healthy bridge": {
+			bridge: func(int) []time.Duration { return []time.Duration{0} }, named: `met +ordered_chat`,
+		},
+		"chat arrives twice": {
+			bridge: func(int) []time.Duration { return []time.Duration{0, 0} },
+			missed: "ordered_chat", named: `ordered_chat>=100%: 50.00%`,
+		},
+		"chat arrives out of order": {
+			bridge: func(n int) []time.Duration { return []time.Duration{time.Duration(n%2) * time.Second} },
+			missed: "ordered_chat", named: `twice or out of order`,
+		},
+		"one room of four": {
+			scenario: `{ramp: 2s, settle: 3s, duration: 10s, rooms: 4, regions: [{name: paris, people: 2, microphones: 2}]}`,
+			fault:    dropping(func(p packet) bool { return p.rtp() && p.identity == "paris-4" }),
+			missed:   "audio", named: `(?s)audio \S+ missing.*in 1 of 4 rooms, worst in one-room-of-four-3`,
+		},
 		"a participant missing from one roster": {
 			fault: fault{response: func(identity string, m *livekit.SignalResponse) {
 				hidden := func(p *livekit.ParticipantInfo) bool {
@@ -105,10 +167,14 @@ func TestBrokenDeployments(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			args := append([]string{"--room", strings.ReplaceAll(name, " ", "-")}, tc.args...)
+			if tc.bridge != nil {
+				bridgeChat(t, [2]*server{first, second}, args[1], tc.bridge)
+				tc.scenario, args = bridgedScenario, append(args, "--target", first.url()+","+second.url())
+			}
 			if !slices.Contains(args, "--target") {
 				args = append(args, "--target", newProxy(t, first, tc.fault))
 			}
-			summary, output, code := runBench(t, args)
+			summary, output, code := runBench(t, cmp.Or(tc.scenario, scenario), args...)
 			var missed []string
 			for _, c := range summary.Verdict.Checks {
 				if !c.Met {
@@ -128,8 +194,8 @@ func TestBrokenDeployments(t *testing.T) {
 	}
 }
 
-// runBench runs the scenario, and returns what it printed after the progress lines.
-func runBench(t *testing.T, args []string) (summary report.Summary, output string, code int) {
+// runBench runs a scenario, and returns what it printed after the progress lines.
+func runBench(t *testing.T, scenario string, args ...string) (summary report.Summary, output string, code int) {
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "scenario.yaml")

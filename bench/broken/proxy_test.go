@@ -1,6 +1,7 @@
 package broken
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -22,8 +23,10 @@ import (
 // fault is what a proxy does to a healthy server. All of its functions are optional.
 type fault struct {
 	// refuse answers signalling connections with an error. age is the time since the first one.
-	refuse   func(age time.Duration) bool
-	drop     func(p packet) bool
+	refuse func(age time.Duration) bool
+	drop   func(p packet) bool
+	// The packets that delay holds back keep their order.
+	delay    func(p packet) time.Duration
 	request  func(m *livekit.SignalRequest)
 	response func(identity string, m *livekit.SignalResponse)
 }
@@ -155,8 +158,29 @@ func forward[T any, M interface {
 
 // relayMedia relays the datagrams of one participant's peer connections until front is closed.
 func (p *proxy) relayMedia(identity string, front *net.UDPConn) {
-	passes := func(upstream bool, b []byte) bool {
-		return p.drop == nil || !p.drop(packet{identity, upstream, time.Since(p.start()), b})
+	late := make(chan func(), 1<<14)
+	p.wg.Go(func() {
+		for {
+			select {
+			case send := <-late:
+				send()
+			case <-p.ctx.Done():
+				return
+			}
+		}
+	})
+	relay := func(upstream bool, b []byte, write func([]byte)) {
+		switch one := (packet{identity, upstream, time.Since(p.start()), b}); {
+		case p.drop != nil && p.drop(one):
+		case p.delay != nil && p.delay(one) > 0:
+			due, data := time.Now().Add(p.delay(one)), bytes.Clone(b)
+			late <- func() {
+				time.Sleep(time.Until(due))
+				write(data)
+			}
+		default:
+			write(b)
+		}
 	}
 	backs, b := make(map[netip.AddrPort]net.Conn), make([]byte, 2048)
 	for {
@@ -174,14 +198,11 @@ func (p *proxy) relayMedia(identity string, front *net.UDPConn) {
 			p.wg.Go(func() {
 				b := make([]byte, 2048)
 				for n, err := back.Read(b); err == nil; n, err = back.Read(b) {
-					if passes(false, b[:n]) {
-						_, _ = front.WriteToUDPAddrPort(b[:n], client)
-					}
+					relay(false, b[:n], func(b []byte) { _, _ = front.WriteToUDPAddrPort(b, client) })
 				}
 			})
 		}
-		if passes(true, b[:n]) {
-			_, _ = backs[client].Write(b[:n])
-		}
+		back := backs[client]
+		relay(true, b[:n], func(b []byte) { _, _ = back.Write(b) })
 	}
 }

@@ -75,7 +75,7 @@ export default [
     },
   },
   {
-    files: ["node/{meet,web}/page/**/*.js"],
+    files: ["node/{meet,web}/page/**/*.js", "bench/load/probe/page/*.js"],
     ignores: ["node/web/page/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },

@@ -3,6 +3,7 @@ package load
 import (
 	"time"
 
+	"maille/bench/load/ledger"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
 )
@@ -39,13 +40,21 @@ func (p *participant) Heard(member int, slot int64) bool {
 }
 
 // Playing implements ledger.Receiver.
-func (p *participant) Playing(v script.Video) (height int) {
-	sizes := p.run.plan.frameSizes()
-	layer, playing := p.receiver.stats.Playing(p.room.trackOf(v), p.run.collector.readAt.UnixNano())
-	if !playing || int(layer) >= len(sizes) {
-		return 0
+func (p *participant) Playing(v script.Video) (out ledger.Playback) {
+	sizes, track := p.run.plan.frameSizes(), p.room.trackOf(v)
+	out.Frames, out.Transit = p.receiver.stats.Frames(track)
+	layer, playing := p.receiver.stats.Playing(track, p.run.collector.readAt.UnixNano())
+	if playing && int(layer) < len(sizes) {
+		out.Height = sizes[layer][1]
 	}
-	return sizes[layer][1]
+	return out
+}
+
+// auditSpeech takes a speech packet, with collector.mu held. at is in Unix ns.
+func (p *participant) auditSpeech(track uint32, at int64, transit time.Duration) {
+	if speaker, scripted := p.room.speakers[track]; scripted {
+		p.room.ledger.Hear(p.account, speaker, time.Duration(at-p.room.start.UnixNano()), transit)
+	}
 }
 
 // Lists implements ledger.Receiver.
@@ -73,7 +82,7 @@ func (h *collector) closeAccounts(out *result.Result, regions []string) {
 	var rooms []*result.Delivery
 	for _, r := range h.rooms {
 		r.ledger.Audit(h.readAt.Sub(r.start))
-		rooms = append(rooms, r.ledger.Delivery(regions))
+		rooms = append(rooms, r.ledger.Delivery(r.name, regions))
 		for _, p := range r.participants {
 			// The ledger knows what never arrived, and the receiver knows what arrived late.
 			audio, video, hasAudio, hasVideo := p.account.Gaps()
@@ -86,6 +95,7 @@ func (h *collector) closeAccounts(out *result.Result, regions []string) {
 			}
 		}
 	}
+	out.Lines.Merge(h.lines)
 	out.Delivery = new(result.Delivery)
 	out.Delivery.Merge(rooms...)
 }

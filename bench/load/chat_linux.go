@@ -28,9 +28,8 @@ func chatPrefix(identity string) string { return "hello from " + identity + " #"
 func sendData(ctx context.Context, c *client.Client, payload string) {
 	ctx, cancel := context.WithTimeout(ctx, openDataTimeout)
 	defer cancel()
-	if c.OpenData(ctx) == nil {
-		_ = c.SendData(true, []byte(payload))
-	}
+	_ = c.OpenData(ctx)
+	_ = c.SendData(true, []byte(payload)) // the client keeps it for a resume in any case
 }
 
 // readChat counts a data packet if it is a message of the room's script.
@@ -40,11 +39,12 @@ func (p *participant) readChat(packet *livekit.DataPacket) {
 	if err != nil {
 		return
 	}
-	author, ok := p.room.script.Author(id)
-	if !ok || prefix+"#" != chatPrefix(p.room.script.Members[author].Identity) {
+	at := time.Since(p.room.start)
+	m, ok := p.room.script.Message(id)
+	if !ok || prefix+"#" != chatPrefix(p.room.script.Members[m.Author].Identity) {
 		return // from another run in the same room, or from another room
 	}
 	p.run.collector.mu.Lock()
 	defer p.run.collector.mu.Unlock()
-	p.room.ledger.Read(p.account, id)
+	p.room.ledger.Read(p.account, m, at)
 }

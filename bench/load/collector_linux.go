@@ -62,6 +62,7 @@ type collector struct {
 	mu          sync.Mutex // guards the fields below and the receivers
 	receivers   []*receiver
 	rooms       []*localRoom
+	lines       result.Lines
 	readAt      time.Time // when the latest read of all sockets started
 	totals      *receive.Totals
 	longestWait time.Duration // longest interval between two reads

@@ -94,6 +94,9 @@ func (r *run) addMeeting(index int, interval time.Duration) (*localRoom, error) 
 func (h *collector) measureFrom(start time.Time, layout script.Layout) (videos int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	for _, l := range h.lines {
+		*l = result.Line{People: l.People}
+	}
 	for _, r := range h.rooms {
 		at := start.Sub(r.start)
 		r.ledger.Measure(at, math.MaxInt64)

@@ -25,6 +25,9 @@ func (r *run) count(change func(out *result.People)) {
 func (r *run) joined(p *participant, dialled, now time.Time, cameras bool) {
 	r.count(func(out *result.People) {
 		r.results.Join.Add(now.Sub(dialled))
+		r.collector.mu.Lock()
+		defer r.collector.mu.Unlock()
+		p.line.Join.Add(now.Sub(dialled))
 		if p.joined {
 			out.Rejoined++
 			return
@@ -36,9 +39,7 @@ func (r *run) joined(p *participant, dialled, now time.Time, cameras bool) {
 		}
 		out.Regions[p.group.Region]++
 		if cameras {
-			r.collector.mu.Lock()
 			p.receiver.dialledAt = dialled.UnixNano()
-			r.collector.mu.Unlock()
 		}
 	})
 }

@@ -120,9 +120,7 @@ func nameOf(p *livekit.ParticipantInfo) string {
 func (p *participant) newToken(ctx context.Context) (string, error) {
 	plan := &p.run.plan
 	if plan.Link == "" {
-		grants := &auth.Grants{RoomJoin: true, Room: p.room.name}
-		claims := &auth.Claims{Identity: p.identity, Name: p.identity, Video: grants}
-		return auth.Mint(plan.Key.ID, plan.Key.Secret, claims, auth.DefaultTTL)
+		return plan.Key.token(p.room.name, p.identity)
 	}
 	p.stage.Store(&stageAsking)
 	for {
@@ -134,4 +132,9 @@ func (p *participant) newToken(ctx context.Context) (string, error) {
 			return "", errors.New("still in the waiting room")
 		}
 	}
+}
+
+func (k Key) token(room, identity string) (string, error) {
+	claims := &auth.Claims{Identity: identity, Name: identity, Video: &auth.Grants{RoomJoin: true, Room: room}}
+	return auth.Mint(k.ID, k.Secret, claims, auth.DefaultTTL)
 }

@@ -14,8 +14,10 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/load/access"
 	"maille/bench/load/client"
 	"maille/bench/load/ledger"
+	"maille/bench/load/result"
 	"maille/proto/livekit"
 )
 
@@ -58,6 +60,7 @@ type participant struct {
 	sources  []*source
 	receiver *receiver
 	account  *ledger.Subscriber // guarded by collector.mu
+	line     *result.Line       // guarded by collector.mu
 	// connected is read by other goroutines.
 	connected atomic.Bool
 	heardAt   atomic.Int64 // Unix ns; any signalling message resets livekit-client's ping timeout
@@ -91,6 +94,8 @@ type participant struct {
 	expected   map[uint32]bool    // the displayed videos, by the ID in their stamps
 	token      string             // latest token of a dropped session; SDKs rejoin with it
 	guest      guest
+	gateway    *access.Gateway // nil without a line
+	reliable   *client.ReliableData
 	heard      []string // subscribed microphones, the most recently open last
 	shared     bool     // livekit.SharedAudio has been requested
 	dropReason string   // why attend has returned
@@ -98,6 +103,7 @@ type participant struct {
 
 // simulate keeps the participant in the meeting until ctx is done, except while the script has it absent.
 func (p *participant) simulate(ctx context.Context) {
+	defer p.closeLine()
 	for p.awaitEntry(ctx) {
 		departure, leaves := p.room.script.NextDeparture(p.member, time.Since(p.room.start))
 		if !leaves {
@@ -204,8 +210,11 @@ func (p *participant) join(ctx context.Context, attempt int) (*client.Client, er
 
 // connect joins the meeting. If after is not nil, it resumes that client's session instead.
 func (p *participant) connect(ctx context.Context, attempt int, token string, after *client.Client) (*client.Client, error) {
-	to := p.group.node(attempt)
-	api, err := p.newAPI(to)
+	to, err := p.url(attempt)
+	if err != nil {
+		return nil, err
+	}
+	api, err := p.newAPI(p.group.node(attempt))
 	if err != nil {
 		return nil, err
 	}
@@ -216,13 +225,14 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	if after == nil {
 		p.videos, p.microphones = make(map[string][]remoteVideo), make(map[string]*livekit.TrackInfo)
 		clear(p.roster)
+		p.reliable = new(client.ReliableData)
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
 		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium, BuiltInPage: p.run.plan.BuiltInPage,
 		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal, RawMedia: p.run.plan.capabilities(), Roster: &p.run.roster,
 		NoAutoSubscribe: !p.subscribes() || p.run.plan.BuiltInPage, OnData: p.readChat,
-		After: after, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
+		After: after, Reliable: p.reliable, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
 	})
 	if err != nil {
 		return nil, err

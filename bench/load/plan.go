@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/bench/load/access"
 	"maille/bench/load/clip"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
@@ -69,13 +70,44 @@ type Plan struct {
 	Chat   time.Duration `json:"chat"`
 	// Applause is the mean interval between the reactions of each participant. They are load, and are not counted.
 	Applause time.Duration `json:"applause,omitempty"`
+	// Turn is the length of every speaking turn, or 0 for random ones.
+	Turn time.Duration `json:"turn,omitempty"`
+	// Lines are shared out among the participants of all processes. Probes has the line of each probe of this one.
+	Lines  []access.Line `json:"lines,omitempty"`
+	Probes []access.Line `json:"probes,omitempty"`
+	// TURNCertificate, in PEM, replaces the system's roots for TURN over TLS.
+	TURNCertificate string `json:"turn_certificate,omitempty"`
+	// Meetings has an entry for each room, unless they all last for the whole run.
+	Meetings []Meeting `json:"meetings,omitempty"`
+	// WANDelay is the longest one-way delay that is emulated between regions.
+	WANDelay time.Duration `json:"wan_delay,omitempty"`
+}
+
+// Meeting is when a room is in use. Without a Start it fills during the ramp, and without an End it stays.
+type Meeting struct {
+	Start time.Duration `json:"start,omitempty"`
+	End   time.Duration `json:"end,omitempty"`
+}
+
+// ArrivalSpread is the time after a meeting's Start in which its participants arrive.
+const ArrivalSpread = 3 * time.Second
+
+// MinTurn leaves a speaker the time to unmute and to say something.
+const MinTurn = time.Second
+
+func (p *Plan) meeting(room int) Meeting {
+	if room < len(p.Meetings) {
+		return p.Meetings[room]
+	}
+	return Meeting{}
 }
 
 // Hooks connects a run to the process that started it. Both functions are optional.
 type Hooks struct {
 	// Ready is called when the run is prepared, which starts when it returns. The processes of one run must start
-	// together, because each follows the same script by its own clock.
-	Ready func() error
+	// together, because each follows the same script by its own clock. It returns by how much the clock of each
+	// region's process is ahead of a common one.
+	Ready func() (clocks map[string]time.Duration, err error)
 	// Progress is called once a second.
 	Progress func(result.Snapshot)
 }
@@ -144,6 +176,12 @@ func (p *Plan) check() error {
 	}
 	if p.Duration <= 0 || p.Ramp < 0 {
 		return fmt.Errorf("invalid duration %s or ramp %s; use a positive duration such as 30s", p.Duration, p.Ramp)
+	}
+	if p.Turn != 0 && p.Turn < MinTurn {
+		return fmt.Errorf("a turn of %v is shorter than %v", p.Turn, MinTurn)
+	}
+	if err := access.Check(p.Lines); err != nil {
+		return err
 	}
 	p.Independent = p.Independent || p.Steady
 	p.Groups, p.Remote = slices.Clone(p.Groups), slices.Clone(p.Remote)

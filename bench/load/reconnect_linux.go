@@ -46,6 +46,7 @@ func (p *participant) migrate(ctx context.Context, c *client.Client) (*client.Cl
 	if err := moveSources(ctx, next, p.sources); err != nil {
 		return nil, errors.Join(err, next.Drop())
 	}
+	_ = next.Resend(ctx) // a failure shows in what the others receive
 	_ = c.Drop()
 	return next, nil
 }
@@ -67,8 +68,12 @@ func (p *participant) resume(ctx context.Context, c *client.Client) bool {
 		if !wait(ctx, retryDelays[min(attempt, len(retryDelays)-1)]) {
 			return false
 		}
+		to, err := p.url(attempt)
+		if err != nil {
+			return false
+		}
 		dialling, cancel := context.WithTimeout(ctx, resumeTimeout)
-		if c.ResumeAt(dialling, p.group.node(attempt)) != nil {
+		if c.ResumeAt(dialling, to) != nil {
 			cancel()
 			continue // a load balancer may still route to the failed node
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/bench/load/access"
 	"maille/bench/load/clip"
 	"maille/bench/load/ledger"
 	"maille/bench/load/script"
@@ -17,14 +18,16 @@ const shortRosterSize = 200
 
 // room is one meeting of a run, with the participants of all processes.
 type room struct {
-	name    string
-	start   time.Time     // of the script; set before anything else uses the room
-	length  time.Duration // until the end of the measurement, or 0 if unknown
-	script  *script.Script
-	members map[string]int // by identity
-	tracks  []trackIDs     // by member
-	seats   []seat         // by member
-	ledger  *ledger.Ledger // guarded by collector.mu
+	name     string
+	start    time.Time     // of the script; set before anything else uses the room
+	length   time.Duration // until the end of the measurement, or 0 if unknown
+	script   *script.Script
+	members  map[string]int // by identity
+	speakers map[uint32]int // members by the ID of their microphone
+	lines    []access.Line  // by member
+	tracks   []trackIDs     // by member
+	seats    []seat         // by member
+	ledger   *ledger.Ledger // guarded by collector.mu
 }
 
 // trackIDs holds what a member stamps on its media.
@@ -75,8 +78,13 @@ func (p *Plan) rooms() (rooms []*room) {
 			seats[name] = append(seats[name], seat{g, n})
 		}
 	}
+	later := len(slices.DeleteFunc(slices.Clone(p.Meetings), func(m Meeting) bool { return m.Start == 0 }))
 	arrival := func(_ int, s seat) time.Duration {
-		return time.Duration(float64(p.Ramp-p.Settle) * float64(s.number) / float64(s.group.People*s.group.Rooms))
+		people := s.group.People
+		if start := p.meeting(s.number / people).Start; start > 0 {
+			return start + ArrivalSpread*time.Duration(s.number%people)/time.Duration(people)
+		}
+		return time.Duration(float64(p.Ramp-p.Settle) * float64(s.number) / float64(people*(s.group.Rooms-later)))
 	}
 	for i, name := range names {
 		rooms = append(rooms, p.newRoom(name, i, seats[name], arrival, p.Ramp+p.Duration))
@@ -96,28 +104,33 @@ func (p *Plan) linger() time.Duration {
 func (p *Plan) newRoom(
 	name string, number int, seats []seat, arrival func(member int, s seat) time.Duration, length time.Duration,
 ) *room {
-	r := &room{name: name, seats: seats, length: length, members: make(map[string]int)}
+	r := &room{name: name, seats: seats, length: length, members: make(map[string]int), speakers: make(map[uint32]int)}
 	spec := script.Spec{
 		Seed: p.Seed, Number: uint64(number), Return: p.Return, Mute: p.Mute, Chat: p.Chat, Steady: p.Steady,
+		Turn: p.Turn, End: p.meeting(number).End,
 	}
 	if length > 0 {
 		spec.Length = length + p.linger()
 	}
 	for i, s := range seats {
 		m := p.member(s)
-		m.Arrival = arrival(i, s)
+		r.lines = append(r.lines, access.Assign(p.Lines, number*len(seats)+i))
+		m.Arrival, m.LineDelay = arrival(i, s), r.lines[i].RTT/2
 		spec.Members, r.members[m.Identity] = append(spec.Members, m), i
 		r.tracks = append(r.tracks, trackIDs{
 			microphone: stamp.Track(m.Identity, int32(livekit.TrackSource_MICROPHONE)),
 			camera:     stamp.Track(m.Identity, int32(livekit.TrackSource_CAMERA)),
 			screen:     stamp.Track(m.Identity, int32(livekit.TrackSource_SCREEN_SHARE)),
 		})
+		r.speakers[r.tracks[i].microphone] = i
 	}
 	r.script = script.New(spec)
 	// The meeting behind a link can be larger than the scenario, or a webinar.
 	short := p.BuiltInPage && (len(seats) >= shortRosterSize || p.Link != "")
-	options := ledger.Options{Layout: script.Layout(p.Layout), Heights: p.heights(), ShortRoster: short}
-	r.ledger = ledger.New(r.script, options)
+	r.ledger = ledger.New(r.script, ledger.Options{
+		Layout: script.Layout(p.Layout), Heights: p.heights(), ShortRoster: short, BuiltInPage: p.BuiltInPage,
+		Strangers: p.Link != "", FrameInterval: p.frameInterval(), WANDelay: p.WANDelay, End: spec.End,
+	})
 	return r
 }
 

@@ -54,10 +54,15 @@ func Run(ctx context.Context, p Plan, hooks Hooks) (*result.Result, error) {
 		room.ledger.Measure(p.Ramp, p.Ramp+p.Duration)
 		rooms = append(rooms, local)
 	}
-	if hooks.Ready != nil {
-		if err := hooks.Ready(); err != nil {
-			return nil, err
-		}
+	browsers, err := r.startProbes(ctx)
+	for _, b := range browsers {
+		defer b.Close()
+	}
+	if err == nil {
+		err = r.awaitStart(hooks, rooms)
+	}
+	if err != nil {
+		return nil, err
 	}
 	out := &r.results
 	out.Seed, out.Begun, out.Ramp, out.People.Planned = p.Seed, time.Now(), p.Ramp, len(r.participants)
@@ -84,7 +89,8 @@ func Run(ctx context.Context, p Plan, hooks Hooks) (*result.Result, error) {
 			runtime.GC()
 		}
 	})
-	err := r.measure(meeting, hooks.Progress)
+	participants.Go(func() { out.Probes = r.runProbes(meeting, browsers, rooms[0].room) })
+	err = r.measure(meeting, hooks.Progress)
 	if err == nil {
 		err = r.finish()
 	}
@@ -104,6 +110,21 @@ func Run(ctx context.Context, p Plan, hooks Hooks) (*result.Result, error) {
 	others.Wait()
 	r.collector.close()
 	return out, err
+}
+
+func (r *run) awaitStart(hooks Hooks, rooms []*localRoom) error {
+	if hooks.Ready == nil {
+		return nil
+	}
+	clocks, err := hooks.Ready()
+	offsets := make(map[int]time.Duration)
+	for i, region := range r.plan.Regions {
+		offsets[i] = clocks[region]
+	}
+	for _, room := range rooms {
+		room.ledger.SetClocks(offsets)
+	}
+	return err
 }
 
 func newRun(p Plan) *run {
@@ -156,8 +177,10 @@ func (r *run) newParticipant(room *room, member int) (one *participant, err erro
 		outbox: make(chan int, outboxLimit), roster: make(roster, len(room.seats)), expected: make(map[uint32]bool),
 	}
 	one.receiver = r.collector.add(m.Region, one.rand.Uint32())
-	one.receiver.stats.FrameInterval = p.frameInterval()
-	one.account = room.ledger.Add(member, one, func() { notify(one.changed) })
+	one.receiver.stats.FrameInterval, one.receiver.stats.OnSpeech = p.frameInterval(), one.auditSpeech
+	one.line = r.collector.addToLine(room.lines[member].Name)
+	one.account = room.ledger.Add(member, one, one.line, func() { notify(one.changed) })
+	one.account.Impaired = room.lines[member].Impaired()
 	one.sources, err = newSources(room, member, p, one.toggled)
 	return one, err
 }

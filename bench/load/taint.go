@@ -33,10 +33,11 @@ func taintReasons(m result.Machine, s overload) []string {
 func machineReasons(m result.Machine) (out []string) {
 	all := max(m.All.Seconds(), .01)
 	if idle := m.Idle.Seconds() / all; idle < minIdle {
-		out = append(out, fmt.Sprintf("the machine was overloaded (%.0f%% idle)", 100*idle))
+		out = append(out, fmt.Sprintf("%s (%.0f%% idle)", result.MachineOverloaded, 100*idle))
 	}
 	if stolen := m.Stolen.Seconds() / all; stolen > maxStolen {
-		out = append(out, fmt.Sprintf("other virtual machines took %.0f%% of the CPU time (steal time)", 100*stolen))
+		out = append(out, fmt.Sprintf("other virtual machines took %.0f%% of the CPU time %s",
+			100*stolen, result.StealTime))
 	}
 	return out
 }
@@ -44,13 +45,14 @@ func machineReasons(m result.Machine) (out []string) {
 // reasons describes how the load generator fell behind.
 func (s overload) reasons() (out []string) {
 	if float64(s.late) > maxLate*float64(s.ticks) {
-		out = append(out, fmt.Sprintf("%d of %d video frames and audio packets were sent late", s.late, s.ticks))
+		out = append(out, fmt.Sprintf("%d of %d video frames and audio packets %s", s.late, s.ticks, result.SentLate))
 	}
 	if s.wait > maxWait {
-		out = append(out, fmt.Sprintf("received packets waited up to %s to be read", s.wait.Round(time.Millisecond)))
+		out = append(out, fmt.Sprintf("received packets waited up to %s %s",
+			s.wait.Round(time.Millisecond), result.ReadLate))
 	}
 	if s.overflowed > 0 {
-		out = append(out, fmt.Sprintf("%d packets were dropped because a socket buffer was full", s.overflowed))
+		out = append(out, fmt.Sprintf("%d packets were dropped because %s", s.overflowed, result.BufferFull))
 	}
 	return out
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"maille/bench/load/report"
 	"maille/bench/load/result"
 )
 
@@ -32,19 +33,16 @@ func printDelivery(w io.Writer, d *result.Delivery) error {
 	routes := slices.Clone(d.Routes)
 	if len(routes) > routeRowLimit {
 		slices.SortStableFunc(routes, func(a, b result.Route) int {
-			return cmp.Compare(lowestShare(a), lowestShare(b))
+			return cmp.Compare(a.Lowest(), b.Lowest())
 		})
 		routes = routes[:routeRowLimit]
 		defer fmt.Fprintf(w, "and %d routes that were no worse\n", len(d.Routes)-routeRowLimit)
 	}
 	fmt.Fprintln(w)
-	return table(w, "FROM TO PARTICIPANTS AUDIO VIDEO RESOLUTION CHAT", func(row func(...any)) {
+	return table(w, "FROM TO PARTICIPANTS AUDIO VIDEO RESOLUTION CHAT FRAME-RATE", func(row func(...any)) {
 		for _, r := range routes {
-			cells := []any{r.From, r.To}
-			for _, k := range result.Kinds {
-				cells = append(cells, r.Of(k).Percent())
-			}
-			row(cells...)
+			row(r.From, r.To, r.Participants.Percent(), r.Audio.Percent(), r.Video.Percent(), r.Resolution.Percent(),
+				r.Chat.Percent(), r.FrameRate.Percent())
 		}
 	})
 }
@@ -54,12 +52,33 @@ func worst(accounts []result.Account, k result.Kind) string {
 	return cmp.Or(all[:min(len(all), 1)].String(), "-")
 }
 
-func lowestShare(r result.Route) float64 {
-	lowest := 1.0
-	for _, k := range result.Kinds {
-		if a := r.Of(k); a.Expected > 0 {
-			lowest = min(lowest, a.Share())
-		}
+// printClients prints what the participants on each line have seen, and each probe.
+func printClients(w io.Writer, r *result.Result) error {
+	if len(r.Lines) == 0 {
+		return nil
 	}
-	return lowest
+	fmt.Fprintln(w)
+	header := "LINE PARTICIPANTS AUDIO VIDEO PICTURE JOIN-P95 AUDIO-LATENCY-P95 VIDEO-LATENCY-P95"
+	err := table(w, header, func(row func(...any)) {
+		for _, l := range report.SummarizeLines(r.Lines) {
+			row(l.Name, l.People, l.Audio.Percent(), l.Video.Percent(), r.Lines[l.Name].Picture(), l.JoinMS.Tail(),
+				l.AudioLatencyMS.Tail(), l.VideoLatencyMS.Tail())
+		}
+	})
+	if err != nil || len(r.Probes) == 0 {
+		return err
+	}
+	fmt.Fprintln(w)
+	return table(w, "PROBE LINE PICTURE FIRST-FRAME FREEZES FROZEN CONCEALED", func(row func(...any)) {
+		for _, p := range r.Probes {
+			first, frozen, concealed := "-", "-", "-"
+			if p.Frames > 0 {
+				first, frozen = fmt.Sprintf("%.0f ms", p.FirstFrameMS), fmt.Sprintf("%.2f%%", 100*p.Frozen())
+			}
+			if p.SpeechSamples > 0 {
+				concealed = fmt.Sprintf("%.2f%%", 100*p.Concealed())
+			}
+			row(p.Name, p.Line, p.Picture(), first, p.Freezes, frozen, concealed)
+		}
+	})
 }

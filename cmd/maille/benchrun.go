@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,10 +37,10 @@ type benchFlags struct {
 	duration, ramp, applause                   time.Duration
 	perSecond                                  float64
 	video, audio, subscribers, frameRate       int
-	noSimulcast, fit                           bool
-	agents, metrics                            []string
+	noSimulcast, fit, noProbes                 bool
+	agents, metrics, accepted                  []string
 	seed                                       uint64
-	older                                      string
+	older, metricsListen                       string
 }
 
 func (f *benchFlags) register(cmd *cobra.Command) {
@@ -64,6 +65,9 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	fs.StringSliceVar(&f.agents, "agents", nil, "addresses of machines that simulate the participants, one per region; see maille bench agent --help")
 	fs.StringSliceVar(&f.metrics, "metrics", nil, "Prometheus metrics addresses of the running servers, one per server, to measure their resource usage")
 	fs.StringVar(&f.older, "older", "", "another maille binary, which the nodes run until the scenario upgrades them")
+	fs.BoolVar(&f.noProbes, "no-probes", false, "leave out the scenario's Chromium probes and their goals")
+	fs.StringSliceVar(&f.accepted, "accept-taint", nil, "taints that do not fail the run: "+result.TaintNames())
+	fs.StringVar(&f.metricsListen, "metrics-listen", "", "address at which Prometheus can read the run's live figures")
 	fs.Uint64Var(&f.seed, "seed", 0, "random seed, for repeatable runs")
 }
 
@@ -96,7 +100,13 @@ func (f *benchFlags) apply(cmd *cobra.Command, s *loadtest.Scenario) error {
 		}
 		s.Ramp = time.Duration(float64(s.People()) / f.perSecond * float64(time.Second))
 	}
-	return s.Check()
+	if err := cmp.Or(s.Check(), result.CheckTaintNames(f.accepted)); err != nil {
+		return err
+	}
+	if f.noProbes {
+		s.DropProbes()
+	}
+	return nil
 }
 
 func benchRunCommand() *cobra.Command {
@@ -157,7 +167,7 @@ Exit codes:
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().StringVar(&out, "out", "", "directory for summary.json, series.csv, report.html and logs")
+	cmd.Flags().StringVar(&out, "out", "", "directory for summary.json, series.csv, report.html, junit.xml and logs")
 	cmd.Flags().StringVar(&link, "link", "", "guest link of a meeting on a running server, which participants enter like the built-in page")
 	cmd.Flags().StringSliceVar(&targets, "target", nil, "URLs of running servers, one in total or one per region, to use instead of starting nodes")
 	return cmd
@@ -199,6 +209,7 @@ func runScenario(cmd *cobra.Command, s *loadtest.Scenario, to []loadtest.Target,
 	o := loadtest.Options{
 		Scenario: s, Binary: binary, Targets: to, Live: cmd.OutOrStdout(), Command: commandLine(os.Args[1:]),
 		Agents: flags.agents, Older: flags.older, Secret: os.Getenv(loadtest.SecretVariable),
+		Metrics: flags.metricsListen,
 	}
 	if out != "" {
 		o.Logs = out + "/logs"
@@ -213,6 +224,9 @@ func runScenario(cmd *cobra.Command, s *loadtest.Scenario, to []loadtest.Target,
 		err = nil
 	} else if errors.Is(err, context.Canceled) {
 		return nil, errors.New("interrupted before anything was measured")
+	}
+	if r != nil {
+		r.Accept(flags.accepted)
 	}
 	return r, err
 }
@@ -263,12 +277,24 @@ func reportResult(cmd *cobra.Command, s *loadtest.Scenario, r *result.Result, ou
 	if err := printResult(w, r); err != nil {
 		return err
 	}
+	if err := printClients(w, r); err != nil {
+		return err
+	}
 	fmt.Fprintln(w)
+	for _, symptom := range v.Symptoms {
+		fmt.Fprintf(w, "symptom  %s\n", symptom)
+	}
 	if v.Cause != "" {
 		fmt.Fprintf(w, "cause    %s\n", v.Cause)
 	}
 	for _, t := range r.Tainted {
+		if name := result.TaintName(t); name != "" {
+			t += " [" + name + "]"
+		}
 		fmt.Fprintf(w, "TAINTED  %s\n", t)
+	}
+	for _, t := range r.Accepted {
+		fmt.Fprintf(w, "accepted %s\n", t)
 	}
 	for _, f := range v.Findings {
 		fmt.Fprintf(w, "note     %s\n", f)

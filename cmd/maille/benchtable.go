@@ -69,6 +69,8 @@ func printResult(w io.Writer, r *result.Result) error {
 			{"picture", "first frame"},
 			{"e2e", "latency"},
 			{"added", "added latency"},
+			{"sync_offset", "lip sync offset"},
+			{"chat_latency", "chat latency"},
 			{"sound_gap", "longest audio gap"},
 			{"picture_gap", "longest video gap"},
 			{"recovery", "back to full quality"},
@@ -82,7 +84,7 @@ func printResult(w io.Writer, r *result.Result) error {
 		err = printDelivery(w, r.Delivery)
 	}
 	fmt.Fprintf(w, "\njoined   %d of %d, %d disconnected\n", r.People.Joined, r.People.Planned, r.People.Dropped)
-	fmt.Fprintf(w, "lost     %.2f%% of audio, %.2f%% of video\n", 100*r.Sound.Loss(), 100*r.Video.Loss())
+	fmt.Fprintf(w, "lost     audio %s, video %s\n", r.LossText(result.Audio), r.LossText(result.Video))
 	fmt.Fprintf(w, "freezes  %d, %s in total (%.2f%% of the viewing time); %d keyframe requests\n",
 		r.Events.Freezes, rounded(r.Events.Frozen), 100*r.Events.FrozenShare(), r.Events.PLI)
 	fmt.Fprintf(w, "cores    %s (nodes, participants, other processes)\n", cores(r))

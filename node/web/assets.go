@@ -17,6 +17,9 @@ import (
 // indexName is the page itself, which must only be served with its security headers.
 const indexName = "index.html"
 
+// PageAssets serves the assets of the built-in page.
+func PageAssets() http.Handler { return Assets(files) }
+
 // Assets serves the scripts, styles and images in the directory "page" of files. Its route must end in the wildcard "name".
 func Assets(files embed.FS) http.Handler {
 	assets := make(map[string]asset)

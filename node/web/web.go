@@ -98,7 +98,7 @@ func Handler(opts Options) http.Handler {
 	// whether its node is available again.
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
-	mux.Handle("GET /assets/{name...}", Assets(files))
+	mux.Handle("GET /assets/{name...}", PageAssets())
 	mux.HandleFunc("GET /assets/libraries/{name}", serveLibrary)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)

@@ -65,6 +65,9 @@ type Options struct {
 	Roster *Roster
 	// After is an earlier client whose session this client resumes, on any node. Use Republish to continue its tracks.
 	After *Client
+	// Reliable continues a session's reliable data across clients, and discards repeated packets as SDKs do. Without
+	// it, a client numbers its packets from 1, and reports all that arrives.
+	Reliable *ReliableData
 	// SDK is the SDK that the client reports; Go if unset.
 	SDK livekit.ClientInfo_SDK
 	// BuiltInPage makes the client report that it is the built-in page. It excludes Single.
@@ -98,11 +101,12 @@ const maxMessageSize = 4 << 20
 
 // Client is a participant in a room. Call Close to leave.
 type Client struct {
-	opts   Options
-	ws     atomic.Pointer[websocket.Conn]
-	ctx    context.Context
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	opts     Options
+	reliable *ReliableData
+	ws       atomic.Pointer[websocket.Conn]
+	ctx      context.Context
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
 	// reading tracks the goroutine that reads the WebSocket. cut is set while the client closes the WebSocket
 	// deliberately.
 	reading sync.WaitGroup
@@ -127,7 +131,6 @@ type Client struct {
 	received     map[string]*Received               // by track sid
 	data         []*livekit.DataPacket
 	tracks       dataTracks
-	sequence     uint32 // sequence number of the last reliable packet sent
 	channels     map[string]*webrtc.DataChannel
 	nego         negotiation
 	earlyPub     []webrtc.ICECandidateInit
@@ -147,8 +150,8 @@ func newClient(o Options) *Client {
 		participants: make(map[string]*livekit.ParticipantInfo), speakers: make(map[string]*livekit.SpeakerInfo),
 		published: make(map[string]chan *livekit.TrackInfo), received: make(map[string]*Received),
 		channels: make(map[string]*webrtc.DataChannel), quality: make(map[string]*livekit.SubscribedQualityUpdate),
-		announced: make(map[string]*livekit.TrackInfo),
-		changed:   make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
+		announced: make(map[string]*livekit.TrackInfo), reliable: cmp.Or(o.Reliable, new(ReliableData)),
+		changed: make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
 	}
 	switch raw := o.RawMedia; {
 	case o.Chromium:

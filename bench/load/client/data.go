@@ -29,10 +29,7 @@ func (c *Client) SendPacket(reliable bool, p *livekit.DataPacket) error {
 	p.Kind, p.Sequence = livekit.DataPacket_LOSSY, 0
 	if reliable {
 		label = "_reliable"
-		c.mu.Lock()
-		c.sequence++
-		p.Kind, p.Sequence = livekit.DataPacket_RELIABLE, c.sequence
-		c.mu.Unlock()
+		c.reliable.number(p, c.opts.Reliable != nil)
 	}
 	b, err := proto.Marshal(p)
 	if err != nil {
@@ -85,6 +82,10 @@ func (c *Client) listen(dc *webrtc.DataChannel) {
 func (c *Client) onData(m webrtc.DataChannelMessage) {
 	p := new(livekit.DataPacket)
 	if proto.Unmarshal(m.Data, p) != nil {
+		return
+	}
+	isNew := c.opts.Reliable.receive(p)
+	if !isNew {
 		return
 	}
 	if c.opts.OnData != nil {

@@ -40,7 +40,9 @@ func (c *Client) Token() string {
 // resumeSession sends the earlier client's state in a SyncState, followed by an offer.
 func (c *Client) resumeSession() error {
 	after := c.opts.After
-	state := &livekit.SyncState{Subscription: &livekit.UpdateSubscription{}}
+	state := &livekit.SyncState{
+		Subscription: &livekit.UpdateSubscription{}, DatachannelReceiveStates: c.reliable.receiveStates(),
+	}
 	after.mu.Lock()
 	for cid, info := range after.announced {
 		if slices.IndexFunc(info.Codecs, func(c *livekit.SimulcastCodecInfo) bool { return c.Cid == cid }) > 0 {

@@ -64,6 +64,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 		c.token = m.RefreshToken
 		c.mu.Unlock()
 	case *livekit.SignalResponse_Reconnect:
+		c.reliable.acknowledge(m.Reconnect.LastMessageSeq)
 		select {
 		case <-c.joined: // this client is resuming its own session
 		default:

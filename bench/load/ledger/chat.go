@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/bench/load/result"
+	"maille/bench/load/script"
 )
 
 const (
@@ -19,11 +20,13 @@ type inbox struct {
 	early   map[int]bool // arrived, but not audited yet
 	missing map[int]int  // the authors of those that were audited, but have not arrived
 	next    int          // the lowest ID that has not been audited
+	newest  map[int]int  // the highest ID that has arrived, by author
 }
 
-// Read records that a subscriber has received a chat message. A duplicate counts once.
-func (l *Ledger) Read(s *Subscriber, id int) {
-	in := &s.chat
+// Read records that a subscriber has received a chat message.
+func (l *Ledger) Read(s *Subscriber, m script.Message, at time.Duration) {
+	l.auditArrival(s, m, at)
+	in, id := &s.chat, m.ID
 	if author, late := in.missing[id]; late {
 		delete(in.missing, id)
 		l.add(result.Chat, author, s, result.Amount{Received: 1})

@@ -30,10 +30,18 @@ const (
 type Receiver interface {
 	// Heard reports whether a member's speech packet of a recent slot has arrived.
 	Heard(member int, slot int64) bool
-	// Playing returns the frame height of a video, or 0 if it is stalled or has not started.
-	Playing(v script.Video) (height int)
+	// Playing samples a video.
+	Playing(v script.Video) Playback
 	// Lists reports whether a member is in the participant's roster.
 	Lists(member int) bool
+}
+
+// Playback is the state of a video.
+type Playback struct {
+	Height int   // of its frames, or 0 if it is stalled or has not started
+	Frames int64 // decoded so far
+	// Transit is the time that the latest frame took, by the clocks of both ends.
+	Transit time.Duration
 }
 
 // Options describes how the participants of a room subscribe.
@@ -43,6 +51,11 @@ type Options struct {
 	Heights []int
 	// ShortRoster is set if a participant need not be sent the members whose camera and microphone are off.
 	ShortRoster bool
+	// BuiltInPage is set if the participants behave like it, and Strangers if the room can have others too.
+	BuiltInPage, Strangers bool
+	FrameInterval          time.Duration // of the cameras
+	WANDelay               time.Duration // the longest emulated one-way delay between regions
+	End                    time.Duration // as in script.Spec
 }
 
 // Ledger keeps the accounts of one room, for the subscribers in one process. It is not safe for concurrent use.
@@ -50,6 +63,7 @@ type Ledger struct {
 	script      *script.Script
 	options     Options
 	subscribers []*Subscriber
+	clocks      map[int]time.Duration // see SetClocks
 
 	from, until time.Duration // the measurement
 	audited     time.Duration // the time of the last call of Audit
@@ -67,11 +81,14 @@ type route struct{ from, to int }
 type Subscriber struct {
 	// Page is the page of its layout that the participant displays.
 	Page int
+	// Impaired is set if its line can force a server to send smaller or fewer frames. Only the line then counts those.
+	Impaired bool
 
 	member   int
 	receiver Receiver
 	changed  func()
 	tally    result.Tally
+	line     *result.Line
 
 	tiles        []tile
 	others, page int // the number of videos on all pages, and the page that tiles holds
@@ -87,16 +104,19 @@ func New(s *script.Script, o Options) *Ledger {
 	}
 }
 
-// Add opens the account of a member. Audit calls changed when its tiles have changed.
-func (l *Ledger) Add(member int, r Receiver, changed func()) *Subscriber {
-	s := &Subscriber{member: member, receiver: r, changed: changed}
+// Add opens the account of a member, which also counts in line. Audit calls changed when its tiles have changed.
+func (l *Ledger) Add(member int, r Receiver, line *result.Line, changed func()) *Subscriber {
+	s := &Subscriber{member: member, receiver: r, line: line, changed: changed}
 	l.subscribers = append(l.subscribers, s)
 	return s
 }
 
-// Measure discards the counts, and counts what is due from one time until another.
+// Measure discards the counts, except for the lines', and counts what is due from one time until another.
 func (l *Ledger) Measure(from, until time.Duration) {
 	l.from, l.until = from, until
+	if l.options.End > 0 {
+		l.until = min(until, l.options.End-ChatDeadline)
+	}
 	clear(l.publishers)
 	clear(l.routes)
 	for _, s := range l.subscribers {
@@ -119,6 +139,9 @@ func (l *Ledger) Audit(now time.Duration) {
 	}
 	l.auditAudio(now - AudioDeadline)
 	l.auditChat(l.audited-AudioDeadline, now-AudioDeadline)
+	if l.options.End > 0 && l.audited < l.until && l.until <= now {
+		l.AuditRosters(now)
+	}
 	l.audited = now
 }
 
@@ -132,6 +155,10 @@ func (l *Ledger) count(k result.Kind, publisher int, s *Subscriber, expected int
 }
 
 func (l *Ledger) add(k result.Kind, publisher int, s *Subscriber, a result.Amount) {
+	s.line.Add(k, a)
+	if s.Impaired && (k == result.Resolution || k == result.FrameRate) {
+		return
+	}
 	r := route{l.script.Members[publisher].Region, l.script.Members[s.member].Region}
 	if l.routes[r] == nil {
 		l.routes[r] = new(result.Tally)
@@ -177,11 +204,12 @@ func (l *Ledger) publishes(member int, at time.Duration) bool {
 }
 
 // Delivery returns the accounts. regions names the regions of the members.
-func (l *Ledger) Delivery(regions []string) *result.Delivery {
+func (l *Ledger) Delivery(room string, regions []string) *result.Delivery {
 	d := new(result.Delivery)
 	for r, tally := range l.routes {
 		d.Routes = append(d.Routes, result.Route{From: regions[r.from], To: regions[r.to], Tally: *tally})
 	}
+	d.Rooms = []result.Account{{Identity: room, Tally: d.Total()}}
 	for _, s := range l.subscribers {
 		m := &l.script.Members[s.member]
 		d.Subscribers = append(d.Subscribers, result.Account{Identity: m.Identity, Tally: s.tally})

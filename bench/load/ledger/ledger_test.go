@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	ramp, length = 7 * time.Second, 40 * time.Second
-	step         = 100 * time.Millisecond
+	ramp, length  = 7 * time.Second, 40 * time.Second
+	frameInterval = time.Second / 30
+	step          = 100 * time.Millisecond
 )
 
 var regions = []string{"paris", "lyon"}
@@ -21,9 +22,17 @@ var regions = []string{"paris", "lyon"}
 // server decides what passes from one member to another. The members 0 to 2 are in Paris, and 3 to 5 in Lyon. A nil
 // function passes everything.
 type server struct {
-	audio, video, roster, chat func(from, to int, at time.Duration) bool
-	height                     func(from, to int) int
-	chatDelay                  time.Duration
+	audio, video, roster, chat        func(from, to int, at time.Duration) bool
+	height                            func(from, to int) int
+	chatDelay, audioDelay, videoDelay time.Duration
+	chatOrder                         func(id int) []int // the messages that arrive in place of one
+	skippedFrames                     int64              // after each that arrives
+	lyonClock                         time.Duration      // how far it is ahead
+	options                           Options
+}
+
+func (f server) transit(from, to int, delay time.Duration) time.Duration {
+	return delay + time.Duration(to/3-from/3)*f.lyonClock
 }
 
 func passes(f func(from, to int, at time.Duration) bool, from, to int, at time.Duration) bool {
@@ -45,18 +54,20 @@ func (r receiver) connected(from int, at time.Duration) bool {
 
 func (r receiver) Heard(from int, slot int64) bool {
 	at := time.Duration(slot) * script.SlotLength
-	return r.script.Speaks(from, at) && r.connected(from, at) && passes(r.audio, from, r.member, at)
+	return r.script.Speaks(from, at) && r.connected(from, at) && passes(r.audio, from, r.member, at) &&
+		r.audioDelay < AudioDeadline
 }
 
-func (r receiver) Playing(v script.Video) int {
+func (r receiver) Playing(v script.Video) Playback {
 	from, at := v.Member, *r.now
+	p := Playback{360, int64(at/frameInterval) / (1 + r.skippedFrames), r.transit(from, r.member, r.videoDelay)}
 	switch {
 	case !r.script.CameraOn(from, at) || !r.connected(from, at) || !passes(r.video, from, r.member, at):
-		return 0
+		p.Height = 0
 	case r.height != nil:
-		return r.height(from, r.member)
+		p.Height = r.height(from, r.member)
 	}
-	return 360
+	return p
 }
 
 func (r receiver) Lists(from int) bool {
@@ -79,25 +90,24 @@ func (f server) run(spec script.Spec) *result.Result {
 	out, s := new(result.Result), script.New(spec)
 	for region := range regions {
 		var now time.Duration
-		l := New(s, Options{Layout: "3x3", Heights: []int{180, 360, 540}})
+		o, part := f.options, new(result.Result)
+		o.Layout, o.Heights, o.FrameInterval, o.End = "3x3", []int{180, 360, 540}, frameInterval, spec.End
+		l := New(s, o)
+		l.SetClocks(map[int]time.Duration{1: f.lyonClock})
+		line := part.Lines.Named(regions[region])
 		var subscribers []*Subscriber
 		for member := 3 * region; member < 3*region+3; member++ {
-			subscribers = append(subscribers, l.Add(member, receiver{f, s, member, &now}, func() {}))
+			subscribers = append(subscribers, l.Add(member, receiver{f, s, member, &now}, line, func() {}))
 		}
 		l.Measure(ramp, ramp+length)
 		for now = step; now <= ramp+length+ChatDeadline; now += step {
-			for _, m := range s.Messages(now-step-f.chatDelay, now-f.chatDelay) {
-				for _, to := range subscribers {
-					if passes(f.chat, m.Author, to.member, m.At) {
-						l.Read(to, m.ID)
-						l.Read(to, m.ID)
-					}
-				}
+			for _, to := range subscribers {
+				f.deliver(l, to, now)
 			}
 			l.Audit(now)
 		}
 		l.AuditRosters(now)
-		part := &result.Result{Delivery: l.Delivery(regions)}
+		part.Delivery = l.Delivery("room", regions)
 		for _, to := range subscribers {
 			audio, video, _, _ := to.Gaps()
 			part.SoundGaps.Add(audio)
@@ -106,6 +116,28 @@ func (f server) run(spec script.Spec) *result.Result {
 		out.Merge(part)
 	}
 	return out
+}
+
+// deliver passes the chat and the speech of one step.
+func (f server) deliver(l *Ledger, to *Subscriber, now time.Duration) {
+	for _, m := range l.script.Messages(now-step-f.chatDelay, now-f.chatDelay) {
+		ids := []int{m.ID}
+		if f.chatOrder != nil {
+			ids = f.chatOrder(m.ID)
+		}
+		for _, id := range ids {
+			if m, _ := l.script.Message(id); passes(f.chat, m.Author, to.member, m.At) {
+				l.Read(to, m, now)
+			}
+		}
+	}
+	for at := now - step; at < now; at += script.SlotLength {
+		for _, from := range l.script.Speakers(nil, at-f.audioDelay) {
+			if passes(f.audio, from, to.member, at) {
+				l.Hear(to, from, at, f.transit(from, to.member, f.audioDelay))
+			}
+		}
+	}
 }
 
 func missedKinds(v result.Verdict) string {
@@ -122,14 +154,15 @@ func TestHealthyMeetingsReceiveEverything(t *testing.T) {
 	for seed := range uint64(20) {
 		spec := meeting()
 		spec.Seed, spec.Return, spec.Mute = seed, 2*time.Minute, time.Minute
-		r := server{chatDelay: time.Duration(seed) * step}.run(spec)
+		spec.End = time.Duration(seed%2) * length
+		r := server{chatDelay: time.Duration(seed) * step, lyonClock: time.Duration(seed%3) * time.Second}.run(spec)
 		total := r.Delivery.Total()
 		for _, k := range result.Kinds {
 			if a := total.Of(k); a.Expected == 0 || a.Received != a.Expected {
 				t.Errorf("seed %d: %s: %+v", seed, k, *a)
 			}
 		}
-		if v := r.Verdict(nil); !v.Passed || len(v.Checks) != 8 || r.SoundGaps.Max()+r.PictureGaps.Max() > 0 {
+		if v := r.Verdict(nil); !v.Passed || len(v.Checks) != 18 || r.SoundGaps.Max()+r.PictureGaps.Max() > 0 {
 			t.Errorf("seed %d: %+v", seed, v)
 		}
 	}
@@ -177,6 +210,13 @@ func TestBrokenMeetingsFailAndAreNamed(t *testing.T) {
 			server{height: func(int, int) int { return 180 }}, "resolution", "Missing resolution: 0.0 of 1200.0 s",
 		},
 		"chat that one participant misses": {server{chat: notTo(3)}, "chat", "Worst subscribers: lyon-0 (0.00%)."},
+		"a quarter of the frames":          {server{skippedFrames: 3}, "frame_rate", "Low frame rate"},
+		"half of the frames":               {server{skippedFrames: 1}, "frame_rate", "Low frame rate"},
+		"video 5 s late":                   {server{videoDelay: 50 * step}, "timely_video lip_sync", "Late video: 0.0 of"},
+		"video 0.3 s late":                 {server{videoDelay: 3 * step}, "lip_sync", "Bad lip sync: 0.0 of"},
+		"audio 0.8 s late":                 {server{audioDelay: 8 * step}, "timely_audio lip_sync", "Late audio: 0.0 of"},
+		"chat 2.5 s late":                  {server{chatDelay: 25 * step}, "timely_chat", "Late chat: 0 of"},
+		"chat twice":                       {server{chatOrder: func(id int) []int { return []int{id, id} }}, "ordered_chat", "Repeated"},
 	} {
 		v := tc.run(meeting()).Verdict(nil)
 		findings := strings.Join(v.Findings, "\n")
@@ -206,9 +246,9 @@ func TestShortRostersNeedOnlyThePublishers(t *testing.T) {
 	}
 	s, now := script.New(spec), time.Minute
 	l := New(s, Options{Layout: "3x3", ShortRoster: true})
-	l.Add(1, receiver{server{}, s, 1, &now}, func() {})
+	l.Add(1, receiver{server{}, s, 1, &now}, new(result.Line), func() {})
 	l.AuditRosters(now)
-	if got := l.Delivery(regions).Total().Participants; got != (result.Amount{Expected: 1, Received: 1}) {
+	if got := l.Delivery("room", regions).Total().Participants; got != (result.Amount{Expected: 1, Received: 1}) {
 		t.Errorf("%+v, want the one publisher", got)
 	}
 }

@@ -16,6 +16,10 @@ type tile struct {
 	script.Tile
 	shown, resized time.Duration // when it appeared, and when it got its size
 	missing        time.Duration // the current gap
+	sampled        time.Duration // when frames was read
+	frames         int64
+	frameCredit    time.Duration // how far ahead the frames reach
+	speech         speech
 }
 
 // Tiles returns the videos that the subscriber displays, and the number of videos on all of its pages.
@@ -69,17 +73,33 @@ func (l *Ledger) auditVideo(now, elapsed time.Duration) {
 			continue
 		}
 		for i := range s.tiles {
-			t := &s.tiles[i]
-			if now-t.shown < tileGrace || !l.settled(t.Member, now) {
-				continue
-			}
-			height := s.receiver.Playing(t.Video)
-			l.count(result.Video, t.Member, s, elapsed.Milliseconds(), height > 0)
-			s.video.note(&t.missing, elapsed, height > 0)
-			if height > 0 && now-t.resized >= tileGrace {
-				l.count(result.Resolution, t.Member, s, elapsed.Milliseconds(), height >= l.wantedHeight(t.Size))
+			if t := &s.tiles[i]; now-t.shown >= tileGrace && l.settled(t.Member, now) {
+				l.auditTile(s, t, now, elapsed)
 			}
 		}
+	}
+}
+
+func (l *Ledger) auditTile(s *Subscriber, t *tile, now, elapsed time.Duration) {
+	p := s.receiver.Playing(t.Video)
+	l.count(result.Video, t.Member, s, elapsed.Milliseconds(), p.Height > 0)
+	s.video.note(&t.missing, elapsed, p.Height > 0)
+	frames, continued := p.Frames-t.frames, t.sampled == l.audited
+	t.frames, t.sampled = p.Frames, now
+	if continued {
+		s.line.WatchedMS += float64(now-l.audited) / float64(time.Millisecond)
+		s.line.Frames, s.line.Rows = s.line.Frames+frames, s.line.Rows+frames*int64(p.Height)
+	}
+	if p.Height == 0 {
+		return
+	}
+	l.auditTiming(s, t, p, now, elapsed)
+	if now-t.resized < tileGrace {
+		return
+	}
+	l.count(result.Resolution, t.Member, s, elapsed.Milliseconds(), p.Height >= l.wantedHeight(t.Size))
+	if continued {
+		l.auditFrames(s, t, frames, now, elapsed)
 	}
 }
 

@@ -29,6 +29,10 @@ const (
 	FillDisk      Verb = "fill disk"
 	FreeDisk      Verb = "free disk"
 	OpenRoom      Verb = "open room"
+	PauseDisk     Verb = "pause disk"
+	CloseMedia    Verb = "close media"
+	OpenMedia     Verb = "open media"
+	Flap          Verb = "flap"
 	Cut           Verb = "cut"
 	Heal          Verb = "heal"
 	Loss          Verb = "loss"
@@ -54,11 +58,15 @@ var actions = []struct{ example, about string }{
 	{"damage disk lyon", "flips bits in the stored data of a killed node"},
 	{"fill disk lyon", "fills the disk that holds a node's data directory"},
 	{"free disk lyon", "undoes fill disk"},
+	{"pause disk lyon", "holds every write to stable storage on the region's nodes for 7 s"},
+	{"close media lyon", "drops the packets between clients and the media ports of the region's nodes; needs nft"},
+	{"open media lyon", "undoes close media"},
 	{"open room lyon", "an additional participant creates a new room"},
 	{"cut paris-lyon", "drops all packets; paris>lyon cuts one direction"},
+	{"flap paris-lyon", "cuts the path for 2 s of every 8"},
 	{"block paris-lyon udp", "drops the UDP between nodes; with flow instead of udp, another source port gets through"},
 	{"mtu paris-lyon 1280", "silently drops larger packets"},
-	{"heal paris-lyon", "undoes cut, block, mtu, loss, delay, reorder and rate"},
+	{"heal paris-lyon", "undoes cut, flap, block, mtu, loss, delay, reorder and rate"},
 	{"loss paris-lyon 5%", "sets the random packet loss"},
 	{"delay paris-lyon 100ms", "sets the one-way latency"},
 	{"reorder paris-lyon 40ms", "delays a random half of the packets by that much more, as two unequal paths do"},
@@ -95,6 +103,11 @@ func ParseAction(text string) (Action, error) {
 			if len(words) <= 3 {
 				return a, nil
 			}
+		case PauseDisk, CloseMedia, OpenMedia:
+			if len(words) == 3 {
+				a.Region = words[2]
+				return a, nil
+			}
 		case StarveNode:
 			if len(words) == 4 && a.parseShare(words[3]) {
 				a.Region = words[2]
@@ -114,7 +127,7 @@ func ParseAction(text string) (Action, error) {
 		return a, unknownAction(text)
 	}
 	switch a.Verb {
-	case Cut, Heal:
+	case Cut, Flap, Heal:
 		if len(words) == 2 {
 			return a, nil
 		}

@@ -32,7 +32,7 @@ const prepareTimeout = time.Minute
 // order is an agent's input.
 type order struct {
 	load.Plan
-	// AwaitStart makes the agent report Ready, and then wait for any JSON value.
+	// AwaitStart makes the agent report Ready, and then wait for a cue.
 	AwaitStart bool `json:"await_start,omitempty"`
 }
 
@@ -40,6 +40,8 @@ type order struct {
 // result or an error.
 type message struct {
 	Ready    bool             `json:"ready,omitempty"`
+	Version  int              `json:"version,omitempty"` // with Ready
+	Clock    int64            `json:"clock,omitempty"`   // in Unix ns; answers cue.Ping
 	Snapshot *result.Snapshot `json:"snapshot,omitempty"`
 	Result   *result.Result   `json:"result,omitempty"`
 	Error    string           `json:"error,omitempty"`
@@ -55,18 +57,15 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ready := func() error {
+	ready := func() (clocks map[string]time.Duration, err error) {
 		if o.AwaitStart {
-			_ = enc.Encode(message{Ready: true}) // if the parent has exited, in is closed too
-			if err := dec.Decode(new(any)); err != nil {
-				return fmt.Errorf("waiting for the start: %w", err)
-			}
+			clocks, err = awaitStart(dec, enc, time.Now)
 		}
 		go func() { // returns when in is closed, which happens on parent exit if not before
 			_, _ = io.Copy(io.Discard, in)
 			cancel()
 		}()
-		return nil
+		return clocks, err
 	}
 	progress := func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }
 	r, err := load.Run(ctx, o.Plan, load.Hooks{Ready: ready, Progress: progress})
@@ -78,12 +77,13 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 
 // agent is a local or remote process that simulates the participants of one region.
 type agent struct {
-	name string
-	log  string         // log file of a local agent
-	in   io.WriteCloser // closing it makes the participants leave
-	out  *json.Decoder
-	kill func()
-	wait func() error
+	name    string
+	version int
+	log     string         // log file of a local agent
+	in      io.WriteCloser // closing it makes the participants leave
+	out     *json.Decoder
+	kill    func()
+	wait    func() error
 }
 
 // startAgent starts a local agent, inside region r if r is not nil. processes is the number of agents that share this
@@ -147,8 +147,13 @@ func startTogether(ctx context.Context, agents []*agent) (older []string, err er
 			a.kill()
 		}
 	})()
+	start := cue{Clocks: make(map[string]time.Duration)}
 	for _, a := range agents {
 		m, err := a.next()
+		a.version = m.Version
+		if remote := a.log == ""; remote && a.version > 0 {
+			start.Clocks[a.name], err = a.clockOffset()
+		}
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
@@ -157,7 +162,7 @@ func startTogether(ctx context.Context, agents []*agent) (older []string, err er
 		}
 	}
 	for _, a := range agents {
-		if _, err := io.WriteString(a.in, "{}\n"); err != nil {
+		if err := json.NewEncoder(a.in).Encode(start); err != nil {
 			return nil, a.failure(err)
 		}
 	}

@@ -64,8 +64,9 @@ func (r *run) complete(out *result.Result) {
 	if l.Packets > 0 {
 		r.logf("network  %d packets between regions, %d delivered late; the emulation used %.1f s of CPU time", l.Packets, l.Late, l.Processor.Seconds())
 		if float64(l.Late) > maxLate*float64(l.Packets) {
-			out.Tainted = append(out.Tainted, fmt.Sprintf("the WAN emulation delivered %.1f%% of packets more than 2 ms late because this machine was too busy",
-				100*float64(l.Late)/float64(l.Packets)))
+			out.Tainted = append(out.Tainted, fmt.Sprintf(
+				"%s delivered %.1f%% of packets more than 2 ms late because this machine was too busy",
+				result.WANEmulation, 100*float64(l.Late)/float64(l.Packets)))
 		}
 	}
 }

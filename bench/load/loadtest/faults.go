@@ -28,6 +28,7 @@ func (r *run) mark(format string, args ...any) {
 func (r *run) injectFaults(ctx context.Context, start time.Time) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
+	r.flapping = make(map[[2]string]func())
 	for _, f := range r.s.Faults {
 		select {
 		case <-time.After(time.Until(start.Add(f.At))):
@@ -105,12 +106,17 @@ func (r *run) inject(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 		return r.openRoom(ctx, a, wg)
 	case DamageDisk, FillDisk, FreeDisk:
 		return r.injectDiskFault(ctx, a)
+	case PauseDisk:
+		r.disks[a.Region].pause(diskPause)
+		r.mark("%s", a.Text)
+	case CloseMedia, OpenMedia:
+		return r.setMediaPorts(a)
 	default:
-		if err := r.changePath(a, a.From, a.To); err != nil {
+		if err := r.changePath(ctx, a, a.From, a.To, wg); err != nil {
 			return err
 		}
 		if !a.OneWay {
-			if err := r.changePath(a, a.To, a.From); err != nil {
+			if err := r.changePath(ctx, a, a.To, a.From, wg); err != nil {
 				return err
 			}
 		}
@@ -119,8 +125,14 @@ func (r *run) inject(ctx context.Context, a Action, wg *sync.WaitGroup) error {
 	return nil
 }
 
-func (r *run) changePath(a Action, from, to string) error {
+func (r *run) changePath(ctx context.Context, a Action, from, to string, wg *sync.WaitGroup) error {
+	if stop := r.flapping[[2]string{from, to}]; stop != nil && slices.Contains([]Verb{Cut, Flap, Heal}, a.Verb) {
+		stop()
+	}
 	switch a.Verb {
+	case Flap:
+		r.flap(ctx, from, to, wg)
+		return nil
 	case Cut:
 		return r.net.Cut(from, to, true)
 	case Block:

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"syscall"
 
+	"maille/bench/load/access"
 	"maille/bench/load/wan"
 	"maille/node/config"
 )
@@ -62,6 +63,12 @@ func (m *mesh) settings(n *member, home string, expect int, seeds []string) map[
 	// RTTs measured on a saturated machine could change the scenario's distribution. An older release rejects the key.
 	if n.binary == m.binary {
 		settings["region_learning"] = config.LearnNothing
+	}
+	if m.turnCertificate != nil {
+		settings["turn"] = map[string]any{
+			"domain": access.OwnTURNDomain, "tls_port": turnPort,
+			"cert": filepath.Join(m.dir, turnCertFile), "key": filepath.Join(m.dir, turnKeyFile),
+		}
 	}
 	return settings
 }

@@ -41,6 +41,8 @@ type mesh struct {
 	ca        *identity.CA
 	key       load.Key
 	gossip    []byte
+	// turnCertificate is in PEM, or nil if the nodes run no TURN server.
+	turnCertificate []byte
 
 	mu        sync.Mutex // guards the fields below
 	nodes     []*member

@@ -27,7 +27,8 @@ func (r *run) showProgress(ctx context.Context) {
 			r.mu.Lock()
 			all := make([]*result.Snapshot, 0, len(r.live))
 			last := newest
-			for _, s := range r.live {
+			for _, live := range r.live {
+				s := live.Latest()
 				all = append(all, s)
 				newest = max(newest, s.Unix)
 			}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/load/report"
 	"maille/bench/load/result"
 )
 
@@ -39,7 +40,9 @@ func TestProgressShowsCoresOfTargets(t *testing.T) {
 			time.AfterFunc(2500*time.Millisecond, func() {
 				r.mu.Lock()
 				defer r.mu.Unlock()
-				r.live = map[string]*result.Snapshot{"paris": {Second: result.Second{Unix: 1}}}
+				var paris report.Live
+				paris.Add(&result.Snapshot{Second: result.Second{Unix: 1}})
+				r.live = map[string]report.Live{"paris": paris}
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)
 			defer cancel()

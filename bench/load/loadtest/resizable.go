@@ -26,6 +26,10 @@ func NewResizable(ctx context.Context, s Scenario, targets []Target, joinInterva
 	if len(s.Faults) > 0 || s.Return > 0 || s.Mute > 0 || s.Page > 0 {
 		return nil, fmt.Errorf("%s uses faults, return, mute or page, whose effects look like shed video; choose another scenario, such as office", s.Name)
 	}
+	if len(s.Stages)+len(s.Probes) > 0 {
+		return nil, fmt.Errorf("%s has stages or probes, which need maille bench run; choose another, such as office",
+			s.Name)
+	}
 	if err := checkTargets(ctx, targets, s.Room+"-1", true); err != nil {
 		return nil, err
 	}

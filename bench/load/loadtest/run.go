@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"maille/bench/load"
+	"maille/bench/load/report"
 	"maille/bench/load/result"
 	"maille/bench/load/usage"
 	"maille/bench/load/wan"
@@ -37,6 +38,8 @@ type Options struct {
 	Logs string
 	// Live receives a progress line once a second.
 	Live io.Writer
+	// Metrics is the address at which the live figures are served to Prometheus, or "".
+	Metrics string
 	// Command is the command line that reproduces the run.
 	Command string
 }
@@ -58,7 +61,15 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 	} else if err := os.MkdirAll(o.Logs, 0o755); err != nil {
 		return nil, err
 	}
-	r := &run{o: o, s: o.Scenario}
+	r := &run{o: o, s: o.Scenario, live: make(map[string]report.Live)}
+	stopMetrics, err := r.serveMetrics()
+	if err != nil {
+		return nil, err
+	}
+	defer stopMetrics()
+	if r.s.Link != "" && len(r.s.Stages)+len(r.s.Probes) > 0 {
+		return nil, fmt.Errorf("%s has stages or probes, which need an API key; leave out --link", r.s.Name)
+	}
 	if o.Older == "" && slices.ContainsFunc(r.s.Faults, func(f Fault) bool { return f.Action.Verb == DowngradeNode }) {
 		return nil, fmt.Errorf("%s needs another version to downgrade to; specify its binary with --older", r.s.Name)
 	}
@@ -96,16 +107,18 @@ type run struct {
 	mesh        *mesh
 	balancers   []*balancer
 	measured    []wan.Measured
-	before      wan.Load // emulator load before any participant joined
-	olderAgents []string // the regions whose agents do not follow the script
+	before      wan.Load             // emulator load before any participant joined
+	olderAgents []string             // the regions whose agents do not follow the script
+	disks       map[string]*syncGate // by region
+	flapping    map[[2]string]func() // stops the flapping of a path; owned by injectFaults
 
 	mu      sync.Mutex // guards the fields below
 	marks   []result.Mark
 	starved []result.Period
-	notes   []string                    // reasons why the results are unreliable
-	live    map[string]*result.Snapshot // latest snapshot from each agent
-	gaps    map[string]result.Hist      // media gaps, by the subscriber's region
-	costs   []result.Server             // resource usage of the Targets
+	notes   []string               // reasons why the results are unreliable
+	live    map[string]report.Live // by region
+	gaps    map[string]result.Hist // media gaps, by the subscriber's region
+	costs   []result.Server        // resource usage of the Targets
 	// The number of "open room" attempts, and how many of them failed.
 	opened, openFailures int
 }
@@ -131,13 +144,16 @@ func (r *run) open(ctx context.Context, dir string) (err error) {
 	for _, m := range r.measured {
 		r.logf("network  %s", m)
 		if why := m.Wrong(); why != "" {
-			r.notes = append(r.notes, "the WAN emulation is inaccurate because this machine is busy: "+why)
+			r.notes = append(r.notes, result.WANEmulation+" is inaccurate because this machine is busy: "+why)
 		}
 	}
 	if r.mesh, err = newMesh(r.o.Binary, dir, r.o.Logs, r.net); err != nil {
 		return err
 	}
 	r.mesh.older, r.mesh.small = r.o.Older, r.s.smallDisks()
+	if err := errors.Join(r.mesh.prepareTURN(r.s), r.gateDisks()); err != nil {
+		return err
+	}
 	start := time.Now()
 	if err := r.mesh.start(ctx, r.s.Regions); err != nil {
 		return err
@@ -161,6 +177,9 @@ func (r *run) close(aborted bool) {
 	if r.mesh != nil {
 		r.mesh.close(aborted)
 	}
+	for _, gate := range r.disks {
+		gate.close()
+	}
 	if r.net != nil {
 		r.net.Close()
 	}
@@ -176,7 +195,6 @@ func (r *run) logf(format string, args ...any) {
 
 // execute starts the participants, injects the faults and collects the results.
 func (r *run) execute(ctx context.Context) (*result.Result, error) {
-	r.live = make(map[string]*result.Snapshot)
 	agents, err := r.startAgents(ctx)
 	if err != nil {
 		return nil, err
@@ -189,6 +207,7 @@ func (r *run) execute(ctx context.Context) (*result.Result, error) {
 	rooms := new(roomCheck)
 	background.Go(func() { rooms.begin(bgCtx, r.mesh, measured) })
 	background.Go(func() { r.injectFaults(bgCtx, measured) })
+	background.Go(func() { r.markStages(bgCtx, measured) })
 	background.Go(func() { r.showProgress(bgCtx) })
 	if r.mesh != nil {
 		background.Go(func() { r.mesh.sample(bgCtx, measured, measured.Add(r.s.Duration)) })
@@ -209,6 +228,9 @@ func (r *run) execute(ctx context.Context) (*result.Result, error) {
 	}
 	r.complete(out)
 	if ctx.Err() == nil && r.mesh != nil {
+		for _, name := range r.s.endingRooms() {
+			delete(rooms.before, name)
+		}
 		if out.Rooms = rooms.end(ctx, r.mesh); out.Rooms != nil {
 			out.Rooms.Refused = r.openFailures
 		}
@@ -241,6 +263,9 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 		}
 		var a *agent
 		o := order{Plan: r.s.planOf(region, to), AwaitStart: true}
+		if r.mesh != nil {
+			o.WANDelay, o.TURNCertificate = r.s.wanDelay(), string(r.mesh.turnCertificate)
+		}
 		if n := len(r.o.Agents); n > 0 {
 			a, err = callAgent(ctx, r.o.Agents[i%n], r.o.Secret, region.Name, o)
 		} else {
@@ -252,7 +277,10 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 		agents = append(agents, a)
 	}
 	r.olderAgents, err = startTogether(ctx, agents)
-	return agents, err
+	if err != nil {
+		return agents, err
+	}
+	return agents, r.checkVersions(agents)
 }
 
 // planOf returns the plan for the participants of one region.
@@ -264,11 +292,11 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 		Layout: s.Layout, Codec: s.Codec, FrameRate: s.FrameRate, NoSimulcast: s.NoSimulcast, Steady: s.Steady,
 		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link, Independent: s.Independent,
 		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
-		Applause: s.Applause,
+		Applause: s.Applause, Turn: s.Turn, Lines: s.Lines, Probes: s.probesIn(r.Name), Meetings: s.meetings(),
 	}
 	for _, other := range s.Regions {
 		g := load.Group{
-			Region: other.Name, Room: s.Room, Rooms: s.Rooms, People: other.People, Cameras: other.Cameras,
+			Region: other.Name, Room: s.Room, Rooms: s.roomCount(), People: other.People, Cameras: other.Cameras,
 			Microphones: other.Microphones, Screens: other.Screens, MutedCameras: other.MutedCameras,
 			MutedMicrophones: other.MutedMicrophones,
 		}
@@ -293,7 +321,9 @@ func (r *run) collect(ctx context.Context, agents []*agent) (*result.Result, err
 		go func() { // returns when the agent exits
 			res, err := a.read(func(s *result.Snapshot) { // each agent covers one region
 				r.mu.Lock()
-				r.live[a.name] = s
+				live := r.live[a.name]
+				live.Add(s)
+				r.live[a.name] = live
 				r.mu.Unlock()
 			})
 			if err == nil {

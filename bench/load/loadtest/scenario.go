@@ -12,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"maille/bench/load"
+	"maille/bench/load/access"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
 	"maille/bench/load/wan"
@@ -65,6 +66,11 @@ type Scenario struct {
 	// Applause is the mean interval between the reactions of each participant. 0 means never.
 	Applause time.Duration `yaml:"applause"`
 	Faults   []Fault       `yaml:"faults"`
+	// Stages change the number of rooms after the ramp, and replace Duration.
+	Stages []Stage       `yaml:"stages"`
+	Lines  []access.Line `yaml:"lines"`
+	Probes []Probe       `yaml:"probes"`
+	Turn   time.Duration `yaml:"turn"` // see load.Plan
 	// Cores is the approximate number of cores that the nodes and participants need, or 0 if unknown.
 	Cores int `yaml:"cores"`
 	// Goals determine whether the run passes.
@@ -107,7 +113,7 @@ type Fault struct {
 // FirstRoom returns the name of the scenario's first room.
 func (s *Scenario) FirstRoom() string {
 	room := cmp.Or(s.Room, "bench")
-	if s.Rooms > 1 {
+	if s.roomCount() > 1 {
 		return room + "-1"
 	}
 	return room
@@ -118,7 +124,7 @@ func (s *Scenario) People() (n int) {
 	for _, r := range s.Regions {
 		n += r.People
 	}
-	return n * max(s.Rooms, 1)
+	return n * s.roomCount()
 }
 
 // WarmUp returns the time before the measurement starts.
@@ -161,8 +167,11 @@ func (s *Scenario) Fit(cores int) {
 	if s.Cores <= cores {
 		return
 	}
-	if s.Rooms > 1 {
+	if s.roomCount() > 1 {
 		s.Rooms = max(1, s.Rooms*cores/s.Cores)
+		for i := range s.Stages {
+			s.Stages[i].Rooms = max(1, s.Stages[i].Rooms*cores/s.Cores)
+		}
 	} else {
 		for i := range s.Regions {
 			r := &s.Regions[i]
@@ -172,10 +181,13 @@ func (s *Scenario) Fit(cores int) {
 	s.Cores = cores
 }
 
-// Last sets the duration, and scales the times of the faults in proportion.
+// Last sets the duration, and scales the times of the faults and stages in proportion.
 func (s *Scenario) Last(d time.Duration) {
 	for i := range s.Faults {
 		s.Faults[i].At = time.Duration(float64(s.Faults[i].At) * float64(d) / float64(s.Duration))
+	}
+	for i := range s.Stages {
+		s.Stages[i].Duration = time.Duration(float64(s.Stages[i].Duration) * float64(d) / float64(s.Duration))
 	}
 	s.Duration = d
 }
@@ -250,6 +262,8 @@ func (s *Scenario) Check() error {
 		return fmt.Errorf("codec: unknown codec %q; use one of %s", s.Codec, strings.Join(codecs, ", "))
 	case s.FrameRate < load.MinFrameRate || s.FrameRate > load.MaxFrameRate:
 		return fmt.Errorf("frame_rate: %d is not between %d and %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)
+	case s.Turn != 0 && (s.Turn < load.MinTurn || s.Turn > maxInterval):
+		return fmt.Errorf("turn: %v is not between %v and %v", s.Turn, load.MinTurn, maxInterval)
 	case s.Cores < 0:
 		return fmt.Errorf("cores: %d is negative", s.Cores)
 	case s.Rooms < 1 || s.Rooms > maxParticipants:
@@ -266,7 +280,10 @@ func (s *Scenario) Check() error {
 			return fmt.Errorf("%s: %v is not between 0 and %v", what, d, maxInterval)
 		}
 	}
-	if err := s.checkRegions(); err != nil {
+	if err := s.checkStages(); err != nil {
+		return fmt.Errorf("stages: %w", err)
+	}
+	if err := cmp.Or(s.checkRegions(), s.checkClients()); err != nil {
 		return err
 	}
 	if len(s.Faults) > maxFaults {

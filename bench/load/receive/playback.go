@@ -36,3 +36,12 @@ func (s *Subscriber) Playing(track uint32, at int64) (encoding uint8, ok bool) {
 	}
 	return t.encoding, at-t.shown <= int64(playingTimeout)
 }
+
+// Frames returns how many frames of a video have been decoded, and how long the latest one took to arrive.
+func (s *Subscriber) Frames(track uint32) (count int64, transit time.Duration) {
+	t := s.tracks[track]
+	if t == nil {
+		return 0, 0
+	}
+	return t.frames, time.Duration(t.shown) - t.sent
+}

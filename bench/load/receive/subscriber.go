@@ -27,6 +27,8 @@ type Subscriber struct {
 	FirstPicture int64
 	// FrameInterval is the cameras' frame interval, 1/30 s by default. Set it before the first packet.
 	FrameInterval time.Duration
+	// OnSpeech, if set, is called for each speech packet, with the time that it took.
+	OnSpeech func(track uint32, at int64, transit time.Duration)
 
 	region          int
 	totals          *Totals
@@ -150,6 +152,9 @@ func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 		if m.Voice {
 			t.hear(m.Base)
 			t.show(m, at)
+			if s.OnSpeech != nil {
+				s.OnSpeech(t.id, at, time.Duration(at)-m.Sent)
+			}
 		}
 		if t.stream != nil {
 			t.stream.cancelRetries()

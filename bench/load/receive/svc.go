@@ -56,6 +56,7 @@ func (u *unstamped) release(last Packet, take func(Packet)) {
 // including lower layers that are not displayed. A picture without a marker bit is never decoded, and neither is any
 // picture that refers to it.
 type svcDecoder struct {
+	count    int64 // of the decoded pictures
 	pictures [svcPictures]svcPicture
 	newest   uint32 // the highest picture number that has arrived
 	decoded  uint32 // the number of the last decoded picture, or 0
@@ -100,6 +101,7 @@ func (d *svcDecoder) add(s *stamp.Stamp, marked bool) (shown *stamp.Stamp) {
 	for n := s.Number; n <= d.newest; n++ { // later pictures may have been waiting for this one
 		if p := &d.pictures[n%svcPictures]; p.number == n && d.decodable(p) {
 			p.decoded, d.decoded, shown = true, n, &p.top
+			d.count++
 		}
 	}
 	return shown

@@ -38,6 +38,7 @@ type track struct {
 	frameInterval time.Duration
 	svc           *svcDecoder
 	layers        [4]*layer
+	frames        int64 // decoded so far
 	waiting       int   // frames that are complete but not yet decoded
 	started       bool  // a keyframe has been rendered
 	encoding      uint8 // encoding of the latest rendered frame
@@ -120,7 +121,9 @@ func (t *track) addVideo(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
 		if t.svc == nil {
 			t.svc = new(svcDecoder)
 		}
+		before := t.svc.count
 		if newest = t.svc.add(s, marked); newest != nil {
+			t.frames += t.svc.count - before
 			t.started, t.encoding = true, newest.Encoding
 		}
 		return newest
@@ -160,6 +163,7 @@ func (t *track) addVideo(s *stamp.Stamp, marked bool) (newest *stamp.Stamp) {
 
 func (t *track) decode(f *frame) {
 	f.done = true
+	t.frames++
 	t.waiting--
 	if l := t.layers[f.Encoding]; !l.started || int32(f.Number-l.number) > 0 || f.Key {
 		l.started, l.number, l.base = true, f.Number, f.Base

@@ -12,6 +12,7 @@ type Delivery struct {
 	// The participants that missed the most, and those of whom the others missed the most, worst first.
 	WorstSubscribers map[result.Kind]result.Shortfalls `json:"worst_subscribers"`
 	WorstPublishers  map[result.Kind]result.Shortfalls `json:"worst_publishers"`
+	WorstRooms       map[result.Kind]result.Shortfalls `json:"worst_rooms"`
 	// Speakers is the number of Microphones that had a speaking turn.
 	Microphones int `json:"microphones"`
 	Speakers    int `json:"speakers"`
@@ -24,7 +25,7 @@ func summarizeDelivery(d *result.Delivery) *Delivery {
 	return &Delivery{
 		Total: d.Total(), Routes: append([]result.Route{}, d.Routes...),
 		Microphones: d.Microphones, Speakers: d.Speakers(),
-		WorstSubscribers: worstOf(d.Subscribers), WorstPublishers: worstOf(d.Publishers),
+		WorstSubscribers: worstOf(d.Subscribers), WorstPublishers: worstOf(d.Publishers), WorstRooms: worstOf(d.Rooms),
 	}
 }
 

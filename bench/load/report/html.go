@@ -21,10 +21,11 @@ var files embed.FS
 // sheet, which are embedded in this package.
 type pageData struct {
 	*Summary
-	Mesh   *meshMap
-	Shares []result.Share
-	Rows   []row
-	Plots  plots
+	Overview overview
+	Mesh     *meshMap
+	Shares   []result.Share
+	Rows     []row
+	Plots    plots
 	assets
 }
 
@@ -86,7 +87,6 @@ var functions = template.FuncMap{
 	"bytes":   func(n int64) string { return humanize.Bytes(uint64(max(n, 0))) },
 	"percent": func(f float64) string { return fmt.Sprintf("%.2f%%", 100*f) },
 	"ms":      formatMS,
-	"kinds":   func() []result.Kind { return result.Kinds },
 	"seconds": func(ms float64) string { return fmt.Sprintf("%.0f s", ms/1000) },
 	"time":    func(t time.Time) string { return t.UTC().Format("2 January 2006, 15:04 UTC") },
 }
@@ -111,14 +111,17 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 	if err != nil {
 		return err
 	}
+	lines := r.Lines.Total()
 	return t.Execute(w, pageData{
-		Summary: s, Mesh: drawMesh(r), Shares: r.Shares(), Plots: plotsOf(r),
+		Summary: s, Overview: overviewOf(r, s), Mesh: drawMesh(r), Shares: r.Shares(), Plots: plotsOf(r),
 		Rows: []row{
 			{"Join time", "from the first attempt until media can flow", s.JoinMS},
 			{"First frame", "from the first attempt until the first complete keyframe", s.PictureMS},
 			{"Latency", "one-way, per packet, from sender to receiver", s.E2EMS},
 			{"Added latency within a region", "added by one node", s.AddedWithinMS},
 			{"Added latency between regions", "added by two nodes and their link, excluding the latency of the idle network", s.AddedBetweenMS},
+			{"Lip sync", "between the latencies of a speaker's audio and video", times(&lines.SyncOffset)},
+			{"Chat latency", "per message", times(&lines.ChatLatency)},
 			{"Jitter", "per stream, sampled once a second", s.JitterMS},
 			{"Audio gap", "each participant's longest audio dropout", s.GapMS.Sound},
 			{"Video gap", "each participant's longest video freeze", s.GapMS.Picture},

@@ -20,13 +20,14 @@ const (
 	maxResultSize = 256 << 20
 )
 
-// Write creates dir and writes four files to it: summary.json for scripts (see Summary), series.csv with one row per
-// second, report.html for viewing in a browser, and result.json with the full data for Read.
+// Write creates dir and writes five files to it: summary.json for scripts (see Summary), series.csv with one row per
+// second, report.html for a browser, junit.xml for CI, and result.json with the full data for Read.
 func Write(dir string, r *result.Result, goals []result.Goal) error {
 	s := Summarize(r, goals)
 	return writeFiles(dir, map[string]func(io.Writer) error{
 		resultFile:     func(w io.Writer) error { return json.NewEncoder(w).Encode(r) },
 		"summary.json": func(w io.Writer) error { return indented(w, s) },
+		"junit.xml":    func(w io.Writer) error { return junit(w, s) },
 		"series.csv":   func(w io.Writer) error { return series(w, r) },
 		"report.html":  func(w io.Writer) error { return page(w, r, s) },
 	})

@@ -21,7 +21,9 @@ type Summary struct {
 
 	Participants result.People `json:"participants"`
 	// Delivery compares what arrived with what should have. It is absent if that was not counted.
-	Delivery *Delivery `json:"delivery,omitempty"`
+	Delivery *Delivery      `json:"delivery,omitempty"`
+	Lines    []Line         `json:"lines,omitempty"` // worst first
+	Probes   []result.Probe `json:"probes,omitempty"`
 	// JoinMS is the time from the first attempt until media can flow. PictureMS is the time from the first attempt
 	// until the first complete keyframe.
 	JoinMS    Times `json:"join_ms"`
@@ -48,6 +50,8 @@ type Summary struct {
 	// Tainted lists the reasons why the results are unreliable. It is empty for a valid run.
 	Tainted []string       `json:"tainted"`
 	Verdict result.Verdict `json:"verdict"`
+	// AcceptedTaints lists those that --accept-taint has removed from Tainted.
+	AcceptedTaints []string `json:"accepted_taints,omitempty"`
 }
 
 // Times summarises a distribution of durations.
@@ -58,6 +62,14 @@ type Times struct {
 	P95   float64 `json:"p95"`
 	P99   float64 `json:"p99"`
 	Max   float64 `json:"max"`
+}
+
+// Tail formats the 95th percentile.
+func (t Times) Tail() string {
+	if t.Count == 0 {
+		return "-"
+	}
+	return formatMS(t.P95)
 }
 
 // Path is the one-way latency between two regions.
@@ -137,6 +149,7 @@ func Summarize(r *result.Result, goals []result.Goal) *Summary {
 		Events: Events{r.Events.Freezes, ms(r.Events.Frozen), r.Events.Switches, r.Events.PLI, r.Events.NACK, r.Events.Keyframes},
 		Links:  []Link{}, Servers: []Server{}, Machines: append([]result.Machine{}, r.Machines...), Marks: append([]result.Mark{}, r.Marks...),
 		Tainted: append([]string{}, r.Tainted...), Verdict: r.Verdict(goals),
+		Lines: SummarizeLines(r.Lines), Probes: r.Probes, AcceptedTaints: r.Accepted,
 	}
 	for i := range r.Paths {
 		s.Paths = append(s.Paths, Path{r.Paths[i].From, r.Paths[i].To, times(&r.Paths[i].Delay)})

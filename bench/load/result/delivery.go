@@ -17,13 +17,23 @@ const (
 	Video        Kind = "video"
 	Resolution   Kind = "resolution"
 	Chat         Kind = "chat"
+	FrameRate    Kind = "frame_rate"
+	TimelyAudio  Kind = "timely_audio"
+	TimelyVideo  Kind = "timely_video"
+	LipSync      Kind = "lip_sync"
+	TimelyChat   Kind = "timely_chat"
+	OrderedChat  Kind = "ordered_chat"
 )
 
 // Kinds lists all kinds in the order of reports.
-var Kinds = []Kind{Participants, Audio, Video, Resolution, Chat}
+var Kinds = []Kind{
+	Participants, Audio, Video, Resolution, Chat, FrameRate, TimelyAudio, TimelyVideo, LipSync, TimelyChat, OrderedChat,
+}
 
 // timed reports whether amounts of this kind are milliseconds rather than counts.
-func (k Kind) timed() bool { return k == Audio || k == Video || k == Resolution }
+func (k Kind) timed() bool {
+	return k != Participants && k != Chat && k != TimelyChat && k != OrderedChat
+}
 
 // Amount compares what arrived with what the scenario says should have.
 type Amount struct {
@@ -62,6 +72,14 @@ type Tally struct {
 	// Resolution is the part of the received video that had at least the resolution of its tile.
 	Resolution Amount `json:"resolution_ms"`
 	Chat       Amount `json:"chat"` // messages
+
+	// The rest judges only what has arrived.
+	FrameRate   Amount `json:"frame_rate_ms"` // the time that the frames covered, at the rate that was asked for
+	TimelyAudio Amount `json:"timely_audio_ms"`
+	TimelyVideo Amount `json:"timely_video_ms"`
+	LipSync     Amount `json:"lip_sync_ms"` // of the time in which a displayed participant spoke
+	TimelyChat  Amount `json:"timely_chat"`
+	OrderedChat Amount `json:"ordered_chat"` // arrivals that were neither repeated nor overtaken
 }
 
 // Of returns the amount of one kind.
@@ -75,6 +93,18 @@ func (t *Tally) Of(k Kind) *Amount {
 		return &t.Video
 	case Resolution:
 		return &t.Resolution
+	case FrameRate:
+		return &t.FrameRate
+	case TimelyAudio:
+		return &t.TimelyAudio
+	case TimelyVideo:
+		return &t.TimelyVideo
+	case LipSync:
+		return &t.LipSync
+	case TimelyChat:
+		return &t.TimelyChat
+	case OrderedChat:
+		return &t.OrderedChat
 	}
 	return &t.Chat
 }
@@ -91,7 +121,30 @@ func (t *Tally) merge(o *Tally) {
 	}
 }
 
-// Account is the tally of one participant.
+// Measured lists the kinds of which anything was expected.
+func (t *Tally) Measured() []Kind {
+	return slices.DeleteFunc(slices.Clone(Kinds), func(k Kind) bool { return t.Of(k).Expected == 0 })
+}
+
+// Lowest returns the lowest share of any kind.
+func (t *Tally) Lowest() float64 {
+	lowest := 1.0
+	for _, k := range Kinds {
+		if a := t.Of(k); a.Expected > 0 {
+			lowest = min(lowest, a.Share())
+		}
+	}
+	return lowest
+}
+
+// WorstFirst returns a sorted copy.
+func WorstFirst(accounts []Account) []Account {
+	return slices.SortedFunc(slices.Values(accounts), func(a, b Account) int {
+		return cmp.Or(cmp.Compare(a.Lowest(), b.Lowest()), cmp.Compare(a.Identity, b.Identity))
+	})
+}
+
+// Account is the tally of one participant or room.
 type Account struct {
 	Identity string `json:"identity"`
 	Tally
@@ -104,10 +157,11 @@ type Route struct {
 	Tally
 }
 
-// Delivery compares what the participants received after the ramp with what they should have. Routes, Subscribers and
-// Publishers break down the same total.
+// Delivery compares what the participants received after the ramp with what they should have. Routes, Rooms,
+// Subscribers and Publishers break down the same total.
 type Delivery struct {
 	Routes      []Route   `json:"routes"`
+	Rooms       []Account `json:"rooms"`
 	Subscribers []Account `json:"subscribers"`
 	// Publishers holds what the others received from each participant.
 	Publishers []Account `json:"publishers"`
@@ -117,24 +171,27 @@ type Delivery struct {
 
 // Merge adds the tallies of other subscribers.
 func (d *Delivery) Merge(others ...*Delivery) {
-	index := make(map[string]int, len(d.Publishers))
-	for i := range d.Publishers {
-		index[d.Publishers[i].Identity] = i
-	}
 	for _, o := range others {
 		d.Subscribers, d.Microphones = append(d.Subscribers, o.Subscribers...), d.Microphones+o.Microphones
+		d.Publishers, d.Rooms = append(d.Publishers, o.Publishers...), append(d.Rooms, o.Rooms...)
 		for i := range o.Routes {
 			d.addRoute(&o.Routes[i])
 		}
-		for _, account := range o.Publishers {
-			i, known := index[account.Identity]
-			if !known {
-				i = len(d.Publishers)
-				index[account.Identity], d.Publishers = i, append(d.Publishers, Account{Identity: account.Identity})
-			}
-			d.Publishers[i].merge(&account.Tally)
+	}
+	d.Publishers, d.Rooms = combine(d.Publishers), combine(d.Rooms)
+}
+
+// combine sums the accounts that have the same identity.
+func combine(accounts []Account) (out []Account) {
+	index := make(map[string]int)
+	for _, a := range accounts {
+		if i, known := index[a.Identity]; known {
+			out[i].merge(&a.Tally)
+		} else {
+			index[a.Identity], out = len(out), append(out, a)
 		}
 	}
+	return out
 }
 
 // addRoute keeps the routes sorted by name.

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -16,9 +17,13 @@ const (
 // media by design, and can cover a publisher's only turn, so such a run is held only to recovering.
 var (
 	defaultGoals = mustParse("participants>=100%, audio.subscriber>=95%, audio.publisher>=95%, video.subscriber>=95%," +
-		"video.publisher>=95%, resolution.subscriber>=95%, resolution.publisher>=95%, chat>=100%")
+		"video.publisher>=95%, resolution.subscriber>=95%, resolution.publisher>=95%, chat>=100%," +
+		"frame_rate.subscriber>=80%, frame_rate.publisher>=80%, timely_audio.subscriber>=95%," +
+		"timely_audio.publisher>=95%, timely_video.subscriber>=95%, timely_video.publisher>=95%," +
+		"lip_sync.subscriber>=90%, lip_sync.publisher>=90%, timely_chat.subscriber>=90%, ordered_chat>=100%")
 	defaultFaultGoals = mustParse("participants>=100%, audio.subscriber>=70%, video.subscriber>=70%, resolution>=70%," +
-		"chat>=70%")
+		"chat>=70%, frame_rate>=70%, timely_audio>=70%, timely_video>=70%, lip_sync>=70%, ordered_chat>=100%")
+	probesGoal = mustParse("probes>=100%")[0]
 )
 
 func mustParse(text string) []Goal {
@@ -38,17 +43,26 @@ func (r *Result) withDefaults(goals []Goal) []Goal {
 	if r.Faults > 0 {
 		defaults = defaultFaultGoals
 	}
+	replaced := func(g Goal) bool {
+		return slices.ContainsFunc(goals, func(own Goal) bool { return own.name == g.name && own.line == "" })
+	}
 	for _, g := range defaults {
-		replaced := slices.ContainsFunc(goals, func(own Goal) bool { return own.name == g.name })
-		if !replaced && total.Of(Kind(g.name)).Expected > 0 {
+		if !replaced(g) && total.Of(Kind(g.name)).Expected > 0 {
 			all = append(all, g)
 		}
+	}
+	if len(r.Probes) > 0 && !replaced(probesGoal) {
+		all = append(all, probesGoal)
 	}
 	return all
 }
 
 // amount returns what a delivery goal judges. The total stands in if no single participant is worse.
-func (g *Goal) amount(d *Delivery) Amount {
+func (g *Goal) amount(r *Result) Amount {
+	if g.line != "" {
+		return *cmp.Or(r.Lines[g.line], new(Line)).Of(Kind(g.name))
+	}
+	d := r.Delivery
 	if d == nil {
 		return Amount{}
 	}
@@ -61,7 +75,7 @@ func (g *Goal) amount(d *Delivery) Amount {
 	return amount
 }
 
-// deliveryFindings names the regions and the participants behind each missed delivery goal.
+// deliveryFindings names the rooms, the regions and the participants behind each missed delivery goal.
 func (r *Result) deliveryFindings(missed []Goal) (out []string) {
 	d := r.Delivery
 	if d == nil {
@@ -69,11 +83,14 @@ func (r *Result) deliveryFindings(missed []Goal) (out []string) {
 	}
 	total := d.Total()
 	for _, k := range Kinds {
-		i := slices.IndexFunc(missed, func(g Goal) bool { return g.name == string(k) })
+		i := slices.IndexFunc(missed, func(g Goal) bool { return d.blame(Kind(g.name)) == k && g.line == "" })
 		if i < 0 || total.Of(k).Received == total.Of(k).Expected {
 			continue
 		}
-		text := fmt.Sprintf("Missing %s: %s arrived.", k, k.Describe(*total.Of(k)))
+		text := fmt.Sprintf(wordings[k].finding, k.Describe(*total.Of(k)))
+		if rooms := below(d.Rooms, k, missed[i].limit); len(rooms) > 0 && len(d.Rooms) > 1 {
+			text += fmt.Sprintf(" Worst rooms: %s.", rooms)
+		}
 		if routes := d.routesBelow(k, missed[i].limit); len(routes) > 0 {
 			text += fmt.Sprintf(" Worst routes: %s.", routes)
 		}
@@ -99,5 +116,9 @@ func (d *Delivery) routesBelow(k Kind, share float64) Shortfalls {
 	for i, r := range d.Routes {
 		routes[i] = Account{r.From + " to " + r.To, r.Tally}
 	}
-	return slices.DeleteFunc(Worst(routes, k), func(s Shortfall) bool { return s.Share() >= share })
+	return below(routes, k, share)
+}
+
+func below(accounts []Account, k Kind, share float64) Shortfalls {
+	return slices.DeleteFunc(Worst(accounts, k), func(s Shortfall) bool { return s.Share() >= share })
 }

@@ -15,7 +15,11 @@ func (r *Result) Times() map[string]Hist {
 	gaps.Merge(&r.PictureGaps)
 	added, between := r.Added()
 	added.Merge(&between)
+	lines := r.Lines.Total()
+	_, _, _, firstFrames := r.probeMetrics()
 	all := map[string]Hist{
+		"audio_latency": lines.AudioLatency, "video_latency": lines.VideoLatency, "chat_latency": lines.ChatLatency,
+		"sync_offset": lines.SyncOffset, "probe_picture": firstFrames,
 		"join": r.Join, "picture": r.Picture, "e2e": r.Delay(), "added": added, "jitter": r.Jitter,
 		"gap": gaps, "sound_gap": r.SoundGaps, "picture_gap": r.PictureGaps, "recovery": r.Recovery(),
 	}
@@ -65,7 +69,9 @@ func (r *Result) fractions() map[string]metric {
 	both := r.Sound
 	both.merge(&r.Video)
 	loss := func(c Count) metric { return metric{c.Loss(), c.Received + c.Lost} }
+	working, frozen, concealed, _ := r.probeMetrics()
 	return map[string]metric{
+		"probes": working, "probe_frozen": frozen, "probe_concealed": concealed,
 		"loss": loss(both), "sound_loss": loss(r.Sound), "video_loss": loss(r.Video),
 		"frozen": {r.Events.FrozenShare(), int64(r.Events.Watched)},
 		"joined": {float64(r.People.Joined) / float64(max(r.People.Planned, 1)), int64(r.People.Planned)},
@@ -105,6 +111,7 @@ type Goal struct {
 	kind    int
 	percent float64 // percentile of a duration metric, or the constant mean
 	role    string  // selects the worst participant of a Kind; empty for the total
+	line    string  // selects the participants on one line instead
 	above   bool    // the value must be above the limit instead of below it
 	equal   bool    // a value equal to the limit meets the goal
 	limit   float64 // nanoseconds, a fraction or a number
@@ -160,7 +167,9 @@ func parseGoal(text string) (g Goal, err error) {
 	_, fraction := none.fractions()[g.name]
 	_, number := none.numbers()[g.name]
 	g.kind = isFraction
-	switch {
+	switch kind, line, _ := strings.Cut(g.name, "@"); {
+	case line != "" && part == "" && slices.Contains(Kinds, Kind(kind)):
+		g.kind, g.name, g.line = isDelivery, kind, line
 	case slices.Contains(Kinds, Kind(g.name)):
 		if part != "" && part != worstSubscriber && part != worstPublisher {
 			return g, fmt.Errorf("%q must be %s or %s, for the worst one", part, worstSubscriber, worstPublisher)
@@ -230,7 +239,7 @@ func (g *Goal) measure(r *Result) (metric, string) {
 		m := r.numbers()[g.name]
 		return m, fmt.Sprintf("%g", m.value)
 	case isDelivery:
-		a := g.amount(r.Delivery)
+		a := g.amount(r)
 		return metric{a.Share(), a.Expected}, a.Percent()
 	}
 	h := r.Times()[g.name]
@@ -244,12 +253,21 @@ func (g *Goal) measure(r *Result) (metric, string) {
 // Measurable reports whether the goal can have anything to measure in a run that has or lacks audio and video.
 func (g *Goal) Measurable(audio, video bool) bool {
 	switch name, _, _ := strings.Cut(g.name, "@"); name {
-	case "sound_gap", "sound_loss", string(Audio):
+	case "sound_gap", "sound_loss", string(Audio), string(TimelyAudio), "audio_latency", "probe_concealed":
 		return audio
-	case "picture", "picture_gap", "video_loss", "frozen", "freezes", string(Video), string(Resolution):
+	case "picture", "picture_gap", "video_loss", "frozen", "freezes", string(Video), string(Resolution),
+		string(FrameRate), string(TimelyVideo), "video_latency", "probe_picture", "probe_frozen":
 		return video
+	case string(LipSync), "sync_offset":
+		return audio && video
 	case "e2e", "added", "jitter", "gap", "loss", "corrupted", "repeated":
 		return audio || video
 	}
 	return true
 }
+
+// Line returns the name of the line that the goal is about, or "".
+func (g *Goal) Line() string { return g.line }
+
+// AboutProbes reports whether only probes measure the goal.
+func (g *Goal) AboutProbes() bool { return strings.HasPrefix(g.name, "probe") }

@@ -38,6 +38,8 @@ func (r *Result) Merge(o *Result) {
 	}
 	r.Ramp, r.GeneratorBehind = max(r.Ramp, o.Ramp), r.GeneratorBehind || o.GeneratorBehind
 	r.People.merge(&o.People)
+	r.Lines.Merge(o.Lines)
+	r.Probes = append(r.Probes, o.Probes...)
 	if o.Delivery != nil {
 		r.Delivery = cmp.Or(r.Delivery, new(Delivery))
 		r.Delivery.Merge(o.Delivery)

@@ -18,6 +18,8 @@ type Result struct {
 	People People `json:"people"`
 	// Delivery is nil if the run ended during the ramp, or if a release that does not count it took part.
 	Delivery *Delivery `json:"delivery,omitempty"`
+	Lines    Lines     `json:"lines,omitempty"`
+	Probes   []Probe   `json:"probes,omitempty"`
 	// Join is the time from the first attempt until media can flow. Picture is the time from the first attempt until
 	// the first complete keyframe.
 	Join    Hist `json:"join"`
@@ -52,6 +54,8 @@ type Result struct {
 
 	// Tainted lists the reasons why the results are unreliable. It is empty for a valid run.
 	Tainted []string `json:"tainted"`
+	// Accepted lists the taints that the user has accepted, which are not in Tainted.
+	Accepted []string `json:"accepted_taints,omitempty"`
 	// Emulation is the CPU time of the emulated network after the ramp. Shares counts it with the participants'.
 	Emulation time.Duration `json:"emulation,omitempty"`
 	// GeneratorBehind is true if a load generator sent or read packets late.

@@ -149,8 +149,8 @@ func TestInvalidGoalErrors(t *testing.T) {
 		"e2e.p101<1s":            `"p101" must be p1 to p100, max or mean`,
 		"e2e.p99<250":            `"250" is not a duration; use a value such as 250ms or 3s`,
 		"loss<0.01":              `"0.01" is not a percentage; use a value such as 1%`,
-		"loss.p99<1%":            "only durations have percentiles; the durations are added, e2e, gap",
-		"latency.p99<1s":         `unknown metric "latency"; use a duration (added, e2e, gap`,
+		"loss.p99<1%":            "only durations have percentiles; the durations are added, audio_latency",
+		"latency.p99<1s":         `unknown metric "latency"; use a duration (added, audio_latency`,
 		"dropped<few":            `"few" is not a number`,
 		strings.Repeat("x", 1e4): "the limit is 4096",
 	} {

@@ -24,6 +24,8 @@ type Verdict struct {
 	Checks []Check `json:"checks"`
 	// Cause says whether the generator or the servers gave way. It is empty if the goals were met.
 	Cause string `json:"cause,omitempty"`
+	// Symptoms say what the missed goals mean for participants, in plain words.
+	Symptoms []string `json:"symptoms,omitempty"`
 	// Findings describe the bottlenecks of the run in full sentences.
 	Findings []string `json:"findings"`
 }
@@ -42,7 +44,7 @@ func (r *Result) Verdict(goals []Goal) Verdict {
 	v.Passed = len(r.Tainted) == 0 && len(missed) == 0
 	v.Findings = append(r.findings(), r.deliveryFindings(missed)...)
 	if len(missed) > 0 {
-		v.Cause = r.cause()
+		v.Cause, v.Symptoms = r.cause(), r.symptoms(missed)
 	}
 	return v
 }
@@ -122,6 +124,11 @@ func (r *Result) findings() []string {
 	if late := r.People.Planned - r.People.Joined; late > 0 {
 		out = append(out, fmt.Sprintf("%d of %d participants failed to join.", late, r.People.Planned))
 	}
+	for _, p := range r.Probes {
+		if p.Error != "" {
+			out = append(out, fmt.Sprintf("%s has failed: %s.", p.Name, p.Error))
+		}
+	}
 	out = append(out, listReasons("Still joining at the end", r.People.Pending)...)
 	out = append(out, listReasons("Served by another region", r.People.Elsewhere)...)
 	out = append(out, listReasons("Failed join attempts", r.People.Errors)...)
@@ -159,7 +166,9 @@ func (r *Result) cpuFindings() (out []string) {
 			out = append(out, fmt.Sprintf("This machine can handle about %d participants. For more, use --agents to simulate them on other machines.", fits))
 		}
 	}
-	if others.Part > maxOtherShare && len(r.Starved) == 0 {
+	if len(r.Probes) > 0 {
+		out = append(out, fmt.Sprintf("The probes' browsers and other processes used %.0f%% of the CPU.", 100*others.Part))
+	} else if others.Part > maxOtherShare && len(r.Starved) == 0 {
 		out = append(out, fmt.Sprintf("Other processes used %.0f%% of the CPU. Stop them and repeat the run.", 100*others.Part))
 	}
 	if generator.Part > maxGeneratorShare*own {

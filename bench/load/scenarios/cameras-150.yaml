@@ -3,7 +3,8 @@ cores: 2
 built_in_page: true
 ramp: 40s
 settle: 10s
-duration: 20s
+duration: 272s   # one turn for each microphone
+turn: 1800ms
 layout: 4x4
 page: 30s
 codec: vp8

@@ -3,7 +3,6 @@ package script
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -51,26 +50,39 @@ type Video struct {
 	Screen bool
 }
 
-func videosOf(members []Member) []Video {
-	var screens, cameras []Video
-	for i, m := range members {
+func (s *Script) listVideos() (videos []Video) {
+	var screens, cameras []int
+	for i, m := range s.Members {
 		if m.Screen {
-			screens = append(screens, Video{Member: i, Screen: true})
+			screens = append(screens, i)
 		}
 		if m.Camera != None {
-			cameras = append(cameras, Video{Member: i})
+			cameras = append(cameras, i)
 		}
 	}
-	for _, videos := range [][]Video{screens, cameras} {
-		slices.SortFunc(videos, func(a, b Video) int {
-			return cmp.Or(strings.Compare(members[a.Member].Identity, members[b.Member].Identity), a.Member-b.Member)
-		})
+	for _, member := range s.interleave(screens) {
+		videos = append(videos, Video{Member: member, Screen: true})
 	}
-	return append(screens, cameras...)
+	for _, member := range s.interleave(cameras) {
+		videos = append(videos, Video{Member: member})
+	}
+	return videos
 }
 
-// Videos appends the videos that are on to out, in display order: screen shares first, and then cameras by identity. In
-// the speaker layout, the camera of the latest speaker who has one precedes the others.
+// interleave spreads the members of each region evenly over the list, in place, and keeps their order.
+func (s *Script) interleave(members []int) []int {
+	rank, size := make(map[int]float64), make(map[int]float64)
+	for _, m := range members {
+		rank[m] = size[s.Members[m].Region]
+		size[s.Members[m].Region]++
+	}
+	position := func(m int) float64 { return rank[m] / size[s.Members[m].Region] }
+	slices.SortStableFunc(members, func(a, b int) int { return cmp.Compare(position(a), position(b)) })
+	return members
+}
+
+// Videos appends the videos that are on to out, in display order: screen shares first, and then the regions' cameras in
+// turn. In the speaker layout, the camera of the latest speaker who has one precedes the others.
 func (s *Script) Videos(out []Video, l Layout, at time.Duration) []Video {
 	featured, firstCamera := -1, -1
 	if l == "speaker" {

@@ -6,6 +6,7 @@
 package script
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -18,6 +19,7 @@ const (
 	maxPeriod = time.Hour
 	// minInterval limits a room to 3.6 million events of each kind per period, whatever its Spec says.
 	minInterval = time.Millisecond
+	never       = 100 * 365 * 24 * time.Hour
 )
 
 // Device is the state in which a participant publishes its camera or microphone.
@@ -35,6 +37,8 @@ type Member struct {
 	Identity string
 	Region   int           // index into the run's list of regions
 	Arrival  time.Duration // when it first dials
+	// LineDelay is the one-way delay of its emulated access line.
+	LineDelay time.Duration
 	// Subscribes is false for a participant that asks for no media.
 	Subscribes         bool
 	Camera, Microphone Device
@@ -47,6 +51,8 @@ type Spec struct {
 	Number  uint64 // distinguishes the rooms of a run
 	Members []Member
 	Length  time.Duration // 0 if unknown
+	End     time.Duration // when everyone leaves for good, or 0
+	Turn    time.Duration // the length of every speaking turn, or 0 for random ones
 	// The mean intervals at which each member leaves and rejoins, mutes or unmutes, and sends a chat message. 0 means
 	// never.
 	Return, Mute, Chat time.Duration
@@ -60,6 +66,7 @@ type Script struct {
 	Members []Member
 
 	steady      bool
+	end         time.Duration
 	microphones []int   // members that have one
 	videos      []Video // in display order
 	turns       timeline[turn]
@@ -74,14 +81,15 @@ func New(spec Spec) *Script {
 	if spec.Length > 0 {
 		period = min(spec.Length, maxPeriod)
 	}
-	s := &Script{Members: spec.Members, steady: spec.Steady, videos: videosOf(spec.Members)}
+	s := &Script{Members: spec.Members, steady: spec.Steady, end: cmp.Or(spec.End, never)}
+	s.videos = s.listVideos()
 	for i, m := range s.Members {
 		if m.Microphone != None {
 			s.microphones = append(s.microphones, i)
 		}
 	}
 	r := rand.New(rand.NewPCG(spec.Seed, spec.Number))
-	s.turns = s.drawTurns(r, period)
+	s.turns = s.drawTurns(r, period, spec.Turn)
 	s.leaves = s.byMember(s.drawEvents(r, spec.Return, period))
 	s.toggles = s.byMember(s.drawEvents(r, spec.Mute, period))
 	s.chat = s.drawEvents(r, spec.Chat, period)
@@ -112,6 +120,9 @@ func (s *Script) byMember(events timeline[int]) []timeline[struct{}] {
 // Present reports whether a member is in the meeting, or trying to join it. since is when it last arrived or returned,
 // or when it will if it is absent.
 func (s *Script) Present(member int, at time.Duration) (since time.Duration, present bool) {
+	if at >= s.end {
+		return never, false
+	}
 	since = s.Members[member].Arrival
 	if left, _, ok := s.leaves[member].latest(at); ok && left >= since {
 		since = left + awayTime
@@ -125,14 +136,14 @@ func (s *Script) PresentDuring(member int, from, to time.Duration) bool {
 	return since <= from
 }
 
-// NextDeparture returns when a member next leaves temporarily. ok is false if it never does.
+// NextDeparture returns when a member next leaves. ok is false if it never does.
 func (s *Script) NextDeparture(member int, after time.Duration) (at time.Duration, ok bool) {
 	leaves := &s.leaves[member]
 	if len(leaves.times) == 0 {
-		return 0, false
+		return s.end, s.end != never
 	}
 	at, _ = leaves.event(leaves.count(after))
-	return at, true
+	return min(at, s.end), true
 }
 
 // toggled reports whether a member's devices are in the opposite of their initial state, and when they last changed.
@@ -166,11 +177,11 @@ func (s *Script) Messages(from, to time.Duration) (out []Message) {
 	return out
 }
 
-// Author returns who writes a message. ok is false if the script has no such message.
-func (s *Script) Author(id int) (member int, ok bool) {
+// Message returns a message by its ID. ok is false if the script has no such message.
+func (s *Script) Message(id int) (m Message, ok bool) {
 	if id < 0 || len(s.chat.times) == 0 {
-		return 0, false
+		return m, false
 	}
-	_, member = s.chat.event(id)
-	return member, true
+	at, author := s.chat.event(id)
+	return Message{ID: id, Author: author, At: at}, true
 }

@@ -69,8 +69,8 @@ func TestActivitiesHaveTheirMeanIntervals(t *testing.T) {
 		}
 	}
 	last := messages[len(messages)-1]
-	if author, ok := s.Author(last.ID); !ok || author != last.Author || last.At < length-time.Minute {
-		t.Errorf("the last message is %+v, by %d", last, author)
+	if found, ok := s.Message(last.ID); !ok || found != last || last.At < length-time.Minute {
+		t.Errorf("the last message is %+v, by %d", last, found.Author)
 	}
 }
 

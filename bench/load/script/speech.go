@@ -25,8 +25,9 @@ type turn struct {
 }
 
 // drawTurns passes the floor from region to region, and within a region to every microphone before any gets it again.
-// Every path between regions thus carries speech within a few turns.
-func (s *Script) drawTurns(r *rand.Rand, period time.Duration) timeline[turn] {
+// Every path between regions thus carries speech within a few turns. With a fixed length, larger regions get more turns,
+// so that one round tests every microphone once.
+func (s *Script) drawTurns(r *rand.Rand, period, fixed time.Duration) timeline[turn] {
 	turns := timeline[turn]{period: period}
 	var regions [][]int
 	for _, member := range s.microphones {
@@ -39,6 +40,12 @@ func (s *Script) drawTurns(r *rand.Rand, period time.Duration) timeline[turn] {
 	}
 	for _, members := range regions {
 		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	}
+	if round := s.interleave(slices.Concat(regions...)); fixed > 0 && len(round) > 0 {
+		for at := time.Duration(0); at < period; at += fixed {
+			turns.add(at, turn{speaker: round[int(at/fixed)%len(round)], length: fixed})
+		}
+		return turns
 	}
 	for n, at := 0, time.Duration(0); at < period && len(regions) > 0; n++ {
 		members := regions[n%len(regions)]

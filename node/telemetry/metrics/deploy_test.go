@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml"
+
+	"maille/bench/load/report"
 )
 
 // registered maps every metric name that a query may use to its labels.
@@ -18,6 +20,7 @@ func registered(t *testing.T) map[string]map[string]bool {
 	t.Helper()
 	m := start(mesh(2))
 	m.Join(Joined, time.Second)
+	m.registry.MustRegister(report.LiveMetrics(func() map[string]report.Live { return map[string]report.Live{"": {}} }))
 	families, err := m.registry.Gather()
 	if err != nil {
 		t.Fatal(err)
