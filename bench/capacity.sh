@@ -45,6 +45,12 @@ elif [ -n "${PEER:-}" ]; then
 	listening 7980
 	server=(--target "ws://$key:$secret@127.0.0.1:7980" --metrics 127.0.0.1:7989)
 else
+	if [[ " $* " = *" office-443 "* ]]; then
+		export MAILLE_TURN_DOMAIN=localhost MAILLE_TURN_TLS_PORT=443 MAILLE_TURN_KEY=$PWD/bin/turn.key
+		export MAILLE_TURN_CERT=$PWD/bin/turn.crt SSL_CERT_FILE=$PWD/bin/turn.crt
+		openssl req -x509 -newkey ed25519 -noenc -subj /CN=localhost -addext subjectAltName=DNS:localhost \
+			-keyout "$MAILLE_TURN_KEY" -out "$MAILLE_TURN_CERT"
+	fi
 	# LiveKit's server accepts meetings at any CPU usage, so the node does too.
 	limited env MAILLE_CAPACITY_OVERLOAD=serve bin/maille dev --regions paris &
 	listening 7880

@@ -138,9 +138,10 @@ func TestBrokenDeployments(t *testing.T) {
 			missed: "ordered_chat", named: `twice or out of order`,
 		},
 		"one room of four": {
-			scenario: `{ramp: 2s, settle: 3s, duration: 10s, rooms: 4, regions: [{name: paris, people: 2, microphones: 2}]}`,
-			fault:    dropping(func(p packet) bool { return p.rtp() && p.identity == "paris-4" }),
-			missed:   "audio", named: `(?s)audio \S+ missing.*in 1 of 4 rooms, worst in one-room-of-four-3`,
+			scenario: `{ramp: 2s, settle: 3s, duration: 10s, rooms: 4,
+  regions: [{name: paris, people: 2, microphones: 2}]}`,
+			fault:  dropping(func(p packet) bool { return p.rtp() && p.identity == "paris-4" }),
+			missed: "audio", named: `(?s)audio \S+ missing.*in 1 of 4 rooms, worst in one-room-of-four-3`,
 		},
 		"a participant missing from one roster": {
 			fault: fault{response: func(identity string, m *livekit.SignalResponse) {

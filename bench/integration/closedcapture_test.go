@@ -152,7 +152,9 @@ func (j *jury) namesIn(frame []byte) (names []string) {
 		best, least := "", math.MaxInt
 		for _, name := range candidates {
 			for _, muted := range []bool{false, true} {
-				drawn := painter.Placeholder(graphics.Tile{Width: tile.Dx(), Height: tile.Dy(), Name: name, Muted: muted})
+				drawn := painter.Placeholder(graphics.Tile{
+					Width: tile.Dx(), Height: tile.Dy(), Name: name, Muted: muted,
+				})
 				differences := 0
 				for i := range tile.Dx() * tile.Dy() {
 					luma := frame[(tile.Min.Y+i/tile.Dx())*frameWidth+tile.Min.X+i%tile.Dx()]
@@ -220,7 +222,9 @@ func (j *jury) searchDocuments() {
 		found := slices.Compact(slices.Sorted(slices.Values(markerPattern.FindAllString(text, -1))))
 		wantLines(j.t, "the markers in "+format, found, slices.Sorted(slices.Values(j.spoken))...)
 		for _, a := range j.people {
-			appeared := slices.ContainsFunc(j.stages, func(s stageNote) bool { return slices.Contains(s.names, a.name) })
+			appeared := slices.ContainsFunc(j.stages, func(s stageNote) bool {
+				return slices.Contains(s.names, a.name)
+			})
 			if !appeared && strings.Contains(text, a.name) {
 				j.t.Errorf("%s is named in %s", a.name, format)
 			}

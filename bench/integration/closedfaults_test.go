@@ -59,7 +59,9 @@ func (j *jury) failOver() string {
 	j.Kill("lyon")
 	time.Sleep(2 * time.Second) // until a client gives up on its node
 	for _, a := range affected {
-		o := client.Options{Token: a.Token(), SDK: livekit.ClientInfo_JS, BuiltInPage: a.usesPage, After: a.Client.Client}
+		o := client.Options{
+			Token: a.Token(), SDK: livekit.ClientInfo_JS, BuiltInPage: a.usesPage, After: a.Client.Client,
+		}
 		resumed, err := j.Connect("paris", a.inbox.watching(o), "")
 		check(j.t, err)
 		a.Client, a.clients, a.servedBy = resumed, append(a.clients, resumed), "paris"

@@ -29,7 +29,8 @@ func TestUntidyNetworks(t *testing.T) {
 		for _, n := range plan.Nodes {
 			names = append(names, strings.Replace(n.Name, "-", "/", 1))
 		}
-		network := wanmodel.Network{Network: sim.New(seed), Host: func(n wanmodel.Node) string { return "node-" + n.Name }}
+		host := func(n wanmodel.Node) string { return "node-" + n.Name }
+		network := wanmodel.Network{Network: sim.New(seed), Host: host}
 		network.Resolution(2 * time.Millisecond)
 		plan.Connect(network)
 		c := StartOn(t, network.Network, 0, func(o *node.Options) {

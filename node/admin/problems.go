@@ -275,7 +275,8 @@ func linkProblems(s *adminpb.StatusResponse, present map[string]bool, add addPro
 			p = add(false, "", "", "the path between %s and %s loses %.0f%%; retransmission repairs most of it", pair[0], pair[1], l.Loss*100)
 		case summary.LinkReordering:
 			p = add(false, "", "look for per-packet load balancing between them",
-				"the path from %s to %s reorders packets by %.0f ms, which adds latency", l.Peer, l.Node, l.ReorderingMs)
+				"the path from %s to %s reorders packets by %.0f ms, which adds latency",
+				l.Peer, l.Node, l.ReorderingMs)
 		default:
 			continue // the other end's report may still show a problem
 		}

@@ -21,7 +21,8 @@ func TestReorderingCostsNothing(t *testing.T) {
 				ld := meeting
 				ld.warm, ld.measured = time.Second, 3*time.Second
 				x := deliver(t, path, ld, nil)
-				if x.video.within(110*ms) < 1 || x.audio.share() < 1 || x.a.Lost > 0 || x.a.Cap > 0 || x.a.Answered > 500 {
+				if x.video.within(110*ms) < 1 || x.audio.share() < 1 ||
+					x.a.Lost > 0 || x.a.Cap > 0 || x.a.Answered > 500 {
 					t.Errorf("video %v, audio %v; %d datagrams lost, %d repeated, limit %.0f",
 						&x.video, &x.audio, x.a.Lost, x.a.Answered, x.a.Cap)
 				}

@@ -27,7 +27,8 @@ func TestUntidyNetworks(t *testing.T) {
 		defer m.Close()
 		m.Resolution(ms)
 		for i, n := range plan.Nodes {
-			m.nodes[n] = startNode(t, m.network, ca.issue(t, n.Name), n.Name, fmt.Sprint("10.0.0.", i+1), func(c *Config) {
+			ip := fmt.Sprint("10.0.0.", i+1)
+			m.nodes[n] = startNode(t, m.network, ca.issue(t, n.Name), n.Name, ip, func(c *Config) {
 				if n == plan.Speaker || n == plan.Listener {
 					c.Log = slog.New(slog.NewTextHandler(t.Output(), nil)).With("node", n.Name)
 				}
@@ -35,7 +36,8 @@ func TestUntidyNetworks(t *testing.T) {
 			defer m.nodes[n].stop()
 		}
 		m.a, m.b = m.nodes[plan.Speaker], m.nodes[plan.Listener]
-		network := wanmodel.Network{Network: m.Network, Host: func(n wanmodel.Node) string { return m.nodes[n].host.ip }}
+		host := func(n wanmodel.Node) string { return m.nodes[n].host.ip }
+		network := wanmodel.Network{Network: m.Network, Host: host}
 		plan.Connect(network)
 		for _, from := range m.nodes {
 			for n, to := range m.nodes {

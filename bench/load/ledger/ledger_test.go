@@ -210,13 +210,16 @@ func TestBrokenMeetingsFailAndAreNamed(t *testing.T) {
 			server{height: func(int, int) int { return 180 }}, "resolution", "Missing resolution: 0.0 of 1200.0 s",
 		},
 		"chat that one participant misses": {server{chat: notTo(3)}, "chat", "Worst subscribers: lyon-0 (0.00%)."},
-		"a quarter of the frames":          {server{skippedFrames: 3}, "frame_rate", "Low frame rate"},
-		"half of the frames":               {server{skippedFrames: 1}, "frame_rate", "Low frame rate"},
-		"video 5 s late":                   {server{videoDelay: 50 * step}, "timely_video lip_sync", "Late video: 0.0 of"},
-		"video 0.3 s late":                 {server{videoDelay: 3 * step}, "lip_sync", "Bad lip sync: 0.0 of"},
-		"audio 0.8 s late":                 {server{audioDelay: 8 * step}, "timely_audio lip_sync", "Late audio: 0.0 of"},
-		"chat 2.5 s late":                  {server{chatDelay: 25 * step}, "timely_chat", "Late chat: 0 of"},
-		"chat twice":                       {server{chatOrder: func(id int) []int { return []int{id, id} }}, "ordered_chat", "Repeated"},
+
+		"a quarter of the frames": {server{skippedFrames: 3}, "frame_rate", "Low frame rate"},
+		"half of the frames":      {server{skippedFrames: 1}, "frame_rate", "Low frame rate"},
+		"video 5 s late":          {server{videoDelay: 50 * step}, "timely_video lip_sync", "Late video: 0.0 of"},
+		"video 0.3 s late":        {server{videoDelay: 3 * step}, "lip_sync", "Bad lip sync: 0.0 of"},
+		"audio 0.8 s late":        {server{audioDelay: 8 * step}, "timely_audio lip_sync", "Late audio: 0.0 of"},
+		"chat 2.5 s late":         {server{chatDelay: 25 * step}, "timely_chat", "Late chat: 0 of"},
+		"chat twice": {
+			server{chatOrder: func(id int) []int { return []int{id, id} }}, "ordered_chat", "Repeated",
+		},
 	} {
 		v := tc.run(meeting()).Verdict(nil)
 		findings := strings.Join(v.Findings, "\n")

@@ -12,7 +12,8 @@ func TestARemoteAgentLearnsItsClockOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		go func() {
-			if _, err := startTogether(t.Context(), []*agent{{name: "lyon", in: near, out: newOutput(near)}}); err != nil {
+			_, err := startTogether(t.Context(), []*agent{{name: "lyon", in: near, out: newOutput(near)}})
+			if err != nil {
 				t.Error(err)
 			}
 		}()

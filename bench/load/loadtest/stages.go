@@ -64,7 +64,7 @@ func (s *Scenario) checkStages() error {
 	s.Duration = 0
 	for i, stage := range s.Stages {
 		if stage.Rooms < 1 || stage.Rooms > maxParticipants || stage.Duration < 0 || stage.Duration > maxInterval {
-			return fmt.Errorf("stage %d needs 1 to %d rooms and a duration of up to %v, as in {duration: 30s, rooms: 5}",
+			return fmt.Errorf("stage %d needs 1 to %d rooms and at most %v, as in {duration: 30s, rooms: 5}",
 				i+1, maxParticipants, maxInterval)
 		}
 		s.Duration += stage.Duration
@@ -78,7 +78,8 @@ func (s *Scenario) checkStages() error {
 			end = s.WarmUp() + s.Duration
 		}
 		if m.Start > 0 && end-m.Start < lastStartMargin {
-			return fmt.Errorf("a meeting would last under %v; add a stage that holds the number of rooms", lastStartMargin)
+			return fmt.Errorf("a meeting would last under %v; add a stage that holds the number of rooms",
+				lastStartMargin)
 		}
 	}
 	return nil

@@ -29,9 +29,9 @@ func LiveMetrics(read func() map[string]Live) scrape.Func {
 			s, region := &l.latest, []string{"region", name}
 			count := func(name string, n int64, help string) { r.FloatCounter(name, float64(n), help, region...) }
 			r.Gauge("bench_participants", float64(s.People), "Simulated participants that are connected.", region...)
-			r.Gauge("bench_latency_p50_seconds", s.Delay.At(50).Seconds(), "Median latency in the last second.", region...)
-			r.Gauge("bench_latency_p99_seconds", s.Delay.At(99).Seconds(), "Its 99th percentile.", region...)
-			r.BoolGauge("bench_tainted", len(s.Tainted) > 0, "1 if the load generator finds the run unreliable.", region...)
+			r.Gauge("bench_latency_p50_seconds", s.Delay.At(50).Seconds(), "The last second's median.", region...)
+			r.Gauge("bench_latency_p99_seconds", s.Delay.At(99).Seconds(), "The last second's p99.", region...)
+			r.BoolGauge("bench_tainted", len(s.Tainted) > 0, "1 if the run is unreliable so far.", region...)
 			count("bench_join_failures_total", int64(s.Errors), "Failed attempts to join.")
 			count("bench_received_packets_total", l.received, "Media packets that have arrived.")
 			count("bench_lost_packets_total", l.lost, "Packets that were missing from the streams that arrived.")

@@ -17,7 +17,9 @@ func oneSilentRoom() *result.Result {
 		Sound: result.Count{Received: 100}, Machines: []result.Machine{{All: time.Second}},
 		Delivery: &result.Delivery{
 			Routes: []result.Route{{Tally: heard(2000, 4000)}},
-			Rooms:  []result.Account{{Identity: "a", Tally: heard(2000, 2000)}, {Identity: "<b>", Tally: heard(0, 2000)}},
+			Rooms: []result.Account{
+				{Identity: "a", Tally: heard(2000, 2000)}, {Identity: "<b>", Tally: heard(0, 2000)},
+			},
 		},
 	}
 }
@@ -30,7 +32,8 @@ func TestThePageNamesTheBrokenRoomFirst(t *testing.T) {
 	}
 	rest, found := b.String(), false
 	for _, want := range []string{
-		"Failed", "Speech was not heard in 1 of 2 rooms, worst in &lt;b&gt;.", "<td>&lt;b&gt;", "<td>a<", "50.00% missing",
+		"Failed", "Speech was not heard in 1 of 2 rooms, worst in &lt;b&gt;.", "<td>&lt;b&gt;", "<td>a<",
+		"50.00% missing",
 	} {
 		_, rest, found = strings.Cut(rest, want)
 		if !found {

@@ -167,7 +167,7 @@ func (r *Result) cpuFindings() (out []string) {
 		}
 	}
 	if len(r.Probes) > 0 {
-		out = append(out, fmt.Sprintf("The probes' browsers and other processes used %.0f%% of the CPU.", 100*others.Part))
+		out = append(out, fmt.Sprintf("The probes and other processes used %.0f%% of the CPU.", 100*others.Part))
 	} else if others.Part > maxOtherShare && len(r.Starved) == 0 {
 		out = append(out, fmt.Sprintf("Other processes used %.0f%% of the CPU. Stop them and repeat the run.", 100*others.Part))
 	}

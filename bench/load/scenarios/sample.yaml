@@ -50,6 +50,14 @@ cores: 1
 
 # The number of rooms. Each room has all the participants listed under regions.
 rooms: 1
+# Stages replace duration. Each changes the number of rooms evenly, as in {duration: 30s, rooms: 5}.
+stages: []
+
+# Access lines for shares of the participants. transport is udp, tcp or tls (TURN), and burst the mean run of losses:
+#   {name: home, percent: 30, transport: udp, down_mbit: 8, up_mbit: 3, rtt: 30ms, loss_percent: 1, burst: 2}
+lines: []
+# Real Chromium browsers that watch the first room, as in {region: paris, line: home}.
+probes: []
 
 # The nodes and participants (people) in each region. A region without nodes is served by the other regions.
 # cameras, microphones and screens are the numbers of participants that publish each kind of track. muted_cameras and
@@ -70,14 +78,17 @@ return: 0s
 page: 0s
 mute: 0s
 chat: 0s
+# The length of each speaking turn, in an order that reaches every microphone once per round. 0s means 2 to 6 s.
+turn: 0s
 
 # The faults to inject, at times relative to the end of the ramp. The other available actions are:
 #   nodes:    drain node lyon, add node lyon, kill leader, restart node lyon, start node lyon (after a kill),
 #             freeze node lyon (for 10 s), upgrade node lyon (from --older), downgrade node lyon (to --older)
 #   CPU:      starve node lyon 1/10 (of a core, for 20 s; the goal recovery.max limits the time back to full quality)
 #   network:  cut paris-lyon, heal paris-lyon, delay paris-lyon 100ms, rate paris-lyon 5Mbit,
-#             reorder paris-lyon 40ms, mtu paris-lyon 1280, block paris-lyon udp
-#   disks:    fill disk lyon, free disk lyon, damage disk lyon (after a kill)
+#             reorder paris-lyon 40ms, mtu paris-lyon 1280, block paris-lyon udp,
+#             flap paris-lyon (down for 2 s of every 8), close media lyon (its ports; needs nft), open media lyon
+#   disks:    fill disk lyon, free disk lyon, damage disk lyon (after a kill), pause disk lyon (for 7 s)
 #   rooms:    open room lyon
 # Without a region, kill and drain choose the node with the most participants. paris>lyon affects only one direction.
 faults:
@@ -88,7 +99,8 @@ faults:
 # one region. rooms_lost, rooms_wrong and rooms_refused count lost rooms, inconsistent room records and failures to
 # open a room. frozen is the share of the viewing time during which video was frozen.
 # participants, audio, video, resolution and chat are shares of what should have arrived, in total or for the worst
-# .subscriber or .publisher. Each has default goals, which any goal of yours on the same one replaces.
+# .subscriber or .publisher. Each has default goals, which any goal of yours on the same one replaces. So do frame_rate,
+# timely_audio, timely_video, lip_sync, timely_chat and ordered_chat. video@home covers the participants on one line.
 goals:
   - audio.subscriber>=80%
   - join.p95<3s

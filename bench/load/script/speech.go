@@ -25,8 +25,8 @@ type turn struct {
 }
 
 // drawTurns passes the floor from region to region, and within a region to every microphone before any gets it again.
-// Every path between regions thus carries speech within a few turns. With a fixed length, larger regions get more turns,
-// so that one round tests every microphone once.
+// Every path between regions thus carries speech within a few turns. With a fixed length, larger regions get more
+// turns, so that one round tests every microphone once.
 func (s *Script) drawTurns(r *rand.Rand, period, fixed time.Duration) timeline[turn] {
 	turns := timeline[turn]{period: period}
 	var regions [][]int

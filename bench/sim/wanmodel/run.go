@@ -49,7 +49,8 @@ func (p *Plan) apply(n Network, faults phase) {
 
 // Run plays the faults and then heals the network. It must be called in a synctest bubble.
 func (p *Plan) Run(t testing.TB, n Network, m Mesh) {
-	t.Logf("%s speaks to %s among %d nodes; ended limit: %t", p.Speaker.Name, p.Listener.Name, len(p.Nodes), p.EndedLimit)
+	t.Logf("%s speaks to %s among %d nodes; ended limit: %t",
+		p.Speaker.Name, p.Listener.Name, len(p.Nodes), p.EndedLimit)
 	m.AudioGap()
 	var last, all phase
 	for _, faults := range append(slices.Clone(p.phases), nil) {

@@ -103,7 +103,9 @@ func shortlist(transits []transit, current string) (out []option) {
 	promise := func(a, b transit) int {
 		return cmp.Or(cmp.Compare(a.doubt, b.doubt), cmp.Compare(a.pingedAt, b.pingedAt), a.rank()-b.rank())
 	}
-	slices.SortFunc(transits, func(a, b transit) int { return cmp.Or(promise(a, b), cmp.Compare(a.lottery, b.lottery)) })
+	slices.SortFunc(transits, func(a, b transit) int {
+		return cmp.Or(promise(a, b), cmp.Compare(a.lottery, b.lottery))
+	})
 	turns := make(map[string]int)
 	for i := range transits {
 		transits[i].turn = turns[transits[i].site]

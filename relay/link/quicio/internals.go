@@ -88,7 +88,8 @@ type numberRange struct{ start, end int64 }
 
 // findHistory is like findInternals.
 func findHistory(conn any) (*history, error) {
-	root, err := field(reflect.ValueOf(conn), reflect.Struct, "receivedPacketHandler", "appDataPackets", "packetHistory")
+	root, err := field(reflect.ValueOf(conn), reflect.Struct,
+		"receivedPacketHandler", "appDataPackets", "packetHistory")
 	if err != nil {
 		return nil, err
 	}

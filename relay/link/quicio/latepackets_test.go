@@ -73,7 +73,8 @@ func TestOldPacketsCannotBeReplayed(t *testing.T) {
 		time.Sleep(20 * ms)
 		accepted := p.client.QUIC().ConnectionStats().PacketsReceived - before
 		if len(p.got) > 0 || accepted > 0 || p.client.Duplicates() < 50 {
-			t.Errorf("%d datagrams and %d packets were accepted, %d discarded", len(p.got), accepted, p.client.Duplicates())
+			t.Errorf("%d datagrams and %d packets were accepted, %d discarded",
+				len(p.got), accepted, p.client.Duplicates())
 		}
 	})
 }
