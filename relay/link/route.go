@@ -136,6 +136,8 @@ func (s *Session) reportTraffic(now int64) {
 		r.congestedFor += int64(probeInterval)
 	case !s.shedding.active:
 		r.congestedFor = 0
+	case limit > 0: // this counts for less, because shedding also outlasts a congestion that has ended
+		r.congestedFor += int64(probeInterval) / 4
 	}
 	if r.congestedFor >= congestionTime {
 		traffic.Limit = s.sent.Delivered()

@@ -248,6 +248,9 @@ func (s *selector) cleaner(now int64, options []option, size size) (Route, bool)
 		if missed < heavyMisses || o.cost > 0 || s.dropsMore(o.Route, now) {
 			continue
 		}
+		if o.Via != "" && s.isFull(o.site, now) {
+			continue // its pings pass only while it has no traffic
+		}
 		acceptable := share(missed, answered) / cleanerFactor
 		answered, missed = h.count(to-lossWindow, to)
 		if answered+missed >= minLossSamples && share(missed, answered) <= acceptable {
