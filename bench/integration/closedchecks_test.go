@@ -48,13 +48,18 @@ func (j *jury) observe() {
 			j.t.Errorf("%s receives video: %t", a.name, got)
 		}
 		var chat, subtitles []string
+		var previous *livekit.TranscriptionSegment
 		for _, p := range a.clients {
 			for _, d := range p.Data() {
 				if chunk := d.GetStreamChunk(); markerPattern.MatchString(chunk.GetStreamId()) {
 					chat = append(chat, string(chunk.Content))
 				} else if v, ok := d.Value.(*livekit.DataPacket_Transcription); ok &&
 					v.Transcription.TranscribedParticipantIdentity == j.chair.ownIdentity {
-					subtitles = append(subtitles, v.Transcription.Segments[0].Text)
+					// After a node's death, a segment can be replayed. Clients replace it by its ID.
+					segment := v.Transcription.Segments[0]
+					if segment.Id != previous.GetId() {
+						subtitles, previous = append(subtitles, segment.Text), segment
+					}
 				}
 			}
 		}

@@ -37,7 +37,7 @@ func TestClosedMeeting(t *testing.T) {
 // In seed 137, a node replays a caller's digits from before a webinar. In seed 172, a stay outlasts its room.
 func TestClosedMeetingRareCases(t *testing.T) {
 	fasttest.OnlyIfFull(t)
-	for _, seeds := range []string{"137-137", "172-172", "261-261"} {
+	for _, seeds := range []string{"137-137", "172-172", "261-261", "372-372"} {
 		fasttest.RunSeeds(t, seeds, playClosedMeeting)
 	}
 }

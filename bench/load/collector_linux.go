@@ -43,6 +43,7 @@ type receiver struct {
 	ssrc         uint32
 	recorder     *twcc.Recorder
 	nextFeedback time.Time // when transport-wide feedback is next due
+	transportCC  bool      // the server has asked for that feedback
 	// dialledAt is when the participant first dialled, in Unix ns, or 0 if no camera was on at that time.
 	dialledAt int64
 	gaps      arrivalGaps // at the end of the measurement
@@ -200,6 +201,7 @@ func (h *collector) handleRTP(l *receiver, f *mediaio.Format, packet []byte, arr
 	ssrc := binary.BigEndian.Uint32(packet[8:])
 	if seq, ok := mediaio.Extension(packet, f.Transport); ok {
 		l.recorder.Record(ssrc, seq, arrivedAt)
+		l.transportCC = true
 	}
 	kind := packet[1] & 0x7f
 	p := receive.Packet{

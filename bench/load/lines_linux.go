@@ -54,6 +54,16 @@ func (h *collector) addToLine(name string) *result.Line {
 	return line
 }
 
+// lacksFeedback reports whether a participant on a slow line gets video without transport-wide feedback. A browser
+// would then send its own estimate (REMB), which a simulated participant cannot.
+func (r *run) lacksFeedback() bool {
+	r.collector.mu.Lock()
+	defer r.collector.mu.Unlock()
+	return slices.ContainsFunc(r.participants, func(p *participant) bool {
+		return p.room.lines[p.member].DownMbit > 0 && p.receiver.stats.FirstPicture > 0 && !p.receiver.transportCC
+	})
+}
+
 // probeLead is how long before the measurement a probe joins, if the ramp allows it.
 const probeLead = 4 * time.Second
 

@@ -314,6 +314,9 @@ func (r *run) finish() error {
 		return nil
 	}
 	out.GeneratorBehind = len(r.overloadUntil(after).reasons()) > 0
+	if r.lacksFeedback() {
+		out.Tainted = append(out.Tainted, "the server cannot adapt to slow lines: it "+result.NoTransportCC)
+	}
 	out.Machines = []result.Machine{m}
 	out.Sound.Sent, out.Video.Sent = after.sent[0]-r.before.sent[0], after.sent[1]-r.before.sent[1]
 	out.Events.Keyframes = after.keyframes - r.before.keyframes

@@ -16,6 +16,8 @@ const (
 	socketBufferSize = 4 << 20
 	// flowTimeout closes the flow of a peer connection that has ended. A live one sends ICE checks every few seconds.
 	flowTimeout = 10 * time.Second
+	// candidateGrace is how long another candidate may take to connect before the failure of one counts.
+	candidateGrace = 2 * time.Second
 )
 
 // flow carries the packets between one socket of the client and one candidate of the server.
@@ -64,10 +66,14 @@ func (g *Gateway) openFlow(server netip.AddrPort, reply func([]byte)) *flow {
 		defer end()
 		conn, err := g.dial(ctx, server)
 		if err != nil {
-			g.fail(err)
+			sleep(ctx, candidateGrace)
+			if !g.connected.Load() {
+				g.fail(err)
+			}
 			<-ctx.Done() // every ICE check would dial again
 			return
 		}
+		g.connected.Store(true)
 		context.AfterFunc(ctx, func() { _ = conn.Close() })
 		g.wg.Go(func() {
 			packet := make([]byte, maxPacketSize)

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -44,11 +45,12 @@ type Options struct {
 // Gateway is one client's line. Its media outlasts a signalling connection, as a resumed session's does.
 type Gateway struct {
 	Options
-	ctx      context.Context
-	cancel   context.CancelFunc
-	wg       sync.WaitGroup
-	addr     net.Addr
-	up, down *direction
+	ctx       context.Context
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+	addr      net.Addr
+	up, down  *direction
+	connected atomic.Bool // to any candidate, at any time
 
 	mu         sync.Mutex // guards the fields below
 	server     url.URL

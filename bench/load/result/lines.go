@@ -30,7 +30,7 @@ type Viewing struct {
 func (v Viewing) FPS() float64 { return 1000 * float64(v.Frames) / max(v.WatchedMS, 1) }
 
 // Height returns the mean height of the frames.
-func (v Viewing) Height() int64 { return v.Rows / max(v.Frames, 1) }
+func (v Viewing) Height() int64 { return (v.Rows + v.Frames/2) / max(v.Frames, 1) }
 
 // Picture formats both.
 func (v Viewing) Picture() string {

@@ -14,12 +14,13 @@ const (
 	ReadLate          = "to be read"
 	BufferFull        = "a socket buffer was full"
 	WANEmulation      = "the WAN emulation"
+	NoTransportCC     = "does not use transport-cc, and simulated participants send no REMB"
 )
 
 // taints holds those that a user can accept, by name. A crashed node or an interrupted run has none.
 var taints = map[string]string{
 	"busy-machine": MachineOverloaded, "steal-time": StealTime, "late-sends": SentLate, "late-reads": ReadLate,
-	"full-buffers": BufferFull, "slow-wan": WANEmulation,
+	"full-buffers": BufferFull, "slow-wan": WANEmulation, "no-transport-cc": NoTransportCC,
 }
 
 // TaintNames lists the names.
