@@ -84,7 +84,8 @@ type history struct {
 	deletedBelow *int64         // lower packet numbers are discarded
 }
 
-type numberRange struct{ start, end int64 }
+// numberRange has the layout of quic-go's. Its end is not needed here.
+type numberRange struct{ start, _ int64 }
 
 // findHistory is like findInternals.
 func findHistory(conn any) (*history, error) {
