@@ -151,7 +151,7 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 	e.bestAverage = max(e.bestAverage*(1-dt/bestAverageDecay), e.average)
 	e.relax(dt)
 	e.lossy = loss > shortLoss
-	e.reviewDecrease(now)
+	e.reviewDecrease(now, loss)
 	if !excused && !e.probed() {
 		e.decide(now, dt)
 	}

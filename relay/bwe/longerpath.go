@@ -15,6 +15,8 @@ const (
 	levelTolerance = int64(4 * time.Millisecond)
 	// levelTimeout ends the observation. A queue that only levels out later is kept full by cross traffic.
 	levelTimeout = int64(2 * time.Second)
+	// overflowShare is a send rate, relative to the cap, that the lag of its measurement cannot explain.
+	overflowShare = 1.5
 	// capTimeout is how long a cap outlasts the last decrease. One that holds traffic back causes the next much sooner.
 	capTimeout = int64(time.Minute)
 )
@@ -53,14 +55,16 @@ func (e *Estimator) startReview() {
 }
 
 // reviewDecrease undoes the decreases of an overuse that has turned out to be a longer path.
-func (e *Estimator) reviewDecrease(now int64) {
+func (e *Estimator) reviewDecrease(now int64, loss float64) {
 	r := &e.review
 	r.open = r.open && e.delay-e.base.minimum() > shortQueue/2
 	if !r.open {
 		return
 	}
 	base, level := r.level(e.newest, e.delay)
-	if !level {
+	// A full buffer is level too, for as long as traffic beyond the cap makes it overflow.
+	overflowing := e.lossy && e.rate.recent() > overflowShare*e.cap*(1-loss)
+	if !level || overflowing {
 		return
 	}
 	e.base, e.transit = minWindow{}, transit{}

@@ -42,7 +42,7 @@ func TestLongerPathIsNoQueueButBufferbloatIs(t *testing.T) {
 				t.Errorf("the longer path is limited to %.0f bytes/s", limit)
 			case at == 5*time.Second:
 				p.set(p.a.host, p.b.host, conditions{Delay: 40 * ms, Rate: 4e6, Queue: 1e6})
-			case at > 7*time.Second && p.backlog() > 60*ms:
+			case at > 7*time.Second && p.backlog() > 100*ms: // probing queues up to 75 ms; the buffer holds 2 s
 				t.Errorf("a queue of %v after %v", p.backlog(), at)
 			}
 		})
