@@ -52,7 +52,11 @@ func TestSettingsInPages(t *testing.T) {
 			if err := os.WriteFile(file, []byte(b[2]), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := config.Load(file); err != nil {
+			_, err := config.Load(file)
+			if name == "load" {
+				_, err = loadScenario(file)
+			}
+			if err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

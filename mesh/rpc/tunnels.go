@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+
+	"maille/relay/fault"
 )
 
 // retireTimeout is how long the calls in progress may keep their tunnel. Only streams last longer, such as proxied
@@ -45,7 +47,8 @@ func (p *Pool) LeaveTunnels(peer string) {
 	if p.retired == nil {
 		p.retired = make(map[*grpc.ClientConn]*time.Timer)
 	}
-	p.retired[old] = time.AfterFunc(retireTimeout, func() {
+	var critical *fault.Unit // recovers nothing, like the rest of the pool
+	p.retired[old] = critical.AfterFunc(retireTimeout, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.retired, old)

@@ -60,6 +60,11 @@ func (s *Script) listVideos() (videos []Video) {
 			cameras = append(cameras, i)
 		}
 	}
+	for _, members := range [][]int{screens, cameras} {
+		slices.SortFunc(members, func(a, b int) int {
+			return cmp.Or(cmp.Compare(s.Members[a].Identity, s.Members[b].Identity), a-b)
+		})
+	}
 	for _, member := range s.interleave(screens) {
 		videos = append(videos, Video{Member: member, Screen: true})
 	}
