@@ -82,6 +82,7 @@ const maxRanges = 63
 type history struct {
 	ranges       *[]numberRange // to acknowledge, lowest first
 	deletedBelow *int64         // lower packet numbers are discarded
+	sentWithID   *uint32        // the packets since the last change of the connection ID
 }
 
 // numberRange has the layout of quic-go's. Its end is not needed here.
@@ -109,8 +110,18 @@ func findHistory(conn any) (*history, error) {
 	if t.Kind() != reflect.Struct || t.NumField() != 2 || !is(0, "Start") || !is(1, "End") {
 		return nil, fmt.Errorf("ranges has type %v", ranges.Type())
 	}
-	return &history{(*[]numberRange)(ranges.Addr().UnsafePointer()), deletedBelow}, nil
+	sent, err := field(reflect.ValueOf(conn), reflect.Uint32, "connIDManager", "packetsSinceLastChange")
+	if err != nil {
+		return nil, err
+	}
+	return &history{
+		(*[]numberRange)(ranges.Addr().UnsafePointer()), deletedBelow, (*uint32)(sent.Addr().UnsafePointer()),
+	}, nil
 }
+
+// keepConnectionID stops the change that quic-go makes about every 10,000 packets. The peer forgets the old ID after
+// about three round trips of the faster path, and would discard the packets that are still on the slower one.
+func (h *history) keepConnectionID() { *h.sentWithID = 0 }
 
 // acceptFrom makes quic-go accept the packets from the given number on, unless they are in its ranges.
 func (h *history) acceptFrom(number int64) {

@@ -63,6 +63,7 @@ func (c *Conn) admit(number, now int64) bool {
 	}
 	// quic-go records this packet next, and closes the connection if it is below the limit.
 	c.history.acceptFrom(min(c.window.floor, number))
+	c.history.keepConnectionID()
 	if !isNew {
 		c.duplicates.Add(1)
 	}
