@@ -66,7 +66,7 @@ type Options struct {
 	// After is an earlier client whose session this client resumes, on any node. Use Republish to continue its tracks.
 	After *Client
 	// Reliable continues a session's reliable data across clients, and discards repeated packets as SDKs do. Without
-	// it, a client numbers its packets from 1, and reports all that arrives.
+	// it, a client only continues the numbering of After, and reports all that arrives.
 	Reliable *ReliableData
 	// SDK is the SDK that the client reports; Go if unset.
 	SDK livekit.ClientInfo_SDK
@@ -152,6 +152,9 @@ func newClient(o Options) *Client {
 		channels: make(map[string]*webrtc.DataChannel), quality: make(map[string]*livekit.SubscribedQualityUpdate),
 		announced: make(map[string]*livekit.TrackInfo), reliable: cmp.Or(o.Reliable, new(ReliableData)),
 		changed: make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
+	}
+	if o.Reliable == nil && o.After != nil {
+		c.reliable = o.After.reliable // the node discards numbers that it has seen
 	}
 	switch raw := o.RawMedia; {
 	case o.Chromium:
