@@ -47,7 +47,7 @@ const (
 )
 
 // Suspect notifies the session that the peer's process may have crashed, because a connection to it was reset. The
-// session probes the peer immediately and ends within a few round trips if there is no reply.
+// session probes the peer immediately and ends within a few round trips if nothing arrives.
 func (s *Session) Suspect() {
 	s.liveness.suspectedSince.CompareAndSwap(0, relay.Now())
 	s.wake()
@@ -60,10 +60,16 @@ func (s *Session) Quiet() bool { return relay.Now()-s.liveness.lastReceived.Load
 // GiveUp ends the session with ErrSilent. It is for callers that have other evidence that the peer has failed.
 func (s *Session) GiveUp() { s.fail(ErrSilent) }
 
-// suspectTimeout returns how long a suspected peer has to answer, in nanoseconds.
-func (l *liveness) suspectTimeout() int64 {
-	answer := min(max(l.smoothedResponse.Load(), l.slowestResponse.Load()), int64(downTimeout/2))
-	return int64(suspectSlack) + int64(suspectTrips*float64(answer))
+// hasDied reports whether a suspected peer has shown no sign of life in time. The reply to a probe does not decide
+// alone, because it can be lost, or be late on a new route.
+func (l *liveness) hasDied(suspectedSince, now int64) bool {
+	response := max(l.smoothedResponse.Load(), l.slowestResponse.Load())
+	if response == 0 { // the session is new
+		response = int64(l.s.conn.ConnectionStats().SmoothedRTT)
+	}
+	timeout := int64(suspectSlack) + int64(suspectTrips*float64(min(response, int64(downTimeout/2))))
+	silent := now-max(suspectedSince, l.lastReceived.Load()) > timeout
+	return silent && !l.s.endpoint.Answered(l.s.peer, downTimeout/2)
 }
 
 // checkQUICActivity treats any QUIC packet from the peer, such as an acknowledgement, as a sign of life. At 33% loss,

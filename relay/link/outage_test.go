@@ -81,6 +81,7 @@ func TestSuspectedPeer(t *testing.T) {
 			if dead {
 				p.both(p.a.host, p.b.host, cut)
 			}
+			time.Sleep(50 * ms) // the TCP reset travels as long as the peer's last packets
 			start := time.Now()
 			for range 3 {
 				sb.Suspect()
@@ -100,4 +101,22 @@ func TestSuspectedPeer(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A TCP connection often ends just when the route changes, so the replies take longer than the session expects.
+func TestSuspectedPeerOnLongerPath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, conditions{Delay: 5 * ms})
+		defer p.stop()
+		sa, sb := p.sessions(t)
+		settle(2 * time.Second)
+		p.both(p.a.host, p.b.host, conditions{Delay: 90 * ms})
+		sa.Suspect()
+		sb.Suspect()
+		select {
+		case <-sb.Done():
+			t.Error("the session has ended although the peer's packets arrive")
+		case <-time.After(2 * time.Second):
+		}
+	})
 }

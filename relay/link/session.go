@@ -189,7 +189,7 @@ func (s *Session) maintain() {
 			return
 		}
 		suspected := s.liveness.suspectedSince.Load()
-		if suspected != 0 && now-suspected > s.liveness.suspectTimeout() {
+		if suspected != 0 && s.liveness.hasDied(suspected, now) {
 			s.end(ErrDied)
 			return
 		}
