@@ -67,7 +67,7 @@ import secret from "./cases/secret.mjs";
 import service from "./cases/service.mjs";
 import settings from "./cases/settings.mjs";
 import sharp, { busy } from "./cases/sharp.mjs";
-import speechEngine from "./cases/speechengine.mjs";
+import speechEngine, { engineFailover } from "./cases/speechengine.mjs";
 import subtitles from "./cases/subtitles.mjs";
 import transcriptEditor from "./cases/transcripteditor.mjs";
 import talk from "./cases/talk.mjs";
@@ -128,6 +128,7 @@ const after = [
   { name: "editor-chromium", cases: transcriptEditor("Chromium") },
   { name: "editor-firefox", cases: transcriptEditor("Firefox") },
   { name: "speech-engine", cases: speechEngine },
+  engineFailover,
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...service,

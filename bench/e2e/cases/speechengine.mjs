@@ -2,26 +2,34 @@
 // a document that LibreOffice opens. The recordings are Asterisk's prompts, by June Wallack (CC BY-SA 3.0).
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir, readdir, readFile } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
 import { launch } from "../lib/browser.mjs";
 import { assert, Skip, until } from "../lib/check.mjs";
+import { cli } from "../lib/cluster.mjs";
 import { need, start } from "../lib/program.mjs";
+import { openOffice } from "../workday/office.mjs";
 
 const SOUND = "/usr/share/asterisk/sounds/fr/conf-waitforleader.g722", WORDS = "La conférence débutera";
 const CORRECTION = "Le budget <b>2027</b> est voté.";
 const run = promisify(execFile);
 
-async function subtitles(ctx) {
+/** Returns the engine's directory, and a file for Chromium's microphone. */
+async function prepare(ctx) {
   need("ffmpeg");
-  need("soffice", "libreoffice-writer");
   const engine = process.env.SPEECH_ENGINE;
   if (!engine) throw new Skip("needs SPEECH_ENGINE, a directory of maille speech install");
   if (!existsSync(SOUND)) throw new Skip("needs the package asterisk-core-sounds-fr-g722");
-  const dir = ctx.dir = path.join(ctx.out, ctx.room), speech = path.join(dir, "speech.wav");
-  await mkdir(dir);
+  const speech = path.join(ctx.out, `${ctx.room}.wav`);
   await run("ffmpeg", ["-i", SOUND, "-af", "apad=pad_dur=2", speech]);
+  return { engine, speech };
+}
+
+async function subtitles(ctx) {
+  need("soffice", "libreoffice-writer");
+  const { engine, speech } = await prepare(ctx), dir = ctx.dir = path.join(ctx.out, ctx.room);
+  await mkdir(dir);
   const settings = [`MAILLE_TRANSCRIBE_ENGINE_DIR=${engine}`, `MAILLE_RECORD_DIR=${dir}`];
   const dev = start(ctx, "dev", "env", [...settings, ctx.binary, "dev", "--regions", "paris"]);
   await until("maille dev is ready", 20, () => dev.printed.includes("Ctrl-C") || dev.printed);
@@ -102,6 +110,43 @@ async function exported({ page, dir }) {
     assert(text.includes(part), `the document lacks "${part}": ${text}`);
   }
 }
+
+async function killSpeakersNode(ctx) {
+  const { engine, speech } = await prepare(ctx), dir = path.join(ctx.out, ctx.room, "files");
+  const { deployment, meeting, enter } = await openOffice(ctx, {
+    regions: ["paris", "lyon", "brest"], chromiumFlags: [`--use-file-for-fake-audio-capture=${speech}`],
+    settings: () => ({ meetings: { enabled: true }, transcribe: { engine_dir: engine }, record: { dir } }),
+  });
+  const host = await enter("Odile", { region: "lyon", link: meeting.host, context: { locale: "fr-FR" } });
+  const { page } = host.view;
+  await host.ask(5, "microphone", true);
+  for (const control of ["#host-toggle", "#transcript-on", "#subtitles-toggle"]) await page.click(control);
+  await host.do(5, (client, words) => {
+    client.sentences = new Set();
+    client.session.on.transcribed = (_, segments) =>
+      segments.filter(({ text }) => text.includes(words)).forEach(({ id }) => client.sentences.add(id));
+  }, WORDS);
+  const count = () => host.do(5, (client) => client.sentences.size);
+  await until("three sentences are subtitled", 90, async () => await count() >= 3);
+  await deployment.served.crash("lyon");
+  const before = await count(), killed = Date.now();
+  await until("the subtitles continue", 60, async () => await count() > before);
+  ctx.report.figure("subtitles after a failover", `${Date.now() - killed} ms`);
+  await until("another sentence is subtitled", 30, async () => await count() > before + 1);
+  const subtitled = await count();
+  await cli(ctx.binary, "room", "close", meeting.room, "--admin", new URL(deployment.served.nodes.paris.admin).host);
+  await until("the transcript has every sentence but the one that the failure has cut", 120, async () => {
+    const file = (await readdir(dir, { recursive: true }).catch(() => [])).find((name) => name.endsWith(".vtt"));
+    const text = file ? await readFile(path.join(dir, file), "utf8") : "no file";
+    return text.split(WORDS).length - 1 >= subtitled - 1 || text;
+  });
+}
+
+export const engineFailover = {
+  name: "service-engine-failover",
+  allow: { reconnects: ["Odile"] },
+  cases: [{ name: "subtitles and the transcript survive the speaker's node", seconds: 300, run: killSpeakersNode }],
+};
 
 export default [
   { name: "the installed engine subtitles French speech", seconds: 90, vital: true, run: subtitles },
