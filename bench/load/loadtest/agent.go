@@ -137,9 +137,9 @@ func (a *agent) next() (m message, err error) {
 	return m, nil
 }
 
-// startTogether waits until all agents are ready, and then starts them. It returns the names of those from a release
-// that does not wait.
-func startTogether(ctx context.Context, agents []*agent) (older []string, err error) {
+// startTogether waits until all agents are ready, and starts them unless check fails. It returns the names of those
+// from a release that does not wait.
+func startTogether(ctx context.Context, agents []*agent, check func([]*agent) error) (older []string, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("the load agents were not ready in time"))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
@@ -160,6 +160,9 @@ func startTogether(ctx context.Context, agents []*agent) (older []string, err er
 		if !m.Ready {
 			older = append(older, a.name)
 		}
+	}
+	if err := check(agents); err != nil {
+		return nil, err
 	}
 	for _, a := range agents {
 		if err := json.NewEncoder(a.in).Encode(start); err != nil {

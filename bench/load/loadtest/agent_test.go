@@ -74,12 +74,13 @@ func TestTimelineEndsWithFirstAgent(t *testing.T) {
 func TestAgentsStartTogether(t *testing.T) {
 	const ready = `{"ready":true}`
 	first, failed := exitedAgent(t, ready, ""), exitedAgent(t, `{"error":"no clip"}`, "")
-	if _, err := startTogether(t.Context(), []*agent{first, failed}); err == nil || first.in.(*input).Len() > 0 {
+	_, err := startTogether(t.Context(), []*agent{first, failed}, anyVersion)
+	if err == nil || first.in.(*input).Len() > 0 {
 		t.Errorf("%v, and the first agent was sent %q before the second was ready", err, first.in)
 	}
 	agents := []*agent{exitedAgent(t, ready, ""), exitedAgent(t, `{"snapshot":{}}`, "")}
 	agents[1].name = "nice"
-	older, err := startTogether(t.Context(), agents)
+	older, err := startTogether(t.Context(), agents, anyVersion)
 	if err != nil || !slices.Equal(older, []string{"nice"}) || agents[0].in.(*input).Len() == 0 {
 		t.Errorf("%v, with the older agents %q; the first was sent %q", err, older, agents[0].in)
 	}

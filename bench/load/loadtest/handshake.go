@@ -2,6 +2,7 @@ package loadtest
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -52,14 +53,19 @@ func (a *agent) clockOffset() (offset time.Duration, _ error) {
 	return offset, nil
 }
 
+var errNoFixedTurns = errors.New("an agent of v1.2.0 or earlier cannot follow fixed turns")
+
 // checkVersions refuses an agent that would ignore a part of the scenario.
 func (r *run) checkVersions(agents []*agent) error {
 	for _, a := range agents {
 		if a.version >= agentVersion {
 			continue
 		}
-		if len(r.s.Lines)+len(r.s.Stages)+len(r.s.Probes) > 0 || r.s.Turn > 0 {
-			return fmt.Errorf("the agent for %s is too old for lines, stages, probes and turn; upgrade it", a.name)
+		if len(r.s.Lines)+len(r.s.Stages)+len(r.s.Probes) > 0 {
+			return fmt.Errorf("the agent for %s is too old for lines, stages and probes; upgrade it", a.name)
+		}
+		if r.s.Turn > 0 {
+			return errNoFixedTurns
 		}
 		r.logf("agents   the one for %s is too old to judge frame rate, latency and order; upgrade it", a.name)
 	}

@@ -2,7 +2,9 @@ package loadtest
 
 import (
 	"encoding/json"
+	"errors"
 	"net"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,7 +14,7 @@ func TestARemoteAgentLearnsItsClockOffset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		go func() {
-			_, err := startTogether(t.Context(), []*agent{{name: "lyon", in: near, out: newOutput(near)}})
+			_, err := startTogether(t.Context(), []*agent{{name: "lyon", in: near, out: newOutput(near)}}, anyVersion)
 			if err != nil {
 				t.Error(err)
 			}
@@ -28,4 +30,15 @@ func TestARemoteAgentLearnsItsClockOffset(t *testing.T) {
 		}
 		synctest.Wait()
 	})
+}
+
+func anyVersion([]*agent) error { return nil }
+
+func TestOlderAgentDoesNotStartWithFixedTurns(t *testing.T) {
+	in, r := new(input), &run{s: &Scenario{Turn: time.Second}}
+	older := &agent{name: "lyon", in: in, out: newOutput(strings.NewReader(`{"ready":true}`))}
+	_, err := startTogether(t.Context(), []*agent{older}, r.checkVersions)
+	if !errors.Is(err, errNoFixedTurns) || in.Len() > 0 {
+		t.Errorf("got %v, and the agent read %q", err, in)
+	}
 }

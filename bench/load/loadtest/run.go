@@ -196,6 +196,11 @@ func (r *run) logf(format string, args ...any) {
 // execute starts the participants, injects the faults and collects the results.
 func (r *run) execute(ctx context.Context) (*result.Result, error) {
 	agents, err := r.startAgents(ctx)
+	if errors.Is(err, errNoFixedTurns) { // all agents must follow one script
+		r.logf("agents   %v, so speakers take random ones", err)
+		r.s.Turn = 0
+		agents, err = r.startAgents(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -276,11 +281,8 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 		}
 		agents = append(agents, a)
 	}
-	r.olderAgents, err = startTogether(ctx, agents)
-	if err != nil {
-		return agents, err
-	}
-	return agents, r.checkVersions(agents)
+	r.olderAgents, err = startTogether(ctx, agents, r.checkVersions)
+	return agents, err
 }
 
 // planOf returns the plan for the participants of one region.
