@@ -58,10 +58,10 @@ func printClients(w io.Writer, r *result.Result) error {
 		return nil
 	}
 	fmt.Fprintln(w)
-	header := "LINE PARTICIPANTS AUDIO VIDEO PICTURE JOIN-P95 AUDIO-LATENCY-P95 VIDEO-LATENCY-P95"
+	header := "LINE PARTICIPANTS AUDIO VIDEO FORMAT JOIN-P95 AUDIO-LATENCY-P95 VIDEO-LATENCY-P95"
 	err := table(w, header, func(row func(...any)) {
 		for _, l := range report.SummarizeLines(r.Lines) {
-			row(l.Name, l.People, l.Audio.Percent(), l.Video.Percent(), r.Lines[l.Name].Picture(), l.JoinMS.Tail(),
+			row(l.Name, l.People, l.Audio.Percent(), l.Video.Percent(), r.Lines[l.Name].Format(), l.JoinMS.Tail(),
 				l.AudioLatencyMS.Tail(), l.VideoLatencyMS.Tail())
 		}
 	})
@@ -69,7 +69,7 @@ func printClients(w io.Writer, r *result.Result) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	return table(w, "PROBE LINE PICTURE FIRST-FRAME FREEZES FROZEN CONCEALED", func(row func(...any)) {
+	return table(w, "PROBE LINE FORMAT FIRST-FRAME FREEZES FROZEN CONCEALED", func(row func(...any)) {
 		for _, p := range r.Probes {
 			first, frozen, concealed := "-", "-", "-"
 			if p.Frames > 0 {
@@ -78,7 +78,7 @@ func printClients(w io.Writer, r *result.Result) error {
 			if p.SpeechSamples > 0 {
 				concealed = fmt.Sprintf("%.2f%%", 100*p.Concealed())
 			}
-			row(p.Name, p.Line, p.Picture(), first, p.Freezes, frozen, concealed)
+			row(p.Name, p.Line, p.Format(), first, p.Freezes, frozen, concealed)
 		}
 	})
 }

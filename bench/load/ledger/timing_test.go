@@ -45,7 +45,7 @@ func TestThePageMayHalveOnlyTheFramesOfListeners(t *testing.T) {
 			t.Errorf("member %d has %.2f of its frame rate, want %v", member, got, want)
 		}
 	}
-	if got := r.Lines.Total().Picture(); got != "360p, 15.0 fps" {
+	if got := r.Lines.Total().Format(); got != "360p, 15.0 fps" {
 		t.Error(got)
 	}
 }

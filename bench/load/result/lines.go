@@ -32,8 +32,8 @@ func (v Viewing) FPS() float64 { return 1000 * float64(v.Frames) / max(v.Watched
 // Height returns the mean height of the frames.
 func (v Viewing) Height() int64 { return (v.Rows + v.Frames/2) / max(v.Frames, 1) }
 
-// Picture formats both.
-func (v Viewing) Picture() string {
+// Format returns the mean resolution and frame rate as text.
+func (v Viewing) Format() string {
 	if v.Frames == 0 {
 		return "-"
 	}

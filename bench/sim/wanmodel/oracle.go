@@ -6,7 +6,7 @@ import (
 	"maille/bench/sim"
 )
 
-// usableLoss is the loss of round trips up to which a route counts as one. Sessions need replies.
+// usableLoss is the highest round-trip loss at which a route is usable, because QUIC needs acknowledgements.
 const usableLoss = .5
 
 // quality is what a route can do for the meeting.

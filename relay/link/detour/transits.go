@@ -80,7 +80,8 @@ func (r *Router) options(name string, now int64) []option {
 	return append(out, shortlist(transits, p.Via)...)
 }
 
-// doubt returns a route's recent loss and the time of its last ping, if others deserve its turn.
+// doubt returns the recent loss and the last ping's time of a lossy route, so that other routes are probed first. A
+// route through a full site ranks just before the lossy ones. For all others, it returns zeros.
 func (s *selector) doubt(o option, now int64) (loss float64, pingedAt int64) {
 	for _, h := range []*history{s.histories[probe{o.Route, small}], s.histories[probe{o.Route, large}]} {
 		if h != nil && len(h.pings) > 0 {
