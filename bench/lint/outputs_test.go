@@ -14,7 +14,7 @@ import (
 
 var (
 	// output matches the calls through which media, data, names or stored chat leave a room.
-	output = regexp.MustCompile(`\.(SendData|SendBatched|primaryTrack|answerBlob|peer\.Subscribe|tracks\.Local)$|` +
+	output = regexp.MustCompile(`\.(SendData|SendBatched|codecTrack|answerBlob|peer\.Subscribe|tracks\.Local)$|` +
 		`^(rec\.Changed|c\.Hear|r\.transcriber\.Hear|l\.receive|p\.listed|s\.messages)$`)
 	// asks matches the rule, and the functions that only prepare a question for it.
 	asks = regexp.MustCompile(`^disclosure\.Allows|^visible$|` +

@@ -83,7 +83,11 @@ func thisMachine(ctx context.Context, cfg config.Config) doctor.Machine {
 		},
 		Effects: effects.Included(),
 		FFmpeg: func(ctx context.Context) error {
-			return ffmpeg.Require(ctx, append(compose.Components(), ffmpeg.Encoder.Named("libx264", "libvpx", "libopus")...)) // the latter for ingress
+			forIngress := ffmpeg.Encoder.Named("libx264", "libvpx", "libopus")
+			if err := ffmpeg.Require(ctx, append(compose.Components(), forIngress...)); err != nil {
+				return err
+			}
+			return compose.CheckAV1(ctx)
 		},
 	}
 }

@@ -181,7 +181,7 @@ func (r *roomState) sources(tracks []media.Recordable) (out []recorder.Source) {
 			Sid: t.Info.Sid, Identity: recordedIdentity(t.Owner), Track: t.Track, Muted: t.Info.Muted, Spatial: relay.MaxSpatial - 1,
 			Title: strings.TrimSpace(maskNumbers(t.Owner, t.Owner.Name) + " " + strings.ToLower(strings.ReplaceAll(t.Info.Source.String(), "_", " "))),
 		}
-		s.ScreenShare = t.Info.Source == livekit.TrackSource_SCREEN_SHARE
+		s.ScreenShare, s.Simulcast = t.Info.Source == livekit.TrackSource_SCREEN_SHARE, t.Simulcast
 		isAudio := t.Info.Type == livekit.TrackType_AUDIO
 		switch s.Line = t.Info.Type.String(); {
 		case isAudio && r.plan.Composite():

@@ -19,6 +19,8 @@ type Recorder struct {
 	Identity string
 	// Want reports whether a track should be recorded. It is called on the room's loop.
 	Want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool
+	// AvoidAV1 asks the publishers of AV1 for their backup codec.
+	AvoidAV1 bool
 	// Changed receives the current tracks and participants, initially and whenever they may have changed. Ended is
 	// called when the room closes on this node, or after a panic in a callback. Both run on the room's loop, and must not block or modify their
 	// arguments.
@@ -61,7 +63,7 @@ func (r *Room) notifyRecorders() {
 		people := slices.DeleteFunc(r.presentFor(to), func(p *livekit.ParticipantInfo) bool {
 			return p.Kind != livekit.ParticipantInfo_STANDARD && p.Kind != livekit.ParticipantInfo_SIP
 		})
-		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(to, rec.Want), people) })
+		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(to, rec.Want, rec.AvoidAV1), people) })
 	}
 }
 

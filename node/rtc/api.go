@@ -154,6 +154,8 @@ type Down struct {
 	Muted bool
 	// Stereo marks the audio as stereo in the node's offers. On a Duplex the client makes the offers instead.
 	Stereo bool
+	// Simulcast is set if the publisher has declared one encoding for each spatial layer.
+	Simulcast bool
 	// CutTrailer strips LiveKit's packet trailers, which the client would otherwise decode as part of the frame.
 	CutTrailer bool
 	Class      allocate.Class // priority under limited bandwidth; see Subscriber.Rank

@@ -50,6 +50,13 @@ var codecs = []format{
 	{relay.Audio, webrtc.MimeTypeG722, 9, 0, "", false},
 }
 
+// canReplace reports whether a section for the codec mime always offers this format. Safari decodes VP9, but on most
+// devices no AV1.
+func (c format) canReplace(mime string) bool {
+	return c.common || strings.EqualFold(c.mime, mime) ||
+		c.mime == webrtc.MimeTypeVP9 && strings.EqualFold(mime, webrtc.MimeTypeAV1)
+}
+
 func formatOf(mime string) *format {
 	for i := range codecs {
 		if strings.EqualFold(codecs[i].mime, mime) {
@@ -122,7 +129,7 @@ func (c format) offered() []sdp.Codec {
 	return out
 }
 
-// offerCodecs returns the codec mime followed by the common codecs of the same media kind, so that no client has to
+// offerCodecs returns the codec mime followed by its fallbacks of the same media kind, so that no client has to
 // reject the section and the track can fall back to one of them. If all is set, it also adds the remaining codecs,
 // because pion-based clients never accept a codec that was missing from the first offer of that kind. It returns nil if
 // the node cannot send mime.
@@ -133,7 +140,7 @@ func offerCodecs(kind relay.Kind, mime string, all bool) (out []sdp.Codec) {
 		case c.kind != kind:
 		case strings.EqualFold(c.mime, mime):
 			out = c.offered()
-		case c.common:
+		case c.canReplace(mime):
 			common = append(common, c.offered()...)
 		case all:
 			rest = append(rest, c.offered()...)

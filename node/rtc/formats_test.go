@@ -107,7 +107,11 @@ func TestAnswerCodecOrder(t *testing.T) {
 		t.Errorf("codecs %v", c)
 	}
 	for _, mime := range []string{webrtc.MimeTypeVP9, webrtc.MimeTypeVP8, webrtc.MimeTypeAV1} {
-		if c := offerCodecs(relay.Video, mime, false); len(c) == 0 || c[0].Mime != mime || len(c) > 6 {
+		limit := 6
+		if mime == webrtc.MimeTypeAV1 {
+			limit += 2 // VP9 and its RTX format
+		}
+		if c := offerCodecs(relay.Video, mime, false); len(c) == 0 || c[0].Mime != mime || len(c) > limit {
 			t.Errorf("%s: %v", mime, c)
 		}
 		if c := offerCodecs(relay.Video, mime, true); len(c) != 10 || c[0].Mime != mime {

@@ -30,6 +30,7 @@ const (
 type forwarder struct {
 	codec     codec.Codec
 	svc       bool // one encoding contains all spatial layers
+	separate  bool // see Down.Simulcast
 	video     bool
 	selector  *layer.Selector // nil for audio, and while paused video is idle
 	numbers   *rewrite.Rewriter
@@ -47,17 +48,17 @@ func newForwarder(d Down, now int64) forwarder {
 	f.want, f.ceiling = f.requested, allLayers
 	history := audioHistory
 	if d.Kind == relay.Video {
-		f.video, history = true, videoHistory
+		f.video, f.separate, history = true, d.Simulcast, videoHistory
 		f.selectLayers(now)
 	}
 	f.numbers = rewrite.New(rewrite.Config{Codec: f.codec, Seq: firstSeq(), Timestamp: rand.Uint32(), History: history})
 	return f
 }
 
-// selectLayers resets layer selection. VP9 and AV1 are assumed to be SVC, with all layers in one encoding, until a
-// packet shows otherwise (see simulcast).
+// selectLayers resets layer selection. VP9 and AV1 are assumed to be SVC, with all layers in one encoding, unless
+// their publisher or a packet says otherwise (see simulcast).
 func (f *forwarder) selectLayers(now int64) {
-	f.svc, f.selector = f.codec.Scalable(), nil
+	f.svc, f.selector = f.codec.Scalable() && !f.separate, nil
 	f.apply(now)
 }
 
@@ -172,7 +173,7 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 // recode switches to another track. It resets layer selection and continues the outgoing sequence numbers.
 func (f *forwarder) recode(mime string, now int64) {
 	if c := codec.Of(mime); c != f.codec {
-		f.codec, f.frames = c, frames{}
+		f.codec, f.frames, f.separate = c, frames{}, false
 	}
 	if f.video {
 		f.selectLayers(now)

@@ -371,3 +371,23 @@ func TestLatePacketClosesTheGapsOfOmittedOnes(t *testing.T) {
 		}
 	})
 }
+
+// A subscriber's node may receive only the lowest encoding for a long time. The first packet of another one must not
+// interrupt it, as the discovery of undeclared simulcast does.
+func TestDeclaredSimulcastKeepsItsLayer(t *testing.T) {
+	for _, declared := range []bool{true, false} {
+		f := newForwarder(Down{Kind: relay.Video, Mime: webrtc.MimeTypeAV1, Simulcast: declared}, 1)
+		passes := func(encoding uint8, seq uint16, keyframe bool) bool {
+			p := relay.NewPacket()
+			defer p.Release()
+			p.Encoding, p.Spatial, p.Seq, p.Timestamp, p.Arrived = encoding, encoding, seq, 3000*uint32(seq), int64(seq)
+			p.Payload, p.Keyframe, p.FrameStart, p.Marker = p.Buffer()[:10], keyframe, true, true
+			_, _, ok, _, _ := f.pass(p)
+			return ok
+		}
+		got := [...]bool{passes(0, 1, true), passes(1, 1, false), passes(0, 2, false)}
+		if want := [...]bool{true, false, declared}; got != want {
+			t.Errorf("declared is %t: forwarded %v, want %v", declared, got, want)
+		}
+	}
+}

@@ -23,6 +23,7 @@ import (
 	"maille/bench/sim"
 	"maille/mesh"
 	"maille/node/config"
+	"maille/node/egress/compose"
 )
 
 const (
@@ -190,6 +191,10 @@ func TestExamine(t *testing.T) {
 		"wrong chat key":      {func(f *fixture) { f.serveModels(0, "right", "wrong") }, "minutes", Warning, "check the key"},
 		"no effects":          {func(f *fixture) { f.Effects, f.cfg.Meetings.Enabled = false, true }, "effects", Warning, "blur"},
 		"no ffmpeg":           {func(f *fixture) { f.FFmpeg = func(context.Context) error { return errors.New("no libx264") } }, "ffmpeg", Warning, "no libx264"},
+		"no AV1 decoder": {
+			func(f *fixture) { f.FFmpeg = func(context.Context) error { return compose.ErrNoAV1 } },
+			"ffmpeg", Warning, "more bandwidth",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

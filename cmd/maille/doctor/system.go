@@ -2,11 +2,13 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"maille/node/auth"
+	"maille/node/egress/compose"
 	"maille/relay/udp"
 )
 
@@ -46,7 +48,11 @@ func (e *examination) buffers(context.Context) {
 func (e *examination) ffmpeg(ctx context.Context) {
 	if err := e.FFmpeg(ctx); err != nil {
 		cause, _, _ := strings.Cut(err.Error(), ": install") // the advice is in the fix
-		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "%s, so composite recordings, live streams and transcoding may fail", cause)
+		effect := "composite recordings, live streams and transcoding may fail"
+		if errors.Is(err, compose.ErrNoAV1) {
+			effect = "recorded meetings use codecs that need more bandwidth"
+		}
+		e.report(Warning, "install a full build (Debian:  apt-get install ffmpeg)", "%s, so %s", cause, effect)
 		return
 	}
 	e.report(OK, "", "ffmpeg has the codecs, formats and filters for recordings and ingress")

@@ -27,6 +27,19 @@ func (o Outputs) Check(ctx context.Context) error {
 	return err
 }
 
+// ErrNoAV1 means that ffmpeg has no software decoder for AV1. Its own decoder, named av1, needs a GPU.
+var ErrNoAV1 = errors.New("ffmpeg lacks an AV1 decoder (libdav1d or libaom-av1)")
+
+// CheckAV1 returns ErrNoAV1 unless ffmpeg decodes AV1.
+func CheckAV1(ctx context.Context) error {
+	for _, name := range []string{"libdav1d", "libaom-av1"} {
+		if ffmpeg.Require(ctx, ffmpeg.Decoder.Named(name)) == nil {
+			return nil
+		}
+	}
+	return ErrNoAV1
+}
+
 // Components returns everything that any recording needs.
 func Components() []ffmpeg.Component {
 	return slices.Concat(
@@ -37,7 +50,7 @@ func Components() []ffmpeg.Component {
 	)
 }
 
-// components lists what Run and Still pass to ffmpeg. Video needs the decoders for what browsers publish by default,
+// components lists what Run and Still pass to ffmpeg. Video needs the decoders for what browsers can fall back to,
 // because anyone may still join. A track in a rarer codec is left out if ffmpeg cannot decode it.
 func (o Outputs) components() (out []ffmpeg.Component) {
 	need := func(when bool, kind ffmpeg.Kind, names ...string) {

@@ -30,6 +30,7 @@ type Source struct {
 	LevelOnly bool
 	// ScreenShare marks video that may not change for hours.
 	ScreenShare bool
+	Simulcast   bool // see stream.Options
 	// Spatial is the highest spatial layer or simulcast encoding to record, unless a Stage chooses it.
 	Spatial uint8
 	// Layers are the frame sizes that the publisher has declared, by spatial layer.

@@ -202,7 +202,10 @@ func (r *Recorder) setSources(sources []Source) {
 			r.clocks[s.Identity] = participant
 		}
 		in = &input{Source: s, participant: participant}
-		in.reader = stream.NewReader(s.Track, stream.Options{Loudest: r.cfg.Loudest, Spatial: s.Spatial, ScreenShare: s.ScreenShare, Unit: r.cfg.Unit}, relay.Now())
+		in.reader = stream.NewReader(s.Track, stream.Options{
+			Loudest: r.cfg.Loudest, Spatial: s.Spatial, ScreenShare: s.ScreenShare, Simulcast: s.Simulcast,
+			Unit: r.cfg.Unit,
+		}, relay.Now())
 		in.clock = participant.Track(in.reader.Codec().ClockRate())
 		r.inputs[s.Sid] = in
 	}

@@ -44,6 +44,8 @@ type Options struct {
 	Spatial uint8
 	// ScreenShare lets the Reader start from a frame that was sent before it attached, if no new one arrives.
 	ScreenShare bool
+	// Simulcast rules out SVC, which VP9 and AV1 are otherwise taken for until a second encoding arrives.
+	Simulcast bool
 	// Unit is the recording that the Reader belongs to.
 	Unit *fault.Unit
 }
@@ -74,7 +76,7 @@ func NewReader(t *track.Track, o Options, now int64) *Reader {
 			want = relay.Layer(0, audio.Loud)
 		}
 	case codec.VP8, codec.H264, codec.H265, codec.VP9, codec.AV1:
-		r.choose(r.codec.Scalable(), now)
+		r.choose(r.codec.Scalable() && !o.Simulcast, now)
 		want = r.needs()
 	}
 	r.at = t.Attach(r.tap, want)

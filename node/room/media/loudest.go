@@ -134,7 +134,7 @@ func (s *Subscriber) applyAudioLayer(sub *subscription) {
 // Hear is like Record for a phone caller, who hears the loudest of the tracks. r is the caller's ranking.
 func (t *Tracks) Hear(caller *livekit.ParticipantInfo, r *audio.Ranking, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool) []Recordable {
 	r.SetLimit(t.loudest)
-	heard, excluded := t.Record(disclosure.Recipient{Info: caller}, want), 0
+	heard, excluded := t.Record(disclosure.Recipient{Info: caller}, want, false), 0
 	for _, m := range t.roster.Publishers() {
 		for _, info := range m.Info.Tracks {
 			if openMicrophone(info) {

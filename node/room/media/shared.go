@@ -46,7 +46,7 @@ func (t *Tracks) sharedSource(sid string) *track.Track {
 	if info.Muted && m.Node != t.node.Self() && t.remote[relay.TrackID(sid)] == nil && len(t.remote) >= mutedPullLimit {
 		return nil
 	}
-	return t.primaryTrack(m, info)
+	return t.codecTrack(m, info, 0)
 }
 
 func (t *Tracks) shareAll() {

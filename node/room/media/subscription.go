@@ -46,7 +46,7 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 		Paused:  settings.GetDisabled(), Muted: info.Muted, Stereo: info.Stereo, Class: s.tracks.class(m.Info.Identity, info),
 		// When bandwidth is insufficient, video is paused only for clients that allow it. This matches LiveKit's
 		// default.
-		Keep: allowPause == nil || !*allowPause, Declared: declaredRates(info, codec),
+		Keep: allowPause == nil || !*allowPause, Declared: declaredRates(info, codec), Simulcast: isSimulcast(codec),
 	}
 	if isAV1(codec) || len(info.Codecs) > 1 {
 		down.Accepted = func(descriptor bool) { s.tracks.post(func() { s.codecAccepted(sid, sub, descriptor) }) }

@@ -135,6 +135,10 @@ func layerMode(mime string) livekit.VideoLayer_Mode {
 	return livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM
 }
 
+func isSimulcast(c *livekit.SimulcastCodecInfo) bool {
+	return len(c.GetLayers()) > 1 && c.VideoLayerMode == livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM
+}
+
 func sortedLayers(kind livekit.TrackType, layers []*livekit.VideoLayer) []*livekit.VideoLayer {
 	out := slices.Clone(layers)
 	slices.SortStableFunc(out, func(a, b *livekit.VideoLayer) int { return int(a.Quality) - int(b.Quality) })

@@ -308,16 +308,18 @@ type Recordable struct {
 	Owner *livekit.ParticipantInfo
 	Info  *livekit.TrackInfo
 	Track *track.Track
+	// Simulcast is set if the publisher has declared one encoding for each spatial layer.
+	Simulcast bool
 	// Loudest is the ranking that the track competes in, and Layer is the highest audio layer to receive. Only
 	// Tracks.Hear sets them.
 	Loudest *audio.Ranking
 	Layer   uint8
 }
 
-// Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. Remote tracks
-// are pulled for as long as a sink is attached to them.
+// Record returns the tracks that a recorder wants and is permitted to receive, in their primary codec. With
+// avoidAV1, a backup codec replaces AV1. Remote tracks are pulled for as long as a sink is attached to them.
 func (t *Tracks) Record(
-	to disclosure.Recipient, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool,
+	to disclosure.Recipient, want func(*livekit.ParticipantInfo, *livekit.TrackInfo) bool, avoidAV1 bool,
 ) (out []Recordable) {
 	for _, m := range t.roster.Publishers() {
 		for _, info := range m.Info.Tracks {
@@ -325,16 +327,22 @@ func (t *Tracks) Record(
 			if m.Mime(info.Sid) == "" || !allowed || !want(m.Info, info) {
 				continue
 			}
-			if source := t.primaryTrack(m, info); source != nil {
-				out = append(out, Recordable{Owner: m.Info, Info: info, Track: source})
+			index := 0
+			if avoidAV1 && len(info.Codecs) > 1 && isAV1(info.Codecs[0]) {
+				index = 1
+			}
+			if source := t.codecTrack(m, info, index); source != nil {
+				simulcast := isSimulcast(codecOf(info, source.Mime()))
+				out = append(out, Recordable{Owner: m.Info, Info: info, Track: source, Simulcast: simulcast})
 			}
 		}
 	}
 	return out
 }
 
-func (t *Tracks) primaryTrack(m *roster.Member, info *livekit.TrackInfo) *track.Track {
-	id := idOf(info, 0)
+// codecTrack returns the relay track of an entry of info.Codecs.
+func (t *Tracks) codecTrack(m *roster.Member, info *livekit.TrackInfo, index int) *track.Track {
+	id := idOf(info, index)
 	if m.Node == t.node.Self() {
 		return t.Local(id)
 	}
