@@ -184,6 +184,9 @@ bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays th
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
 
+bench-quality: build $(NODE_MODULES) ## measure the page's video quality and bits (requires root); ARGS='CLIP...'
+	node bench/e2e/quality/run.mjs --maille bin/maille $(ARGS)
+
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
 	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed)$$' ./relay/link -stall-minutes 10 -all-baselines
 

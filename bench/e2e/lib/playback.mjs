@@ -17,6 +17,7 @@ const SAMPLE_FRAMES = [60, 150];
  * @property {number} decoded frames
  * @property {number} [keyframes] among those decoded
  * @property {number} [height] of the last decoded frame, in pixels
+ * @property {number} [bytes] of payload
  */
 
 /** Runs in the page: records the time of each frame shown, also in the element that a reconnect brings. */
@@ -47,7 +48,10 @@ function readStalls(client, key, since, minimum) {
 async function readCounters(client, identity, source) {
   const stats = await client.remote(identity, source).receiver?.getStats();
   const s = [...(stats?.values() ?? [])].find((row) => row.type === "inbound-rtp") ?? {};
-  return { id: s.id, codec: stats?.get(s.codecId)?.mimeType, received: s.framesReceived ?? 0, decoded: s.framesDecoded ?? 0, keyframes: s.keyFramesDecoded, height: s.frameHeight };
+  return {
+    id: s.id, codec: stats?.get(s.codecId)?.mimeType, received: s.framesReceived ?? 0, decoded: s.framesDecoded ?? 0,
+    keyframes: s.keyFramesDecoded, height: s.frameHeight, bytes: s.bytesReceived,
+  };
 }
 
 /** One video at one subscriber. */

@@ -36,7 +36,7 @@ async function meet(ctx, prepare, context) {
 }
 
 /** Returns the share of a text's words that OCR finds in the top quarter of an image, which it needs enlarged. */
-async function legibility({ file, text }) {
+export async function legibility({ file, text }) {
   const script = 'ffmpeg -v error -i "$0" -vf crop=iw:ih/4:0:0,scale=1920:-1:flags=lanczos -c pgm -f image2pipe - | OMP_THREAD_LIMIT=1 tesseract - - --psm 6';
   const found = (await promisify(execFile)("sh", ["-c", script, file])).stdout.split(/\s+/), words = text.split(" ");
   return words.filter((word) => found.includes(word) && found.splice(found.indexOf(word), 1)).length / words.length;
