@@ -32,6 +32,9 @@ const (
 // bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
 var bitrates = [...]int{150_000, 500_000, 1_500_000}
 
+// pageBitrates replace them with Plan.PageRates. They follow node/web/page/browser/codecs.js.
+var pageBitrates = [...]int{100_800, 283_500, 1_020_000}
+
 var encodingNames = [...]string{"q", "h", "f"}
 
 // source is a camera, screen share or microphone. Its media clock keeps running while the participant is disconnected.
@@ -44,8 +47,9 @@ type source struct {
 	member      int       // the publisher's index in the room's script
 	lastAudioAt time.Time // when the latest audio packet was sent
 	audio       *clip.Sound
-	video       []*clip.Video          // by simulcast encoding
-	svc         *clip.SVC              // replaces video for VP9
+	video       []*clip.Video // by simulcast encoding
+	svc         *clip.SVC     // replaces video for VP9
+	rates       [len(bitrates)]int
 	sizes       []int                  // mean frame size in bytes, by encoding
 	muted       atomic.Bool            // follows the script
 	toggled     chan<- struct{}        // signalled when muted changes
@@ -98,6 +102,10 @@ func (s *source) loadVideo(track uint32, region uint8, p *Plan) (err error) {
 		s.svc, err = clip.NewSVC(track, region)
 		return err
 	}
+	s.rates = bitrates
+	if p.PageRates {
+		s.rates = pageBitrates
+	}
 	encodings := len(bitrates)
 	if p.NoSimulcast {
 		encodings = 1
@@ -108,7 +116,7 @@ func (s *source) loadVideo(track uint32, region uint8, p *Plan) (err error) {
 		if err != nil {
 			return err
 		}
-		s.video, s.sizes = append(s.video, v), append(s.sizes, bitrates[e]/8*int(s.interval)/int(time.Second))
+		s.video, s.sizes = append(s.video, v), append(s.sizes, s.rates[e]/8*int(s.interval)/int(time.Second))
 	}
 	return nil
 }
@@ -155,7 +163,7 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 
 // layers describes the spatial layers or simulcast encodings of a camera, smallest first.
 func (s *source) layers() (out []*livekit.VideoLayer) {
-	sizes, rates, count := clip.Sizes, bitrates, len(s.video)
+	sizes, rates, count := clip.Sizes, s.rates, len(s.video)
 	if s.svc != nil {
 		sizes, rates, count = clip.SVCSizes, clip.SVCBitrates, len(clip.SVCSizes)
 	}

@@ -164,12 +164,15 @@ async function silentStreams(ctx) {
 
 // Each codec is published through one and through two peer connections, and loses its node once with the whole meeting on
 // it and once with the second subscriber elsewhere. Each browser and client takes every role that it can: livekit-client
-// publishes neither VP9 nor AV1 from Firefox, Firefox has no H.264 until it has downloaded one, and the page publishes VP8.
+// publishes neither VP9 nor AV1 from Firefox, Firefox has no H.264 until it has downloaded one, and the page
+// chooses its own codec.
 const cells = [
   { codec: "vp8", from: "chromium-2pc", to: ["firefox-2pc", "chromium-1pc"], oneNode: true },
   { codec: "vp8", from: "firefox-1pc", to: ["firefox-1pc", "chromium-2pc"] },
   { codec: "vp8", from: "firefox-2pc", to: ["chromium-page", "chromium-1pc"], oneNode: true },
-  { codec: "vp8", from: "chromium-page", to: ["firefox-page", "firefox-1pc"] },
+  { codec: "av1", from: "chromium-page", to: ["firefox-page", "firefox-2pc"] },
+  // With one peer connection, Firefox lacks the dependency descriptor, so the page falls back.
+  { codec: "vp9", from: "chromium-page", to: ["firefox-1pc", "chromium-page"] },
   { codec: "vp8", from: "firefox-page", to: ["chromium-2pc", "chromium-page"] },
   { codec: "h264", from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"], oneNode: true },
   { codec: "h264", from: "chromium-2pc", to: ["chromium-page", "chromium-1pc"] },

@@ -140,7 +140,9 @@ class Client {
 
   /** The RTCRtpReceiver and the media element of a track, while it is subscribed. */
   remote(identity, source) {
-    const track = this.room.remoteParticipants.get(identity)?.getTrackPublication(source)?.track;
+    const all = this.room.remoteParticipants;
+    const person = all.get(identity) ?? [...all.values()].find(({ name }) => name === identity);
+    const track = person?.getTrackPublication(source)?.track;
     return { receiver: track?.receiver, element: track?.attachedElements[0] };
   }
 

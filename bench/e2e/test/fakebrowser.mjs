@@ -10,6 +10,10 @@ export const AGENTS = {
   iphone: "Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) AppleWebKit/605.1.15 Version/18.0 Mobile/15E148 Safari/604.1",
 };
 
+const CODECS = ["video/VP8", "video/H264", "video/VP9", "video/AV1"];
+const JOIN = { participant: { sid: "PA_1", identity: "me" }, enabledPublishCodecs: CODECS.map((mime) => ({ mime })) };
+const getCapabilities = () => ({ codecs: CODECS.map((mimeType) => ({ mimeType })) });
+
 class MediaStream {
   constructor(tracks) { this.getTracks = () => tracks; }
   getAudioTracks() { return this.getTracks().filter(({ kind }) => kind === "audio"); }
@@ -107,7 +111,7 @@ export function fakeBrowser(t) {
     constructor(url) {
       browser.attempts.push(url.searchParams.has("reconnect") ? "resume" : "join");
       browser.socket = this;
-      queueMicrotask(() => this.say(browser.answers.shift() ?? { join: { participant: { sid: "PA_1", identity: "me" } } }));
+      queueMicrotask(() => this.say(browser.answers.shift() ?? { join: JOIN }));
     }
     say(response) { this.onmessage({ data: encode("SignalResponse", response).slice().buffer }); }
     sent(field) { return this.#requests.flatMap((request) => request[field] ?? []); }
@@ -122,7 +126,7 @@ export function fakeBrowser(t) {
   const createElement = () => browser.elements[browser.elements.push(new HTMLMediaElement()) - 1];
   for (const [name, value] of Object.entries({
     MediaStream, HTMLMediaElement, AudioContext, RTCPeerConnection, WebSocket,
-    RTCRtpSender: { getCapabilities() {} }, RTCRtpReceiver: { getCapabilities() {} },
+    RTCRtpSender: { getCapabilities }, RTCRtpReceiver: { getCapabilities },
     navigator: { mediaDevices }, addEventListener() {}, reportError(err) { throw err; },
     document: Object.assign(new EventTarget(), { createElement, body: { appendChild: (child) => child } }),
     sessionStorage: storage(), localStorage: storage(),

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
 import { open } from "../../../node/web/page/browser/capture.js";
+import { candidates, EncoderLoad } from "../../../node/web/page/browser/codecs.js";
 import { Controller } from "../../../node/web/page/browser/controller.js";
 import { demanded, describe } from "../../../node/web/page/browser/encodings.js";
 import { identify, platform } from "../../../node/web/page/browser/platform.js";
@@ -230,4 +231,48 @@ test("a browser without WebRTC or popovers is warned in its language", () => {
   };
   const [rtc, popover] = [{ RTCPeerConnection: 1 }, { showPopover: 1 }];
   assert.deepEqual([warning(rtc, popover), warning(rtc, {}), warning({}, popover)], [undefined, "Ce navigateur", "Ce navigateur"]);
+});
+
+const sentVideo = (browser) => browser.socket.sent("addTrack").filter(({ layers }) => layers.length > 0)
+  .map(({ simulcastCodecs, layers }) => `${simulcastCodecs.map(({ codec }) => codec)} ${layers.at(-1).bitrate}`);
+
+for (const agent of ["android", "firefox", "safari", "iphone"]) {
+  test(`${agent} keeps VP8`, async (t) => {
+    assert.deepEqual(sentVideo((await joinCall(t, agent)).browser), ["vp8 450000"]);
+  });
+}
+
+test("only the room's codecs are candidates", (t) => {
+  start(t);
+  const choice = (...names) => candidates(Source.CAMERA, names.map((name) => `video/${name}`)).join();
+  assert.deepEqual([choice("VP8"), choice("H264", "VP9"), choice("VP9")], ["vp8", "vp9,h264", "vp9"]);
+});
+
+test("a subscriber's need for a fallback replaces the video, and outlasts a rejoin", async (t) => {
+  const { browser } = await joinCall(t);
+  for (const needed of ["av1", "vp9"]) {
+    const subscribedCodecs = ["av1", "vp9", "vp8"].map((c) => ({ codec: c, qualities: [{ enabled: c === needed }] }));
+    await settle(browser.socket.say({ subscribedQualityUpdate: { trackSid: "TR_camera", subscribedCodecs } }));
+  }
+  assert.deepEqual(sentVideo(browser), ["av1,vp9,vp8 283500", "vp9,vp8 337500"]);
+  assert.deepEqual(browser.publisher.getTransceivers().slice(1).map((t) => t.direction), ["stopped", undefined]);
+  await settle(browser.socket.say(rejoin));
+  assert.deepEqual(sentVideo(browser), ["vp9,vp8 337500"]);
+});
+
+test("an encoder is overloaded only if it stays busy and slow", () => {
+  const overloaded = (busyShares, more) => {
+    const load = new EncoderLoad();
+    let totalEncodeTime = 0;
+    for (const [i, share] of [0, ...busyShares].entries()) {
+      totalEncodeTime += share;
+      load.sample([{ id: "f", timestamp: 1000 * i, totalEncodeTime, framesPerSecond: 12, ...more }]);
+    }
+    return load.overloaded;
+  };
+  assert(overloaded([1, 1, 1, 1]));
+  assert(overloaded([0, 0, 0, 0], { qualityLimitationReason: "cpu" }));
+  assert(!overloaded([1, 1, 1, 0.5, 1, 1, 1]));
+  assert(!overloaded([1, 1, 1, 1], { framesPerSecond: 28 }));
+  assert(!overloaded([1, 1, 1, 1], { powerEfficientEncoder: true }));
 });

@@ -1,4 +1,5 @@
 // What happens to the meeting service's page on an ordinary working day.
+import codecChoice from "./codecchoice.mjs";
 import deletion from "./deletion.mjs";
 import fullDisk from "./fulldisk.mjs";
 import headset from "./headset.mjs";
@@ -7,4 +8,4 @@ import presenting from "./presenting.mjs";
 import randomUsers from "./randomusers.mjs";
 import screenReader from "./screenreader.mjs";
 
-export default [headset, outage, deletion, fullDisk, ...presenting, screenReader, randomUsers];
+export default [headset, outage, deletion, fullDisk, ...presenting, ...codecChoice, screenReader, randomUsers];

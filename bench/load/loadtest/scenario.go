@@ -215,8 +215,9 @@ func Parse(file string, b []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: the file is larger than %d bytes", file, maxFileSize)
 	}
 	s := &Scenario{
-		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker", Codec: "vp8", FrameRate: load.MaxFrameRate,
-		Rooms: 1, Room: "bench",
+		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker",
+		FrameRate: load.MaxFrameRate,
+		Rooms:     1, Room: "bench",
 	}
 	b = crlfComment.ReplaceAll(b, []byte("$1\n"))
 	if err := yaml.UnmarshalWithOptions(b, s, yaml.Strict(), yaml.CustomUnmarshaler(readDuration)); err != nil {
@@ -258,7 +259,7 @@ func (s *Scenario) Check() error {
 	switch {
 	case !slices.Contains(script.Layouts, s.Layout):
 		return fmt.Errorf("layout: unknown layout %q; use one of %s", s.Layout, strings.Join(script.Layouts, ", "))
-	case !slices.Contains(codecs, s.Codec):
+	case s.Codec != "" && !slices.Contains(codecs, s.Codec):
 		return fmt.Errorf("codec: unknown codec %q; use one of %s", s.Codec, strings.Join(codecs, ", "))
 	case s.FrameRate < load.MinFrameRate || s.FrameRate > load.MaxFrameRate:
 		return fmt.Errorf("frame_rate: %d is not between %d and %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)

@@ -18,7 +18,8 @@ message("TrickleRequest", "1 candidateInit string; 2 target int; 3 final bool");
 message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int; 5 height int; 6 muted bool; 7 disableDtx bool; 8 source int;
   9 layers []VideoLayer; 10 simulcastCodecs []SimulcastCodec; 12 stereo bool; 15 stream string`);
 message("VideoLayer", "1 quality int; 2 width int; 3 height int; 4 bitrate int; 6 spatialLayer int; 7 rid string");
-message("SimulcastCodec", "1 codec string; 2 cid string");
+message("SimulcastCodec", "1 codec string; 2 cid string; 5 videoLayerMode int");
+message("Codec", "1 mime string");
 message("MuteTrackRequest", "1 sid string; 2 muted bool");
 message("UpdateTrackSettings", "1 trackSids []string; 3 disabled bool; 4 quality int; 5 width int; 6 height int; 7 fps int; 8 priority int");
 message("UpdateParticipantMetadata", "1 metadata string; 2 name string; 3 attributes map; 4 requestId int");
@@ -34,7 +35,7 @@ message("DataChannelReceiveState", "1 publisherSid string; 2 lastSeq int");
 
 message("JoinResponse", `1 room Room; 2 participant ParticipantInfo; 3 otherParticipants []ParticipantInfo;
   5 iceServers []ICEServer; 6 subscriberPrimary bool; 9 serverRegion string; 10 pingTimeout int; 11 pingInterval int;
-  12 serverInfo ServerInfo; 15 fastPublish bool`);
+  12 serverInfo ServerInfo; 14 enabledPublishCodecs []Codec; 15 fastPublish bool`);
 message("ReconnectResponse", "1 iceServers []ICEServer; 3 serverInfo ServerInfo; 4 lastMessageSeq int");
 message("Room", "1 sid string; 2 name string; 9 numParticipants int; 10 activeRecording bool");
 message("ServerInfo", "2 version string; 4 region string; 5 nodeId string; 6 debugInfo string");
@@ -46,7 +47,7 @@ message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 ca
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
   10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string; 18 version TimedVersion`);
 message("TimedVersion", "1 unixMicro int");
-message("SimulcastCodecInfo", "1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer");
+message("SimulcastCodecInfo", "1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer; 5 videoLayerMode int");
 message("MediaSectionsRequirement", "1 numAudios int; 2 numVideos int");
 message("ParticipantUpdate", "1 participants []ParticipantInfo");
 message("TrackPublishedResponse", "1 cid string; 2 track TrackInfo");
@@ -83,6 +84,7 @@ export const Extension = { SHARED_AUDIO: "TR_shared_audio", FULL_ROSTER: "TR_ful
 export const Target = { PUBLISHER: 0, SUBSCRIBER: 1 };
 export const TrackType = { AUDIO: 0, VIDEO: 1 };
 export const Source = { CAMERA: 1, MICROPHONE: 2, SCREEN_SHARE: 3, SCREEN_SHARE_AUDIO: 4 };
+export const LayerMode = { ONE_SPATIAL_LAYER_PER_STREAM: 1 };
 export const Quality = { LOW: 0, MEDIUM: 1, HIGH: 2 };
 export const ParticipantState = { DISCONNECTED: 3 };
 export const Kind = { SIP: 3 };

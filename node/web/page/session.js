@@ -156,7 +156,7 @@ export class Session {
     publisher.reliable.onopen = () => this.flush();
     // A node that ends the session closes the channel too, and its reason may arrive later.
     publisher.reliable.onclose = () => setTimeout(() => this.publisher === publisher && this.lost(true), GRACE);
-    this.publications.attach(publisher);
+    this.publications.attach(publisher, this.terms.enabledPublishCodecs.map(({ mime }) => mime));
   }
 
   peersUp() {

@@ -1,6 +1,7 @@
 // @ts-check
 // Decides how each source is encoded. Bitrates are in bit/s.
-import { Source, TrackType } from "../messages.js";
+import { LayerMode, Source, TrackType } from "../messages.js";
+import { bitrateShare } from "./codecs.js";
 import { platform } from "./platform.js";
 
 /** @typedef {{lines: number, bitrate: number, fps: number}} Layer lines is the shorter side, in pixels */
@@ -11,7 +12,7 @@ const FIREFOX_SCREEN_SIMULCAST = 134;
 const RIDS = ["q", "h", "f"];
 const NAMES = { [Source.CAMERA]: "camera", [Source.MICROPHONE]: "microphone", [Source.SCREEN_SHARE]: "screen", [Source.SCREEN_SHARE_AUDIO]: "screen_audio" };
 
-/** @type {Layer[]} the sizes and bitrates that LiveKit's clients use */
+/** @type {Layer[]} the sizes and bitrates that LiveKit's clients use for VP8 */
 const CAMERA_LAYERS = [
   { lines: 180, bitrate: 160_000, fps: 20 },
   { lines: 360, bitrate: 450_000, fps: 20 },
@@ -46,9 +47,10 @@ function screenLayers(lines) {
  * @param {number} source
  * @param {string} cid the track's ID
  * @param {{width: number, height: number}} size
+ * @param {string[]} [codecs] from candidates in codecs.js
  * @returns {{request: object, encodings: RTCRtpEncodingParameters[]}}
  */
-export function describe(source, cid, { width, height }) {
+export function describe(source, cid, { width, height }, codecs = ["vp8"]) {
   const screen = source === Source.SCREEN_SHARE || source === Source.SCREEN_SHARE_AUDIO;
   const request = { cid, name: NAMES[source], source, stream: screen ? "screen" : "camera" };
   if (source === Source.MICROPHONE || source === Source.SCREEN_SHARE_AUDIO) {
@@ -60,11 +62,16 @@ export function describe(source, cid, { width, height }) {
   const lines = Math.min(width, height), longest = Math.max(width, height);
   // libwebrtc encodes fewer layers of a small video.
   const lowerLimit = longest >= 960 ? 2 : longest >= 480 ? 1 : 0;
-  const layers = (screen ? screenLayers : cameraLayers)(lines).filter((layer, i) => i < lowerLimit || layer.lines === lines);
+  const [codec] = codecs, scalable = codec === "vp9" || codec === "av1";
+  const layers = (screen ? screenLayers : cameraLayers)(lines)
+    .filter((layer, i) => i < lowerLimit || layer.lines === lines)
+    .map((layer) => ({ ...layer, bitrate: Math.round(layer.bitrate * bitrateShare(source, codec, layer.lines)) }));
   const rid = (/** @type {number} */ i) => (layers.length > 1 ? RIDS[i] : undefined);
   return {
     request: {
-      ...request, type: TrackType.VIDEO, width, height, simulcastCodecs: [{ codec: "vp8", cid }],
+      ...request, type: TrackType.VIDEO, width, height,
+      simulcastCodecs: codecs.map((codec, i) =>
+        ({ codec, cid: i === 0 ? cid : "", videoLayerMode: LayerMode.ONE_SPATIAL_LAYER_PER_STREAM })),
       layers: layers.map((layer, i) => ({
         quality: i, spatialLayer: i, rid: rid(i), bitrate: layer.bitrate,
         width: Math.round(width * layer.lines / lines), height: Math.round(height * layer.lines / lines),
@@ -72,6 +79,7 @@ export function describe(source, cid, { width, height }) {
     },
     encodings: layers.map((layer, i) => ({
       rid: rid(i), scaleResolutionDownBy: lines / layer.lines, maxBitrate: layer.bitrate, maxFramerate: layer.fps,
+      ...scalable && { scalabilityMode: "L1T3" }, // without a mode, Chromium would send SVC
       ...screen && { scalabilityMode: "L1T1" }, // with temporal layers, the encoder skips seconds of a scrolled page
     })),
   };

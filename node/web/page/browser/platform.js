@@ -3,6 +3,7 @@
 
 /**
  * @typedef {object} Platform
+ * @property {number} chromium its major version, or 0; Edge and Opera report it too
  * @property {number} firefox its major version, or 0; also 0 on iOS, where it uses WebKit
  * @property {boolean} webkit Safari, or any browser on iOS
  * @property {number} safari its major version, or 0
@@ -20,6 +21,7 @@ export function identify({ userAgent = "", maxTouchPoints = 0 } = {}) {
   const ios = /iPhone|iPad/.test(userAgent) || (mac && maxTouchPoints > 1); // an iPad claims to be a Mac
   const webkit = ios || (userAgent.includes("AppleWebKit") && !userAgent.includes("Chrome/"));
   return {
+    chromium: Number(userAgent.match(/Chrome\/(\d+)/)?.[1] ?? 0),
     firefox: Number(userAgent.match(/Firefox\/(\d+)/)?.[1] ?? 0),
     webkit, safari: webkit ? Number(userAgent.match(/Version\/(\d+)/)?.[1] ?? 0) : 0,
     ios, apple: mac || ios, mobile: ios || userAgent.includes("Android"),

@@ -2,6 +2,7 @@
 // Makes the publishing connection carry what the model has captured. It decides nothing, and opens and closes no device.
 import { Source } from "../messages.js";
 import { INPUTS } from "../model/inputs.js";
+import { candidates, EncoderLoad, prefer } from "./codecs.js";
 import { demanded, describe } from "./encodings.js";
 
 /** @import { Event, InputName } from "../model/model.js" */
@@ -12,6 +13,8 @@ import { demanded, describe } from "./encodings.js";
  * @property {RTCRtpTransceiver} transceiver
  * @property {RTCRtpEncodingParameters[]} encodings
  * @property {string} cid
+ * @property {string[]} codecs the one that is sent, and its fallbacks; empty for audio
+ * @property {EncoderLoad} load
  * @property {number} pixels the size for which its layers were chosen
  * @property {MediaStreamTrack | null} track
  * @property {boolean} muted
@@ -21,6 +24,9 @@ import { demanded, describe } from "./encodings.js";
 
 /** @type {Record<InputName, number>} */
 export const SOURCES = { microphone: Source.MICROPHONE, camera: Source.CAMERA, screen: Source.SCREEN_SHARE };
+
+/** In ms, between two samples of the encoders' load. */
+const LOAD_INTERVAL = 2000;
 
 /** @param {number} source */
 const inputOf = (source) => INPUTS.find((name) => SOURCES[name] === source);
@@ -36,6 +42,11 @@ export class Publications {
   #held = false;
   /** @type {WeakSet<MediaStreamTrack>} tracks that the node has rejected; a screen continues without its audio */
   #rejected = new WeakSet();
+  /** @type {string[]} the MIME types that the room allows */
+  #enabled = [];
+  /** @type {Set<string>} the codecs that a participant could not decode, or that were too slow, during this call */
+  #abandoned = new Set();
+  #loadTimer = 0;
   #send;
   #dispatch;
 
@@ -61,9 +72,15 @@ export class Publications {
     if (this.#reconcile()) this.#publisher?.negotiate();
   }
 
-  /** @param {import("../peers.js").Publisher | null} publisher of a new session, or null when a session has ended */
-  attach(publisher) {
+  /**
+   * @param {import("../peers.js").Publisher | null} publisher of a new session, or null when a session has ended
+   * @param {string[]} [enabled] the MIME types that its room allows
+   */
+  attach(publisher, enabled = []) {
     this.#publisher = publisher;
+    this.#enabled = enabled;
+    clearInterval(this.#loadTimer);
+    if (publisher) this.#loadTimer = setInterval(() => this.#published.forEach((p) => this.#sample(p)), LOAD_INTERVAL);
     this.#published.clear();
     this.#held = false;
     this.#reconcile();
@@ -85,7 +102,8 @@ export class Publications {
       const publication = this.#published.get(source);
       if (publication) {
         const fits = capture ? capture.width * capture.height === publication.pixels : keep;
-        if (fits || this.#held) {
+        const mustFallBack = publication.codecs.length > 1 && this.#abandoned.has(publication.codecs[0]);
+        if ((fits && !mustFallBack) || this.#held) {
           this.#update(publication, (fits && capture?.track) || null, muted);
           continue;
         }
@@ -107,7 +125,11 @@ export class Publications {
    * @returns {boolean} whether the browser has accepted the track
    */
   #add(pc, source, capture, muted) {
-    const { track } = capture, { request, encodings } = describe(source, track.id, capture);
+    const { track } = capture, possible = track.kind === "video" ? candidates(source, this.#enabled) : [];
+    const codecs = possible.filter((codec) => !this.#abandoned.has(codec) || codec === possible.at(-1));
+    // A track's second sender gets a random ID in the SDP. The node then matches it by kind, if its cid is a new one.
+    const cid = codecs.length < possible.length ? `${track.id}-${codecs[0]}` : track.id;
+    const { request, encodings } = describe(source, cid, capture, codecs);
     let transceiver;
     try {
       const streams = [new MediaStream([track])];
@@ -119,11 +141,14 @@ export class Publications {
       if (input) this.#dispatch({ type: "unpublished", input, refused: true });
       return false;
     }
-    const publication = { transceiver, encodings, cid: track.id, pixels: capture.width * capture.height, track, muted, configured: Promise.resolve() };
+    const publication = {
+      transceiver, encodings, codecs, load: new EncoderLoad(), cid, pixels: capture.width * capture.height,
+      track, muted, configured: Promise.resolve(),
+    };
     this.#published.set(source, publication);
     this.#send({ addTrack: { ...request, muted } });
     if (track.kind !== "video") return true;
-    preferVP8(transceiver);
+    prefer(transceiver, codecs[0]);
     configure(publication, (parameters) => {
       parameters.degradationPreference = source === Source.CAMERA ? "maintain-framerate" : "maintain-resolution";
     });
@@ -213,10 +238,38 @@ export class Publications {
 
   /** @param {{trackSid: string, subscribedCodecs: {codec: string, qualities: {quality: number, enabled: boolean}[]}[]}} update */
   demand({ trackSid, subscribedCodecs }) {
-    const { publication } = this.#find(trackSid), codec = subscribedCodecs.find((c) => c.codec === "vp8");
-    if (!publication || !codec) return;
-    const wanted = demanded(publication.encodings, codec.qualities);
+    const { publication } = this.#find(trackSid), [sent, ...fallbacks] = subscribedCodecs;
+    if (!publication || !sent) return;
+    // The node only asks for a fallback on behalf of a subscriber who cannot decode the codecs before it.
+    const needed = fallbacks.findLast(({ qualities }) => qualities.some(({ enabled }) => enabled));
+    if (needed) {
+      this.#abandon(publication.codecs.slice(0, publication.codecs.indexOf(needed.codec)));
+      return;
+    }
+    const wanted = demanded(publication.encodings, sent.qualities);
     configure(publication, ({ encodings }) => encodings.forEach((encoding, i) => Object.assign(encoding, wanted[i])));
+  }
+
+  /** @param {Publication} publication */
+  async #sample({ transceiver, codecs, load }) {
+    if (codecs.length < 2) return;
+    try {
+      load.sample([...(await transceiver.sender.getStats()).values()].filter(({ type }) => type === "outbound-rtp"));
+    } catch { // the connection has closed
+      return;
+    }
+    if (load.overloaded) this.#abandon(codecs.slice(0, 1));
+  }
+
+  /**
+   * Publishes the videos again without these codecs. A backup codec beside the first would double the encoding work
+   * during a recording.
+   * @param {string[]} codecs
+   */
+  #abandon(codecs) {
+    for (const codec of codecs) this.#abandoned.add(codec);
+    const changed = this.#reconcile();
+    if (changed) this.#publisher?.negotiate();
   }
 
   /** Whether the node has not confirmed a track, which a resume would then lose. */
@@ -241,22 +294,3 @@ function configure(publication, change) {
     return sender.setParameters(parameters);
   }).catch((err) => console.warn("the encoder was not configured", err));
 }
-
-/**
- * Every browser decodes VP8. Chrome 124 to 131 refuse a list with a codec that they can only send.
- * @param {RTCRtpTransceiver} transceiver
- */
-function preferVP8(transceiver) {
-  try {
-    const codecs = RTCRtpReceiver.getCapabilities("video")?.codecs ?? [];
-    const sendable = new Set(RTCRtpSender.getCapabilities("video")?.codecs.map(describeCodec));
-    const rank = (/** @type {RTCRtpCodec} */ codec) => Number(codec.mimeType === "video/VP8");
-    const usable = codecs.filter((codec) => sendable.has(describeCodec(codec)));
-    transceiver.setCodecPreferences(usable.sort((a, b) => rank(b) - rank(a)));
-  } catch (err) { // the node's answer still names VP8 first
-    console.info("no codec was preferred", err);
-  }
-}
-
-/** @param {RTCRtpCodec} codec */
-const describeCodec = ({ mimeType, sdpFmtpLine }) => `${mimeType} ${sdpFmtpLine}`;

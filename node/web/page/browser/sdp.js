@@ -77,7 +77,9 @@ export function remoteAnswer(sdp, setupMs) {
       withParameter(section, payloadType, "maxaveragebitrate", section.includes("maxaveragebitrate") ? MUSIC_BITRATE : VOICE_BITRATE));
   }
   if (setupMs > FAST_SETUP_LIMIT) return sdp;
-  return edit(sdp, "VP8", (section, payloadType) => withParameter(section, payloadType, "x-google-start-bitrate", START_BITRATE));
+  // A payload type must have the same parameters in all sections (RFC 8843 section 9.1.1), whichever each one sends.
+  return ["VP8", "VP9", "AV1"].reduce((edited, codec) => edit(edited, codec, (section, payloadType) =>
+    withParameter(section, payloadType, "x-google-start-bitrate", START_BITRATE)), sdp);
 }
 
 /**

@@ -1,0 +1,133 @@
+// The page sends AV1, and falls back for a participant who cannot decode it, for a slow computer and for an operator.
+import { execFile } from "node:child_process";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { assert, until } from "../lib/check.mjs";
+import { Playback } from "../lib/playback.mjs";
+import { need } from "../lib/program.mjs";
+import { all } from "../network/deployment.mjs";
+import { installDevices } from "../soak/page/devices.mjs";
+import { openOffice } from "./office.mjs";
+
+const FIRST_VIDEO_LIMIT_MS = 2000, RECORDING_MS = 6000;
+const run = promisify(execFile);
+
+/** Runs in the page, which then answers like a browser without these decoders. */
+function hideDecoders(names) {
+  const { createAnswer } = RTCPeerConnection.prototype;
+  const codecs = RTCRtpReceiver.getCapabilities("video").codecs.filter((c) => !names.includes(c.mimeType.slice(6)));
+  RTCPeerConnection.prototype.createAnswer = function () {
+    for (const t of this.getTransceivers()) if (t.receiver.track.kind === "video") t.setCodecPreferences(codecs);
+    return createAnswer.call(this);
+  };
+}
+
+const observe = (viewer) => all(["camera", "screen_share"].map((source) => Playback.observe(viewer, "host", source)));
+
+const plays = (playbacks, codecs, seconds = 10) => all(playbacks.map((playback, i) =>
+  until(`${playback.name} plays ${codecs[i]}`, seconds, async () => {
+    const counters = await playback.counters();
+    return counters.codec === `video/${codecs[i]}` && counters.decoded > 0 || counters;
+  })));
+
+async function present(ctx, options) {
+  const office = await openOffice(ctx, { regions: ["paris", "lyon"], ...options });
+  const [host, viewer] = await all([
+    office.enter("host", { prepare: installDevices, link: office.meeting.host }),
+    office.enter("viewer", { region: "lyon" }),
+  ]);
+  for (const input of ["camera", "screen"]) await host.ask(5, input, true);
+  return { ...office, host, playbacks: await observe(viewer) };
+}
+
+async function newcomers(ctx) {
+  const { enter, deployment, meeting, playbacks } = await present(ctx, { clientSites: ["chromium", "firefox"] });
+  const without = (...names) => ({ context: { beforeLoad: (page) => page.addInitScript(hideDecoders, names) } });
+  const sdk = { client: "2pc", claims: { video: { room: meeting.room, roomJoin: true } } };
+  await plays(playbacks, ["AV1", "AV1"]);
+  for (const [name, options, codecs] of [
+    ["firefox", { browser: "firefox" }, ["AV1", "AV1"]],
+    ["sdk", { ...sdk, client: "1pc" }, ["AV1", "AV1"]],
+    ["without-av1", without("AV1"), ["VP9", "VP8"]],
+    ["sdk-without-vp9", { ...sdk, ...without("AV1", "VP9") }, ["VP8", "VP8"]],
+  ]) {
+    const newcomer = await enter(name, { region: "lyon", ...options }), joined = Date.now();
+    await plays(await observe(newcomer), codecs);
+    const took = Date.now() - joined;
+    ctx.report.figure(`first video of ${name}`, `${codecs} after ${took} ms`);
+    assert(took < FIRST_VIDEO_LIMIT_MS, `${name} waited ${took} ms for video`);
+    await plays(playbacks, codecs);
+    await newcomer.close();
+  }
+  await deployment.served.crash("paris");
+  await all(playbacks.map((playback) => playback.advances("decoded", 15)));
+}
+
+async function keepVP8(ctx) {
+  const { playbacks } = await present(ctx, { room: { enabled_codecs: ["video/VP8", "audio/opus", "audio/red"] } });
+  await plays(playbacks, ["VP8", "VP8"]);
+}
+
+async function slowComputer(ctx) {
+  const { enter, deployment } = await openOffice(ctx, { chromiumFlags: ["--use-fake-device-for-media-stream=fps=30"] });
+  const instance = await deployment.launch("chromium", "host", "home");
+  const [host, viewer] = await all([enter("host", { instance }), enter("viewer")]), [camera] = await observe(viewer);
+  await host.ask(5, "camera", true);
+  await camera.advances("decoded", 5, (height) => height === 720);
+  await plays([camera], ["AV1"]);
+  const { processInfo } = await (await instance.newBrowserCDPSession()).send("SystemInfo.getProcessInfo");
+  const signal = (name) => processInfo.filter((p) => p.type === "renderer").forEach(({ id }) => process.kill(id, name));
+  const since = Date.now(), throttle = setInterval(() => { // the page runs for 15% of the time
+    signal("SIGSTOP");
+    setTimeout(signal, 34, "SIGCONT");
+  }, 40);
+  await plays([camera], ["VP9"], 45).finally(() => clearInterval(throttle));
+  ctx.report.figure("fallback of a throttled computer", `after ${Date.now() - since} ms`);
+  await camera.advances("decoded", 30);
+}
+
+/** Puts an ffmpeg that lists no AV1 decoder before the real one, until the act ends. */
+async function hideFFmpegDecoders(ctx) {
+  const { PATH } = process.env, directory = path.join(ctx.out, `${ctx.room}-bin`);
+  await mkdir(directory);
+  await writeFile(path.join(directory, "ffmpeg"), `#!/bin/sh
+PATH='${PATH}'
+[ "$2" = -decoders ] || exec ffmpeg "$@"
+ffmpeg "$@" | grep -v av1
+`, { mode: 0o755 });
+  process.env.PATH = `${directory}:${PATH}`;
+  ctx.undo.push(async () => { process.env.PATH = PATH; });
+}
+
+async function record(ctx, codecs) {
+  need("tesseract", "tesseract-ocr");
+  if (!codecs.includes("AV1")) await hideFFmpegDecoders(ctx);
+  const dir = path.join(ctx.out, ctx.room, "files"), settings = () => ({ meetings: { enabled: true }, record: { dir } });
+  const { host, playbacks } = await present(ctx, { settings }), { page } = host.view;
+  await plays(playbacks, ["AV1", "AV1"]);
+  for (const control of ["#host-toggle", "#record"]) await page.click(control);
+  await sleep(RECORDING_MS);
+  await plays(playbacks, codecs);
+  await page.click("#record");
+  let file;
+  await until("the recording is stored", 40, async () => {
+    file = (await readdir(dir, { recursive: true })).find((name) => /^[^.].*\.mp4$/.test(name));
+    return Boolean(file);
+  });
+  const frame = path.join(dir, "frame.png");
+  const { stderr } = await run("ffmpeg", ["-ss", "2", "-i", path.join(dir, file), "-frames", "1", frame]);
+  const { stdout: text } = await run("tesseract", [frame, "-"], { env: { ...process.env, OMP_THREAD_LIMIT: "1" } });
+  assert(stderr.includes("Video: h264") && text.includes("item 3"), `after 2 s, ${file} shows "${text}"`);
+}
+
+const act = (id, name, run, allow) => ({ name: `page-codec-${id}`, allow, cases: [{ name, seconds: 90, run }] });
+
+export default [
+  act("newcomers", "each newcomer gets a codec that it decodes", newcomers, { reconnects: ["host"] }),
+  act("setting", "room.enabled_codecs keeps VP8", keepVP8),
+  act("throttled", "a throttled computer returns to a cheaper codec", slowComputer),
+  act("recording", "a recording shows AV1", (ctx) => record(ctx, ["AV1", "AV1"])),
+  act("old-ffmpeg", "a recorder without AV1 gets another codec", (ctx) => record(ctx, ["VP9", "VP8"])),
+];

@@ -1,0 +1,104 @@
+// @ts-check
+// Chooses the video codec: the most efficient one that the room allows, that its participants decode, and that this
+// computer encodes in time. bench/e2e/quality measures the choice.
+import { Source } from "../messages.js";
+import { platform } from "./platform.js";
+
+/**
+ * The codecs that need fewer bits than VP8, the most efficient first. Each has the share of VP8's bitrate that gives
+ * the same quality, up to SMALL_LINES and above. VP9 blurs text on a slow line, so screens do not use it.
+ * @type {Record<number, Record<string, {small: number, large: number}>>} by source and name
+ */
+const EFFICIENT = {
+  [Source.CAMERA]: { av1: { small: 0.63, large: 0.6 }, vp9: { small: 0.75, large: 0.55 } },
+  [Source.SCREEN_SHARE]: { av1: { small: 0.6, large: 0.6 } },
+};
+const SMALL_LINES = 360;
+/** The first version that encodes them in simulcast. */
+const CHROMIUM_SIMULCAST = 113;
+/**
+ * An encoder is overloaded if, in OVERLOAD_SAMPLES samples in a row, it is busy for over BUSY_LIMIT of the time and
+ * still makes fewer than MIN_FPS frames per second.
+ */
+const BUSY_LIMIT = 0.85, MIN_FPS = 20, OVERLOAD_SAMPLES = 4;
+
+/** @param {string} mimeType */
+const nameOf = (mimeType) => mimeType.toLowerCase().replace("video/", "");
+
+/** @param {RTCRtpCodec} codec */
+const formatOf = ({ mimeType, sdpFmtpLine }) => `${mimeType} ${sdpFmtpLine}`;
+
+/** Chrome 124 to 131 refuse a preference list with a format that they can only send. */
+function usableFormats() {
+  try {
+    const sendable = new Set(RTCRtpSender.getCapabilities("video")?.codecs.map(formatOf));
+    return RTCRtpReceiver.getCapabilities("video")?.codecs.filter((codec) => sendable.has(formatOf(codec))) ?? [];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Returns the codec to send, followed by those to fall back to.
+ * @param {number} source
+ * @param {string[]} enabled the MIME types that the room allows, in the node's order, which starts with VP8
+ * @returns {string[]} names such as "vp8"
+ */
+export function candidates(source, enabled) {
+  const usable = usableFormats().map(({ mimeType }) => nameOf(mimeType));
+  const allowed = enabled.map(nameOf).filter((name) => usable.includes(name)), [cheapest = "vp8"] = allowed;
+  // A phone would pay for the saved bits with its battery.
+  if (platform.chromium < CHROMIUM_SIMULCAST || platform.mobile) return [cheapest];
+  return [...new Set([...Object.keys(EFFICIENT[source]).filter((name) => allowed.includes(name)), cheapest])];
+}
+
+/**
+ * Returns the share of VP8's bitrate that a layer gets.
+ * @param {number} source
+ * @param {string} name
+ * @param {number} lines the layer's shorter side, in pixels
+ */
+export const bitrateShare = (source, name, lines) =>
+  EFFICIENT[source][name]?.[lines > SMALL_LINES ? "large" : "small"] ?? 1;
+
+/**
+ * @param {RTCRtpTransceiver} transceiver
+ * @param {string} name
+ */
+export function prefer(transceiver, name) {
+  const rank = (/** @type {RTCRtpCodec} */ { mimeType }) => Number(nameOf(mimeType) === name);
+  try {
+    transceiver.setCodecPreferences(usableFormats().sort((a, b) => rank(b) - rank(a)));
+  } catch (err) { // the node's answer still names the announced codec first
+    console.info("no codec was preferred", err);
+  }
+}
+
+/** @typedef {RTCOutboundRtpStreamStats & {powerEfficientEncoder?: boolean}} LayerStats */
+
+/** Detects an encoder that cannot keep up. The browser notices that too, but only after about half a minute. */
+export class EncoderLoad {
+  /** @type {LayerStats[]} */
+  #previous = [];
+  #busySamples = 0;
+
+  get overloaded() { return this.#busySamples >= OVERLOAD_SAMPLES; }
+
+  /** @param {LayerStats[]} layers of one sender */
+  sample(layers) {
+    const busy = layers.some((layer) => isBusy(layer, this.#previous.find(({ id }) => id === layer.id)));
+    this.#busySamples = busy ? this.#busySamples + 1 : 0;
+    this.#previous = layers;
+  }
+}
+
+/**
+ * @param {LayerStats} now
+ * @param {LayerStats} [before]
+ */
+function isBusy(now, before) {
+  if (now.qualityLimitationReason === "cpu") return true;
+  if (!before || now.powerEfficientEncoder) return false; // hardware works on several frames at a time
+  const encodingMs = 1000 * ((now.totalEncodeTime ?? 0) - (before.totalEncodeTime ?? 0));
+  return encodingMs > BUSY_LIMIT * (now.timestamp - before.timestamp) && (now.framesPerSecond ?? 0) < MIN_FPS;
+}
