@@ -134,8 +134,10 @@ func (s *Session) reportTraffic(now int64) {
 	switch limit := s.sent.RateCap(); {
 	case limit > 0 && traffic.Demand > limit:
 		r.congestedFor += int64(probeInterval)
-	case !s.shedding.active:
+	case !s.shedding.active && limit == 0:
 		r.congestedFor = 0
+	case !s.shedding.active: // on a route that is slightly too narrow, the limit exceeds the demand every few seconds
+		r.congestedFor = max(min(r.congestedFor, congestionTime)-int64(probeInterval)/2, 0)
 	case limit > 0: // this counts for less, because shedding also outlasts a congestion that has ended
 		r.congestedFor += int64(probeInterval) / 4
 	}

@@ -18,45 +18,53 @@ import (
 
 var wanSeeds = flag.String("wan-seeds", fasttest.IfFull("1-20", "1-2"), "the seeds of TestUntidyNetworks")
 
-// Only the links of the speaker and the listener exist, because no route between them uses another.
 func TestUntidyNetworks(t *testing.T) {
 	skipIfSlow(t)
-	fasttest.RunSeeds(t, *wanSeeds, func(t *testing.T, seed uint64) {
-		plan, ca := wanmodel.Draw(seed, 5, 6), newTestCA(t)
-		m := &modelMesh{nodes: make(map[wanmodel.Node]*node), pair: pair{network: newNetwork(t, seed)}}
-		defer m.Close()
-		m.Resolution(ms)
-		for i, n := range plan.Nodes {
-			ip := fmt.Sprint("10.0.0.", i+1)
-			m.nodes[n] = startNode(t, m.network, ca.issue(t, n.Name), n.Name, ip, func(c *Config) {
-				if n == plan.Speaker || n == plan.Listener {
-					c.Log = slog.New(slog.NewTextHandler(t.Output(), nil)).With("node", n.Name)
-				}
-			})
-			defer m.nodes[n].stop()
-		}
-		m.a, m.b = m.nodes[plan.Speaker], m.nodes[plan.Listener]
-		host := func(n wanmodel.Node) string { return m.nodes[n].host.ip }
-		network := wanmodel.Network{Network: m.Network, Host: host}
-		plan.Connect(network)
-		for _, from := range m.nodes {
-			for n, to := range m.nodes {
-				from.Describe(n.Name, detour.Node{Region: n.Site})
-				if m.linked(from, to) {
-					from.Peer(n.Name, to.host.ip+":7883")
-				}
+	fasttest.RunSeeds(t, *wanSeeds, playUntidyNetwork)
+}
+
+// In this seed, the direct route carries 95% of the video, and another route all of it.
+func TestSlightlyNarrowRoute(t *testing.T) {
+	skipIfSlow(t)
+	fasttest.RunSeeds(t, "473-473", playUntidyNetwork)
+}
+
+// Only the links of the speaker and the listener exist, because no route between them uses another.
+func playUntidyNetwork(t *testing.T, seed uint64) {
+	plan, ca := wanmodel.Draw(seed, 5, 6), newTestCA(t)
+	m := &modelMesh{nodes: make(map[wanmodel.Node]*node), pair: pair{network: newNetwork(t, seed)}}
+	defer m.Close()
+	m.Resolution(ms)
+	for i, n := range plan.Nodes {
+		ip := fmt.Sprint("10.0.0.", i+1)
+		m.nodes[n] = startNode(t, m.network, ca.issue(t, n.Name), n.Name, ip, func(c *Config) {
+			if n == plan.Speaker || n == plan.Listener {
+				c.Log = slog.New(slog.NewTextHandler(t.Output(), nil)).With("node", n.Name)
+			}
+		})
+		defer m.nodes[n].stop()
+	}
+	m.a, m.b = m.nodes[plan.Speaker], m.nodes[plan.Listener]
+	host := func(n wanmodel.Node) string { return m.nodes[n].host.ip }
+	network := wanmodel.Network{Network: m.Network, Host: host}
+	plan.Connect(network)
+	for _, from := range m.nodes {
+		for n, to := range m.nodes {
+			from.Describe(n.Name, detour.Node{Region: n.Site})
+			if m.linked(from, to) {
+				from.Peer(n.Name, to.host.ip+":7883")
 			}
 		}
-		settle(time.Second)
-		if sites := []string{plan.Speaker.Site, plan.Listener.Site}; plan.EndedLimit {
-			m.a.Admit(m.b.name, sites)
-			m.b.Admit(m.a.name, sites)
-			settle(30 * time.Second)
-		}
-		defer m.talk()()
-		settle(2 * time.Second)
-		plan.Run(t, network, m)
-	})
+	}
+	settle(time.Second)
+	if sites := []string{plan.Speaker.Site, plan.Listener.Site}; plan.EndedLimit {
+		m.a.Admit(m.b.name, sites)
+		m.b.Admit(m.a.name, sites)
+		settle(30 * time.Second)
+	}
+	defer m.talk()()
+	settle(2 * time.Second)
+	plan.Run(t, network, m)
 }
 
 // modelMesh implements wanmodel.Mesh. Node a speaks to node b.
