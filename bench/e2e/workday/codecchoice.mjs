@@ -65,6 +65,26 @@ async function newcomers(ctx) {
   await all(playbacks.map((playback) => playback.advances("decoded", 15)));
 }
 
+/** Runs in the page. */
+function shareWindow(client, width, height) {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height }), g = canvas.getContext("2d");
+  setInterval(() => g.fillText(Date.now(), 0, Date.now() % height), 100);
+  navigator.mediaDevices.getDisplayMedia = async () => canvas.captureStream();
+  client.screen(true);
+}
+
+/** The small window has a single layer. */
+async function oddWindows(ctx) {
+  const { enter } = await openOffice(ctx), [host, viewer] = await all([enter("host"), enter("viewer")]);
+  const [, screen] = await observe(viewer);
+  for (const [width, height] of [[401, 299], [1283, 777]]) {
+    await host.do(5, shareWindow, width, height);
+    await screen.advances("decoded", 10, (decoded) => Math.abs(decoded - height) < 16);
+    await plays([screen], ["AV1"]);
+    await host.ask(5, "screen", false);
+  }
+}
+
 async function keepVP8(ctx) {
   const { playbacks } = await present(ctx, { room: { enabled_codecs: ["video/VP8", "audio/opus", "audio/red"] } });
   await plays(playbacks, ["VP8", "VP8"]);
@@ -104,7 +124,8 @@ ffmpeg "$@" | grep -v av1
 async function record(ctx, codecs) {
   need("tesseract", "tesseract-ocr");
   if (!codecs.includes("AV1")) await hideFFmpegDecoders(ctx);
-  const dir = path.join(ctx.out, ctx.room, "files"), settings = () => ({ meetings: { enabled: true }, record: { dir } });
+  const dir = path.join(ctx.out, ctx.room, "files");
+  const settings = () => ({ meetings: { enabled: true }, record: { dir } });
   const { host, playbacks } = await present(ctx, { settings }), { page } = host.view;
   await plays(playbacks, ["AV1", "AV1"]);
   for (const control of ["#host-toggle", "#record"]) await page.click(control);
@@ -126,6 +147,7 @@ const act = (id, name, run, allow) => ({ name: `page-codec-${id}`, allow, cases:
 
 export default [
   act("newcomers", "each newcomer gets a codec that it decodes", newcomers, { reconnects: ["host"] }),
+  act("windows", "windows of odd sizes are decoded", oddWindows),
   act("setting", "room.enabled_codecs keeps VP8", keepVP8),
   act("throttled", "a throttled computer returns to a cheaper codec", slowComputer),
   act("recording", "a recording shows AV1", (ctx) => record(ctx, ["AV1", "AV1"])),

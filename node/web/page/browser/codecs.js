@@ -14,8 +14,8 @@ const EFFICIENT = {
   [Source.SCREEN_SHARE]: { av1: { small: 0.6, large: 0.6 } },
 };
 const SMALL_LINES = 360;
-/** The first version that encodes them in simulcast. */
-const CHROMIUM_SIMULCAST = 113;
+/** The first version that encodes them in simulcast, and lets a page choose its RTP header extensions. */
+const FIRST_CHROMIUM = 117;
 /**
  * An encoder is overloaded if, in OVERLOAD_SAMPLES samples in a row, it is busy for over BUSY_LIMIT of the time and
  * still makes fewer than MIN_FPS frames per second.
@@ -48,7 +48,7 @@ export function candidates(source, enabled) {
   const usable = usableFormats().map(({ mimeType }) => nameOf(mimeType));
   const allowed = enabled.map(nameOf).filter((name) => usable.includes(name)), [cheapest = "vp8"] = allowed;
   // A phone would pay for the saved bits with its battery.
-  if (platform.chromium < CHROMIUM_SIMULCAST || platform.mobile) return [cheapest];
+  if (platform.chromium < FIRST_CHROMIUM || platform.mobile) return [cheapest];
   return [...new Set([...Object.keys(EFFICIENT[source]).filter((name) => allowed.includes(name)), cheapest])];
 }
 
@@ -69,9 +69,27 @@ export function prefer(transceiver, name) {
   const rank = (/** @type {RTCRtpCodec} */ { mimeType }) => Number(nameOf(mimeType) === name);
   try {
     transceiver.setCodecPreferences(usableFormats().sort((a, b) => rank(b) - rank(a)));
+    if (name === "av1") offerDependencyDescriptor(transceiver);
   } catch (err) { // the node's answer still names the announced codec first
     console.info("no codec was preferred", err);
   }
+}
+
+/**
+ * @typedef {{uri: string, direction: string}} Extension
+ * @typedef {object} ExtensionControl from the W3C's WebRTC Extensions
+ * @property {() => Extension[]} [getHeaderExtensionsToNegotiate]
+ * @property {(extensions: Extension[]) => void} [setHeaderExtensionsToNegotiate]
+ */
+
+/**
+ * Chromium needs this extension to decode AV1, but not every version offers it. livekit-client adds it too.
+ * @param {RTCRtpTransceiver & ExtensionControl} transceiver
+ */
+function offerDependencyDescriptor(transceiver) {
+  const extensions = transceiver.getHeaderExtensionsToNegotiate?.() ?? [];
+  transceiver.setHeaderExtensionsToNegotiate?.(extensions.map(({ uri, direction }) =>
+    ({ uri, direction: uri.includes("dependency-descriptor") ? "sendrecv" : direction })));
 }
 
 /** @typedef {RTCOutboundRtpStreamStats & {powerEfficientEncoder?: boolean}} LayerStats */
