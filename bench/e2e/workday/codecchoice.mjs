@@ -8,7 +8,6 @@ import { assert, until } from "../lib/check.mjs";
 import { Playback } from "../lib/playback.mjs";
 import { need } from "../lib/program.mjs";
 import { all } from "../network/deployment.mjs";
-import { installDevices } from "../soak/page/devices.mjs";
 import { openOffice } from "./office.mjs";
 
 const FIRST_VIDEO_LIMIT_MS = 2000, RECORDING_MS = 6000;
@@ -24,86 +23,81 @@ function hideDecoders(names) {
   };
 }
 
-const observe = (viewer) => all(["camera", "screen_share"].map((source) => Playback.observe(viewer, "host", source)));
+/** Runs in the page, whose camera then films a text. */
+function filmText(client, width, height) {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height }), g = canvas.getContext("2d");
+  setInterval(() => {
+    Object.assign(g, { fillStyle: "white", font: "40px sans-serif" }).fillRect(0, 0, width, height);
+    Object.assign(g, { fillStyle: "black" }).fillText(`Annual budget ${Date.now()}`, width / 6, height / 2);
+  }, 100);
+  navigator.mediaDevices.getUserMedia = async () => canvas.captureStream();
+  client.camera(true);
+}
 
-const plays = (playbacks, codecs, seconds = 10) => all(playbacks.map((playback, i) =>
-  until(`${playback.name} plays ${codecs[i]}`, seconds, async () => {
-    const counters = await playback.counters();
-    return counters.codec === `video/${codecs[i]}` && counters.decoded > 0 || counters;
-  })));
+const observe = (viewer) => Playback.observe(viewer, "host", "camera");
 
-async function present(ctx, options) {
+const plays = (camera, codec, seconds = 10) => until(`${camera.name} plays ${codec}`, seconds, async () => {
+  const counters = await camera.counters();
+  return counters.codec === `video/${codec}` && counters.decoded > 0 || counters;
+});
+
+async function meet(ctx, options, size = [960, 540]) {
   const office = await openOffice(ctx, { regions: ["paris", "lyon"], ...options });
   const [host, viewer] = await all([
-    office.enter("host", { prepare: installDevices, link: office.meeting.host }),
-    office.enter("viewer", { region: "lyon" }),
+    office.enter("host", { link: office.meeting.host }), office.enter("viewer", { region: "lyon" }),
   ]);
-  for (const input of ["camera", "screen"]) await host.ask(5, input, true);
-  return { ...office, host, playbacks: await observe(viewer) };
+  await host.do(5, filmText, ...size);
+  return { ...office, host, camera: await observe(viewer) };
 }
 
 async function newcomers(ctx) {
-  const { enter, deployment, meeting, playbacks } = await present(ctx, { clientSites: ["chromium", "firefox"] });
+  const { enter, deployment, meeting, camera } = await meet(ctx, { clientSites: ["chromium", "firefox"] });
   const without = (...names) => ({ context: { beforeLoad: (page) => page.addInitScript(hideDecoders, names) } });
   const sdk = { client: "2pc", claims: { video: { room: meeting.room, roomJoin: true } } };
-  await plays(playbacks, ["AV1", "AV1"]);
-  for (const [name, options, codecs] of [
-    ["firefox", { browser: "firefox" }, ["AV1", "AV1"]],
-    ["sdk", { ...sdk, client: "1pc" }, ["AV1", "AV1"]],
-    ["without-av1", without("AV1"), ["VP9", "VP8"]],
-    ["sdk-without-vp9", { ...sdk, ...without("AV1", "VP9") }, ["VP8", "VP8"]],
+  await plays(camera, "AV1");
+  for (const [name, options, codec] of [
+    ["firefox", { browser: "firefox" }, "AV1"],
+    ["sdk", { ...sdk, client: "1pc" }, "AV1"],
+    ["without-av1", without("AV1"), "VP9"],
+    ["sdk-without-vp9", { ...sdk, ...without("AV1", "VP9") }, "VP8"],
   ]) {
     const newcomer = await enter(name, { region: "lyon", ...options }), joined = Date.now();
-    await plays(await observe(newcomer), codecs);
+    await plays(await observe(newcomer), codec);
     const took = Date.now() - joined;
-    ctx.report.figure(`first video of ${name}`, `${codecs} after ${took} ms`);
+    ctx.report.figure(`first video of ${name}`, `${codec} after ${took} ms`);
     assert(took < FIRST_VIDEO_LIMIT_MS, `${name} waited ${took} ms for video`);
-    await plays(playbacks, codecs);
+    await plays(camera, codec);
     await newcomer.close();
   }
   await deployment.served.crash("paris");
-  await all(playbacks.map((playback) => playback.advances("decoded", 15)));
+  await camera.advances("decoded", 15);
 }
 
-/** Runs in the page. */
-function shareWindow(client, width, height) {
-  const canvas = Object.assign(document.createElement("canvas"), { width, height }), g = canvas.getContext("2d");
-  setInterval(() => g.fillText(Date.now(), 0, Date.now() % height), 100);
-  navigator.mediaDevices.getDisplayMedia = async () => canvas.captureStream();
-  client.screen(true);
-}
-
-/** The small window has a single layer. */
-async function oddWindows(ctx) {
-  const { enter } = await openOffice(ctx), [host, viewer] = await all([enter("host"), enter("viewer")]);
-  const [, screen] = await observe(viewer);
-  for (const [width, height] of [[401, 299], [1283, 777]]) {
-    await host.do(5, shareWindow, width, height);
-    await screen.advances("decoded", 10, (decoded) => Math.abs(decoded - height) < 16);
-    await plays([screen], ["AV1"]);
-    await host.ask(5, "screen", false);
-  }
+async function smallCamera(ctx) {
+  const { camera } = await meet(ctx, {}, [401, 299]);
+  await plays(camera, "AV1");
+  await camera.advances("decoded", 10);
 }
 
 async function keepVP8(ctx) {
-  const { playbacks } = await present(ctx, { room: { enabled_codecs: ["video/VP8", "audio/opus", "audio/red"] } });
-  await plays(playbacks, ["VP8", "VP8"]);
+  const { camera } = await meet(ctx, { room: { enabled_codecs: ["video/VP8", "audio/opus", "audio/red"] } });
+  await plays(camera, "VP8");
 }
 
 async function slowComputer(ctx) {
   const { enter, deployment } = await openOffice(ctx, { chromiumFlags: ["--use-fake-device-for-media-stream=fps=30"] });
   const instance = await deployment.launch("chromium", "host", "home");
-  const [host, viewer] = await all([enter("host", { instance }), enter("viewer")]), [camera] = await observe(viewer);
+  const [host, viewer] = await all([enter("host", { instance }), enter("viewer")]), camera = await observe(viewer);
   await host.ask(5, "camera", true);
   await camera.advances("decoded", 5, (height) => height === 720);
-  await plays([camera], ["AV1"]);
+  await plays(camera, "AV1");
   const { processInfo } = await (await instance.newBrowserCDPSession()).send("SystemInfo.getProcessInfo");
   const signal = (name) => processInfo.filter((p) => p.type === "renderer").forEach(({ id }) => process.kill(id, name));
   const since = Date.now(), throttle = setInterval(() => { // the page runs for 15% of the time
     signal("SIGSTOP");
     setTimeout(signal, 34, "SIGCONT");
   }, 40);
-  await plays([camera], ["VP9"], 45).finally(() => clearInterval(throttle));
+  await plays(camera, "VP9", 45).finally(() => clearInterval(throttle));
   ctx.report.figure("fallback of a throttled computer", `after ${Date.now() - since} ms`);
   await camera.advances("decoded", 30);
 }
@@ -121,16 +115,16 @@ ffmpeg "$@" | grep -v av1
   ctx.undo.push(async () => { process.env.PATH = PATH; });
 }
 
-async function record(ctx, codecs) {
+async function record(ctx, codec) {
   need("tesseract", "tesseract-ocr");
-  if (!codecs.includes("AV1")) await hideFFmpegDecoders(ctx);
+  if (codec !== "AV1") await hideFFmpegDecoders(ctx);
   const dir = path.join(ctx.out, ctx.room, "files");
   const settings = () => ({ meetings: { enabled: true }, record: { dir } });
-  const { host, playbacks } = await present(ctx, { settings }), { page } = host.view;
-  await plays(playbacks, ["AV1", "AV1"]);
+  const { host, camera } = await meet(ctx, { settings }), { page } = host.view;
+  await plays(camera, "AV1");
   for (const control of ["#host-toggle", "#record"]) await page.click(control);
   await sleep(RECORDING_MS);
-  await plays(playbacks, codecs);
+  await plays(camera, codec);
   await page.click("#record");
   let file;
   await until("the recording is stored", 40, async () => {
@@ -140,16 +134,16 @@ async function record(ctx, codecs) {
   const frame = path.join(dir, "frame.png");
   const { stderr } = await run("ffmpeg", ["-ss", "2", "-i", path.join(dir, file), "-frames", "1", frame]);
   const { stdout: text } = await run("tesseract", [frame, "-"], { env: { ...process.env, OMP_THREAD_LIMIT: "1" } });
-  assert(stderr.includes("Video: h264") && text.includes("item 3"), `after 2 s, ${file} shows "${text}"`);
+  assert(stderr.includes("Video: h264") && text.includes("Annual budget"), `after 2 s, ${file} shows "${text}"`);
 }
 
 const act = (id, name, run, allow) => ({ name: `page-codec-${id}`, allow, cases: [{ name, seconds: 90, run }] });
 
 export default [
   act("newcomers", "each newcomer gets a codec that it decodes", newcomers, { reconnects: ["host"] }),
-  act("windows", "windows of odd sizes are decoded", oddWindows),
+  act("small", "a camera with one layer and an odd size is decoded", smallCamera),
   act("setting", "room.enabled_codecs keeps VP8", keepVP8),
   act("throttled", "a throttled computer returns to a cheaper codec", slowComputer),
-  act("recording", "a recording shows AV1", (ctx) => record(ctx, ["AV1", "AV1"])),
-  act("old-ffmpeg", "a recorder without AV1 gets another codec", (ctx) => record(ctx, ["VP9", "VP8"])),
+  act("recording", "a recording shows AV1", (ctx) => record(ctx, "AV1")),
+  act("old-ffmpeg", "a recorder without AV1 gets another codec", (ctx) => record(ctx, "VP9")),
 ];

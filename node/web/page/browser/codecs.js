@@ -6,13 +6,10 @@ import { platform } from "./platform.js";
 
 /**
  * The codecs that need fewer bits than VP8, the most efficient first. Each has the share of VP8's bitrate that gives
- * the same quality, up to SMALL_LINES and above. VP9 blurs text on a slow line, so screens do not use it.
- * @type {Record<number, Record<string, {small: number, large: number}>>} by source and name
+ * a camera about the same quality, up to SMALL_LINES and above.
+ * @type {Record<string, {small: number, large: number}>}
  */
-const EFFICIENT = {
-  [Source.CAMERA]: { av1: { small: 0.63, large: 0.6 }, vp9: { small: 0.75, large: 0.55 } },
-  [Source.SCREEN_SHARE]: { av1: { small: 0.6, large: 0.6 } },
-};
+const EFFICIENT = { av1: { small: 0.63, large: 0.6 }, vp9: { small: 0.75, large: 0.55 } };
 const SMALL_LINES = 360;
 /** The first version that encodes them in simulcast, and lets a page choose its RTP header extensions. */
 const FIRST_CHROMIUM = 117;
@@ -47,9 +44,11 @@ function usableFormats() {
 export function candidates(source, enabled) {
   const usable = usableFormats().map(({ mimeType }) => nameOf(mimeType));
   const allowed = enabled.map(nameOf).filter((name) => usable.includes(name)), [cheapest = "vp8"] = allowed;
+  // On a slow line, scrolled text is less readable in AV1 and VP9.
+  if (source !== Source.CAMERA) return [cheapest];
   // A phone would pay for the saved bits with its battery.
   if (platform.chromium < FIRST_CHROMIUM || platform.mobile) return [cheapest];
-  return [...new Set([...Object.keys(EFFICIENT[source]).filter((name) => allowed.includes(name)), cheapest])];
+  return [...new Set([...Object.keys(EFFICIENT).filter((name) => allowed.includes(name)), cheapest])];
 }
 
 /**
@@ -59,7 +58,7 @@ export function candidates(source, enabled) {
  * @param {number} lines the layer's shorter side, in pixels
  */
 export const bitrateShare = (source, name, lines) =>
-  EFFICIENT[source][name]?.[lines > SMALL_LINES ? "large" : "small"] ?? 1;
+  source === Source.CAMERA && EFFICIENT[name] ? EFFICIENT[name][lines > SMALL_LINES ? "large" : "small"] : 1;
 
 /**
  * @param {RTCRtpTransceiver} transceiver
