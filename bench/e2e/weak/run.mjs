@@ -17,7 +17,7 @@ import { startServer } from "./server.mjs";
 const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://HOST --key KEY --secret SECRET)
   --phases ${Object.keys(phases)}
                  link-* run only against --maille
-  --clients sdk,page   livekit-client, and the built-in page, which sends VP8 and runs only against --maille
+  --clients sdk,page   livekit-client, and the built-in page, which chooses its codec and runs only against --maille
   --codecs vp8   any of ${Object.keys(codecs)}
   --viewer chromium, --publisher chromium   or firefox, which requires pulseaudio and --parallel 1
   --runs 3       repetitions, each with another loss pattern
@@ -37,7 +37,7 @@ function readOptions() {
   }
   const clients = given.url || given.livekit ? ["sdk"] : ["sdk", "page"], chosen = given.clients?.split(",") ?? clients;
   if (chosen.some((client) => !clients.includes(client))) throw new Error(`--clients takes ${clients}`);
-  o.variants = chosen.flatMap((client) => (client === "page" ? ["vp8"] : o.codecs).map((codec) => ({ client, codec })));
+  o.variants = chosen.flatMap((client) => (client === "page" ? ["auto"] : o.codecs).map((codec) => ({ client, codec })));
   const browsers = o.parallel === 1 ? ["chromium", "firefox"] : ["chromium"]; // Firefox renders only its foreground tab
   const unknown = o.codecs.find((c) => !codecs[c]) ?? o.phases.find((p) => !available.includes(p)) ?? [o.viewer, o.publisher].find((b) => !browsers.includes(b));
   if (unknown !== undefined) throw new Error(`the codec, phase or browser "${unknown}" is not available`);
