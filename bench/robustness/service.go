@@ -64,7 +64,7 @@ func (r *run) request(node, user, request string, body object) (out reply) {
 	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s", node, path.Join(r.meeting.id, route))
 	req := must(http.NewRequest(method, url, bytes.NewReader(must(json.Marshal(body)))))
 	req.AddCookie(&http.Cookie{Name: "maille-browser", Value: user})
-	if user == schedule.Host || user == newcomer { // the newcomer must get past a lock
+	if user == schedule.Host || user == newcomer || isTypist(user) { // these must get past a lock
 		req.AddCookie(&http.Cookie{Name: "maille-host", Value: r.meeting.hostKey})
 	}
 	response, err := fetch(r.backend, req)
@@ -127,7 +127,8 @@ func (r *run) moderate(s schedule.Step) bool {
 	case schedule.Share, schedule.Unshare:
 		e.Key = history.Shared
 	case schedule.KeepMessage:
-		route, e.Name, e.ID = "chat", history.KeepMessage, s.At.String()
+		r.steps.Go(func() { r.writeChat(s) })
+		return true
 	default:
 		return false
 	}
@@ -138,7 +139,8 @@ func (r *run) moderate(s schedule.Step) bool {
 		if e.Key == history.Shared {
 			e.Error = r.share(e.Node, on)
 		} else {
-			e.Error = r.request(e.Node, schedule.Host, "POST "+route, object{"identity": v.Identity, "on": on, "transcript": true, "id": e.ID}).Code
+			body := object{"identity": v.Identity, "on": on, "transcript": true}
+			e.Error = r.request(e.Node, schedule.Host, "POST "+route, body).Code
 		}
 		r.record(e)
 	})
@@ -169,7 +171,7 @@ func (r *run) observeService(node string) history.Event {
 		history.Recording: fmt.Sprint(notices.Recording), history.Transcript: fmt.Sprint(notices.Transcript), history.Locked: fmt.Sprint(e.Reason == "locked"),
 		history.Webinar: fmt.Sprint(state.Webinar), history.Shared: fmt.Sprint(len(listing.Shares) > 0),
 	}
-	for _, m := range ask("chat").Messages {
+	for _, m := range r.request(node, newcomer, "GET chat", nil).Messages { // a host who has left gets no later ones
 		e.Entries["message/"+m.ID] = "kept"
 	}
 	e.Unlisted = r.storedFiles()

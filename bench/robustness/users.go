@@ -152,7 +152,7 @@ func (r *run) open(who, region, identity, token string) {
 		hint = ""
 	}
 	cfg := browser.Config{
-		Name: name, Identity: identity, Room: r.room, Region: hint, Token: token,
+		Name: name, Identity: identity, Room: r.room, Region: hint, Token: token, BuiltInPage: isTypist(who),
 		ListenPacket: u.media.ListenPacket, Rand: r.random(name), Now: r.now, Record: r.record,
 		Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 			refused := false

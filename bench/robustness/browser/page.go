@@ -21,6 +21,8 @@ import (
 // Config describes a page.
 type Config struct {
 	Name, Identity, Room, Region, Token string
+	// BuiltInPage makes the page report that it is the built-in one, whose chat the nodes keep.
+	BuiltInPage bool
 	// Dial opens a signalling connection to any node.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// ListenPacket opens a media socket.

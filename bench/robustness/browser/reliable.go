@@ -19,6 +19,8 @@ type reliableChannel struct {
 	sequence uint32
 	buffer   []*message              // for resending after a resume
 	received map[string]receiveState // by the sender's sid
+
+	acknowledgedBy string
 }
 
 type message struct {
@@ -26,6 +28,7 @@ type message struct {
 	sequence uint32
 	sent     bool
 	payload  string
+	packet   *livekit.DataPacket // replaces sequence and payload
 }
 
 type receiveState struct {
@@ -72,6 +75,9 @@ func (c *reliableChannel) trim(buffered int) {
 }
 
 func (m *message) encode() []byte {
+	if m.packet != nil {
+		return marshal(m.packet)
+	}
 	return marshal(&livekit.DataPacket{
 		Sequence: m.sequence,
 		Value:    &livekit.DataPacket_User{User: &livekit.UserPacket{Payload: []byte(m.payload)}},

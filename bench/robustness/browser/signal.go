@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/quirks"
 	"maille/proto/livekit"
 )
 
@@ -64,6 +65,7 @@ func (p *Page) openSocket(req *livekit.JoinRequest, done func(*livekit.SignalRes
 					p.socketClosed("socket closed")
 				default:
 					p.heardAt = time.Now()
+					p.noteReceipt(m.GetRequestResponse())
 					p.handle(m)
 				}
 			})
@@ -73,6 +75,9 @@ func (p *Page) openSocket(req *livekit.JoinRequest, done func(*livekit.SignalRes
 
 func (p *Page) dial(req *livekit.JoinRequest, token string) (*websocket.Conn, error) {
 	req.ClientInfo = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Version: "2.25.0", Protocol: protocol, Browser: "chrome"}
+	if p.cfg.BuiltInPage {
+		req.ClientInfo.OtherSdks = quirks.BuiltInPage
+	}
 	req.ConnectionSettings = &livekit.ConnectionSettings{AutoSubscribe: true}
 	wrapped := marshal(&livekit.WrappedJoinRequest{JoinRequest: marshal(req)})
 	query := url.Values{"access_token": {token}, "region": {p.cfg.Region}, "join_request": {base64.URLEncoding.EncodeToString(wrapped)}}
