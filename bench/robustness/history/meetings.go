@@ -66,7 +66,7 @@ func (c *checker) checkRosters() {
 		for _, v := range c.present(e.Room) {
 			if i := slices.Index(listed, fmt.Sprint(v.self())); i >= 0 {
 				listed = slices.Delete(listed, i, i+1)
-			} else {
+			} else if !c.anonymousTo(e, v) {
 				missing = append(missing, fmt.Sprint(v.self()))
 			}
 			if v.Identity == e.Identity && v.Page < e.Page {

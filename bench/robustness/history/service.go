@@ -52,6 +52,16 @@ func (c *checker) checkService() {
 	}
 }
 
+// anonymousTo reports whether two pages are in a webinar's audience, and the observer has no message from the other.
+func (c *checker) anonymousTo(observer, other Event) bool {
+	guests := strings.HasPrefix(observer.Identity, "guest-") && strings.HasPrefix(other.Identity, "guest-")
+	webinar := c.has(Service, func(s Event) bool { return s.Entries[Webinar] == "true" })
+	return guests && webinar && observer.Sid != other.Sid && !c.has(Sent, func(m Event) bool {
+		arrival := func(r Event) bool { return r.ID == m.ID && r.Sid == observer.Sid }
+		return m.Sid == other.Sid && c.has(Received, arrival)
+	})
+}
+
 func (c *checker) checkAudience() {
 	for _, v := range c.events[View] {
 		for _, p := range v.Participants {
