@@ -55,6 +55,7 @@ var ownAssets = []string{
 	"maille/docs", "maille/node/admin/console/page", "maille/node/meet/page", "maille/node/web/page",
 	"maille/node/web/page/browser", "maille/node/web/page/model", "maille/node/web/page/effects", "maille/node/meet/page/guide",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
+	"maille/bench/load/probe/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 

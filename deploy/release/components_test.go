@@ -60,3 +60,11 @@ func TestEmbeddedAssets(t *testing.T) {
 		t.Error("a directory of unknown origin is accepted")
 	}
 }
+
+// An unlisted directory would otherwise only fail when a package is built.
+func TestProgramEmbedsOnlyKnownAssets(t *testing.T) {
+	pkgs, err := platform{os: "linux", arch: "amd64"}.list("maille/cmd/maille")
+	must(t, err)
+	_, err = embeddedAssets(pkgs)
+	must(t, err)
+}
