@@ -23,9 +23,10 @@ func TestUntidyNetworks(t *testing.T) {
 	fasttest.RunSeeds(t, *wanSeeds, playUntidyNetwork)
 }
 
-// In this seed, the direct route carries 95% of the video, and another route all of it.
-func TestSlightlyNarrowRoute(t *testing.T) {
+// In seed 413, the only wide route has just stopped filtering. In 473, the direct route carries 95% of the video.
+func TestUntidyNetworksRareCases(t *testing.T) {
 	skipIfSlow(t)
+	fasttest.RunSeeds(t, "413-413", playUntidyNetwork)
 	fasttest.RunSeeds(t, "473-473", playUntidyNetwork)
 }
 

@@ -51,6 +51,10 @@ func (s *selector) endNeedlessCheck(now int64) {
 // wantsLarge reports whether a route is due for a large ping in the check. The alternatives get theirs once the current
 // route has missed one.
 func (s *selector) wantsLarge(route Route, now int64) bool {
+	seeksWiderRoute := s.congestion.since != never && now < s.lossyUntil
+	if seeksWiderRoute && s.dropsMore(route, now) {
+		return true // its filter may have ended
+	}
 	if now >= s.check.until {
 		return false
 	}
