@@ -127,8 +127,8 @@ func (p *Peer) removeSubscriber(sid relay.TrackID, only *Subscriber) *Subscriber
 }
 
 // Recode switches a subscription to another track within its current section. It is used when the client rejected the first
-// codec, the publisher stopped sending it, or the publisher migrated. A video codec must be the first one, or one of its
-// fallbacks. The error is ErrCodec if the client rejected that codec too, or has not answered yet.
+// codec, the publisher stopped sending it, or the publisher migrated. A video codec must be the first one, or one of
+// its fallbacks. The error is ErrCodec if the client rejected that codec too, or has not answered yet.
 func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 	p.mu.Lock()
 	s := p.down.subs[sid]

@@ -37,7 +37,8 @@ function readOptions() {
   }
   const clients = given.url || given.livekit ? ["sdk"] : ["sdk", "page"], chosen = given.clients?.split(",") ?? clients;
   if (chosen.some((client) => !clients.includes(client))) throw new Error(`--clients takes ${clients}`);
-  o.variants = chosen.flatMap((client) => (client === "page" ? ["auto"] : o.codecs).map((codec) => ({ client, codec })));
+  o.variants = chosen.flatMap((client) =>
+    (client === "page" ? ["auto"] : o.codecs).map((codec) => ({ client, codec })));
   const browsers = o.parallel === 1 ? ["chromium", "firefox"] : ["chromium"]; // Firefox renders only its foreground tab
   const unknown = o.codecs.find((c) => !codecs[c]) ?? o.phases.find((p) => !available.includes(p)) ?? [o.viewer, o.publisher].find((b) => !browsers.includes(b));
   if (unknown !== undefined) throw new Error(`the codec, phase or browser "${unknown}" is not available`);

@@ -216,8 +216,7 @@ func Parse(file string, b []byte) (*Scenario, error) {
 	}
 	s := &Scenario{
 		WAN: "france", Seed: 1, Ramp: 10 * time.Second, Duration: 30 * time.Second, Layout: "speaker",
-		FrameRate: load.MaxFrameRate,
-		Rooms:     1, Room: "bench",
+		FrameRate: load.MaxFrameRate, Rooms: 1, Room: "bench",
 	}
 	b = crlfComment.ReplaceAll(b, []byte("$1\n"))
 	if err := yaml.UnmarshalWithOptions(b, s, yaml.Strict(), yaml.CustomUnmarshaler(readDuration)); err != nil {

@@ -47,7 +47,8 @@ message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 ca
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
   10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string; 18 version TimedVersion`);
 message("TimedVersion", "1 unixMicro int");
-message("SimulcastCodecInfo", "1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer; 5 videoLayerMode int");
+message("SimulcastCodecInfo", `1 mimeType string; 2 mid string; 3 cid string; 4 layers []VideoLayer;
+  5 videoLayerMode int`);
 message("MediaSectionsRequirement", "1 numAudios int; 2 numVideos int");
 message("ParticipantUpdate", "1 participants []ParticipantInfo");
 message("TrackPublishedResponse", "1 cid string; 2 track TrackInfo");
