@@ -432,7 +432,10 @@ func (e *Estimator) Limit(now int64) {
 	}
 	e.capacity = max(e.rate.mean(), e.floor())
 	e.limited, e.buffer.depthAtLimit = e.limited || e.cap == 0, int64(e.queue)
-	if e.cutAt = now; e.cap == 0 || e.cap > e.capacity || e.client.start == 0 {
+	e.cutAt = now
+	// A long queue only drains while the cap stays below the receive rate.
+	mayRaise := e.client.start == 0 && e.queue <= congestedQueue
+	if e.cap == 0 || e.cap > e.capacity || mayRaise {
 		e.cap = e.capacity
 	}
 }

@@ -254,3 +254,19 @@ func TestUnlimitUndoesOnlyLimit(t *testing.T) {
 		t.Error("Unlimit removed a cap that was caused by queueing")
 	}
 }
+
+// A deep buffer that overflows loses packets like a policer. A cap at the receive rate would keep it full.
+func TestLimitLetsQueueDrain(t *testing.T) {
+	tr := newTrace(10e6, 2e6)
+	tr.run(3 * time.Second)
+	tr.rate = 600e3
+	tr.run(600 * time.Millisecond)
+	before := tr.e.Cap()
+	if before == 0 || before >= tr.rate {
+		t.Fatalf("a cap of %.0f does not drain the queue of %v", before, tr.e.Queue())
+	}
+	tr.e.Limit(tr.now)
+	if tr.e.Cap() > before {
+		t.Errorf("the cap rose from %.0f to %.0f with a queue of %v", before, tr.e.Cap(), tr.e.Queue())
+	}
+}

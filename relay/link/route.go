@@ -42,6 +42,7 @@ type routing struct {
 	// The fields below are accessed only by the maintain goroutine.
 	controlLost              int64 // bytes
 	flushedFor, congestedFor int64
+	via                      string // the transit node, if any
 }
 
 // Describe gives the region and the load of a peer or of this node, for Admit and the choice of transit nodes.
@@ -83,14 +84,27 @@ func (e *Endpoint) routeChanged(peer string, to detour.State, restart bool) {
 	}
 }
 
+// useRoute discards what was known about the previous route.
+func (s *Session) useRoute(to detour.Route) {
+	_, queue, _ := s.sent.State()
+	// A long queue delays probes like a fault, but another port usually leads into the same queue. A new estimate would
+	// take its delay for distance, and keep it full.
+	sameQueue := to.Via == s.routing.via && int64(queue) > lateEcho
+	s.routing.via = to.Via
+	s.routing.detoured.Store(!to.Direct())
+	if sameQueue {
+		return
+	}
+	s.trial = path.LossTrial{}
+	s.sent.NewPath()
+	s.shedding.shedder, s.routing.congestedFor = path.Shedder{}, 0
+}
+
 // tuneRoute tells the router how the current route performs. It is called only by the maintain goroutine.
 func (s *Session) tuneRoute(now int64, probing bool) {
 	router := s.endpoint.router
 	if s.routing.changed.Swap(false) {
-		s.trial = path.LossTrial{}
-		s.sent.NewPath()
-		s.shedding.shedder, s.routing.congestedFor = path.Shedder{}, 0
-		s.routing.detoured.Store(!router.State(s.peer).Direct())
+		s.useRoute(router.State(s.peer).Route)
 	}
 	probedAt := s.liveness.early.probedAt.Load()
 	silent := probedAt != 0 && now-probedAt > s.liveness.smoothedResponse.Load()+lateEcho

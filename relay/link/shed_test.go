@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/relay"
+	"maille/relay/link/detour"
 )
 
 // When the bandwidth drops, upper layers are shed within 200 ms, before the queue overflows and drops packets of all
@@ -68,13 +69,21 @@ func TestShedsUnderLossToo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	for _, c := range []struct{ loss, rate float64 }{
-		{0, 10e6}, {.02, 10e6}, {.05, 10e6}, {.05, 5e6}, {.05, 16e6},
+	for _, c := range []struct {
+		loss, rate float64
+		newPort    bool // the link changes its port while the queue is long
+	}{
+		{0, 10e6, false},
+		{.02, 10e6, false},
+		{.05, 10e6, false},
+		{.05, 5e6, false},
+		{.05, 16e6, false},
+		{.05, 5e6, true},
 	} {
 		if raceEnabled && c.rate < 16e6 {
 			continue
 		}
-		t.Run(fmt.Sprintf("%g %% at %g Mbit/s", 100*c.loss, c.rate/1e6), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%g %% at %g Mbit/s, new port %v", 100*c.loss, c.rate/1e6, c.newPort), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ld := load{videos: 8, videoPPS: 210, size: 1198, simulcast: true, audios: 3, warm: 5 * time.Second, measured: 12 * time.Second}
 				fast := conditions{Delay: 50 * ms, Loss: c.loss}
@@ -91,6 +100,9 @@ func TestShedsUnderLossToo(t *testing.T) {
 				x := deliver(t, fast, ld, func(p *pair, at time.Duration) {
 					if at.Truncate(20*ms) == 5*time.Second {
 						p.set(p.a.host, p.b.host, slow)
+					}
+					if c.newPort && at.Truncate(20*ms) == 7*time.Second {
+						p.a.routeChanged("b", detour.State{Route: detour.Route{OtherPort: true}}, false)
 					}
 					backlog := p.backlog()
 					longest = max(longest, backlog)
