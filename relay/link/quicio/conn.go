@@ -25,6 +25,9 @@ const (
 	packetOverhead = 1 + connectionIDSize + 4 + 1 + 16
 	// maxDatagramSize is the largest size that OpenWindow accepts.
 	maxDatagramSize = 1400
+	// packetsPerACK replaces QUIC's usual 2 while the window is open, because no congestion control needs them then
+	// (RFC 9000 section 13.2.2). An ACK also goes with any other packet, and after 25 ms of silence.
+	packetsPerACK = 32
 	// defaultQueueLimit applies until SetQueueLimit is called.
 	defaultQueueLimit = 2048
 )
@@ -54,6 +57,7 @@ type Conn struct {
 	// The fields below are accessed only by the connection's goroutine.
 	internals *internals
 	failed    bool // the internals are not as expected
+	sinceACK  int  // received packets
 	window    replayWindow
 	history   *history
 	noHistory bool // like failed
@@ -175,8 +179,11 @@ func (t tracer) RecordEvent(event qlogwriter.Event) {
 	switch e := event.(type) {
 	case qlog.PacketSent:
 		for _, f := range e.Frames {
-			if id, ok := f.Frame.(*qlog.NewConnectionIDFrame); ok {
-				c.socket.route(id.ConnectionID, &c.inbox)
+			switch f := f.Frame.(type) {
+			case *qlog.NewConnectionIDFrame:
+				c.socket.route(f.ConnectionID, &c.inbox)
+			case *qlog.AckFrame:
+				c.sinceACK = 0
 			}
 		}
 		if e.Header.PacketType == qlog.PacketType1RTT {
@@ -196,6 +203,10 @@ func (t tracer) RecordEvent(event qlogwriter.Event) {
 			c.collect(conn, at, isNew)
 		}
 		c.override()
+		c.sinceACK++
+		if c.WindowOpen() && c.sinceACK < packetsPerACK {
+			c.internals.deferACK()
+		}
 	case qlog.PacketDropped:
 		if e.Header.PacketType == qlog.PacketType1RTT {
 			c.inbox.take(e.Raw.Length)

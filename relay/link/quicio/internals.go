@@ -11,7 +11,7 @@ import (
 
 // This is the only file that depends on quic-go's private fields. quic-go has no hook for another congestion
 // controller, although RFC 9002 section 7 allows one. Its path MTU discovery never lowers the packet size, so it cannot
-// be used either. Nor can its tolerance of reordering be set (latepackets.go).
+// be used either. Nor can its ACK frequency or its tolerance of reordering (latepackets.go) be set.
 
 // openWindowSize, in bytes, exceeds the 20,000 packets that quic-go keeps in flight at most.
 const openWindowSize = 32 << 20
@@ -20,6 +20,7 @@ const openWindowSize = 32 << 20
 type internals struct {
 	congestion, mtuFinder reflect.Value // a path migration replaces what they point to
 	maxPayload            *atomic.Uint32
+	unacknowledged        *int // received packets; quic-go sends an ACK at 2
 
 	reno, finder                    unsafe.Pointer // the values for which the pointers below were found
 	window, lastCutback, packetSize *int64
@@ -43,7 +44,23 @@ func findInternals(conn any) (in *internals, err error) {
 		return nil, fmt.Errorf("maxPayloadSizeEstimate has type %v", payload.Type())
 	}
 	in.maxPayload = (*atomic.Uint32)(payload.Addr().UnsafePointer())
+	in.findSavings(root)
 	return in, nil
+}
+
+// findSavings handles the fields that only save packets and CPU time. A link works without them.
+func (in *internals) findSavings(root reflect.Value) {
+	in.unacknowledged = new(int)
+	count, err := field(root, reflect.Int,
+		"receivedPacketHandler", "appDataPackets", "ackElicitingPacketsReceivedSinceLastAck")
+	if err == nil {
+		in.unacknowledged = (*int)(count.Addr().UnsafePointer())
+	}
+	// Loss recovery would allocate events for each packet, which the tracer ignores.
+	recorder, err := field(root, reflect.Interface, "sentPacketHandler", "qlogger")
+	if err == nil {
+		reflect.NewAt(recorder.Type(), recorder.Addr().UnsafePointer()).Elem().SetZero()
+	}
 }
 
 // override opens the congestion window and sets the size limits, in bytes. It changes nothing if it fails.
@@ -73,6 +90,9 @@ func (in *internals) override(packetSize, maxPayload int) error {
 	in.maxPayload.Store(uint32(maxPayload))
 	return nil
 }
+
+// deferACK keeps the packet that is being received from causing an ACK, unless it reveals a loss.
+func (in *internals) deferACK() { *in.unacknowledged = 0 }
 
 // maxRanges is one less than the number of ranges at which quic-go raises deletedBelow by itself.
 const maxRanges = 63
