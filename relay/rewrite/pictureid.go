@@ -118,16 +118,23 @@ func (s *pictureIDs) late(p *relay.Packet, shift uint16, shiftTL0 uint8) (uint16
 	return n.picture + shift, n.tl0 + shiftTL0
 }
 
-// write stores the picture ID and TL0PICIDX from o in payload, which must be a copy.
-func (s *pictureIDs) write(payload []byte, o Out) {
+// appendPayload appends a payload with the picture ID and TL0PICIDX from o. It parses before it copies, because a read
+// just after the copy would wait for all of its stores.
+func (s *pictureIDs) appendPayload(dst, payload []byte, o Out) []byte {
+	at := len(dst)
 	switch s.codec {
 	case codec.VP8:
 		if d, ok := codec.ParseVP8(payload); ok {
-			d.Rewrite(payload, o.Picture, o.TL0)
+			dst = append(dst, payload...)
+			d.Rewrite(dst[at:], o.Picture, o.TL0)
+			return dst
 		}
 	case codec.VP9:
 		if d, ok := codec.ParseVP9(payload); ok {
-			d.Rewrite(payload, o.Picture, o.TL0)
+			dst = append(dst, payload...)
+			d.Rewrite(dst[at:], o.Picture, o.TL0)
+			return dst
 		}
 	}
+	return append(dst, payload...)
 }

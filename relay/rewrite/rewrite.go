@@ -270,10 +270,7 @@ func (r *Rewriter) Again(seq uint16, p *relay.Packet) (Out, bool) {
 // AppendPayload appends the payload of p to dst, replacing its picture ID and TL0PICIDX with those in o. It does not
 // allocate if dst has enough capacity.
 func (r *Rewriter) AppendPayload(dst []byte, p *relay.Packet, o Out) []byte {
-	at := len(dst)
-	dst = append(dst, p.Payload...)
-	r.picture.write(dst[at:], o)
-	return dst
+	return r.picture.appendPayload(dst, p.Payload, o)
 }
 
 // Clock stores an encoding's RTP-to-NTP mapping. When the mappings of two encodings are known, timestamps stay exact
