@@ -25,10 +25,10 @@ func refused(why statemachine.Reason) error {
 
 // enter joins the room as a recorder. The room calls back on its own loop, which a panic in the job must not reach.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
-	decodes := j.plan.WantsFFmpeg() && !j.plan.AudioOnly && !j.workspace.skipComposition
+	mayAvoid := !j.workspace.skipComposition && j.plan.MayChangeCodec(checkFFmpeg)
 	return j.env.deps.Rooms.AddRecorder(record, room.Recorder{
 		Identity: j.info.EgressId, Ended: func() { j.end(statemachine.ReasonRoom) },
-		AvoidAV1: decodes && compose.CheckAV1(context.Background()) != nil,
+		AvoidAV1: mayAvoid && compose.CheckAV1(context.Background()) != nil,
 		Want: func(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) (want bool) {
 			_ = j.unit.Do(func() { want = j.roomState.want(owner, t) })
 			return want

@@ -213,3 +213,23 @@ func TestStorageInsideUnifiedOutputs(t *testing.T) {
 		t.Errorf("the outputs do not go to their bucket: %+v %v", p.Live, err)
 	}
 }
+
+func TestOnlyDecodedVideoChangesItsCodec(t *testing.T) {
+	const mp4 = livekit.EncodedFileType_MP4
+	for name, tc := range map[string]struct {
+		plan    Plan
+		missing error
+		want    bool
+	}{
+		"composite":          {want: true},
+		"MP4":                {plan: Plan{Identity: "ann", FileType: mp4}, want: true},
+		"MP4 without ffmpeg": {plan: Plan{Identity: "ann", FileType: mp4}, missing: compose.ErrMissing},
+		"as published":       {plan: Plan{Identity: "ann"}},
+		"one track":          {plan: Plan{VideoTrack: "TR_1", FileType: mp4}},
+		"audio":              {plan: Plan{AudioOnly: true}},
+	} {
+		if got := tc.plan.MayChangeCodec(func(compose.Outputs) error { return tc.missing }); got != tc.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

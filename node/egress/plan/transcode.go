@@ -34,6 +34,12 @@ func (p *Plan) WantsFFmpeg() bool {
 	return p.NeedsFFmpeg() || p.asksForEncoding() || p.FileType == livekit.EncodedFileType_MP4 && !(p.opus() && p.AudioOnly)
 }
 
+// MayChangeCodec reports whether publishers may be asked for a codec that ffmpeg decodes. That is pointless if the
+// video is stored as published. It would also end a track that the request names, because the page publishes it anew.
+func (p *Plan) MayChangeCodec(check func(compose.Outputs) error) bool {
+	return !p.AudioOnly && p.VideoTrack == "" && p.WantsFFmpeg() && check(p.FFmpegOutputs(compose.KeepNone)) == nil
+}
+
 // Converts reports whether a single-participant recording is transcoded with ffmpeg, and which video is copied without
 // re-encoding. check returns an error if the node's ffmpeg cannot produce the outputs.
 func (p *Plan) Converts(tracks []file.Track, check func(compose.Outputs) error) (keep compose.Keep, ok bool) {
