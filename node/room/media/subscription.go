@@ -211,7 +211,7 @@ func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCod
 	default:
 		spatial, temporal = relay.MaxSpatial-1, relay.MaxTemporal-1
 	}
-	if s.impaired(codec) && len(codec.Layers) > 1 && codec.VideoLayerMode != livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM {
+	if s.impaired(codec) && len(codec.Layers) > 1 && !isSimulcast(codec) {
 		spatial = 0
 	}
 	return spatial, temporal
