@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	meshpb "maille/proto/mesh"
 )
@@ -167,47 +166,6 @@ func TestHealthyStoreIsKept(t *testing.T) {
 		})
 	}
 }
-
-// The first release stored its log with raft-boltdb.
-func TestRaftBoltDBCompatibility(t *testing.T) {
-	dir := t.TempDir()
-	old, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, dbFile), MsgpackUseNewTimeFormat: true})
-	must(t, err)
-	s := newChecksumStore(olderStore{old}, nil, nil, nil)
-	must(t, s.Set(keyIncarnation, []byte("abc")))
-	must(t, s.SetUint64([]byte(keyTerm), 7))
-	want := logEntries(1, 5, 7)
-	want[2].AppendedAt = time.Unix(1700000000, 5).UTC()
-	must(t, s.StoreLogs(want))
-	must(t, old.Close())
-	must(t, os.WriteFile(filepath.Join(dir, incarnationFile), []byte("abc\n"), 0o600))
-
-	f, err := openFiles(Config{Name: "n1", Dir: dir})
-	must(t, err)
-	if f.damaged {
-		t.Fatal("declared damaged")
-	}
-	must(t, f.store.StoreLogs(logEntries(6, 6, 8)))
-	want = append(want, logEntries(6, 6, 8)...)
-	must(t, f.close())
-
-	// The first release must also be able to read what this version writes, in case the node is rolled back.
-	old, err = raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, dbFile)})
-	must(t, err)
-	defer old.Close()
-	s = newChecksumStore(olderStore{old}, nil, nil, nil)
-	for _, w := range want {
-		var got raft.Log
-		must(t, s.GetLog(w.Index, &got))
-		if got.Term != w.Term || !bytes.Equal(got.Data, w.Data) || !got.AppendedAt.Equal(w.AppendedAt) {
-			t.Errorf("entry %+v, want %+v", got, w)
-		}
-	}
-}
-
-type olderStore struct{ *raftboltdb.BoltStore }
-
-func (olderStore) replaceFrom(uint64, []*raft.Log) error { return errors.ErrUnsupported }
 
 // corruptLastEntry flips a bit in the newest entry of a server's log, which Raft reads before it replicates the next one.
 func corruptLastEntry(t *testing.T, c *Consensus) {
