@@ -141,7 +141,7 @@ func (p *httpPort) Close() error {
 // meetingPage returns the handler of the built-in meeting page.
 func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) http.Handler {
 	page := web.Options{
-		Stuck: stuck, Unresponsive: m.Unresponsive, Log: d.Log,
+		Stuck: stuck, Unresponsive: m.HungNodes, Log: d.Log,
 		Regions: pageRegions(m), Subtitles: transcribe.Enabled(d.Config.Transcribe),
 		Links: func() (out []web.Link) {
 			for _, s := range m.Sessions() {

@@ -32,5 +32,6 @@
 // serving its worker, and the job is not restarted after the second.
 //
 // If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
-// provisional entries in node/store, so none of this needs a quorum.
+// provisional entries in node/store, so none of this needs a quorum. The assigner holds no store.Lease, because it
+// follows from the nodes in the room's record, and a lease would cost every room a write.
 package agent

@@ -121,7 +121,7 @@ func (p *pass) observe(key string, run *meshpb.AgentRun, agent *livekit.Particip
 	state, asking := run.Job.State, p.asked[key] != ""
 	out := jobplan.Sight{
 		Run: run, Agent: agent, Refused: p.refusals(key),
-		Asker:  asking || run.Asker != p.deps.Cluster.Self() && p.deps.Cluster.Alive(run.Asker),
+		Asker:  asking || run.Asker != p.deps.Cluster.Self() && p.deps.Cluster.Health(run.Asker).Alive(),
 		Worker: slices.ContainsFunc(p.workers, func(w jobplan.Worker) bool { return w.Id == state.WorkerId }),
 	}
 	now := observation{fmt.Sprint(run.Number, run.Job.Id, state.Status, state.AgentId, run.Left, run.Stopped, out.Asker, out.Worker, agent.GetSid()), p.now}

@@ -78,10 +78,10 @@ func (s *Service) allWorkers() (out []jobplan.Worker) {
 	s.mu.Unlock()
 	lists[c.Self()] = own
 	for node, list := range lists {
-		if !c.Alive(node) {
+		if !c.Health(node).Alive() {
 			continue
 		}
-		unlinked := !c.Linked(node)
+		unlinked := !c.Health(node).Linked()
 		for _, w := range list {
 			out = append(out, jobplan.Worker{AgentWorker: w, Node: node, Unlinked: unlinked, Asked: asked[w.Id]})
 		}

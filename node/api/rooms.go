@@ -44,8 +44,8 @@ type Mesh interface {
 	// Call executes a method on the given node, which may be the local node. A *cluster.UnreachableError
 	// guarantees that the node did not start executing the method.
 	Call(ctx context.Context, node string, c *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
-	// Hears reports whether node is the local node or has a live link to it.
-	Hears(node string) bool
+	// Responsive reports whether node is the local node or has a live link to it.
+	Responsive(node string) bool
 	// Peers returns the nodes that are linked to the local node.
 	Peers() []string
 	// Allows reports whether a room is in the scope of an API key.
@@ -230,7 +230,7 @@ func (r rooms) nodesOf(record *meshpb.Room) []string {
 		switch {
 		case node == r.mesh.Self():
 			reachable = slices.Insert(reachable, 0, node)
-		case r.mesh.Hears(node):
+		case r.mesh.Responsive(node):
 			reachable = append(reachable, node)
 		default:
 			unreachable = append(unreachable, node)
@@ -244,7 +244,7 @@ func (r rooms) nodesOf(record *meshpb.Room) []string {
 func (r rooms) unlistedNodes(ctx context.Context, record *meshpb.Room) (found []string) {
 	listed := state.ServingNodes(record)
 	nodes := slices.DeleteFunc(append([]string{r.mesh.Self()}, r.mesh.Peers()...), func(node string) bool {
-		return slices.Contains(listed, node) || !r.mesh.Hears(node)
+		return slices.Contains(listed, node) || !r.mesh.Responsive(node)
 	})
 	open := make([]bool, len(nodes))
 	var wg sync.WaitGroup

@@ -138,7 +138,7 @@ func (ch *Channel) send(peer string, q *peerQueue) {
 			flush()
 			continue
 		}
-		if !ch.cluster.Linked(peer) || ch.cluster.ctx.Err() != nil {
+		if !ch.cluster.Health(peer).Linked() || ch.cluster.ctx.Err() != nil {
 			continue
 		}
 		var item []byte

@@ -22,11 +22,8 @@ type Transport interface {
 	Size() int
 	// Peers returns the nodes to which a link is up.
 	Peers() []string
-	// Linked reports whether the link to a peer is up.
-	Linked(peer string) bool
-	// Hears reports whether the link to a peer is up and has recently carried data. When a peer fails, Hears becomes
-	// false before Linked does.
-	Hears(peer string) bool
+	// Evidence returns what has been observed of a peer. Cluster.Health draws the conclusion.
+	Evidence(peer string) Evidence
 	// Admit implements Cluster.Admit.
 	Admit(peer string, regions []string) bool
 	// Caller returns the node that has made the call that ctx belongs to, unless it is a local call.
@@ -112,15 +109,8 @@ func (c *Cluster) Members() view.Snapshot { return c.transport.Members() }
 // Peers returns the other nodes to which a link is up.
 func (c *Cluster) Peers() []string { return c.transport.Peers() }
 
-// Linked reports whether node is this node or is connected to it by a link. Use it to choose the destination of a
-// message. To decide whether a node has failed, use Alive.
-func (c *Cluster) Linked(node string) bool { return node == c.self || c.transport.Linked(node) }
-
-// Hears is like Linked, but also returns false if the link has not carried data recently.
-func (c *Cluster) Hears(node string) bool { return node == c.self || c.transport.Hears(node) }
-
-// OnChange registers fn to be called when the link to a node goes up or down, or when Alive changes for it. fn must not
-// block.
+// OnChange registers fn to be called when the link to a node goes up or down, or when Health.Alive changes for it. fn
+// must not block.
 func (c *Cluster) OnChange(fn func(node string)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,8 +50,8 @@ func TestBrokenLinkIsNotAFailure(t *testing.T) {
 			if got := nodes[name].Succession(all); !slices.Equal(got, []string{"b", "c"}) {
 				t.Errorf("%s: succession is %v", name, got)
 			}
-			if since, down := nodes[name].DownSince("a"); !down || since.Before(stopped) {
-				t.Errorf("%s: a is down: %v, since %v", name, down, since)
+			if h := nodes[name].Health("a"); h.Alive() || h.DownSince.Before(stopped) {
+				t.Errorf("%s: a has %+v", name, h)
 			}
 		}
 	})

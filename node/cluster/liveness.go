@@ -12,26 +12,22 @@ import (
 // within seconds, so the polling continues for long only between the two ends of a broken link.
 const witnessInterval = time.Second
 
-// Alive reports whether a node is running: either it has a link to this node, or a peer still receives data from it. A
-// single broken link therefore does not trigger a takeover. Alive needs neither Raft nor a quorum.
-func (c *Cluster) Alive(node string) bool {
-	_, down := c.DownSince(node)
-	return !down
-}
-
-// DownSince returns the time at which a node stopped being Alive. If the node has never been alive since this node
-// started, DownSince returns this node's start time.
-func (c *Cluster) DownSince(node string) (since time.Time, down bool) {
-	if c.Linked(node) {
-		return time.Time{}, false
+// Health returns what this node knows about another, or about itself. It does not block.
+func (c *Cluster) Health(node string) Health {
+	if node == c.self {
+		return Health{Verdict: Responsive}
+	}
+	evidence := c.transport.Evidence(node)
+	if evidence.LinkUp { // the usual case needs no witnesses, and so no lock
+		return judge(evidence, time.Time{})
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	since, known := c.downSince[node]
 	if !known {
-		return c.started, true
+		since = c.started
 	}
-	return since, !since.IsZero()
+	return judge(evidence, since)
 }
 
 // watchUnlinked polls peers about the nodes to which this node has no link, until the Cluster is closed. It is idle
@@ -52,7 +48,7 @@ func (c *Cluster) watchUnlinked() {
 		for node := range unlinked {
 			// A node that has just joined has no links yet. Defer its check to the next round, or each join would cause
 			// N² calls.
-			if c.Alive(node) || due {
+			if c.Health(node).Alive() || due {
 				fault.Critical(&wg, func() { c.check(node) })
 			}
 		}
@@ -83,7 +79,7 @@ func (c *Cluster) unlinked() map[string]bool {
 	}
 	c.mu.Unlock()
 	for node := range out {
-		if c.Linked(node) {
+		if c.Health(node).Linked() {
 			delete(out, node)
 		}
 	}
@@ -92,7 +88,7 @@ func (c *Cluster) unlinked() map[string]bool {
 
 func (c *Cluster) check(node string) {
 	heard, _ := c.askWitnesses(c.ctx, node)
-	heard = heard || c.Linked(node)
+	heard = heard || c.Health(node).Linked()
 	c.mu.Lock()
 	since, known := c.downSince[node]
 	changed := heard != (known && since.IsZero())

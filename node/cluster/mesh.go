@@ -91,22 +91,22 @@ type Mesh struct {
 	// ReadyFormat is passed to placement as Config.ReadyFormat. It may be replaced before Start.
 	ReadyFormat func() uint32
 
-	cfg         MeshConfig
-	log         *slog.Logger
-	self        view.Node
-	cluster     *Cluster
-	mux         *rpc.Mux
-	pool        *rpc.Pool
-	server      *grpc.Server
-	raft        *consensus.Consensus
-	placement   *placement.Service
-	onMembers   []func()
-	stalled     stalledPeers
-	interrupted interruptions
-	admission   admission
-	ctx         context.Context // canceled by Close
-	cancel      context.CancelFunc
-	wg          sync.WaitGroup
+	cfg           MeshConfig
+	log           *slog.Logger
+	self          view.Node
+	cluster       *Cluster
+	mux           *rpc.Mux
+	pool          *rpc.Pool
+	server        *grpc.Server
+	raft          *consensus.Consensus
+	placement     *placement.Service
+	onMembers     []func()
+	stalled       stalledPeers
+	interruptedAt sync.Map // Evidence.InterruptedAt, by peer
+	admission     admission
+	ctx           context.Context // canceled by Close
+	cancel        context.CancelFunc
+	wg            sync.WaitGroup
 
 	started    chan struct{} // closed once Start has set the three fields below
 	linkSocket net.PacketConn

@@ -12,7 +12,7 @@ func TestPeersAreUnknownBeforeStart(t *testing.T) {
 	if addr, err := m.ClusterAddr("lyon"); err == nil {
 		t.Error("ClusterAddr returned", addr)
 	}
-	if others := m.OtherNodes(); len(others) > 0 || m.Linked("lyon") || m.Hears("lyon") {
+	if others := m.OtherNodes(); len(others) > 0 || m.Evidence("lyon").LinkUp {
 		t.Error("the mesh has peers:", others)
 	}
 }

@@ -41,7 +41,7 @@ func (m *Mesh) Ping(ctx context.Context, node string) error {
 		return err
 	}
 	// The link to a restarted node can come back up before gRPC's reconnect backoff has elapsed.
-	restarted := cc.GetState() == connectivity.TransientFailure && m.Hears(node)
+	restarted := cc.GetState() == connectivity.TransientFailure && m.cluster.Health(node).Responsive()
 	if restarted {
 		cc.ResetConnectBackoff()
 	}

@@ -49,6 +49,13 @@ func (s *stalledPeers) watch(node string) responsive {
 	return r
 }
 
+func (s *stalledPeers) has(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r, ok := s.nodes[node]
+	return ok && r.Err() != nil
+}
+
 // clear records that a node is responding again.
 func (s *stalledPeers) clear(node string) {
 	s.mu.Lock()
@@ -58,12 +65,12 @@ func (s *stalledPeers) clear(node string) {
 	}
 }
 
-// WhileResponsive returns a context that is canceled as soon as a node hangs or its host disappears. Proxied signalling
+// UntilHung returns a context that is canceled as soon as a node hangs or its host disappears. Proxied signalling
 // connections are closed on cancellation, because the client's own pings would take 4 s to detect the failure.
-func (m *Mesh) WhileResponsive(node string) context.Context { return m.stalled.watch(node).Context }
+func (m *Mesh) UntilHung(node string) context.Context { return m.stalled.watch(node).Context }
 
-// Unresponsive returns the nodes for which WhileResponsive is canceled, in order.
-func (m *Mesh) Unresponsive() (nodes []string) {
+// HungNodes returns the nodes with Evidence.Hung, in order.
+func (m *Mesh) HungNodes() (nodes []string) {
 	m.stalled.mu.Lock()
 	defer m.stalled.mu.Unlock()
 	for node, r := range m.stalled.nodes {

@@ -38,24 +38,22 @@ func (m *Mesh) Peers() (peers []string) {
 	return peers
 }
 
-// Linked implements Transport.
-func (m *Mesh) Linked(peer string) bool {
+// Evidence implements Transport.
+func (m *Mesh) Evidence(peer string) Evidence {
+	e := Evidence{Hung: m.stalled.has(peer)}
+	if at, ok := m.interruptedAt.Load(peer); ok {
+		e.InterruptedAt = at.(time.Time)
+	}
 	s := m.Session(peer)
 	if s == nil {
-		return false
+		return e
 	}
 	select {
 	case <-s.Done():
-		return false
 	default:
-		return true
+		e.LinkUp, e.Quiet, e.Overdue = true, s.Quiet(), s.Overdue()
 	}
-}
-
-// Hears implements Transport.
-func (m *Mesh) Hears(peer string) bool {
-	s := m.Session(peer)
-	return s != nil && !s.Quiet() && (!s.Overdue() || m.WhileResponsive(peer).Err() == nil)
+	return e
 }
 
 // Send implements Transport.
@@ -94,7 +92,7 @@ func (h linkHandler) Down(s *link.Session, err error) {
 	}
 	m.log.Log(m.ctx, level, "link down", "peer", s.Peer(), "err", err)
 	if errors.Is(err, link.ErrSilent) {
-		m.interrupted.at.Store(s.Peer(), time.Now())
+		m.interruptedAt.Store(s.Peer(), time.Now())
 		fault.Critical(&m.wg, func() { m.probe(s) })
 	}
 	m.cluster.LinkChanged(s.Peer(), false)

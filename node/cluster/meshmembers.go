@@ -81,7 +81,7 @@ func (m *Mesh) membersChanged(v view.Snapshot) {
 		if !present[node] {
 			m.links.Forget(node)
 			m.pool.Forget(node)
-			m.interrupted.at.Delete(node)
+			m.interruptedAt.Delete(node)
 			m.Rooms.NodeGone(node)
 		}
 	}

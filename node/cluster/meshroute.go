@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"net"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -17,15 +16,6 @@ import (
 
 // answerValidity is how long a peer counts as running after it has answered a ping on some route.
 const answerValidity = 500 * time.Millisecond
-
-// interruptions records when the link to each peer last lost its route.
-type interruptions struct{ at sync.Map }
-
-// InterruptedWithin reports whether the link to a peer has recently failed, even if it works again.
-func (m *Mesh) InterruptedWithin(peer string, d time.Duration) bool {
-	at, ok := m.interrupted.at.Load(peer)
-	return ok && time.Since(at.(time.Time)) < d
-}
 
 // Admit implements Transport.
 func (m *Mesh) Admit(peer string, regions []string) bool {
@@ -92,7 +82,7 @@ func (m *Mesh) dialTunnel(ctx context.Context, peer string) net.Conn {
 // rerouted is called when a link has changed its route.
 func (m *Mesh) rerouted(s *link.Session) {
 	if m.awaitStart() && !m.links.Route(s.Peer()).Direct() {
-		m.interrupted.at.Store(s.Peer(), time.Now())
+		m.interruptedAt.Store(s.Peer(), time.Now())
 		m.followDetour(s)
 	}
 }

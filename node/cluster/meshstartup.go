@@ -18,7 +18,7 @@ const (
 // AwaitFirstLinks waits until a node that has just restarted is linked to the other nodes.
 // It returns immediately once the node has run for firstLinksTimeout.
 func (m *Mesh) AwaitFirstLinks(ctx context.Context) {
-	unlinked := func(s consensus.Server) bool { return !m.cluster.Linked(s.Name) }
+	unlinked := func(s consensus.Server) bool { return !m.cluster.Health(s.Name).Linked() }
 	for ctx.Err() == nil && time.Since(m.cluster.started) < firstLinksTimeout && slices.ContainsFunc(m.Raft().Servers(), unlinked) {
 		time.Sleep(firstLinksPollInterval)
 	}

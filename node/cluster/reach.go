@@ -62,7 +62,7 @@ func (c *Cluster) reach(ctx context.Context, node string) *UnreachableError {
 // ctx is done first.
 func (c *Cluster) confirmFailure(ctx context.Context, node string) bool {
 	for {
-		if !c.Hears(node) {
+		if !c.Health(node).Responsive() {
 			if heard, missed := c.askWitnesses(ctx, node); !heard && 2*missed >= c.transport.Size() {
 				return true
 			}
@@ -75,8 +75,9 @@ func (c *Cluster) confirmFailure(ctx context.Context, node string) bool {
 	}
 }
 
-// AllFailed reports whether at least half of the cluster confirms that every one of the nodes is down.
-func (c *Cluster) AllFailed(ctx context.Context, nodes []string) bool {
+// ConfirmDown asks the peers, and reports whether at least half of the cluster agrees that each of the nodes is Down.
+// That verdict alone is also reached on the smaller side of a partition.
+func (c *Cluster) ConfirmDown(ctx context.Context, nodes []string) bool {
 	var wg sync.WaitGroup
 	failed := make([]bool, len(nodes))
 	for i, node := range nodes {

@@ -24,8 +24,11 @@ type witnesses struct {
 
 func (w *witnesses) Peers() []string                    { return w.peers }
 func (w *witnesses) Size() int                          { return len(w.peers) + 2 }
-func (w *witnesses) Hears(node string) bool             { return slices.Contains(w.peers, node) }
 func (w *witnesses) Ping(context.Context, string) error { return errors.New("connection refused") }
+
+func (w *witnesses) Evidence(node string) cluster.Evidence {
+	return cluster.Evidence{LinkUp: slices.Contains(w.peers, node)}
+}
 
 func (w *witnesses) Call(ctx context.Context, node string, _ *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
 	w.asked.Add(1)
@@ -48,7 +51,7 @@ func TestCallsToAFailedNodeShareTheirWitnesses(t *testing.T) {
 			var wg sync.WaitGroup
 			for range 100 {
 				wg.Go(func() {
-					if !c.AllFailed(ctx, []string{"failed"}) {
+					if !c.ConfirmDown(ctx, []string{"failed"}) {
 						t.Errorf("%q did not confirm the failure", peers)
 					}
 				})

@@ -1,6 +1,11 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+	"time"
+
+	"maille/mesh/view"
+)
 
 // Successor returns the node that should take over a task: the Alive candidate whose name sorts first, or "" if there
 // is none. Nodes that agree on the candidates choose the same successor without exchanging messages. All existing
@@ -12,10 +17,9 @@ func (c *Cluster) Successor(candidates []string) string {
 	return ""
 }
 
-// Succession returns the candidates that are Alive, in takeover order. If the first may be unable to do the work, the
-// caller can let each subsequent node try after a delay.
+// Succession returns the candidates that are Alive, in takeover order.
 func (c *Cluster) Succession(candidates []string) []string {
-	line := slices.DeleteFunc(slices.Clone(candidates), func(node string) bool { return !c.Alive(node) })
+	line := slices.DeleteFunc(slices.Clone(candidates), func(node string) bool { return !c.Health(node).Alive() })
 	slices.Sort(line)
 	return slices.Compact(line)
 }
@@ -28,4 +32,44 @@ func (c *Cluster) Nodes() []string {
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
+}
+
+// ServingNodes returns the candidates for work that a draining node must not take.
+func (c *Cluster) ServingNodes() (nodes []string) {
+	for _, m := range c.Members().Nodes {
+		if m.State == view.Serving {
+			nodes = append(nodes, m.Name)
+		}
+	}
+	return nodes
+}
+
+// Turn returns how many of the candidates come before this node in their Succession.
+func (c *Cluster) Turn(candidates []string) int {
+	turn, _ := slices.BinarySearch(c.Succession(candidates), c.self)
+	return turn
+}
+
+// Takeover is the schedule on which nodes take over abandoned work. Each gets a turn, because those before it may be
+// unable to do the work.
+type Takeover struct {
+	// Delay is how long the first node waits, and Stagger how much longer each further one does.
+	Delay, Stagger time.Duration
+	// From MaxTurn on, all nodes act together, which limits the wait in a large cluster. 0 means no limit.
+	MaxTurn int
+}
+
+// Wait returns how long the node with the given turn waits.
+func (t Takeover) Wait(turn int) time.Duration {
+	if t.MaxTurn > 0 {
+		turn = min(turn, t.MaxTurn)
+	}
+	return t.Delay + time.Duration(turn)*t.Stagger
+}
+
+// Inherits reports whether this node must now finish what a node has left. It is for work that is done in one step, and
+// that two nodes may both do. Other work needs a lease from package store.
+func (c *Cluster) Inherits(node string, t Takeover) bool {
+	h := c.Health(node)
+	return !h.Alive() && h.DownFor(t.Wait(c.Turn(c.Nodes())), time.Now())
 }

@@ -9,8 +9,8 @@ import (
 	"maille/relay/fault"
 )
 
-// hearsMethod asks a peer whether it has recently received data from the node named in the request (see Hears). If so,
-// the response contains that node's name. Older releases respond with Absent.
+// hearsMethod asks a peer whether the node named in the request is Responsive. If so, the response contains that
+// node's name. Older releases respond with Absent.
 const hearsMethod = "HearsNode"
 
 // witnessPoll collects the answers of all peers about one node.
@@ -48,7 +48,7 @@ func (c *Cluster) runPoll(p *witnessPoll, node string) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, peer := range c.Peers() {
-		if peer == node || !c.Hears(peer) {
+		if peer == node || !c.Health(peer).Responsive() {
 			continue
 		}
 		fault.Critical(&wg, func() {
@@ -69,7 +69,7 @@ func (c *Cluster) runPoll(p *witnessPoll, node string) {
 }
 
 func (c *Cluster) answerHears(_ context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	if node := string(call.Request); c.Hears(node) {
+	if node := string(call.Request); c.Health(node).Responsive() {
 		return &meshpb.RoomAnswer{Node: node}, nil
 	}
 	return new(meshpb.RoomAnswer), nil

@@ -49,7 +49,7 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 	if info == nil {
 		return nil, notFound(id)
 	}
-	if c.cluster.Alive(rec.Node) {
+	if c.cluster.Health(rec.Node).Alive() {
 		ctx, cancel := context.WithTimeout(c.ctx, 2*cluster.ReachTimeout) // a ping, then the call
 		defer cancel()
 		if _, err := stopMethod.Call(ctx, c.cluster, rec.Node, cluster.Scope{}, &livekit.EgressInfo{EgressId: id}); err != nil {

@@ -100,12 +100,12 @@ const maxExtraCandidates = 3
 // candidates returns the nodes to ask to start a recording: those that serve the room and therefore already receive
 // its tracks, and extra ones in its regions. In each list, the node with the fewest recordings comes first.
 func (d *dispatcher) candidates(room *meshpb.Room) (serving, extra []string) {
-	serving = slices.DeleteFunc(state.ServingNodes(room), func(n string) bool { return !d.cluster.Linked(n) })
+	serving = slices.DeleteFunc(state.ServingNodes(room), func(n string) bool { return !d.cluster.Health(n).Linked() })
 	if len(serving) == 0 {
 		return nil, nil
 	}
 	for _, n := range d.cluster.Members().Nodes {
-		if n.State == view.Serving && !slices.Contains(serving, n.Name) && d.cluster.Linked(n.Name) && d.topology.mayServe(room, n.Name) {
+		if n.State == view.Serving && !slices.Contains(serving, n.Name) && d.cluster.Health(n.Name).Linked() && d.topology.mayServe(room, n.Name) {
 			extra = append(extra, n.Name)
 		}
 	}

@@ -22,6 +22,9 @@
 // None of this needs a quorum, so during a partition two nodes can run the same recording. Afterwards, the one that took
 // over last continues (conflict.go).
 //
+// Recordings use cluster.Takeover, but no store.Lease. The owner is a field of the record that older nodes read, and
+// changes together with the list of files. The order also depends on where the chunks are, and on overload.
+//
 // # Containment
 //
 // A panic fails one recording (fail.go), and a recording that kills its nodes is not handed on forever (crashes.go). A new

@@ -67,15 +67,15 @@ func (l *lister) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *liveki
 			stream.Duration = max(l.topology.lastAlive(rec, time.Now()).UnixNano()-stream.StartedAt, 0)
 		}
 	}
-	if !l.cluster.Alive(rec.Node) && len(l.topology.inRegion(rec, info, l.cluster.Succession(l.cluster.Nodes()))) == 0 {
+	if !l.cluster.Health(rec.Node).Alive() && len(l.topology.inRegion(rec, info, l.cluster.Succession(l.cluster.Nodes()))) == 0 {
 		regions, _ := l.topology.regionsOf(rec, info)
 		out.Error = "the recording is waiting for a node in the regions that its room allows: " + strings.Join(regions, ", ")
 	}
-	if l.registry.endTime(rec, info).IsZero() || l.cluster.Alive(rec.Node) && !l.registry.lastCommand(info.EgressId).GetStop() {
+	if l.registry.endTime(rec, info).IsZero() || l.cluster.Health(rec.Node).Alive() && !l.registry.lastCommand(info.EgressId).GetStop() {
 		return out
 	}
 	out.Status = livekit.EgressStatus_EGRESS_ENDING
-	if only := onlyOn(rec, currentFile(rec, info)); only != "" && !l.cluster.Alive(only) {
+	if only := onlyOn(rec, currentFile(rec, info)); only != "" && !l.cluster.Health(only).Alive() {
 		out.Error = "the file is waiting for node " + only + ", which has the recording on its disk"
 	}
 	return out

@@ -76,7 +76,7 @@ func (t *topology) overloadedLast(nodes []string) []string {
 
 // runsElsewhere reports whether node is another node that is alive.
 func (t *topology) runsElsewhere(node string) bool {
-	return node != t.cluster.Self() && t.cluster.Alive(node)
+	return node != t.cluster.Self() && t.cluster.Health(node).Alive()
 }
 
 // lastAlive returns the latest time at which a recording's node may still have been running it, or ifAlive if that node
@@ -87,11 +87,10 @@ func (t *topology) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time
 	if rec.Node == "" { // the last write released the recording
 		return written
 	}
-	since, down := t.cluster.DownSince(rec.Node)
-	if !down {
-		since = ifAlive
+	if h := t.cluster.Health(rec.Node); !h.Alive() {
+		return latest(h.DownSince, written)
 	}
-	return latest(since, written)
+	return latest(ifAlive, written)
 }
 
 // lost reports whether a recording's node has been down for longer than the chunk retention period.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/cluster"
 	"maille/node/egress/statemachine"
 	"maille/placement/state"
 	"maille/proto/livekit"
@@ -73,7 +74,7 @@ func (o *orphan) due(down time.Time) time.Time {
 		// time to replace the record.
 		from = latest(from, latest(down, o.found).Add(downDelay), o.written.Add(writeDelay))
 	}
-	return latest(from.Add(time.Duration(o.rank)*takeoverStagger), o.notBefore)
+	return latest(from.Add(cluster.Takeover{Stagger: takeoverStagger}.Wait(o.rank)), o.notBefore)
 }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
@@ -125,7 +126,7 @@ func (w *watcher) run(ctx context.Context) {
 			if o.rank < 0 {
 				continue
 			}
-			down, _ := w.cluster.DownSince(o.rec.Node)
+			down := w.cluster.Health(o.rec.Node).DownSince
 			switch due := latest(o.due(down), started.Add(w.startupDelay(o.rec))); {
 			case !due.After(now):
 				o.notBefore = now.Add(orphanInterval)

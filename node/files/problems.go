@@ -42,7 +42,7 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 		return out
 	}
 	for _, node := range slices.Sorted(maps.Keys(*sole)) {
-		if !c.Alive(node) {
+		if !c.Health(node).Alive() {
 			out = append(out, &adminpb.Problem{
 				Text: fmt.Sprintf("%d meeting files are only on the disk of %s, which is down", (*sole)[node], node),
 				Next: "start it; before you delete its disk, run:  maille node drain " + node + " --wait",

@@ -40,7 +40,7 @@ func regionError(f *filespb.File) error {
 // stranded reports whether the node that stored a file on its disk is down. This node then looks in its own directory,
 // which the nodes may share.
 func (s *Service) stranded(f *filespb.File) bool {
-	return f.Node != "" && !s.deps.Cluster.Alive(f.Node)
+	return f.Node != "" && !s.deps.Cluster.Health(f.Node).Alive()
 }
 
 // Probe returns NotFound if a file is missing from its storage, and Unavailable if that storage is down. It reads the last

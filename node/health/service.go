@@ -141,7 +141,7 @@ func (s *Service) ownReport() *meshpb.LinksAnswer {
 func (s *Service) ownLinks() map[string]string {
 	out, members := make(map[string]string), s.mesh.Members()
 	for _, peer := range s.mesh.OtherNodes() {
-		if s.mesh.Linked(peer) || s.mesh.Links().Answered(peer, 2*checkInterval) {
+		if s.mesh.Cluster().Health(peer).Linked() || s.mesh.Links().Answered(peer, 2*checkInterval) {
 			transit, _ := members.Node(s.mesh.Links().Route(peer).Via)
 			out[peer] = transit.Region
 		}
@@ -167,7 +167,7 @@ func (s *Service) run() {
 // poll asks the peers without a direct link for their links. Gossip cannot carry these, because it also uses UDP.
 func (s *Service) poll() reports {
 	peers := slices.DeleteFunc(s.mesh.OtherNodes(), func(peer string) bool {
-		return s.mesh.Linked(peer) && s.mesh.Links().Route(peer).Via == "" || !s.mesh.Verified(peer)
+		return s.mesh.Cluster().Health(peer).Linked() && s.mesh.Links().Route(peer).Via == "" || !s.mesh.Verified(peer)
 	})
 	if len(peers) == 0 {
 		return nil

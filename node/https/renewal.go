@@ -113,7 +113,7 @@ func (r *renewal) status() status {
 	}
 	if f := r.failed.Load(); f != nil {
 		s.failure, s.next = f.reason, f.next
-	} else if node := r.shared.otherHolder(); node != "" {
+	} else if node := r.shared.lease.OtherHolder(); node != "" {
 		s.next = "node " + node + " is ordering it; see its problems and its log"
 	}
 	return s
@@ -126,13 +126,9 @@ func (r *renewal) maintain(ctx context.Context) {
 			r.ask(ctx, c.Leaf)
 		}
 		if r.untilOrder() > 0 {
-			r.shared.stopWaiting()
-		} else if r.shared.acquire(ctx) {
-			if r.reconcile(); r.untilOrder() <= 0 {
-				r.order(ctx)
-			} else {
-				r.shared.release()
-			}
+			r.shared.lease.StopWaiting()
+		} else {
+			r.orderWithLease(ctx)
 		}
 		r.save()
 		select {
@@ -141,6 +137,19 @@ func (r *renewal) maintain(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+func (r *renewal) orderWithLease(ctx context.Context) {
+	claimed := r.shared.lease.Claim(ctx)
+	if !claimed {
+		return
+	}
+	r.reconcile()
+	if r.untilOrder() > 0 { // the previous holder has renewed the certificate
+		r.shared.lease.Release()
+		return
+	}
+	r.order(ctx)
 }
 
 // reconcile adopts the cluster's certificate or replaces it with this node's, whichever was issued later.
@@ -228,7 +237,7 @@ func (r *renewal) order(ctx context.Context) {
 	r.adopted, r.ordered = false, time.Now()
 	r.replace(c, chainAndKey, r.ordered)
 	r.reconcile()
-	r.shared.hold(publishDelay)
+	_ = r.shared.lease.Renew(publishDelay) // a full table must not prevent a renewal
 	r.log.Info("obtained a TLS certificate", "issuer", c.Leaf.Issuer.CommonName, "expires", c.Leaf.NotAfter)
 }
 
@@ -245,9 +254,9 @@ func (r *renewal) fail(f *failure) {
 	delay = max(delay, min(time.Until(f.retryAfter), maxCADelay))
 	r.earliest = time.Now().Add(delay)
 	if f.counted && !f.ownAccount || !f.retryAfter.IsZero() {
-		r.shared.hold(delay + leaseSlack)
+		_ = r.shared.lease.Renew(delay + leaseSlack)
 	} else {
-		r.shared.release() // another node may reach the CA, or have an account that it accepts
+		r.shared.lease.Release() // another node may reach the CA, or have an account that it accepts
 	}
 	r.log.Warn("failed to obtain a TLS certificate", "err", f.reason, "next", f.next, "retry_in", delay.Round(time.Second))
 	r.failed.Store(&failure{reason: "the last order failed (next attempt at " + r.earliest.UTC().Format("15:04 MST") + "): " + f.reason, next: f.next})

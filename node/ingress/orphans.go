@@ -1,20 +1,20 @@
 package ingress
 
 import (
-	"slices"
 	"time"
 
+	"maille/node/cluster"
 	meshpb "maille/proto/mesh"
 )
 
-const (
-	// orphanInterval is how often a node looks for the streams of failed nodes.
-	orphanInterval = 2 * time.Second
-	// orphanTimeout is how long a node must be down before its streams are ended. An encoder that reconnects sooner
-	// causes no ingress_ended. Each further node in the succession waits this much longer, in case the ones before it
-	// run an older release.
-	orphanTimeout = 5 * time.Second
-)
+// orphanInterval is how often a node looks for the streams of failed nodes.
+const orphanInterval = 2 * time.Second
+
+// orphanTimeout is how long a node must be down before its streams are ended. An encoder that reconnects sooner causes
+// no ingress_ended.
+const orphanTimeout = 5 * time.Second
+
+var orphanTakeover = cluster.Takeover{Delay: orphanTimeout, Stagger: orphanTimeout}
 
 func (s *Service) watchOrphans() {
 	tick := time.NewTicker(orphanInterval)
@@ -48,8 +48,7 @@ func (s *Service) orphaned(e *meshpb.IngressStream) (at time.Time, ok bool) {
 		return time.Now(), s.local(e.IngressId) == nil
 	}
 	c := s.deps.Cluster
-	since, down := c.DownSince(e.Node)
-	return since, down && time.Since(since) >= orphanTimeout*time.Duration(1+slices.Index(c.Succession(c.Nodes()), s.self))
+	return c.Health(e.Node).DownSince, c.Inherits(e.Node, orphanTakeover)
 }
 
 func (s *Service) endOrphan(id string, at time.Time) {

@@ -37,8 +37,8 @@ func (s *Service) stateOf(in *meshpb.Ingress) *livekit.IngressState {
 	if e == nil {
 		return new(livekit.IngressState)
 	}
-	if since, down := s.deps.Cluster.DownSince(e.Node); down && active(e.State) {
-		abandon(e, in.Info.Reusable, since)
+	if h := s.deps.Cluster.Health(e.Node); !h.Alive() && active(e.State) {
+		abandon(e, in.Info.Reusable, h.DownSince)
 	}
 	if e.State.Status == livekit.IngressState_ENDPOINT_ERROR && e.Revision != in.Revision { // an update clears the status
 		e.State.Status = livekit.IngressState_ENDPOINT_INACTIVE

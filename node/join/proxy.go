@@ -59,7 +59,7 @@ type proxied struct {
 func (s *Service) dialProxy(ctx context.Context, peer string, j *signal.Join, record *meshpb.Room, takeOver bool) (_ *proxied, err error) {
 	ctx = traces.Start(ctx, "ask media node", attribute.String("media_node", peer))
 	defer func() { traces.End(ctx, err) }()
-	responsive := s.mesh.WhileResponsive(peer)
+	responsive := s.mesh.UntilHung(peer)
 	if responsive.Err() != nil {
 		return nil, fmt.Errorf("join: node %s is unresponsive", peer)
 	}

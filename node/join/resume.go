@@ -71,7 +71,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 
 // placeResume is like placeReachable, but stops waiting for a leader that becomes unresponsive.
 func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []string) (placement.Assignment, error) {
-	if leader := s.mesh.WhileResponsive(s.mesh.Raft().Leader()); leader.Err() == nil {
+	if leader := s.mesh.UntilHung(s.mesh.Raft().Leader()); leader.Err() == nil {
 		attempt, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(leader, cancel)()
@@ -87,11 +87,11 @@ func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []strin
 func (s *Service) leaderAvailable() bool {
 	heard := 1
 	for _, peer := range s.mesh.Peers() {
-		if s.mesh.Hears(peer) {
+		if s.mesh.Cluster().Health(peer).Responsive() {
 			heard++
 		}
 	}
-	return 2*heard > len(s.mesh.Members().Nodes) && s.mesh.Cluster().Hears(s.mesh.Raft().Leader())
+	return 2*heard > len(s.mesh.Members().Nodes) && s.mesh.Cluster().Health(s.mesh.Raft().Leader()).Responsive()
 }
 
 // seats looks up which node serves a participant.

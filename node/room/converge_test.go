@@ -63,7 +63,7 @@ func (f *clusterNode) Region() string                   { return f.name }
 func (f *clusterNode) RegionOf(n string) string         { return n }
 func (f *clusterNode) Draining(string) bool             { return false }
 func (f *clusterNode) Standbys(*meshpb.Room) []string   { return nil }
-func (f *clusterNode) Hears(node string) bool           { return f.Linked(node) }
+func (f *clusterNode) Responsive(node string) bool      { return f.Linked(node) }
 func (f *clusterNode) Gateways(nodes []string) []string { return nodes }
 func (f *clusterNode) Linked(n string) bool {
 	f.network.mu.Lock()

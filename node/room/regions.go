@@ -17,8 +17,8 @@ type limitedEnv struct {
 
 func (e *limitedEnv) admits(node string) bool { return e.Admit(node, *e.regions.Load()) }
 
-func (e *limitedEnv) Linked(node string) bool { return e.Env.Linked(node) && e.admits(node) }
-func (e *limitedEnv) Hears(node string) bool  { return e.Env.Hears(node) && e.admits(node) }
+func (e *limitedEnv) Linked(node string) bool     { return e.Env.Linked(node) && e.admits(node) }
+func (e *limitedEnv) Responsive(node string) bool { return e.Env.Responsive(node) && e.admits(node) }
 
 func (e *limitedEnv) Send(node, channel string, msg []byte) error {
 	if !e.admits(node) {

@@ -66,7 +66,7 @@ func (a *loneNode) Linked(string) bool                           { return false 
 func (a *loneNode) RegionOf(node string) string                  { return node }
 func (a *loneNode) Draining(string) bool                         { return false }
 func (a *loneNode) Standbys(*meshpb.Room) []string               { return nil }
-func (a *loneNode) Hears(node string) bool                       { return a.Linked(node) }
+func (a *loneNode) Responsive(node string) bool                  { return a.Linked(node) }
 func (a *loneNode) Gateways(nodes []string) []string             { return nodes }
 func (a *loneNode) Pull(string, string, *track.Track) Upstream   { return nil }
 func (a *loneNode) Revoke(string, relay.TrackID)                 {}

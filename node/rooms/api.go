@@ -38,7 +38,7 @@ func (m apiMesh) Self() string                               { return m.s.cfg.Co
 func (m apiMesh) Room(name string) *meshpb.Room              { return m.s.mesh.State().Room(name) }
 func (m apiMesh) Rooms() iter.Seq[*meshpb.Room]              { return m.s.mesh.State().Rooms() }
 func (m apiMesh) Describe(record *meshpb.Room) *livekit.Room { return room.Describe(record) }
-func (m apiMesh) Hears(node string) bool                     { return m.s.mesh.Cluster().Hears(node) }
+func (m apiMesh) Responsive(node string) bool                { return m.s.mesh.Cluster().Health(node).Responsive() }
 func (m apiMesh) Peers() []string                            { return m.s.mesh.Peers() }
 
 func (m apiMesh) Faults() *fault.Monitor { return m.s.cfg.Faults }

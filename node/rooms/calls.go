@@ -86,7 +86,7 @@ func (s *Service) callRoom(ctx context.Context, call *meshpb.RoomCall) (*meshpb.
 		return &meshpb.RoomAnswer{Absent: true}, nil
 	}
 	answer, err := r.Call(ctx, call.Method, call.Request)
-	if partial, ok := errors.AsType[*room.IncompleteError](err); ok && api.ReadOnly(call.Method) && s.mesh.Cluster().AllFailed(ctx, partial.Nodes) {
+	if partial, ok := errors.AsType[*room.IncompleteError](err); ok && api.ReadOnly(call.Method) && s.mesh.Cluster().ConfirmDown(ctx, partial.Nodes) {
 		err = partial.Otherwise
 	}
 	return answer, err

@@ -104,7 +104,7 @@ func (s *Service) awaitDeletionEverywhere(ctx context.Context, record *meshpb.Ro
 	defer cancel()
 	var calls sync.WaitGroup
 	for _, node := range s.mesh.OtherNodes() {
-		if c := s.mesh.Cluster(); c.Alive(node) {
+		if c := s.mesh.Cluster(); c.Health(node).Alive() {
 			s.cfg.Faults.Unit(fault.APICall, nil, "room", record.Name).Go(&calls, func() {
 				// A node that does not answer receives the tombstone when it is back.
 				_, _ = awaitDeletionMethod.Call(ctx, c, node, cluster.Scope{}, &livekit.Room{Sid: record.Sid})

@@ -35,7 +35,6 @@ func (e env) Limits() sizelimit.Set            { return e.s.limits() }
 func (e env) Audio() config.Audio              { return e.s.cfg.Config.Audio }
 func (e env) Events() *events.Log              { return e.s.cfg.Events }
 func (e env) Refuse(why rejection.Reason)      { e.s.cfg.Refused.Add(why) }
-func (e env) Linked(node string) bool          { return e.s.mesh.Linked(node) }
 func (e env) Gateways(nodes []string) []string { return policy.Gateways(e.s.mesh.Members(), nodes) }
 func (e env) Allows(key, room string) bool     { return e.s.cfg.Config.Current().Scopes.Allows(key, room) }
 func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
@@ -50,8 +49,13 @@ func (e env) OthersServing() bool  { return e.s.mesh.OthersServing() }
 func (e env) Admit(node string, regions []string) bool { return e.s.mesh.Admit(node, regions) }
 
 func (e env) LinkFailedWithin(node string, d time.Duration) bool {
-	return e.s.mesh.InterruptedWithin(node, d)
+	return time.Since(e.health(node).InterruptedAt) < d
 }
+
+func (e env) Linked(node string) bool     { return node != e.Self() && e.health(node).Linked() }
+func (e env) Responsive(node string) bool { return node != e.Self() && e.health(node).Responsive() }
+
+func (e env) health(node string) cluster.Health { return e.s.mesh.Cluster().Health(node) }
 
 func (e env) CPU() float64 {
 	self, _ := e.s.mesh.Members().Node(e.Self())

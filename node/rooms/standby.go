@@ -54,7 +54,7 @@ func (e env) members() view.Snapshot {
 func (e env) Standbys(record *meshpb.Room) []string {
 	var nodes []view.Node
 	for _, n := range e.members().Nodes {
-		if n.Name != e.Self() && n.State != view.Left && e.Hears(n.Name) && state.Allowed(record.Settings, n.Region) {
+		if n.Name != e.Self() && n.State != view.Left && e.Responsive(n.Name) && state.Allowed(record.Settings, n.Region) {
 			nodes = append(nodes, n)
 		}
 	}
@@ -64,8 +64,6 @@ func (e env) Standbys(record *meshpb.Room) []string {
 	return rankStandbys(record.Name, e.Region(), nodes)
 }
 
-func (e env) Hears(node string) bool { return e.s.mesh.Linked(node) && e.s.mesh.Hears(node) }
-
 func (e env) Draining(node string) bool {
 	member, ok := e.members().Node(node)
 	return ok && member.State != view.Serving
@@ -73,7 +71,7 @@ func (e env) Draining(node string) bool {
 
 func (e env) Isolated() bool {
 	members := e.members()
-	if slices.ContainsFunc(members.Nodes, func(n view.Node) bool { return e.Hears(n.Name) }) {
+	if slices.ContainsFunc(members.Nodes, func(n view.Node) bool { return e.Responsive(n.Name) }) {
 		return false
 	}
 	return slices.ContainsFunc(e.s.mesh.Raft().Servers(), func(s consensus.Server) bool {

@@ -15,6 +15,7 @@ import (
 
 	"maille/node/config"
 	"maille/node/sip/register"
+	"maille/node/store"
 	adminpb "maille/proto/admin"
 )
 
@@ -30,7 +31,7 @@ type registeredLine struct {
 }
 
 // addLines creates a line for each trunk that needs REGISTER.
-func (s *Service) addLines(claims *register.Claims) {
+func (s *Service) addLines(leases *store.Leases) {
 	for _, t := range s.cfg.Trunks {
 		if t.Register == nil {
 			continue
@@ -42,8 +43,8 @@ func (s *Service) addLines(claims *register.Claims) {
 		l := &registeredLine{service: s, trunk: t}
 		l.Line = register.New(register.Config{
 			Account: *t.Register, Local: netip.AddrPortFrom(s.address(netip.Addr{}), uint16(port)), Transport: l,
-			Claims: claims, Cluster: s.deps.Cluster, Quorum: s.deps.Raft.Quorum, Serving: s.serving,
-			Faults: s.deps.Faults, Log: s.deps.Log.With("trunk", t.Name, "registrar", t.Register.Registrar),
+			Leases: leases, Node: s.deps.Cluster.Self(), Serving: s.serving,
+			Log: s.deps.Log.With("trunk", t.Name, "registrar", t.Register.Registrar),
 		})
 		s.lines = append(s.lines, l)
 	}

@@ -80,9 +80,9 @@ func New(d feature.Deps) (*Service, error) {
 		pinLimiter: newPINLimiter(), resolver: net.DefaultResolver,
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	claims := register.NewClaims(d.Store) // every node declares every table
+	leases := register.NewLeases(d.Store) // every node declares every table
 	if s.hasPorts() {
-		s.addLines(claims)
+		s.addLines(leases)
 		d.Metrics(NewMetrics(s.Stats))
 		if err := s.open(); err != nil {
 			return nil, errors.Join(err, s.Close())

@@ -2,11 +2,11 @@ package store
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/cluster"
 	meshpb "maille/proto/mesh"
 )
 
@@ -16,10 +16,10 @@ const (
 	BatchSize = 256 << 10
 	// retryInterval is the delay between attempts to commit while there is no quorum.
 	retryInterval = time.Second
-	// takeoverDelay staggers the takeover of a failed node's entries: each node in the succession waits this much
-	// longer than the previous one. Later nodes still take part because earlier ones may not have received the entries.
-	takeoverDelay = 2 * time.Second
 )
+
+// entryTakeover gives later nodes a turn, because earlier ones may not have received a failed node's entries.
+var entryTakeover = cluster.Takeover{Stagger: 2 * time.Second}
 
 func (s *Store) wakeCommitter() {
 	select {
@@ -85,12 +85,7 @@ func (s *Store) nextBatch() (batch []*overlayEntry, waiting bool) {
 // takesOver reports whether this node should now commit another node's provisional entries. Without a quorum it returns
 // false, because this node cannot tell which of them have already been committed.
 func (s *Store) takesOver(node string) bool {
-	c := s.cfg.Cluster
-	since, down := c.DownSince(node)
-	if !down || !s.cfg.Raft.Quorum() {
-		return false
-	}
-	return time.Since(since) >= time.Duration(slices.Index(c.Succession(c.Nodes()), c.Self()))*takeoverDelay
+	return s.cfg.Cluster.Inherits(node, entryTakeover) && s.cfg.Raft.Quorum()
 }
 
 func (s *Store) commit(batch []*overlayEntry) bool {

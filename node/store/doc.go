@@ -14,4 +14,9 @@
 // The writer also announces each entry to its peers, which do not forward it. This makes the entry visible while Raft is
 // unavailable, and lets a peer commit a provisional entry whose writer has failed. A write therefore costs one message
 // per node and one Raft command. If two nodes Put the same key, the later write wins.
+//
+// # Leases
+//
+//   - lease.go: Lease.Claim chooses one node for a single task, such as an ACME order.
+//   - leasejob.go: Lease.Keep runs a job on one node, and moves it when that node drains or fails.
 package store

@@ -21,4 +21,7 @@
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.
 //  4. summarise.go writes the minutes from the stored transcript (package minutes), and rewrite.go queues them again.
+//
+// The claim is not a store.Lease. It must fail without a quorum, or two sides of a partition would overwrite each
+// other's files, and it changes in one entry with the revision of those files.
 package transcribe

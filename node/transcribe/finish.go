@@ -63,43 +63,60 @@ func (r *replica) tryFinish() (obsolete bool) {
 	return obsolete
 }
 
-// finish works towards files that contain this node's journal, and reports whether they do or have been deleted.
+// finish works towards files that contain this node's journal, and reports whether the journal is obsolete.
+//
+// Every node with a journal does this. The one whose claim Raft accepts writes the files. On their next attempt, the
+// others find their utterances in those files, or add them as another revision.
 func (r *replica) finish() (obsolete bool, err error) {
 	s := r.service
 	job, _ := s.jobs.Get(r.id)
-	if r.journal.Add(&transcribepb.Batch{Header: job.GetHeader()}); job.GetState() != transcribepb.Job_WRITING {
+	r.journal.Add(&transcribepb.Batch{Header: job.GetHeader()})
+	filesWritten := job.GetState() != transcribepb.Job_WRITING
+	if filesWritten {
 		stored, err := s.readTranscript(job.Header)
 		switch {
 		case status.Code(err) == codes.NotFound:
-			return time.Since(time.UnixMilli(job.ClaimedMs)) > indexTimeout, nil
+			deleted := time.Since(time.UnixMilli(job.ClaimedMs)) > indexTimeout // otherwise they are not indexed yet
+			return deleted, nil
 		case err != nil:
 			return false, err
 		case stored.Contains(r.journal.Utterances()):
 			return true, nil
 		}
 	}
+	return false, r.writeRevision(job)
+}
+
+// writeRevision gathers the other journals, claims the job and writes the files. job is nil before the first claim.
+func (r *replica) writeRevision(job *transcribepb.Job) error {
+	s := r.service
 	if job != nil && !s.claimable(job) {
-		return false, errClaimed
+		return errClaimed
 	}
-	if err := r.gather(); errors.Is(err, errStillWriting) || err != nil && time.Since(r.endedAt) < gatherTimeout {
-		return false, err
+	err := r.gather()
+	worthWaiting := errors.Is(err, errStillWriting) || time.Since(r.endedAt) < gatherTimeout
+	if err != nil && worthWaiting {
+		return err
 	}
 	claim, err := r.claim(job.GetRevision())
 	if err != nil {
-		return false, err
+		return err
 	}
 	// A node that has just started only knows the current rooms now that it has committed something.
-	if r.active() || !within(r.journal.Header().Regions, s.region) {
-		return false, s.advance(claim, func(job *transcribepb.Job) { job.Node = "" })
+	stillRunning, regionAllowed := r.active(), within(r.journal.Header().Regions, s.region)
+	if stillRunning || !regionAllowed {
+		release := func(job *transcribepb.Job) { job.Node = "" }
+		return s.advance(claim, release)
 	}
-	return false, r.write(claim)
+	return r.write(claim)
 }
 
 // claim fails if the files have changed since the given revision.
 func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
 	s := r.service
 	return s.updateJob(s.ctx, r.id, func(job *transcribepb.Job) error {
-		if job.Revision != revision || job.State == transcribepb.Job_SUMMARISING || !s.claimable(job) {
+		rewritten, summarising := job.Revision != revision, job.State == transcribepb.Job_SUMMARISING
+		if rewritten || summarising || !s.claimable(job) {
 			return errClaimed
 		}
 		job.Header, job.State, job.Node, job.ClaimedMs = r.journal.Header(), transcribepb.Job_WRITING, s.self, time.Now().UnixMilli()

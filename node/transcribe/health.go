@@ -69,7 +69,7 @@ func (n *session) roomState() string {
 	}
 	n.share(worst)
 	for _, row := range s.health.List(n.room.Sid() + "/") {
-		if _, node, _ := strings.Cut(row.ID, "/"); node != s.self && s.deps.Cluster.Alive(node) {
+		if _, node, _ := strings.Cut(row.ID, "/"); node != s.self && s.deps.Cluster.Health(node).Alive() {
 			worst = max(worst, row.Value.State)
 		}
 	}

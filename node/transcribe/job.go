@@ -47,7 +47,9 @@ func (s *Service) updateJob(ctx context.Context, id string, change func(*transcr
 // claimable reports whether no other node is working on a job.
 func (s *Service) claimable(job *transcribepb.Job) bool {
 	idle := job.State == transcribepb.Job_DONE || job.State == transcribepb.Job_MINUTES_FAILED
-	return idle || job.Node == "" || job.Node == s.self || !s.deps.Cluster.Alive(job.Node) || time.Since(time.UnixMilli(job.ClaimedMs)) > claimTimeout
+	heldByOther := job.Node != "" && job.Node != s.self && s.deps.Cluster.Health(job.Node).Alive()
+	expired := time.Since(time.UnixMilli(job.ClaimedMs)) > claimTimeout
+	return idle || !heldByOther || expired
 }
 
 // advance changes a job unless it has been claimed again since claim.

@@ -126,7 +126,7 @@ func (s *Siblings) refresh(ctx context.Context, byNode map[string][]netip.AddrPo
 
 // query returns a node's media addresses, or nil if it is not a running sibling.
 func (s *Siblings) query(ctx context.Context, node string) (out []netip.AddrPort, err error) {
-	if !s.deps.Cluster.Alive(node) {
+	if !s.deps.Cluster.Health(node).Alive() {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)

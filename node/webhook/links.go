@@ -22,7 +22,7 @@ func (s *Service) alone() bool {
 
 // joined reports whether this node has found the cluster and has links to all running nodes.
 func (s *Service) joined() bool {
-	unlinked := func(n view.Node) bool { return n.State != view.Left && !s.cluster.Linked(n.Name) }
+	unlinked := func(n view.Node) bool { return n.State != view.Left && !s.cluster.Health(n.Name).Linked() }
 	return len(s.cluster.Peers()) > 0 && !slices.ContainsFunc(s.cluster.Members().Nodes, unlinked)
 }
 
@@ -36,7 +36,7 @@ func (s *Service) linkUp(peer string) {
 
 func (s *Service) nodeChanged(node string) {
 	s.update(func(now time.Time) {
-		if !s.cluster.Linked(node) {
+		if !s.cluster.Health(node).Linked() {
 			s.outbox.linkDown(node, now)
 		}
 	})

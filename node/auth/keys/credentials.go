@@ -37,7 +37,7 @@ func (k *Keyring) revokeCredential(ctx context.Context, tx *store.Tx, req *admin
 	var users []string
 	for _, n := range allNodes() {
 		uses := slices.ContainsFunc(n.Keys, func(k *adminpb.Key) bool { return k.Kind == credentialKind && k.Id == req.Id && k.State == "valid" })
-		if uses || n.Missing != "" && identity.MayBeEnrolled(n.Node) && k.cfg.Mesh.Linked(n.Node) {
+		if uses || n.Missing != "" && identity.MayBeEnrolled(n.Node) && k.cfg.Mesh.Cluster().Health(n.Node).Linked() {
 			users = append(users, n.Node)
 		}
 	}

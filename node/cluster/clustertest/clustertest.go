@@ -238,8 +238,9 @@ func (t transport) Peers() (peers []string) {
 	return peers
 }
 
-func (t transport) Linked(peer string) bool { return t.pipe(peer) != nil }
-func (t transport) Hears(peer string) bool  { return t.Linked(peer) }
+func (t transport) Evidence(peer string) cluster.Evidence {
+	return cluster.Evidence{LinkUp: t.pipe(peer) != nil}
+}
 
 func (t transport) Admit(peer string, regions []string) bool {
 	region, detoured := t.net.detours.Load([2]string{t.Name, peer})

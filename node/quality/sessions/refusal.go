@@ -110,7 +110,7 @@ func (s *Service) forwardRefusal(p *pb.Session) bool {
 	ctx, cancel := context.WithTimeout(s.ctx, nodeTimeout)
 	defer cancel()
 	for n := range s.deps.Raft.State().Nodes() {
-		if !allows(p.AllowedRegions, n.Region) || !s.deps.Cluster.Linked(n.Name) ||
+		if !allows(p.AllowedRegions, n.Region) || !s.deps.Cluster.Health(n.Name).Linked() ||
 			!s.deps.Cluster.Admit(n.Name, p.AllowedRegions) {
 			continue
 		}

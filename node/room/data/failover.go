@@ -164,7 +164,7 @@ func (c *Client) publishSequenced(d *roompb.Data) {
 		c.reorder.Suspect(now)
 	}
 	// If the link to the entry node has failed, the entry node has closed the client's WebSocket and cannot notify this one.
-	if entry := c.p.Join().Entry; entry != "" && !c.hub.node.Hears(entry) {
+	if entry := c.p.Join().Entry; entry != "" && !c.hub.node.Responsive(entry) {
 		c.reorder.AwaitResume(now)
 	}
 	c.rejected = false

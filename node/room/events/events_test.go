@@ -53,7 +53,7 @@ func (n *node) Save(sid string, e *livekit.WebhookEvent) {
 	}
 }
 
-func (n *node) Hears(name string) bool {
+func (n *node) Responsive(name string) bool {
 	return slices.ContainsFunc(n.reachable(), func(o *node) bool { return o.name == name })
 }
 
@@ -138,7 +138,7 @@ func (m *mesh) wait(d time.Duration) {
 			for sid, note := range n.notes {
 				n.AddNote(sid, note)
 			}
-			for _, name := range slices.DeleteFunc([]string{"paris", "lyon", "brest"}, n.Hears) {
+			for _, name := range slices.DeleteFunc([]string{"paris", "lyon", "brest"}, n.Responsive) {
 				n.room.Changes(n.roster.Forget(name), standup, m.now)
 			}
 			n.room.Check(func(string) bool { return n.connected }, standup, m.now)

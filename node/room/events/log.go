@@ -15,8 +15,8 @@ import (
 // Node is the interface through which a Log uses its node. Its methods must not block or call the Log.
 type Node interface {
 	Self() string
-	// Hears reports whether a node is responding.
-	Hears(node string) bool
+	// Responsive reports whether a node is responding.
+	Responsive(node string) bool
 	// Publish, Repeat, Witness, Departed and Carried are the methods of feature.Events.
 	Publish(e *livekit.WebhookEvent)
 	Repeat(e *livekit.WebhookEvent)

@@ -57,7 +57,7 @@ func (l *Log) miss(s *session, end End, now time.Time) {
 	switch {
 	case end == End{}:
 		s.dueAt += ResumeTimeout
-	case !l.owns(s) && l.node.Hears(s.Node):
+	case !l.owns(s) && l.node.Responsive(s.Node):
 		s.dueAt, s.askAll = s.dueAt+queryInterval, false
 		return
 	}
@@ -139,7 +139,7 @@ func (l *Log) Answer(sids []string) *meshpb.SessionAnswer {
 			states[sid] = meshpb.SessionAnswer_MISSING
 		case l.owns(s):
 			states[sid] = meshpb.SessionAnswer_SERVED
-		case l.node.Hears(s.Node):
+		case l.node.Responsive(s.Node):
 			states[sid] = meshpb.SessionAnswer_SEEN
 		}
 	}

@@ -92,7 +92,7 @@ func (r *Room) remove(s *session, end End, now time.Time) {
 	switch {
 	case l.owns(s) && (end.Certain || end.Reason == livekit.DisconnectReason_SERVER_SHUTDOWN):
 		l.report(s, end)
-	case end.Certain && !imposed && (l.node.Hears(s.Node) || s.History == nil):
+	case end.Certain && !imposed && (l.node.Responsive(s.Node) || s.History == nil):
 		s.emitLeave(end.Reason, l.emitter(s.Node))
 		l.forget(s)
 	default:
@@ -263,9 +263,9 @@ func (r *Room) Close(reason livekit.DisconnectReason, info *livekit.Room, now ti
 		switch {
 		case l.owns(s):
 			l.report(s, End{Reason: reason, Certain: s.History == nil})
-		case reason == livekit.DisconnectReason_SERVER_SHUTDOWN && l.node.Hears(s.Node):
+		case reason == livekit.DisconnectReason_SERVER_SHUTDOWN && l.node.Responsive(s.Node):
 			l.forget(s) // its owner finds another standby
-		case reason == livekit.DisconnectReason_ROOM_DELETED || l.node.Hears(s.Node):
+		case reason == livekit.DisconnectReason_ROOM_DELETED || l.node.Responsive(s.Node):
 			l.miss(s, End{Reason: reason}, now)
 		default:
 			l.miss(s, End{}, now)

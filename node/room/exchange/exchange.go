@@ -33,8 +33,8 @@ type Node interface {
 	// Offer queues a best-effort message. Newer messages may displace older ones. It never blocks.
 	Offer(node, channel string, msg []byte) error
 	Linked(node string) bool
-	// Hears reports whether a node is linked and responsive.
-	Hears(node string) bool
+	// Responsive reports whether a node is linked and responsive.
+	Responsive(node string) bool
 	Draining(node string) bool
 	// Standbys returns the responsive nodes that may keep a copy of a room's records, in order of preference.
 	Standbys(record *meshpb.Room) []string
@@ -155,7 +155,7 @@ func (e *Exchange) sendSnapshot(p *peer) { e.sendRecords(p, false) }
 // sendRecords sends a snapshot. It includes the members of the other nodes if all is true, and otherwise only of those
 // that may have failed.
 func (e *Exchange) sendRecords(p *peer, all bool) {
-	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool { return node != e.node.Self() && (all || !e.node.Hears(node)) })
+	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool { return node != e.node.Self() && (all || !e.node.Responsive(node)) })
 	again := p.synced
 	p.synced = true
 	e.room.Greet(p.node)

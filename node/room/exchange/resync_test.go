@@ -47,7 +47,7 @@ func (s *side) Linked(string) bool                { return true }
 func (s *side) RegionOf(string) string            { return "eu" }
 func (s *side) Draining(string) bool              { return false }
 func (s *side) Standbys(*meshpb.Room) []string    { return nil }
-func (s *side) Hears(node string) bool            { return s.Linked(node) }
+func (s *side) Responsive(node string) bool       { return s.Linked(node) }
 func (s *side) Gateways(nodes []string) []string  { return nodes }
 func (s *side) Refuse(rejection.Reason)           {}
 func (s *side) Now() time.Time                    { return *s.now }

@@ -73,7 +73,7 @@ func (e *Exchange) TellActive(body proto.Message) {
 }
 
 // holds reports whether a peer is keeping a copy of this node's records.
-func (e *Exchange) holds(p *peer) bool { return p.confirms && p.synced && e.node.Hears(p.node) }
+func (e *Exchange) holds(p *peer) bool { return p.confirms && p.synced && e.node.Responsive(p.node) }
 
 // candidates returns the nodes that could hold a copy, in order of preference.
 func (e *Exchange) candidates() []string {
@@ -156,7 +156,7 @@ func (e *Exchange) Recall() {
 // Unheard reports whether placement lists an unresponsive node whose participants this node does not know.
 func (e *Exchange) Unheard() bool {
 	for node, p := range e.peers {
-		if p.placed && !e.roster.Knows(node) && !e.node.Hears(node) {
+		if p.placed && !e.roster.Knows(node) && !e.node.Responsive(node) {
 			return true
 		}
 	}
@@ -166,7 +166,7 @@ func (e *Exchange) Unheard() bool {
 // Recalling reports whether a responsive node has yet to answer Recall.
 func (e *Exchange) Recalling() bool {
 	for node := range e.recalled {
-		if e.node.Hears(node) {
+		if e.node.Responsive(node) {
 			return true
 		}
 	}

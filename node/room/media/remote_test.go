@@ -53,7 +53,7 @@ func (l *fakeNode) Region() string                     { return "lyon" }
 func (l *fakeNode) RegionOf(string) string             { return "" }
 func (l *fakeNode) Draining(string) bool               { return false }
 func (l *fakeNode) Standbys(*meshpb.Room) []string     { return nil }
-func (l *fakeNode) Hears(node string) bool             { return l.Linked(node) }
+func (l *fakeNode) Responsive(node string) bool        { return l.Linked(node) }
 func (l *fakeNode) Gateways(nodes []string) []string   { return nodes }
 func (l *fakeNode) Now() time.Time                     { return time.Now() }
 func (l *fakeNode) Refuse(rejection.Reason)            {}

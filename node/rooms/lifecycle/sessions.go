@@ -48,6 +48,8 @@ func newSessionNode(cfg Config, d *disk) sessionNode {
 	return sessionNode{cfg.Cluster, cfg.Events, store.NewTable[*wrapperspb.StringValue](cfg.Store, noteKind, nil), d, cfg.Log}
 }
 
+func (n sessionNode) Responsive(node string) bool { return n.Health(node).Responsive() }
+
 func (n sessionNode) Save(sid string, e *livekit.WebhookEvent) { n.disk.save(sessionPrefix+sid, e) }
 
 func (n sessionNode) Note(sid string) (last events.Note) {

@@ -1,7 +1,6 @@
 // Package register keeps SIP lines registered (RFC 3261 section 10), each from one node of the cluster.
 //
-//   - line.go runs the election, and runs the client while this node holds the line.
-//   - election.go decides which node holds a line. The holder's name is an entry in the store, called its claim.
+//   - line.go runs the client while this node holds the line's store.Lease.
 //   - client.go sends REGISTER, refreshes the binding, keeps the path through a NAT open, and unregisters.
 //   - response.go interprets the registrar's responses, and computes when to refresh or retry.
 //

@@ -7,81 +7,68 @@ import (
 	"log/slog"
 	"net/netip"
 	"net/url"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/emiago/sipgo/sip"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"maille/mesh/view"
 	"maille/node/cluster"
 	"maille/node/config"
 	"maille/node/store"
-	"maille/node/util/pause"
-	"maille/relay/fault"
 )
 
 const (
 	// lineParameter is the Contact's URI parameter that tells the lines of one registrar apart.
 	lineParameter = "line"
-	// electionInterval is how often a node checks who holds a line. The check only reads local state.
-	electionInterval = turnInterval / 2
-	// startTimeout is how long a starting node waits for a quorum, from which it learns the current holder. After that it
-	// assumes that there is none, because calls do not need a quorum.
-	startTimeout = 10 * time.Second
 	// maxLines and maxClaimsSize are far above what a configuration file holds.
 	maxLines      = 1000
 	maxClaimsSize = 1 << 20
 )
 
-var claimKind = store.Kind{
-	Name: "registered SIP lines", Prefix: "sip/line/", MaxEntries: maxLines, MaxBytes: maxClaimsSize, Operator: true, Life: claimTTL,
+var leaseKind = store.LeaseKind{
+	Kind: store.Kind{
+		Name: "registered SIP lines", Prefix: "sip/line/", MaxEntries: maxLines, MaxBytes: maxClaimsSize,
+		Operator: true, Life: 90 * time.Second,
+	},
+	// The first nodes of a large cluster may not have the trunk.
+	Takeover:   cluster.Takeover{Stagger: 500 * time.Millisecond, MaxTurn: 8},
+	Candidates: (*cluster.Cluster).ServingNodes,
 }
 
-// Claims holds the name of each line's holder, by address of record.
-type Claims = store.Table[*wrapperspb.StringValue]
-
-// NewClaims registers the table of claims.
-func NewClaims(s *store.Store) *Claims {
-	return store.NewTable[*wrapperspb.StringValue](s, claimKind, nil)
-}
+// NewLeases registers the table that names each line's holder, by address of record.
+func NewLeases(s *store.Store) *store.Leases { return store.NewLeases(s, leaseKind) }
 
 // Config holds the dependencies of a Line.
 type Config struct {
 	Account   config.SIPRegistration
 	Local     netip.AddrPort // where this node accepts calls over the account's transport
 	Transport Transport
-	Claims    *Claims
-	Cluster   *cluster.Cluster
-	Quorum    func() bool
+	Leases    *store.Leases
+	Node      string // this node's name
 	// Serving reports whether this node accepts calls. A node that does not hands the line over.
 	Serving func() bool
-	Faults  *fault.Monitor
 	Log     *slog.Logger
 }
 
 // Line is one node's part in keeping a line registered. It is safe for concurrent use.
 type Line struct {
-	cfg     Config
-	key     string // in Claims
-	client  *client
-	standby atomic.Bool // another node holds the line
+	cfg    Config
+	lease  *store.Lease
+	client *client
 }
 
 // New returns a Line that does nothing until Run is called.
 func New(c Config) *Line {
 	key := c.Account.String()
 	// The ID survives a restart, so that the node then refreshes its binding instead of adding one.
-	id := sha256.Sum256([]byte(c.Cluster.Self() + " " + key))
-	return &Line{cfg: c, key: key, client: newClient(c.Account, hex.EncodeToString(id[:6]), c.Local, c.Transport, c.Log)}
+	id := sha256.Sum256([]byte(c.Node + " " + key))
+	client := newClient(c.Account, hex.EncodeToString(id[:6]), c.Local, c.Transport, c.Log)
+	return &Line{cfg: c, lease: c.Leases.For(key), client: client}
 }
 
 // Status returns the line's state on this node. It has no Failure while another node holds the line.
 func (l *Line) Status() Status {
 	s := l.client.status()
-	if l.standby.Load() {
+	if l.lease.OtherHolder() != "" {
 		s.Failure = nil
 	}
 	return s
@@ -101,75 +88,16 @@ func (l *Line) IsAccount(uri sip.Uri) bool {
 	return user == l.cfg.Account.Username
 }
 
-// Run takes part in the line's election until ctx is done. It then unregisters, and releases the line to the other nodes.
+// Run keeps the line registered whenever this node holds its lease. When ctx is done, it unregisters.
 func (l *Line) Run(ctx context.Context) {
-	for start := time.Now(); !l.cfg.Quorum() && time.Since(start) < startTimeout; {
-		if !pause.For(ctx, electionInterval) {
-			return
-		}
-	}
-	var stopClient func() // nil while the client is not running
-	e := election{self: l.cfg.Cluster.Self()}
-	act := func(d decision) {
-		switch {
-		case d.register && stopClient == nil:
-			stopClient = l.startClient(ctx)
-		case !d.register && stopClient != nil:
-			stopClient()
-			stopClient = nil
-		}
-		if d.release && l.holder() == e.self { // another node may have claimed the line during the unregistration
-			l.cfg.Claims.Delete(l.key)
-		}
-	}
-	defer act(decision{release: true})
-	for pause.For(ctx, electionInterval) {
-		s := l.situation()
-		l.standby.Store(s.holder != "" && s.holder != e.self)
-		d := e.decide(s, time.Now())
-		act(d)
-		if !d.claim {
-			continue
-		}
-		if err := l.cfg.Claims.Put(l.key, wrapperspb.String(e.self)); err != nil {
-			l.cfg.Log.Error("cannot claim SIP line; see `maille status` for the store's quotas", "err", err)
-			pause.For(ctx, renewInterval)
-		}
-	}
+	l.lease.Keep(ctx, store.Job{Name: "SIP registration", Willing: l.willing, Run: l.client.run})
 }
 
-func (l *Line) startClient(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var done sync.WaitGroup
-	l.cfg.Faults.Loop(ctx, &done, "SIP registration", func() { l.client.run(ctx) })
-	return func() {
-		cancel()
-		done.Wait()
-	}
-}
-
-// holder returns the node that has the claim, if it is alive.
-func (l *Line) holder() string {
-	if claim, ok := l.cfg.Claims.Get(l.key); ok && l.cfg.Cluster.Alive(claim.Value) {
-		return claim.Value
-	}
-	return ""
-}
-
-func (l *Line) situation() situation {
+// willing lets the other nodes try while this one cannot reach the registrar. A node whose password is rejected keeps
+// the line, or every node would send that password.
+func (l *Line) willing() bool {
 	status := l.client.status()
-	// A node that cannot reach the registrar lets the others try during its backoff. A node whose password is rejected
-	// keeps the line, or every node would send that password.
-	cutOff := status.Failure != nil && status.Failure.Cause == Unreachable && !status.Registered && time.Now().Before(status.RetryAt)
-	s := situation{holder: l.holder(), willing: l.cfg.Serving() && !cutOff}
-	if s.holder == "" {
-		var serving []string
-		for _, n := range l.cfg.Cluster.Members().Nodes {
-			if n.State == view.Serving {
-				serving = append(serving, n.Name)
-			}
-		}
-		s.turn, _ = slices.BinarySearch(l.cfg.Cluster.Succession(serving), l.cfg.Cluster.Self())
-	}
-	return s
+	unreachable := status.Failure != nil && status.Failure.Cause == Unreachable && !status.Registered
+	backingOff := unreachable && time.Now().Before(status.RetryAt)
+	return l.cfg.Serving() && !backingOff
 }

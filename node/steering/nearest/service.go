@@ -129,7 +129,7 @@ func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool)
 		}
 	}
 	// Gossip takes seconds to drop a failed region, and a join gives up after a few unreachable nodes.
-	if !slices.ContainsFunc(v.InRegion(region), func(n view.Node) bool { return s.deps.Cluster.Hears(n.Name) }) {
+	if !slices.ContainsFunc(v.InRegion(region), func(n view.Node) bool { return s.deps.Cluster.Health(n.Name).Responsive() }) {
 		return join.Entry, signal.PlacedByEntry
 	}
 	return region, reasons[why]
@@ -153,7 +153,7 @@ func (s *Service) openRegions(v view.Snapshot, req placement.Request) (regions [
 	for _, row := range s.mesh.Placement().Explain(req) {
 		n, _ := v.Node(row.Node)
 		healthy := n.Load.Reach == view.Reachable && n.Load.Shedding == view.NoShortage && n.Load.Overload < view.RefusesRooms
-		if row.Eligible() && !row.Full() && healthy && s.deps.Cluster.Hears(row.Node) {
+		if row.Eligible() && !row.Full() && healthy && s.deps.Cluster.Health(row.Node).Responsive() {
 			regions = append(regions, row.Region)
 		}
 	}

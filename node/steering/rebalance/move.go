@@ -81,7 +81,7 @@ func serving(v view.Snapshot, node string) bool {
 func (s *Service) canSend(to string) bool {
 	v := s.mesh.Placement().View()
 	n, _ := v.Node(to)
-	return s.ctx.Err() == nil && serving(v, v.Self) && serving(v, to) && s.mesh.Linked(to) &&
+	return s.ctx.Err() == nil && serving(v, v.Self) && serving(v, to) && s.mesh.Cluster().Health(to).Linked() &&
 		n.Load.Shedding == view.NoShortage && n.Load.Reach == view.Reachable
 }
 
@@ -114,7 +114,7 @@ func (s *Service) announce(sent []*meshpb.OfferedRoom, to string) {
 	byNode := make(map[string][]*meshpb.OfferedRoom)
 	for _, r := range sent {
 		for _, node := range state.ServingNodes(s.mesh.State().Room(r.Name)) {
-			if node != to && s.mesh.Linked(node) {
+			if c := s.mesh.Cluster(); node != to && node != c.Self() && c.Health(node).Linked() {
 				byNode[node] = append(byNode[node], r)
 			}
 		}

@@ -68,7 +68,7 @@ func NewWebhooks(b *Bridge, outbox *webhook.Service) *Webhooks {
 	outbox.Observe(w.mirror, w.markDone)
 	b.Watch(localPrefix, w.changed)
 	// At import time, adopt only the events of failed nodes. Running nodes already have theirs in their own outboxes.
-	b.BeforeImport(func() { w.adopt(func(node string) bool { return !b.cfg.Cluster.Alive(node) }) })
+	b.BeforeImport(func() { w.adopt(func(node string) bool { return !b.cfg.Cluster.Health(node).Alive() }) })
 	for _, e := range b.List(localPrefix) {
 		w.changed(e.Key)
 	}
@@ -96,8 +96,7 @@ func (w *Webhooks) takeOver() {
 		case <-tick.C:
 		}
 		w.adopt(func(node string) bool {
-			since, down := c.DownSince(node)
-			return down && time.Since(since) >= takeoverDelay && c.Successor(c.Nodes()) == c.Self()
+			return c.Health(node).DownFor(takeoverDelay, time.Now()) && c.Successor(c.Nodes()) == c.Self()
 		})
 	}
 	w.mu.Lock()

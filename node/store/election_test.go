@@ -1,11 +1,14 @@
-package register
+package store
 
 import (
 	"testing"
 	"time"
+
+	"maille/node/cluster"
 )
 
 func TestElection(t *testing.T) {
+	const turnInterval, electionInterval, renewInterval, maxTurns = time.Second, time.Second / 2, time.Minute, 8
 	type step struct {
 		at time.Duration
 		situation
@@ -13,13 +16,13 @@ func TestElection(t *testing.T) {
 	}
 	vacant, held, taken := situation{willing: true, turn: 2}, situation{holder: "c", willing: true}, situation{holder: "a", willing: true}
 	for name, steps := range map[string][]step{
-		"waits for its turn, claims, registers and renews": {
+		"waits for its turn, claims, runs and renews": {
 			{0, vacant, decision{}},
 			{2 * turnInterval, vacant, decision{claim: true}},
 			{2*turnInterval + electionInterval, held, decision{}},
-			{3 * turnInterval, held, decision{register: true}},
-			{2*turnInterval + renewInterval, held, decision{register: true, claim: true}},
-			{3*turnInterval + renewInterval, held, decision{register: true}},
+			{3 * turnInterval, held, decision{run: true}},
+			{2*turnInterval + renewInterval, held, decision{run: true, claim: true}},
+			{3*turnInterval + renewInterval, held, decision{run: true}},
 		},
 		"loses to a concurrent claim, and waits anew for the next vacancy": {
 			{0, vacant, decision{}},
@@ -33,7 +36,7 @@ func TestElection(t *testing.T) {
 		},
 		"resumes after a restart": {
 			{0, held, decision{claim: true}},
-			{turnInterval, held, decision{register: true}},
+			{turnInterval, held, decision{run: true}},
 		},
 		"releases only its own claim": {
 			{0, situation{holder: "c"}, decision{release: true}},
@@ -41,7 +44,8 @@ func TestElection(t *testing.T) {
 			{time.Hour, situation{}, decision{}},
 		},
 	} {
-		e := election{self: "c"}
+		takeover := cluster.Takeover{Stagger: turnInterval, MaxTurn: maxTurns}
+		e := election{self: "c", takeover: takeover, renewInterval: renewInterval}
 		for i, s := range steps {
 			if got := e.decide(s.situation, time.Unix(1, 0).Add(s.at)); got != s.want {
 				t.Errorf("%s: step %d decides %+v, want %+v", name, i, got, s.want)
