@@ -105,7 +105,7 @@ func (b *builder) build() (*Node, error) {
 	}
 	recorder.OnStored(b.files.AddRecording)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
-	n, err := b.buildFrontend(auditLog, agents.RoomOf, streams.AdmitWHIP)
+	n, err := b.buildFrontend(auditLog, agents, streams.AdmitWHIP)
 	if err != nil {
 		return nil, err
 	}
@@ -244,7 +244,7 @@ func (b *builder) buildCore() (err error) {
 	b.engine = media.engine
 	b.keep(media, b.rooms)
 	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems, b.keyring.Problems), b.rooms.StateUsage
-	b.methods = append(b.methods, api.RoomService(b.rooms.API()))
+	b.methods = append(b.methods, b.rooms.Routes())
 
 	network := &proxyprotocol.Net{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults, Log: b.log}
 	destinations := destination.Policy{Admin: cfg.Admin, Reloaded: func() (allow, deny []netip.Prefix) {
@@ -286,7 +286,7 @@ func (b *builder) buildCore() (err error) {
 
 // buildFrontend builds the parts that clients and operators connect to. They are built last so that they are closed
 // first.
-func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, admit whip.AdmitFunc) (n *Node, err error) {
+func (b *builder) buildFrontend(auditLog *audit.Service, agents *agent.Service, admit whip.AdmitFunc) (n *Node, err error) {
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: reload.New(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
 
@@ -356,10 +356,10 @@ func (b *builder) buildFrontend(auditLog *audit.Service, jobRoom join.JobRoom, a
 	// The join service is added after the HTTP ports, so it closes before they wait for open requests. Proxied clients
 	// therefore reconnect immediately.
 	n.joins = join.New(join.Config{
-		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations, JobRoom: jobRoom, Failed: fallbacks.Failed,
-		Nearest: regions.Choose, HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
+		Config: d.Config, Mesh: b.mesh, Rooms: b.rooms, Verifier: d.Keys, Revocations: b.revocations,
+		HTTP: d.HTTP, Tracer: b.tracer, Refused: d.Refused, Faults: d.Faults, Overload: d.Overload, Log: d.Log,
 		Answered: n.telemetry.JoinAnswered, Rejected: n.telemetry.JoinRejected, Joined: joined, Denied: denied,
-		CheckMeeting: b.meetings.Admission().CheckJoin, Apart: links.Apart,
+		Agents: agents, Meetings: b.meetings.Admission(), Links: links, Fallbacks: fallbacks, Regions: regions,
 	})
 	b.keep(whip.Register(d, whip.Config{
 		Host: n.joins, Codecs: rtc.Codecs(), Publishable: rtc.EnabledCodecs(d.Config.Current().Room.EnabledCodecs),

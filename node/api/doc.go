@@ -7,10 +7,10 @@
 //
 //  1. handler.go: Handler.ServeHTTP looks up the Method. exchange.serve checks the token, reads the request (body.go),
 //     waits for a slot (pool.go), and checks the request against the grants and the key's scope (scope.go).
-//  2. rooms.go: rooms.forward sends the call to a node that serves the room, preferring the local node.
-//  3. node/rooms/calls.go: Service.callRoom finds the room on that node, and Room.Call executes the method on the
-//     room's event loop. If the participant is connected to a different node, it returns that node's name, and the call
-//     is forwarded there.
+//  2. node/rooms/routes.go: Service.Routes maps the name to its function. In node/rooms/dispatch.go, the call goes to a
+//     node that serves the room, preferring the local node.
+//  3. node/room/apiparticipant.go: API.RemoveParticipant executes it on the room's event loop. If the participant is
+//     connected to a different node, it returns that node's name, and the call is repeated there.
 //  4. handler.go: exchange.serve writes the response.
 //
 // # Unimplemented fields

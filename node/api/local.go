@@ -8,15 +8,44 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
+	"maille/proto/livekit"
 )
 
-// Invoker calls a method of the server API, such as "RoomService/DeleteRoom", from within the node. Errors are gRPC
-// status errors.
+// Invoker gives Route.Call access to the server API. Errors are gRPC status errors.
 type Invoker func(ctx context.Context, method string, request proto.Message) (proto.Message, error)
 
-// Invoke calls a method whose response has the type Response.
-func Invoke[Response proto.Message](ctx context.Context, call Invoker, method string, request proto.Message) (Response, error) {
-	answer, err := call(ctx, method, request)
+// Route is the name of a method, with its request and response types.
+type Route[Request, Response proto.Message] string
+
+// These routes are served by rooms.Service.Routes (node/rooms/routes.go).
+const (
+	CreateRoom       = Route[*livekit.CreateRoomRequest, *livekit.Room]("RoomService/CreateRoom")
+	ListRooms        = Route[*livekit.ListRoomsRequest, *livekit.ListRoomsResponse]("RoomService/ListRooms")
+	DeleteRoom       = Route[*livekit.DeleteRoomRequest, *livekit.DeleteRoomResponse]("RoomService/DeleteRoom")
+	ListParticipants = Route[*livekit.ListParticipantsRequest, *livekit.ListParticipantsResponse](
+		"RoomService/ListParticipants")
+	GetParticipant = Route[*livekit.RoomParticipantIdentity, *livekit.ParticipantInfo](
+		"RoomService/GetParticipant")
+	RemoveParticipant = Route[*livekit.RoomParticipantIdentity, *livekit.RemoveParticipantResponse](
+		"RoomService/RemoveParticipant")
+	MutePublishedTrack = Route[*livekit.MuteRoomTrackRequest, *livekit.MuteRoomTrackResponse](
+		"RoomService/MutePublishedTrack")
+	UpdateParticipant = Route[*livekit.UpdateParticipantRequest, *livekit.ParticipantInfo](
+		"RoomService/UpdateParticipant")
+	SendData = Route[*livekit.SendDataRequest, *livekit.SendDataResponse]("RoomService/SendData")
+)
+
+// These routes are served by node/egress/api.go.
+const (
+	StartRoomCompositeEgress = Route[*livekit.RoomCompositeEgressRequest, *livekit.EgressInfo](
+		"Egress/StartRoomCompositeEgress")
+	StopEgress = Route[*livekit.StopEgressRequest, *livekit.EgressInfo]("Egress/StopEgress")
+	ListEgress = Route[*livekit.ListEgressRequest, *livekit.ListEgressResponse]("Egress/ListEgress")
+)
+
+// Call calls the method from within the node.
+func (r Route[Request, Response]) Call(ctx context.Context, call Invoker, request Request) (Response, error) {
+	answer, err := call(ctx, string(r), request)
 	typed, _ := answer.(Response)
 	return typed, err
 }

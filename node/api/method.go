@@ -101,8 +101,8 @@ func RoomAdmin(g *auth.Grants, request proto.Message) string {
 	return fmt.Sprintf("roomAdmin for room %.300q", room)
 }
 
-// destinationRoomGrant is required to move or forward a participant to another room.
-func destinationRoomGrant(g *auth.Grants, request proto.Message) string {
+// DestinationRoom is required to move or forward a participant to another room.
+func DestinationRoom(g *auth.Grants, request proto.Message) string {
 	to := request.(interface{ GetDestinationRoom() string }).GetDestinationRoom()
 	if missing := RoomAdmin(g, request); missing != "" || g.DestinationRoom == to {
 		return missing

@@ -31,8 +31,13 @@ func (r *Redirect) Error() string { return "cluster: the call must go to node " 
 
 // Serve registers fn as the handler of m on this node.
 func (m Method[Request, Response]) Serve(c *Cluster, fn func(context.Context, Scope, Request) (Response, error)) {
-	c.Handle(string(m), func(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-		request := newMessage[Request]()
+	c.Handle(string(m), m.Handler(fn))
+}
+
+// Handler returns fn as a Handler, for a caller that adds to the encoded answer.
+func (m Method[Request, Response]) Handler(fn func(context.Context, Scope, Request) (Response, error)) Handler {
+	return func(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+		request := NewMessage[Request]()
 		if err := proto.Unmarshal(call.Request, request); err != nil {
 			return nil, status.Error(codes.InvalidArgument, err.Error())
 		}
@@ -48,7 +53,7 @@ func (m Method[Request, Response]) Serve(c *Cluster, fn func(context.Context, Sc
 		}
 		b, err := proto.Marshal(response)
 		return &meshpb.RoomAnswer{Answer: b}, err
-	})
+	}
 }
 
 // Call calls m on a node, which may be this one.
@@ -67,11 +72,12 @@ func (m Method[Request, Response]) Call(ctx context.Context, c *Cluster, node st
 	case answer.Absent:
 		return none, ErrAbsent
 	}
-	response := newMessage[Response]()
+	response := NewMessage[Response]()
 	return response, proto.Unmarshal(answer.Answer, response)
 }
 
-func newMessage[M proto.Message]() M {
+// NewMessage returns an empty message of a pointer type.
+func NewMessage[M proto.Message]() M {
 	var m M
 	return m.ProtoReflect().Type().New().Interface().(M)
 }
@@ -79,7 +85,7 @@ func newMessage[M proto.Message]() M {
 // Handler handles a call whose request and response are still encoded.
 type Handler func(context.Context, *meshpb.RoomCall) (*meshpb.RoomAnswer, error)
 
-// Handle registers h for a method. Prefer Method.Serve, unless the handler forwards the request without decoding it.
+// Handle registers h for a method. Features use Method.Serve instead.
 func (c *Cluster) Handle(method string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

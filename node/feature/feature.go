@@ -123,7 +123,7 @@ type Rooms interface {
 	// come last.
 	ServingNodes(record *meshpb.Room) []string
 	// CallParticipant calls a cluster.Method on the node that serves a participant of a room, following redirects. The
-	// method's handler must call RequireLocal first.
+	// method's handler must call RequireLocal first. Only ctx limits the call, because it may wait for a phone.
 	CallParticipant(ctx context.Context, room, method string, request, response proto.Message) error
 	// RequireLocal returns nil if this node serves the participant. Otherwise it returns a *cluster.Redirect,
 	// cluster.ErrAbsent or a status error.

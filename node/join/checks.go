@@ -73,7 +73,7 @@ func (s *Service) checkMeeting(j *signal.Join) error {
 	if s.rooms.Deleted(formerRoom(j)) {
 		return nil
 	}
-	return s.cfg.CheckMeeting(j)
+	return s.cfg.Meetings.CheckJoin(j)
 }
 
 // checkJob rejects an agent whose job has ended. Such an agent would otherwise reopen its room, or join a later room
@@ -83,7 +83,7 @@ func (s *Service) checkJob(ctx context.Context, j *signal.Join) error {
 	if j.Claims.Job == nil {
 		return nil
 	}
-	sid, ok := s.cfg.JobRoom(j.Claims)
+	sid, ok := s.cfg.Agents.RoomOf(j.Claims)
 	if !ok {
 		return &auth.Error{Kind: auth.JobOver}
 	}

@@ -117,7 +117,7 @@ func (s *Service) withHandover(j *signal.Join, session signal.Session) signal.Se
 		if err := s.checkToken(ctx, j); err != nil {
 			return nil, err
 		}
-		return s.resume(ctx, j)
+		return s.resume(ctx, s.resolveSettings(j))
 	}}
 }
 

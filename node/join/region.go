@@ -26,7 +26,7 @@ func (s *Service) chooseRegion(j *signal.Join, req placement.Request) (string, s
 			return from.Region, signal.PlacedAsBefore
 		}
 	}
-	return s.cfg.Nearest(j, req, isNew(j) && len(s.cfg.Failed(j)) == 0)
+	return s.cfg.Regions.Choose(j, req, isNew(j) && len(s.cfg.Fallbacks.Failed(j)) == 0)
 }
 
 // outcome returns why a client is served in the assigned region, given why another or the same one was preferred.

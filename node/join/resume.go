@@ -27,7 +27,7 @@ func (r *redirect) Error() string {
 
 // resume reopens a client's session on the node that serves the participant. If that node is unreachable or has asked
 // the participant to move, another node takes over and rebuilds the session from the client's token and sync_state.
-func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, error) {
+func (s *Service) resume(ctx context.Context, j resolved) (signal.Session, error) {
 	var (
 		next     placement.Assignment // if Node is empty, placement picks one
 		avoid    []string
@@ -45,11 +45,12 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 			switch next, err = s.placeResume(ctx, j, avoid); {
 			case err != nil && left.Node == "":
 				return nil, placementError(err)
-			case err != nil, left.Node != "" && !returned && s.doubtful(j, next.Node) && !s.doubtful(j, left.Node):
+			case err != nil,
+				left.Node != "" && !returned && s.doubtful(j.Join, next.Node) && !s.doubtful(j.Join, left.Node):
 				next, returned = left, true // no other node can take over
 			}
 		}
-		session, err := s.openSession(ctx, j, next, takeOver)
+		session, err := s.openSession(ctx, j.Join, next, takeOver)
 		if err == nil {
 			return session, nil
 		}
@@ -70,7 +71,7 @@ func (s *Service) resume(ctx context.Context, j *signal.Join) (signal.Session, e
 }
 
 // placeResume is like placeReachable, but stops waiting for a leader that becomes unresponsive.
-func (s *Service) placeResume(ctx context.Context, j *signal.Join, avoid []string) (placement.Assignment, error) {
+func (s *Service) placeResume(ctx context.Context, j resolved, avoid []string) (placement.Assignment, error) {
 	if leader := s.mesh.UntilHung(s.mesh.Raft().Leader()); leader.Err() == nil {
 		attempt, cancel := context.WithCancel(ctx)
 		defer cancel()

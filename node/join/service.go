@@ -6,25 +6,25 @@ import (
 	"net/http"
 	"time"
 
+	"maille/node/agent"
 	"maille/node/auth"
 	"maille/node/auth/keys"
 	"maille/node/cluster"
 	"maille/node/config"
+	"maille/node/health"
 	"maille/node/limits/overload"
 	"maille/node/limits/rejection"
+	"maille/node/meet/admission"
 	"maille/node/rooms"
 	"maille/node/signal"
+	"maille/node/steering/fallback"
+	"maille/node/steering/nearest"
 	"maille/node/telemetry/traces/export"
-	"maille/placement"
 	"maille/proto/livekit"
-	meshpb "maille/proto/mesh"
 	"maille/proto/meshrpc"
 	"maille/relay/fault"
 	"maille/relay/leaky"
 )
-
-// JobRoom returns the sid of the room for which an agent's token was issued, or false if the job has ended.
-type JobRoom func(*auth.Claims) (sid string, ok bool)
 
 // Config configures a Service.
 type Config struct {
@@ -33,15 +33,13 @@ type Config struct {
 	Rooms       *rooms.Service
 	Verifier    *auth.Verifier
 	Revocations *keys.Revocations
-	JobRoom     JobRoom
-	// CheckMeeting is admission.Service.CheckJoin.
-	CheckMeeting func(*signal.Join) error
-	// Failed is fallback.Service.Failed.
-	Failed func(*signal.Join) []string
-	// Apart is health.Service.Apart.
-	Apart func(*meshpb.Room) []string
-	// Nearest is nearest.Service.Choose.
-	Nearest func(j *signal.Join, req placement.Request, mayExplore bool) (string, signal.Placement)
+	// Agents and Meetings can reject a token; see checkToken.
+	Agents   *agent.Service
+	Meetings *admission.Service
+	// Links, Fallbacks and Regions influence the choice of a node; see placeReachable.
+	Links     *health.Service
+	Fallbacks *fallback.Service
+	Regions   *nearest.Service
 	// HTTP serves the signalling port.
 	HTTP    *http.ServeMux
 	Tracer  *export.Tracer

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"maille/node/api"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -81,7 +82,7 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 func (s *Service) closeRoom(ctx context.Context, id string) bool {
 	s.api.Decisions.Release(id, s.api.Directory.Get(id))
 	s.chat.Erase(directory.RoomName(id))
-	_, err := s.api.Deps.Call(ctx, "RoomService/DeleteRoom", &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
+	_, err := api.DeleteRoom.Call(ctx, s.api.Deps.Call, &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
 	return err == nil
 }
 

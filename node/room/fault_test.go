@@ -1,14 +1,12 @@
 package room
 
 import (
-	"context"
 	"log/slog"
 	"sync/atomic"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/auth"
 	"maille/node/room/events"
@@ -72,8 +70,8 @@ func TestPanicFailsOneUnit(t *testing.T) {
 			ann := s.join("ann")
 			sidAt(t, ann)
 			n.token.Store("ann")
-			request, _ := proto.Marshal(&livekit.UpdateParticipantRequest{Identity: "ann", Name: "Ann"})
-			if _, err := s.room.Call(context.Background(), "UpdateParticipant", request); status.Code(err) != codes.Internal {
+			request := &livekit.UpdateParticipantRequest{Identity: "ann", Name: "Ann"}
+			if _, err := s.room.API.UpdateParticipant(t.Context(), request); status.Code(err) != codes.Internal {
 				t.Errorf("the call returned %v", err)
 			}
 			ann.await(t, "leave", isRejoin)

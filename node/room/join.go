@@ -172,7 +172,7 @@ func playout(s *meshpb.RoomSettings) rtc.Playout {
 // admit adds a participant to the room. It returns false if the room has reached its participant or metadata limit, or
 // if the participant's token has been revoked in the meantime.
 func (r *Room) admit(p *Participant, c signal.Conn) bool {
-	if r.env.Voided(p.claims) {
+	if r.env.TokenRevoked(p.claims) {
 		r.env.Refuse(rejection.Token)
 		return false
 	}

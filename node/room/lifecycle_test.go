@@ -54,7 +54,7 @@ type revokingEnv struct {
 	room *Room
 }
 
-func (v *revokingEnv) Void(*auth.Claims, time.Time) { v.room.Sessions.Expel() }
+func (v *revokingEnv) RevokeTokens(*auth.Claims, time.Time) { v.room.Sessions.Expel() }
 
 // A room that revokes a token is itself notified of the revocation. The notification must not deadlock when the room's
 // inbox is full.

@@ -1,10 +1,10 @@
 package room
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"maille/proto/livekit"
 	roompb "maille/proto/room"
@@ -21,20 +21,6 @@ func TestOrdersReachParticipantNode(t *testing.T) {
 			l.settle()
 			return found
 		}
-		call := func(method string, request proto.Message) {
-			b, err := proto.Marshal(request)
-			if err != nil {
-				t.Fatal(err)
-			}
-			a, err := l.rooms[asked].Call(t.Context(), method, b)
-			if err == nil && a.Node != "" {
-				a, err = l.rooms[a.Node].Call(t.Context(), method, b)
-			}
-			if err != nil || a.Node != "" {
-				t.Errorf("%s: %s: %v, %v", asked, method, a, err)
-			}
-			l.settle()
-		}
 		if remove() {
 			t.Errorf("%s: found a participant who has not joined", asked)
 		}
@@ -43,7 +29,8 @@ func TestOrdersReachParticipantNode(t *testing.T) {
 		(&testRoom{t: t, room: l.rooms["lyon"]}).publish("ann", &livekit.TrackInfo{Sid: sid, Type: livekit.TrackType_AUDIO, MimeType: "audio/opus"})
 		l.settle()
 
-		call("MutePublishedTrack", &livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sid, Muted: true})
+		callAPI(t, l, asked, (*API).MutePublishedTrack,
+			&livekit.MuteRoomTrackRequest{Room: "standup", Identity: "ann", TrackSid: sid, Muted: true})
 		// livekit-client unmutes a track if it first learns of the mute from its own participant update.
 		ann.await(t, asked+": mute", func(m *livekit.SignalResponse) bool {
 			for _, p := range m.GetUpdate().GetParticipants() {
@@ -54,7 +41,7 @@ func TestOrdersReachParticipantNode(t *testing.T) {
 			return m.GetMute().GetSid() == sid && m.GetMute().Muted
 		})
 
-		call("UpdateParticipant", &livekit.UpdateParticipantRequest{
+		callAPI(t, l, asked, (*API).UpdateParticipant, &livekit.UpdateParticipantRequest{
 			Identity: "ann", Name: "Ann", Metadata: "null", Attributes: map[string]string{"hand": "up"}, Permission: &livekit.ParticipantPermission{CanSubscribe: true},
 		})
 		for who, d := range map[string]*clientSocket{"she": ann, "another": l.observers["paris"]} {
@@ -68,7 +55,7 @@ func TestOrdersReachParticipantNode(t *testing.T) {
 			})
 		}
 
-		call("UpdateSubscriptions", &livekit.UpdateSubscriptionsRequest{
+		callAPI(t, l, asked, (*API).UpdateSubscriptions, &livekit.UpdateSubscriptionsRequest{
 			Identity: "ann", TrackSids: []string{"TR_a"}, ParticipantTracks: []*livekit.ParticipantTracks{{TrackSids: []string{"TR_b"}}}, Subscribe: true,
 		})
 		l.network.advance(5 * time.Second) // long enough for the tracks to be reported as missing
@@ -125,4 +112,16 @@ func TestClientDoesNotRevertMute(t *testing.T) {
 
 func muteRequest(sid string, muted bool) *livekit.SignalRequest {
 	return &livekit.SignalRequest{Message: &livekit.SignalRequest_Mute{Mute: &livekit.MuteTrackRequest{Sid: sid, Muted: muted}}}
+}
+
+func callAPI[Q, A any](t *testing.T, l *testCluster, node string, method func(*API, context.Context, Q) (A, error), q Q) {
+	t.Helper()
+	_, err := method(l.rooms[node].API, t.Context(), q)
+	if elsewhere, ok := errors.AsType[*ElsewhereError](err); ok {
+		_, err = method(l.rooms[elsewhere.Node].API, t.Context(), q)
+	}
+	if err != nil {
+		t.Errorf("%s: %T: %v", node, q, err)
+	}
+	l.settle()
 }

@@ -310,7 +310,7 @@ func (p *Participant) merge(records []*roompb.Tombstone) {
 // acknowledged further calls before it learned of the move.
 func (p *Participant) followMove(t *roompb.Tombstone) {
 	c, err := p.room.env.Verify(t.MoveToken)
-	if err != nil || p.room.env.Voided(c) || p.joinedNS <= t.Member.JoinedNs {
+	if err != nil || p.room.env.TokenRevoked(c) || p.joinedNS <= t.Member.JoinedNs {
 		p.peerToken = true
 		p.move(t.MoveToken)
 		return

@@ -54,10 +54,10 @@ func (ss *Sessions) revoke(identity string, before time.Time) {
 	switch d, ok := ss.departed[identity]; {
 	case !ok:
 	case d.claims != nil:
-		ss.env.Void(d.claims, before)
+		ss.env.RevokeTokens(d.claims, before)
 		ss.forgetDeparture(identity, before)
 	case !ss.exchange.Serves(d.node) || !ss.env.Linked(d.node):
-		ss.env.Void(auth.Unseen(ss.room.name, identity, ss.env.AgreedNow()), before)
+		ss.env.RevokeTokens(auth.Unseen(ss.room.name, identity, ss.env.AgreedNow()), before)
 		ss.forgetDeparture(identity, before)
 	}
 }
@@ -77,7 +77,7 @@ func (ss *Sessions) coversNow(before time.Time) bool {
 
 // expel removes a participant and revokes its tokens issued before the given time. The zero time means now.
 func (p *Participant) expel(before time.Time) {
-	p.room.env.Void(p.claims, before)
+	p.room.env.RevokeTokens(p.claims, before)
 	p.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
 	p.room.Sessions.forgetDeparture(p.identity, before)
 }
@@ -88,7 +88,7 @@ func (ss *Sessions) Expel() { ss.room.notify(func(e *pendingEvents) { e.revoked 
 
 func (ss *Sessions) expel() {
 	for _, p := range ss.room.local {
-		if ss.env.Voided(p.claims) {
+		if ss.env.TokenRevoked(p.claims) {
 			ss.room.remove(p, livekit.DisconnectReason_PARTICIPANT_REMOVED, livekit.LeaveRequest_DISCONNECT)
 		}
 	}

@@ -11,11 +11,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"maille/node/auth"
-	"maille/node/config"
-	"maille/node/limits/overload"
-	"maille/node/limits/sizelimit"
-	"maille/node/quality/connevent"
 	"maille/node/room/clientview"
 	"maille/node/room/data"
 	"maille/node/room/events"
@@ -24,69 +19,12 @@ import (
 	"maille/node/room/media"
 	"maille/node/room/rating"
 	"maille/node/room/roster"
-	"maille/node/rtc"
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
 	"maille/relay/fault"
 )
-
-// Env is the interface through which a room uses its node.
-type Env interface {
-	media.Node
-	Engine() *rtc.Engine
-	// Token signs a new token for a participant (LiveKit's refresh_token).
-	Token(c *auth.Claims) string
-	// Verify returns the claims of a result of Token, from any node.
-	Verify(token string) (*auth.Claims, error)
-	// Left saves the participant state that is needed to rejoin but does not fit in the token.
-	Left(p *livekit.ParticipantInfo)
-	// ShareChanges sends an excerpt of a session's record to all nodes. SharedChanges returns those of all its owners.
-	ShareChanges(room string, t *roompb.Tombstone)
-	SharedChanges(room, identity, origin string) []*roompb.Tombstone
-	// Isolated reports whether the cluster has other nodes, and none of them is responsive.
-	Isolated() bool
-	// Idle is called on the loop of a standby that is no longer needed. It must not wait for the room.
-	Idle(r *Room)
-	RemoteUnmute() bool
-	// Limits and Audio return those sections of the configuration.
-	Limits() sizelimit.Set
-	Audio() config.Audio
-	// NodeAttribute reports whether the maille.node attribute should be set on participants.
-	NodeAttribute() bool
-	// Events returns the node's event log.
-	Events() *events.Log
-	// Observe publishes an event about a client's connection. It must not block.
-	Observe(connevent.Event)
-	Overload() *overload.Gate
-	// CPU returns the node's CPU utilisation, from 0 to 1. LinkRTT returns 0 if there is no link to the node.
-	CPU() float64
-	LinkRTT(node string) time.Duration
-	// LinkFailedWithin reports whether the link to a node has recently lost its route, even if it works again.
-	LinkFailedWithin(node string, d time.Duration) bool
-	// Admit and AgreedNow are the methods of cluster.Cluster.
-	Admit(node string, regions []string) bool
-	AgreedNow() time.Time
-	// OthersServing reports whether another node accepts clients.
-	OthersServing() bool
-	// ICEServers returns the STUN and TURN servers for a client with the given claims.
-	ICEServers(c *auth.Claims) []*livekit.ICEServer
-	Version() string
-	// Void revokes the tokens with these claims on all nodes. Voided reports whether they have been revoked.
-	Void(c *auth.Claims, before time.Time)
-	Voided(c *auth.Claims) bool
-	// Forward opens the destination room, to, and passes it to from.Forward. It calls failed if repeated attempts fail.
-	Forward(from *Room, identity, to string, failed func())
-	// Allows reports whether the tokens of an API key can join a room.
-	Allows(key, room string) bool
-	// Faults recovers the room's panics.
-	Faults() *fault.Monitor
-	// Crashed is called on the loop of a room that is closing because of a panic. It must not wait for the room.
-	Crashed(r *Room)
-}
-
-type Upstream = media.Upstream
 
 var (
 	// ErrClosed is returned when the room has closed on this node.
@@ -111,6 +49,7 @@ const (
 // Room is the part of a room that runs on this node. The fields from roster onward are owned by its loop.
 type Room struct {
 	Sessions *Sessions
+	API      *API
 
 	env     *limitedEnv
 	log     *slog.Logger
@@ -158,8 +97,6 @@ type Room struct {
 	broken     bool // a participant's panic has left the shared state inconsistent
 
 	transcriber Transcriber
-
-	written *write // set by an apiCall whose answer must wait for other nodes
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
@@ -184,6 +121,7 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.exchange.SetStandby(standby)
+	r.API = &API{room: r}
 	r.Sessions = newSessions(r)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit

@@ -80,9 +80,9 @@ func (a *loneNode) NodeAttribute() bool                          { return false 
 func (a *loneNode) Events() *events.Log                          { return events.New(eventSink{a, func() {}}) }
 func (a *loneNode) ICEServers(*auth.Claims) []*livekit.ICEServer { return testICE }
 func (a *loneNode) Version() string                              { return "0.0.0" }
-func (a *loneNode) Void(*auth.Claims, time.Time)                 {}
+func (a *loneNode) RevokeTokens(*auth.Claims, time.Time)         {}
 func (a *loneNode) Verify(string) (*auth.Claims, error)          { return nil, new(auth.Error) }
-func (a *loneNode) Voided(*auth.Claims) bool                     { return false }
+func (a *loneNode) TokenRevoked(*auth.Claims) bool               { return false }
 func (a *loneNode) Forward(*Room, string, string, func())        {}
 func (a *loneNode) Allows(string, string) bool                   { return true }
 func (a *loneNode) Faults() *fault.Monitor                       { return nil }

@@ -120,7 +120,7 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 // continueSession adds a participant who has migrated from another node, but does not announce the participant yet.
 func (ss *Sessions) continueSession(p *Participant, c signal.Conn) bool {
 	prior, tracks := ss.priorSession(p.join)
-	if prior == nil || ss.room.local[p.identity] != nil || ss.env.Voided(p.claims) {
+	if prior == nil || ss.room.local[p.identity] != nil || ss.env.TokenRevoked(p.claims) {
 		return false
 	}
 	p.info.Sid, p.info.JoinedAt, p.info.JoinedAtMs = prior.Info.Sid, prior.Info.JoinedAt, prior.Info.JoinedAtMs

@@ -3,8 +3,6 @@ package room
 import (
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
 	"maille/proto/livekit"
 	"maille/relay/track"
 )
@@ -48,13 +46,10 @@ func TestRoomMicrophoneMarkReachesTranscriber(t *testing.T) {
 		expect(c.attributes, c.mark)
 	}
 
-	request, err := proto.Marshal(&livekit.UpdateParticipantRequest{
+	request := &livekit.UpdateParticipantRequest{
 		Room: "standup", Identity: "hall", Attributes: map[string]string{RoomMicrophoneAttribute: "true"},
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
-	if _, err := s.room.Call(t.Context(), "UpdateParticipant", request); err != nil {
+	if _, err := s.room.API.UpdateParticipant(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
 	expect("a call to the server API", "true")

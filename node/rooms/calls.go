@@ -2,11 +2,9 @@ package rooms
 
 import (
 	"context"
-	"errors"
 
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/api"
 	"maille/node/cluster"
 	"maille/node/room"
 	linkpb "maille/proto/link"
@@ -15,26 +13,23 @@ import (
 )
 
 const (
-	listRoomsMethod cluster.Method[*livekit.ListRoomsRequest, *livekit.ListRoomsResponse]                   = "ListRooms"
-	forwardMethod   cluster.Method[*livekit.ForwardParticipantRequest, *livekit.ForwardParticipantResponse] = "ForwardParticipant"
+	listRooms cluster.Method[*livekit.ListRoomsRequest, *livekit.ListRoomsResponse] = "ListRooms"
+	holdsRoom cluster.Method[*livekit.Room, *livekit.Room]                          = "HoldsRoom"
 )
 
-// serveCalls registers the methods that package api calls to reach this node's rooms.
+// serveCalls registers the methods through which all nodes reach this node's rooms.
 func (s *Service) serveCalls() {
 	c := s.mesh.Cluster()
-	listRoomsMethod.Serve(c, s.listRooms)
+	listRooms.Serve(c, s.listRooms)
+	holdsRoom.Serve(c, s.holdsRoom)
 	awaitDeletionMethod.Serve(c, s.awaitDeletion)
 	findMethod.Serve(c, s.findRoom)
-	forwardMethod.Serve(c, s.forwardParticipant)
-	c.Handle("RemoveParticipant", s.removeParticipant)
-	c.Handle("HoldsRoom", s.holdsRoom)
-	c.Handle("SendData", s.sendData)
-	c.Handle("MoveParticipant", s.moveParticipant)
-	for _, method := range []string{
-		"ListParticipants", "ListParticipantsAfter", "GetParticipant", "MutePublishedTrack", "UpdateParticipant", "UpdateSubscriptions",
-		"PerformRpc",
+	c.Handle(removeParticipant.name, s.removeWithRevocation)
+	for _, m := range []interface{ serve(*Service) }{
+		listParticipants, listParticipantsAfter, getParticipant, mutePublishedTrack, updateParticipant,
+		updateSubscriptions, performRPC, sendData, moveParticipant, forwardParticipant,
 	} {
-		c.Handle(method, s.callRoom)
+		m.serve(s)
 	}
 }
 
@@ -47,23 +42,28 @@ func (s *Service) instance(scope cluster.Scope) *room.Room {
 }
 
 // instanceOrStandby is like instance, but also returns a standby.
-func (s *Service) instanceOrStandby(call *meshpb.RoomCall) *room.Room {
-	if r := s.open.find(call.Room); r != nil && r.Epoch() == call.Epoch {
+func (s *Service) instanceOrStandby(scope cluster.Scope) *room.Room {
+	if r := s.open.find(scope.Room); r != nil && r.Epoch() == scope.Epoch {
 		return r
 	}
 	return nil
 }
 
-func (s *Service) holdsRoom(_ context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	return &meshpb.RoomAnswer{Absent: s.instanceOrStandby(call) == nil}, nil
+func (s *Service) holdsRoom(_ context.Context, scope cluster.Scope, _ *livekit.Room) (*livekit.Room, error) {
+	if s.instanceOrStandby(scope) == nil {
+		return nil, cluster.ErrAbsent
+	}
+	return new(livekit.Room), nil
 }
 
 // sendData handles SendData. A standby accepts it too, and retains the message for the clients that have yet to resume.
-func (s *Service) sendData(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	if r := s.instanceOrStandby(call); r != nil {
-		return r.Call(ctx, call.Method, call.Request)
+func (s *Service) sendData(
+	ctx context.Context, scope cluster.Scope, q *livekit.SendDataRequest,
+) (*livekit.SendDataResponse, error) {
+	if r := s.instanceOrStandby(scope); r != nil {
+		return r.API.SendData(ctx, q)
 	}
-	return &meshpb.RoomAnswer{Absent: true}, nil
+	return nil, cluster.ErrAbsent
 }
 
 // RequireLocal implements feature.Rooms.
@@ -79,23 +79,10 @@ func (s *Service) RequireLocal(scope cluster.Scope, identity string) error {
 	return err
 }
 
-// callRoom passes a RoomService call to the target room. Read-only calls ignore the participants of failed nodes.
-func (s *Service) callRoom(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	r := s.instance(cluster.Scope{Room: call.Room, Epoch: call.Epoch})
-	if r == nil {
-		return &meshpb.RoomAnswer{Absent: true}, nil
-	}
-	answer, err := r.Call(ctx, call.Method, call.Request)
-	if partial, ok := errors.AsType[*room.IncompleteError](err); ok && api.ReadOnly(call.Method) && s.mesh.Cluster().ConfirmDown(ctx, partial.Nodes) {
-		err = partial.Otherwise
-	}
-	return answer, err
-}
-
-// removeParticipant handles RemoveParticipant and adds the token revocation to the response. The participant might
+// removeWithRevocation handles removeParticipant and adds the token revocation to the response. The participant might
 // otherwise rejoin through the calling node before the store has replicated the revocation.
-func (s *Service) removeParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	answer, err := s.callRoom(ctx, call)
+func (s *Service) removeWithRevocation(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
+	answer, err := removeParticipant.handler(s)(ctx, call)
 	if err != nil || answer.Absent {
 		return answer, err
 	}
@@ -109,15 +96,15 @@ func (s *Service) removeParticipant(ctx context.Context, call *meshpb.RoomCall) 
 	return answer, err
 }
 
-// enforceRevoked runs on the calling node and enforces the revocations that removeParticipant added to its response.
-func (s *Service) enforceRevoked(node string, answer *meshpb.RoomAnswer) {
+// enforceRevoked runs on the calling node and enforces what removeWithRevocation added to its response.
+func (d dispatcher) enforceRevoked(node string, answer *meshpb.RoomAnswer) {
 	list := new(linkpb.Revocations)
 	if err := proto.Unmarshal(answer.GetRevoked(), list); err != nil {
-		s.log.Warn("malformed revocations from a peer", "peer", node, "err", err)
+		d.service.log.Warn("malformed revocations from a peer", "peer", node, "err", err)
 		return
 	}
 	for _, v := range list.Revocations {
-		s.cfg.Revocations.Enforce(v)
+		d.service.cfg.Revocations.Enforce(v)
 	}
 }
 

@@ -11,6 +11,7 @@
 //   - links.go: Service.Message passes link messages and track requests to the rooms.
 //   - standby.go: Service.standBy opens a room that only keeps a copy of another node's session records.
 //   - changes.go: env.ShareChanges sends the server API's changes to a session to all nodes.
-//   - calls.go: Service.callRoom executes server API methods that other nodes forward.
+//   - routes.go: Service.Routes serves LiveKit's RoomService. dispatch.go sends each call to the right node, and
+//     methods.go names the function that executes it there.
 //   - drain.go: Service.Drain moves clients to other nodes.
 package rooms

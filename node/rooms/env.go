@@ -81,11 +81,11 @@ func (e env) Verify(token string) (*auth.Claims, error) {
 	return e.s.cfg.Keyring.Verifier().Verify(token)
 }
 
-func (e env) Voided(c *auth.Claims) bool {
+func (e env) TokenRevoked(c *auth.Claims) bool {
 	return e.s.cfg.Revocations.Covers(c) || e.s.cfg.Keyring.Verifier().Ended(c.Key)
 }
 
-func (e env) Void(c *auth.Claims, before time.Time) {
+func (e env) RevokeTokens(c *auth.Claims, before time.Time) {
 	v := auth.Revoke(c, e.AgreedNow())
 	if !before.IsZero() {
 		v = v.Before(before)

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
 	"maille/node/room"
@@ -70,13 +69,14 @@ func (s *Service) destinationSettings(from *room.Room, destination string) (*mes
 
 // moveParticipant implements LiveKit's MoveParticipant. If the destination room cannot accept the participant because of
 // room.auto_create, a region limit or a quota, the call fails while the participant is still in its room.
-func (s *Service) moveParticipant(ctx context.Context, call *meshpb.RoomCall) (*meshpb.RoomAnswer, error) {
-	q := new(livekit.MoveParticipantRequest)
-	if err := proto.Unmarshal(call.Request, q); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+func (s *Service) moveParticipant(
+	ctx context.Context, scope cluster.Scope, q *livekit.MoveParticipantRequest,
+) (*livekit.MoveParticipantResponse, error) {
+	from := s.instance(scope)
+	if from == nil {
+		return nil, cluster.ErrAbsent
 	}
-	scope := cluster.Scope{Room: call.Room, Epoch: call.Epoch}
-	if from := s.instance(scope); from != nil && s.RequireLocal(scope, q.Identity) == nil { // otherwise callRoom redirects or fails
+	if s.RequireLocal(scope, q.Identity) == nil { // otherwise the room redirects or fails
 		settings, err := s.destinationSettings(from, q.DestinationRoom)
 		if err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (s *Service) moveParticipant(ctx context.Context, call *meshpb.RoomCall) (*
 			return nil, placement.Status(err)
 		}
 	}
-	return s.callRoom(ctx, call)
+	return from.API.MoveParticipant(ctx, q)
 }
 
 func (s *Service) retryForward(from *room.Room, identity, destination string, failed func()) {

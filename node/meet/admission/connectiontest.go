@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -32,7 +33,7 @@ func (s *Service) testConnection(c *webapi.Call) (any, error) {
 	room := &livekit.CreateRoomRequest{
 		Name: grants.Room, MaxParticipants: testerLimit, EmptyTimeout: uint32(testRoomTimeout.Seconds()),
 	}
-	if _, err := s.opts.Rooms.Call(c.Ctx, "RoomService/CreateRoom", room); err != nil {
+	if _, err := api.CreateRoom.Call(c.Ctx, s.opts.Rooms.Call, room); err != nil {
 		return nil, err
 	}
 	token, err := s.sign(&auth.Claims{Identity: string(c.Pass.Attendee), User: c.Pass.User, Video: grants})

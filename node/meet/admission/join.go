@@ -170,9 +170,9 @@ func (s *Service) prepareRoom(c *webapi.Call) error {
 		return err
 	}
 	q := &livekit.ListRoomsRequest{Names: []string{c.Room}}
-	open, err := api.Invoke[*livekit.ListRoomsResponse](c.Ctx, s.opts.Rooms.Call, "RoomService/ListRooms", q)
+	open, err := api.ListRooms.Call(c.Ctx, s.opts.Rooms.Call, q)
 	if err == nil && len(open.Rooms) == 0 {
-		_, err = s.opts.Rooms.Call(c.Ctx, "RoomService/CreateRoom", &livekit.CreateRoomRequest{Name: c.Room})
+		_, err = api.CreateRoom.Call(c.Ctx, s.opts.Rooms.Call, &livekit.CreateRoomRequest{Name: c.Room})
 	}
 	return err
 }

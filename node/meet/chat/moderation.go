@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"maille/node/api"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -46,7 +47,7 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 		return nil, err
 	}
 	payload, _ := json.Marshal(deletion{q.ID, o.Identity}) // cannot fail for strings
-	_, err = s.rooms.Call(c.Ctx, "RoomService/SendData", &livekit.SendDataRequest{
+	_, err = api.SendData.Call(c.Ctx, s.rooms.Call, &livekit.SendDataRequest{
 		Room: c.Room, Data: payload, Kind: livekit.DataPacket_RELIABLE, Topic: new(deletionTopic),
 	})
 	return nil, err

@@ -104,7 +104,7 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 		if !permitted && !described {
 			return err
 		}
-		_, updateErr := s.opts.Rooms.Call(ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
+		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
 			Room: room, Identity: p.Identity, Permission: p.Permission,
 			Attributes: credentials.Described(controls, standing),
 		})

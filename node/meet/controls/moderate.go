@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"maille/node/api"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/occupants"
@@ -40,7 +41,7 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 			// Muting everybody leaves a presentation audible.
 			if t.Type == livekit.TrackType_AUDIO && !t.Muted &&
 				(!all || t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO) {
-				_, err := s.opts.Rooms.Call(c.Ctx, "RoomService/MutePublishedTrack", &livekit.MuteRoomTrackRequest{
+				_, err := api.MutePublishedTrack.Call(c.Ctx, s.opts.Rooms.Call, &livekit.MuteRoomTrackRequest{
 					Room: c.Room, Identity: p.Identity, TrackSid: t.Sid, Muted: true,
 				})
 				if all {
@@ -67,7 +68,7 @@ func (s *Service) setHand(c *webapi.Call, p *livekit.ParticipantInfo, raised boo
 	if seat, seated := credentials.SeatOf(p.Attributes); seated {
 		s.api.Decisions.SetHand(c.Meeting, seat.Attendee, at)
 	}
-	_, err := s.opts.Rooms.Call(c.Ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
+	_, err := api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
 		Room: c.Room, Identity: p.Identity, Attributes: map[string]string{livekit.HandAttribute: since},
 	})
 	return err

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/api"
 	"maille/node/meet/webapi"
 	"maille/node/room"
 	"maille/node/transcribe"
@@ -51,7 +52,7 @@ func (s *Service) markRoomMicrophone(c *webapi.Call) (any, error) {
 	if on {
 		value = "true"
 	}
-	_, err = s.opts.Rooms.Call(c.Ctx, "RoomService/UpdateParticipant", &livekit.UpdateParticipantRequest{
+	_, err = api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
 		Room: c.Room, Identity: identity, Attributes: map[string]string{room.RoomMicrophoneAttribute: value},
 	})
 	return nil, err

@@ -89,7 +89,8 @@ func (d *Desk) signOut(ctx context.Context, r *adminpb.UserReport) error {
 		if !s.Live {
 			continue
 		}
-		_, err := d.Call(api.OnBehalfOf(ctx, "operator", ""), "RoomService/RemoveParticipant", &livekit.RoomParticipantIdentity{Room: s.Room, Identity: s.Identity})
+		_, err := api.RemoveParticipant.Call(api.OnBehalfOf(ctx, "operator", ""), d.Call,
+			&livekit.RoomParticipantIdentity{Room: s.Room, Identity: s.Identity})
 		if err != nil && status.Code(err) != codes.NotFound {
 			return unfinished("disconnect a call", err)
 		}

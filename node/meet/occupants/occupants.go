@@ -30,13 +30,13 @@ func (r Rooms) Get(ctx context.Context, room, identity string) (*livekit.Partici
 		return nil, status.Error(codes.InvalidArgument, "an identity is required")
 	}
 	q := &livekit.RoomParticipantIdentity{Room: room, Identity: identity}
-	return api.Invoke[*livekit.ParticipantInfo](ctx, r.Call, "RoomService/GetParticipant", q)
+	return api.GetParticipant.Call(ctx, r.Call, q)
 }
 
 // All lists the participants.
 func (r Rooms) All(ctx context.Context, room string) ([]*livekit.ParticipantInfo, error) {
 	q := &livekit.ListParticipantsRequest{Room: room}
-	list, err := api.Invoke[*livekit.ListParticipantsResponse](ctx, r.Call, "RoomService/ListParticipants", q)
+	list, err := api.ListParticipants.Call(ctx, r.Call, q)
 	return list.GetParticipants(), err
 }
 
@@ -52,7 +52,7 @@ func (r Rooms) Seated(ctx context.Context, room string) ([]*livekit.ParticipantI
 // Disconnect removes a participant, who may have left already.
 func (r Rooms) Disconnect(ctx context.Context, room, identity string) error {
 	q := &livekit.RoomParticipantIdentity{Room: room, Identity: identity}
-	_, err := r.Call(ctx, "RoomService/RemoveParticipant", q)
+	_, err := api.RemoveParticipant.Call(ctx, r.Call, q)
 	return UnlessGone(err)
 }
 

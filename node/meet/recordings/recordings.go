@@ -57,7 +57,7 @@ func (s *Service) start(ctx context.Context, room string) error {
 		return fmt.Errorf("%w: %s", ErrTooManyFiles, status.Convert(err).Message())
 	}
 	name := "{time}-" + strings.ToLower(rand.Text()[:8]) + ".mp4" // a bucket would overwrite a file from the same second
-	if _, err := s.call(ctx, "Egress/StartRoomCompositeEgress", &livekit.RoomCompositeEgressRequest{
+	if _, err := api.StartRoomCompositeEgress.Call(ctx, s.call, &livekit.RoomCompositeEgressRequest{
 		RoomName: room, Layout: "speaker",
 		FileOutputs: []*livekit.EncodedFileOutput{{FileType: livekit.EncodedFileType_MP4, Filepath: path.Join(files.Dir(room), name), DisableManifest: true}},
 	}); err != nil {
@@ -84,7 +84,7 @@ func (s *Service) Stop(ctx context.Context, room string) error {
 
 func (s *Service) stop(ctx context.Context, ids []string) error {
 	for _, id := range ids {
-		_, err := s.call(ctx, "Egress/StopEgress", &livekit.StopEgressRequest{EgressId: id})
+		_, err := api.StopEgress.Call(ctx, s.call, &livekit.StopEgressRequest{EgressId: id})
 		if err != nil && status.Code(err) != codes.FailedPrecondition { // which means that it has just ended
 			return err
 		}
@@ -109,7 +109,7 @@ func (s *Service) running(ctx context.Context, room string) (own []string, exter
 }
 
 func (s *Service) listEgress(ctx context.Context, room string) ([]*livekit.EgressInfo, error) {
-	list, err := api.Invoke[*livekit.ListEgressResponse](ctx, s.call, "Egress/ListEgress", &livekit.ListEgressRequest{RoomName: room})
+	list, err := api.ListEgress.Call(ctx, s.call, &livekit.ListEgressRequest{RoomName: room})
 	return list.GetItems(), err
 }
 
