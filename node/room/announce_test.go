@@ -38,7 +38,7 @@ func TestAbandonedJoinIsNotAnnounced(t *testing.T) {
 	silent("listener")
 	_ = s.room.call(func() {
 		s.room.local["listener"].connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil)
-		s.room.sendUpdates(s.room.participantView.Due(s.room.env.Now().Add(waitTimeout)))
+		s.room.updates.send(s.room.participantView.Due(s.room.env.Now().Add(waitTimeout)))
 	})
 	ann.await(t, "listener", of("listener"))
 	_ = s.room.call(func() {
@@ -46,7 +46,7 @@ func TestAbandonedJoinIsNotAnnounced(t *testing.T) {
 			t.Errorf("the snapshot for other nodes has %d members, want ann and the listener", len(members))
 		}
 		s.room.remove(s.room.local["ghost"], livekit.DisconnectReason_SIGNAL_CLOSE, livekit.LeaveRequest_RECONNECT)
-		s.room.sendUpdates(s.room.participantView.Due(s.room.env.Now().Add(2 * waitTimeout)))
+		s.room.updates.send(s.room.participantView.Due(s.room.env.Now().Add(2 * waitTimeout)))
 	})
 	if n := ann.count(of("ghost")); n > 0 {
 		t.Errorf("ann received %d updates about the abandoned join, want 0", n)

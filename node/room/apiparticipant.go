@@ -53,7 +53,7 @@ func withParticipant[Request participantRequest, Response any](
 	}
 	a.written = p.newWrite()
 	err = errPanic // until method returns
-	_ = r.guard(p, func() { response, err = method(p, q) })
+	_ = r.faults.guard(p, func() { response, err = method(p, q) })
 	return response, err
 }
 
@@ -128,7 +128,7 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (*livekit.Part
 		changes = append(changes, &roompb.Change{Field: roompb.Change_PERMISSION})
 	}
 	p.Record(changes...)
-	p.refreshToken()
+	p.token.refresh()
 	return p.member().Info, nil
 }
 
@@ -172,6 +172,6 @@ func (p *Participant) moveToRoom(m *livekit.MoveParticipantRequest) (*livekit.Mo
 		return nil, status.Errorf(codes.PermissionDenied,
 			"room %q is outside the scope of the API key that issued the token of %q", m.DestinationRoom, p.identity)
 	}
-	p.move(p.tokenFor(m.DestinationRoom))
+	p.move(p.token.forRoom(m.DestinationRoom))
 	return new(livekit.MoveParticipantResponse), nil
 }

@@ -15,10 +15,10 @@ func (p *Participant) checkAttempt() {
 	connecting, connected := p.sub.Progress()
 	switch changed := p.attempt.Update(p.room.env.Now(), connecting && p.session.Socket, connected); {
 	case changed && connected:
-		p.observe(connevent.Recovered, "", nil)
+		p.observation.publish(connevent.Recovered, "", nil)
 	case changed:
 		p.room.log.Info("media is not connecting", "identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
-		p.observe(connevent.Unreachable, "", nil)
+		p.observation.publish(connevent.Unreachable, "", nil)
 	}
 }
 
@@ -39,7 +39,7 @@ func (p *Participant) checkSilence() {
 	case step == liveness.Move && p.room.env.OthersServing():
 		p.room.log.Info("media has stopped, but signalling works; moving the participant",
 			"identity", p.identity, "sid", p.info.Sid, "trace_id", p.join.TraceID)
-		p.observe(connevent.Unreachable, "", nil)
+		p.observation.publish(connevent.Unreachable, "", nil)
 		p.room.Sessions.migrate(p)
 	}
 }

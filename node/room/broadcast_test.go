@@ -211,7 +211,7 @@ func TestRoomUpdates(t *testing.T) {
 	}
 	bob := s.join("bob")
 	sidAt(t, bob)
-	_ = s.room.call(func() { s.room.sendRoomUpdate(true) })
+	_ = s.room.call(func() { s.room.updates.sendRoomUpdate(true) })
 	d.await(t, "the count", func(m *livekit.SignalResponse) bool { return m.GetRoomUpdate().GetRoom().GetNumParticipants() == 2 })
 }
 

@@ -57,13 +57,13 @@ type Call struct {
 // AddCaller adds a caller to the room. It fails with AlreadyExists if another participant is using the identity,
 // unless Replace is set.
 func (r *Room) AddCaller(ctx context.Context, c *Caller) (*Call, error) {
-	r.awaitInitialSync(ctx)
+	r.capacity.awaitInitialSync(ctx)
 	c = new(*c)
 	kind := fault.Call
 	if c.Info.Kind == livekit.ParticipantInfo_INGRESS {
 		kind = fault.Ingress
 	}
-	c.unit = r.env.Faults().Unit(kind, r.noteFault, "room", r.name)
+	c.unit = r.env.Faults().Unit(kind, r.faults.noteFault, "room", r.name)
 	info := proto.CloneOf(c.Info)
 	info.State, info.Region, info.IsPublisher = livekit.ParticipantInfo_ACTIVE, r.env.Region(), true
 	r.setNodeAttribute(info.Attributes)

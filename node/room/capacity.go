@@ -2,6 +2,7 @@ package room
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"maille/node/room/roster"
@@ -18,7 +19,15 @@ import (
 // timeout, the node decides based on the roster it has.
 const peerSyncTimeout = time.Second
 
-func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
+// capacity enforces max_participants across the nodes.
+type capacity struct {
+	room *Room
+
+	decided atomic.Bool // at least one join has been admitted or rejected
+}
+
+func (c *capacity) awaitPeers(ctx context.Context, until time.Time) {
+	r := c.room
 	var silent []string
 	synced := func() bool {
 		silent = r.exchange.Silent()
@@ -31,11 +40,11 @@ func (r *Room) awaitPeers(ctx context.Context, until time.Time) {
 
 // awaitInitialSync delays a join until the other nodes have reported their participants. It returns immediately if this
 // node has already processed a join.
-func (r *Room) awaitInitialSync(ctx context.Context) {
-	if until := r.opened.Load().Add(peerSyncTimeout); !r.decided.Load() && r.env.Now().Before(until) {
-		r.awaitPeers(ctx, until)
+func (c *capacity) awaitInitialSync(ctx context.Context) {
+	if until := c.room.opened.Load().Add(peerSyncTimeout); !c.decided.Load() && c.room.env.Now().Before(until) {
+		c.awaitPeers(ctx, until)
 	}
-	r.decided.Store(true)
+	c.decided.Store(true)
 }
 
 // countsTowardLimit reports whether a participant counts toward max_participants. Only visible standard and SIP
@@ -45,22 +54,22 @@ func countsTowardLimit(info *livekit.ParticipantInfo) bool {
 	return human && !info.GetPermission().GetHidden()
 }
 
-func (r *Room) maxParticipants() int {
-	return int(r.exchange.Record().GetSettings().GetMaxParticipants())
+func (c *capacity) maxParticipants() int {
+	return int(c.room.exchange.Record().GetSettings().GetMaxParticipants())
 }
 
 // full reports whether max_participants prevents a new participant from joining.
-func (r *Room) full(newcomer *livekit.ParticipantInfo) bool {
-	free := r.maxParticipants()
+func (c *capacity) full(newcomer *livekit.ParticipantInfo) bool {
+	free := c.maxParticipants()
 	if free == 0 || !countsTowardLimit(newcomer) {
 		return false
 	}
-	for _, m := range r.roster.Members() {
+	for _, m := range c.room.roster.Members() {
 		if countsTowardLimit(m.Info) {
 			free--
 		}
 	}
-	for _, p := range r.local {
+	for _, p := range c.room.local {
 		if !p.present && countsTowardLimit(p.info) {
 			free--
 		}
@@ -87,23 +96,24 @@ const contentionWindow = peerSyncTimeout
 
 // confirmJoin records when a new participant is first announced. If the room has filled up since the participant
 // joined, it removes the participant and returns false.
-func (r *Room) confirmJoin(p *Participant) bool {
+func (c *capacity) confirmJoin(p *Participant) bool {
 	if !p.newcomer || !p.announcedAt.IsZero() {
 		return true
 	}
-	p.announcedAt = r.env.Now()
-	if r.full(p.info) {
-		r.removeOverLimit(p)
+	p.announcedAt = c.room.env.Now()
+	if c.full(p.info) {
+		c.removeOverLimit(p)
 		return false
 	}
 	return true
 }
 
 // evictLateJoiners removes recently joined local participants whose slots had already been taken on other nodes.
-func (r *Room) evictLateJoiners(changes []roster.Change) {
-	limit, joined := r.maxParticipants(), false
-	for _, c := range changes {
-		joined = joined || c.Old == nil
+func (c *capacity) evictLateJoiners(changes []roster.Change) {
+	r := c.room
+	limit, joined := c.maxParticipants(), false
+	for _, change := range changes {
+		joined = joined || change.Old == nil
 	}
 	if limit == 0 || !joined {
 		return
@@ -119,12 +129,12 @@ func (r *Room) evictLateJoiners(changes []roster.Change) {
 			}
 		}
 		if earlier >= limit {
-			r.removeOverLimit(p)
+			c.removeOverLimit(p)
 		}
 	}
 }
 
-func (r *Room) removeOverLimit(p *Participant) {
-	r.log.Info("removing participant: the room filled up while it was joining", "identity", p.identity, "sid", p.info.Sid)
-	r.remove(p, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
+func (c *capacity) removeOverLimit(p *Participant) {
+	c.room.log.Info("removing participant: the room filled up while it was joining", "identity", p.identity, "sid", p.info.Sid)
+	c.room.remove(p, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
 }

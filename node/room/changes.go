@@ -50,10 +50,10 @@ func (p *Participant) enforce(changes []*roompb.Change) {
 	p.restoreSubscriptions()
 	p.applyPermission()
 	if p.takeover == nil && slices.ContainsFunc(changes, func(c *roompb.Change) bool { return c.Field == roompb.Change_FORWARD }) {
-		p.restoreForwards(nil)
+		p.forwards.restore(nil)
 	}
 	p.room.announce(p)
-	p.refreshToken()
+	p.token.refresh()
 }
 
 func (p *Participant) applyPermission() {
@@ -79,9 +79,9 @@ func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*r
 
 // subscribe handles a client's own subscription request, which replaces the server API's choice for those tracks.
 func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
-	if p.shortRoster && slices.Contains(u.TrackSids, livekit.FullRoster) {
-		p.shortRoster = false
-		_, here := p.room.participantView.Everything(p.member().Info, p.viewer())
+	if p.list.shortRoster && slices.Contains(u.TrackSids, livekit.FullRoster) {
+		p.list.shortRoster = false
+		_, here := p.room.participantView.Everything(p.member().Info, p.list.viewer())
 		p.sendUpdates(here)
 	}
 	urgent := p.subscriber.Urgent(u)

@@ -34,9 +34,9 @@ func (c *connection) Offer(sdp string, id uint32) {
 		p.session.Offer, p.session.OfferedAt = id, p.room.env.Now()
 		if p.quirks.Has(quirks.SyncAfterConnect) {
 			// The token precedes the offer, so that it never lacks an m-line that the client has.
-			if layout := p.sub.Layout(); layout != p.tokenLayout {
-				p.tokenLayout = layout
-				p.refreshToken()
+			if layout := p.sub.Layout(); layout != p.token.layout {
+				p.token.layout = layout
+				p.token.refresh()
 			}
 		}
 		p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_Offer{Offer: description("offer", sdp, id, p.sub)}})
@@ -143,7 +143,7 @@ func (p *Participant) connectionState(target livekit.SignalTarget, s rtc.State, 
 		if !p.session.Active {
 			p.session.Active, p.info.State = true, livekit.ParticipantInfo_ACTIVE
 			p.observation.sampledAt = time.Now()
-			p.observe(connevent.Connected, "", nil)
+			p.observation.publish(connevent.Connected, "", nil)
 			p.room.announce(p)
 			p.room.log.Info("participant active", "identity", p.identity, "trace_id", p.join.TraceID)
 		}

@@ -115,7 +115,7 @@ func newTestCluster(t failer, engine *rtc.Engine) *testCluster {
 	for i, name := range nodeNames {
 		env := &clusterNode{loneNode: loneNode{engine: engine}, name: name, skew: time.Duration(i-1) * 5 * time.Second, network: l.network}
 		l.rooms[name] = New(env, &meshpb.Room{Name: "standup", Sid: "RM_1", Epoch: 1, Serving: serving, Settings: new(meshpb.RoomSettings)}, slog.New(slog.DiscardHandler))
-		l.rooms[name].decided.Store(true) // so that joins do not wait for undelivered reports
+		l.rooms[name].capacity.decided.Store(true) // so that joins do not wait for undelivered reports
 	}
 	for _, name := range nodeNames {
 		l.observers[name] = l.enter(name, "observer-"+name, nil)
@@ -248,7 +248,7 @@ func (l *testCluster) settle() {
 	}
 	for _, r := range l.rooms {
 		_ = r.call(func() {
-			r.sendUpdates(r.participantView.Due(l.network.future()))
+			r.updates.send(r.participantView.Due(l.network.future()))
 		})
 	}
 }
@@ -259,7 +259,7 @@ func (l *testCluster) expireMigrations() {
 		_ = r.call(func() {
 			r.apply(r.roster.Expire(r.env.Now()))
 			r.apply(r.roster.Expire(r.env.Now().Add(takeoverTimeout)))
-			r.sendUpdates(r.participantView.Overdue(l.network.future()))
+			r.updates.send(r.participantView.Overdue(l.network.future()))
 		})
 	}
 	l.settle()

@@ -14,26 +14,34 @@ import (
 // removed after a panic in work that was done on its behalf. Any other panic closes the room on this node, and its
 // clients reconnect.
 
-// noteFault wakes the loop after one of the room's units has panicked, on any goroutine.
-func (r *Room) noteFault(error) {
-	r.env.Refuse(rejection.Fault)
-	r.notify(func(e *pendingEvents) { e.fault = true })
+// containment decides whether a panic ends one participant or the room.
+type containment struct {
+	room *Room
+
+	applying int  // calls of apply that have not returned; see guard
+	broken   bool // a participant's panic has left the shared state inconsistent
 }
 
-func (r *Room) crashed() bool { return r.broken || r.unit.Failed() }
+// noteFault wakes the loop after one of the room's units has panicked, on any goroutine.
+func (c *containment) noteFault(error) {
+	c.room.env.Refuse(rejection.Fault)
+	c.room.notify(func(e *pendingEvents) { e.fault = true })
+}
+
+func (c *containment) crashed() bool { return c.broken || c.room.unit.Failed() }
 
 // guard runs f on the loop on behalf of a client. If f panics, guard removes the client and returns fault.ErrPanic. A
 // panic inside apply also closes the room, because only some of its components have seen the roster change.
-func (r *Room) guard(p *Participant, f func()) error {
+func (c *containment) guard(p *Participant, f func()) error {
 	err := p.unit.Do(f)
 	switch {
 	case err == nil:
-	case r.applying > 0:
-		r.broken = true
+	case c.applying > 0:
+		c.broken = true
 	case p.ended(): // f may have panicked halfway through the removal
-		r.broken = r.broken || r.local[p.identity] == p
+		c.broken = c.broken || c.room.local[p.identity] == p
 	default:
-		r.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
+		c.room.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 	}
 	return err
 }
@@ -42,37 +50,38 @@ func (r *Room) guard(p *Participant, f func()) error {
 func (p *Participant) post(f func()) {
 	p.room.post(func() {
 		if !p.ended() {
-			p.tokenUnchecked = true
-			_ = p.room.guard(p, f)
+			p.token.unchecked = true
+			_ = p.room.faults.guard(p, f)
 		}
 	})
 }
 
 // forEach calls f under guard for each local participant.
-func (r *Room) forEach(f func(*Participant)) {
-	for _, p := range r.local {
-		if !r.broken {
-			_ = r.guard(p, func() { f(p) })
+func (c *containment) forEach(f func(*Participant)) {
+	for _, p := range c.room.local {
+		if !c.broken {
+			_ = c.guard(p, func() { f(p) })
 		}
 	}
 }
 
 // removeFailed removes the participants, callers and recorders that panicked where they could not be removed
 // immediately.
-func (r *Room) removeFailed() {
+func (c *containment) removeFailed() {
+	r := c.room
 	for _, p := range r.local {
 		if p.unit.Failed() {
 			r.remove(p, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
 		}
 	}
 	for _, f := range r.forwarded {
-		if c := f.from.caller; c != nil && c.unit.Failed() {
+		if caller := f.from.caller; caller != nil && caller.unit.Failed() {
 			r.endForwarded(f, livekit.DisconnectReason_STATE_MISMATCH)
 		}
 	}
-	for _, rec := range r.recorders {
+	for _, rec := range r.recorders.byIdentity {
 		if rec.unit.Failed() {
-			r.removeRecorder(rec)
+			r.recorders.remove(rec)
 			_ = rec.unit.Do(rec.Ended)
 		}
 	}
@@ -94,10 +103,10 @@ func (r *Room) shutDown() {
 	for _, f := range r.forwarded {
 		_ = r.unit.Do(func() { r.endForwarded(f, reason) })
 	}
-	for _, rec := range r.recorders {
+	for _, rec := range r.recorders.byIdentity {
 		_ = rec.unit.Do(rec.Ended)
 	}
-	clear(r.recorders)
+	clear(r.recorders.byIdentity)
 	_ = r.unit.Do(func() { r.activity.Close(reason, r.info(), r.env.Now()) })
 	_ = r.unit.Do(r.exchange.Close)
 	_ = r.unit.Do(r.tracks.Close)
@@ -112,8 +121,8 @@ func (p *Participant) abandon(reason livekit.DisconnectReason, action livekit.Le
 			p.conn = nil
 		}
 	}
-	report := func() { p.observe(connevent.Ended, reason.String(), nil) }
-	for _, step := range []func(){disconnect, report, p.endForwards, p.subscriber.Close, p.publisher.Close, p.data.Close} {
+	report := func() { p.observation.publish(connevent.Ended, reason.String(), nil) }
+	for _, step := range []func(){disconnect, report, p.forwards.end, p.subscriber.Close, p.publisher.Close, p.data.Close} {
 		_ = p.room.unit.Do(step)
 	}
 	p.release(reason)

@@ -90,11 +90,11 @@ func (r *Room) Forward(ctx context.Context, identity string, into *Room, restore
 		if p == nil || !p.present || p.takeover != nil {
 			return errMigrating(identity)
 		}
-		if _, wanted := p.forwards[into.name]; restored && !wanted {
+		if _, wanted := p.forwards.byRoom[into.name]; restored && !wanted {
 			return status.Errorf(codes.Aborted, "participant %q is no longer forwarded", identity)
 		}
 		w = p.newWrite()
-		if old := p.forwards[into.name]; old != nil && old.into == into {
+		if old := p.forwards.byRoom[into.name]; old != nil && old.into == into {
 			_, _, over := old.state()
 			there = !over
 		}
@@ -102,7 +102,7 @@ func (r *Room) Forward(ctx context.Context, identity string, into *Room, restore
 		return nil
 	})
 	if err == nil && !there {
-		err = w.target.startForward(f, restored)
+		err = w.target.forwards.start(f, restored)
 	}
 	if err != nil || restored {
 		return err
@@ -110,7 +110,15 @@ func (r *Room) Forward(ctx context.Context, identity string, into *Room, restore
 	return w.acknowledge(ctx)
 }
 
-func (p *Participant) startForward(f *forwarding, restored bool) error {
+// forwards holds the rooms into which a participant is forwarded.
+type forwards struct {
+	participant *Participant
+
+	byRoom map[string]*forwarding // by destination room; nil until that room is open
+}
+
+func (fs *forwards) start(f *forwarding, restored bool) error {
+	p := fs.participant
 	if err := f.into.callErr(func() error { return f.into.addForwarded(f) }); err != nil {
 		return err
 	}
@@ -118,7 +126,7 @@ func (p *Participant) startForward(f *forwarding, restored bool) error {
 		if p.ended() {
 			return errMigrating(p.identity)
 		}
-		if p.setForward(f.into.name, f); restored {
+		if fs.set(f.into.name, f); restored {
 			p.room.announce(p)
 		} else {
 			p.Record(&roompb.Change{Field: roompb.Change_FORWARD, Key: f.into.name, On: true})
@@ -131,25 +139,26 @@ func (p *Participant) startForward(f *forwarding, restored bool) error {
 	return err
 }
 
-func (p *Participant) setForward(to string, f *forwarding) {
-	if p.forwards == nil {
-		p.forwards = make(map[string]*forwarding)
+func (fs *forwards) set(to string, f *forwarding) {
+	if fs.byRoom == nil {
+		fs.byRoom = make(map[string]*forwarding)
 	}
-	p.forwards[to] = f
+	fs.byRoom[to] = f
 }
 
-// restoreForwards restarts the forwarding that was set up by another node or by the client's previous session. The
+// restore restarts the forwarding that was set up by another node or by the client's previous session. The
 // history takes precedence over the given destinations.
-func (p *Participant) restoreForwards(to []string) {
+func (fs *forwards) restore(to []string) {
+	p := fs.participant
 	for _, c := range p.history.Changes {
 		if c.Field == roompb.Change_FORWARD {
 			to = append(slices.Clip(to), c.Key)
 		}
 	}
 	for _, name := range to {
-		f, started := p.forwards[name]
+		f, started := fs.byRoom[name]
 		if c := changelog.Find(p.history, roompb.Change_FORWARD, name); c != nil && !c.On {
-			if delete(p.forwards, name); f != nil {
+			if delete(fs.byRoom, name); f != nil {
 				f.end()
 			}
 			continue
@@ -157,11 +166,11 @@ func (p *Participant) restoreForwards(to []string) {
 		if started {
 			continue
 		}
-		p.setForward(name, nil)
+		fs.set(name, nil)
 		p.room.env.Forward(p.room, p.identity, name, func() {
 			p.room.post(func() {
-				if f, known := p.forwards[name]; known && f == nil && !p.ended() {
-					delete(p.forwards, name)
+				if f, known := fs.byRoom[name]; known && f == nil && !p.ended() {
+					delete(fs.byRoom, name)
 					p.room.announce(p)
 				}
 			})
@@ -169,23 +178,24 @@ func (p *Participant) restoreForwards(to []string) {
 	}
 }
 
-func (p *Participant) updateForwards(m *roster.Member) {
-	for _, f := range p.forwards {
+func (fs *forwards) update(m *roster.Member) {
+	for _, f := range fs.byRoom {
 		if f != nil {
-			f.update(func() { f.member, f.tracks = m, p.publisher.Forwardable() })
+			f.update(func() { f.member, f.tracks = m, fs.participant.publisher.Forwardable() })
 		}
 	}
 }
 
-func (p *Participant) checkForwards() {
-	for name, f := range p.forwards {
+func (fs *forwards) check() {
+	p := fs.participant
+	for name, f := range fs.byRoom {
 		if f == nil {
 			continue
 		}
 		if _, _, over := f.state(); !over {
 			continue
 		}
-		delete(p.forwards, name)
+		delete(fs.byRoom, name)
 		if why := f.reason(); why == livekit.DisconnectReason_PARTICIPANT_REMOVED || why == livekit.DisconnectReason_ROOM_DELETED {
 			p.Record(&roompb.Change{Field: roompb.Change_FORWARD, Key: name})
 		} else {
@@ -194,8 +204,8 @@ func (p *Participant) checkForwards() {
 	}
 }
 
-func (p *Participant) endForwards() {
-	for _, f := range p.forwards {
+func (fs *forwards) end() {
+	for _, f := range fs.byRoom {
 		if f != nil {
 			f.end()
 		}
@@ -235,7 +245,7 @@ func (r *Room) addForwarded(from *forwarding) error {
 		} else if old != nil {
 			r.endForwarded(old, livekit.DisconnectReason_CLIENT_INITIATED)
 		}
-	case r.full(m.Info):
+	case r.capacity.full(m.Info):
 		return status.Errorf(codes.ResourceExhausted, "room %q is full", r.name)
 	}
 	f.publisher = r.tracks.NewPublisher(f, nil)

@@ -65,9 +65,9 @@ func (s *Session) Run(ctx context.Context, c signal.Conn) error {
 		refuse(c, livekit.DisconnectReason_JOIN_FAILURE, action)
 		return err
 	}
-	r.awaitInitialSync(ctx)
+	r.capacity.awaitInitialSync(ctx)
 	admitted := false
-	if err := r.call(func() { _ = r.guard(p, func() { admitted = r.admit(p, c) }) }); err != nil || !admitted {
+	if err := r.call(func() { _ = r.faults.guard(p, func() { admitted = r.admit(p, c) }) }); err != nil || !admitted {
 		action := livekit.LeaveRequest_DISCONNECT
 		switch {
 		case err != nil:
@@ -121,7 +121,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	}
 	_ = r.call(func() {
 		settings := r.exchange.Record().GetSettings()
-		p.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
+		p.simulation.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
 		// With sync_streams, livekit-client identifies a track by its ID, which Chromium takes from the node's first offer
 		// of an m-line and never updates. Firefox generates its own IDs.
 		o.FreshSections = o.FreshSections || settings.GetSyncStreams() && !j.SinglePC && !o.SmallBundle && j.Client.GetSdk() == livekit.ClientInfo_JS
@@ -129,7 +129,7 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	if p.quirks.Has(quirks.BrokenH264) {
 		o.Codecs = withoutH264(o.Codecs)
 	}
-	o.TCPOnly = p.protocol == livekit.CandidateProtocol_TCP
+	o.TCPOnly = p.simulation.protocol == livekit.CandidateProtocol_TCP
 	peer := func(role rtc.Role, target livekit.SignalTarget) (*rtc.Peer, error) {
 		o.Role = role
 		peer, err := r.env.Engine().NewPeer(&connection{p: p, target: target}, o)
@@ -182,9 +182,9 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	}
 	p.inherit()
 	p.raiseFence()
-	p.orderAfterEarlierSessions()
+	p.list.orderAfterEarlierSessions()
 	old, known := r.local[p.identity], r.roster.Get(p.identity)
-	if old == nil && known == nil && r.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
+	if old == nil && known == nil && r.capacity.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
 		return false
 	}
 	if old != nil {
@@ -196,9 +196,9 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 		r.endForwarded(f, livekit.DisconnectReason_DUPLICATE_IDENTITY)
 	}
 	if known != nil {
-		p.restoreForwards(known.Forwards)
+		p.forwards.restore(known.Forwards)
 	} else {
-		p.restoreForwards(nil)
+		p.forwards.restore(nil)
 	}
 	p.newcomer = old == nil && known == nil
 	// Announce a replaced session immediately. Do the same for a WHIP encoder, which sends no requests after its
@@ -206,8 +206,8 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	p.present = old != nil || known != nil || len(p.join.Tracks) > 0
 	r.enter(p, c)
 	p.sendJoinResponse()
-	p.setListing(r.participantView.Listed())
-	p.refreshToken()
+	p.list.setListing(r.participantView.Listed())
+	p.token.refresh()
 	r.announce(p)
 	if s := p.join.SyncState; s != nil {
 		p.restore(s)
@@ -219,7 +219,7 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	p.subscriber.Open()
 	p.data.Update()
 	if p.claims.Session != nil && p.quirks.Has(quirks.QuietAfterRejoin) { // only tokens from a previous session have this claim
-		p.quietUntil = r.env.Now().Add(quietAfterRejoin)
+		p.list.quietUntil = r.env.Now().Add(quietAfterRejoin)
 		p.subscriber.Hold()
 	}
 	p.negotiate()
@@ -250,7 +250,7 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 		p.data.Notify(r.transcriber.Notice)
 	}
 	p.observation.complete(&p.observation.steps.Admitted)
-	p.observe(connevent.Joined, "", nil)
+	p.observation.publish(connevent.Joined, "", nil)
 }
 
 // negotiate sends the first offer or, in single peer connection mode, answers the offer in the join request.
@@ -276,15 +276,15 @@ const maxJoinRosterSize = 2 << 20
 // sendJoinResponse sends the JoinResponse, followed by updates for the participants that do not fit in it.
 func (p *Participant) sendJoinResponse() {
 	r := p.room
-	p.chooseList()
-	listed, others := takeUpTo(r.participantView.List(p.viewer()), maxJoinRosterSize, r.rosterEncoder.Size)
-	if err := r.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
+	p.list.choose()
+	listed, others := takeUpTo(r.participantView.List(p.list.viewer()), maxJoinRosterSize, r.updates.rosterEncoder.Size)
+	if err := r.updates.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
 	}
 	p.data.Greet()
 	for len(others) > 0 {
 		update := new(livekit.ParticipantUpdate)
-		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes, r.rosterEncoder.Size)
+		update.Participants, others = takeUpTo(others, clientview.MaxUpdateBytes, r.updates.rosterEncoder.Size)
 		p.Tell(update)
 	}
 }
@@ -305,7 +305,7 @@ func (r *Room) joinResponse(p *Participant) *livekit.JoinResponse {
 		Room: r.info(), Participant: p.member().Info,
 		ServerVersion: info.Version, ServerInfo: info, ServerRegion: info.Region,
 		SubscriberPrimary: !p.single(), PingInterval: pingIntervalS, PingTimeout: pingTimeoutS,
-		IceServers: p.iceServers(), ClientConfiguration: p.configuration(),
+		IceServers: p.simulation.iceServers(), ClientConfiguration: p.simulation.configuration(),
 		EnabledPublishCodecs: p.publisher.Publishable(),
 		SifTrailer:           r.trailer, FastPublish: p.info.Permission.CanPublish,
 	}
@@ -327,7 +327,7 @@ func (p *Participant) serverInfo() *livekit.ServerInfo {
 // extensions lists what the built-in page may request.
 func (p *Participant) extensions() string {
 	switch {
-	case p.shortRoster, p.audience && p.quirks.Has(quirks.PageExtensions):
+	case p.list.shortRoster, p.list.audience && p.quirks.Has(quirks.PageExtensions):
 		return livekit.SharedAudio + " " + livekit.FullRoster
 	case p.quirks.Has(quirks.PageExtensions):
 		return livekit.SharedAudio
@@ -340,11 +340,11 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 		return
 	}
 	if !p.unit.Failed() && reason != livekit.DisconnectReason_MIGRATION {
-		_ = p.unit.Do(func() { p.publishSample(p.measure()) })
+		_ = p.unit.Do(func() { p.observation.publishSample(p.observation.measure()) })
 	}
 	p.session.State = liveness.Over
 	defer p.release(reason)
-	p.observe(connevent.Ended, reason.String(), nil)
+	p.observation.publish(connevent.Ended, reason.String(), nil)
 	last := p.tombstone(reason)
 	if len(last) > 0 && changelog.Expelled(last[0]) {
 		r.Sessions.share(last[0])
@@ -355,8 +355,8 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 		p.Tell(leaveRequest(reason, action))
 	}
 	p.closeSocket(signal.CloseSessionEnded, reason.String()) // clients ignore close code 1000
-	delete(r.resumed, p)
-	p.endForwards()
+	delete(r.updates.resumed, p)
+	p.forwards.end()
 	p.subscriber.Close()
 	p.publisher.Close()
 	if reason == livekit.DisconnectReason_CLIENT_INITIATED {

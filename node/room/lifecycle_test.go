@@ -201,7 +201,7 @@ func TestByeDropsNodeReports(t *testing.T) {
 			Qualities: &roompb.Qualities{Qualities: []*livekit.ConnectionQualityInfo{{ParticipantSid: "PA_far"}}},
 		}})
 		r.exchange.Receive("lyon", &roompb.RoomMessage{RoomSid: r.Sid(), Epoch: r.Epoch(), Body: &roompb.RoomMessage_Bye{Bye: &roompb.Bye{}}})
-		if all, _ := r.qualities.Update("paris", &roompb.Qualities{}); len(all) > 0 {
+		if all, _ := r.ratings.qualities.Update("paris", &roompb.Qualities{}); len(all) > 0 {
 			t.Errorf("qualities still reported: %v", all)
 		}
 	})

@@ -1,11 +1,11 @@
 package room
 
 import (
-	"maps"
-	"slices"
+	"time"
 
 	"maille/node/room/clientview"
 	"maille/node/room/quirks"
+	"maille/proto/livekit"
 )
 
 // A client keeps its list of participants when it resumes, and removes one only when it is told to. This file removes
@@ -15,9 +15,21 @@ import (
 // clients. It allows for a clock that was 10 minutes ahead; see roster.NextVersion.
 const takeoverVersionGap = 60_000
 
+// participantList decides which participants a client is told about, and when.
+type participantList struct {
+	participant *Participant
+
+	shortRoster, audience bool // see clientview.Viewer
+	listing               clientview.Listing
+	// quietUntil is the time until which updates are withheld from a client with quirks.QuietAfterRejoin. It is zero if
+	// updates are sent immediately.
+	quietUntil time.Time
+}
+
 // orderAfterEarlierSessions makes a new session's join time later than that of its identity's previous sessions, even if
 // they joined on a node whose clock is ahead.
-func (p *Participant) orderAfterEarlierSessions() {
+func (l *participantList) orderAfterEarlierSessions() {
+	p := l.participant
 	ms := p.room.participantView.JoinTime(p.info)
 	for _, t := range p.room.Sessions.records(p.identity) {
 		ms = max(ms, t.Member.Info.JoinedAtMs+1)
@@ -25,56 +37,72 @@ func (p *Participant) orderAfterEarlierSessions() {
 	p.info.JoinedAt, p.info.JoinedAtMs = ms/1000, ms
 }
 
-// sendMissedDepartures sends resumed clients the departures that this node has learned of from tombstones.
-func (r *Room) sendMissedDepartures() {
-	missed := r.participantView.Missed(r.env.Now())
-	for p := range r.resumed {
-		if len(missed) > 0 {
-			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool {
-				return u.Identity() == p.identity || p.audience && !r.participantView.Lists(p.viewer(), u.Identity())
-			}))
-		}
-		p.sendUnlisted()
-	}
-}
-
-func (p *Participant) sendUnlisted() {
-	if gone := p.listing.Departures(p.room.participantView, p.room.env.Now()); len(gone) > 0 {
+func (l *participantList) sendUnlisted() {
+	p := l.participant
+	if gone := l.listing.Departures(p.room.participantView, p.room.env.Now()); len(gone) > 0 {
 		p.sendUpdates(gone)
 	}
 }
 
-// sendChanges sends the result of Participants.Change to clients, and keeps the listings in their tokens current.
-func (r *Room) sendChanges(all, own []clientview.Update) {
-	var added []string
-	for _, u := range slices.Concat(all, own) {
-		added = append(added, u.AddedTracks...)
+// setListing reports whether the client needs a new token.
+func (l *participantList) setListing(listed []string) (stale bool) {
+	p := l.participant
+	return p.quirks.Has(quirks.DepartureBySid) && p.conn != nil && l.quietUntil.IsZero() && l.listing.Set(listed, p.info.Sid)
+}
+
+// choose decides what a client lists when it gets its first roster from this node.
+func (l *participantList) choose() {
+	p := l.participant
+	l.audience = livekit.InAudience(p.info)
+	l.shortRoster = !l.audience && p.quirks.Has(quirks.PageExtensions) && p.room.participantView.Crowded()
+}
+
+// followWebinar changes a client's list when it enters or leaves the audience.
+func (l *participantList) followWebinar() {
+	p := l.participant
+	if l.audience == livekit.InAudience(p.info) || p.conn == nil {
+		return
 	}
-	for p := range r.resumed {
-		if p.sendUnlisted(); len(added) > 0 {
-			p.sub.Dropped(added)
-		}
-	}
-	r.sendUpdates(all)
-	listed := r.participantView.Listed()
-	concerned := maps.Keys(r.resumed)
-	if listed != nil || r.listsInTokens {
-		concerned = maps.Values(r.local)
-	}
-	for p := range concerned {
-		if p.setListing(listed) {
-			p.refreshToken()
-		}
-	}
-	r.listsInTokens = listed != nil
-	for _, u := range own {
-		if p := r.local[u.Identity()]; p != nil {
-			p.sendUpdates([]clientview.Update{u})
-		}
+	before := l.viewer()
+	l.choose()
+	if l.audience {
+		p.sendUpdates(p.room.participantView.EnterAudience(before))
+	} else {
+		l.sendRoster()
 	}
 }
 
-// setListing reports whether the client needs a new token.
-func (p *Participant) setListing(listed []string) (stale bool) {
-	return p.quirks.Has(quirks.DepartureBySid) && p.conn != nil && p.quietUntil.IsZero() && p.listing.Set(listed, p.info.Sid)
+// group returns the viewer that stands for all clients with the same list.
+func (l *participantList) group() clientview.Viewer {
+	return clientview.Viewer{Short: l.shortRoster, Audience: l.audience}
+}
+
+func (l *participantList) viewer() clientview.Viewer {
+	v := l.group()
+	v.Identity, v.KnowsSids = l.participant.identity, l.participant.quirks.Has(quirks.KnowsSids)
+	return v
+}
+
+// sendRoster sends a client all current and recently departed participants, including those that the client has already
+// been sent.
+func (l *participantList) sendRoster() {
+	p := l.participant
+	p.clientView.Resumed()
+	l.quietUntil = time.Time{}
+	l.sendUnlisted()
+	gone, here := p.room.participantView.Everything(p.member().Info, l.viewer())
+	p.sendUpdates(gone)
+	p.sendUpdates(here)
+}
+
+// endQuiet sends a client the updates that were withheld because of quirks.QuietAfterRejoin.
+func (l *participantList) endQuiet() {
+	p := l.participant
+	if p.conn != nil && !l.quietUntil.IsZero() && !p.room.env.Now().Before(l.quietUntil) {
+		l.sendRoster()
+		if l.setListing(p.room.participantView.Listed()) {
+			p.token.refresh()
+		}
+		p.sendMediaState()
+	}
 }

@@ -58,7 +58,7 @@ type Mobility struct {
 // Mobility reports which local participants can move to another node. It returns the zero value if the room is closed.
 func (ss *Sessions) Mobility() (m Mobility) {
 	_ = ss.room.call(func() {
-		m.Fixed = len(ss.room.forwarded) + len(ss.room.recorders)
+		m.Fixed = len(ss.room.forwarded) + len(ss.room.recorders.byIdentity)
 		m.Streams = m.Fixed
 		for _, p := range ss.migrationOrder() {
 			m.Streams += len(p.publisher.Sids()) + min(p.subscriber.Count(), activeSubscriptions)

@@ -16,6 +16,8 @@ const initialPings = 4
 
 // observation is what a participant keeps for its monitor.Events.
 type observation struct {
+	participant *Participant
+
 	join      *signal.Join // Participant.join changes with each resume
 	open      bool         // Joined has been published, and Ended has not
 	pings     int
@@ -58,9 +60,10 @@ func (o *observation) completed() connevent.Steps {
 	return o.steps
 }
 
-// observe publishes an event about the client's connection.
-func (p *Participant) observe(kind connevent.Kind, reason string, sample *sessionspb.Sample) {
-	o, r := &p.observation, p.room
+// publish publishes an event about the client's connection.
+func (o *observation) publish(kind connevent.Kind, reason string, sample *sessionspb.Sample) {
+	p := o.participant
+	r := p.room
 	if !o.open && kind != connevent.Joined {
 		return
 	}
@@ -73,8 +76,9 @@ func (p *Participant) observe(kind connevent.Kind, reason string, sample *sessio
 	})
 }
 
-func (p *Participant) sendInitialPing() {
-	if o := &p.observation; p.session.Active && o.pings < initialPings {
+func (o *observation) sendInitialPing() {
+	p := o.participant
+	if p.session.Active && o.pings < initialPings {
 		o.pings++
 		p.Do(p.sub.Ping)
 	}

@@ -24,7 +24,7 @@ func (r *Room) Report() *meshpb.RoomReport {
 	out := &meshpb.RoomReport{Room: r.name, Epoch: r.Epoch()}
 	_ = r.call(func() {
 		out.Participants, out.Machines = uint32(len(r.local)+len(r.forwarded)), uint32(r.countAgentsAndEgress())
-		out.Visited, out.Recorded = r.visited, len(r.recorders) > 0
+		out.Visited, out.Recorded = r.visited, len(r.recorders.byIdentity) > 0
 		if !r.emptySince.IsZero() {
 			out.EmptyForMs = r.env.Now().Sub(r.emptySince).Milliseconds()
 		}
@@ -147,7 +147,7 @@ func (r peers) Members() (out []*roompb.Member) {
 	for _, f := range r.forwarded {
 		out = append(out, f.member().Member)
 	}
-	for _, rec := range r.recorders {
+	for _, rec := range r.recorders.byIdentity {
 		out = append(out, rec.member.Member)
 	}
 	return out
@@ -156,7 +156,7 @@ func (r peers) Members() (out []*roompb.Member) {
 func (r peers) Changed(node string, changes []roster.Change) {
 	r.apply(changes)
 	r.Sessions.reconcile()
-	r.evictLateJoiners(changes)
+	r.capacity.evictLateJoiners(changes)
 	// If the other node had taken over one of this node's sessions, clients have seen that node's version numbers. The
 	// next version announced here must be higher.
 	for id, p := range r.local {
@@ -172,27 +172,27 @@ func (r peers) Greet(node string)      { r.data.Greet(node) }
 func (r peers) Renewed(node string)    { r.data.Renewed(node) }
 
 func (r peers) Forget(node string) {
-	r.speakers.Forget(node)
-	r.qualities.Forget(node)
+	r.speakers.ranking.Forget(node)
+	r.ratings.qualities.Forget(node)
 	r.health.update(node, nil)
 }
 
 // Merged sends clients the room's new sid and refreshes their tokens, because a token can only resume a session in the
 // room instance for which it was issued.
 func (r peers) Merged() {
-	r.sendRoomUpdate(true)
+	r.updates.sendRoomUpdate(true)
 	for _, p := range r.local {
-		p.refreshToken()
+		p.token.refresh()
 	}
 }
 
 func (r peers) Message(node string, m *roompb.RoomMessage) {
 	switch b := m.Body.(type) {
 	case *roompb.RoomMessage_Levels:
-		r.receiveLevels(node, b.Levels)
+		r.speakers.receiveLevels(node, b.Levels)
 	case *roompb.RoomMessage_Qualities:
 		r.health.update(node, b.Qualities.GetHealth())
-		r.receiveQualities(node, b.Qualities)
+		r.ratings.receiveQualities(node, b.Qualities)
 	case *roompb.RoomMessage_Order:
 		r.execute(b.Order)
 	case *roompb.RoomMessage_DataSync:

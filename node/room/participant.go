@@ -1,7 +1,6 @@
 package room
 
 import (
-	"bytes"
 	"maps"
 	"math"
 	"slices"
@@ -89,9 +88,8 @@ type Participant struct {
 	session   liveness.Session
 	attempt   liveness.Attempt
 	silence   liveness.Silence
-	takeover  *takeoverState         // non-nil during a takeover from another node
-	moveRound int64                  // the last MoveSome round in which the client was asked to migrate
-	forwards  map[string]*forwarding // by destination room; nil until that room is open
+	takeover  *takeoverState // non-nil during a takeover from another node
+	moveRound int64          // the last MoveSome round in which the client was asked to migrate
 	// moveDeferred is true while a migration waits for the client to resend its messages.
 	moveDeferred bool
 	// present is true once the client may be announced to other participants; see markPresent.
@@ -101,29 +99,21 @@ type Participant struct {
 	newcomer    bool
 	announcedAt time.Time
 
-	subscriber            *media.Subscriber
-	data                  *data.Client
-	clientView            clientview.Client
-	shortRoster, audience bool // see clientview.Viewer
-	listing               clientview.Listing
+	subscriber *media.Subscriber
+	data       *data.Client
+	clientView clientview.Client
 
 	sdpLimiter    leaky.Limiter // limits SDP bytes
 	updateLimiter leaky.Bucket  // limits bytes of participant updates
 	updatePending bool          // an update is delayed by updateLimiter
-	tokenTracks   []string      // track sids in the latest token
-	tokenCodecs   []byte        // track codecs in the latest token
-	tokenLayout   string        // see auth.Session.Layout
-	// tokenUnchecked is true if a request, an event or an update may have changed the tracks since checkToken ran.
-	tokenUnchecked bool
-	// protocol is UDP unless the client asked to simulate a switch to another protocol.
-	protocol  livekit.CandidateProtocol
-	loudUntil time.Time // end of a simulated speaker update
-	// quietUntil is the time until which updates are withheld from a client with quirks.QuietAfterRejoin. It is zero if
-	// updates are sent immediately.
-	quietUntil time.Time
-	interrupt  interruption
 
 	observation observation
+
+	// These parts have their own state, and refer back to the Participant.
+	forwards   forwards
+	token      sessionToken
+	simulation simulation
+	list       participantList
 }
 
 func newParticipant(r *Room, j *signal.Join) *Participant {
@@ -133,7 +123,9 @@ func newParticipant(r *Room, j *signal.Join) *Participant {
 		session: liveness.Session{Began: now},
 		work:    rtc.NewCalls(), sdpLimiter: leaky.Limiter{Rate: describeRate, Burst: describeBurst},
 	}
-	p.unit = r.env.Faults().Unit(fault.Session, r.noteFault, "room", r.name, "identity", j.Identity)
+	p.forwards.participant, p.token.participant, p.observation.participant = p, p, p
+	p.simulation.participant, p.list.participant = p, p
+	p.unit = r.env.Faults().Unit(fault.Session, r.faults.noteFault, "room", r.name, "identity", j.Identity)
 	p.work.Unit = p.unit
 	p.observation.join, p.observation.steps.Placed = j, time.Now()
 	attributes := map[string]string{}
@@ -230,7 +222,7 @@ func (p *Participant) markPresent() {
 // announce reports a participant change to the other nodes, to clients and to the room's components. A receive-only
 // client may never send a request, so it is announced once it becomes active.
 func (r *Room) announce(p *Participant) {
-	p.tokenUnchecked = true
+	p.token.unchecked = true
 	if p.present = p.present || p.session.Active; !p.present || p.ended() {
 		return
 	}
@@ -238,18 +230,18 @@ func (r *Room) announce(p *Participant) {
 		p.finishTakeover() // announces the participant once its tracks have arrived
 		return
 	}
-	if !r.confirmJoin(p) {
+	if !r.capacity.confirmJoin(p) {
 		return
 	}
 	p.nextVersion()
 	now := p.member()
-	p.updateForwards(now)
+	p.forwards.update(now)
 	r.reportMember(now, p.replaced()...)
 }
 
 func (p *Participant) member() *roster.Member {
 	m := p.localMember.member()
-	m.Forwards, m.Info.DataTracks = slices.Sorted(maps.Keys(p.forwards)), p.data.Tracks()
+	m.Forwards, m.Info.DataTracks = slices.Sorted(maps.Keys(p.forwards.byRoom)), p.data.Tracks()
 	m.History = proto.CloneOf(p.history)
 	return m
 }
@@ -272,9 +264,9 @@ func (p *Participant) Current() *auth.Claims {
 	c.Attributes = maps.Clone(p.info.Attributes)
 	delete(c.Attributes, nodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
-	c.Session.Tracks, c.Session.Codecs = p.sessionTracks()
+	c.Session.Tracks, c.Session.Codecs = p.token.sessionTracks()
 	c.Session.Fence, c.Session.Origin, c.Session.History = p.joinedNS, p.history.Origin, changelog.ForToken(p.history)
-	c.Session.Layout, c.Session.Listed = p.tokenLayout, p.listing.Entries
+	c.Session.Layout, c.Session.Listed = p.token.layout, p.list.listing.Entries
 	c.Session.Regions, c.Session.Agent = p.room.regions(), p.claims.Permission().Agent //nolint:staticcheck // deprecated, but clients read it
 	c.Video, c.Moved, c.Muted = c.Video.WithinRoom(), false, nil
 	return c
@@ -282,27 +274,3 @@ func (p *Participant) Current() *auth.Claims {
 
 // regions returns the regions that the room is restricted to, or nil.
 func (r *Room) regions() []string { return r.exchange.Record().GetSettings().GetAllowedRegions() }
-
-// sessionTracks returns the Tracks and Codecs fields for auth.Session. During a takeover, it returns the values from
-// the client's previous token until the client has sent its own state, so that the client can still resume on a third
-// node.
-func (p *Participant) sessionTracks() (sids []string, codecs []byte) {
-	if a := p.takeover; a != nil && !a.synced {
-		return slices.Sorted(maps.Keys(a.tracks)), a.codecs
-	}
-	return p.publisher.Sids(), p.publisher.SessionCodecs()
-}
-
-// checkToken sends a new token if the client's tracks have changed since its latest one was issued.
-func (p *Participant) checkToken() {
-	p.tokenUnchecked = false
-	if sids, codecs := p.sessionTracks(); !slices.Equal(sids, p.tokenTracks) || !bytes.Equal(codecs, p.tokenCodecs) {
-		p.refreshToken()
-	}
-}
-
-func (p *Participant) refreshToken() {
-	c := p.Current()
-	p.tokenTracks, p.tokenCodecs = c.Session.Tracks, c.Session.Codecs
-	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
-}

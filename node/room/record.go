@@ -275,7 +275,7 @@ func (p *Participant) supersede(records []*roompb.Tombstone) {
 	if p.newcomer && p.conn != nil && r.env.Now().Sub(p.session.Began) < peerSyncTimeout && slices.ContainsFunc(records, lost) {
 		p.raiseFence()
 		r.announce(p)
-		p.refreshToken()
+		p.token.refresh()
 	}
 }
 
@@ -319,5 +319,5 @@ func (p *Participant) followMove(t *roompb.Tombstone) {
 	if !proto.Equal(p.info.Permission, p.claims.Permission()) {
 		p.claims.Video.SetPermission(p.info.Permission)
 	}
-	p.move(p.tokenFor(c.Video.Room))
+	p.move(p.token.forRoom(c.Video.Room))
 }

@@ -34,7 +34,7 @@ type Recorder struct {
 // AddRecorder adds a recorder to the room until leave is called. A recorder does not keep the room open.
 func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 	now := r.env.Now()
-	rec.unit = r.env.Faults().Unit(fault.Recording, r.noteFault, "room", r.name, "identity", rec.Identity)
+	rec.unit = r.env.Faults().Unit(fault.Recording, r.faults.noteFault, "room", r.name, "identity", rec.Identity)
 	rec.member = &roster.Member{Node: r.env.Self(), Member: &roompb.Member{
 		Hidden: true, JoinedNs: now.UnixNano(), Version: roster.NextVersion(0, now, now),
 		Info: &livekit.ParticipantInfo{
@@ -44,32 +44,39 @@ func (r *Room) AddRecorder(rec Recorder) (leave func(), err error) {
 		},
 	}}
 	err = r.call(func() {
-		r.recorders[rec.Identity] = &rec
+		r.recorders.byIdentity[rec.Identity] = &rec
 		r.reportMember(rec.member)
 	})
-	return func() { _ = r.call(func() { r.removeRecorder(&rec) }) }, err
+	return func() { _ = r.call(func() { r.recorders.remove(&rec) }) }, err
 }
 
-func (r *Room) removeRecorder(rec *Recorder) {
-	if r.recorders[rec.Identity] == rec {
-		delete(r.recorders, rec.Identity)
-		r.reportGone(rec.Identity, livekit.DisconnectReason_CLIENT_INITIATED)
+// recorders holds the recorders on this node.
+type recorders struct {
+	room *Room
+
+	byIdentity map[string]*Recorder // by identity
+}
+
+func (rs *recorders) remove(rec *Recorder) {
+	if rs.byIdentity[rec.Identity] == rec {
+		delete(rs.byIdentity, rec.Identity)
+		rs.room.reportGone(rec.Identity, livekit.DisconnectReason_CLIENT_INITIATED)
 	}
 }
 
-func (r *Room) notifyRecorders() {
-	for _, rec := range r.recorders {
+func (rs *recorders) notify() {
+	for _, rec := range rs.byIdentity {
 		to := disclosure.Recipient{Info: rec.member.Info, Capture: true}
-		people := slices.DeleteFunc(r.presentFor(to), func(p *livekit.ParticipantInfo) bool {
+		people := slices.DeleteFunc(rs.presentFor(to), func(p *livekit.ParticipantInfo) bool {
 			return p.Kind != livekit.ParticipantInfo_STANDARD && p.Kind != livekit.ParticipantInfo_SIP
 		})
-		_ = rec.unit.Do(func() { rec.Changed(r.tracks.Record(to, rec.Want, rec.AvoidAV1), people) })
+		_ = rec.unit.Do(func() { rec.Changed(rs.room.tracks.Record(to, rec.Want, rec.AvoidAV1), people) })
 	}
 }
 
 // presentFor returns the participants that a recipient may know of.
-func (r *Room) presentFor(to disclosure.Recipient) (out []*livekit.ParticipantInfo) {
-	for _, m := range r.roster.Members() {
+func (rs *recorders) presentFor(to disclosure.Recipient) (out []*livekit.ParticipantInfo) {
+	for _, m := range rs.room.roster.Members() {
 		if disclosure.Allows(to, disclosure.Item{Kind: disclosure.Presence, From: m}) {
 			out = append(out, m.Info)
 		}

@@ -88,7 +88,7 @@ func (p *Participant) handle(ctx context.Context, c signal.Conn, req *livekit.Si
 		_ = r.call(func() { r.remove(p, livekit.DisconnectReason_CLIENT_INITIATED, livekit.LeaveRequest_DISCONNECT) })
 		return true
 	default:
-		if r.call(func() { _ = r.guard(p, func() { p.request(req) }) }) != nil {
+		if r.call(func() { _ = r.faults.guard(p, func() { p.request(req) }) }) != nil {
 			return true
 		}
 	}
@@ -107,7 +107,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 	if p.ended() {
 		return
 	}
-	p.tokenUnchecked = true
+	p.token.unchecked = true
 	switch m := req.Message.(type) {
 	case *livekit.SignalRequest_AddTrack:
 		p.publisher.Add(m.AddTrack)
@@ -140,7 +140,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 	case *livekit.SignalRequest_GetDataBlobRequest:
 		p.data.GetBlob(m.GetDataBlobRequest)
 	case *livekit.SignalRequest_Simulate:
-		p.simulate(m.Simulate)
+		p.simulation.start(m.Simulate)
 	}
 }
 
@@ -159,7 +159,7 @@ func (p *Participant) updateMetadata(u *livekit.UpdateParticipantMetadata) {
 	changelog.Add(p.history, p.room.env.Now(), changelog.Overriding(p.history, changelog.Described(u.Name, u.Metadata, u.Attributes))...)
 	p.Changed()
 	p.Answer(u, livekit.RequestResponse_OK, "")
-	p.refreshToken()
+	p.token.refresh()
 }
 
 // Every client receives the names and metadata of all participants, so the total must fit in a join response. A

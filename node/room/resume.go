@@ -3,7 +3,6 @@ package room
 import (
 	"context"
 	"slices"
-	"time"
 
 	"maille/node/quality/connevent"
 	"maille/node/room/liveness"
@@ -49,11 +48,11 @@ func (ss *Sessions) resume(j *signal.Join, c signal.Conn) *Participant {
 	p.Do(func() { p.heldOffer = nil }) // the client sends a new one
 	p.conn, p.join = c, j
 	p.session.Resumed(ss.env.Now())
-	p.observe(connevent.Resumed, j.ReconnectReason.String(), nil)
-	if p.interrupted(beforeMessages) {
+	p.observation.publish(connevent.Resumed, j.ReconnectReason.String(), nil)
+	if p.simulation.interrupted(beforeMessages) {
 		return p
 	}
-	_ = ss.room.guard(p, func() {
+	_ = ss.room.faults.guard(p, func() {
 		reclaimed := p.reclaim()
 		p.resendState()
 		if reclaimed {
@@ -64,7 +63,7 @@ func (ss *Sessions) resume(j *signal.Join, c signal.Conn) *Participant {
 		}
 		p.restart()
 	})
-	p.interrupted(afterMessages)
+	p.simulation.interrupted(afterMessages)
 	return p
 }
 
@@ -92,52 +91,30 @@ func (p *Participant) restart() {
 
 // resendState sends a resumed client the full state, in the order that the SDKs require.
 func (p *Participant) resendState() {
-	if p.takeover != nil && !p.room.resumed[p] {
-		p.chooseList()
+	if p.takeover != nil && !p.room.updates.resumed[p] {
+		p.list.choose()
 	}
-	p.room.resumed[p] = true
+	p.room.updates.resumed[p] = true
 	p.Tell(&livekit.ReconnectResponse{
-		IceServers: p.iceServers(), ClientConfiguration: p.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
+		IceServers: p.simulation.iceServers(), ClientConfiguration: p.simulation.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
 	p.publisher.RestoreMutes()
 	if s := p.join.Claims.Session; s != nil && s.Sid == p.info.Sid {
-		p.listing.Resumed(s.Listed, p.room.env.Now())
-		p.room.data.Expect(p.listing.Unknown())
+		p.list.listing.Resumed(s.Listed, p.room.env.Now())
+		p.room.data.Expect(p.list.listing.Unknown())
 	}
-	p.sendRoster()
-	p.setListing(p.room.participantView.Listed())
+	p.list.sendRoster()
+	p.list.setListing(p.room.participantView.Listed())
 	p.Tell(&livekit.RoomUpdate{Room: p.room.info()})
-	p.refreshToken()
+	p.token.refresh()
 	p.sendMediaState()
 	p.publisher.Resumed()
 	p.data.Resumed()
 }
 
-// sendRoster sends a client all current and recently departed participants, including those that the client has already
-// been sent.
-func (p *Participant) sendRoster() {
-	p.clientView.Resumed()
-	p.quietUntil = time.Time{}
-	p.sendUnlisted()
-	gone, here := p.room.participantView.Everything(p.member().Info, p.viewer())
-	p.sendUpdates(gone)
-	p.sendUpdates(here)
-}
-
 func (p *Participant) sendMediaState() {
 	p.subscriber.Resumed()
 	p.sendSpeakers()
-}
-
-// endQuiet sends a client the updates that were withheld because of quirks.QuietAfterRejoin.
-func (p *Participant) endQuiet() {
-	if p.conn != nil && !p.quietUntil.IsZero() && !p.room.env.Now().Before(p.quietUntil) {
-		p.sendRoster()
-		if p.setListing(p.room.participantView.Listed()) {
-			p.refreshToken()
-		}
-		p.sendMediaState()
-	}
 }
 
 // handleSyncState applies a resumed client's state. If the client lists a track that this node does not know, it must

@@ -19,7 +19,6 @@ import (
 	"maille/node/room/media"
 	"maille/node/room/rating"
 	"maille/node/room/roster"
-	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 	roompb "maille/proto/room"
@@ -63,40 +62,34 @@ type Room struct {
 	inbox   chan func()
 	done    chan struct{}             // closed when the loop has exited
 	opened  atomic.Pointer[time.Time] // or activated
-	decided atomic.Bool               // at least one join has been admitted or rejected
 
 	roster          *roster.Roster
 	exchange        *exchange.Exchange
 	tracks          *media.Tracks
 	data            *data.Hub
 	participantView *clientview.Participants
-	listsInTokens   bool     // the last result of participantView.Listed was not empty
-	promoted        []string // identities; see sendPromoted
-	rosterEncoder   signal.RosterEncoder
 	activity        *events.Room
-	speakers        *clientview.Speakers
-	speaking        map[string]*livekit.SpeakerInfo // active speakers on all nodes, by participant sid
-	hadSpeakers     bool                            // the last report to other nodes listed active speakers
-	qualities       *rating.Reports
 	health          health
-	unheard         map[string]*unheardNode
 	barred          map[string]bool // nodes whose link passes outside the room's regions
 
 	local      map[string]*Participant   // by identity
-	resumed    map[*Participant]bool     // those in local that have resumed at least once
-	recorders  map[string]*Recorder      // by identity
 	forwarded  map[string]*forwarded     // forwarded participants and callers, by identity
-	lastInfo   *livekit.Room             // room info last sent to clients
 	switched   map[string]protocolSwitch // clients that should use a protocol other than UDP
 	emptySince time.Time                 // when the last local participant left, ignoring agents and egress; zero if occupied
 	visited    bool                      // a participant other than an agent or egress has joined here
 	closing    *liveness.End             // leave reason sent to clients; nil until Close
 	ended      []*Participant            // participants removed by Close
 	waiters    waiters
-	applying   int  // calls of apply that have not returned; see guard
-	broken     bool // a participant's panic has left the shared state inconsistent
 
 	transcriber Transcriber
+
+	// These parts have their own state, and refer back to the Room.
+	speakers  activeSpeakers
+	ratings   ratings
+	updates   updates
+	capacity  capacity
+	faults    containment
+	recorders recorders
 }
 
 func New(env Env, record *meshpb.Room, log *slog.Logger) *Room {
@@ -110,15 +103,21 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 		env: env, log: log.With("room", record.Name, "epoch", record.Epoch),
 		name: record.Name, trailer: media.Trailer(record.Sid),
 		wake: make(chan struct{}, 1), inbox: make(chan func(), inboxSize), done: make(chan struct{}),
-		roster: roster.New(), speakers: clientview.NewSpeakers(speakersTTL(env.Audio())), qualities: rating.NewReports(),
-		local: make(map[string]*Participant), switched: make(map[string]protocolSwitch), emptySince: env.Now(),
-		speaking: make(map[string]*livekit.SpeakerInfo), recorders: make(map[string]*Recorder),
-		forwarded: make(map[string]*forwarded), waiters: make(waiters), resumed: make(map[*Participant]bool),
-		unheard: make(map[string]*unheardNode), barred: make(map[string]bool),
-		health: health{links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)},
+		roster: roster.New(), local: make(map[string]*Participant), switched: make(map[string]protocolSwitch),
+		emptySince: env.Now(), forwarded: make(map[string]*forwarded), waiters: make(waiters),
+		barred: make(map[string]bool),
 	}
+	r.capacity.room, r.faults.room = r, r
+	r.speakers = activeSpeakers{
+		room: r, ranking: clientview.NewSpeakers(speakersTTL(env.Audio())),
+		speaking: make(map[string]*livekit.SpeakerInfo),
+	}
+	r.ratings = ratings{room: r, qualities: rating.NewReports(), unheard: make(map[string]*unheardNode)}
+	r.updates = updates{room: r, resumed: make(map[*Participant]bool)}
+	r.recorders = recorders{room: r, byIdentity: make(map[string]*Recorder)}
+	r.health = health{room: r, links: make(map[string]*roompb.LinkHealth), reports: make(map[string]healthReport)}
 	r.opened.Store(new(env.Now()))
-	r.unit = env.Faults().Unit(fault.Room, r.noteFault, "room", record.Name)
+	r.unit = env.Faults().Unit(fault.Room, r.faults.noteFault, "room", record.Name)
 	r.exchange = exchange.New(env, peers{r}, r.roster, record, r.log)
 	r.exchange.SetStandby(standby)
 	r.API = &API{room: r}
@@ -133,7 +132,7 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 	r.applySettings()
 	r.participantView = clientview.NewParticipants(r.roster)
 	r.activity = env.Events().Room(r.roster)
-	r.lastInfo = r.info()
+	r.updates.lastInfo = r.info()
 	r.place(record)
 	r.unit.Go(nil, r.run) // Close waits for done
 	return r
@@ -149,7 +148,7 @@ func (r *Room) Done() <-chan struct{} { return r.done }
 
 func (r *Room) run() {
 	defer close(r.done)
-	if r.unit.Do(r.loop); r.crashed() {
+	if r.unit.Do(r.loop); r.faults.crashed() {
 		if r.closing == nil {
 			r.closing = &liveness.End{Reason: livekit.DisconnectReason_STATE_MISMATCH, Action: livekit.LeaveRequest_RECONNECT}
 		}
@@ -169,7 +168,7 @@ func (r *Room) loop() {
 		defer ticker.Stop()
 		levels = ticker.C
 	}
-	for r.closing == nil && !r.crashed() {
+	for r.closing == nil && !r.faults.crashed() {
 		select {
 		case f := <-r.inbox:
 			r.handleEvents() // handle pending events first, since f may depend on them
@@ -179,23 +178,23 @@ func (r *Room) loop() {
 		case <-tick.C:
 			r.tick()
 		case <-levels:
-			r.measureLevels()
+			r.speakers.measureLevels()
 		case <-slow.C:
 			r.slowTick()
 		case <-token.C:
-			r.forEach((*Participant).refreshToken)
-			r.forEach((*Participant).renewShared)
+			r.faults.forEach(func(p *Participant) { p.token.refresh() })
+			r.faults.forEach((*Participant).renewShared)
 		}
 		r.waiters.wake()
 	}
-	for n := len(r.inbox); n > 0 && !r.crashed(); n-- {
+	for n := len(r.inbox); n > 0 && !r.faults.crashed(); n-- {
 		(<-r.inbox)() // admit any queued participants, so that they are told to leave too
 	}
 }
 
 func (r *Room) tick() {
 	if levelInterval(r.env.Audio()) == tickInterval {
-		r.measureLevels()
+		r.speakers.measureLevels()
 	}
 	r.exchange.Tick()
 	r.apply(r.roster.Expire(r.env.Now()))
@@ -203,30 +202,30 @@ func (r *Room) tick() {
 	r.exchange.Recruit()
 	r.exchange.GreetLateNodes()
 	r.Sessions.noteIsolation()
-	r.noteLoad()
+	r.health.noteLoad()
 	r.data.Tick()
 	r.followDetours()
 	r.tracks.Route()
-	r.reportUnheard()
+	r.ratings.reportUnheard()
 	r.Sessions.expire()
-	r.sendUpdates(r.participantView.Overdue(r.env.Now()))
+	r.updates.send(r.participantView.Overdue(r.env.Now()))
 	r.participantView.Expire(r.env.Now())
-	r.sendBatch()
-	r.sendPromoted()
-	r.sendMissedDepartures()
-	r.forEach((*Participant).tick)
+	r.updates.sendBatch()
+	r.updates.sendPromoted()
+	r.updates.sendMissedDepartures()
+	r.faults.forEach((*Participant).tick)
 }
 
 func (p *Participant) tick() {
 	if p.updatePending {
 		p.Changed()
 	}
-	p.checkForwards()
-	p.followWebinar()
-	p.endQuiet()
+	p.forwards.check()
+	p.list.followWebinar()
+	p.list.endQuiet()
 	p.checkAttempt()
 	p.checkSilence()
-	p.sendInitialPing()
+	p.observation.sendInitialPing()
 	if p.moveDeferred && p.session.State == liveness.Present {
 		p.room.Sessions.migrate(p)
 	}
@@ -239,21 +238,21 @@ func (p *Participant) tick() {
 		p.publisher.FollowShedding()
 	}
 	p.publisher.NoteStreams()
-	if p.conn != nil && p.tokenUnchecked {
-		p.checkToken()
+	if p.conn != nil && p.token.unchecked {
+		p.token.check()
 	}
 }
 
 func (r *Room) slowTick() {
 	r.exchange.Digests()
-	r.rosterEncoder.Reset()
+	r.updates.rosterEncoder.Reset()
 	r.activity.Check(r.connected, r.info(), r.env.Now())
-	r.sendRoomUpdate(true)
-	r.forEach(func(p *Participant) {
+	r.updates.sendRoomUpdate(true)
+	r.faults.forEach(func(p *Participant) {
 		p.subscriber.Check()
 		p.publisher.RepeatQualities()
 	})
-	r.rateConnections()
+	r.ratings.rateConnections()
 	r.closeIdleStandby()
 }
 
@@ -390,16 +389,16 @@ func (r *Room) handleEvents() {
 		for _, f := range r.forwarded {
 			f.sync()
 		}
-		r.forEach((*Participant).checkForwards)
+		r.faults.forEach(func(p *Participant) { p.forwards.check() })
 	}
 	if e.fault {
-		r.removeFailed()
+		r.faults.removeFailed()
 	}
 	if e.revoked {
 		r.Sessions.expel()
 	}
 	if e.keys {
-		r.forEach((*Participant).refreshToken)
+		r.faults.forEach(func(p *Participant) { p.token.refresh() })
 	}
 }
 
@@ -411,5 +410,5 @@ func (r *Room) place(record *meshpb.Room) {
 	r.env.regions.Store(new(record.GetSettings().GetAllowedRegions()))
 	r.exchange.Place(record)
 	r.tracks.Configure(record.Settings)
-	r.sendRoomUpdate(false)
+	r.updates.sendRoomUpdate(false)
 }

@@ -349,7 +349,7 @@ func TestHideAndUnhide(t *testing.T) {
 		_ = s.room.call(func() {
 			may := &livekit.ParticipantPermission{CanSubscribe: true, CanPublish: true, Hidden: hidden}
 			_, _ = s.room.local["bob"].update(&livekit.UpdateParticipantRequest{Permission: may})
-			s.room.sendUpdates(s.room.participantView.Due(time.Now()))
+			s.room.updates.send(s.room.participantView.Due(time.Now()))
 		})
 	}
 	gone := isUpdateOf("bob", livekit.ParticipantInfo_DISCONNECTED)

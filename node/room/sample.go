@@ -27,6 +27,8 @@ const (
 
 // health is the state of everything that is upstream of a room's clients on this node.
 type health struct {
+	room *Room
+
 	shedLevel, stallMs uint32 // the highest values since the last sample
 	cpuPercent         uint32
 	links              map[string]*roompb.LinkHealth // incoming, by the node at the other end
@@ -53,17 +55,18 @@ func (h *health) update(node string, report *roompb.Health) {
 }
 
 // noteLoad records the node's load at each tick, because it can change several times between samples.
-func (r *Room) noteLoad() {
-	if h := &r.health; len(r.local) > 0 {
-		load := r.env.Overload()
+func (h *health) noteLoad() {
+	if len(h.room.local) > 0 {
+		load := h.room.env.Overload()
 		h.shedLevel, h.stallMs = max(h.shedLevel, uint32(load.Shedding().Level)), max(h.stallMs, uint32(load.Stall().Milliseconds()))
 	}
 }
 
 // sampleConnections publishes a sample for each client. It returns the report for the other nodes, or nil if nothing is
 // impaired.
-func (r *Room) sampleConnections() *roompb.Health {
-	h, own := &r.health, &roompb.Health{Uplinks: make(map[string]*roompb.UplinkHealth), Links: r.readLinks()}
+func (h *health) sampleConnections() *roompb.Health {
+	r := h.room
+	own := &roompb.Health{Uplinks: make(map[string]*roompb.UplinkHealth), Links: h.readLinks()}
 	if len(r.local) > 0 {
 		h.cpuPercent = uint32(100 * r.env.CPU())
 	}
@@ -71,8 +74,8 @@ func (r *Room) sampleConnections() *roompb.Health {
 		own.Node = n
 	}
 	samples := make(map[*Participant]*sessionspb.Sample, len(r.local))
-	r.forEach(func(p *Participant) {
-		s := p.measure()
+	r.faults.forEach(func(p *Participant) {
+		s := p.observation.measure()
 		samples[p] = s
 		if u := (&roompb.UplinkHealth{LossPermille: s.GetUpLossPermille(), CongestedPercent: s.GetUpCongestedPercent()}); verdict.UplinkImpaired(u) {
 			own.Uplinks[p.identity] = u
@@ -85,21 +88,22 @@ func (r *Room) sampleConnections() *roompb.Health {
 		own = nil
 	}
 	h.update(r.env.Self(), own)
-	r.forEach(func(p *Participant) { p.publishSample(samples[p]) })
+	r.faults.forEach(func(p *Participant) { p.observation.publishSample(samples[p]) })
 	h.shedLevel, h.stallMs = 0, 0
 	return own
 }
 
 // readLinks updates health.links, and returns the impaired ones.
-func (r *Room) readLinks() (impaired []*roompb.LinkHealth) {
-	clear(r.health.links)
+func (h *health) readLinks() (impaired []*roompb.LinkHealth) {
+	r := h.room
+	clear(h.links)
 	for node, reading := range r.tracks.ReadLinks() {
 		l := &roompb.LinkHealth{
 			From: node, To: r.env.Self(), RttMs: milliseconds(r.env.LinkRTT(node)),
 			Down:         reading.Down || r.env.LinkFailedWithin(node, slowInterval),
 			LossPermille: permille(reading.Lost), RepairedPermille: permille(reading.Repaired), ShedPermille: permille(reading.Shed),
 		}
-		if r.health.links[node] = l; verdict.LinkImpaired(l) {
+		if h.links[node] = l; verdict.LinkImpaired(l) {
 			l.FromRegion, l.ToRegion = r.env.RegionOf(node), r.env.Region()
 			impaired = append(impaired, l)
 		}
@@ -108,15 +112,16 @@ func (r *Room) readLinks() (impaired []*roompb.LinkHealth) {
 }
 
 // measure returns the measurements of the client and its node since the last call, or nil if no sample is due.
-func (p *Participant) measure() *sessionspb.Sample {
+func (o *observation) measure() *sessionspb.Sample {
+	p := o.participant
 	now, h := time.Now(), &p.room.health
-	elapsed := now.Sub(p.observation.sampledAt)
+	elapsed := now.Sub(o.sampledAt)
 	if !p.session.Active || p.session.State >= liveness.Moving || elapsed < minSampleDuration {
 		return nil
 	}
-	p.observation.sampledAt = now
+	o.sampledAt = now
 	up, down, state, ms := p.pub.ReadUplink(), p.sub.ReadDownlink(), p.sub.State(), uint64(elapsed.Milliseconds())
-	p.observation.downLoss = down.Loss
+	o.downLoss = down.Loss
 	const bits = 8
 	return &sessionspb.Sample{
 		TimeMs: now.UnixMilli(), DurationMs: uint32(ms), RttMs: milliseconds(down.RTT),
@@ -129,7 +134,8 @@ func (p *Participant) measure() *sessionspb.Sample {
 }
 
 // publishSample adds what the client receives to a result of measure, rates it and publishes it.
-func (p *Participant) publishSample(s *sessionspb.Sample) {
+func (o *observation) publishSample(s *sessionspb.Sample) {
+	p := o.participant
 	if s == nil {
 		return
 	}
@@ -154,7 +160,7 @@ func (p *Participant) publishSample(s *sessionspb.Sample) {
 		}
 	}
 	verdict.Rate(s, up)
-	p.observe(connevent.Sampled, "", s)
+	o.publish(connevent.Sampled, "", s)
 }
 
 // trace adds the uplink, the links and the nodes that one track passes through.

@@ -65,7 +65,7 @@ func (ss *Sessions) Seat(identity, sid string) (node string, moving bool) {
 
 // AwaitPeers waits until every reachable node has reported its participants, or for at most peerSyncTimeout.
 func (ss *Sessions) AwaitPeers(ctx context.Context) {
-	ss.room.awaitPeers(ctx, ss.env.Now().Add(peerSyncTimeout))
+	ss.room.capacity.awaitPeers(ctx, ss.env.Now().Add(peerSyncTimeout))
 }
 
 // Knows reports whether this node has a record of the given session, even if the session has ended.

@@ -27,13 +27,23 @@ const (
 	beforeMessages
 )
 
+// simulation holds the scenarios that a client has asked to simulate.
+type simulation struct {
+	participant *Participant
+
+	interrupt interruption
+	// protocol is UDP unless the client asked to simulate a switch to another protocol.
+	protocol  livekit.CandidateProtocol
+	loudUntil time.Time // end of a simulated speaker update
+}
+
 // interrupted closes the socket of a resuming client once, if the client requested this simulated failure.
-func (p *Participant) interrupted(now interruption) bool {
-	if p.interrupt != now || p.conn == nil {
+func (sim *simulation) interrupted(now interruption) bool {
+	if sim.interrupt != now || sim.participant.conn == nil {
 		return false
 	}
-	p.interrupt = never
-	p.conn.Close(signal.CloseInterrupted, "simulated")
+	sim.interrupt = never
+	sim.participant.conn.Close(signal.CloseInterrupted, "simulated")
 	return true
 }
 
@@ -42,16 +52,17 @@ const (
 	maxSimulated   = time.Minute
 )
 
-func (p *Participant) simulate(s *livekit.SimulateScenario) {
+func (sim *simulation) start(s *livekit.SimulateScenario) {
+	p := sim.participant
 	r := p.room
 	switch v := s.GetScenario().(type) {
 	case *livekit.SimulateScenario_DisconnectSignalOnResume:
-		p.interrupt = afterMessages
+		sim.interrupt = afterMessages
 	case *livekit.SimulateScenario_DisconnectSignalOnResumeNoMessages:
-		p.interrupt = beforeMessages
+		sim.interrupt = beforeMessages
 	case *livekit.SimulateScenario_SpeakerUpdate:
 		seconds := min(max(int(v.SpeakerUpdate), 0), int(maxSimulated/time.Second))
-		p.loudUntil = r.env.Now().Add(time.Duration(seconds) * time.Second)
+		sim.loudUntil = r.env.Now().Add(time.Duration(seconds) * time.Second)
 	case *livekit.SimulateScenario_SwitchCandidateProtocol:
 		r.switchProtocol(p.identity, v.SwitchCandidateProtocol)
 		// Notify all nodes, because the client may rejoin on any of them.
@@ -113,16 +124,16 @@ func overTLS(all []*livekit.ICEServer) (out []*livekit.ICEServer) {
 	return out
 }
 
-func (p *Participant) iceServers() []*livekit.ICEServer {
-	all := p.room.env.ICEServers(p.Current())
-	if p.protocol == livekit.CandidateProtocol_TLS {
+func (sim *simulation) iceServers() []*livekit.ICEServer {
+	all := sim.participant.room.env.ICEServers(sim.participant.Current())
+	if sim.protocol == livekit.CandidateProtocol_TLS {
 		return overTLS(all)
 	}
 	return all
 }
 
-func (p *Participant) configuration() *livekit.ClientConfiguration {
-	if p.protocol == livekit.CandidateProtocol_TLS {
+func (sim *simulation) configuration() *livekit.ClientConfiguration {
+	if sim.protocol == livekit.CandidateProtocol_TLS {
 		return &livekit.ClientConfiguration{ForceRelay: livekit.ClientConfigSetting_ENABLED}
 	}
 	return nil

@@ -22,7 +22,7 @@ func TestProtocolSwitchIsKnownEverywhere(t *testing.T) {
 	} {
 		brest := l.rooms["brest"]
 		_ = brest.call(func() {
-			brest.local["observer-brest"].simulate(&livekit.SimulateScenario{
+			brest.local["observer-brest"].simulation.start(&livekit.SimulateScenario{
 				Scenario: &livekit.SimulateScenario_SwitchCandidateProtocol{SwitchCandidateProtocol: to},
 			})
 		})

@@ -110,7 +110,7 @@ func (s *Session) takeOver(c signal.Conn) *Participant {
 		return nil
 	}
 	taken := false
-	if r.call(func() { _ = r.guard(p, func() { taken = r.Sessions.continueSession(p, c) }) }) != nil || !taken {
+	if r.call(func() { _ = r.faults.guard(p, func() { taken = r.Sessions.continueSession(p, c) }) }) != nil || !taken {
 		p.release(livekit.DisconnectReason_STATE_MISMATCH)
 		return nil
 	}
@@ -135,7 +135,7 @@ func (ss *Sessions) continueSession(p *Participant, c signal.Conn) bool {
 	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
 		p.takeover.codecs = s.Codecs
 		if p.quirks.Has(quirks.SyncAfterConnect) {
-			p.tokenLayout = s.Layout
+			p.token.layout = s.Layout
 		}
 	}
 	p.Do(func() { p.holdsOffers = true })
@@ -174,7 +174,7 @@ func (p *Participant) rebuild(s *livekit.SyncState) {
 // offerBeforeSync reconnects the subscriber transport of a client with quirks.SyncAfterConnect once syncTimeout has
 // expired. This is the second choice, because the client sees its subscribed tracks end and start again.
 func (p *Participant) offerBeforeSync() {
-	a, layout, now := p.takeover, p.tokenLayout, p.room.env.Now()
+	a, layout, now := p.takeover, p.token.layout, p.room.env.Now()
 	if a.synced || a.offered || layout == "" || now.Sub(p.session.Began) < syncTimeout {
 		return
 	}
@@ -210,7 +210,7 @@ func (p *Participant) finishTakeover() {
 		return
 	}
 	p.takeover = nil
-	p.restoreForwards(a.prior.Forwards)
+	p.forwards.restore(a.prior.Forwards)
 	p.renewShared()
 	p.room.announce(p)
 	for track := range a.tracks {

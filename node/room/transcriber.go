@@ -60,7 +60,7 @@ type Transcriber struct {
 func (r *Room) SetTranscriber(t Transcriber) error {
 	return r.call(func() {
 		r.transcriber = t
-		r.sendRoomUpdate(false)
+		r.updates.sendRoomUpdate(false)
 		for identity, p := range r.local {
 			p.data.Notify(t.Notice)
 			r.notifyTranscriber(identity)
@@ -82,7 +82,7 @@ func (r *Room) SendSubtitle(speaker string, spoken time.Time, packets []*livekit
 
 // TranscribedParticipants returns those whose names the transcriber may know.
 func (r *Room) TranscribedParticipants() (out []*livekit.ParticipantInfo, err error) {
-	err = r.call(func() { out = r.presentFor(disclosure.Transcriber) })
+	err = r.call(func() { out = r.recorders.presentFor(disclosure.Transcriber) })
 	return out, err
 }
 

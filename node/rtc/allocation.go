@@ -196,8 +196,7 @@ func (a *allocation) changed(before, after allocate.Choice, less bool, now int64
 
 // updateAllocation runs every reportTick. It reallocates bandwidth when needed, and probes for more bandwidth while any
 // video gets less than requested.
-func (p *Peer) updateAllocation(now int64) {
-	c := &p.path
+func (c *pathToClient) updateAllocation(now int64) {
 	sender := c.sender.Load()
 	if sender == nil {
 		return
@@ -205,26 +204,25 @@ func (p *Peer) updateAllocation(now int64) {
 	var again bool
 	locked(&c.mu, func() {
 		sender.Tick(now, c.bytes.Load())
-		c.checkpoint.Tick(sender, now, p.engine.shedding())
+		c.checkpoint.Tick(sender, now, c.peer.engine.shedding())
 		c.pacer.set(sender.Pace(now))
 		c.updateRate(now)
 		again = c.dirty.Swap(false) || c.missing > 0 || c.allowed(sender, now) < c.budget || now-c.allocatedAt > allocateInterval
 	})
 	if again {
-		p.allocate(now)
+		c.allocate(now)
 	}
-	p.startProbe(now)
+	c.startProbe(now)
 }
 
-func (p *Peer) allocate(now int64) {
-	c := &p.path
+func (c *pathToClient) allocate(now int64) {
 	sender := c.sender.Load()
 	if sender == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	awake := p.awake.snapshot()
+	awake := c.peer.awake.snapshot()
 	defer awake.release()
 	subs := slices.DeleteFunc(awake.subs, func(s *Subscriber) bool { return s.down.Kind != relay.Video })
 	slices.SortFunc(subs, func(a, b *Subscriber) int { return cmp.Compare(a.nth, b.nth) })
@@ -256,7 +254,7 @@ func (p *Peer) allocate(now int64) {
 		if choice == c.tracks[i].Want {
 			choice = allLayers // lift the limit, in case the client requests a higher layer before the next allocation
 		}
-		s.grant(choice, abrupt, sender.Silent() || p.engine.shedding(), now)
+		s.grant(choice, abrupt, sender.Silent() || c.peer.engine.shedding(), now)
 	}
 }
 

@@ -33,7 +33,7 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("offer %d: %w", id, err)
 	}
-	restarted, err := p.restarted(in.Ufrag)
+	restarted, err := p.up.restarted(in.Ufrag)
 	if err != nil {
 		return "", err
 	}
@@ -41,7 +41,7 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 	var local *sdp.Description
 	locked(&p.mu, func() { local = p.answer(in, restarted) })
 	if p.role == Duplex {
-		p.startSubscribers()
+		p.down.startSubscribers()
 	}
 	return local.String(), nil
 }
@@ -50,24 +50,24 @@ func (p *Peer) SetOffer(text string, id uint32) (string, error) {
 func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	p.candidates = 0
 	p.updateSections(in)
-	p.rejectSurplus()
+	p.down.rejectSurplus()
 	if p.role == Duplex {
 		p.down.offerArrived(restarted)
-		p.freeSections(restarted)
-		p.leaveRejected()
-		p.openSections()
-		p.assignSections()
+		p.down.freeSections(restarted)
+		p.down.leaveRejected()
+		p.down.openSections()
+		p.down.assignSections()
 	}
 	ordered := memo[listKey, []sdp.Codec]{}
 	for _, s := range p.sections {
 		if s.theirs.Sends && len(s.codecs) > 0 {
-			s.codecs = moveToFront(s.codecs, choose(s.codecs, p.requestedMime(s.theirs)))
+			s.codecs = moveToFront(s.codecs, choose(s.codecs, p.up.requestedMime(s.theirs)))
 		} else if s.sub != nil {
 			mime := s.sub.down.Mime
 			s.codecs = ordered.get(keyOf(s.codecs, mime), func() []sdp.Codec { return moveToFront(s.codecs, mime) })
 		}
 	}
-	p.adopt()
+	p.up.adopt()
 	p.addOpusParams()
 	out, blocks := make([]*sdp.Section, 0, len(p.sections)), memo[listKey, sdp.Block]{}
 	for _, s := range p.sections {
@@ -89,7 +89,7 @@ func (p *Peer) answer(in *sdp.Description, restarted bool) *sdp.Description {
 	answer := p.complete(slices.Concat(out[tagged:], out[:tagged]), false)
 	answer.Sections = out
 	if p.role == Duplex {
-		p.answered()
+		p.down.finishExchange()
 	}
 	return answer
 }
@@ -120,7 +120,7 @@ func (p *Peer) updateSections(in *sdp.Description) {
 		p.sections = append(p.sections, s)
 	}
 	for _, recycled := range known {
-		p.displace(recycled.sub)
+		p.down.displace(recycled.sub)
 	}
 }
 
@@ -149,12 +149,13 @@ func (p *Peer) offerBounds() sdp.Bounds {
 }
 
 // restarted counts an offer and reports whether it restarts ICE, as the offer of a resuming client does.
-func (p *Peer) restarted(ufrag string) (bool, error) {
+func (u *uplink) restarted(ufrag string) (bool, error) {
+	p := u.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.up.offers++
-	before := p.up.ufrag
-	p.up.ufrag = ufrag
+	u.offers++
+	before := u.ufrag
+	u.ufrag = ufrag
 	if before == "" || before == ufrag {
 		return false, nil
 	}

@@ -27,8 +27,9 @@ type answerWait struct {
 //
 // Firefox routes an unknown SSRC by its payload type if exactly one active section has that type, and may then never play
 // it. Otherwise it drops the packets, which only costs a keyframe, and is not worth a negotiation.
-func (p *Peer) newWait(assigned *section) answerWait {
-	r := &p.down.requests
+func (d *downlink) newWait(assigned *section) answerWait {
+	p := d.peer
+	r := &d.requests
 	if !p.options.AwaitAnswer || r.exchanges == 0 { // the first answer always precedes the connection
 		return answerWait{}
 	}
@@ -76,7 +77,7 @@ func (p *Peer) AnswerSent(exchange uint64) {
 	p.mu.Lock()
 	p.trickle()
 	p.mu.Unlock()
-	p.eachWait(func(w *answerWait, now int64) {
+	p.down.eachWait(func(w *answerWait, now int64) {
 		if w.until == unanswered && w.exchange <= exchange && !w.needsOffer {
 			w.until = now + int64(answerTime)
 		}
@@ -87,30 +88,31 @@ func (p *Peer) AnswerSent(exchange uint64) {
 // SignallingLost reports that the client lost its signalling connection, and may have missed the latest answers. The
 // caller must call AnswerSent again later.
 func (p *Peer) SignallingLost() {
-	p.eachWait(func(w *answerWait, now int64) {
+	p.down.eachWait(func(w *answerWait, now int64) {
 		if now < w.until {
 			w.until = unanswered
 		}
 	})
 }
 
-func (p *Peer) eachWait(f func(w *answerWait, now int64)) {
+func (d *downlink) eachWait(f func(w *answerWait, now int64)) {
+	p := d.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.engine.now()
-	for _, s := range p.down.subs {
+	for _, s := range d.subs {
 		f(&s.wait, now)
 	}
 }
 
 // endWaits starts the subscriptions whose wait has expired, and returns the next deadline.
-func (p *Peer) endWaits(int64) (next int64) {
+func (d *downlink) endWaits(int64) (next int64) {
 	next = rtpio.Never
-	p.eachWait(func(w *answerWait, now int64) {
+	d.eachWait(func(w *answerWait, now int64) {
 		if now < w.until {
 			next = min(next, w.until)
 		}
 	})
-	p.startSubscribers() // last, so that a wait that expires meanwhile is not missed
+	d.startSubscribers() // last, so that a wait that expires meanwhile is not missed
 	return next
 }

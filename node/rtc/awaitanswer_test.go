@@ -118,12 +118,12 @@ func TestPaddingWaitsForAnswer(t *testing.T) {
 		h.subscribe("TR_B", relay.Video, webrtc.MimeTypeVP8)
 		w.wait("its section", func() bool { h.nego.Lock(); defer h.nego.Unlock(); return len(h.carried()) == 1 })
 		time.Sleep(time.Second)
-		if s, later := h.peer.padder(w.now()); s != nil || !later {
+		if s, later := h.peer.path.padder(w.now()); s != nil || !later {
 			t.Errorf("padding %t, later %t, for a section whose answer was not sent", s != nil, later)
 		}
 		h.peer.AnswerSent(h.peer.Exchanges())
 		time.Sleep(answerTime)
-		if s, _ := h.peer.padder(w.now()); s == nil {
+		if s, _ := h.peer.path.padder(w.now()); s == nil {
 			t.Error("no padding for a section that the client knows")
 		}
 	})

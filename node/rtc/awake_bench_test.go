@@ -39,7 +39,7 @@ func newManualMeeting(tracks int) *manualMeeting {
 // track i has SSRC 2i+1.
 func (m *manualMeeting) join(t testing.TB, media *rtpio.Client) *Peer {
 	p := &Peer{engine: m.engine, state: Connected, media: media}
-	p.down.init()
+	p.initParts()
 	if media == nil {
 		toNowhere(t, p)
 	}
@@ -54,7 +54,7 @@ func (m *manualMeeting) join(t testing.TB, media *rtpio.Client) *Peer {
 		s.bind(&b)
 	}
 	p.path.start(true)
-	p.startSubscribers()
+	p.down.startSubscribers()
 	return p
 }
 

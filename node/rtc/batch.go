@@ -31,50 +31,50 @@ const (
 )
 
 // batchDelay returns how long to collect changes before the next negotiation. The result is at least minDelay.
-func (p *Peer) batchDelay(minDelay time.Duration) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (d *downlink) batchDelay(minDelay time.Duration) time.Duration {
+	d.peer.mu.Lock()
+	defer d.peer.mu.Unlock()
 	// A large batch, such as the video that videoInBatch has deferred, does not wait. Kinds count separately, or a few joins
 	// during a slow negotiation would start the next one, and keep a busy client or node busy.
 	var waiting [2]int
-	for _, s := range p.down.unassigned {
+	for _, s := range d.unassigned {
 		waiting[s.down.Kind]++
 	}
 	if slices.Max(waiting[:]) > firstVideoBatch/2 {
 		return minDelay
 	}
-	pause := p.negotiationPause()
-	return max(minDelay, pause/quietPauseDivisor, time.Until(p.down.answeredAt.Add(pause)))
+	pause := d.negotiationPause()
+	return max(minDelay, pause/quietPauseDivisor, time.Until(d.answeredAt.Add(pause)))
 }
 
 // negotiationPause is not positive in a small meeting. The caller holds mu.
-func (p *Peer) negotiationPause() time.Duration {
-	return min(time.Duration(len(p.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
+func (d *downlink) negotiationPause() time.Duration {
+	return min(time.Duration(len(d.peer.sections)-sdp.MaxOfferSections)*pausePerSection, maxPause)
 }
 
 // collectMuted postpones a negotiation while it would only add muted tracks. It returns false if the peer closes.
-func (p *Peer) collectMuted() bool {
+func (d *downlink) collectMuted() bool {
 	var deadline time.Time
-	locked(&p.mu, func() { deadline = p.down.answeredAt.Add(mutedPauseFactor * p.negotiationPause()) })
-	for time.Now().Before(deadline) && p.addsOnlyMuted() {
+	locked(&d.peer.mu, func() { deadline = d.answeredAt.Add(mutedPauseFactor * d.negotiationPause()) })
+	for time.Now().Before(deadline) && d.addsOnlyMuted() {
 		select {
-		case <-p.done:
+		case <-d.peer.done:
 			return false
-		case <-p.down.offers.urgent:
-			signal(p.down.offers.urgent) // for collectChanges
+		case <-d.offers.urgent:
+			signal(d.offers.urgent) // for collectChanges
 			return true
-		case <-p.down.changed:
+		case <-d.changed:
 		case <-time.After(time.Until(deadline)):
 		}
 	}
 	return true
 }
 
-func (p *Peer) addsOnlyMuted() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	n := len(p.down.unassigned)
-	return p.down.onlyMuted && n > 0 && n <= maxMutedBatch && len(p.down.ended) == 0
+func (d *downlink) addsOnlyMuted() bool {
+	d.peer.mu.Lock()
+	defer d.peer.mu.Unlock()
+	n := len(d.unassigned)
+	return d.onlyMuted && n > 0 && n <= maxMutedBatch && len(d.ended) == 0
 }
 
 // Unmuted ends the longer wait of a track that was subscribed with Down.Muted.
@@ -83,7 +83,7 @@ func (p *Peer) Unmuted(sid relay.TrackID) {
 	defer p.mu.Unlock()
 	if slices.Contains(p.down.unassigned, p.down.subs[sid]) {
 		p.down.onlyMuted = false
-		p.schedule()
+		p.down.schedule()
 	}
 }
 

@@ -54,7 +54,7 @@ func TestOnlyALargeBatchSkipsThePause(t *testing.T) {
 			subscribeToParticipants(t, c.peer, 0, 150)
 			c.run(time.Second)
 			subscribeToParticipants(t, c.peer, 150, 150+joins)
-			if got := c.peer.batchDelay(offerInterval); got > want || got < want-time.Second {
+			if got := c.peer.down.batchDelay(offerInterval); got > want || got < want-time.Second {
 				t.Errorf("%d joins wait for %v, want about %v", joins, got, want)
 			}
 		})

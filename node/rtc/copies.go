@@ -67,13 +67,13 @@ func (s *Subscriber) scheduleCopies(b *binding, o rewrite.Out, count int, now in
 }
 
 // sendCopies sends the copies that are due.
-func (p *Peer) sendCopies(now int64) (next int64) {
+func (c *pathToClient) sendCopies(now int64) (next int64) {
 	for {
-		c, ok := p.path.redundant.next(now)
+		due, ok := c.redundant.next(now)
 		if !ok {
-			return c.at
+			return due.at
 		}
-		c.send(now)
+		due.send(now)
 	}
 }
 

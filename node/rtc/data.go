@@ -50,6 +50,8 @@ const (
 )
 
 type dataChannels struct {
+	peer *Peer
+
 	slots  chan struct{} // semaphore for messages queued for the handler
 	ready  func()        // called when a congested channel can accept messages again
 	opened atomic.Int32  // channels opened by the client
@@ -129,34 +131,33 @@ func (d *dataChannels) plan(role Role, dtlsClient bool) (out []plannedChannel) {
 }
 
 // clientChannel handles a data channel that the client opened.
-func (p *Peer) clientChannel(dc *datachannel.DataChannel) {
-	if n := int(p.data.opened.Add(1)); n > maxClientChannels {
-		p.startClose(limit("data channels", n, maxClientChannels))
+func (d *dataChannels) clientChannel(dc *datachannel.DataChannel) {
+	if n := int(d.opened.Add(1)); n > maxClientChannels {
+		d.peer.startClose(limit("data channels", n, maxClientChannels))
 		return
 	}
 	for ch := range numChannels {
 		if dc.Label == ch.String() {
-			p.useChannel(ch, dc)
+			d.useChannel(ch, dc)
 			return
 		}
 	}
-	p.readChannel(dc, Custom)
+	d.readChannel(dc, Custom)
 }
 
 // useChannel reads from an open channel. The first channel with each label also carries the node's outgoing
 // messages. A client that opens a channel in-band does not listen on a negotiated one, which is therefore replaced.
-func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
-	d := &p.data
-	if p.role.sends() && ch != Reliable {
+func (d *dataChannels) useChannel(ch Channel, dc *datachannel.DataChannel) {
+	if d.peer.role.sends() && ch != Reliable {
 		dc.SetBufferedAmountLowThreshold(lossyInFlight / 2)
 		dc.OnBufferedAmountLow(d.ready)
 	}
 	locked(&d.mu, func() {
-		if p.role.sends() && (d.out[ch] == nil || d.out[ch].Negotiated) {
+		if d.peer.role.sends() && (d.out[ch] == nil || d.out[ch].Negotiated) {
 			d.out[ch] = dc
 		}
 	})
-	p.readChannel(dc, ch)
+	d.readChannel(dc, ch)
 	d.flush(0) // send the reliable messages queued before the channel opened
 }
 
@@ -164,7 +165,7 @@ func (p *Peer) useChannel(ch Channel, dc *datachannel.DataChannel) {
 // afterwards. A congested channel drops its oldest lossy messages. Reliable messages are queued, and the peer is closed
 // if the queue exceeds maxReliableBacklog.
 func (p *Peer) SendData(ch Channel, b []byte) (err error) {
-	if failed := p.unit.Do(func() { err = p.sendData(ch, b, false) }); failed != nil {
+	if failed := p.unit.Do(func() { err = p.data.sendData(ch, b, false) }); failed != nil {
 		return failed
 	}
 	return err
@@ -173,13 +174,14 @@ func (p *Peer) SendData(ch Channel, b []byte) (err error) {
 // SendBatched is like SendData for a reliable message that may wait for up to a second, or until SendData sends another
 // one. Messages that leave together share packets, acknowledgements and wake-ups, which are most of their cost.
 func (p *Peer) SendBatched(b []byte) (err error) {
-	if failed := p.unit.Do(func() { err = p.sendData(Reliable, b, true) }); failed != nil {
+	if failed := p.unit.Do(func() { err = p.data.sendData(Reliable, b, true) }); failed != nil {
 		return failed
 	}
 	return err
 }
 
-func (p *Peer) sendData(ch Channel, b []byte, batched bool) error {
+func (d *dataChannels) sendData(ch Channel, b []byte, batched bool) error {
+	p := d.peer
 	switch {
 	case len(b) > maxMessage:
 		return limit("message bytes", len(b), maxMessage)
@@ -188,7 +190,6 @@ func (p *Peer) sendData(ch Channel, b []byte, batched bool) error {
 	case p.options.OneOffer:
 		return nil
 	}
-	d := &p.data
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	w := &d.waiting[ch]
@@ -275,8 +276,8 @@ func (d *dataChannels) sendWaiting(ch Channel) {
 }
 
 // readChannel reads messages into a buffer sized for the previous message, so that an idle channel holds little memory.
-func (p *Peer) readChannel(dc *datachannel.DataChannel, ch Channel) {
-	p.run(func() {
+func (d *dataChannels) readChannel(dc *datachannel.DataChannel, ch Channel) {
+	d.peer.run(func() {
 		for size := minReadSize; ; {
 			b := make([]byte, size)
 			n, err := dc.Read(b)
@@ -287,8 +288,8 @@ func (p *Peer) readChannel(dc *datachannel.DataChannel, ch Channel) {
 			case err != nil:
 				return
 			}
-			p.transport.budget.read(n)
-			p.receiveData(ch, b[:n])
+			d.peer.transport.budget.read(n)
+			d.receiveData(ch, b[:n])
 			size = max(minReadSize, min(n, size))
 		}
 	})
@@ -296,8 +297,9 @@ func (p *Peer) readChannel(dc *datachannel.DataChannel, ch Channel) {
 
 // receiveData drops lossy messages that exceed the rate limit. It delays reliable messages instead, which applies
 // backpressure to the client.
-func (p *Peer) receiveData(ch Channel, b []byte) {
-	if !p.admit(ch, len(b)) {
+func (d *dataChannels) receiveData(ch Channel, b []byte) {
+	p := d.peer
+	if !d.admit(ch, len(b)) {
 		return
 	}
 	if ch == DataTrack {
@@ -305,12 +307,12 @@ func (p *Peer) receiveData(ch Channel, b []byte) {
 		return
 	}
 	select {
-	case p.data.slots <- struct{}{}:
+	case d.slots <- struct{}{}:
 	case <-p.done:
 		return
 	}
 	p.post(func() {
-		<-p.data.slots
+		<-d.slots
 		p.h.Data(ch, b)
 	})
 }
@@ -340,11 +342,12 @@ func (m *dataMeter) add(r dataRate, now int64, messages, bytes int) time.Duratio
 
 // admit applies the channel's rate limit to a message, and waits if necessary. It returns false if the message is
 // rejected.
-func (p *Peer) admit(ch Channel, n int) bool {
+func (d *dataChannels) admit(ch Channel, n int) bool {
+	p := d.peer
 	if ch == Custom { // its messages are delivered as reliable ones, so they share that limit
 		ch = Reliable
 	}
-	d, r, now := &p.data, rateOf(ch), p.engine.now()
+	r, now := rateOf(ch), p.engine.now()
 	d.meterMu.Lock()
 	m := &d.meters[ch]
 	over := ch != Reliable && m.add(r, now, 0, 0) > 0

@@ -45,7 +45,7 @@ func (s *recordingSource) nacks() []uint16 {
 // watch attaches a subscriber to a track, without a PeerConnection.
 func watch(t testing.TB, tr *track.Track, d Down, now func() int64) (*Subscriber, *wire) {
 	p := &Peer{engine: &Engine{now: now}, done: make(chan struct{})}
-	p.down.init()
+	p.initParts()
 	k := newWire(t, p)
 	d.Sid, d.Stream, d.Kind, d.Mime = tr.ID(), "PA_x|TR_X", tr.Kind(), tr.Mime()
 	s := newSubscriber(p, d, tr)

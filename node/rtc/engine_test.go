@@ -163,7 +163,7 @@ func TestClosingWaitsForTheExchange(t *testing.T) {
 	if err != nil {
 		t.Errorf("closed under the exchange: %v", err)
 	}
-	if err := p.offer(); !errors.Is(err, ErrClosed) {
+	if err := p.down.offer(); !errors.Is(err, ErrClosed) {
 		t.Errorf("an offer while closing: %v", err)
 	}
 	p.Close()

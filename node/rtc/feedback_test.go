@@ -12,6 +12,7 @@ import (
 
 func readFeedback(b []byte) *feedbacks {
 	p := &Peer{engine: &Engine{now: relay.Now}}
+	p.initParts()
 	fromClient{p}.Control(b, 1)
 	return &p.feedbacks
 }

@@ -79,17 +79,17 @@ func (p *Peer) Dropped(sids []string) {
 
 // requestKeyframes makes the first simulcast frames of a resumed client decodable. Otherwise each track would request its
 // keyframe only after a first packet, which costs a frame interval and a round trip.
-func (p *Peer) requestKeyframes() {
+func (u *uplink) requestKeyframes() {
 	var ssrcs []uint32
-	locked(&p.mu, func() {
-		for ssrc, name := range p.up.streamNames {
+	locked(&u.peer.mu, func() {
+		for ssrc, name := range u.streamNames {
 			if !name.repair {
 				ssrcs = append(ssrcs, ssrc)
 			}
 		}
 	})
 	for _, ssrc := range ssrcs {
-		p.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
+		u.peer.sendControl(&rtcp.PictureLossIndication{MediaSSRC: ssrc})
 	}
 }
 
@@ -107,7 +107,8 @@ func (t *transport) anticipate(previous *sdp.Description) {
 // catchUp handles an answer to the previous node's last offer, which the client sends to this node if it migrated in the
 // middle of that exchange. If that offer added sections, the client rejects any offer without them, so catchUp adds them
 // and replaces the outstanding offer. It reports whether it did. The caller holds exchange.
-func (p *Peer) catchUp(answer *sdp.Description) bool {
+func (d *downlink) catchUp(answer *sdp.Description) bool {
+	p := d.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.options.Resumed || p.transport.negotiated() || len(answer.Sections) <= len(p.sections) {
@@ -116,12 +117,12 @@ func (p *Peer) catchUp(answer *sdp.Description) bool {
 	for _, s := range answer.Sections[len(p.sections):] {
 		p.sections = append(p.sections, &section{mid: s.Mid, kind: s.Kind})
 	}
-	if o := &p.down.offers; o.pending != "" {
+	if o := &d.offers; o.pending != "" {
 		// The client has not seen the sections as inactive, so the next offer is again the first.
-		o.pending, p.down.former = "", map[string]relay.TrackID{}
-		p.schedule()
+		o.pending, d.former = "", map[string]relay.TrackID{}
+		d.schedule()
 		signal(o.urgent)
-		signal(p.down.answered)
+		signal(d.answered)
 	}
 	return true
 }

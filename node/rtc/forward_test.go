@@ -37,7 +37,7 @@ func newAudience(t testing.TB, kind relay.Kind, mime string, clients int) *audie
 	profile, material, _ := testKeys(t)
 	for range clients {
 		p := &Peer{engine: e, options: Options{PadVideo: true}}
-		p.down.init()
+		p.initParts()
 		p.media = a.server.NewClient(fromClient{p}, nil, maxStreams)
 		if err := p.media.SetKeys(profile, material, true); err != nil {
 			t.Fatal(err)

@@ -29,7 +29,7 @@ func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
 		var clock atomic.Int64
 		clock.Store(1e9)
 		p := &Peer{engine: &Engine{now: clock.Load}}
-		p.down.init()
+		p.initParts()
 		toNowhere(t, p)
 		tr := track.New("TR_V", relay.Video, webrtc.MimeTypeVP8, track.WithClock(p.engine.now))
 		formats := offerCodecs(relay.Video, webrtc.MimeTypeVP8, false)

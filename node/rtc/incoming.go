@@ -36,7 +36,7 @@ func (p fromClient) Assign(s *rtpio.Stream, in *relay.Packet, n int) rtpio.Taker
 		section.unwanted = append(section.unwanted, s)
 		return unwanted{}
 	case !ok || section == nil || section.pub == nil:
-		p.noteUnidentified(s.SSRC, in)
+		p.up.noteUnidentified(s.SSRC, in)
 		return nil
 	}
 	delete(p.up.unidentified, s.SSRC)

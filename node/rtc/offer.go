@@ -31,7 +31,7 @@ type offers struct {
 	ids           extensionIDs // shared by all sections (RFC 8843 section 9.1)
 }
 
-func (p *Peer) schedule() { signal(p.down.changed) }
+func (d *downlink) schedule() { signal(d.changed) }
 
 // signal wakes the goroutine that waits on c, which must have a buffer of one element.
 func signal(c chan struct{}) {
@@ -47,7 +47,7 @@ func (p *Peer) Negotiate() error {
 	if p.role != Downlink {
 		return ErrRole
 	}
-	p.schedule()
+	p.down.schedule()
 	signal(p.down.offers.urgent)
 	signal(p.down.offers.start)
 	return nil
@@ -81,18 +81,19 @@ func (p *Peer) Restart() error {
 }
 
 // sendOffers sends an offer after each change, once the previous offer has been answered.
-func (p *Peer) sendOffers() {
-	if p.options.Resumed && !await(p, p.down.offers.start) {
+func (d *downlink) sendOffers() {
+	p := d.peer
+	if p.options.Resumed && !await(p, d.offers.start) {
 		return
 	}
 	wait := firstOfferDelay
-	for await(p, p.down.changed) && p.collectMuted() && p.collectChanges(p.batchDelay(wait)) {
+	for await(p, d.changed) && d.collectMuted() && d.collectChanges(d.batchDelay(wait)) {
 		wait = offerInterval
-		if err := p.offer(); err != nil {
+		if err := d.offer(); err != nil {
 			p.startClose(fmt.Errorf("rtc: offer: %w", err))
 			return
 		}
-		if !await(p, p.down.answered) {
+		if !await(p, d.answered) {
 			return
 		}
 	}
@@ -109,28 +110,29 @@ func await[T any](p *Peer, c <-chan T) bool {
 }
 
 // collectChanges waits for more changes, unless one is urgent. It returns false if the peer closes.
-func (p *Peer) collectChanges(wait time.Duration) bool {
+func (d *downlink) collectChanges(wait time.Duration) bool {
 	timeout := time.After(wait)
 	for {
 		select {
-		case <-p.done:
+		case <-d.peer.done:
 			return false
-		case <-p.down.offers.urgent:
+		case <-d.offers.urgent:
 			return true
 		case <-timeout:
 			return true
-		case <-p.down.changed:
+		case <-d.changed:
 		}
 	}
 }
 
-func (p *Peer) offer() error {
+func (d *downlink) offer() error {
+	p := d.peer
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
 	if p.closing() {
 		return ErrClosed
 	}
-	o := &p.down.offers
+	o := &d.offers
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if o.restart && p.transport.negotiated() {
@@ -138,15 +140,15 @@ func (p *Peer) offer() error {
 	}
 	o.restart = false
 	select {
-	case <-p.down.changed: // this offer includes the change
+	case <-d.changed: // this offer includes the change
 	default:
 	}
-	d := p.complete(p.offerSections(), true)
-	if len(p.down.unassigned) > 0 { // subscriptions still waiting for a section need another offer
-		p.schedule()
+	description := p.complete(d.offerSections(), true)
+	if len(d.unassigned) > 0 { // subscriptions still waiting for a section need another offer
+		d.schedule()
 	}
 	o.id++
-	o.pending = d.String()
+	o.pending = description.String()
 	text, id := o.pending, o.id
 	p.post(func() { p.h.Offer(text, id) })
 	p.trickle()
@@ -154,17 +156,18 @@ func (p *Peer) offer() error {
 }
 
 // offerSections describes the sections of the next offer. The caller holds mu.
-func (p *Peer) offerSections() (out []*sdp.Section) {
-	p.freeSections(false)
-	p.assignSections()
+func (d *downlink) offerSections() (out []*sdp.Section) {
+	p := d.peer
+	d.freeSections(false)
+	d.assignSections()
 	if !slices.ContainsFunc(p.sections, func(s *section) bool { return s.kind == "application" }) {
 		p.sections = append(p.sections, &section{mid: itoa(len(p.sections)), kind: "application"})
 	}
-	o := &p.down.offers
+	o := &d.offers
 	lists, blocks := memo[offeredTrack, []sdp.Codec]{}, memo[listKey, sdp.Block]{}
 	for _, s := range p.sections {
 		if s.kind != "application" {
-			p.offerCodecs(s, lists)
+			d.offerCodecs(s, lists)
 			for _, uri := range p.extensions(s) {
 				o.ids.add(uri)
 			}
@@ -181,12 +184,12 @@ type offeredTrack struct {
 }
 
 // offerCodecs chooses the codecs to offer in a section that has a new track.
-func (p *Peer) offerCodecs(s *section, lists memo[offeredTrack, []sdp.Codec]) {
+func (d *downlink) offerCodecs(s *section, lists memo[offeredTrack, []sdp.Codec]) {
 	kind, sub := relayKind(s.kind), s.sub
 	switch {
 	case sub != nil && sub.bound.Load() == nil:
 		s.codecs = lists.get(offeredTrack{sub.down.Mime, sub.down.Stereo}, func() []sdp.Codec {
-			list := offerCodecs(kind, sub.down.Mime, !p.down.offers.answeredKinds[kind])
+			list := offerCodecs(kind, sub.down.Mime, !d.offers.answeredKinds[kind])
 			if i := indexOf(list, webrtc.MimeTypeOpus); i >= 0 && sub.down.Stereo {
 				list[i].Fmtp += sdp.OpusSendsStereo
 			}
@@ -213,7 +216,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	if p.closing() {
 		return ErrClosed
 	}
-	if p.catchUp(in) {
+	if p.down.catchUp(in) {
 		return nil
 	}
 	o := &p.down.offers
@@ -249,7 +252,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 		}
 	})
 	signal(p.down.answered)
-	p.startSubscribers()
+	p.down.startSubscribers()
 	return nil
 }
 

@@ -18,12 +18,13 @@ import (
 const idleStream = "program"
 
 // openSections creates a placeholder sender for each section that no subscription will use. The caller holds mu.
-func (p *Peer) openSections() {
-	if !p.options.OneOffer || p.down.requests.exchanges > 0 {
+func (d *downlink) openSections() {
+	p := d.peer
+	if !p.options.OneOffer || d.requests.exchanges > 0 {
 		return
 	}
 	free := map[relay.Kind]int{}
-	for _, s := range p.down.unassigned {
+	for _, s := range d.unassigned {
 		free[s.down.Kind]--
 	}
 	for _, s := range p.sections {
@@ -34,10 +35,11 @@ func (p *Peer) openSections() {
 		if free[kind]++; free[kind] <= 0 {
 			continue
 		}
-		d := Down{Sid: relay.TrackID(s.kind + "-" + s.mid), Stream: idleStream, Kind: kind, Mime: defaultMime(kind)}
-		idle := newSubscriber(p, d, track.New(d.Sid, kind, d.Mime))
-		p.down.unassigned = append(p.down.unassigned, idle)
-		p.down.vacant = append(p.down.vacant, idle)
+		sid := relay.TrackID(s.kind + "-" + s.mid)
+		down := Down{Sid: sid, Stream: idleStream, Kind: kind, Mime: defaultMime(kind)}
+		idle := newSubscriber(p, down, track.New(sid, kind, down.Mime))
+		d.unassigned = append(d.unassigned, idle)
+		d.vacant = append(d.vacant, idle)
 	}
 }
 
@@ -46,26 +48,26 @@ func defaultMime(kind relay.Kind) string {
 }
 
 // vacate keeps the sender of an ended subscription for reuse by the next one. The caller holds mu.
-func (p *Peer) vacate(s *Subscriber) bool {
-	if !p.options.OneOffer || s.section == nil {
+func (d *downlink) vacate(s *Subscriber) bool {
+	if !d.peer.options.OneOffer || s.section == nil {
 		return false
 	}
-	p.down.vacant = append(p.down.vacant, s)
+	d.vacant = append(d.vacant, s)
 	return true
 }
 
 // occupy assigns the sender of an ended subscription to a new one. The caller holds mu.
-func (p *Peer) occupy(s *Subscriber) error {
-	i := slices.IndexFunc(p.down.vacant, func(v *Subscriber) bool {
+func (d *downlink) occupy(s *Subscriber) error {
+	i := slices.IndexFunc(d.vacant, func(v *Subscriber) bool {
 		return v.down.Kind == s.down.Kind && v.bound.Load() != nil
 	})
 	if i < 0 {
 		return refuse("the client has no free m-line for track %s", s.down.Sid)
 	}
-	before := p.down.vacant[i]
-	p.down.vacant = slices.Delete(p.down.vacant, i, i+1)
+	before := d.vacant[i]
+	d.vacant = slices.Delete(d.vacant, i, i+1)
 	s.takeOver(before)
-	p.jobs.wait.RunAt(p.engine.now())
+	d.peer.jobs.wait.RunAt(d.peer.engine.now())
 	return nil
 }
 

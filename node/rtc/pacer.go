@@ -202,11 +202,11 @@ func (w *paced) release() {
 }
 
 // sendPaced sends the packets that are due. It runs every paceTick while packets are queued.
-func (p *Peer) sendPaced(now int64) (next int64) {
+func (c *pathToClient) sendPaced(now int64) (next int64) {
 	for {
-		w, ok := p.path.pacer.next(now)
+		w, ok := c.pacer.next(now)
 		switch {
-		case !ok && p.path.pacer.busy.Load():
+		case !ok && c.pacer.busy.Load():
 			return now + int64(paceTick)
 		case !ok:
 			return rtpio.Never

@@ -29,6 +29,7 @@ type sentPacket struct {
 func newPacing(rate float64) *pacing {
 	c := &pacing{pacer: new(pacer), now: 1e9}
 	c.s = &Subscriber{peer: &Peer{engine: &Engine{now: func() int64 { return c.now }}}, trafficCounters: new(trafficCounters)}
+	c.s.peer.initParts()
 	c.set(rate)
 	return c
 }

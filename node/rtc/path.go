@@ -29,6 +29,8 @@ const (
 
 // pathToClient estimates the bandwidth to a client and allocates it among the client's videos.
 type pathToClient struct {
+	peer *Peer
+
 	next         atomic.Uint32 // transport-wide sequence number
 	renumberings int           // how many more times renumber may advance next
 	bytes        atomic.Uint64 // bytes sent in video packets and in packets with transport-cc
@@ -121,8 +123,9 @@ func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 }
 
 // transportFeedback handles a transport-cc report, which lists the packets that arrived and their arrival times.
-func (p *Peer) transportFeedback(report []byte) {
-	c, now := &p.path, p.engine.now()
+func (c *pathToClient) transportFeedback(report []byte) {
+	p := c.peer
+	now := p.engine.now()
 	sender := c.sender.Load()
 	if sender == nil || c.renumber(report) {
 		return
@@ -144,10 +147,10 @@ func (p *Peer) transportFeedback(report []byte) {
 		}
 	})
 	if changed {
-		p.allocate(now)
+		c.allocate(now)
 	}
 	if climbing {
-		p.startProbe(now)
+		c.startProbe(now)
 	}
 }
 
@@ -175,8 +178,7 @@ func (c *pathToClient) renumber(report []byte) bool {
 }
 
 // reportedLoss handles a receiver report about a video, for a client that sends no transport-cc feedback.
-func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r ReceiverReport) {
-	c := &p.path
+func (c *pathToClient) reportedLoss(s *Subscriber, b *binding, before, r ReceiverReport) {
 	sender := c.sender.Load()
 	if sender == nil || before.At == 0 || b.ids.TransportCC != 0 || s.down.Kind != relay.Video {
 		return
@@ -189,8 +191,8 @@ func (p *Peer) reportedLoss(s *Subscriber, b *binding, before, r ReceiverReport)
 }
 
 // reportedEstimate handles a REMB estimate, in bytes per second, from a client that sends no transport-cc feedback.
-func (p *Peer) reportedEstimate(b *binding, estimate float64) {
-	c, now := &p.path, p.engine.now()
+func (c *pathToClient) reportedEstimate(b *binding, estimate float64) {
+	now := c.peer.engine.now()
 	sender := c.sender.Load()
 	if sender == nil || b.ids.TransportCC != 0 {
 		return
@@ -202,7 +204,7 @@ func (p *Peer) reportedEstimate(b *binding, estimate float64) {
 	})
 	c.dirty.Store(true)
 	if less {
-		p.allocate(now)
+		c.allocate(now)
 	}
 }
 
@@ -255,16 +257,15 @@ const (
 )
 
 // startProbe probes for more bandwidth if the allocation has a shortfall.
-func (p *Peer) startProbe(now int64) {
-	c := &p.path
+func (c *pathToClient) startProbe(now int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.missing == 0 || c.limit.Load() > 0 {
 		return
 	}
 	sender := c.sender.Load()
-	padder, later := p.padder(now)
-	if padder == nil || p.engine.shedding() {
+	padder, later := c.padder(now)
+	if padder == nil || c.peer.engine.shedding() {
 		if !later {
 			sender.Assume(now, c.missing)
 		}
@@ -273,7 +274,7 @@ func (p *Peer) startProbe(now int64) {
 	rate, start := sender.Probe(now, c.missing)
 	c.pacer.set(sender.Pace(now))
 	if start {
-		p.run(func() { p.probe(sender, padder, rate) })
+		c.peer.run(func() { c.probe(sender, padder, rate) })
 		return
 	}
 	for range sender.Scout(now, c.missing) {
@@ -283,7 +284,8 @@ func (p *Peer) startProbe(now int64) {
 
 // padder returns a subscription whose section can carry padding. later is true if one will become available once the
 // client has applied the SDP answer.
-func (p *Peer) padder(now int64) (ready *Subscriber, later bool) {
+func (c *pathToClient) padder(now int64) (ready *Subscriber, later bool) {
+	p := c.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.down.subs {
@@ -298,8 +300,8 @@ func (p *Peer) padder(now int64) (ready *Subscriber, later bool) {
 	return nil, later
 }
 
-func (p *Peer) probe(sender *bwe.Sender, s *Subscriber, rate float64) {
-	c := &p.path
+func (c *pathToClient) probe(sender *bwe.Sender, s *Subscriber, rate float64) {
+	p := c.peer
 	tick := time.NewTicker(probeTick)
 	defer tick.Stop()
 	start, sent := p.engine.now(), c.bytes.Load()

@@ -55,6 +55,11 @@ type Peer struct {
 	data       dataChannels
 }
 
+func (p *Peer) initParts() {
+	p.up.peer, p.down.peer, p.path.peer, p.data.peer = p, p, p, p
+	p.down.init()
+}
+
 // NewPeer creates a peer, which is idle until it receives an offer or has something to offer. h receives events until
 // State(Closed). While many clients are connecting, NewPeer blocks for up to handshakeWaitTimeout and may return
 // ErrBusy, unless Options.Resumed is set.
@@ -64,6 +69,7 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		log:    e.log.With("peer", o.Name, "role", o.Role.String()),
 		events: NewCalls(), done: make(chan struct{}), ended: make(chan struct{}),
 	}
+	p.initParts()
 	p.unit = e.faults.Unit(fault.Session, p.startClose, "peer", o.Name, "role", o.Role.String())
 	p.events.Unit, p.endHandshake = p.unit, func() {}
 	var err error
@@ -79,7 +85,6 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 	p.options.AwaitAnswer = o.AwaitAnswer && o.Role == Duplex
 	p.media = e.media.NewClient(fromClient{p}, p.unit, maxStreams)
 	p.up.sections, p.up.readers = make(map[string]*upSection), make(map[*reader]struct{})
-	p.down.init()
 	if o.Resumed {
 		p.path.renumberings = maxRenumberings
 		p.inbound.releases = rembRepeats // lift any REMB limit that the previous node set
@@ -93,10 +98,10 @@ func (e *Engine) NewPeer(h Handler, o Options) (*Peer, error) {
 		return nil, err
 	}
 	if o.Role == Downlink {
-		p.unit.Go(&p.loops, p.sendOffers)
+		p.unit.Go(&p.loops, p.down.sendOffers)
 	}
 	if o.Role == Duplex {
-		p.unit.Go(&p.loops, p.requestSections)
+		p.unit.Go(&p.loops, p.down.requestSections)
 	}
 	return p, nil
 }
@@ -114,7 +119,7 @@ func (p *Peer) State() State {
 // observe derives the peer's state from its transport.
 func (p *Peer) observe() {
 	if p.updateState() {
-		p.startSubscribers()
+		p.down.startSubscribers()
 	}
 }
 
@@ -167,7 +172,7 @@ func (p *Peer) finish(why error) {
 	p.endHandshake()
 	waitFor(&p.exchange) // an exchange may still publish tracks and start subscriptions
 	p.do(p.transport.close)
-	for _, s := range p.subscribers() {
+	for _, s := range p.down.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
 	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.copies, p.jobs.wait, p.jobs.data, p.jobs.consent, p.jobs.repeat} {
@@ -179,7 +184,7 @@ func (p *Peer) finish(why error) {
 	p.loops.Wait()
 	p.mu.Lock()
 	for _, s := range p.up.sections {
-		p.do(func() { p.unpublish(s, false) })
+		p.do(func() { p.up.unpublish(s, false) })
 	}
 	p.state = Closed
 	p.mu.Unlock()
@@ -248,15 +253,15 @@ func (p *Peer) initJobs() {
 	j.consent = c.NewJob(rtpio.Regular, p.transport.checkConsent)
 	j.repeat = c.NewJob(rtpio.Regular, p.transport.repeatDTLS)
 	if p.role.receives() {
-		j.nack = c.NewJob(rtpio.Soon, p.requestMissing)
+		j.nack = c.NewJob(rtpio.Soon, p.up.requestMissing)
 	}
 	if p.role.sends() {
-		j.report, j.pace, j.data = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.sendPaced), c.NewJob(rtpio.Soon, p.data.flush)
-		j.copies = c.NewJob(rtpio.Soon, p.sendCopies)
+		j.report, j.pace, j.data = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.path.sendPaced), c.NewJob(rtpio.Soon, p.data.flush)
+		j.copies = c.NewJob(rtpio.Soon, p.path.sendCopies)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}
 	if p.options.AwaitAnswer || p.options.OneOffer {
-		j.wait = c.NewJob(rtpio.Soon, p.endWaits)
+		j.wait = c.NewJob(rtpio.Soon, p.down.endWaits)
 	}
 }

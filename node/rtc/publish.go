@@ -27,6 +27,8 @@ const (
 
 // uplink is the state of the tracks that the client publishes on this peer. It is guarded by Peer.mu.
 type uplink struct {
+	peer *Peer
+
 	expected    []expected // oldest first
 	offers      uint64     // number of offers received
 	sections    map[string]*upSection
@@ -68,17 +70,17 @@ func (p *Peer) Expect(e Expect) error {
 		return limit("pending tracks", len(p.up.expected)+1, maxExpected)
 	}
 	p.up.expected = append(p.up.expected, expected{e, p.up.offers})
-	p.do(p.match)
+	p.do(p.up.match)
 	return nil
 }
 
 // requestedMime returns the codec of the section's active publication or pending AddTrack request. The caller holds mu.
-func (p *Peer) requestedMime(s *sdp.Section) string {
-	if known := p.up.sections[s.Mid]; known != nil && known.TrackID == s.TrackID && known.pub != nil {
+func (u *uplink) requestedMime(s *sdp.Section) string {
+	if known := u.sections[s.Mid]; known != nil && known.TrackID == s.TrackID && known.pub != nil {
 		return known.codec.mime
 	}
-	if i := slices.IndexFunc(p.up.expected, func(e expected) bool { return e.names(s) }); i >= 0 {
-		return p.up.expected[i].Mime
+	if i := slices.IndexFunc(u.expected, func(e expected) bool { return e.names(s) }); i >= 0 {
+		return u.expected[i].Mime
 	}
 	return ""
 }
@@ -86,49 +88,50 @@ func (p *Peer) requestedMime(s *sdp.Section) string {
 // adopt updates the published tracks to match the sections of the client's offer. The client must use the first codec
 // of each section. Packets with other codecs are dropped, because a track's codec must not change while it has
 // subscribers. The caller holds mu.
-func (p *Peer) adopt() {
-	before := p.up.sections
-	p.up.sections, p.up.ids = make(map[string]*upSection), make(extensionIDs)
-	for _, s := range p.sections {
+func (u *uplink) adopt() {
+	before := u.sections
+	u.sections, u.ids = make(map[string]*upSection), make(extensionIDs)
+	for _, s := range u.peer.sections {
 		if !s.theirs.Sends {
 			continue
 		}
 		if len(s.codecs) == 0 {
-			p.rejectExpected(s.theirs)
+			u.rejectExpected(s.theirs)
 			continue
 		}
 		ids := extensionIDs(s.theirs.Extensions())
-		maps.Copy(p.up.ids, ids)
+		maps.Copy(u.ids, ids)
 		known := before[s.mid]
 		if known == nil || known.TrackID != s.theirs.TrackID {
-			known = &upSection{since: p.up.offers}
+			known = &upSection{since: u.offers}
 		} else {
 			delete(before, s.mid)
 		}
 		known.Section, known.codec = *s.theirs, sendingCodec(s.codecs, ids)
 		known.Lines = nil // large, and not needed after negotiation
-		p.up.sections[s.mid] = known
+		u.sections[s.mid] = known
 	}
-	p.media.SetCongestionControl(p.up.ids[uriTransportCC])
+	u.peer.media.SetCongestionControl(u.ids[uriTransportCC])
 	for _, s := range before {
-		p.unpublish(s, false)
+		u.unpublish(s, false)
 	}
-	p.up.forgetNames()
-	p.match()
+	u.forgetNames()
+	u.match()
 }
 
 // rejectExpected cancels the pending publication for a section without a supported codec. It would otherwise be matched
 // to the next section of its kind. The caller holds mu.
-func (p *Peer) rejectExpected(s *sdp.Section) {
-	i := slices.IndexFunc(p.up.expected, func(e expected) bool { return e.names(s) })
+func (u *uplink) rejectExpected(s *sdp.Section) {
+	p := u.peer
+	i := slices.IndexFunc(u.expected, func(e expected) bool { return e.names(s) })
 	if i < 0 {
 		return
 	}
-	id := p.up.expected[i].Sid
-	if into := p.up.expected[i].Into; into != nil {
+	id := u.expected[i].Sid
+	if into := u.expected[i].Into; into != nil {
 		id = into.pub.track.ID()
 	}
-	p.up.expected = slices.Delete(p.up.expected, i, i+1)
+	u.expected = slices.Delete(u.expected, i, i+1)
 	p.log.Info("track has no supported codec", "track", id)
 	p.post(func() { p.h.Unpublished(id) })
 }
@@ -141,8 +144,8 @@ func (e *Expect) names(s *sdp.Section) bool {
 // match pairs announced tracks with sections and publishes them. It matches by ID first. Because some browsers rewrite
 // IDs, it then falls back to the oldest section of the same kind. That section must come from an offer after the
 // announcement, since an earlier one belongs to another track. The caller holds mu.
-func (p *Peer) match() {
-	waiting := slices.SortedFunc(maps.Values(p.up.sections), func(a, b *upSection) int {
+func (u *uplink) match() {
+	waiting := slices.SortedFunc(maps.Values(u.sections), func(a, b *upSection) int {
 		return cmp.Or(len(a.Mid)-len(b.Mid), strings.Compare(a.Mid, b.Mid))
 	})
 	for _, exact := range []bool{true, false} {
@@ -150,26 +153,27 @@ func (p *Peer) match() {
 			s.spare = s.pub == nil && s.TrackID != "" && slices.ContainsFunc(waiting, func(other *upSection) bool {
 				return other.pub != nil && other.TrackID == s.TrackID
 			})
-			i := slices.IndexFunc(p.up.expected, func(e expected) bool {
+			i := slices.IndexFunc(u.expected, func(e expected) bool {
 				return e.names(&s.Section) || !exact && !s.spare && relayKind(s.Kind) == e.Kind && s.since > e.offers
 			})
 			if s.pub != nil || s.ended || i < 0 {
 				continue
 			}
-			e := p.up.expected[i].Expect
-			p.up.expected = slices.Delete(p.up.expected, i, i+1)
+			e := u.expected[i].Expect
+			u.expected = slices.Delete(u.expected, i, i+1)
 			if e.Into != nil && e.Into.pub.track.Mime() != s.codec.mime {
-				p.log.Info("backup codec not negotiated", "track", e.Into.pub.track.ID(), "mime", s.codec.mime)
+				u.peer.log.Info("backup codec not negotiated", "track", e.Into.pub.track.ID(), "mime", s.codec.mime)
 				continue
 			}
-			p.publish(s, e)
+			u.publish(s, e)
 		}
 	}
 }
 
-func (p *Peer) publish(s *upSection, e Expect) {
+func (u *uplink) publish(s *upSection, e Expect) {
+	p := u.peer
 	s.reassign()
-	p.up.nameStreams(s.Mid, e.Streams)
+	u.nameStreams(s.Mid, e.Streams)
 	if e.Into != nil {
 		s.pub = e.Into.pub
 	} else {
@@ -189,10 +193,10 @@ func (p *Peer) publish(s *upSection, e Expect) {
 
 // unpublish ends the publication of a section. The track of a backup codec stays open unless closeBackup
 // is set. The caller holds mu.
-func (p *Peer) unpublish(s *upSection, closeBackup bool) {
-	for r := range p.up.readers {
+func (u *uplink) unpublish(s *upSection, closeBackup bool) {
+	for r := range u.readers {
 		if r.section == s {
-			delete(p.up.readers, r)
+			delete(u.readers, r)
 			r.stream.Reassign()
 			if r.repair != nil {
 				r.repair.Reassign()
@@ -205,11 +209,11 @@ func (p *Peer) unpublish(s *upSection, closeBackup bool) {
 	if pub == nil {
 		return
 	}
-	p.post(func() {
+	u.peer.post(func() {
 		if closeBackup || !pub.backup {
 			pub.track.Close()
 		}
-		p.h.Unpublished(pub.track.ID())
+		u.peer.h.Unpublished(pub.track.ID())
 	})
 }
 
@@ -228,7 +232,7 @@ func (p *Peer) Unpublish(sid relay.TrackID) {
 	p.up.expected = slices.DeleteFunc(p.up.expected, func(e expected) bool { return e.Sid == sid })
 	for _, s := range p.up.sections {
 		if s.pub != nil && s.pub.sid == sid {
-			p.do(func() { p.unpublish(s, true) })
+			p.do(func() { p.up.unpublish(s, true) })
 		}
 	}
 }

@@ -18,7 +18,7 @@ func bench(t testing.TB, kind relay.Kind, mime string) (*Subscriber, *track.Trac
 	t.Helper()
 	e := &Engine{now: func() int64 { return 1e9 }}
 	p := &Peer{engine: e}
-	p.down.init()
+	p.initParts()
 	tr := track.New("TR_X", kind, mime, track.WithClock(e.now))
 	s := newSubscriber(p, Down{Sid: "TR_X", Stream: "PA_x|TR_X", Kind: kind, Mime: mime, MaxSpatial: 2, MaxTemporal: 3}, tr)
 	toNowhere(t, p)

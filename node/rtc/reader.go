@@ -158,10 +158,11 @@ func (r *reader) repeatsNacks() bool {
 }
 
 // requestMissing sends NACKs every nackInterval while any packets are missing.
-func (p *Peer) requestMissing(now int64) (next int64) {
+func (u *uplink) requestMissing(now int64) (next int64) {
+	p := u.peer
 	next = rtpio.Never
 	p.mu.Lock()
-	readers := slices.Collect(maps.Keys(p.up.readers))
+	readers := slices.Collect(maps.Keys(u.readers))
 	p.mu.Unlock()
 	for _, r := range readers {
 		var due []uint16

@@ -19,12 +19,12 @@ const (
 
 // rejectSurplus rejects the inactive sections of a client's offer that exceed the limit. It keeps the first ones, which
 // may carry the transport. The caller holds mu.
-func (p *Peer) rejectSurplus() {
+func (d *downlink) rejectSurplus() {
 	keep := maxInactive
-	if p.options.SmallBundle {
+	if d.peer.options.SmallBundle {
 		keep = maxInactiveSmallBundle
 	}
-	for _, s := range p.sections {
+	for _, s := range d.peer.sections {
 		if !s.theirs.Open || !s.theirs.Idle() {
 			continue
 		}

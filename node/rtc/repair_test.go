@@ -18,7 +18,7 @@ func (k *keyframeCounter) Keyframe(uint8)       { k.requests++ }
 
 func flushCopies(s *Subscriber) {
 	for at := int64(0); at != rtpio.Never; {
-		at = s.peer.sendCopies(at)
+		at = s.peer.path.sendCopies(at)
 	}
 }
 
@@ -31,7 +31,7 @@ func TestCopiesAreSpaced(t *testing.T) {
 	s.peer.path.copies.Store(3)
 	s.answerNacks(f.at, []uint16{uint16(s.newest) - 1})
 	for i, want := range []uint64{1, 1, 2, 2, 3, 3, 3} {
-		if s.peer.sendCopies(f.at + int64(i)*10e6); s.resent.Load() != want {
+		if s.peer.path.sendCopies(f.at + int64(i)*10e6); s.resent.Load() != want {
 			t.Errorf("%d packets resent after %d ms, want %d", s.resent.Load(), 10*i, want)
 		}
 	}

@@ -107,11 +107,11 @@ func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
 	case kind == rtcp.TypeReceiverReport && len(b) >= receiverReportSize+blocks:
 		f.readReports(b[receiverReportSize:][:blocks])
 	case kind == rtcp.TypeSenderReport && len(b) >= senderReportSize+blocks:
-		p.clock(binary.BigEndian.Uint32(b[4:]), relay.Clock{NTP: binary.BigEndian.Uint64(b[8:]), RTP: binary.BigEndian.Uint32(b[16:]), Arrived: at})
+		p.up.clock(binary.BigEndian.Uint32(b[4:]), relay.Clock{NTP: binary.BigEndian.Uint64(b[8:]), RTP: binary.BigEndian.Uint32(b[16:]), Arrived: at})
 		f.readReports(b[senderReportSize:][:blocks])
 	case len(b) < feedbackHeaderSize:
 	case kind == rtcp.TypeTransportSpecificFeedback && count == rtcp.FormatTCC:
-		p.transportFeedback(b[feedbackHeaderSize:])
+		p.path.transportFeedback(b[feedbackHeaderSize:])
 	case kind == rtcp.TypeTransportSpecificFeedback && count == rtcp.FormatTLN:
 		f.of(binary.BigEndian.Uint32(b[8:])).readNacks(b[feedbackHeaderSize:])
 	case kind != rtcp.TypePayloadSpecificFeedback:
@@ -161,15 +161,15 @@ func (f *feedbacks) readREMB(b []byte) {
 
 // clock records the mapping from a stream's RTP time to the client's NTP clock, taken from a sender report (RFC 3550
 // section 6.4.1).
-func (p *Peer) clock(ssrc uint32, c relay.Clock) {
-	p.mu.Lock()
+func (u *uplink) clock(ssrc uint32, c relay.Clock) {
+	u.peer.mu.Lock()
 	var from *reader
-	for r := range p.up.readers {
+	for r := range u.readers {
 		if r.stream.SSRC == ssrc {
 			from = r
 		}
 	}
-	p.mu.Unlock()
+	u.peer.mu.Unlock()
 	if from != nil {
 		c.Spatial = from.encoding
 		from.pub.track.Clock(c)
@@ -197,13 +197,13 @@ func (s *Subscriber) feedback(f *streamFeedback) {
 	now := s.peer.engine.now()
 	if f.reported {
 		before, latest := s.storeReport(&f.report, now)
-		s.peer.reportedLoss(s, b, before, latest)
+		s.peer.path.reportedLoss(s, b, before, latest)
 		if latest.RTT > 0 {
 			s.peer.transport.meter.add(latest.RTT, now)
 		}
 	}
 	if f.remb > 0 {
-		s.peer.reportedEstimate(b, f.remb/8)
+		s.peer.path.reportedEstimate(b, f.remb/8)
 	}
 	if f.keyframe {
 		s.keyframes.Add(1)
@@ -258,7 +258,7 @@ func (p *Peer) sendReports(now int64) (next int64) {
 	if p.State() != Connected {
 		return rtpio.Never // startSubscribers schedules it again
 	}
-	p.updateAllocation(now)
+	p.path.updateAllocation(now)
 	awake := p.awake.snapshot()
 	defer awake.release()
 	if len(awake.subs) == 0 {

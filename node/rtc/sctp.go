@@ -125,7 +125,7 @@ func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 			return err
 		}
 		own = append(own, stream)
-		p.useChannel(c.channel, dc)
+		p.data.useChannel(c.channel, dc)
 	}
 	locked(&t.heartbeats.mu, func() { t.heartbeats.conn = conn })
 	for {
@@ -140,6 +140,6 @@ func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 		if err != nil {
 			return err
 		}
-		p.clientChannel(dc)
+		p.data.clientChannel(dc)
 	}
 }

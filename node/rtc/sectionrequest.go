@@ -40,20 +40,20 @@ type sectionRequests struct {
 	resumed   bool   // the last offer restarted ICE
 }
 
-// answered records that a client's offer has been answered. The caller holds mu.
-func (p *Peer) answered() {
-	p.down.requests.exchanges++
-	p.down.answeredAt = time.Now()
-	if len(p.down.unassigned) > 0 || p.down.awaitsOffer() {
-		p.schedule()
+// finishExchange records that a client's offer has been answered. The caller holds mu.
+func (d *downlink) finishExchange() {
+	d.requests.exchanges++
+	d.answeredAt = time.Now()
+	if len(d.unassigned) > 0 || d.awaitsOffer() {
+		d.schedule()
 	}
-	signal(p.down.answered)
+	signal(d.answered)
 }
 
 // countSections counts the sections in which the client receives, and how many of them are free, by relay.Kind. refused
 // marks the kinds for which the client accepts none of the node's codecs. The caller holds mu.
-func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
-	for _, s := range p.sections {
+func (d *downlink) countSections() (all, free [2]int, refused [2]bool) {
+	for _, s := range d.peer.sections {
 		kind := relayKind(s.kind)
 		switch {
 		case !s.theirs.Takes:
@@ -61,7 +61,7 @@ func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
 			refused[kind] = true
 		default:
 			all[kind]++
-			if s.sub == nil && !p.retired(s) {
+			if s.sub == nil && !d.retired(s) {
 				free[kind]++
 			}
 		}
@@ -71,19 +71,19 @@ func (p *Peer) countSections() (all, free [2]int, refused [2]bool) {
 
 // missingSections returns how many sections of each kind to request. The counts may be zero, because an offer is also
 // needed to use free sections and to deactivate ended ones. ok is false if no offer is needed. The caller holds mu.
-func (p *Peer) missingSections() (more [2]int, ok bool) {
-	if p.down.requests.exchanges == 0 {
+func (d *downlink) missingSections() (more [2]int, ok bool) {
+	if d.requests.exchanges == 0 {
 		return more, false
 	}
-	all, free, refused := p.countSections()
+	all, free, refused := d.countSections()
 	var need [2]int
-	for _, s := range p.down.unassigned {
+	for _, s := range d.unassigned {
 		if kind := s.down.Kind; !refused[kind] || all[kind] > 0 {
 			need[kind]++
 		}
 	}
-	ok = p.down.awaitsOffer()
-	room, limits := sdp.MaxSections-len(p.sections), SubscriptionLimits(p.options.SmallBundle)
+	ok = d.awaitsOffer()
+	room, limits := sdp.MaxSections-len(d.peer.sections), SubscriptionLimits(d.peer.options.SmallBundle)
 	for _, kind := range []relay.Kind{relay.Audio, relay.Video} {
 		if missing := need[kind] - free[kind]; missing > 0 {
 			spare := min((all[kind]+missing)/sectionsPerSpare, maxSpare)
@@ -97,30 +97,31 @@ func (p *Peer) missingSections() (more [2]int, ok bool) {
 }
 
 // requestSections asks the client for offers, one at a time.
-func (p *Peer) requestSections() {
-	for await(p, p.down.changed) && p.collectMuted() && await(p, time.After(p.batchDelay(requestDelay))) {
-		p.request()
+func (d *downlink) requestSections() {
+	for await(d.peer, d.changed) && d.collectMuted() && await(d.peer, time.After(d.batchDelay(requestDelay))) {
+		d.request()
 	}
 }
 
 // request asks for the missing sections. It returns when the client has offered them, when it is certain
 // that the client will not, or when the peer closes. The answer schedules the next request if one is needed.
-func (p *Peer) request() {
+func (d *downlink) request() {
+	p := d.peer
 	var more, want [2]int
 	var needed bool
 	var initial time.Duration
 	var before uint64
 	locked(&p.mu, func() {
-		if more, needed = p.missingSections(); !needed {
+		if more, needed = d.missingSections(); !needed {
 			return
 		}
-		want, _, _ = p.countSections()
+		want, _, _ = d.countSections()
 		want[relay.Audio] += more[relay.Audio]
 		want[relay.Video] += more[relay.Video]
 		added := more[relay.Audio] + more[relay.Video]
-		p.down.requests.requested += added
+		d.requests.requested += added
 		initial = min(requestTimeout+time.Duration(len(p.sections)+added)*timeoutPerSection, maxRequestTimeout)
-		before = p.down.requests.exchanges
+		before = d.requests.exchanges
 	})
 	if !needed {
 		return
@@ -143,10 +144,10 @@ func (p *Peer) request() {
 		case <-time.After(timeout):
 			p.post(func() { p.h.Sections(0, 0) })
 			timeout = min(max(2*timeout, initial), maxRequestTimeout)
-		case <-p.down.answered:
+		case <-d.answered:
 			p.mu.Lock()
-			all, _, _ := p.countSections()
-			r := p.down.requests
+			all, _, _ := d.countSections()
+			r := d.requests
 			p.mu.Unlock()
 			offered := all[relay.Audio] >= want[relay.Audio] && all[relay.Video] >= want[relay.Video]
 			if r.exchanges > before && offered || r.exchanges >= lostAt {

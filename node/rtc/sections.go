@@ -44,6 +44,8 @@ type section struct {
 // Each subscription needs its own section. A Downlink adds one in its next offer, while a Duplex waits for the client
 // to offer one (see sectionRequests). An ended subscription releases its section in the next offer/answer exchange.
 type downlink struct {
+	peer *Peer
+
 	subs       map[relay.TrackID]*Subscriber
 	count      [2]int        // number of subs, by relay.Kind
 	unassigned []*Subscriber // waiting for a section, oldest first
@@ -85,13 +87,13 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	}
 	s := newSubscriber(p, d, t)
 	if p.options.OneOffer && p.down.requests.exchanges > 0 {
-		if err := p.occupy(s); err != nil {
+		if err := p.down.occupy(s); err != nil {
 			return nil, err
 		}
 	} else {
 		p.down.onlyMuted = d.Muted && (p.down.onlyMuted || len(p.down.unassigned) == 0)
 		p.down.unassigned = append(p.down.unassigned, s)
-		p.schedule()
+		p.down.schedule()
 	}
 	p.down.subs[d.Sid] = s
 	p.down.count[d.Kind]++
@@ -100,28 +102,28 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 }
 
 // Unsubscribe stops sending a track immediately. The next offer frees its section.
-func (p *Peer) Unsubscribe(sid relay.TrackID) { p.do(func() { p.unsubscribe(sid, nil) }) }
+func (p *Peer) Unsubscribe(sid relay.TrackID) { p.do(func() { p.down.unsubscribe(sid, nil) }) }
 
 // unsubscribe implements Unsubscribe. If only is not nil, the track is unsubscribed only if that is still its current
 // subscriber.
-func (p *Peer) unsubscribe(sid relay.TrackID, only *Subscriber) {
-	if s := p.removeSubscriber(sid, only); s != nil {
+func (d *downlink) unsubscribe(sid relay.TrackID, only *Subscriber) {
+	if s := d.removeSubscriber(sid, only); s != nil {
 		s.end()
 	}
 }
 
-func (p *Peer) removeSubscriber(sid relay.TrackID, only *Subscriber) *Subscriber {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.down.subs[sid]
+func (d *downlink) removeSubscriber(sid relay.TrackID, only *Subscriber) *Subscriber {
+	d.peer.mu.Lock()
+	defer d.peer.mu.Unlock()
+	s := d.subs[sid]
 	if s == nil || only != nil && s != only {
 		return nil
 	}
-	delete(p.down.subs, sid)
-	p.down.count[s.down.Kind]--
-	if !p.down.setAssigned(s) && !p.vacate(s) {
-		p.down.ended = append(p.down.ended, s)
-		p.schedule()
+	delete(d.subs, sid)
+	d.count[s.down.Kind]--
+	if !d.setAssigned(s) && !d.vacate(s) {
+		d.ended = append(d.ended, s)
+		d.schedule()
 	}
 	return s
 }
@@ -173,14 +175,14 @@ func (d *downlink) setAssigned(s *Subscriber) bool {
 
 // freeSections removes ended subscriptions from their sections. A client that has resumed may have missed that sections
 // became inactive, so those stay inactive for one more exchange. The caller holds mu.
-func (p *Peer) freeSections(resumed bool) {
-	for _, s := range p.sections {
+func (d *downlink) freeSections(resumed bool) {
+	for _, s := range d.peer.sections {
 		s.resting = s.resting && resumed
 	}
-	for _, s := range p.down.ended {
+	for _, s := range d.ended {
 		s.leave()
 	}
-	p.down.ended = nil
+	d.ended = nil
 }
 
 // leave frees the section of a subscription; the caller holds Peer.mu.
@@ -197,21 +199,21 @@ func (s *Subscriber) leave() {
 const freshSectionsLimit = 128
 
 // retired reports whether an idle section must not carry another track. The caller holds mu.
-func (p *Peer) retired(s *section) bool {
-	return p.options.FreshSections && s.rested && len(p.sections) < freshSectionsLimit
+func (d *downlink) retired(s *section) bool {
+	return d.peer.options.FreshSections && s.rested && len(d.peer.sections) < freshSectionsLimit
 }
 
 // assignSections assigns free sections to unassigned subscriptions. A Downlink also adds new sections. After Resume,
 // each section is assigned to the track that it carried on the previous node, or becomes inactive. The caller holds mu.
-func (p *Peer) assignSections() {
-	d := &p.down
+func (d *downlink) assignSections() {
+	p := d.peer
 	free := func(s *section) bool {
 		takes := p.role == Downlink || s.theirs.Takes && len(s.codecs) > 0
-		return s.kind != "application" && s.sub == nil && !s.resting && !p.retired(s) && takes
+		return s.kind != "application" && s.sub == nil && !s.resting && !d.retired(s) && takes
 	}
 	for _, s := range p.sections {
 		if sub := d.subs[d.former[s.mid]]; sub != nil && free(s) && !d.dropped[sub.down.Sid] {
-			p.assign(sub, s)
+			d.assign(sub, s)
 		} else if d.former != nil {
 			s.resting = true
 			s.rested = s.rested || p.options.FreshSections // it may have carried a track on the previous node
@@ -239,21 +241,21 @@ func (p *Peer) assignSections() {
 	for _, sub := range slices.Clone(d.unassigned) {
 		switch kind := sub.down.Kind; {
 		case len(vacant[kind]) > 0:
-			p.assign(sub, vacant[kind][0])
+			d.assign(sub, vacant[kind][0])
 			vacant[kind] = vacant[kind][1:]
 		case p.role == Downlink && room[kind] > 0:
 			room[kind]--
 			s := &section{mid: itoa(len(p.sections)), kind: strings.ToLower(kind.String())}
 			p.sections = append(p.sections, s)
-			p.assign(sub, s)
+			d.assign(sub, s)
 		}
 	}
 }
 
-func (p *Peer) assign(sub *Subscriber, s *section) {
+func (d *downlink) assign(sub *Subscriber, s *section) {
 	s.sub, sub.section, sub.ssrc, sub.rtxSSRC = sub, s, rand.Uint32(), rand.Uint32()
-	sub.wait = p.newWait(s)
-	p.down.setAssigned(sub)
+	sub.wait = d.newWait(s)
+	d.setAssigned(sub)
 }
 
 // describe builds a section of the node's description. The caller holds mu.
@@ -333,36 +335,37 @@ func (p *Peer) extensions(s *section) []string {
 }
 
 // leaveRejected frees the sections in which the client no longer accepts media. The caller holds mu.
-func (p *Peer) leaveRejected() {
-	for _, s := range p.sections {
+func (d *downlink) leaveRejected() {
+	for _, s := range d.peer.sections {
 		if !s.theirs.Takes || len(s.codecs) == 0 {
-			p.displace(s.sub)
+			d.displace(s.sub)
 		}
 	}
 }
 
 // displace makes a subscription wait for another section, unless it is nil or has ended. The caller holds mu.
-func (p *Peer) displace(sub *Subscriber) {
-	if sub != nil && !slices.Contains(p.down.ended, sub) {
+func (d *downlink) displace(sub *Subscriber) {
+	if sub != nil && !slices.Contains(d.ended, sub) {
 		sub.leave()
-		p.down.unassigned, p.down.onlyMuted = append(p.down.unassigned, sub), false
+		d.unassigned, d.onlyMuted = append(d.unassigned, sub), false
 	}
 }
 
 // subscribers returns all subscriptions, for callers that do not hold mu.
-func (p *Peer) subscribers() []*Subscriber {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Collect(maps.Values(p.down.subs))
+func (d *downlink) subscribers() []*Subscriber {
+	d.peer.mu.Lock()
+	defer d.peer.mu.Unlock()
+	return slices.Collect(maps.Values(d.subs))
 }
 
 // startSubscribers attaches negotiated subscribers to their tracks, once the encrypted transport is up.
-func (p *Peer) startSubscribers() {
-	p.allocate(p.engine.now())
+func (d *downlink) startSubscribers() {
+	p := d.peer
+	p.path.allocate(p.engine.now())
 	if p.State() != Connected {
 		return
 	}
-	for _, s := range p.subscribers() {
+	for _, s := range d.subscribers() {
 		s.start()
 	}
 	p.jobs.report.RunAt(p.engine.now() + int64(reportTick))

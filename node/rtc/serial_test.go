@@ -146,7 +146,7 @@ type loadedClient struct {
 func (n *loadedNode) join() *loadedClient {
 	p := &Peer{engine: n.engine, options: Options{PadVideo: true}}
 	c := &loadedClient{fromClient: fromClient{p}, node: n, conn: loopbackSocket(n.b)}
-	p.down.init()
+	p.initParts()
 	p.media = n.server.NewClient(c, nil, maxStreams)
 	n.b.Cleanup(p.media.Close)
 	p.jobs.nack = p.media.NewJob(int64(nackInterval), func(int64) int64 { return rtpio.Never })

@@ -126,19 +126,20 @@ type unidentifiedStream struct {
 // noteUnidentified logs a stream that still has no track. A client that migrated from another node will never identify
 // such a stream again, so its connection is closed, which makes it reconnect and republish. Other clients stay
 // connected, because they would behave the same way after reconnecting. The caller holds mu.
-func (p *Peer) noteUnidentified(ssrc uint32, in *relay.Packet) {
+func (u *uplink) noteUnidentified(ssrc uint32, in *relay.Packet) {
+	p := u.peer
 	const paddingBit, payloadTypeBits = 0x20, 0x7f
 	header := in.Buffer()
 	if header[0]&paddingBit != 0 {
 		return // libwebrtc probes the bandwidth with SSRC 0 while it sends no video
 	}
-	s := p.up.unidentified[ssrc]
+	s := u.unidentified[ssrc]
 	if s == nil {
-		if p.up.unidentified == nil || len(p.up.unidentified) == maxStreams {
-			p.up.unidentified = make(map[uint32]*unidentifiedStream)
+		if u.unidentified == nil || len(u.unidentified) == maxStreams {
+			u.unidentified = make(map[uint32]*unidentifiedStream)
 		}
 		s = &unidentifiedStream{since: in.Arrived}
-		p.up.unidentified[ssrc] = s
+		u.unidentified[ssrc] = s
 	}
 	if s.reported || in.Arrived-s.since < int64(unidentifiedTimeout) {
 		return

@@ -252,7 +252,7 @@ func (s *Subscriber) Detach() bool {
 }
 
 // Close is called by the track when it ends. The peer frees the section.
-func (s *Subscriber) Close() { s.peer.do(func() { s.peer.unsubscribe(s.down.Sid, s) }) }
+func (s *Subscriber) Close() { s.peer.do(func() { s.peer.down.unsubscribe(s.down.Sid, s) }) }
 
 // Negotiated reports whether an offer/answer exchange has completed for the subscription.
 func (s *Subscriber) Negotiated() bool { return s.bound.Load() != nil }

@@ -417,7 +417,7 @@ func TestEndOfReplacedTrack(t *testing.T) {
 			for range 10 {
 				runtime.Gosched()
 			}
-			if n := len(p.subscribers()); n != 1 {
+			if n := len(p.down.subscribers()); n != 1 {
 				t.Errorf("%d subscribers are left after %d replacements", n, i)
 			}
 			p.Unsubscribe(down.Sid)

@@ -190,7 +190,7 @@ func (t *transport) run(a *agreement) {
 	t.releaseEarly()
 	t.Changed()
 	if p.options.Resumed {
-		p.requestKeyframes()
+		p.up.requestKeyframes()
 	}
 	select {
 	case <-t.hasData:

@@ -77,7 +77,7 @@ func (a *App) join(ctx context.Context, c *Client) error {
 	a.node = first.GetJoin().GetServerInfo().GetNodeId()
 	a.startReading(c, nil)
 	if first.GetJoin().GetFastPublish() && !a.model.single {
-		if err := c.offer(false); err != nil {
+		if err := c.nego.offer(false); err != nil {
 			return err
 		}
 	}

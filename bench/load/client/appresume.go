@@ -53,7 +53,7 @@ func (a *App) resume(ctx context.Context) error {
 		case sendSyncState:
 			err = c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: state}})
 		case sendRestartOffer:
-			err = c.offer(true)
+			err = c.nego.offer(true)
 		case awaitTransport:
 			err = c.Wait(ctx, "the transport", func() bool { return wasConnected || c.receiving() })
 		}

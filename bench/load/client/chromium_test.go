@@ -34,7 +34,7 @@ func TestChromiumOffers(t *testing.T) {
 	check(t, server.SetRemoteDescription(*c.nego.first))
 	answer, err := server.CreateAnswer(nil)
 	check(t, err)
-	check(t, c.firstOffer())
+	check(t, c.nego.firstOffer())
 	check(t, c.pub.SetRemoteDescription(answer))
 
 	camera, err := webrtc.NewTrackLocalStaticRTP(webrtc.RTPCodecCapability{MimeType: webrtc.MimeTypeVP9}, "camera", "media")
@@ -42,9 +42,9 @@ func TestChromiumOffers(t *testing.T) {
 	check(t, (&Published{c: c}).addSection(camera))
 	own, err := c.pub.CreateOffer(nil)
 	check(t, err)
-	c.offerMessage(own)
+	c.nego.offerMessage(own)
 	check(t, c.addSections(others-firstSections, others-firstSections))
-	offer := c.offerMessage(own).Sdp
+	offer := c.nego.offerMessage(own).Sdp
 
 	if len(offer) < 800_000 || len(offer) > 900_000 || len(c.pub.GetTransceivers()) != 1 {
 		t.Errorf("an offer of %d bytes, with %d transceivers in pion", len(offer), len(c.pub.GetTransceivers()))

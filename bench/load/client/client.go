@@ -153,6 +153,7 @@ func newClient(o Options) *Client {
 		announced: make(map[string]*livekit.TrackInfo), reliable: cmp.Or(o.Reliable, new(ReliableData)),
 		changed: make(chan struct{}), nego: negotiation{sem: make(chan struct{}, 1)},
 	}
+	c.nego.client = c
 	if o.Reliable == nil && o.After != nil {
 		c.reliable = o.After.reliable // the node discards numbers that it has seen
 	}

@@ -24,6 +24,8 @@ const firstSections = 3
 // negotiation is the state of the client's offers. Only one offer is outstanding at a time, and changes made in the
 // meantime go into the next one.
 type negotiation struct {
+	client *Client
+
 	// sem guards the fields below, except settled. It is a channel rather than a mutex because it is held while pion
 	// blocks, and waiting for a mutex would stop the clock of a synctest bubble.
 	sem chan struct{}
@@ -65,7 +67,7 @@ func (c *Client) joinRequest(q url.Values, resume bool) error {
 		}
 		n := &c.nego
 		n.id, n.first, n.open = 1, &o, true
-		req.PublisherOffer = c.offerMessage(o)
+		req.PublisherOffer = c.nego.offerMessage(o)
 	}
 	b, err := proto.Marshal(req)
 	if err != nil {
@@ -86,16 +88,15 @@ func (c *Client) joinRequest(q url.Values, resume bool) error {
 
 // firstOffer is called after the join. It applies the offer that was in the join request, or
 // sends the first one now.
-func (c *Client) firstOffer() error {
-	n := &c.nego
+func (n *negotiation) firstOffer() error {
 	n.lock()
 	first := n.first
 	n.first = nil
 	n.unlock()
 	if first != nil {
-		return c.pub.SetLocalDescription(*first)
+		return n.client.pub.SetLocalDescription(*first)
 	}
-	return c.offer(false)
+	return n.offer(false)
 }
 
 // addSections adds receive-only m-lines.
@@ -119,13 +120,12 @@ func (c *Client) addSections(audio, video int) error {
 }
 
 // offerSections adds receive-only m-lines and sends an offer.
-func (c *Client) offerSections(audio, video int) error {
-	if err := c.addSections(audio, video); err != nil {
+func (n *negotiation) offerSections(audio, video int) error {
+	if err := n.client.addSections(audio, video); err != nil {
 		return err
 	}
-	n := &c.nego
 	if n.chromium == nil {
-		return c.offer(false)
+		return n.offer(false)
 	}
 	n.lock()
 	defer n.unlock()
@@ -133,17 +133,16 @@ func (c *Client) offerSections(audio, video int) error {
 		n.again = true
 		return nil
 	}
-	return c.offerNow()
+	return n.offerNow()
 }
 
 // offer sends an offer, or defers it until the outstanding one is answered.
-func (c *Client) offer(restart bool) error {
-	_, err := c.offerNumber(restart)
+func (n *negotiation) offer(restart bool) error {
+	_, err := n.offerNumber(restart)
 	return err
 }
 
-func (c *Client) offerNumber(restart bool) (number int, err error) {
-	n := &c.nego
+func (n *negotiation) offerNumber(restart bool) (number int, err error) {
 	n.lock()
 	defer n.unlock()
 	n.requested++
@@ -152,15 +151,15 @@ func (c *Client) offerNumber(restart bool) (number int, err error) {
 		n.again = true
 		return n.requested, nil
 	}
-	return n.requested, c.offerNow()
+	return n.requested, n.offerNow()
 }
 
 // offerNow creates and sends an offer. The caller must hold the nego lock. During an ICE restart, the new offer
 // replaces one whose answer was lost when the WebSocket closed.
-func (c *Client) offerNow() error {
-	n := &c.nego
+func (n *negotiation) offerNow() error {
+	c := n.client
 	if n.chromium != nil && n.id > 0 && n.requested == n.covers { // only receiving m-lines were added
-		return c.sendOffer(n.chromium.latest)
+		return n.sendOffer(n.chromium.latest)
 	}
 	if c.pub.PendingLocalDescription() != nil && c.pub.RemoteDescription() != nil {
 		back := webrtc.SessionDescription{Type: webrtc.SDPTypeRollback, SDP: c.pub.PendingLocalDescription().SDP}
@@ -176,39 +175,38 @@ func (c *Client) offerNow() error {
 	if err := c.pub.SetLocalDescription(o); err != nil {
 		return err
 	}
-	return c.sendOffer(o)
+	return n.sendOffer(o)
 }
 
 // sendOffer sends an offer that pion created. The caller must hold the nego lock.
-func (c *Client) sendOffer(o webrtc.SessionDescription) error {
-	n := &c.nego
+func (n *negotiation) sendOffer(o webrtc.SessionDescription) error {
 	n.id++
 	n.open, n.again, n.restart, n.covers = true, false, false, n.requested
-	return c.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{
-		Offer: c.offerMessage(o),
+	return n.client.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Offer{
+		Offer: n.offerMessage(o),
 	}})
 }
 
 // offerMessage returns the signalling message for an offer. The caller must hold the nego lock.
-func (c *Client) offerMessage(o webrtc.SessionDescription) *livekit.SessionDescription {
-	if c.opts.DTLSClient {
+func (n *negotiation) offerMessage(o webrtc.SessionDescription) *livekit.SessionDescription {
+	if n.client.opts.DTLSClient {
 		o.SDP = strings.ReplaceAll(o.SDP, "a=setup:actpass", "a=setup:active") // pion has no setting for this
 	}
-	if c.nego.chromium != nil {
-		o.SDP = c.nego.chromium.expand(o)
+	if n.chromium != nil {
+		o.SDP = n.chromium.expand(o)
 	}
-	return &livekit.SessionDescription{Type: "offer", Sdp: o.SDP, Id: c.nego.id}
+	return &livekit.SessionDescription{Type: "offer", Sdp: o.SDP, Id: n.id}
 }
 
 // answered applies the answer to the newest offer and ignores others.
-func (c *Client) answered(a *livekit.SessionDescription) error {
-	n := &c.nego
+func (n *negotiation) answered(a *livekit.SessionDescription) error {
+	c := n.client
 	n.lock()
 	defer n.unlock()
 	if !n.open || a.Id != n.id {
 		return nil
 	}
-	if err := c.setAnswer(a.Sdp); err != nil {
+	if err := n.setAnswer(a.Sdp); err != nil {
 		return fmt.Errorf("answer: %w", err)
 	}
 	n.open = false
@@ -221,18 +219,19 @@ func (c *Client) answered(a *livekit.SessionDescription) error {
 		return err
 	}
 	if n.again {
-		return c.offerNow()
+		return n.offerNow()
 	}
 	return nil
 }
 
 // setAnswer applies an answer, passing pion only the m-lines that it knows about. The caller must hold the nego lock.
-func (c *Client) setAnswer(sdp string) error {
-	if c.nego.chromium != nil {
+func (n *negotiation) setAnswer(sdp string) error {
+	c := n.client
+	if n.chromium != nil {
 		if c.pub.SignalingState() == webrtc.SignalingStateStable {
 			return nil // the offer only added receiving m-lines
 		}
-		sdp = c.nego.chromium.reduce(sdp)
+		sdp = n.chromium.reduce(sdp)
 	}
 	if err := c.pub.SetRemoteDescription(webrtc.SessionDescription{Type: webrtc.SDPTypeAnswer, SDP: sdp}); err != nil {
 		return err
@@ -244,7 +243,7 @@ func (c *Client) setAnswer(sdp string) error {
 // negotiate sends an offer, and waits until it is answered and the peer connection is
 // connected.
 func (c *Client) negotiate(ctx context.Context) error {
-	number, err := c.offerNumber(false)
+	number, err := c.nego.offerNumber(false)
 	if err != nil {
 		return err
 	}

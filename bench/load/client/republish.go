@@ -61,7 +61,7 @@ func (c *Client) resumeSession() error {
 		return err
 	}
 	if c.opts.Single {
-		return c.offer(false)
+		return c.nego.offer(false)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 			}
 		}
 		if c.opts.Single {
-			return c.firstOffer()
+			return c.nego.firstOffer()
 		}
 		if !m.Join.SubscriberPrimary { // the server makes no offer until it has a track to send
 			c.readyOnce.Do(func() { close(c.ready) })
@@ -73,15 +73,15 @@ func (c *Client) handle(m *livekit.SignalResponse) error {
 			}
 		}
 		if c.opts.Single || c.pub.RemoteDescription() != nil {
-			return c.offer(true)
+			return c.nego.offer(true)
 		}
 	case *livekit.SignalResponse_MediaSectionsRequirement:
 		r := m.MediaSectionsRequirement
-		return c.offerSections(int(r.NumAudios), int(r.NumVideos))
+		return c.nego.offerSections(int(r.NumAudios), int(r.NumVideos))
 	case *livekit.SignalResponse_Offer:
 		return c.answer(m.Offer)
 	case *livekit.SignalResponse_Answer:
-		return c.answered(m.Answer)
+		return c.nego.answered(m.Answer)
 	case *livekit.SignalResponse_Trickle:
 		return c.trickle(m.Trickle)
 	case *livekit.SignalResponse_Update:
