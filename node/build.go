@@ -17,7 +17,7 @@ import (
 	"maille/node/api"
 	"maille/node/audit"
 	"maille/node/auth/keys"
-	"maille/node/clientaddr/proxyprotocol"
+	"maille/node/clientaddr"
 	"maille/node/cluster"
 	"maille/node/config/reload"
 	"maille/node/egress"
@@ -246,7 +246,7 @@ func (b *builder) buildCore() (err error) {
 	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems, b.keyring.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, b.rooms.Routes())
 
-	network := &proxyprotocol.Net{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults, Log: b.log}
+	network := &clientaddr.ProxyProtocolNet{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults, Log: b.log}
 	destinations := destination.Policy{Admin: cfg.Admin, Reloaded: func() (allow, deny []netip.Prefix) {
 		lists := cfg.Current().Destinations
 		return lists.Allow, lists.Deny

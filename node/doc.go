@@ -11,12 +11,15 @@
 //   - admin/drain.go: Drain.Start drains the parts that have work to move to other nodes.
 //   - parts.go: parts.close calls Leave on the parts and then Close, each time in reverse order.
 //
+// Three directories only group packages. Those in limits decide or count what a node refuses. Those in steering correct
+// the choice of a client's node with what the nodes observe. Those in util are helpers that several parts share.
+//
 // # How a client joins
 //
 //  1. signal/handler.go: Handler.ServeHTTP receives the request for /rtc, with the token.
 //  2. auth/verify.go: Verifier.Verify checks the token and returns its claims.
 //  3. signal/join.go: NewJoin checks the request against the claims.
-//  4. join/join.go: Service.Join determines the client's region and asks placement for a node.
+//  4. join/join.go: Service.Join runs the stages that join/doc.go lists, and asks placement for a node.
 //  5. placement/join.go: Service.Join selects the node that serves the participant. If a node in the region already serves
 //     the room, it answers from the local copy of Raft's state. Otherwise it asks the Raft leader, which commits the room
 //     and its new node.

@@ -14,7 +14,7 @@
 //
 // # From subtitle to transcript
 //
-//  1. Each utterance is added to the node's journal (package draft) when it starts, when it ends, and with its text. One
+//  1. Each utterance is added to the node's journal (draft.go) when it starts, when it ends, and with its text. One
 //     that never gets text, for whatever reason, thereby becomes a marked gap. The engine's text comes from a second
 //     pass (secondpass.go), with voice prints that package voiceprint turns into speakers when the files are written.
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.

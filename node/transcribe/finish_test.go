@@ -5,13 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/transcribe/draft"
 	transcribepb "maille/proto/transcribe"
 )
 
 // A room can stay open and silent for longer than a job is kept. Its transcript must still be written.
 func TestJournalExpiresFromTheEndOfItsTranscript(t *testing.T) {
-	j, err := draft.Open(filepath.Join(t.TempDir(), "TX_1"))
+	j, err := openJournal(filepath.Join(t.TempDir(), "TX_1"))
 	if err != nil {
 		t.Fatal(err)
 	}

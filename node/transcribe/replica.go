@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"maille/node/transcribe/draft"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -27,7 +26,7 @@ type replica struct {
 	service  *Service
 	id       string
 	instance string
-	journal  *draft.Journal
+	journal  *draftJournal
 	wake     chan struct{} // capacity 1
 
 	writers    atomic.Int64          // sessions and utterances that may still add to the journal
@@ -50,7 +49,7 @@ func (s *Service) openReplica(id string, h *transcribepb.Header) *replica {
 	if r := s.replicas[id]; r != nil {
 		return r
 	}
-	j, err := draft.Open(filepath.Join(s.dir, id))
+	j, err := openJournal(filepath.Join(s.dir, id))
 	if err != nil {
 		s.deps.Log.Warn("failed to read an unfinished transcript", "transcript", id, "err", err)
 	}

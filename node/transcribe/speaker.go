@@ -11,7 +11,6 @@ import (
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/languages"
 	"maille/node/transcribe/plaintext"
-	"maille/node/transcribe/voices"
 	"maille/proto/livekit"
 )
 
@@ -30,8 +29,8 @@ const (
 // speaker is what a session knows about a participant. It outlasts a mute and a reconnect.
 type speaker struct {
 	identity string
-	setID    string           // distinguishes its voices from those that another session has numbered
-	voices   chan *voices.Set // capacity 1; empty while a request uses the set
+	setID    string         // distinguishes its voices from those that another session has numbered
+	voices   chan *voiceSet // capacity 1; empty while a request uses the set
 
 	mu                     sync.Mutex // guards the fields below
 	name                   string
@@ -42,8 +41,8 @@ type speaker struct {
 }
 
 func newSpeaker(identity string, sampleRate int) *speaker {
-	s := &speaker{identity: identity, setID: sid.New("VO_"), voices: make(chan *voices.Set, 1)}
-	s.voices <- &voices.Set{Rate: sampleRate}
+	s := &speaker{identity: identity, setID: sid.New("VO_"), voices: make(chan *voiceSet, 1)}
+	s.voices <- &voiceSet{Rate: sampleRate}
 	return s
 }
 
@@ -90,7 +89,7 @@ func (s *speaker) learn(r asr.Result, detected bool, audio time.Duration, now ti
 	}
 }
 
-// identify returns the Turn.voice for the server's labels; see voices.Set.Identify.
+// identify returns the Turn.voice for the server's labels; see voiceSet.Identify.
 func (s *speaker) identify(pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error)) (map[string]string, error) {
 	set := <-s.voices
 	defer func() { s.voices <- set }()

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/egress/clock"
 	"maille/node/egress/file"
 	"maille/node/egress/storage"
 	"maille/node/egress/stream"
@@ -56,7 +55,7 @@ type Recorder struct {
 
 	// The fields below are owned by the run goroutine.
 	inputs     map[string]*input // by sid
-	clocks     map[string]*clock.Participant
+	clocks     map[string]*participantClock
 	tracks     []file.Track
 	lines      map[string]int // number of entries in tracks, by identity
 	started    bool
@@ -77,8 +76,8 @@ type Recorder struct {
 type input struct {
 	Source
 	reader      *stream.Reader
-	clock       *clock.Track
-	participant *clock.Participant
+	clock       *trackClock
+	participant *participantClock
 	number      int  // track number in the file; 0 before the first keyframe
 	skipped     bool // the reader is closed, because the track cannot be recorded
 }
@@ -86,8 +85,8 @@ type input struct {
 // pending is a sample in the current chunk.
 type pending struct {
 	track       int
-	participant *clock.Participant
-	stamp       clock.Stamp
+	participant *participantClock
+	stamp       packetTime
 	key         bool
 	data        []byte
 	at          int64 // relay.Now time of a note, which has no participant
@@ -97,7 +96,7 @@ type pending struct {
 func Start(cfg Config) *Recorder {
 	r := &Recorder{
 		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
-		inputs: make(map[string]*input), clocks: make(map[string]*clock.Participant), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
+		inputs: make(map[string]*input), clocks: make(map[string]*participantClock), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
 		lines: make(map[string]int), writer: newChunkWriter(cfg),
 	}
 	if !cfg.Origin.IsZero() {
@@ -198,7 +197,7 @@ func (r *Recorder) setSources(sources []Source) {
 		}
 		participant := r.clocks[s.Identity]
 		if participant == nil {
-			participant = new(clock.Participant)
+			participant = new(participantClock)
 			r.clocks[s.Identity] = participant
 		}
 		in = &input{Source: s, participant: participant}

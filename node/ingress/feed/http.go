@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
-	"maille/node/ingress/download"
 	"maille/node/ingress/hls"
 	"maille/node/limits/destination"
 	"maille/node/util/httpclient"
@@ -36,7 +35,7 @@ const (
 // puller plays one HTTP URL.
 type puller struct {
 	demuxer
-	client *download.Client
+	client *downloader
 	url    *url.URL
 }
 
@@ -46,7 +45,7 @@ func pullHTTP(ctx context.Context, env Env, unit *fault.Unit, u *url.URL, emit f
 		ResponseTimeout: responseTimeout, IdleLimit: maxIdleConnections,
 	})
 	defer client.CloseIdleConnections()
-	p := &puller{demuxer{unit: unit, log: env.Log, emit: emit}, download.NewClient(*client), u}
+	p := &puller{demuxer{unit: unit, log: env.Log, emit: emit}, newDownloader(*client), u}
 	return p.tryAudioModes(func() error { return p.play(ctx) })
 }
 

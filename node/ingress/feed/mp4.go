@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"maille/node/ingress/av"
-	"maille/node/ingress/download"
 	"maille/node/ingress/mp4"
 )
 
@@ -81,7 +80,7 @@ func (p *puller) playStreamedMP4(ctx context.Context, body io.ReadCloser) error 
 // readMovie leaves a malformed file to ffmpeg, which tolerates more.
 func (p *puller) readMovie(file io.ReaderAt) (*mp4.Movie, error) {
 	movie, err := mp4.Read(file)
-	if errors.Is(err, mp4.ErrMalformed) || errors.Is(err, download.StatusError(http.StatusRequestedRangeNotSatisfiable)) {
+	if errors.Is(err, mp4.ErrMalformed) || errors.Is(err, statusError(http.StatusRequestedRangeNotSatisfiable)) {
 		p.log.Warn("an ingress cannot read the rotation and the edit list of its MP4 file")
 		return new(mp4.Movie), nil
 	}

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"maille/mesh"
-	"maille/node/ingress/download"
 	"maille/node/limits/rejection"
 )
 
@@ -47,7 +46,7 @@ func (p *puller) withRelay(ctx context.Context, use func(ctx context.Context, ad
 // relayRange answers one request of ffmpeg. It returns an error if the download fails.
 func (p *puller) relayRange(w http.ResponseWriter, r *http.Request) error {
 	response, err := p.client.Get(r.Context(), p.url, r.Header.Get("Range"), resumeTimeout)
-	if errors.Is(err, download.StatusError(http.StatusRequestedRangeNotSatisfiable)) {
+	if errors.Is(err, statusError(http.StatusRequestedRangeNotSatisfiable)) {
 		w.WriteHeader(http.StatusRequestedRangeNotSatisfiable)
 		return nil
 	}

@@ -1,4 +1,4 @@
-package proxyprotocol
+package clientaddr
 
 import (
 	"errors"
@@ -26,7 +26,7 @@ const (
 // listener reads the headers of its connections concurrently.
 type listener struct {
 	net.Listener
-	net      *Net
+	net      *ProxyProtocolNet
 	accepted chan accepted // unbuffered, so that the caller of Accept sets the pace after an error
 	warning  leaky.Limiter
 	once     sync.Once
@@ -48,7 +48,7 @@ type pending struct {
 	evicted chan struct{}
 }
 
-func newListener(ln net.Listener, n *Net) *listener {
+func newListener(ln net.Listener, n *ProxyProtocolNet) *listener {
 	l := &listener{Listener: ln, net: n, accepted: make(chan accepted), warning: leaky.Every(warningInterval), closed: make(chan struct{})}
 	fault.Critical(&l.wg, l.acceptLoop)
 	return l

@@ -1,4 +1,4 @@
-package draft
+package transcribe
 
 import (
 	"os"
@@ -10,9 +10,9 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
-func open(t *testing.T, path string) *Journal {
+func open(t *testing.T, path string) *draftJournal {
 	t.Helper()
-	j, err := Open(path)
+	j, err := openJournal(path)
 	check(t, err)
 	return j
 }
@@ -24,15 +24,15 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func batch(id string, state transcribepb.Utterance_State, name string) *transcribepb.Batch {
+func testBatch(id string, state transcribepb.Utterance_State, name string) *transcribepb.Batch {
 	return &transcribepb.Batch{Header: &transcribepb.Header{Id: "TX_1"}, Utterances: []*transcribepb.Utterance{{Id: id, State: state, Name: name}}}
 }
 
 func TestLaterStateWins(t *testing.T) {
 	j := open(t, filepath.Join(t.TempDir(), "TX_1"))
-	j.Add(batch("a", transcribepb.Utterance_STARTED, ""))
-	j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
-	changed := j.Add(batch("a", transcribepb.Utterance_ENDED, "")) || j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	j.Add(testBatch("a", transcribepb.Utterance_STARTED, ""))
+	j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	changed := j.Add(testBatch("a", transcribepb.Utterance_ENDED, "")) || j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
 	if all := j.Utterances(); changed || len(all) != 1 || all[0].State != transcribepb.Utterance_TRANSCRIBED {
 		t.Errorf("changed %v: %v", changed, all)
 	}
@@ -42,7 +42,7 @@ func TestContinuesAfterIncompleteRecord(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "TX_1")
 	save := func(id string) int64 {
 		j := open(t, path)
-		j.Add(batch(id, 0, "Ann"))
+		j.Add(testBatch(id, 0, "Ann"))
 		check(t, j.Save())
 		return j.savedBytes
 	}
@@ -55,14 +55,14 @@ func TestContinuesAfterIncompleteRecord(t *testing.T) {
 }
 
 func TestSizeLimits(t *testing.T) {
-	j, name := open(t, filepath.Join(t.TempDir(), "TX_1")), strings.Repeat("x", pageSize/2)
+	j, name := open(t, filepath.Join(t.TempDir(), "TX_1")), strings.Repeat("x", journalPageSize/2)
 	for i := range 1000 {
-		j.Add(batch(strconv.Itoa(i), 0, name))
+		j.Add(testBatch(strconv.Itoa(i), 0, name))
 	}
-	if n := len(j.Page(0).Utterances); !j.Full() || j.Len() != maxSize/len(name) || n != 2 {
+	if n := len(j.Page(0).Utterances); !j.Full() || j.Len() != maxJournalSize/len(name) || n != 2 {
 		t.Errorf("%d entries, %d in a page", j.Len(), n)
 	}
-	if !j.Add(batch("0", transcribepb.Utterance_TRANSCRIBED, "")) {
+	if !j.Add(testBatch("0", transcribepb.Utterance_TRANSCRIBED, "")) {
 		t.Error("an utterance that had started did not get its text")
 	}
 }
@@ -70,14 +70,14 @@ func TestSizeLimits(t *testing.T) {
 func TestUnreadableFileIsMergedLater(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "TX_1")
 	j := open(t, path+".away")
-	j.Add(batch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
 	check(t, j.Save())
 	check(t, os.Mkdir(path, 0o700))
-	j, err := Open(path)
+	j, err := openJournal(path)
 	if err == nil {
 		t.Fatal("read a directory")
 	}
-	j.Add(batch("b", transcribepb.Utterance_TRANSCRIBED, ""))
+	j.Add(testBatch("b", transcribepb.Utterance_TRANSCRIBED, ""))
 	check(t, os.Remove(path))
 	check(t, os.Rename(path+".away", path))
 	check(t, j.Save())
@@ -87,7 +87,7 @@ func TestUnreadableFileIsMergedLater(t *testing.T) {
 }
 
 func TestProvisionalTextLastsUntilTheFinalOne(t *testing.T) {
-	j, _ := Open(filepath.Join(t.TempDir(), "journal"))
+	j, _ := openJournal(filepath.Join(t.TempDir(), "journal"))
 	for _, step := range []struct {
 		state      transcribepb.Utterance_State
 		text, want string

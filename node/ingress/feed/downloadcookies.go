@@ -1,10 +1,10 @@
-package download
+package feed
 
 import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"path"
+	urlpath "path"
 	"strings"
 	"sync"
 
@@ -17,26 +17,26 @@ const (
 	maxCookieSize = 8 << 10
 )
 
-// jar adds limits to the standard library's, which has none.
-type jar struct {
+// cookieJar adds limits to the standard library's, which has none.
+type cookieJar struct {
 	*cookiejar.Jar
 
 	mu    sync.Mutex // guards known
 	known map[string]bool
 }
 
-func newJar() *jar {
+func newCookieJar() *cookieJar {
 	unlimited, _ := cookiejar.New(&cookiejar.Options{PublicSuffixList: publicsuffix.List}) // it never fails
-	return &jar{Jar: unlimited, known: make(map[string]bool)}
+	return &cookieJar{Jar: unlimited, known: make(map[string]bool)}
 }
 
-func (j *jar) SetCookies(u *url.URL, cookies []*http.Cookie) {
+func (j *cookieJar) SetCookies(u *url.URL, cookies []*http.Cookie) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, c := range cookies {
 		scope := c.Path
 		if !strings.HasPrefix(scope, "/") { // RFC 6265 section 5.2.4
-			scope, _ = path.Split(u.Path)
+			scope, _ = urlpath.Split(u.Path)
 		}
 		id := strings.Join([]string{u.Host, c.Domain, scope, c.Name}, ";")
 		if len(id)+len(c.Raw) <= maxCookieSize && (j.known[id] || len(j.known) < maxCookies) {

@@ -1,8 +1,4 @@
-// Package voices recognises the people who share a microphone, from one utterance to the next.
-//
-// A server's speaker labels only hold within one request. A Set therefore keeps a sample of each voice, and has the server
-// label the known samples and the new ones together. This needs no support for enrolled speakers, which few servers have.
-package voices
+package transcribe
 
 import (
 	"slices"
@@ -11,10 +7,15 @@ import (
 	"maille/node/transcribe/asr"
 )
 
+// This file recognises the people who share a microphone, from one utterance to the next.
+//
+// A server's speaker labels only hold within one request. A voiceSet therefore keeps a sample of each voice, and has the server
+// label the known samples and the new ones together. This needs no support for enrolled speakers, which few servers have.
+
 const (
-	// maxVoices and maxNew keep a comparison within the 30 s that every server accepts.
-	maxVoices = 7
-	maxNew    = 3
+	// maxVoices and maxNewVoices keep a comparison within the 30 s that every server accepts.
+	maxVoices    = 7
+	maxNewVoices = 3
 	// sampleDuration of speech are kept, and sent at the start of a slot of slotDuration.
 	sampleDuration = 2500 * time.Millisecond
 	slotDuration   = 3 * time.Second
@@ -22,18 +23,18 @@ const (
 	minSampleDuration = 1500 * time.Millisecond
 )
 
-// Set holds the voices of one participant. It is not safe for concurrent use.
-type Set struct {
+// voiceSet holds the voices of one participant. It is not safe for concurrent use.
+type voiceSet struct {
 	// Rate is the sample rate, in Hz.
 	Rate    int
 	samples [][]int16
 }
 
-func (s *Set) size(d time.Duration) int { return int(d * time.Duration(s.Rate) / time.Second) }
+func (s *voiceSet) size(d time.Duration) int { return int(d * time.Duration(s.Rate) / time.Second) }
 
 // Identify maps the labels in an utterance to voice numbers, which start at 1. It omits those that it cannot identify.
 // diarize sends audio to the server.
-func (s *Set) Identify(pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error)) (map[string]int, error) {
+func (s *voiceSet) Identify(pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error)) (map[string]int, error) {
 	labels, samples := s.extract(pcm, turns)
 	known, slots := len(s.samples), labels
 	if known > 0 && len(labels) > 0 {
@@ -66,10 +67,10 @@ func (s *Set) Identify(pcm []int16, turns []asr.Segment, diarize func([]int16) (
 }
 
 // extract returns a sample of each speaker's longest turn.
-func (s *Set) extract(pcm []int16, turns []asr.Segment) (labels []string, samples [][]int16) {
+func (s *voiceSet) extract(pcm []int16, turns []asr.Segment) (labels []string, samples [][]int16) {
 	for _, t := range turns {
 		sample := pcm[min(s.size(t.Start), len(pcm)):min(s.size(min(t.End, t.Start+sampleDuration)), len(pcm))]
-		if i := slices.Index(labels, t.Speaker); i < 0 && t.Speaker != "" && len(labels) < maxNew {
+		if i := slices.Index(labels, t.Speaker); i < 0 && t.Speaker != "" && len(labels) < maxNewVoices {
 			labels, samples = append(labels, t.Speaker), append(samples, sample)
 		} else if i >= 0 && len(sample) > len(samples[i]) {
 			samples[i] = sample

@@ -1,6 +1,4 @@
-// Package download makes the HTTP requests of a URL input as a player would: it keeps cookies, and resumes an interrupted
-// download. Its errors quote neither the URL nor the server.
-package download
+package feed
 
 import (
 	"context"
@@ -13,23 +11,26 @@ import (
 	"maille/node/util/redact"
 )
 
-// Client makes the requests of one input. It is safe for concurrent use.
-type Client struct{ http http.Client }
+// This file makes the HTTP requests of a URL input as a player would: it keeps cookies, and resumes an interrupted
+// download. Its errors quote neither the URL nor the server.
 
-// NewClient adds a cookie jar to an HTTP client.
-func NewClient(c http.Client) *Client {
-	c.Jar = newJar()
-	return &Client{c}
+// downloader makes the requests of one input. It is safe for concurrent use.
+type downloader struct{ http http.Client }
+
+// newDownloader adds a cookie jar to an HTTP client.
+func newDownloader(c http.Client) *downloader {
+	c.Jar = newCookieJar()
+	return &downloader{c}
 }
 
-// StatusError is an HTTP status other than 200 and 206.
-type StatusError int
+// statusError is an HTTP status other than 200 and 206.
+type statusError int
 
-func (e StatusError) Error() string { return fmt.Sprintf("the server answered with status %d", int(e)) }
+func (e statusError) Error() string { return fmt.Sprintf("the server answered with status %d", int(e)) }
 
 // Get requests a URL, or the part of it that a Range header names. If the body is interrupted, reading it tries to resume the
 // download for up to resumeTimeout, which can be 0.
-func (c *Client) Get(ctx context.Context, u *url.URL, byteRange string, resumeTimeout time.Duration) (*http.Response, error) {
+func (c *downloader) Get(ctx context.Context, u *url.URL, byteRange string, resumeTimeout time.Duration) (*http.Response, error) {
 	response, err := c.request(ctx, u, byteRange)
 	if err == nil && resumeTimeout > 0 {
 		response.Body = &resumingBody{
@@ -39,7 +40,7 @@ func (c *Client) Get(ctx context.Context, u *url.URL, byteRange string, resumeTi
 	return response, err
 }
 
-func (c *Client) request(ctx context.Context, u *url.URL, byteRange string) (*http.Response, error) {
+func (c *downloader) request(ctx context.Context, u *url.URL, byteRange string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, redact.ConnectionError(err)
@@ -54,10 +55,10 @@ func (c *Client) request(ctx context.Context, u *url.URL, byteRange string) (*ht
 		cancel(nil)
 		return nil, redact.ConnectionError(err)
 	}
-	response.Body = &body{response.Body, cancel, response.ContentLength >= 0}
+	response.Body = &timedBody{response.Body, cancel, response.ContentLength >= 0}
 	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusPartialContent {
 		_ = response.Body.Close()
-		return nil, StatusError(response.StatusCode)
+		return nil, statusError(response.StatusCode)
 	}
 	return response, nil
 }
@@ -65,14 +66,14 @@ func (c *Client) request(ctx context.Context, u *url.URL, byteRange string) (*ht
 // readTimeout is how long the download of a file may hang, as it does when a NAT has dropped the idle connection.
 const readTimeout = 10 * time.Second
 
-// body is the body of one response.
-type body struct {
+// timedBody is the body of one response.
+type timedBody struct {
 	io.ReadCloser
 	cancel context.CancelCauseFunc
 	isFile bool // a live stream has no length, and may pause
 }
 
-func (b *body) Read(p []byte) (int, error) {
+func (b *timedBody) Read(p []byte) (int, error) {
 	if b.isFile {
 		deadline, release := context.WithTimeout(context.Background(), readTimeout)
 		defer release()
@@ -85,7 +86,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *body) Close() error {
+func (b *timedBody) Close() error {
 	defer b.cancel(nil)
 	return b.ReadCloser.Close()
 }

@@ -1,4 +1,4 @@
-package proxyprotocol
+package clientaddr
 
 import (
 	"bytes"
@@ -43,7 +43,7 @@ func withListener(t *testing.T, addr string, test func(*testing.T, *fixture)) {
 		network := sim.New(1)
 		defer network.Close()
 		f := &fixture{t: t, hosts: map[string]*sim.Host{proxyIP: network.Host("proxy", "paris", proxyIP), otherIP: network.Host("other", "paris", otherIP)}}
-		n := &Net{
+		n := &ProxyProtocolNet{
 			Net: network.Host("node", "paris", "10.0.0.1"), Ports: []int{443}, Trusted: netip.MustParsePrefix(proxyIP + "/32").Contains,
 			Refused: &f.refused, Log: slog.New(slog.NewTextHandler(&f.log, nil)),
 		}

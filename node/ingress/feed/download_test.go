@@ -1,4 +1,4 @@
-package download
+package feed
 
 import (
 	"cmp"
@@ -78,12 +78,12 @@ func TestResume(t *testing.T) {
 		{"no ranges", "", []answer{cut, {ignoresRange: true}}, content, nil},
 		{"no length", "", []answer{{cutAfter: 3, chunked: true}, {}}, content, nil},
 		{"a live stream", "", []answer{{cutAfter: 3, chunked: true, ignoresRange: true}}, "012", errNotResumable},
-		{"a long outage", "", []answer{cut, {status: 503}}, "012", StatusError(503)},
-		{"an expired URL", "", []answer{cut, {status: 403}, {}}, "012", StatusError(403)},
+		{"a long outage", "", []answer{cut, {status: 503}}, "012", statusError(503)},
+		{"an expired URL", "", []answer{cut, {status: 403}, {}}, "012", statusError(403)},
 		{"a replaced file", "", []answer{cut, {etag: "second"}}, "012", errChanged},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			response, err := NewClient(http.Client{Transport: &server{answers: tt.answers}}).Get(t.Context(), fileURL, tt.byteRange, 2*time.Second)
+			response, err := newDownloader(http.Client{Transport: &server{answers: tt.answers}}).Get(t.Context(), fileURL, tt.byteRange, 2*time.Second)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -96,7 +96,7 @@ func TestResume(t *testing.T) {
 }
 
 func TestCookiesAreLimited(t *testing.T) {
-	j := newJar()
+	j := newCookieJar()
 	for i := range 2 * maxCookies {
 		j.SetCookies(fileURL, []*http.Cookie{{Name: "session", Value: fmt.Sprint(i)}, {Name: fmt.Sprint("other", i)}})
 	}

@@ -1,4 +1,4 @@
-package download
+package feed
 
 import (
 	"context"
@@ -36,7 +36,7 @@ func extentOf(r *http.Response) extent {
 // close the connection as idle.
 type resumingBody struct {
 	ctx     context.Context
-	client  *Client
+	client  *downloader
 	url     *url.URL // before redirects, whose targets can expire
 	timeout time.Duration
 	header  http.Header // of the first response
@@ -62,7 +62,7 @@ func (b *resumingBody) Read(p []byte) (int, error) {
 }
 
 func isFinal(err error) bool {
-	if status, ok := errors.AsType[StatusError](err); ok {
+	if status, ok := errors.AsType[statusError](err); ok {
 		return status < http.StatusInternalServerError && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout
 	}
 	return err == io.EOF || err == errChanged || err == errNotResumable // a closed connection wraps io.EOF

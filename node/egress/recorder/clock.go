@@ -1,13 +1,4 @@
-// Package clock computes when the frames of a recording were captured, on a single timeline for all tracks.
-//
-// Frames carry RTP timestamps, which start at a random value and advance with the sender's clock. RTCP sender reports
-// map the timestamps of all of a participant's tracks to that participant's clock, which keeps audio and video in sync.
-// Packet arrival times align participants with each other and with real time: the lowest recent delay is treated as
-// zero. The package does no I/O and reads no clock; times are relay.Now nanoseconds.
-//
-// Times become final when Settle is called. Until then, a late sender report shifts all frames since the previous call,
-// so that even the first seconds of a track are correct.
-package clock
+package recorder
 
 import (
 	"time"
@@ -15,29 +6,39 @@ import (
 	"maille/relay"
 )
 
+// This file computes when the frames of a recording were captured, on a single timeline for all tracks.
+//
+// Frames carry RTP timestamps, which start at a random value and advance with the sender's clock. RTCP sender reports
+// map the timestamps of all of a participant's tracks to that participant's clock, which keeps audio and video in sync.
+// Packet arrival times align participants with each other and with real time: the lowest recent delay is treated as
+// zero. It does no I/O and reads no clock; times are relay.Now nanoseconds.
+//
+// Times become final when Settle is called. Until then, a late sender report shifts all frames since the previous call,
+// so that even the first seconds of a track are correct.
+
 const (
 	second = 1e9
-	// window is how long a minimum delay stays valid, so that the estimate follows clock drift.
-	window = 30 * second
-	// step is the largest correction that one Settle applies for a small error; it is too small to be audible. An error
-	// larger than jump is corrected all at once.
-	step, jump = 20 * 1e6, 120 * 1e6
-	// pause is the arrival gap after which timestamps may no longer match elapsed time. A browser that loses its
+	// clockWindow is how long a minimum delay stays valid, so that the estimate follows clock drift.
+	clockWindow = 30 * second
+	// clockStep is the largest correction that one Settle applies for a small error; it is too small to be audible. An error
+	// larger than clockJump is corrected all at once.
+	clockStep, clockJump = 20 * 1e6, 120 * 1e6
+	// clockPause is the arrival gap after which timestamps may no longer match elapsed time. A browser that loses its
 	// microphone stops counting samples.
-	pause = 300 * 1e6
+	clockPause = 300 * 1e6
 	// maxReportSkew limits the difference between the time in a sender report and its arrival time. A report for an
 	// older stream is off by hours.
 	maxReportSkew = 2 * second
 )
 
-// Participant is the clock of one sender.
-type Participant struct {
-	tracks []*Track
+// participantClock is the clock of one sender.
+type participantClock struct {
+	tracks []*trackClock
 }
 
-// Track is the timeline of one track.
-type Track struct {
-	participant *Participant
+// trackClock is the timeline of one track.
+type trackClock struct {
+	participant *participantClock
 	rate        int64 // Hz
 	current     *span
 }
@@ -58,21 +59,21 @@ type span struct {
 	set         bool
 }
 
-// Stamp is the provisional time of a frame.
-type Stamp struct {
+// packetTime is the provisional time of a frame.
+type packetTime struct {
 	s     *span
 	media int64
 }
 
-// Track adds a track with the given RTP clock rate in Hz.
-func (p *Participant) Track(rate uint32) *Track {
-	t := &Track{participant: p, rate: int64(rate)}
+// trackClock adds a track with the given RTP clock rate in Hz.
+func (p *participantClock) Track(rate uint32) *trackClock {
+	t := &trackClock{participant: p, rate: int64(rate)}
 	p.tracks = append(p.tracks, t)
 	return t
 }
 
 // Remove removes a track that has ended.
-func (p *Participant) Remove(t *Track) {
+func (p *participantClock) Remove(t *trackClock) {
 	for i, o := range p.tracks {
 		if o == t {
 			p.tracks = append(p.tracks[:i], p.tracks[i+1:]...)
@@ -82,29 +83,29 @@ func (p *Participant) Remove(t *Track) {
 }
 
 // Add registers the next frame of a track and returns its stamp.
-func (t *Track) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) Stamp {
+func (t *trackClock) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) packetTime {
 	s := t.current
 	if s != nil && s.encoding == encoding && s.ssrc == ssrc {
 		ahead := int64(int32(timestamp - s.last))
 		passed, gap := t.nanoseconds(ahead), arrived-s.arrived
-		if gap < pause || passed > gap-pause && passed < gap+pause {
+		if gap < clockPause || passed > gap-clockPause && passed < gap+clockPause {
 			s.ticks, s.last = s.ticks+ahead, timestamp
 			s.note(arrived, t.nanoseconds(s.ticks))
-			return Stamp{s, t.nanoseconds(s.ticks)}
+			return packetTime{s, t.nanoseconds(s.ticks)}
 		}
 	}
 	s = &span{encoding: encoding, ssrc: ssrc, last: timestamp, arrived: arrived, windowStart: arrived, minDelay: [2]int64{arrived, arrived}}
 	t.current = s
-	return Stamp{s, 0}
+	return packetTime{s, 0}
 }
 
-func (t *Track) nanoseconds(ticks int64) int64 {
+func (t *trackClock) nanoseconds(ticks int64) int64 {
 	return ticks/t.rate*second + ticks%t.rate*second/t.rate
 }
 
 func (s *span) note(arrived, media int64) {
 	s.arrived = arrived
-	if arrived-s.windowStart >= window {
+	if arrived-s.windowStart >= clockWindow {
 		s.minDelay[1], s.minDelay[0], s.windowStart = s.minDelay[0], arrived-media, arrived
 	}
 	s.minDelay[0] = min(s.minDelay[0], arrived-media)
@@ -114,7 +115,7 @@ func (s *span) note(arrived, media int64) {
 func (s *span) delay() int64 { return min(s.minDelay[0], s.minDelay[1]) }
 
 // Report applies the latest sender report of a track. The same report may be passed more than once.
-func (t *Track) Report(c relay.Clock) {
+func (t *trackClock) Report(c relay.Clock) {
 	s := t.current
 	if s == nil || c.NTP == 0 || c.Spatial != s.encoding {
 		return
@@ -124,7 +125,7 @@ func (t *Track) Report(c relay.Clock) {
 		return
 	}
 	ntp := nanoseconds(c.NTP) - media
-	if behind := ntp - s.ntp; s.known && behind > step {
+	if behind := ntp - s.ntp; s.known && behind > clockStep {
 		// An overloaded sender has dropped samples. Its frames now appear to arrive later by the same amount, so the
 		// previous minimum delay would place them too early.
 		s.minDelay[0], s.minDelay[1] = s.minDelay[0]+behind, s.minDelay[1]+behind
@@ -138,7 +139,7 @@ func nanoseconds(ntp uint64) int64 {
 }
 
 // Settle finalizes the times of all frames added so far.
-func (p *Participant) Settle() {
+func (p *participantClock) Settle() {
 	for _, t := range p.tracks {
 		if t.current != nil {
 			t.current.offset, t.current.set = t.current.settled(p), true
@@ -147,19 +148,19 @@ func (p *Participant) Settle() {
 }
 
 // settled returns the offset to use, based on the information available now.
-func (s *span) settled(p *Participant) int64 {
+func (s *span) settled(p *participantClock) int64 {
 	want := s.delay()
 	if s.known {
 		want = s.ntp + p.delay()
 	}
-	if off := want - s.offset; s.set && off > -jump && off < jump {
-		return s.offset + max(-step, min(step, off))
+	if off := want - s.offset; s.set && off > -clockJump && off < clockJump {
+		return s.offset + max(-clockStep, min(clockStep, off))
 	}
 	return want
 }
 
 // delay returns arrival time minus the participant's clock time, for the fastest packets across all its tracks.
-func (p *Participant) delay() int64 {
+func (p *participantClock) delay() int64 {
 	lowest := int64(1<<63 - 1)
 	for _, t := range p.tracks {
 		if t.current != nil && t.current.known {
@@ -170,10 +171,10 @@ func (p *Participant) delay() int64 {
 }
 
 // MediaTime returns the frame's time since the start of its span of continuous timestamps.
-func (s Stamp) MediaTime() time.Duration { return time.Duration(s.media) }
+func (s packetTime) MediaTime() time.Duration { return time.Duration(s.media) }
 
 // Time returns the best current estimate of when a frame was captured.
-func (p *Participant) Time(s Stamp) int64 {
+func (p *participantClock) Time(s packetTime) int64 {
 	if s.s.set {
 		return s.media + s.s.offset
 	}

@@ -1,4 +1,4 @@
-package voices
+package transcribe
 
 import (
 	"fmt"
@@ -29,7 +29,7 @@ func diarize(pcm []int16) (turns []asr.Segment, _ error) {
 }
 
 func TestNumbersHoldAcrossUtterances(t *testing.T) {
-	s := Set{Rate: 2}
+	s := voiceSet{Rate: 2}
 	for _, c := range [][2]string{
 		{"aaaaaaaa", "1"}, {"bbbb", "2"}, {"bbaab", "212"}, {"c", "0"}, {"cccaa", "31"}, {"dddeeefff", "456"}, {"ggghhhb", "702"},
 	} {

@@ -1,4 +1,4 @@
-package proxyprotocol
+package clientaddr
 
 import (
 	"bufio"

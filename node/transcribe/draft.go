@@ -1,6 +1,4 @@
-// Package draft keeps one node's copy of an unfinished transcript, in memory and in an append-only file. Adding the same
-// entries in any order, any number of times, gives the same transcript, so nodes exchange them without coordination.
-package draft
+package transcribe
 
 import (
 	"bytes"
@@ -19,17 +17,20 @@ import (
 	transcribepb "maille/proto/transcribe"
 )
 
+// This file keeps one node's copy of an unfinished transcript, in memory and in an append-only file. Adding the same
+// entries in any order, any number of times, gives the same transcript, so nodes exchange them without coordination.
+
 const (
-	// maxSize limits a journal to about 40 hours of conversation, or 11 with voice prints, in bytes. Later
+	// maxJournalSize limits a journal to about 40 hours of conversation, or 11 with voice prints, in bytes. Later
 	// utterances are dropped.
-	maxSize = 12 << 20
-	// pageSize keeps a Page well below the size limit of a call between nodes, in bytes.
-	pageSize = 128 << 10
+	maxJournalSize = 12 << 20
+	// journalPageSize keeps a Page well below the size limit of a call between nodes, in bytes.
+	journalPageSize = 128 << 10
 )
 
-// Journal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that it takes
+// draftJournal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that it takes
 // and returns must not be modified.
-type Journal struct {
+type draftJournal struct {
 	path string
 	// What the file contains.
 	savedHeader  *transcribepb.Header
@@ -44,17 +45,17 @@ type Journal struct {
 	size    int
 }
 
-// Open reads the journal at path, up to any record that a crash has left incomplete. The file need not exist. With an
+// openJournal reads the journal at path, up to any record that a crash has left incomplete. The file need not exist. With an
 // error, the journal is empty but usable, and Save retries the read.
-func Open(path string) (*Journal, error) {
-	j := &Journal{path: path, latest: make(map[string]*transcribepb.Utterance)}
+func openJournal(path string) (*draftJournal, error) {
+	j := &draftJournal{path: path, latest: make(map[string]*transcribepb.Utterance)}
 	err := j.load()
 	j.savedHeader, j.savedEntries = j.header, len(j.entries)
 	return j, err
 }
 
 // load adds the file's records, unless it has done so before.
-func (j *Journal) load() error {
+func (j *draftJournal) load() error {
 	if j.loaded {
 		return nil
 	}
@@ -74,14 +75,14 @@ func (j *Journal) load() error {
 }
 
 // Add merges a batch, whose header may be nil, and reports whether anything was new.
-func (j *Journal) Add(b *transcribepb.Batch) (changed bool) {
+func (j *draftJournal) Add(b *transcribepb.Batch) (changed bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if b.Header != nil && replaces(b.Header, j.header) {
 		j.header, changed = b.Header, true
 	}
 	for _, u := range b.Utterances {
-		if old := j.latest[u.Id]; old == nil && j.size < maxSize || old != nil && advances(u, old) {
+		if old := j.latest[u.Id]; old == nil && j.size < maxJournalSize || old != nil && advances(u, old) {
 			j.entries, j.latest[u.Id], changed = append(j.entries, u), u, true
 			j.size += proto.Size(u)
 			if len(old.GetTurns()) > 0 { // a provisional text must not shorten the longest transcript
@@ -103,32 +104,32 @@ func replaces(h, old *transcribepb.Header) bool {
 }
 
 // Header returns nil if no batch has had one.
-func (j *Journal) Header() *transcribepb.Header {
+func (j *draftJournal) Header() *transcribepb.Header {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.header
 }
 
 // Len returns the number of entries, which is the offset after the last Page.
-func (j *Journal) Len() int {
+func (j *draftJournal) Len() int {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return len(j.entries)
 }
 
 // Full reports whether the journal drops new utterances.
-func (j *Journal) Full() bool {
+func (j *draftJournal) Full() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.size >= maxSize
+	return j.size >= maxJournalSize
 }
 
 // Page returns the header and the next entries from an offset.
-func (j *Journal) Page(offset int) *transcribepb.Batch {
+func (j *draftJournal) Page(offset int) *transcribepb.Batch {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	b := &transcribepb.Batch{Header: j.header}
-	for i, size := offset, 0; i < len(j.entries) && size < pageSize; i++ {
+	for i, size := offset, 0; i < len(j.entries) && size < journalPageSize; i++ {
 		b.Utterances = append(b.Utterances, j.entries[i])
 		size += proto.Size(j.entries[i])
 	}
@@ -136,14 +137,14 @@ func (j *Journal) Page(offset int) *transcribepb.Batch {
 }
 
 // Utterances returns the latest state of each utterance, in no particular order.
-func (j *Journal) Utterances() []*transcribepb.Utterance {
+func (j *draftJournal) Utterances() []*transcribepb.Utterance {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return slices.Collect(maps.Values(j.latest))
 }
 
 // Save writes what is new to disk. After an error, the next call writes it again.
-func (j *Journal) Save() error {
+func (j *draftJournal) Save() error {
 	if err := j.load(); err != nil { // append would truncate what has not been read
 		return err
 	}
@@ -163,7 +164,7 @@ func (j *Journal) Save() error {
 	}
 }
 
-func (j *Journal) append(b *transcribepb.Batch) (n int, err error) {
+func (j *draftJournal) append(b *transcribepb.Batch) (n int, err error) {
 	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil {
 		return 0, err
 	}
@@ -178,7 +179,7 @@ func (j *Journal) append(b *transcribepb.Batch) (n int, err error) {
 }
 
 // Remove deletes the file.
-func (j *Journal) Remove() error {
+func (j *draftJournal) Remove() error {
 	if err := os.Remove(j.path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

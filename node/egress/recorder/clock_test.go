@@ -1,4 +1,4 @@
-package clock
+package recorder
 
 import (
 	"testing"
@@ -10,7 +10,7 @@ const ms = int64(1e6)
 
 // sender is a participant whose clock has a different epoch and runs slightly fast.
 type sender struct {
-	clock *Participant
+	clock *participantClock
 	start int64   // its clock's epoch, in relay.Now time
 	drift float64 // seconds gained per second
 }
@@ -27,11 +27,11 @@ func (s *sender) rtp(at int64, rate int64) uint32 {
 // Audio with 30 ms of latency and video with 90 ms stay in sync for an hour, even though the sender's clock gains 180
 // ms.
 func TestAudioVideoSync(t *testing.T) {
-	s := &sender{clock: new(Participant), start: 5e9, drift: 50e-6}
+	s := &sender{clock: new(participantClock), start: 5e9, drift: 50e-6}
 	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	worst, last := int64(0), int64(0)
 	type frame struct {
-		stamp Stamp
+		stamp packetTime
 		at    int64
 	}
 	var frames []frame
@@ -58,9 +58,9 @@ func TestAudioVideoSync(t *testing.T) {
 
 // Without sender reports, frames are placed at their arrival time with jitter removed.
 func TestWithoutReports(t *testing.T) {
-	p := new(Participant)
+	p := new(participantClock)
 	track := p.Track(48000)
-	var stamps []Stamp
+	var stamps []packetTime
 	for i := range int64(100) {
 		stamps = append(stamps, track.Add(0, 1, uint32(i*960), 1e12+i*20*ms+i%5*10*ms))
 	}
@@ -84,10 +84,10 @@ func TestPauses(t *testing.T) {
 		{name: "muted", after: 10 * second, counted: true},
 		{name: "network", stall: second},
 	} {
-		p := new(Participant)
+		p := new(participantClock)
 		track := p.Track(48000)
 		timestamp, at := uint32(7), int64(1e12)
-		var last Stamp
+		var last packetTime
 		var want int64
 		for i := range 200 {
 			if i == 100 {
@@ -112,13 +112,13 @@ func TestPauses(t *testing.T) {
 
 // A sender report for an older stream of a track is ignored and does not shift other tracks.
 func TestOldReport(t *testing.T) {
-	p := new(Participant)
+	p := new(participantClock)
 	video, audio := p.Track(90000), p.Track(48000)
 	first, other := video.Add(0, 1, 1000, 1e12), audio.Add(0, 2, 500, 1e12)
 	video.Report(relay.Clock{NTP: 1 << 40, RTP: 3e9, Arrived: 1e12 - second})
 	audio.Report(relay.Clock{NTP: 9 << 40, RTP: 500, Arrived: 1e12})
 	p.Settle()
-	for name, stamp := range map[string]Stamp{"video": first, "audio": other} {
+	for name, stamp := range map[string]packetTime{"video": first, "audio": other} {
 		if got := p.Time(stamp); got != 1e12 {
 			t.Errorf("%s is off by %d ms", name, (got-1e12)/ms)
 		}
@@ -129,14 +129,14 @@ func TestOldReport(t *testing.T) {
 // video must be back at their capture times, because a live mix discards media that is dated before what it has already
 // sent.
 func TestSenderLosesSamples(t *testing.T) {
-	s := &sender{clock: new(Participant), start: 5e9}
+	s := &sender{clock: new(participantClock), start: 5e9}
 	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	lost := int64(0)
 	for at := s.start; at < s.start+50*second; at += 20 * ms {
 		if at%(5*second) == second {
 			lost += 200 * ms
 		}
-		stamps := []Stamp{audio.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), video.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
+		stamps := []packetTime{audio.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), video.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
 		if at%(5*second) != 0 {
 			continue
 		}
