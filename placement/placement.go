@@ -44,8 +44,8 @@ type Request struct {
 	FormerSid string
 	// DeletedSid is a deleted room that this node's Raft state may still contain. Its record is ignored.
 	DeletedSid string
-	// Existing makes the request fail with ErrNotFound instead of creating the room. A leader of an older release
-	// ignores it.
+	// Existing makes the request fail with ErrNotFound instead of creating the room. A leader of a release before
+	// v0.3.0 ignores it.
 	Existing bool
 	// Provisional allows the room to be opened on Entry without a quorum. The caller is responsible for opening it
 	// there.

@@ -43,7 +43,7 @@ func readSettings(file string, flags *pflag.FlagSet) (settings, error) {
 	in := liveKitInput(flags)
 	var notes []migrate.Note
 	if named := in.Env[config.FileEnv]; file == "" && named != "" {
-		// Older releases ignored the variable, so it must not change a node that starts without it.
+		// Releases before v0.3.0 ignored the variable, so it must not change a node that starts without it.
 		if cfg, err := readNative(migrate.File{}, flags); err == nil && cfg.Validate() == nil {
 			notes = append(notes, migrate.Note{Outcome: migrate.Attention, Subject: config.FileEnv, Text: "ignored, because the other variables and flags are a complete configuration; use -c to read the file"})
 		} else {

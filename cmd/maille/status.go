@@ -186,7 +186,7 @@ func media(lanes uint32) string {
 
 // printLinks prints one row for each link. Paired values are out/in. DEMAND is the bitrate of the requested tracks and
 // LIMIT is the estimated path capacity, both in Mbit/s. LATE counts retransmitted packets that arrived too late. MEDIA
-// shows the number of QUIC connections if there are several, and "direct" only for a node of an older release.
+// shows the number of QUIC connections if there are several, and "direct" only for a node of a release before v1.2.0.
 func printLinks(w io.Writer, s *adminpb.StatusResponse) error {
 	fmt.Fprintf(w, "links from %s (paired values are out/in)\n", s.Self)
 	err := table(w, "PEER RTT LOSS QUEUE DEMAND LIMIT MEDIA STREAMS BYTES REPAIRS LATE LOST", func(row func(...any)) {

@@ -12,7 +12,7 @@ const (
 	// batchSize is the message size, in bytes, above which no more items are added. It is limited because the link's
 	// other channels are blocked while a message is being written.
 	batchSize = 256 << 10
-	// batchItems limits the number of items per message. Older releases reject more than 500 revocations in one
+	// batchItems limits the number of items per message. Releases before v0.3.0 reject more than 500 revocations in one
 	// message.
 	batchItems = 500
 	// flushInterval is how often Flush checks the queues.

@@ -10,7 +10,7 @@ import (
 )
 
 // hearsMethod asks a peer whether the node named in the request is Responsive. If so, the response contains that
-// node's name. Older releases respond with Absent.
+// node's name. Releases before v0.3.0 respond with Absent.
 const hearsMethod = "HearsNode"
 
 // witnessPoll collects the answers of all peers about one node.

@@ -88,7 +88,8 @@ func parseText(file, text string) (Config, error) {
 	if whole == nil || emptyAt == 0 {
 		return c, whole
 	}
-	// Older releases start with such a file, so a mistake in the part that they ignore must not stop an upgrade.
+	// Releases before v1.1.0 start with such a file, so a mistake in the part that they ignore must not stop an
+	// upgrade.
 	c, err := parseTokens(file, text, lexer.Tokenize(source))
 	c.fileWarnings = append(c.fileWarnings, fmt.Sprintf("%s: all settings after line %d are ignored until you correct this: %v", file, emptyAt, whole))
 	return c, err

@@ -77,7 +77,7 @@ func (a *arbiter) expireFinals() {
 	maps.DeleteFunc(a.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
 }
 
-// getMethod fetches a node's record of a recording by egress ID. Older releases return ErrAbsent.
+// getMethod fetches a node's record of a recording by egress ID. Releases before v0.3.0 return ErrAbsent.
 const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
 
 func (a *arbiter) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {

@@ -39,7 +39,7 @@ func (c *controller) stop(q *livekit.StopEgressRequest) (*livekit.EgressInfo, er
 	return info, err
 }
 
-// stopMethod asks the node that runs a recording to stop it. Older releases return ErrAbsent.
+// stopMethod asks the node that runs a recording to stop it. Releases before v0.3.0 return ErrAbsent.
 const stopMethod cluster.Method[*livekit.EgressInfo, *livekit.EgressInfo] = "StopRecording"
 
 // stopDirectly stops a recording although the table of commands is full. If no node runs the recording, the end time is

@@ -46,7 +46,7 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 	}
 	former, self := rec.Node, s.cluster.Self()
 	only := onlyOn(rec, currentFile(rec, info))
-	if len(rec.OnlyOn) == 0 && p.S3 == nil { // written by an older version that did not set OnlyOn
+	if len(rec.OnlyOn) == 0 && p.S3 == nil { // written by a release before v0.3.0 that did not set OnlyOn
 		only = former
 	}
 	if i := currentFile(rec, info); otherDefault(p, rec) && only == "" && i < len(own.OnlyOn) {

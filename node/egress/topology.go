@@ -17,8 +17,8 @@ type topology struct{ *env }
 func (t *topology) room(name string) *meshpb.Room { return t.deps.Raft.State().Room(name) }
 
 // regionsOf returns the regions in which a recording's media may be processed, or nil if there is no limit. inferred is
-// true if the room has closed and the record names no regions. An older release may have written that record, so the
-// result then comes from room_regions.
+// true if the room has closed and the record names no regions. A release before v0.3.0 may have written that record, so
+// the result then comes from room_regions.
 func (t *topology) regionsOf(rec *meshpb.Recording, info *livekit.EgressInfo) (regions []string, inferred bool) {
 	if room := t.room(info.RoomName); room != nil && room.Epoch == rec.RoomEpoch {
 		return room.Settings.GetAllowedRegions(), false

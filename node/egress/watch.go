@@ -20,8 +20,8 @@ const (
 	// to reconnect. A link is declared dead after 1.2 s of silence, so a takeover starts about 2 s after the failure
 	// on an idle machine.
 	downDelay = 500 * time.Millisecond
-	// writeDelay is how long after a write its node is assumed to be running. This is needed for older releases, which
-	// write every second but cannot confirm that another node is still reachable.
+	// writeDelay is how long after a write its node is assumed to be running. This is needed for releases before
+	// v0.3.0, which write every second but cannot confirm that another node is still reachable.
 	writeDelay = 2 * time.Second
 	// takeoverStagger is the additional time that each takeover candidate waits after the one ranked before it.
 	takeoverStagger = 4 * time.Second

@@ -173,7 +173,7 @@ func tokenHistory(c *auth.Claims, origin string) *roompb.History {
 				return change.Field == roompb.Change_METADATA || change.Field == roompb.Change_ATTRIBUTE && len(c.Attributes) == 0
 			})
 		}
-	case !c.NotBefore.IsZero(): // from an older release
+	case !c.NotBefore.IsZero(): // from a release before v0.3.0
 		h = &roompb.History{Clock: c.NotBefore.UnixNano(), Floor: c.NotBefore.UnixNano()}
 	}
 	h.Origin = origin

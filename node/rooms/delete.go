@@ -98,7 +98,7 @@ func (s *Service) closeRecord(ctx context.Context, record *meshpb.Room) error {
 }
 
 // awaitDeletionEverywhere waits for the live nodes, because each admits participants from its own copy of the state. A
-// node of an older release does not know the method, but catches up with the log before it says so.
+// node of a release before v1.0.0 does not know the method, but catches up with the log before it says so.
 func (s *Service) awaitDeletionEverywhere(ctx context.Context, record *meshpb.Room) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.ReachTimeout)
 	defer cancel()

@@ -111,7 +111,7 @@ func (r routes) participants(ctx context.Context, l *livekit.ListParticipantsReq
 	if status.Code(err) != codes.ResourceExhausted {
 		return out, err
 	}
-	// The list does not fit in one message between nodes. Older releases cannot send it in pages.
+	// The list does not fit in one message between nodes. Releases before v0.3.0 cannot send it in pages.
 	for after, tooLarge := "", err; ; after = out.Participants[len(out.Participants)-1].Identity {
 		page := new(livekit.ListParticipantsResponse)
 		q := &livekit.RoomParticipantIdentity{Room: l.Room, Identity: after}

@@ -71,7 +71,7 @@ func (s *Service) forwardCall(ctx context.Context, q *livekit.CreateSIPParticipa
 		case errors.Is(err, cluster.ErrAbsent):
 		case code == codes.Unavailable: // the node did not start the call
 			failed = err
-		case code == codes.Unimplemented: // the node runs an older version
+		case code == codes.Unimplemented: // the node runs a release before v0.2.0
 		default:
 			return info, err
 		}
@@ -106,7 +106,7 @@ func (s *Service) forwardTransfer(ctx context.Context, q *livekit.TransferSIPPar
 	if err := s.deps.Rooms.CallParticipant(ctx, q.RoomName, string(transferMethod), q, out); err != nil {
 		return nil, err
 	}
-	if out.TransferId == "" { // an older release reports success with an empty message
+	if out.TransferId == "" { // a release before v0.3.0 reports success with an empty message
 		return transferResult(true), nil
 	}
 	return out, nil

@@ -117,8 +117,8 @@ func (w *witness) sweep(now time.Time) {
 	}
 }
 
-// deduplicates reports whether every possible sender drops repeats. While an older release is running, events are
-// repeated only after a failure.
+// deduplicates reports whether every possible sender drops repeats. While a release before v1.0.0 is running, events
+// are repeated only after a failure.
 func (o *outbox) deduplicates() bool {
 	for _, p := range o.peers {
 		if !p.deduplicates {
@@ -146,8 +146,8 @@ func (o *outbox) takeRepeats() (out []*livekit.WebhookEvent) {
 	return out
 }
 
-// peerLost repeats a peer's events, except those that it handed over in a clean shutdown. An older release does not
-// announce its shutdown, so none of its events are repeated.
+// peerLost repeats a peer's events, except those that it handed over in a clean shutdown. A release before v1.0.0 does
+// not announce its shutdown, so none of its events are repeated.
 func (o *outbox) peerLost(p *peer, now time.Time) {
 	if p.deduplicates { // even after a clean shutdown: a Raft leader can still commit rooms once its outbox has closed
 		o.witness.lostAt[p.name] = now

@@ -39,7 +39,8 @@ func (s *Session) handleTime(b []byte, waited time.Duration) error {
 	return nil
 }
 
-// ClockOffset returns how far the peer's wall clock is ahead of this node's. Older releases do not send their time.
+// ClockOffset returns how far the peer's wall clock is ahead of this node's. Releases before v1.2.0 do not send their
+// time.
 func (s *Session) ClockOffset() (offset time.Duration, known bool) {
 	c := &s.clock
 	c.mu.Lock()

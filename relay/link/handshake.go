@@ -155,7 +155,7 @@ func (e *Endpoint) readHello(conn *quic.Conn) (*quic.Stream, *linkpb.Hello, refu
 type peerConn struct {
 	conn   *quic.Conn
 	stream *quic.Stream
-	lanes  uint32 // how many lanes the peer supports; 0 for an older release, which supports one
+	lanes  uint32 // how many lanes the peer supports; 0 for a release before v1.2.0, which supports one
 	fec    bool   // the peer accepts parity
 }
 

@@ -21,7 +21,7 @@ const (
 	TypeProbe  Type = 4 // liveness probe; the reply is TypeEcho
 	TypeEcho   Type = 5
 	TypePadded Type = 6 // a bundle followed by padding that ends with its two-byte length
-	// Older releases use the types 7 to 9, but only outside QUIC.
+	// Releases before v1.2.0 use the types 7 to 9, but only outside QUIC.
 
 	// These types are sent only to peers that have announced forward error correction.
 	TypeProtected Type = 10 // a bundle followed by its two-byte index

@@ -26,7 +26,8 @@ const (
 	Gossip = Prefix + "gossip"
 	Token  = Prefix + "token"
 	API    = Prefix + "api/"
-	// Revoked is followed by the ID of an enrolment credential. Its entry has no secret, so older releases skip it.
+	// Revoked is followed by the ID of an enrolment credential. Its entry has no secret, so releases before v1.0.0 skip
+	// it.
 	Revoked = Prefix + "credential/"
 )
 

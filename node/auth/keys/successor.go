@@ -64,8 +64,8 @@ func (s Set) presumedSuccessor(c config.Config, old string, at time.Time) string
 	return candidates[0]
 }
 
-// fillSuccessors presumes the successors of the keys that an older release revoked, so that an upgrade does not stall
-// the webhooks of a cluster that has already rotated its key.
+// fillSuccessors presumes the successors of the keys that a release before v0.3.0 revoked, so that an upgrade does not
+// stall the webhooks of a cluster that has already rotated its key.
 func (s Set) fillSuccessors(c config.Config) {
 	presumed := make(map[string]string) // applied afterwards, so that the order of the keys does not matter
 	for id, k := range s.API {

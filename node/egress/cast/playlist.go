@@ -21,7 +21,7 @@ type Writer struct {
 }
 
 // beats reports whether w may replace what other has written. The order is the one in which the cluster resolves
-// conflicts between nodes. The zero Writer, which stands for an older release, beats no other.
+// conflicts between nodes. The zero Writer, which stands for a release before v0.3.0, beats no other.
 func (w Writer) beats(other Writer) bool {
 	switch {
 	case w == Writer{} || other == Writer{}:

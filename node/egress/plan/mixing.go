@@ -84,8 +84,8 @@ func (p *Plan) parseMedia(m *livekit.MediaSource) error {
 	return nil
 }
 
-// CheckRouteSupport refuses the routes that an older release would misread, for as long as a node of that release can
-// run the recording or take it over. Such a node would record the tracks that a route excludes.
+// CheckRouteSupport refuses the routes that a release before v0.3.0 would misread, for as long as a node of that
+// release can run the recording or take it over. Such a node would record the tracks that a route excludes.
 func CheckRouteSupport(info *livekit.EgressInfo, storeFormat uint32) error {
 	narrows := func(r *livekit.AudioRoute) bool { return r.Exclude || r.TrackName != "" }
 	if storeFormat < 2 && slices.ContainsFunc(info.GetEgress().GetMedia().GetAudio().GetRoutes(), narrows) {

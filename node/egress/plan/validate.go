@@ -33,7 +33,7 @@ const (
 )
 
 // Check validates the request of a new recording. It is stricter than Parse, which must also accept the running
-// recordings that an older release has started.
+// recordings that a release before v0.3.0 has started.
 func Check(info *livekit.EgressInfo) error {
 	if size := proto.Size(info); size > maxRequestSize {
 		return status.Errorf(codes.ResourceExhausted, "the request has %d bytes, and the limit is %d", size, maxRequestSize)

@@ -121,8 +121,8 @@ func (s *Service) erase(rows []visitRow) {
 	}
 }
 
-// rowsOf reads all lists. Earlier releases stored no user ID, so it also recognizes the user's pseudonyms: the current
-// ones, and those in the given identities, which cover links that were revoked since.
+// rowsOf reads all lists. Releases before v1.2.0 stored no user ID, so it also recognizes the user's pseudonyms: the
+// current ones, and those in the given identities, which cover links that were revoked since.
 func (s *Service) rowsOf(user string, identities []string) []visitRow {
 	persons := make(map[string]bool)
 	for _, identity := range identities {

@@ -64,7 +64,7 @@ func (k Checker) OfSeat(m *meetpb.Meeting, s Seat) rights.Proof {
 	}
 }
 
-// revoked recognizes by its pseudonym the credential of an earlier release, which names no session.
+// revoked recognizes by its pseudonym the credential of a release before v1.2.0, which names no session.
 func (k Checker) revoked(m *meetpb.Meeting, a rights.Attendee, session string, issuedMs int64) bool {
 	if session != "" {
 		return k.SignIn.Ended(session)

@@ -47,7 +47,7 @@ type Item struct {
 	Export  string `json:"export,omitempty"`
 	// Rewrite is processing or failed for minutes that a host has asked to be written again.
 	Rewrite string `json:"rewrite,omitempty"`
-	// Progress is set while a node is writing minutes, unless it runs an earlier release.
+	// Progress is set while a node is writing minutes, unless it runs a release up to v1.2.0.
 	Progress *minutes.Progress `json:"progress,omitempty"`
 
 	group string

@@ -156,7 +156,8 @@ func (c *Client) sendHandles() {
 func (h *Hub) Follow(changes []roster.Change) {
 	for _, c := range changes {
 		if c.New != nil {
-			h.packets.Session(c.New.Info.Sid, h.node.Now()) // older releases do not report when a session joined
+			// Releases before v1.0.0 do not report when a session joined.
+			h.packets.Session(c.New.Info.Sid, h.node.Now())
 		}
 	}
 	has := func(m *roster.Member) bool { return m != nil && len(m.Info.DataTracks) > 0 }

@@ -107,7 +107,7 @@ func Label(d *roompb.Data) (sid string, sequence uint32) {
 // Add records a packet, and returns the packets that can now be delivered.
 func (l *Log) Add(d *roompb.Data, now time.Time) []*Entry {
 	e := &Entry{Data: d, at: before(now, d.AgeMs), size: proto.Size(d)}
-	if d.Origin == 0 { // from an older release
+	if d.Origin == 0 { // from a release before v0.3.0
 		return l.retain(nil, e, now)
 	}
 	o := l.origin(d.Origin, now)

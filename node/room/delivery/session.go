@@ -12,8 +12,8 @@ const (
 	// replayWindow limits the replay from a sender that the client does not list. SDKs forget a sender 30 s after its
 	// last packet, so the client may have received older packets and would not recognize them.
 	replayWindow = 28 * time.Second
-	// blindReplayWindow applies instead if an older release is involved, because there is no cursor to protect clients
-	// that never list a sender. It covers the detection of a failure and two attempts to resume.
+	// blindReplayWindow applies instead if a release before v1.0.0 is involved, because there is no cursor to protect
+	// clients that never list a sender. It covers the detection of a failure and two attempts to resume.
 	blindReplayWindow = 10 * time.Second
 )
 

@@ -147,7 +147,7 @@ func (l *Log) Answer(sids []string) *meshpb.SessionAnswer {
 }
 
 // Resolve reports the sessions in q that no other node accounts for. answers has an entry for each node that responded,
-// which is nil for an older release. complete is true if every node of the cluster did.
+// which is nil for a release before v1.0.0. complete is true if every node of the cluster did.
 func (l *Log) Resolve(q Query, answers map[string]*meshpb.SessionAnswer, complete bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -178,7 +178,8 @@ func (l *Log) evaluate(s *session, answers map[string]*meshpb.SessionAnswer, ove
 	for node, a := range answers {
 		switch a.GetStates()[s.Info.Sid] {
 		case meshpb.SessionAnswer_UNKNOWN:
-			// An older release reports its own sessions, and may have taken over one from before this node's restart.
+			// A release before v1.0.0 reports its own sessions, and may have taken over one from before this node's
+			// restart.
 			settled = settled || a == nil && (node == s.Node && ended || s.Node == "")
 		case meshpb.SessionAnswer_LEFT:
 			settled = true

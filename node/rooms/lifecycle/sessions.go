@@ -32,7 +32,7 @@ const (
 // of two writes does not matter.
 var noteKind = store.Kind{Name: "presumed departures", Prefix: "departure/", MaxEntries: maxNotes, MaxBytes: 16 << 20, Life: noteLife}
 
-// queryMethod asks a node about sessions. Older releases return ErrAbsent.
+// queryMethod asks a node about sessions. Releases before v1.0.0 return ErrAbsent.
 const queryMethod = cluster.Method[*meshpb.SessionQuery, *meshpb.SessionAnswer]("QuerySessions")
 
 // sessionNode implements events.Node.

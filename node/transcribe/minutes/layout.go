@@ -84,7 +84,7 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 		}
 		for i, text := range items {
 			d.Add(document.Item, text)
-			if i < len(times) && times[i] != 0 { // earlier releases stored no times
+			if i < len(times) && times[i] != 0 { // releases before v1.2.0 stored no times
 				d.Continue(document.Plain, "("+times[i].Clock()+")")
 			}
 		}
