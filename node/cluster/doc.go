@@ -1,8 +1,9 @@
-// Package cluster is the layer between a node's features and the other nodes. Features use a Cluster for everything that
-// involves another node:
+// Package cluster is the layer between a node's features and the other nodes:
 //
-//   - liveness.go: Cluster.Alive is the only definition of a live node. witness.go asks the peers about a node.
-//   - successor.go: Cluster.Successor is the only rule for choosing the node that takes over work.
+//   - liveness.go: Cluster.Health is the only verdict on another node. health.go defines it, and witness.go asks the
+//     peers for their evidence. Whether this node itself is cut off is a different question, for package health.
+//   - successor.go: Cluster.Succession orders the nodes that take over work, and a Takeover says how long each waits.
+//     store.Lease builds on both. Copies, such as a room's standby, are spread by package rendezvous instead.
 //   - call.go: Method.Call is a typed request to another node.
 //   - channel.go: Cluster.OpenChannel sends state to peers, with back pressure.
 //
