@@ -246,7 +246,10 @@ func (b *builder) buildCore() (err error) {
 	b.problems, b.sources.RoomState = append(b.problems, b.rooms.Problems, b.keyring.Problems), b.rooms.StateUsage
 	b.methods = append(b.methods, b.rooms.Routes())
 
-	network := &clientaddr.ProxyProtocolNet{Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults, Log: b.log}
+	network := &clientaddr.ProxyProtocolNet{
+		Net: o.Net, Ports: cfg.ProxyProtocolPorts(), Trusted: cfg.TrustsProxy, Refused: refused, Faults: b.faults,
+		Log: b.log,
+	}
 	destinations := destination.Policy{Admin: cfg.Admin, Reloaded: func() (allow, deny []netip.Prefix) {
 		lists := cfg.Current().Destinations
 		return lists.Allow, lists.Deny
@@ -286,7 +289,9 @@ func (b *builder) buildCore() (err error) {
 
 // buildFrontend builds the parts that clients and operators connect to. They are built last so that they are closed
 // first.
-func (b *builder) buildFrontend(auditLog *audit.Service, agents *agent.Service, admit whip.AdmitFunc) (n *Node, err error) {
+func (b *builder) buildFrontend(
+	auditLog *audit.Service, agents *agent.Service, admit whip.AdmitFunc,
+) (n *Node, err error) {
 	o, d := b.opts, b.deps
 	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: reload.New(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
 

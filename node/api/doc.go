@@ -10,7 +10,8 @@
 //  2. node/rooms/routes.go: Service.Routes maps the name to its function. In node/rooms/dispatch.go, the call goes to a
 //     node that serves the room, preferring the local node.
 //  3. node/room/apiparticipant.go: API.RemoveParticipant executes it on the room's event loop. If the participant is
-//     connected to a different node, it returns that node's name, and the call is repeated there.
+//     connected to a different node, it returns that node's name, and the call is repeated there. The answer
+//     includes the revocation of the tokens, which the calling node enforces immediately (node/rooms/calls.go).
 //  4. handler.go: exchange.serve writes the response.
 //
 // # Unimplemented fields

@@ -17,11 +17,11 @@ import (
 // The configuration decides whether a connection starts with a header; its content never does (section 2 of the
 // specification). If the header were optional, a client behind a proxy that adds none could send its own.
 //
-// github.com/pires/go-proxyproto parses the header. Its listener is not used, because it reads the header in RemoteAddr,
-// so one silent connection would block an accept loop that limits connections by address.
+// github.com/pires/go-proxyproto parses the header. Its listener is not used, because it reads the header in
+// RemoteAddr, so one silent connection would block an accept loop that limits connections by address.
 
-// ProxyProtocolNet is a network whose listeners on Ports require a header from trusted proxies, and return the client's address as a
-// connection's RemoteAddr. Connections from other hosts are passed on unread.
+// ProxyProtocolNet is a network whose listeners on Ports require a header from trusted proxies, and return the client's
+// address as a connection's RemoteAddr. Connections from other hosts are passed on unread.
 type ProxyProtocolNet struct {
 	mesh.Net
 	Ports   []int

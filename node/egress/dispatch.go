@@ -105,7 +105,8 @@ func (d *dispatcher) candidates(room *meshpb.Room) (serving, extra []string) {
 		return nil, nil
 	}
 	for _, n := range d.cluster.Members().Nodes {
-		if n.State == view.Serving && !slices.Contains(serving, n.Name) && d.cluster.Health(n.Name).Linked() && d.topology.mayServe(room, n.Name) {
+		if n.State == view.Serving && !slices.Contains(serving, n.Name) && d.cluster.Health(n.Name).Linked() &&
+			d.topology.mayServe(room, n.Name) {
 			extra = append(extra, n.Name)
 		}
 	}

@@ -67,11 +67,13 @@ func (l *lister) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *liveki
 			stream.Duration = max(l.topology.lastAlive(rec, time.Now()).UnixNano()-stream.StartedAt, 0)
 		}
 	}
-	if !l.cluster.Health(rec.Node).Alive() && len(l.topology.inRegion(rec, info, l.cluster.Succession(l.cluster.Nodes()))) == 0 {
+	if !l.cluster.Health(rec.Node).Alive() &&
+		len(l.topology.inRegion(rec, info, l.cluster.Succession(l.cluster.Nodes()))) == 0 {
 		regions, _ := l.topology.regionsOf(rec, info)
 		out.Error = "the recording is waiting for a node in the regions that its room allows: " + strings.Join(regions, ", ")
 	}
-	if l.registry.endTime(rec, info).IsZero() || l.cluster.Health(rec.Node).Alive() && !l.registry.lastCommand(info.EgressId).GetStop() {
+	if l.registry.endTime(rec, info).IsZero() ||
+		l.cluster.Health(rec.Node).Alive() && !l.registry.lastCommand(info.EgressId).GetStop() {
 		return out
 	}
 	out.Status = livekit.EgressStatus_EGRESS_ENDING

@@ -88,7 +88,8 @@ func (s *Service) needsCopy(f *filespb.File) bool {
 func (s *Service) recipients(f *filespb.File) (nodes []string) {
 	c := s.deps.Cluster
 	for _, n := range c.Members().Nodes {
-		if n.Name != c.Self() && n.State == view.Serving && c.Health(n.Name).Linked() && (len(f.Regions) == 0 || slices.Contains(f.Regions, n.Region)) {
+		if n.Name != c.Self() && n.State == view.Serving && c.Health(n.Name).Linked() &&
+			(len(f.Regions) == 0 || slices.Contains(f.Regions, n.Region)) {
 			nodes = append(nodes, n.Name)
 		}
 	}

@@ -3,10 +3,11 @@
 //
 // # Stages
 //
-//  1. checks.go: Service.checkToken rejects a token that has a valid signature but may no longer be used: it is revoked
-//     or out of scope, a host has barred its holder, or its agent job has ended.
+//  1. checks.go: Service.checkToken rejects a token that has a valid signature but may no longer be used: it is
+//     revoked, too large or out of scope, a host has barred its holder, or its agent job has ended.
 //  2. join.go: Service.limitRate rejects a client that joins too often.
-//  3. join.go: Service.resolveSettings computes the room's settings and allowed regions, once.
+//  3. join.go: Service.resolveSettings computes the room's settings and allowed regions, once. They are checked
+//     if the join would create the room.
 //  4. join.go: Service.checkLoad rejects a new participant whom no node would admit.
 //  5. fallback.go: Service.placeReachable lists the nodes that the client's media or the room's links cannot reach.
 //  6. place.go: Service.place chooses the client's region (region.go), and asks placement for a node.

@@ -119,8 +119,8 @@ func (s *Service) checkLoad(j resolved) error {
 }
 
 // One participant may join or resume joinRate times a second through this node, in bursts of up to joinBurst. Each join
-// costs two peer connections and an update to everyone in the room. Clients on a bad network retry about five times in
-// five seconds.
+// costs up to two peer connections and an update to everyone in the room. Clients on a bad network retry about five
+// times in five seconds.
 const (
 	joinRate  = 1
 	joinBurst = 10
@@ -132,7 +132,7 @@ const (
 // maxAvoid limits how many failed nodes one join skips, because livekit-client waits only 15 s.
 const maxAvoid = 2
 
-// Validate implements signal.Host.
+// Validate implements signal.Validator.
 func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
 	if err := s.checkToken(ctx, j); err != nil {
 		return err

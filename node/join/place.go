@@ -28,7 +28,10 @@ func (s *Service) place(ctx context.Context, j resolved, avoid []string) (a plac
 			return placement.Assignment{}, placement.Elsewhere(j.Room, allowed)
 		}
 		j.Placement = signal.PlacedByEntry
-		return placement.Assignment{Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region, Record: record}, nil
+		return placement.Assignment{
+			Room: j.Room, Sid: record.Sid, Epoch: record.Epoch, Node: s.self, Region: s.cfg.Config.Region,
+			Record: record,
+		}, nil
 	}
 	req.Region, j.Placement = s.chooseRegion(j.Join, req)
 	a, err = s.rooms.Place(ctx, req, creation(j.Join))
@@ -45,7 +48,8 @@ func (s *Service) request(j resolved, avoid []string) placement.Request {
 	return placement.Request{
 		Room: j.Room, Settings: j.settings, Entry: s.self, Avoid: avoid,
 		FormerSid:   formerRoom(j.Join),
-		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect && !s.leaderAvailable(),
+		Provisional: s.cfg.Config.WithoutQuorum == config.Serve, Resume: j.Reconnect, SkipLeader: j.Reconnect &&
+			!s.leaderAvailable(),
 	}
 }
 

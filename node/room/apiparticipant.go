@@ -84,12 +84,14 @@ func RevokeBefore(q *livekit.RoomParticipantIdentity, now time.Time) (time.Time,
 	case q.RevokeTokenTs == 0:
 		return time.Time{}, nil
 	case q.RevokeTokenTs < 0 || q.RevokeTokenTs > now.Add(auth.MaxLifetime).Unix():
-		return time.Time{}, status.Errorf(codes.InvalidArgument, "revoke_token_ts must be a Unix time in seconds, got %d", q.RevokeTokenTs)
+		return time.Time{}, status.Errorf(codes.InvalidArgument,
+			"revoke_token_ts must be a Unix time in seconds, got %d", q.RevokeTokenTs)
 	}
 	return time.Unix(q.RevokeTokenTs, 0), nil
 }
 
-var errRemoteUnmute = status.Error(codes.FailedPrecondition, "remote unmute is not enabled: set room.remote_unmute in the node's configuration")
+var errRemoteUnmute = status.Error(codes.FailedPrecondition,
+	"remote unmute is not enabled: set room.remote_unmute in the node's configuration")
 
 // MutePublishedTrack mutes a track, or unmutes it if remote unmute is enabled.
 func (a *API) MutePublishedTrack(
@@ -132,8 +134,8 @@ func (p *Participant) update(u *livekit.UpdateParticipantRequest) (*livekit.Part
 	return p.member().Info, nil
 }
 
-// changedPermission returns the permissions after an update. The recorder and agent flags describe what a participant is,
-// so only a token can set them. A host could otherwise switch off the recording indicator.
+// changedPermission returns the permissions after an update. The recorder and agent flags describe what a participant
+// is, so only a token can set them. A host could otherwise switch off the recording indicator.
 //
 //nolint:staticcheck // the flags are deprecated, but clients read them
 func changedPermission(old, requested *livekit.ParticipantPermission) *livekit.ParticipantPermission {
@@ -149,7 +151,9 @@ func (a *API) UpdateSubscriptions(
 	return onParticipant(ctx, a, u, (*Participant).updateSubscriptions)
 }
 
-func (p *Participant) updateSubscriptions(u *livekit.UpdateSubscriptionsRequest) (*livekit.UpdateSubscriptionsResponse, error) {
+func (p *Participant) updateSubscriptions(
+	u *livekit.UpdateSubscriptionsRequest,
+) (*livekit.UpdateSubscriptionsResponse, error) {
 	choice := &livekit.UpdateSubscription{
 		TrackSids: u.TrackSids, Subscribe: u.Subscribe, ParticipantTracks: u.ParticipantTracks,
 	}

@@ -34,7 +34,9 @@ func (c crowd) Introduce(identity string, wrote bool) {
 // tellOwnQuality sends a client its own quality if that has changed, and is not sent to its group.
 func (p *Participant) tellOwnQuality(q *livekit.ConnectionQualityInfo) {
 	view := p.room.participantView
-	if p.conn == nil || view.Lists(p.list.group(), p.identity) && view.Lists(clientview.Viewer{Audience: true}, p.identity) {
+	if p.conn == nil || view.Lists(p.list.group(), p.identity) && view.Lists(clientview.Viewer{
+		Audience: true,
+	}, p.identity) {
 		return
 	}
 	changed := p.clientView.OwnQuality(q.Quality)

@@ -135,6 +135,7 @@ func (c *capacity) evictLateJoiners(changes []roster.Change) {
 }
 
 func (c *capacity) removeOverLimit(p *Participant) {
-	c.room.log.Info("removing participant: the room filled up while it was joining", "identity", p.identity, "sid", p.info.Sid)
+	c.room.log.Info("removing participant: the room filled up while it was joining", "identity", p.identity,
+		"sid", p.info.Sid)
 	c.room.remove(p, livekit.DisconnectReason_JOIN_FAILURE, livekit.LeaveRequest_DISCONNECT)
 }

@@ -122,7 +122,9 @@ func (p *Participant) abandon(reason livekit.DisconnectReason, action livekit.Le
 		}
 	}
 	report := func() { p.observation.publish(connevent.Ended, reason.String(), nil) }
-	for _, step := range []func(){disconnect, report, p.forwards.end, p.subscriber.Close, p.publisher.Close, p.data.Close} {
+	for _, step := range []func(){
+		disconnect, report, p.forwards.end, p.subscriber.Close, p.publisher.Close, p.data.Close,
+	} {
 		_ = p.room.unit.Do(step)
 	}
 	p.release(reason)

@@ -108,7 +108,9 @@ func TestPanicClosesTheRoom(t *testing.T) {
 		"in a roster change": func(s *testRoom) {
 			_ = s.room.call(func() {
 				p := s.room.local["ann"]
-				_ = s.room.faults.guard(p, func() { p.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil) })
+				_ = s.room.faults.guard(p, func() {
+					p.connectionState(livekit.SignalTarget_SUBSCRIBER, rtc.Connected, nil)
+				})
 			})
 		},
 	} {

@@ -9,9 +9,7 @@ import (
 
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
-	"maille/node/room/changelog"
 	"maille/node/room/clientview"
-	"maille/node/room/liveness"
 	"maille/node/room/quirks"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -121,7 +119,8 @@ func (r *Room) connect(j *signal.Join, resumed bool) (*Participant, error) {
 	}
 	_ = r.call(func() {
 		settings := r.exchange.Record().GetSettings()
-		p.simulation.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings), settings.GetEnabledCodecs()
+		p.simulation.protocol, o.Playout, o.Codecs = r.switchedTo(p.identity), playout(settings),
+			settings.GetEnabledCodecs()
 		// With sync_streams, livekit-client identifies a track by its ID, which Chromium takes from the node's first offer
 		// of an m-line and never updates. Firefox generates its own IDs.
 		o.FreshSections = o.FreshSections || settings.GetSyncStreams() && !j.SinglePC && !o.SmallBundle && j.Client.GetSdk() == livekit.ClientInfo_JS
@@ -184,7 +183,8 @@ func (r *Room) admit(p *Participant, c signal.Conn) bool {
 	p.raiseFence()
 	p.list.orderAfterEarlierSessions()
 	old, known := r.local[p.identity], r.roster.Get(p.identity)
-	if old == nil && known == nil && r.capacity.full(p.info) || !r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
+	if old == nil && known == nil && r.capacity.full(p.info) ||
+		!r.spaceFor(p.identity, p.info.Name, p.info.Metadata, p.info.Attributes) {
 		return false
 	}
 	if old != nil {
@@ -335,57 +335,6 @@ func (p *Participant) extensions() string {
 	return ""
 }
 
-func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {
-	if p.ended() {
-		return
-	}
-	if !p.unit.Failed() && reason != livekit.DisconnectReason_MIGRATION {
-		_ = p.unit.Do(func() { p.observation.publishSample(p.observation.measure()) })
-	}
-	p.session.State = liveness.Over
-	defer p.release(reason)
-	p.observation.publish(connevent.Ended, reason.String(), nil)
-	last := p.tombstone(reason)
-	if len(last) > 0 && changelog.Expelled(last[0]) {
-		r.Sessions.share(last[0])
-	}
-	r.env.Left(p.info)
-	r.Sessions.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
-	if reason != livekit.DisconnectReason_CLIENT_INITIATED {
-		p.Tell(leaveRequest(reason, action))
-	}
-	p.closeSocket(signal.CloseSessionEnded, reason.String()) // clients ignore close code 1000
-	delete(r.updates.resumed, p)
-	p.forwards.end()
-	p.subscriber.Close()
-	p.publisher.Close()
-	if reason == livekit.DisconnectReason_CLIENT_INITIATED {
-		p.data.Flush()
-	}
-	p.data.Close()
-	if r.local[p.identity] == p {
-		delete(r.local, p.identity)
-		r.reportGone(p.identity, reason, last...)
-	}
-	r.noteEmpty()
-	r.log.Info("participant left", "identity", p.identity, "sid", p.info.Sid, "reason", reason)
-}
-
-// release closes the participant's peer connections in the background. Only the first call has an effect.
-func (p *Participant) release(reason livekit.DisconnectReason) {
-	p.work.Close(true, func() {
-		if reason == livekit.DisconnectReason_MIGRATION {
-			p.room.linger()
-		}
-		if mayContinue(reason) && !p.quirks.Has(quirks.FixedCertificate) {
-			p.pub.Silence()
-			p.sub.Silence()
-		}
-		defer p.sub.Close()
-		p.pub.Close()
-	})
-}
-
 // mayContinue reports whether a client that misses the end of its session may resume on a node that has missed it too.
 // It is false only if the client or the server API has ended the session, because no takeover outlasts that.
 func mayContinue(reason livekit.DisconnectReason) bool {
@@ -394,26 +343,6 @@ func mayContinue(reason livekit.DisconnectReason) bool {
 		return false
 	}
 	return true
-}
-
-// lingerDuration is how long the old peer connections of a migrated client are kept open. Closing them too early would
-// make the client end its session.
-const lingerDuration = 5 * time.Second
-
-func (r *Room) linger() {
-	late := time.NewTimer(lingerDuration)
-	defer late.Stop()
-	select {
-	case <-late.C:
-	case <-r.done:
-	}
-}
-
-func (p *Participant) closeSocket(code int, reason string) {
-	if p.conn != nil {
-		p.conn.Close(code, reason)
-		p.conn, p.session.Socket = nil, false
-	}
 }
 
 func refuse(c signal.Conn, reason livekit.DisconnectReason, action livekit.LeaveRequest_Action) {

@@ -47,7 +47,8 @@ func (l *participantList) sendUnlisted() {
 // setListing reports whether the client needs a new token.
 func (l *participantList) setListing(listed []string) (stale bool) {
 	p := l.participant
-	return p.quirks.Has(quirks.DepartureBySid) && p.conn != nil && l.quietUntil.IsZero() && l.listing.Set(listed, p.info.Sid)
+	return p.quirks.Has(quirks.DepartureBySid) && p.conn != nil && l.quietUntil.IsZero() &&
+		l.listing.Set(listed, p.info.Sid)
 }
 
 // choose decides what a client lists when it gets its first roster from this node.

@@ -114,7 +114,9 @@ func muteRequest(sid string, muted bool) *livekit.SignalRequest {
 	return &livekit.SignalRequest{Message: &livekit.SignalRequest_Mute{Mute: &livekit.MuteTrackRequest{Sid: sid, Muted: muted}}}
 }
 
-func callAPI[Q, A any](t *testing.T, l *testCluster, node string, method func(*API, context.Context, Q) (A, error), q Q) {
+func callAPI[Q, A any](
+	t *testing.T, l *testCluster, node string, method func(*API, context.Context, Q) (A, error), q Q,
+) {
 	t.Helper()
 	_, err := method(l.rooms[node].API, t.Context(), q)
 	if elsewhere, ok := errors.AsType[*ElsewhereError](err); ok {

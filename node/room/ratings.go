@@ -118,7 +118,9 @@ func (rs *ratings) listedQualities(
 func (rs *ratings) rateConnections() {
 	r := rs.room
 	own := &roompb.Qualities{Health: r.health.sampleConnections()}
-	inOrder := slices.SortedFunc(maps.Values(r.local), func(a, b *Participant) int { return cmp.Compare(a.joinedNS, b.joinedNS) })
+	inOrder := slices.SortedFunc(maps.Values(r.local), func(a, b *Participant) int {
+		return cmp.Compare(a.joinedNS, b.joinedNS)
+	})
 	for _, p := range inOrder {
 		if p.info.Permission.Hidden || !p.session.Active {
 			continue

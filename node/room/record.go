@@ -270,7 +270,8 @@ func (ss *Sessions) reconcile() {
 func (p *Participant) supersede(records []*roompb.Tombstone) {
 	r := p.room
 	lost := func(t *roompb.Tombstone) bool {
-		return !t.Ended && t.Member.Info.Sid != p.info.Sid && t.Member.JoinedNs >= p.joinedNS && !r.env.Responsive(t.Node)
+		return !t.Ended && t.Member.Info.Sid != p.info.Sid && t.Member.JoinedNs >= p.joinedNS &&
+			!r.env.Responsive(t.Node)
 	}
 	if p.newcomer && p.conn != nil && r.env.Now().Sub(p.session.Began) < peerSyncTimeout && slices.ContainsFunc(records, lost) {
 		p.raiseFence()

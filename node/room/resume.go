@@ -96,7 +96,8 @@ func (p *Participant) resendState() {
 	}
 	p.room.updates.resumed[p] = true
 	p.Tell(&livekit.ReconnectResponse{
-		IceServers: p.simulation.iceServers(), ClientConfiguration: p.simulation.configuration(), ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
+		IceServers: p.simulation.iceServers(), ClientConfiguration: p.simulation.configuration(),
+		ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),
 	})
 	p.publisher.RestoreMutes()
 	if s := p.join.Claims.Session; s != nil && s.Sid == p.info.Sid {

@@ -73,7 +73,8 @@ func TestResumeResendsState(t *testing.T) {
 	_ = s.room.call(func() {
 		p := s.room.local["ann"]
 		p.subscriber.Paused("TR_held", true)
-		s.room.speakers.receiveLevels("lyon", &roompb.Levels{Levels: []*livekit.SpeakerInfo{{Sid: bob, Level: 0.5, Active: true}}})
+		s.room.speakers.receiveLevels("lyon",
+			&roompb.Levels{Levels: []*livekit.SpeakerInfo{{Sid: bob, Level: 0.5, Active: true}}})
 		if _, err := p.muteTrack(&livekit.MuteRoomTrackRequest{TrackSid: "TR_mic", Muted: true}); err != nil {
 			t.Error(err)
 		}

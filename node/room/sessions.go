@@ -56,7 +56,8 @@ func (ss *Sessions) Seat(identity, sid string) (node string, moving bool) {
 		}
 		// Recall can return the record of a healthy node that placement does not list yet.
 		t := ss.roster.Tombstone(sid)
-		if m == nil && t != nil && t.Reason == livekit.DisconnectReason_UNKNOWN_REASON && !ss.roster.Knows(t.Node) && ss.env.Responsive(t.Node) {
+		if m == nil && t != nil && t.Reason == livekit.DisconnectReason_UNKNOWN_REASON && !ss.roster.Knows(t.Node) &&
+			ss.env.Responsive(t.Node) {
 			node = t.Node
 		}
 	})

@@ -25,7 +25,9 @@ type updates struct {
 // sendPromoted adds those who have sent data to the short rosters, once per tick. The page waits for a sender's name.
 func (us *updates) sendPromoted() {
 	if len(us.promoted) > 0 {
-		us.writeTo(us.room.participantView.Current(us.promoted), func(p *Participant) bool { return p.list.shortRoster })
+		us.writeTo(us.room.participantView.Current(us.promoted), func(p *Participant) bool {
+			return p.list.shortRoster
+		})
 		us.promoted = nil
 	}
 }
@@ -102,7 +104,8 @@ func (us *updates) sendMissedDepartures() {
 	for p := range us.resumed {
 		if len(missed) > 0 {
 			p.sendUpdates(slices.DeleteFunc(slices.Clone(missed), func(u clientview.Update) bool {
-				return u.Identity() == p.identity || p.list.audience && !r.participantView.Lists(p.list.viewer(), u.Identity())
+				return u.Identity() == p.identity ||
+					p.list.audience && !r.participantView.Lists(p.list.viewer(), u.Identity())
 			}))
 		}
 		p.list.sendUnlisted()
@@ -142,7 +145,9 @@ func (us *updates) sendChanges(all, own []clientview.Update) {
 
 func (p *Participant) sendUpdates(list []clientview.Update) {
 	if !p.list.quietUntil.IsZero() {
-		list = slices.DeleteFunc(slices.Clone(list), func(u clientview.Update) bool { return u.Identity() != p.identity })
+		list = slices.DeleteFunc(slices.Clone(list), func(u clientview.Update) bool {
+			return u.Identity() != p.identity
+		})
 	}
 	for _, m := range clientview.Messages(list, p.list.viewer()) {
 		p.write(m)

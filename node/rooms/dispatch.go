@@ -129,9 +129,12 @@ func (d dispatcher) forwardTo(ctx context.Context, nodes []string, record *meshp
 		case code == codes.Unavailable:
 			err = failed // the error already names the cause, which may be another node
 		case code == codes.Unimplemented || timedOut && c.kind == reads:
-			err = status.Errorf(codes.Unavailable, "node %s, which serves room %q, is not responding: %s", node, record.Name, status.Convert(failed).Message())
+			err = status.Errorf(codes.Unavailable,
+				"node %s, which serves room %q, is not responding: %s", node, record.Name,
+				status.Convert(failed).Message())
 		case timedOut && c.kind != awaitsClient: // that timeout is caused by the participant, not the node
-			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, did not respond and may still execute the request; check the room's state before you retry", node, record.Name)
+			return true, status.Errorf(codes.Unavailable, "node %s, which serves room %q, did not respond and "+
+				"may still execute the request; check the room's state before you retry", node, record.Name)
 		case failed != nil:
 			return true, failed
 		case slices.Contains(unreachable, a.Node):
@@ -139,7 +142,8 @@ func (d dispatcher) forwardTo(ctx context.Context, nodes []string, record *meshp
 			moves++
 			nodes = append([]string{a.Node}, slices.DeleteFunc(nodes, func(n string) bool { return n == a.Node })...)
 		case a.Node != "":
-			return true, status.Errorf(codes.Unavailable, "the participant is migrating between the nodes of room %q; retry", record.Name)
+			return true, status.Errorf(codes.Unavailable,
+				"the participant is migrating between the nodes of room %q; retry", record.Name)
 		case !a.Absent:
 			return true, nil
 		}
@@ -176,13 +180,16 @@ func nodeFailed(err error) bool {
 	return ok && e.Failed
 }
 
-func (d dispatcher) callNode(ctx context.Context, node string, record *meshpb.Room, c call) (*meshpb.RoomAnswer, error) {
+func (d dispatcher) callNode(
+	ctx context.Context, node string, record *meshpb.Room, c call,
+) (*meshpb.RoomAnswer, error) {
 	b, err := proto.Marshal(c.request)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(b) > maxNodeMessageSize {
-		return nil, status.Errorf(codes.InvalidArgument, "a %s request is limited to %d bytes, got %d", c.name, maxNodeMessageSize, len(b))
+		return nil, status.Errorf(codes.InvalidArgument,
+			"a %s request is limited to %d bytes, got %d", c.name, maxNodeMessageSize, len(b))
 	}
 	if c.kind == reads || c.kind == writes {
 		var cancel context.CancelFunc

@@ -72,7 +72,8 @@ func (r routes) describe(ctx context.Context, records []*meshpb.Room) ([]*liveki
 			for _, i := range list {
 				nodes[i] = nodes[i][1:]
 				if bad && len(nodes[i]) == 0 {
-					return nil, status.Errorf(codes.Unavailable, "node %s, which serves room %q, is not responding; retry", node, records[i].Name)
+					return nil, status.Errorf(codes.Unavailable,
+						"node %s, which serves room %q, is not responding; retry", node, records[i].Name)
 				}
 			}
 		}
@@ -84,7 +85,9 @@ const roomOverhead = 512
 
 // describeOn queries one node for rooms and stores those that are open on that node in out. It asks in batches whose
 // response fits in a message, even from a release before v0.3.0 that includes the metadata.
-func (r routes) describeOn(ctx context.Context, node string, records []*meshpb.Room, list []int, out []*livekit.Room) error {
+func (r routes) describeOn(
+	ctx context.Context, node string, records []*meshpb.Room, list []int, out []*livekit.Room,
+) error {
 	for len(list) > 0 {
 		request, bySid := new(livekit.ListRoomsRequest), make(map[string]int)
 		for size := 0; len(list) > 0; list = list[1:] {

@@ -50,7 +50,8 @@ func (r routes) create(ctx context.Context, c *livekit.CreateRoomRequest) (*live
 		return nil, status.Errorf(codes.InvalidArgument, "name must be 1 to %d bytes long", state.MaxName)
 	}
 	record, err := r.service.create(ctx, c.Name, &livekit.RoomConfiguration{
-		Name: c.RoomPreset, EmptyTimeout: c.EmptyTimeout, DepartureTimeout: c.DepartureTimeout, MaxParticipants: c.MaxParticipants,
+		Name: c.RoomPreset, EmptyTimeout: c.EmptyTimeout, DepartureTimeout: c.DepartureTimeout,
+		MaxParticipants: c.MaxParticipants,
 		MinPlayoutDelay: c.MinPlayoutDelay, MaxPlayoutDelay: c.MaxPlayoutDelay, SyncStreams: c.SyncStreams,
 		Metadata: c.Metadata, Tags: c.Tags, Agents: c.Agents, Egress: c.Egress,
 	}, Explicit)
@@ -94,14 +95,15 @@ func (r routes) commitMetadata(ctx context.Context, record *meshpb.Room, metadat
 	if err := r.service.chargeUpdate(record.Name, proto.Size(settings), time.Now()); err != nil {
 		return nil, err
 	}
-	res, err := r.service.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: &meshpb.UpdateRoom{
-		Name: record.Name, Epoch: record.Epoch, Settings: settings,
-	}}})
+	update := &meshpb.UpdateRoom{Name: record.Name, Epoch: record.Epoch, Settings: settings}
+	res, err := r.service.mesh.Submit(ctx, &meshpb.Command{Body: &meshpb.Command_UpdateRoom{UpdateRoom: update}})
 	return res.GetRoom(), placement.Status(err)
 }
 
 // participants returns an empty list for a room that does not exist, as LiveKit's server does.
-func (r routes) participants(ctx context.Context, l *livekit.ListParticipantsRequest) (*livekit.ListParticipantsResponse, error) {
+func (r routes) participants(
+	ctx context.Context, l *livekit.ListParticipantsRequest,
+) (*livekit.ListParticipantsResponse, error) {
 	out := new(livekit.ListParticipantsResponse)
 	record := r.find(ctx, l.Room)
 	if record == nil {
@@ -126,9 +128,11 @@ func (r routes) participants(ctx context.Context, l *livekit.ListParticipantsReq
 	}
 }
 
-// remove implements RemoveParticipant. An explicit revoke_token_ts also applies to a participant who is not in the room,
-// or whose room has closed. The response is then NotFound, as from LiveKit's server.
-func (r routes) remove(ctx context.Context, q *livekit.RoomParticipantIdentity) (*livekit.RemoveParticipantResponse, error) {
+// remove implements RemoveParticipant. An explicit revoke_token_ts also applies to a participant who is not in the
+// room, or whose room has closed. The response is then NotFound, as from LiveKit's server.
+func (r routes) remove(
+	ctx context.Context, q *livekit.RoomParticipantIdentity,
+) (*livekit.RemoveParticipantResponse, error) {
 	out := new(livekit.RemoveParticipantResponse)
 	err := r.callOccupied(ctx, q.Room, removeParticipant.with(q, out))
 	if status.Code(err) == codes.NotFound && q.RevokeTokenTs != 0 && validName(q.Room) && validName(q.Identity) {

@@ -54,7 +54,8 @@ func (e env) members() view.Snapshot {
 func (e env) Standbys(record *meshpb.Room) []string {
 	var nodes []view.Node
 	for _, n := range e.members().Nodes {
-		if n.Name != e.Self() && n.State != view.Left && e.Responsive(n.Name) && state.Allowed(record.Settings, n.Region) {
+		if n.Name != e.Self() && n.State != view.Left && e.Responsive(n.Name) &&
+			state.Allowed(record.Settings, n.Region) {
 			nodes = append(nodes, n)
 		}
 	}

@@ -256,7 +256,8 @@ func (p *Peer) initJobs() {
 		j.nack = c.NewJob(rtpio.Soon, p.up.requestMissing)
 	}
 	if p.role.sends() {
-		j.report, j.pace, j.data = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.path.sendPaced), c.NewJob(rtpio.Soon, p.data.flush)
+		j.report, j.pace = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.path.sendPaced)
+		j.data = c.NewJob(rtpio.Soon, p.data.flush)
 		j.copies = c.NewJob(rtpio.Soon, p.path.sendCopies)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }

@@ -107,7 +107,9 @@ func (p *Peer) readControl(f *feedbacks, b []byte, at int64) {
 	case kind == rtcp.TypeReceiverReport && len(b) >= receiverReportSize+blocks:
 		f.readReports(b[receiverReportSize:][:blocks])
 	case kind == rtcp.TypeSenderReport && len(b) >= senderReportSize+blocks:
-		p.up.clock(binary.BigEndian.Uint32(b[4:]), relay.Clock{NTP: binary.BigEndian.Uint64(b[8:]), RTP: binary.BigEndian.Uint32(b[16:]), Arrived: at})
+		p.up.clock(binary.BigEndian.Uint32(b[4:]), relay.Clock{
+			NTP: binary.BigEndian.Uint64(b[8:]), RTP: binary.BigEndian.Uint32(b[16:]), Arrived: at,
+		})
 		f.readReports(b[senderReportSize:][:blocks])
 	case len(b) < feedbackHeaderSize:
 	case kind == rtcp.TypeTransportSpecificFeedback && count == rtcp.FormatTCC:

@@ -11,12 +11,12 @@
 //     name has a counter in Raft, its guard, and the leader refuses the write if the guard has changed since the read.
 //   - table.go: Table.Share is for short-lived handover data, which is never committed or stored.
 //
-// The writer also announces each entry to its peers, which do not forward it. This makes the entry visible while Raft is
-// unavailable, and lets a peer commit a provisional entry whose writer has failed. A write therefore costs one message
-// per node and one Raft command. If two nodes Put the same key, the later write wins.
+// The writer also announces each entry to its peers, which only forward it with Kind.Relay. This makes the entry
+// visible while Raft is unavailable, and lets a peer commit a provisional entry whose writer has failed. A write
+// therefore costs one message per node and one Raft command. If two nodes Put the same key, the later write wins.
 //
 // # Leases
 //
 //   - lease.go: Lease.Claim chooses one node for a single task, such as an ACME order.
-//   - leasejob.go: Lease.Keep runs a job on one node, and moves it when that node drains or fails.
+//   - leasejob.go: Lease.Keep runs a job on one node, and moves it when that node fails or becomes unwilling.
 package store

@@ -23,8 +23,8 @@ type decision struct {
 	release bool // stop the job, and then delete the claim
 }
 
-// election decides whether one node holds a lease. A holder keeps the lease for as long as it is willing, so a node that
-// joins or returns causes no handover.
+// election decides whether one node holds a lease. A holder keeps the lease for as long as it is willing, so a node
+// that joins or returns causes no handover.
 type election struct {
 	self          string
 	takeover      cluster.Takeover

@@ -17,8 +17,8 @@ type LeaseKind struct {
 	Guard string
 	// HolderTimeout is how long a holder must be down before its lease is vacant.
 	HolderTimeout time.Duration
-	// Takeover is the schedule for claiming a vacant lease without Raft. Its Stagger must exceed the latency between
-	// regions, so that a node sees the claim of the one before it.
+	// Takeover is the schedule for claiming a vacant lease in Keep, and in Claim without a quorum. Its Stagger must
+	// exceed the latency between regions, so that a node sees the claim of the one before it.
 	Takeover cluster.Takeover
 	// Candidates returns the nodes that get a turn, such as cluster.Cluster.Nodes.
 	Candidates func(*cluster.Cluster) []string
@@ -33,6 +33,9 @@ type Leases struct {
 
 // NewLeases registers a kind. Like NewTable, it must be called on every node.
 func NewLeases(s *Store, kind LeaseKind) *Leases {
+	if kind.Candidates == nil || kind.Takeover.Stagger <= 0 {
+		panic("store: the leases for " + kind.Name + " need Candidates and a Stagger")
+	}
 	return &Leases{kind: kind, cfg: &s.cfg, table: NewTable[*wrapperspb.StringValue](s, kind.Kind, nil)}
 }
 

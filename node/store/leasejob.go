@@ -12,18 +12,19 @@ import (
 // assumes that there is none.
 const startTimeout = 10 * time.Second
 
-// Job is background work that one node does at a time, and that survives that node.
+// Job is background work that one node does at a time, and that survives that node. All fields are required.
 type Job struct {
 	// Name describes the job in the log.
 	Name string
 	// Willing reports whether this node can do the job. A holder that no longer can, as in a drain, hands it over.
 	Willing func() bool
-	// Run works until ctx is done, which it is when this node loses the lease. It is restarted after a panic.
+	// Run must not return before ctx is done, which it is when this node loses the lease. It is restarted after a
+	// panic.
 	Run func(ctx context.Context)
 }
 
 // Keep competes for the lease, and runs the job while this node holds it. When ctx is done, it stops the job and then
-// releases the lease. The kind's Takeover.Stagger must be positive.
+// releases the lease.
 func (l *Lease) Keep(ctx context.Context, job Job) {
 	pollInterval := l.kind.Takeover.Stagger / 2 // a poll only reads local state
 	for start := time.Now(); !l.cfg.Raft.Quorum() && time.Since(start) < startTimeout; {

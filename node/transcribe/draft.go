@@ -28,8 +28,8 @@ const (
 	journalPageSize = 128 << 10
 )
 
-// draftJournal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that it takes
-// and returns must not be modified.
+// draftJournal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that
+// it takes and returns must not be modified.
 type draftJournal struct {
 	path string
 	// What the file contains.
@@ -45,8 +45,8 @@ type draftJournal struct {
 	size    int
 }
 
-// openJournal reads the journal at path, up to any record that a crash has left incomplete. The file need not exist. With an
-// error, the journal is empty but usable, and Save retries the read.
+// openJournal reads the journal at path, up to any record that a crash has left incomplete. The file need not exist.
+// With an error, the journal is empty but usable, and Save retries the read.
 func openJournal(path string) (*draftJournal, error) {
 	j := &draftJournal{path: path, latest: make(map[string]*transcribepb.Utterance)}
 	err := j.load()

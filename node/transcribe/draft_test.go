@@ -32,7 +32,8 @@ func TestLaterStateWins(t *testing.T) {
 	j := open(t, filepath.Join(t.TempDir(), "TX_1"))
 	j.Add(testBatch("a", transcribepb.Utterance_STARTED, ""))
 	j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
-	changed := j.Add(testBatch("a", transcribepb.Utterance_ENDED, "")) || j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
+	changed := j.Add(testBatch("a", transcribepb.Utterance_ENDED, "")) ||
+		j.Add(testBatch("a", transcribepb.Utterance_TRANSCRIBED, ""))
 	if all := j.Utterances(); changed || len(all) != 1 || all[0].State != transcribepb.Utterance_TRANSCRIBED {
 		t.Errorf("changed %v: %v", changed, all)
 	}

@@ -45,7 +45,8 @@ type peer struct {
 func (s *Service) candidates(h *transcribepb.Header) []view.Node {
 	var nodes []view.Node
 	for _, n := range s.deps.Cluster.Members().Nodes {
-		if within(h.Regions, n.Region) && s.deps.Cluster.Health(n.Name).Alive() && s.deps.Cluster.Admit(n.Name, h.Regions) {
+		if within(h.Regions, n.Region) && s.deps.Cluster.Health(n.Name).Alive() &&
+			s.deps.Cluster.Admit(n.Name, h.Regions) {
 			nodes = append(nodes, n)
 		}
 	}

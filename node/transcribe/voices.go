@@ -9,8 +9,9 @@ import (
 
 // This file recognises the people who share a microphone, from one utterance to the next.
 //
-// A server's speaker labels only hold within one request. A voiceSet therefore keeps a sample of each voice, and has the server
-// label the known samples and the new ones together. This needs no support for enrolled speakers, which few servers have.
+// A server's speaker labels only hold within one request. A voiceSet therefore keeps a sample of each voice, and has
+// the server label the known samples and the new ones together. This needs no support for enrolled speakers, which few
+// servers have.
 
 const (
 	// maxVoices and maxNewVoices keep a comparison within the 30 s that every server accepts.
@@ -34,7 +35,9 @@ func (s *voiceSet) size(d time.Duration) int { return int(d * time.Duration(s.Ra
 
 // Identify maps the labels in an utterance to voice numbers, which start at 1. It omits those that it cannot identify.
 // diarize sends audio to the server.
-func (s *voiceSet) Identify(pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error)) (map[string]int, error) {
+func (s *voiceSet) Identify(
+	pcm []int16, turns []asr.Segment, diarize func([]int16) ([]asr.Segment, error),
+) (map[string]int, error) {
 	labels, samples := s.extract(pcm, turns)
 	known, slots := len(s.samples), labels
 	if known > 0 && len(labels) > 0 {

@@ -20,8 +20,8 @@ const (
 	second = 1e9
 	// clockWindow is how long a minimum delay stays valid, so that the estimate follows clock drift.
 	clockWindow = 30 * second
-	// clockStep is the largest correction that one Settle applies for a small error; it is too small to be audible. An error
-	// larger than clockJump is corrected all at once.
+	// clockStep is the largest correction that one Settle applies for a small error; it is too small to be audible. An
+	// error larger than clockJump is corrected all at once.
 	clockStep, clockJump = 20 * 1e6, 120 * 1e6
 	// clockPause is the arrival gap after which timestamps may no longer match elapsed time. A browser that loses its
 	// microphone stops counting samples.

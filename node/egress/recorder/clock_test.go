@@ -136,7 +136,9 @@ func TestSenderLosesSamples(t *testing.T) {
 		if at%(5*second) == second {
 			lost += 200 * ms
 		}
-		stamps := []packetTime{audio.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), video.Add(0, 2, s.rtp(at, 90000), at+30*ms)}
+		stamps := []packetTime{
+			audio.Add(0, 1, s.rtp(at-lost, 48000), at+30*ms), video.Add(0, 2, s.rtp(at, 90000), at+30*ms),
+		}
 		if at%(5*second) != 0 {
 			continue
 		}

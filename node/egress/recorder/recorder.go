@@ -96,7 +96,8 @@ type pending struct {
 func Start(cfg Config) *Recorder {
 	r := &Recorder{
 		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
-		inputs: make(map[string]*input), clocks: make(map[string]*participantClock), latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
+		inputs: make(map[string]*input), clocks: make(map[string]*participantClock),
+		latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
 		lines: make(map[string]int), writer: newChunkWriter(cfg),
 	}
 	if !cfg.Origin.IsZero() {

@@ -83,7 +83,8 @@ func TestResume(t *testing.T) {
 		{"a replaced file", "", []answer{cut, {etag: "second"}}, "012", errChanged},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			response, err := newDownloader(http.Client{Transport: &server{answers: tt.answers}}).Get(t.Context(), fileURL, tt.byteRange, 2*time.Second)
+			response, err := newDownloader(http.Client{Transport: &server{answers: tt.answers}}).Get(t.Context(),
+				fileURL, tt.byteRange, 2*time.Second)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -30,7 +30,9 @@ func (e statusError) Error() string { return fmt.Sprintf("the server answered wi
 
 // Get requests a URL, or the part of it that a Range header names. If the body is interrupted, reading it tries to resume the
 // download for up to resumeTimeout, which can be 0.
-func (c *downloader) Get(ctx context.Context, u *url.URL, byteRange string, resumeTimeout time.Duration) (*http.Response, error) {
+func (c *downloader) Get(
+	ctx context.Context, u *url.URL, byteRange string, resumeTimeout time.Duration,
+) (*http.Response, error) {
 	response, err := c.request(ctx, u, byteRange)
 	if err == nil && resumeTimeout > 0 {
 		response.Body = &resumingBody{

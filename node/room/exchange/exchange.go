@@ -155,7 +155,9 @@ func (e *Exchange) sendSnapshot(p *peer) { e.sendRecords(p, false) }
 // sendRecords sends a snapshot. It includes the members of the other nodes if all is true, and otherwise only of those
 // that may have failed.
 func (e *Exchange) sendRecords(p *peer, all bool) {
-	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool { return node != e.node.Self() && (all || !e.node.Responsive(node)) })
+	tombstones := e.roster.Export(maxRecordsSize, func(node string) bool {
+		return node != e.node.Self() && (all || !e.node.Responsive(node))
+	})
 	again := p.synced
 	p.synced = true
 	e.room.Greet(p.node)

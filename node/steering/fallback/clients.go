@@ -76,7 +76,8 @@ func (s *Service) restartJoin(e connevent.Event) {
 	case <-time.After(restartTimeout - time.Since(e.Started)):
 	}
 	alternative := func(n view.Node) bool {
-		return n.Name != s.self && n.State == view.Serving && n.Load.Reach != view.Unreachable && s.deps.Cluster.Health(n.Name).Linked() &&
+		return n.Name != s.self && n.State == view.Serving && n.Load.Reach != view.Unreachable &&
+			s.deps.Cluster.Health(n.Name).Linked() &&
 			(len(e.Regions) == 0 || slices.Contains(e.Regions, n.Region))
 	}
 	if r := s.find(e.Join.Room); r != nil && slices.ContainsFunc(s.deps.Cluster.Members().Nodes, alternative) {

@@ -129,7 +129,8 @@ func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool)
 		}
 	}
 	// Gossip takes seconds to drop a failed region, and a join gives up after a few unreachable nodes.
-	if !slices.ContainsFunc(v.InRegion(region), func(n view.Node) bool { return s.deps.Cluster.Health(n.Name).Responsive() }) {
+	responsive := func(n view.Node) bool { return s.deps.Cluster.Health(n.Name).Responsive() }
+	if !slices.ContainsFunc(v.InRegion(region), responsive) {
 		return join.Entry, signal.PlacedByEntry
 	}
 	return region, reasons[why]
