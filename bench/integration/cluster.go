@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -65,8 +64,7 @@ type Member struct {
 	PacketWait atomic.Int64
 	options    node.Options
 	killed     atomic.Bool
-	cancel     context.CancelFunc
-	wg         sync.WaitGroup
+	stop       func() error
 }
 
 // Start starts a node for each name ("paris", or "paris/2" for a second node in a region), with the given one-way
@@ -124,29 +122,16 @@ func StartOn(t testing.TB, network *sim.Network, delay time.Duration, change fun
 
 func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 	c.t.Helper()
-	cfg := config.Default()
-	ip := m.Host.IP().String()
-	cfg.Name, cfg.Region, cfg.Cluster = m.Name, m.Region, "scenario"
-	cfg.Bind, cfg.Advertise = ip, ip
-	cfg.DataDir, cfg.CertsDir = c.t.TempDir(), c.t.TempDir()
-	m.CertsDir = cfg.CertsDir
-	cfg.Keys = map[string]string{apiKey: apiSecret}
-	cfg.GossipKeys = [][]byte{[]byte(gossipKey)}
-	cfg.RegionLearning = config.LearnNothing // the clients of all regions share one network prefix
-	cfg.BootstrapExpect = min(expect, 5)
-	for _, s := range seeds {
-		if s != ip+":7946" {
-			cfg.Seeds = append(cfg.Seeds, s)
-		}
-	}
-	id, err := ca.Issue(m.Name, m.Region, nil, 0)
+	launcher := Launcher{Cluster: "scenario", CA: ca, Seeds: seeds, Founders: expect, NewDir: c.t.TempDir}
+	o, err := launcher.Options(m.Name, m.Host)
 	check(c.t, err)
-	o := node.Options{
-		Config: cfg, Identity: id, Net: process{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()}, Log: logger(),
-		Shards:     2, // on any machine, so that packets cross shards
-		CPU:        func() float64 { return float64(m.CPU.Load()) / 100 },
-		PacketWait: func() time.Duration { return time.Duration(m.PacketWait.Load()) },
-	}
+	m.CertsDir = o.Config.CertsDir
+	o.Config.Keys = map[string]string{apiKey: apiSecret}
+	o.Config.RegionLearning = config.LearnNothing // the clients of all regions share one network prefix
+	o.Net, o.Log = ProcessNet{m.Host, &m.killed}, logger()
+	o.Shards = 2 // on any machine, so that packets cross shards
+	o.CPU = func() float64 { return float64(m.CPU.Load()) / 100 }
+	o.PacketWait = func() time.Duration { return time.Duration(m.PacketWait.Load()) }
 	c.change(&o)
 	o.Log = slog.New(panicWatch{o.Log.Handler(), c})
 	m.options = o
@@ -157,29 +142,12 @@ func (c *Cluster) open(m *Member, ca *identity.CA, seeds []string, expect int) {
 func (c *Cluster) Restart(m *Member) {
 	c.t.Helper()
 	var err error
-	m.Node, err = node.New(m.options)
-	check(c.t, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	m.cancel = cancel
-	m.wg.Go(func() {
-		if err := m.Node.Run(ctx); err != nil && !m.killed.Load() {
+	m.Node, m.stop, err = Launch(m.options, func(err error) {
+		if !m.killed.Load() {
 			c.t.Errorf("node %s: %v", m.Name, err)
 		}
 	})
-}
-
-// process is the network as seen by a node's process. A crashed node keeps running inside the test and must not be able
-// to reconnect, or it would remain the Raft leader.
-type process struct {
-	*sim.Host
-	killed *atomic.Bool
-}
-
-func (p process) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
-	if p.killed.Load() {
-		return nil, net.ErrClosed
-	}
-	return p.Host.DialContext(ctx, network, addr)
+	check(c.t, err)
 }
 
 // logger returns a logger that writes nothing unless SCENARIO_LOG is set.
@@ -235,9 +203,7 @@ func (c *Cluster) Stop(m *Member) {
 	if m.Node == nil {
 		return
 	}
-	m.cancel()
-	m.wg.Wait()
-	if err := m.Node.Close(); err != nil && !m.killed.Load() {
+	if err := m.stop(); err != nil && !m.killed.Load() {
 		c.t.Errorf("closing %s: %v", m.Name, err)
 	}
 	m.Node = nil

@@ -34,7 +34,7 @@ func (c *Cluster) serveAlone(m *Member, dir string) config.Config {
 	id, err := identity.LoadRenewed(cfg.CertsDir, cfg.RenewedCert())
 	check(c.t, err)
 	m.options = node.Options{
-		Config: cfg, Identity: id, Net: process{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()},
+		Config: cfg, Identity: id, Net: ProcessNet{m.Host, &m.killed}, HostIPs: []net.IP{m.Host.IP()},
 		Log: slog.New(panicWatch{logger().Handler(), c}), CPU: func() float64 { return 0 },
 	}
 	c.Restart(m)

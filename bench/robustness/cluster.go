@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/netip"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maille/bench/integration"
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
@@ -29,7 +29,6 @@ const (
 	apiKey      = "APIbackend"
 	spareKey    = "APIspare" // for schedule.RevokeKey
 	apiSecret   = "a-secret-for-simulations-of-32-bytes-or-more"
-	gossipKey   = "0123456789abcdef0123456789abcdef"
 
 	// healthCheckDelay is how long the load balancer keeps using a node that has stopped responding.
 	healthCheckDelay = time.Second
@@ -48,7 +47,7 @@ type machine struct {
 	diskResumes atomic.Pointer[time.Time]
 }
 
-// process is one run of a node. It is also that node's mesh.Net and log destination.
+// process is one run of a node. It is also that node's log destination.
 type process struct {
 	*machine
 	run   *run
@@ -56,13 +55,6 @@ type process struct {
 	close func()
 	// dead is set when the process is killed. Its goroutines still have to end, without any visible effect.
 	dead atomic.Bool
-}
-
-func (p *process) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
-	if p.dead.Load() {
-		return nil, net.ErrClosed
-	}
-	return p.Host.DialContext(ctx, network, addr)
 }
 
 // Write receives one line of the node's log.
@@ -82,12 +74,14 @@ func nodeIP(i int) string { return fmt.Sprintf("10.0.%d.1", i+1) }
 func (r *run) newDir() string { return must(os.MkdirTemp(r.dir, "")) }
 
 func (r *run) newMachine(i int) *machine {
-	cfg := config.Default()
-	cfg.Name, cfg.Region, cfg.Cluster = schedule.NodeName(i), schedule.Regions[i%len(schedule.Regions)], clusterName
-	cfg.Bind, cfg.Advertise = nodeIP(i), nodeIP(i)
-	cfg.DataDir, cfg.CertsDir = r.newDir(), r.newDir()
+	launcher := integration.Launcher{Cluster: clusterName, CA: r.ca, Founders: r.Nodes, NewDir: r.newDir}
+	for founder := range r.Nodes {
+		launcher.Seeds = append(launcher.Seeds, nodeIP(founder)+":7946")
+	}
+	m := &machine{Host: r.net.Host(schedule.NodeName(i), schedule.Regions[i%len(schedule.Regions)], nodeIP(i))}
+	m.options = must(launcher.Options(m.Name(), m.Host))
+	cfg := &m.options.Config
 	cfg.Keys = map[string]string{apiKey: apiSecret, spareKey: apiSecret + "-spare"}
-	cfg.GossipKeys = [][]byte{[]byte(gossipKey)}
 	cfg.Webhook = config.Webhook{URLs: []string{"http://backend/"}, APIKey: apiKey}
 	if !r.Learns() { // random entry nodes must spread a client's sessions over the regions
 		cfg.RegionLearning = config.LearnNothing
@@ -95,17 +89,8 @@ func (r *run) newMachine(i int) *machine {
 	if r.UsesService() { // the audio contains no speech, so the speech server need not exist
 		cfg.Meetings.Enabled, cfg.Transcribe.URL = true, "http://backend:81/v1"
 	}
-	cfg.BootstrapExpect = min(r.Nodes, 5)
-	for seed := range r.Nodes {
-		if seed != i {
-			cfg.Seeds = append(cfg.Seeds, nodeIP(seed)+":7946")
-		}
-	}
-	m := &machine{Host: r.net.Host(cfg.Name, cfg.Region, cfg.Bind)}
-	m.options = node.Options{
-		Config: cfg, Identity: must(r.ca.Issue(cfg.Name, cfg.Region, nil, 0)), HostIPs: []net.IP{m.IP()}, CPU: func() float64 { return 0 },
-		SkipComposition: true, RaftDisk: m.writeToDisk,
-	}
+	m.options.CPU = func() float64 { return 0 }
+	m.options.SkipComposition, m.options.RaftDisk = true, m.writeToDisk
 	if r.includes(schedule.Overload) {
 		m.options.PacketWait = m.packetWait
 	}
@@ -132,19 +117,20 @@ func (r *run) boot(m *machine) {
 	if r.log != nil {
 		level = slog.LevelInfo
 	}
-	o.Net, o.Log = p, slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))
-	p.node = must(node.New(o))
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		if err := p.node.Run(ctx); err != nil && !p.dead.Load() {
+	o.Net = integration.ProcessNet{Host: m.Host, Killed: &p.dead}
+	o.Log = slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))
+	n, stop, err := integration.Launch(o, func(err error) {
+		if !p.dead.Load() {
 			r.record(history.Event{Kind: history.Panicked, Node: m.Name(), Error: err.Error()})
 		}
 	})
+	p.node = must(n, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
 	p.close = func() {
 		cancel()
 		wg.Wait()
-		_ = p.node.Close() // fails if a fault has closed its sockets or cut it off
+		_ = stop() // fails if a fault has closed its sockets or cut it off
 	}
 	wg.Go(func() { p.awaitReady(ctx) })
 	r.locked(func() { m.process = p })
