@@ -81,3 +81,10 @@ func (p *Participant) closeSocket(code int, reason string) {
 		p.conn, p.session.Socket = nil, false
 	}
 }
+
+// move ends the session. Its tombstone keeps the token for a client that does not receive it now.
+func (p *Participant) move(token string) {
+	p.moveToken = token
+	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: token}})
+	p.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
+}

@@ -107,13 +107,12 @@ type Participant struct {
 	updateLimiter leaky.Bucket  // limits bytes of participant updates
 	updatePending bool          // an update is delayed by updateLimiter
 
-	observation observation
-
 	// These parts have their own state, and refer back to the Participant.
-	forwards   forwards
-	token      sessionToken
-	simulation simulation
-	list       participantList
+	forwards    forwards
+	observation observation
+	token       sessionToken
+	simulation  simulation
+	list        participantList
 }
 
 func newParticipant(r *Room, j *signal.Join) *Participant {

@@ -69,7 +69,6 @@ type Room struct {
 	data            *data.Hub
 	participantView *clientview.Participants
 	activity        *events.Room
-	health          health
 	barred          map[string]bool // nodes whose link passes outside the room's regions
 
 	local      map[string]*Participant   // by identity
@@ -86,6 +85,7 @@ type Room struct {
 	// These parts have their own state, and refer back to the Room.
 	speakers  activeSpeakers
 	ratings   ratings
+	health    health
 	updates   updates
 	capacity  capacity
 	faults    containment

@@ -17,7 +17,7 @@ type sessionToken struct {
 	tracks []string // track sids in the latest token
 	codecs []byte   // track codecs in the latest token
 	layout string   // see auth.Session.Layout
-	// unchecked is true if a request, an event or an update may have changed the tracks since sessionToken.check ran.
+	// unchecked is true if a request, an event or an update may have changed the tracks since check ran.
 	unchecked bool
 }
 
