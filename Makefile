@@ -46,7 +46,7 @@ docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails wh
 	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
 
 picture: effects build $(NODE_MODULES) ## regenerate the screenshots of the README and the user guide (requires root)
-	node bench/e2e/pictures.mjs bin/maille
+	node bench/e2e/run.mjs pictures
 
 clean: ## delete what the other targets have built or installed in this directory
 	rm -rf bin bench/out bench/e2e/node_modules $(VENV) .ci/python/venv node/web/effects/libraries/*.gz
@@ -82,7 +82,7 @@ race: ## run the quick tests of every concurrent package with the race detector;
 	@GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -short $(ARGS) $(CONCURRENT)
 
 e2e: build $(NODE_MODULES) ## run the browser cases; ARGS='--group gate' or ARGS='--only hung-node' selects some
-	node bench/e2e/run.mjs --maille bin/maille --out bench/out/e2e $(ARGS)
+	node bench/e2e/run.mjs $(ARGS)
 
 ##@ Accept a feature
 
@@ -94,10 +94,10 @@ race-nodes: ## run bench/integration with the race detector (10 min); ARGS='-run
 	GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -timeout 1h $(ARGS) ./bench/integration
 
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
-	node bench/e2e/run.mjs --maille bin/maille --out bench/out/timings --group timings --timings $(ARGS)
+	node bench/e2e/run.mjs --out bench/out/timings --group timings --timings $(ARGS)
 
 bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
-	node bench/e2e/bursts/run.mjs --maille bin/maille --out bench/out/bursts $(ARGS)
+	node bench/e2e/run.mjs bursts $(ARGS)
 
 upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
@@ -154,7 +154,7 @@ explore: ## run each property test on CASES new cases; a failure prints the seed
 		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
-	node bench/e2e/soak/run.mjs --maille bin/maille --out bench/out/soak $(ARGS)
+	node bench/e2e/run.mjs soak $(ARGS)
 
 ##@ Measure (needs an idle machine)
 
@@ -176,16 +176,16 @@ chaos: build ## kill and freeze nodes, partition the network and fill disks duri
 	@$(call scenarios,$(CHAOS),bench/out/chaos); bin/maille bench table --faults $(CHAOS:%=bench/out/chaos/%) && exit $$status
 
 bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three regions with Chromium through a 1 Mbit/s uplink (2 min, requires root); ARGS=--publish also publishes a camera and a microphone
-	node bench/e2e/large/run.mjs --maille bin/maille $(ARGS)
+	node bench/e2e/run.mjs browser $(ARGS)
 
 bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
-	node bench/e2e/large/builtin.mjs --maille bin/maille $(ARGS)
+	node bench/e2e/run.mjs page $(ARGS)
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
-	node bench/e2e/weak/run.mjs --maille bin/maille $(ARGS)
+	node bench/e2e/run.mjs weak $(ARGS)
 
 bench-quality: build $(NODE_MODULES) ## measure the page's video quality and bits (requires root); ARGS='CLIP...'
-	node bench/e2e/quality/run.mjs --maille bin/maille $(ARGS)
+	node bench/e2e/run.mjs quality --maille bin/maille $(ARGS)
 
 bench-link: ## count video stalls on a lossy link, compare on-time delivery under packet loss over a maille link, plain UDP and one QUIC connection, and measure the CPU time per relayed packet
 	FULL_TESTS=1 go test -count=1 -v -run '^(TestStallTable|TestDeliveryUnderLoss)$$' -bench '^(BenchmarkRelayed)$$' ./relay/link -stall-minutes 10 -all-baselines
@@ -202,7 +202,7 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
 
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
-	node bench/e2e/weak/connect.mjs bin/maille '$(PEER)'
+	node bench/e2e/run.mjs connect --livekit '$(PEER)'
 
 bench-crowd: build ## measure a meeting of four while CROWD=500 listeners join it (2 min, requires root)
 	bench/crowd.sh
@@ -221,7 +221,7 @@ bench-placement: ## compare participant placement with three simple strategies (
 	go test -count=1 -v -run '^TestPlacementIsBetterThanSimpleOnes$$' ./placement/policy -people 200000
 
 bench-nearest: build $(NODE_MODULES) ## check that browsers in six networks get their nearest region behind one URL, also after the delays change (3 min, requires root)
-	node bench/e2e/nearest/run.mjs --maille bin/maille --out bench/out/nearest
+	node bench/e2e/run.mjs nearest
 
 bench-recording: ## measure the CPU time per hour of recording (requires ffmpeg)
 	go test -count=1 -v -timeout 1h -run '^TestCost$$' ./node/egress/compose -cost

@@ -168,7 +168,7 @@ meeting() { # lets the participants take their next step, and waits for its resu
 
 title "from livekit.yaml to a meeting over HTTPS"
 secret=$(openssl rand -hex 32)
-coproc browsers { node "$root/bench/e2e/install/run.mjs" --out "$root/bench/out/install" --ca 192.0.2.1 --domain meet.example.org \
+coproc browsers { node "$root/bench/e2e/run.mjs" install --out "$root/bench/out/install" --ca 192.0.2.1 --domain meet.example.org \
 	--address 192.0.2.10 --other ws://192.0.2.20:7880 --key app --secret "$secret"; }
 read -r acme trust <&"${browsers[0]}"
 cat >livekit.yaml <<END
@@ -230,7 +230,8 @@ END
 purge
 
 title "three commands to a meeting with a guest"
-coproc browsers { node "$root/bench/e2e/install/meeting.mjs" --out "$root/bench/out/install" --ca 192.0.2.1 --address 192.0.2.10; }
+coproc browsers { node "$root/bench/e2e/run.mjs" install-meeting --out "$root/bench/out/install-meeting" \
+	--ca 192.0.2.1 --address 192.0.2.10; }
 read -r acme trust <&"${browsers[0]}"
 ssh root@paris-1 'cat >/etc/ssl/certs/test-ca.pem' <"$trust"
 commands=$(block '## Set up a meeting server' | sed "s|apt-get install|& -y|; s|meeting setup|& --https-acme-url $acme --https-redirect-port 80|")

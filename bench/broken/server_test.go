@@ -3,13 +3,13 @@ package broken
 import (
 	"flag"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"testing"
-	"time"
+
+	"maille/bench/integration"
 )
 
 var binary = flag.String("maille", "", "absolute path of the maille binary")
@@ -20,9 +20,6 @@ const (
 
 	// The ports are below the ephemeral range and differ from the defaults, which a development cluster may be using.
 	signalPort, mediaPort, adminPort = "18880", "18882", "18789"
-
-	startTimeout = time.Minute
-	pollInterval = 100 * time.Millisecond
 )
 
 const configFile = `region: paris
@@ -50,22 +47,8 @@ func startServer(t *testing.T, number int) *server {
 	if err := os.WriteFile(config, fmt.Appendf(nil, configFile, s.ip), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), *binary, "serve", "-c", config, "--log-level", "error")
-	cmd.Stderr = t.Output()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() })
-	for deadline := time.Now().Add(startTimeout); time.Now().Before(deadline); time.Sleep(pollInterval) {
-		if res, err := http.Get("http://" + s.admin() + "/readyz"); err == nil {
-			_ = res.Body.Close()
-			if res.StatusCode == http.StatusOK {
-				return s
-			}
-		}
-	}
-	t.Fatal("the server did not get ready")
-	return nil
+	integration.StartProcess(t, exec.Command(*binary, "serve", "-c", config)).AwaitReady(s.admin())
+	return s
 }
 
 // waitingRoomLink creates a meeting whose guests wait for a host, and returns its guest link.

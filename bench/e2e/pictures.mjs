@@ -1,13 +1,10 @@
 // Takes the screenshots of the user guide and the README, in a meeting with drawn participants and scripted subtitles and
 // minutes. Run `make picture` in the repository root, as root.
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import os from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
 import { open } from "./lib/browser.mjs";
 import { speakingMicrophone, startModels } from "./lib/models.mjs";
-import { site } from "./lib/site.mjs";
 import { drawn } from "./page/drawn.mjs";
 import { openOffice } from "./workday/office.mjs";
 
@@ -96,14 +93,15 @@ async function hold(ctx, language) {
   await shoot(host, "files");
 }
 
-const out = await mkdtemp(path.join(os.tmpdir(), "maille-picture-")), web = await site();
-try {
-  for (const language of Object.keys(SCRIPTS)) {
-    const ctx = { out, room: language, binary: path.resolve(process.argv[2]), site: web, undo: [] };
-    await hold(ctx, language).finally(async () => { for (const undo of ctx.undo.reverse()) await undo(); });
-  }
-  await ffmpeg("-i", `${out}/call-en.png`, "-i", `${out}/files-en.png`, "-filter_complex", "[0]pad=iw+12:color=gray[a];[a][1]hstack", "-q:v", "4", "docs/meeting.jpg");
-} finally {
-  await web.close();
-  await rm(out, { recursive: true, force: true });
-}
+/** @type {import("./lib/suite.mjs").Suite} */
+export default {
+  async run({ out, binary, site }) {
+    for (const language of Object.keys(SCRIPTS)) {
+      const ctx = { out, room: language, binary, site, undo: [] };
+      await hold(ctx, language).finally(async () => { for (const undo of ctx.undo.reverse()) await undo(); });
+    }
+    const inputs = ["-i", `${out}/call-en.png`, "-i", `${out}/files-en.png`];
+    await ffmpeg(...inputs, "-filter_complex", "[0]pad=iw+12:color=gray[a];[a][1]hstack",
+      "-q:v", "4", "docs/meeting.jpg");
+  },
+};

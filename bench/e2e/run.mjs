@@ -1,25 +1,24 @@
-// End to end: `maille dev` with three nodes, participants in real Chromium and Firefox
+// The runner of every browser test and benchmark. A first argument names a suite in lib/suite.mjs.
+// The default is end to end: `maille dev` with three nodes, participants in real Chromium and Firefox
 // with livekit-client and components-react as npm delivers them, and what the nodes say
 // about the rooms meanwhile.
 //
-//   node run.mjs --maille ../../bin/maille --out ../out/e2e [--group NAME] [--only TEXT]... [--keep] [--timings]
+//   node bench/e2e/run.mjs [--maille BINARY] [--out DIRECTORY] [--group NAME] [--only TEXT]... [--keep] [--timings]
 //
 // --only runs the cases and acts whose name holds TEXT (and what they need), --keep
 // leaves everything running at the end until Ctrl-C. --timings runs the acts in
 // lib/timings.mjs, and checks their measurements against its limits. Acts marked
 // as benchmarks run only then, and some others watch for longer.
 // --group runs the acts of a group in lib/groups.mjs, and fails if a case is skipped.
-import { access, mkdir, rm, writeFile } from "node:fs/promises";
+import { access, writeFile } from "node:fs/promises";
 import path from "node:path";
-import { parseArgs } from "node:util";
 import { asked, play } from "./lib/act.mjs";
 import { launch } from "./lib/browser.mjs";
-import { Failure, Report, within } from "./lib/check.mjs";
+import { Failure, within } from "./lib/check.mjs";
 import { Cluster } from "./lib/cluster.mjs";
 import { actsOf } from "./lib/groups.mjs";
-import { site } from "./lib/site.mjs";
 import { standing } from "./lib/standing.mjs";
-import { StarvationMonitor } from "./lib/starvation.mjs";
+import { runSuite } from "./lib/suite.mjs";
 import { checkTimings, limits } from "./lib/timings.mjs";
 import agent from "./cases/agent.mjs";
 import again from "./cases/again.mjs";
@@ -148,36 +147,25 @@ const after = [
   { name: "sdk", cases: sdk },
 ];
 
-const { values: opt } = parseArgs({
-  options: {
-    maille: { type: "string", default: "bin/maille" },
-    out: { type: "string", default: "bench/out/e2e" },
-    group: { type: "string" },
-    only: { type: "string", multiple: true },
-    timings: { type: "boolean", default: false },
-    keep: { type: "boolean", default: false },
-  },
-});
+const options = {
+  group: { type: "string" },
+  only: { type: "string", multiple: true },
+  timings: { type: "boolean", default: false },
+  keep: { type: "boolean", default: false },
+};
 
-const out = path.resolve(opt.out);
-const binary = path.resolve(opt.maille);
-const report = new Report();
-const cluster = new Cluster(binary, path.join(out, "maille.log"));
-const ctx = { binary, cluster, report, starvation: new StarvationMonitor(), out, keep: opt.keep, timings: opt.timings, people: {}, guests: [], browser: null, site: null };
+let ctx, opt, report, cluster;
 let stopping = false;
 
 const selected = (list) => actsOf(list, opt.group).filter((act) => asked(opt.only, act) && (opt.timings ? act.name in limits : !act.benchmark));
 
 async function main() {
-  await rm(out, { recursive: true, force: true });
-  await mkdir(out, { recursive: true });
-  await access(binary).catch(() => {
-    throw new Failure(`${binary} does not exist: run make build`);
+  await access(ctx.binary).catch(() => {
+    throw new Failure(`${ctx.binary} does not exist: run make build`);
   });
   const all = selected([...acts, ...after]);
   if (all.length === 0) throw new Failure("no case matches --group and --only");
   if (!(await report.run("Chromium starts", 45, async () => {
-    ctx.site = await site();
     ctx.browser = await launch();
     report.figure("browser", `Chromium ${ctx.browser.version()}`);
   }))) return;
@@ -207,7 +195,6 @@ async function close() {
   if (stopping) return;
   stopping = true;
   await within("Chromium closes", 10, ctx.browser?.close()).catch(() => ctx.browser?.process?.()?.kill("SIGKILL"));
-  ctx.site?.close();
   if (cluster.child && !cluster.exited) await ended();
 }
 
@@ -217,35 +204,38 @@ function summary(fatal) {
   console.log(`\n${report.results.filter((r) => !r.error && !r.skipped).length} ok, ${failed.length} failed, ${unsteady.length} unsteady, ${skipped.length} skipped, ${seconds} s`);
   for (const r of skipped) console.log(`  skipped: ${r.name}: ${r.skipped}`);
   for (const r of unsteady) console.log(`  UNSTEADY, failed on a starved machine and passed in the replay: ${r.name}`);
-  for (const [k, v] of Object.entries(report.figures)) console.log(`  ${k}: ${v}`);
   if (fatal) console.log(`\n${fatal instanceof Failure ? fatal.message : fatal.stack}`);
   if (fatal || failed.length) console.log(`\n--- last lines of maille dev (all: ${cluster.logFile})\n${cluster.tail(30)}`);
-  for (const r of failed) console.log(`FAILED: ${r.name}`);
-  console.log(`\nartefacts: ${out}`);
-  return writeFile(path.join(out, "report.json"), JSON.stringify({ results: report.results, figures: report.figures, numbers: report.numbers }, null, 2));
+  const { results, figures, numbers } = report;
+  return writeFile(path.join(ctx.out, "report.json"), JSON.stringify({ results, figures, numbers }, null, 2));
 }
 
-// The last resort: whatever hangs, nothing is left behind.
-const watchdog = setTimeout(() => {
-  console.log(`FAIL: not done within ${TOTAL_S} s`);
-  cluster.kill();
-  process.exit(1);
-}, TOTAL_S * 1000);
-watchdog.unref();
-process.on("exit", () => cluster.kill());
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
+async function run(context, flags) {
+  cluster = new Cluster(context.binary, path.join(context.out, "maille.log"));
+  ctx = Object.assign(context, { cluster, keep: flags.keep, timings: flags.timings, guests: [], browser: null });
+  opt = flags;
+  report = ctx.report;
+  // The last resort: whatever hangs, nothing is left behind.
+  const watchdog = setTimeout(() => {
+    console.log(`FAIL: not done within ${TOTAL_S} s`);
+    process.exit(1);
+  }, TOTAL_S * 1000);
+  watchdog.unref();
 
-let fatal = null;
-try {
-  await main();
-  if (opt.keep) {
-    console.log("kept running; Ctrl-C ends it");
-    watchdog.close();
-    await new Promise(() => setInterval(() => {}, 1 << 30));
+  let fatal = null;
+  try {
+    await main();
+    if (opt.keep) {
+      console.log("kept running; Ctrl-C ends it");
+      watchdog.close();
+      await new Promise(() => setInterval(() => {}, 1 << 30));
+    }
+  } catch (err) {
+    fatal = err;
   }
-} catch (err) {
-  fatal = err;
+  await close();
+  await summary(fatal);
+  process.exitCode = fatal || report.failed.length || (opt.group && report.skipped.length) ? 1 : 0;
 }
-await close();
-await summary(fatal);
-process.exit(fatal || report.failed.length || (opt.group && report.skipped.length) ? 1 : 0);
+
+await runSuite({ options, run });

@@ -13,13 +13,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"maille/bench/integration"
 	"maille/node/auth"
 	adminpb "maille/proto/admin"
 )
@@ -77,7 +77,7 @@ type node struct {
 	t             *testing.T
 	name, ip, dir string
 	release       release
-	process       *exec.Cmd // nil while the node is stopped
+	process       *integration.Process // nil while the node is stopped
 }
 
 // newNodes creates the certificates and configuration files of three nodes.
@@ -96,55 +96,27 @@ func newNodes(t *testing.T, r release, webhookURL string) []*node {
 		run(t, r, "cert", "node", "--ca", ca, "--name", n.name, "--region", n.name, "--dir", filepath.Join(n.dir, "certs"))
 		others := strings.Join(slices.Delete(slices.Clone(seeds), i, i+1), ", ")
 		must(t, os.WriteFile(n.configPath(), fmt.Appendf(nil, configFile, n.name, n.ip, others, webhookURL, sipPort), 0o600))
-		t.Cleanup(func() {
-			if n.process != nil {
-				_ = n.process.Process.Kill()
-				_ = n.process.Wait()
-			}
-			if t.Failed() {
-				t.Logf("log of %s:\n%s", n.name, n.log())
-			}
-		})
 	}
 	return nodes
 }
 
 func (n *node) String() string     { return fmt.Sprintf("%s (%s)", n.name, n.release.name) }
 func (n *node) configPath() string { return filepath.Join(n.dir, "node.yaml") }
-func (n *node) logPath() string    { return filepath.Join(n.dir, "log") }
 func (n *node) signalAddr() string { return net.JoinHostPort(n.ip, signalPort) }
-
-func (n *node) log() string {
-	b, _ := os.ReadFile(n.logPath()) // missing before the first start
-	return string(b)
-}
 
 func (n *node) start(r release) {
 	n.t.Helper()
-	log, err := os.OpenFile(n.logPath(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	must(n.t, err)
-	defer log.Close()
-	fmt.Fprintf(log, "--- starting the %s release\n", r.name)
-	cmd := r.command(context.Background(), "serve", "-c", n.configPath())
-	cmd.Stdout, cmd.Stderr = log, log
-	must(n.t, cmd.Start())
-	n.release, n.process = r, cmd
+	n.release = r
+	n.process = integration.StartProcess(n.t, r.command(context.Background(), "serve", "-c", n.configPath()))
 }
 
-// stop drains and stops nodes concurrently, as systemd does.
 func stop(t *testing.T, nodes ...*node) {
 	t.Helper()
+	var processes []*integration.Process
 	for _, n := range nodes {
-		process := n.process.Process
-		must(t, process.Signal(syscall.SIGTERM))
-		defer time.AfterFunc(stepTimeout, func() { _ = process.Signal(syscall.SIGQUIT) }).Stop() // logs the goroutines
+		processes, n.process = append(processes, n.process), nil
 	}
-	for _, n := range nodes {
-		err := n.process.Wait()
-		if n.process = nil; err != nil {
-			t.Fatalf("stopping %v: %v", n, err)
-		}
-	}
+	integration.StopProcesses(t, processes...)
 }
 
 // admin runs a command of the node's own release against it.

@@ -1,16 +1,12 @@
 // The CA, the host and the guest for the meeting service's part of deploy/install-test.sh. This script prints the CA's
 // directory URL and the file that a node must trust. It then reads a host link and a guest link, one per line, and
 // prints a line once the two have met.
-import { mkdir } from "node:fs/promises";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { parseArgs } from "node:util";
 import { launch, open } from "../lib/browser.mjs";
 import { until } from "../lib/check.mjs";
 import { get, pebble } from "../lib/pebble.mjs";
 
-const { values: opt } = parseArgs({ options: Object.fromEntries(["out", "ca", "address"].map((name) => [name, { type: "string" }])) });
-const ctx = { out: opt.out, undo: [] };
 const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
 async function askToJoin(page, name) {
@@ -18,7 +14,7 @@ async function askToJoin(page, name) {
   await page.click("#go");
 }
 
-async function visit(browser, name, link) {
+async function visit(ctx, browser, name, link) {
   const { page, close } = await open(browser, name, link, ctx.out, { watch: false });
   ctx.undo.push(close, () => page.screenshot({ path: path.join(ctx.out, `${name}.png`) }));
   await page.goto(link.replace("https:", "http:")); // port 80 redirects
@@ -31,8 +27,7 @@ async function seeEachOther(pages) {
   for (const page of pages) await until("both cameras play", 30, async () => await page.$$eval("#meeting video", playing) === 2);
 }
 
-async function main() {
-  await mkdir(ctx.out, { recursive: true });
+async function run(ctx, opt) {
   const ca = await pebble(ctx, opt.address, opt.ca);
   console.log(ca.url, ca.trust);
   const hostLink = (await input.next()).value;
@@ -45,8 +40,8 @@ async function main() {
   const browser = await launch({ more: ["--ignore-certificate-errors", `--host-resolver-rules=MAP ${domain} ${opt.address}, MAP *.com ~NOTFOUND`] });
   ctx.undo.push(() => browser.close());
 
-  const host = await visit(browser, "Host", hostLink);
-  const guest = await visit(browser, "Guest", guestLink);
+  const host = await visit(ctx, browser, "Host", hostLink);
+  const guest = await visit(ctx, browser, "Guest", guestLink);
   await guest.waitForSelector("#waiting");
   await host.click("#waiting-open");
   await host.click("#waiting-list .admit");
@@ -61,9 +56,5 @@ async function main() {
   console.log("a host and an admitted guest see each other over HTTPS, also after a reload");
 }
 
-try {
-  await main();
-} finally {
-  for (const undo of ctx.undo.reverse()) await undo();
-  process.stdin.destroy();
-}
+/** @type {import("../lib/suite.mjs").Suite} */
+export default { options: { ca: { type: "string" }, address: { type: "string" } }, run };

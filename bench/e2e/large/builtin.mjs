@@ -1,13 +1,12 @@
 // The built-in page joins a meeting of 150 through a slow uplink, with its camera and microphone on. Then participants who
 // are not on screen start to speak. Needs root and iproute2.
 //
-//   node bench/e2e/large/builtin.mjs --maille bin/maille --out bench/out/page [--uplink KBIT] [--open-microphones]
+//   node bench/e2e/run.mjs page [--uplink KBIT] [--open-microphones]
 //
 // The exit code is 0 if the targets are met and 2 if not.
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { launch, open } from "../lib/browser.mjs";
 import { installClient } from "../lib/builtin.mjs";
 import { file, site } from "../lib/site.mjs";
@@ -27,19 +26,8 @@ const SCREENS = {
   phone: { viewport: { width: 390, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true },
 };
 
-const { values: options } = parseArgs({
-  options: {
-    maille: { type: "string", default: "bin/maille" },
-    out: { type: "string", default: "bench/out/page" },
-    uplink: { type: "string", default: "1000" },
-    "open-microphones": { type: "boolean", default: false },
-  },
-});
-const mutes = !options["open-microphones"];
-const ctx = { out: path.resolve(options.out), room: ROOM, undo: [] };
-
 /** Fills the meeting with bots that take turns to speak. They listen, but watch no video, which leaves the CPU to Chromium. */
-async function addAudience(served) {
+async function addAudience(ctx, served, mutes) {
   const count = PARTICIPANTS - [VIEWER, CHAIR].length;
   const regions = REGIONS.map((name, i) => {
     const people = Math.floor((count + i) / REGIONS.length);
@@ -53,7 +41,7 @@ async function addAudience(served) {
 }
 
 /** Starts a second browser for the speakers, outside the slow uplink. They join the regions in turn. */
-async function openSpeakers(served) {
+async function openSpeakers(ctx, served, mutes) {
   const web = await site({ "/": file("large/page/speakers.html"), "/speakers.mjs": file("large/page/speakers.mjs") });
   const executable = path.join(ctx.out, "outside.sh");
   await writeFile(executable, `#!/bin/sh\nexec ${CHROMIUM} "$@"\n`, { mode: 0o755 });
@@ -98,7 +86,7 @@ async function perceive({ identity, timeoutMs, mutes, join }) {
 }
 
 /** Joins with one screen size. Returns the checks as [met, text]. */
-async function visit(browser, served, speakers, screen) {
+async function visit({ ctx, browser, served, speakers, mutes }, screen) {
   const url = `${served.nodes.paris.http}/r/${ROOM}#name=${VIEWER}&region=paris&token=${token(ROOM, VIEWER, {}, served.key)}`;
   const { page, close } = await open(browser, screen, url, ctx.out, { watch: false, ...SCREENS[screen] });
   await page.evaluate(installClient);
@@ -133,16 +121,22 @@ async function visit(browser, served, speakers, screen) {
   ];
 }
 
-try {
-  const { ns, served } = await deploy(ctx, path.resolve(options.maille));
-  await limitUplink(ns, options.uplink);
-  const [browser, speakers] = await Promise.all([launchInside(ctx, ns, served.nodes.paris.http), openSpeakers(served), addAudience(served)]);
-  for (const screen of Object.keys(SCREENS)) {
-    for (const [met, text] of await visit(browser, served, speakers, screen)) {
-      console.log(`${met ? "met   " : "MISSED"}  ${screen}: ${text}`);
-      if (!met) process.exitCode = 2;
+/** @type {import("../lib/suite.mjs").Suite} */
+export default {
+  options: { uplink: { type: "string", default: "1000" }, "open-microphones": { type: "boolean", default: false } },
+  async run(ctx, options) {
+    const mutes = !options["open-microphones"];
+    ctx.room = ROOM;
+    const { ns, served } = await deploy(ctx, ctx.binary);
+    await limitUplink(ns, options.uplink);
+    const [browser, speakers] = await Promise.all([
+      launchInside(ctx, ns, served.nodes.paris.http), openSpeakers(ctx, served, mutes), addAudience(ctx, served, mutes),
+    ]);
+    for (const screen of Object.keys(SCREENS)) {
+      for (const [met, text] of await visit({ ctx, browser, served, speakers, mutes }, screen)) {
+        console.log(`${met ? "met   " : "MISSED"}  ${screen}: ${text}`);
+        if (!met) process.exitCode = 2;
+      }
     }
-  }
-} finally {
-  for (const undo of ctx.undo.reverse()) await undo();
-}
+  },
+};

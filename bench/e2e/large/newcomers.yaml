@@ -1,6 +1,6 @@
 about: 20 participants who join the meeting of visio-150 later, one a second
 ramp: 20s
-duration: 5m # until run.mjs stops it
+duration: 5m # until sdk.mjs stops it
 layout: none
 codec: vp9
 frame_rate: 20

@@ -1,14 +1,12 @@
 // Starts `maille dev`: three nodes in one process, on loopback.
-import { spawn, execFile } from "node:child_process";
-import { createWriteStream } from "node:fs";
+import { execFile } from "node:child_process";
 import net from "node:net";
 import { promisify } from "node:util";
-import { Failure, Hopeless, until } from "./check.mjs";
-import { standing } from "./standing.mjs";
+import { Failure } from "./check.mjs";
+import { NodeProcess } from "./nodeprocess.mjs";
 
 const run = promisify(execFile);
 const TAIL_LINES = 60;
-export const STOP_MS = 10_000;
 
 /** The nodes of `maille dev` and where each listens. */
 export const nodesAt = (address) =>
@@ -38,15 +36,14 @@ export async function cli(binary, ...args) {
   }
 }
 
-const running = new Set();
-process.on("exit", () => running.forEach((c) => c.kill()));
-
 export class Cluster {
   constructor(binary, logFile, { regions = Object.keys(nodes), env = {} } = {}) {
     Object.assign(this, { binary, logFile, regions, env });
     this.nodes = regions.map((r) => nodes[r]);
-    this.lines = [];
-    this.exited = null;
+  }
+
+  get exited() {
+    return this.child?.exited;
   }
 
   /** Starts the process and waits until every node says it is ready. */
@@ -56,53 +53,23 @@ export class Cluster {
       if (await listening(port)) throw new Failure(`port ${port} is already taken: is another maille running?`);
     }
     const t0 = Date.now();
-    this.log = createWriteStream(this.logFile, { flags: "a" });
-    standing.watchLog(this.logFile);
     const args = ["dev", "--loudest", "0", "--regions", this.regions.join()];
-    this.child = spawn(this.binary, args, { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, NO_COLOR: "1", ...this.env } });
-    running.add(this);
-    const keep = (chunk) => {
-      this.log.write(chunk);
-      this.lines.push(...String(chunk).trimEnd().split("\n"));
-      this.lines.splice(0, Math.max(0, this.lines.length - 5000));
-    };
-    this.child.stdout.on("data", keep);
-    this.child.stderr.on("data", keep);
-    this.done = new Promise((resolve) => {
-      this.child.once("error", (err) => resolve((this.exited = { error: String(err) })));
-      this.child.once("exit", (code, signal) => resolve((this.exited = { code, signal })));
-    });
-    await until("every node answers /readyz with 200", seconds, async () => {
-      if (this.exited) throw new Hopeless(`maille dev ended at once: ${JSON.stringify(this.exited)}`);
-      const answers = {};
-      for (const n of this.nodes) {
-        const res = await fetch(`${n.http}/readyz`, { signal: AbortSignal.timeout(2000) }).catch((err) => ({ status: String(err.cause ?? err) }));
-        answers[n.region] = res.status;
-      }
-      return Object.values(answers).every((s) => s === 200) || answers;
-    });
+    this.child = new NodeProcess([this.binary, ...args], this.logFile, this.env);
+    await this.child.ready(this.nodes.map((n) => `${n.http}/readyz`), seconds);
     return Date.now() - t0;
   }
 
   /** Asks the process to end and says how it did. One that does not writes its goroutines to the log (SIGQUIT). */
   async stop() {
-    if (!this.child) return { code: 0 };
-    if (!this.exited) {
-      this.child.kill("SIGTERM");
-      const timers = [setTimeout(() => this.child.kill("SIGQUIT"), STOP_MS), setTimeout(() => this.child.kill("SIGKILL"), STOP_MS + 3000)];
-      await this.done;
-      timers.forEach(clearTimeout);
-    }
-    this.log.end();
-    return this.exited;
+    return this.child?.stop() ?? { code: 0 };
   }
 
   kill() {
-    if (this.child && !this.exited) this.child.kill("SIGKILL");
+    this.child?.kill("SIGKILL");
   }
 
   tail(n = TAIL_LINES) {
-    return this.lines.slice(-n).join("\n");
+    return (this.child?.printed ?? "").trimEnd().split("\n").slice(-n).join("\n");
   }
 
   cli(...args) {

@@ -1,17 +1,12 @@
 // Nodes as an operator runs them: `maille serve`, a process each, with a configuration
 // file, certificates and keys made for the occasion.
-import { spawn } from "node:child_process";
-import { createWriteStream } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { randomBytes } from "node:crypto";
 import os from "node:os";
 import path from "node:path";
-import { Failure, Hopeless, Skip, until } from "./check.mjs";
-import { cli, nodesAt, STOP_MS } from "./cluster.mjs";
-import { standing } from "./standing.mjs";
-
-const all = [];
-process.on("exit", () => all.forEach((served) => served.kill()));
+import { Failure, Skip } from "./check.mjs";
+import { cli, nodesAt } from "./cluster.mjs";
+import { NodeProcess } from "./nodeprocess.mjs";
 
 /** Returns an address of this machine for nodes that serve Firefox, which sends no UDP to a loopback address. */
 export function interfaceAddress() {
@@ -26,7 +21,6 @@ export class Served {
     Object.assign(this, { binary, out, address, regions, more, children: [] });
     this.nodes = nodesAt(address);
     this.key = { name: "APIe2e", secret: randomBytes(24).toString("hex") };
-    all.push(this);
   }
 
   async start(seconds) {
@@ -55,12 +49,7 @@ export class Served {
   }
 
   async ready(regions, seconds) {
-    await until(`${regions} answer /readyz with 200`, seconds, async () => {
-      const dead = this.children.find((c) => c.exitCode !== null);
-      if (dead) throw new Hopeless(`maille serve ended with ${dead.exitCode}: see ${this.out}/maille-*.log`);
-      const answers = await Promise.all(regions.map((r) => fetch(`${this.nodes[r].http}/readyz`, { signal: AbortSignal.timeout(2000) }).then((res) => res.status, String)));
-      return answers.every((s) => s === 200) || answers;
-    });
+    await Promise.all(regions.map((r) => this.child(r).ready([`${this.nodes[r].http}/readyz`], seconds)));
   }
 
   /** Replace this to run a node's command through another program. */
@@ -70,13 +59,8 @@ export class Served {
 
   spawn(region) {
     const config = path.join(this.dir, region, "node.yaml");
-    const log = createWriteStream(path.join(this.out, `maille-${region}.log`), { flags: "a" });
-    standing.watchLog(log.path);
-    const [program, ...args] = this.wrap(region, [this.binary, "serve", "--config", config]);
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, ...this.env, NO_COLOR: "1" } });
-    child.stdout.pipe(log, { end: false });
-    child.stderr.pipe(log);
-    child.ended = new Promise((resolve) => child.once("exit", resolve));
+    const command = this.wrap(region, [this.binary, "serve", "--config", config]);
+    const child = new NodeProcess(command, path.join(this.out, `maille-${region}.log`), this.env);
     this.children.push(Object.assign(child, { region }));
   }
 
@@ -88,8 +72,7 @@ export class Served {
   async crash(region) {
     const child = this.child(region);
     this.children = this.children.filter((c) => c !== child);
-    child.kill("SIGKILL");
-    await child.ended;
+    await child.kill("SIGKILL");
   }
 
   /** Starts a node again after crash. */
@@ -99,15 +82,12 @@ export class Served {
   }
 
   async stop() {
-    for (const c of this.children) c.kill("SIGTERM");
-    const timer = setTimeout(() => this.kill(), STOP_MS);
-    const codes = await Promise.all(this.children.map((c) => c.ended));
-    clearTimeout(timer);
+    const codes = await Promise.all(this.children.map(async (c) => (await c.stop()).code));
     await rm(this.dir, { recursive: true, force: true });
     if (codes.some((c) => c !== 0)) throw new Failure(`maille serve ended with ${codes}`);
   }
 
   kill() {
-    for (const c of this.children) if (c.exitCode === null) c.kill("SIGKILL");
+    for (const c of this.children) c.kill("SIGKILL");
   }
 }

@@ -138,7 +138,7 @@ export class Deployment {
       served.nodes[region] = { region, ws: `ws://${host}`, page: `http://${host}`, http: await local(SIGNAL_PORT), admin: await local(ADMIN_PORT) };
     }
     ctx.undo.push(async () => {
-      await Promise.all(served.children.filter((c) => c.exitCode === null).map((c) => served.crash(c.region)));
+      await Promise.all(served.children.filter((c) => !c.exited).map((c) => served.crash(c.region)));
       await served.stop();
     });
     this.served = served;

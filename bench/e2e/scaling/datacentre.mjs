@@ -1,5 +1,5 @@
 // Machines on one bridge, each in a network namespace, with a DNS server and a load balancer. This process must run in
-// private network and mount namespaces, which run.mjs arranges.
+// private network and mount namespaces, which suite.mjs arranges.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -9,8 +9,8 @@ import path from "node:path";
 import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { assert, Hopeless, until } from "../lib/check.mjs";
+import { NodeProcess } from "../lib/nodeprocess.mjs";
 import { start } from "../lib/program.mjs";
-import { standing } from "../lib/standing.mjs";
 
 /** The address of this process, and of the services that it provides to the machines. */
 export const GATEWAY = "10.77.0.1";
@@ -28,9 +28,9 @@ class Machine {
 
   /** Starts the node's process in the machine's directory. A restart needs no arguments. */
   start(command = this.command, env = this.env) {
-    const log = `${this.id}-${++this.starts}`;
-    standing.watchLog(path.join(this.ctx.out, `${this.ctx.room}-${log}.log`));
-    const child = start(this.ctx, log, "nsenter", [...this.enter, "env", "-C", this.dir, ...command], env);
+    const log = path.join(this.ctx.out, `${this.ctx.room}-${this.id}-${++this.starts}.log`);
+    const child = new NodeProcess(["nsenter", ...this.enter, "env", "-C", this.dir, ...command], log, env);
+    this.ctx.undo.push(() => child.kill("SIGKILL"));
     Object.assign(this, { command, env, child, running: true });
   }
 
@@ -41,7 +41,7 @@ class Machine {
   /** Waits until the node accepts clients, and notes the name and the region that it has announced. */
   async ready() {
     await until(`${this.id} is ready`, 10, () => {
-      if (this.child.exitCode !== null) throw new Hopeless(`${this.id} exited: ${this.child.printed}`);
+      if (this.child.exited) throw new Hopeless(`${this.id} exited: ${this.child.printed}`);
       return this.isReady();
     });
     [, this.name, this.region] = this.child.printed.match(/node (\S+) in (\S+) is serving/);
@@ -49,8 +49,7 @@ class Machine {
 
   async stop(signal = "SIGTERM") {
     this.running = false;
-    this.child.kill(signal);
-    const code = await this.child.ended;
+    const { code } = await this.child.kill(signal);
     assert(signal === "SIGKILL" || code === 0, `${this.name} exited with ${code}`);
   }
 

@@ -1,21 +1,14 @@
 // The server under test: maille or livekit-server started from a binary, or one that already runs.
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { openSync } from "node:fs";
 import path from "node:path";
-import { until } from "../lib/check.mjs";
+import { NodeProcess } from "../lib/nodeprocess.mjs";
 
 /** @typedef {{url: string, key: {name: string, secret: string}, stop: () => Promise<unknown>}} Server */
 
 async function launch(binary, args, out, url, readyPath, key) {
-  const log = openSync(path.join(out, "server.log"), "w");
-  const child = spawn(binary, args, { stdio: ["ignore", log, log] });
-  process.on("exit", () => child.kill("SIGKILL"));
-  await once(child, "spawn");
-  const ended = once(child, "exit");
-  await until(`${binary} is ready (see ${out}/server.log)`, 30, () => fetch(url.replace("ws", "http") + readyPath).then((r) => r.ok, String));
-  return { url, key, stop: () => (child.kill("SIGKILL"), ended) };
+  const child = new NodeProcess([binary, ...args], path.join(out, "server.log"));
+  await child.ready([url.replace("ws", "http") + readyPath], 30);
+  return { url, key, stop: () => child.kill("SIGKILL") };
 }
 
 /**

@@ -2,19 +2,19 @@
 // the publisher's, or the link between their nodes is congested, lossy or down. In each run, the phases that use the same
 // servers are one continuing meeting. Single runs go to standard error, and their medians to standard output.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { setPriority } from "node:os";
 import path from "node:path";
-import { parseArgs } from "node:util";
 import { launch, launchFirefox } from "../lib/browser.mjs";
-import { file, site } from "../lib/site.mjs";
+import { Failure } from "../lib/check.mjs";
+import { file } from "../lib/site.mjs";
 import { startAudioServer } from "../soak/audioserver.mjs";
 import { median } from "./figures.mjs";
 import { CAMERA, codecs, Meeting, RECOVERY_TIMEOUT_S } from "./meeting.mjs";
 import { phases } from "./phases.mjs";
 import { startServer } from "./server.mjs";
 
-const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://HOST --key KEY --secret SECRET)
+const usage = `usage: run.mjs weak [--maille BINARY | --livekit BINARY | --url ws://HOST --key KEY --secret SECRET]
   --phases ${Object.keys(phases)}
                  link-* run only against --maille
   --clients sdk,page   livekit-client, and the built-in page, which chooses its codec and runs only against --maille
@@ -25,10 +25,11 @@ const usage = `usage: run.mjs (--maille BINARY | --livekit BINARY | --url ws://H
   --parallel 1   meetings at a time; each takes more than half a core
   --out bench/out/weak   receives the servers' logs, and the frames and getStats series of each meeting`;
 
-function readOptions() {
-  const defaults = { codecs: "vp8", viewer: "chromium", publisher: "chromium", runs: "3", seed: "1", parallel: "1", out: "bench/out/weak" };
-  const names = ["maille", "livekit", "url", "key", "secret", "phases", "clients", ...Object.keys(defaults)];
-  const given = { ...defaults, ...parseArgs({ options: Object.fromEntries(names.map((name) => [name, { type: "string" }])) }).values };
+const DEFAULTS = { codecs: "vp8", viewer: "chromium", publisher: "chromium", runs: "3", seed: "1", parallel: "1" };
+const FLAGS = ["livekit", "url", "key", "secret", "phases", "clients", ...Object.keys(DEFAULTS)];
+
+function readOptions(flags) {
+  const given = { ...DEFAULTS, ...flags };
   const available = Object.keys(phases).filter((name) => !phases[name].media || !(given.url || given.livekit));
   const o = { ...given, codecs: given.codecs.split(","), phases: given.phases?.split(",") ?? available, out: path.resolve(given.out) };
   for (const name of ["runs", "seed", "parallel"]) {
@@ -42,7 +43,7 @@ function readOptions() {
   const browsers = o.parallel === 1 ? ["chromium", "firefox"] : ["chromium"]; // Firefox renders only its foreground tab
   const unknown = o.codecs.find((c) => !codecs[c]) ?? o.phases.find((p) => !available.includes(p)) ?? [o.viewer, o.publisher].find((b) => !browsers.includes(b));
   if (unknown !== undefined) throw new Error(`the codec, phase or browser "${unknown}" is not available`);
-  if (o.url ? !o.key || !o.secret : !o.maille && !o.livekit) throw new Error("name a server by its binary, or by URL, key and secret");
+  if (o.url && !(o.key && o.secret)) throw new Error("--url needs --key and --secret");
   return o;
 }
 
@@ -78,11 +79,8 @@ function launchChromium({ out, undo }) {
   return launch({ more: [`--use-file-for-fake-video-capture=${camera}`, `--use-file-for-fake-audio-capture=${microphone}`, "--allow-loopback-in-peer-connection"] });
 }
 
-async function setUp(o, undo) {
-  mkdirSync(o.out, { recursive: true });
-  const ctx = { out: o.out, room: "weak", undo };
-  const pages = await site({ "/": file("weak/index.html"), "/weak.mjs": file("weak/page.mjs") });
-  undo.push(pages.close);
+async function setUp(ctx, o) {
+  const { undo } = ctx;
   const server = o.phases.some((name) => !phases[name].media) ? await startServer(o) : undefined;
   undo.push(() => server?.stop());
   const browsers = {};
@@ -95,7 +93,7 @@ async function setUp(o, undo) {
   }
   // This process carries the emulated links: when it waits for a core, both sides see a queue.
   if (process.getuid() === 0) setPriority(-15);
-  return { browsers, pageURL: pages.url, server, maille: o.maille, out: o.out };
+  return { browsers, pageURL: ctx.site.url, server, maille: o.maille, out: o.out };
 }
 
 async function measure(o, setup) {
@@ -128,16 +126,17 @@ async function measure(o, setup) {
   }
 }
 
-let options;
-try {
-  options = readOptions();
-} catch (err) {
-  console.error(`${err.message}\n${usage}`);
-  process.exit(2);
-}
-const undo = [];
-try {
-  await measure(options, await setUp(options, undo));
-} finally {
-  for (const step of undo.reverse()) await step();
-}
+/** @type {import("../lib/suite.mjs").Suite} */
+export default {
+  options: Object.fromEntries(FLAGS.map((name) => [name, { type: "string" }])),
+  routes: { "/": file("weak/index.html"), "/weak.mjs": file("weak/page.mjs") },
+  async run(ctx, flags) {
+    let options;
+    try {
+      options = readOptions(flags);
+    } catch (err) {
+      throw new Failure(`${err.message}\n${usage}`);
+    }
+    await measure(options, await setUp(ctx, options));
+  },
+};

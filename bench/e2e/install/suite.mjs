@@ -4,9 +4,7 @@
 //   1. Pebble runs. The line is its directory URL and the file that a node must trust.
 //   2. Two participants meet over wss, one of them through TCP port 443 alone.
 //   3. They were not interrupted, and they see a third participant who has joined on another node.
-import { mkdir } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { parseArgs } from "node:util";
 import { framesFlow, meet } from "../cases/https.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { Namespace } from "../lib/namespace.mjs";
@@ -14,10 +12,6 @@ import { get, pebble } from "../lib/pebble.mjs";
 import { Person } from "../lib/people.mjs";
 import { token } from "../lib/token.mjs";
 
-const options = ["out", "ca", "domain", "address", "other", "key", "secret"];
-const { values: opt } = parseArgs({ options: Object.fromEntries(options.map((name) => [name, { type: "string" }])) });
-const key = { name: opt.key, secret: opt.secret };
-const ctx = { out: opt.out, room: "install", people: {}, undo: [] };
 const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
 /** @param {string} line */
@@ -26,8 +20,8 @@ async function report(line) {
   assert(!(await input.next()).done, "the installation has ended early");
 }
 
-async function main() {
-  await mkdir(ctx.out, { recursive: true });
+async function run(ctx, opt) {
+  const key = { name: opt.key, secret: opt.secret };
   ctx.ns = await Namespace.open();
   ctx.undo.push(() => ctx.ns.close());
   const ca = await pebble(ctx, opt.address, opt.ca);
@@ -54,9 +48,7 @@ async function main() {
   await report("the meeting was not interrupted, and all see and hear a participant on another node");
 }
 
-try {
-  await main();
-} finally {
-  for (const undo of ctx.undo.reverse()) await undo();
-  process.stdin.destroy();
-}
+const FLAGS = ["ca", "domain", "address", "other", "key", "secret"];
+
+/** @type {import("../lib/suite.mjs").Suite} */
+export default { options: Object.fromEntries(FLAGS.map((name) => [name, { type: "string" }])), run };

@@ -1,15 +1,8 @@
 // Blocks the media ports of Paris, and checks that Chromium and Firefox decode video from Lyon instead: those that were
 // in the meeting, those that join it, and those that a move sends to Paris.
-//
-//   node bench/e2e/fallback/run.mjs --maille bin/maille --out bench/out/fallback
 import { execFileSync } from "node:child_process";
-import { mkdir, rm } from "node:fs/promises";
-import path from "node:path";
-import { parseArgs } from "node:util";
 import { playOnce } from "../lib/act.mjs";
-import { assert, Report, until } from "../lib/check.mjs";
-import { site } from "../lib/site.mjs";
-import { StarvationMonitor } from "../lib/starvation.mjs";
+import { assert, until } from "../lib/check.mjs";
 import { all, Deployment } from "../network/deployment.mjs";
 
 const CLIENTS = [["chromium", "1pc"], ["chromium", "2pc"], ["chromium", "page"], ["firefox", "1pc"], ["firefox", "page"]];
@@ -96,16 +89,7 @@ async function move(ctx) {
   await all(Object.values(ctx.people).filter((p) => p !== speaker).map((person) => decodes(ctx, person, "lyon", 15)));
 }
 
-const { values: options } = parseArgs({
-  options: { maille: { type: "string", default: "bin/maille" }, out: { type: "string", default: "bench/out/fallback" } },
-});
-const out = path.resolve(options.out);
-await rm(out, { recursive: true, force: true });
-await mkdir(out, { recursive: true });
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
-
-const report = new Report();
-await playOnce({ binary: path.resolve(options.maille), out, report, site: await site(), starvation: new StarvationMonitor() }, {
+const act = {
   name: "fallback",
   allow: { reconnects: ["speaker", "running-1pc", "running-page", ...CLIENTS.map((c) => c.join("-"))] },
   cases: [
@@ -113,6 +97,7 @@ await playOnce({ binary: path.resolve(options.maille), out, report, site: await 
     { name: "clients that cannot reach Paris get their video from Lyon", seconds: 90, vital: true, run: block },
     { name: "a client that is moved to Paris returns", seconds: 60, run: move },
   ],
-});
-for (const [name, text] of Object.entries(report.figures)) console.log(`  ${name}: ${text}`);
-process.exit(report.failed.length + report.skipped.length > 0 ? 1 : 0);
+};
+
+/** @type {import("../lib/suite.mjs").Suite} */
+export default { run: (ctx) => playOnce(ctx, act) };

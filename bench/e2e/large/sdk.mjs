@@ -1,11 +1,9 @@
 // Real Chromium with the unmodified livekit-client joins the meeting of the scenario visio-150 through a slow uplink, and stays
 // while 20 more participants join. Needs root and iproute2.
 //
-//   node bench/e2e/large/run.mjs --maille bin/maille --out bench/out/browser [--uplink KBIT] [--publish] [-- FLAGS OF bench run]
+//   node bench/e2e/run.mjs browser [--uplink KBIT] [--publish] [-- FLAGS OF bench run]
 //
 // The exit code is 0 if the targets are met and 2 if not.
-import path from "node:path";
-import { parseArgs } from "node:util";
 import { open } from "../lib/browser.mjs";
 import { here } from "../lib/namespace.mjs";
 import { file, site } from "../lib/site.mjs";
@@ -16,20 +14,8 @@ const NEWCOMERS = 20;
 const TARGET_MS = 5000;
 const JOIN_TIMEOUT_MS = 30_000;
 
-const { values: options, positionals: benchFlags } = parseArgs({
-  allowPositionals: true,
-  options: {
-    maille: { type: "string", default: "bin/maille" },
-    out: { type: "string", default: "bench/out/browser" },
-    uplink: { type: "string", default: "1000" },
-    publish: { type: "boolean", default: false },
-  },
-});
-const binary = path.resolve(options.maille);
-const ctx = { out: path.resolve(options.out), room: ROOM, undo: [] };
-
-async function measure() {
-  const { ns, served } = await deploy(ctx, binary);
+async function measure(ctx, options, benchFlags) {
+  const { ns, served } = await deploy(ctx, ctx.binary);
   const web = await site({ "/": file("large/page/index.html"), "/participant.mjs": file("large/page/participant.mjs") }, here);
   ctx.undo.push(() => web.close());
   const browser = await launchInside(ctx, ns, web.url);
@@ -53,7 +39,7 @@ async function measure() {
 }
 
 /** Prints the figures, and returns whether all targets are met. */
-function report({ times, before, after }) {
+function report({ times, before, after }, options) {
   const seconds = (after.at - before.at) / 1000;
   const growth = (counter) => after.videos.map((v, i) => v[counter] - (before.videos[i]?.[counter] ?? 0));
   const range = (values) => `${Math.min(...values).toFixed(1)} to ${Math.max(...values).toFixed(1)}`;
@@ -71,8 +57,11 @@ function report({ times, before, after }) {
   return checks.every(([met]) => met);
 }
 
-try {
-  process.exitCode = report(await measure()) ? 0 : 2;
-} finally {
-  for (const undo of ctx.undo.reverse()) await undo();
-}
+/** @type {import("../lib/suite.mjs").Suite} */
+export default {
+  options: { uplink: { type: "string", default: "1000" }, publish: { type: "boolean", default: false } },
+  async run(ctx, options, benchFlags) {
+    ctx.room = ROOM;
+    process.exitCode = report(await measure(ctx, options, benchFlags), options) ? 0 : 2;
+  },
+};

@@ -1,10 +1,10 @@
 // Stages each cause of a bad call in Chromium, ends the meeting, and checks the verdicts of `maille sessions`.
-// Usage: node run.mjs [--maille BINARY] [--out DIRECTORY] [CASE...]
-import { mkdir, writeFile } from "node:fs/promises";
+//
+//   node bench/e2e/run.mjs verdicts [CASE...]
+import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { until } from "../lib/check.mjs";
+import { assert, until } from "../lib/check.mjs";
 import { Stage } from "./stage.mjs";
 
 const SETTLE_MS = 2000;
@@ -71,17 +71,12 @@ async function saveOutput(stage, room, sessions) {
   await writeFile(path.join(stage.out, `${room}.txt`), text);
 }
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { maille: { type: "string", default: "bin/maille" }, out: { type: "string", default: "bench/out/verdicts" } },
-});
-const unknown = positionals.find((name) => !cases[name]);
-if (unknown) throw new Error(`there is no case ${unknown}; choose from ${Object.keys(cases).join(", ")}`);
-
-const stage = new Stage(path.resolve(values.maille), path.resolve(values.out));
-const views = { search: { view: "sessions" }, networks: { view: "networks" } };
-await mkdir(stage.out, { recursive: true });
-try {
+async function run(ctx, _options, positionals) {
+  const unknown = positionals.find((name) => !cases[name]);
+  assert(!unknown, `there is no case ${unknown}; choose from ${Object.keys(cases).join(", ")}`);
+  const stage = new Stage(ctx.binary, ctx.out);
+  const views = { search: { view: "sessions" }, networks: { view: "networks" } };
+  ctx.undo.push(() => stage.close());
   await stage.start();
   for (const room of positionals.length > 0 ? positionals : Object.keys(cases)) {
     await holdMeeting(stage, room);
@@ -93,6 +88,7 @@ try {
     views[`${room}-session`] = { view: "session", sid: shown.sid };
   }
   await stage.screenshots(views);
-} finally {
-  await stage.close();
 }
+
+/** @type {import("../lib/suite.mjs").Suite} */
+export default { run };
