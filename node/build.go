@@ -19,7 +19,6 @@ import (
 	"maille/node/auth/keys"
 	"maille/node/clientaddr"
 	"maille/node/cluster"
-	"maille/node/config/reload"
 	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/files"
@@ -122,7 +121,7 @@ type builder struct {
 	parts   parts
 	err     error // the first error that add encountered
 
-	reconfigure reload.Apply
+	reconfigure applyConfig
 
 	// These fields are set by buildCore.
 	tracer      *export.Tracer
@@ -293,7 +292,7 @@ func (b *builder) buildFrontend(
 	auditLog *audit.Service, agents *agent.Service, admit whip.AdmitFunc,
 ) (n *Node, err error) {
 	o, d := b.opts, b.deps
-	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: reload.New(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
+	n = &Node{mesh: b.mesh, rooms: b.rooms, reloads: newReloader(d, o.LoadConfig, b.reconfigure, o.LogLevel)}
 
 	moves := rebalance.New(d, b.mesh, b.rooms.All)
 	b.keep(moves)

@@ -17,7 +17,6 @@ import (
 	"maille/node/api"
 	"maille/node/cluster"
 	"maille/node/config"
-	"maille/node/config/reload"
 	"maille/node/join"
 	"maille/node/rooms"
 	"maille/node/telemetry"
@@ -88,7 +87,7 @@ type Node struct {
 	drain     *admin.Drain
 	admin     *admin.Service
 	api       *api.Handler
-	reloads   *reload.Service
+	reloads   *reloader
 	clients   *httpPort
 	operators *httpPort
 	scrapers  *httpPort

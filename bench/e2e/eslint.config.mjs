@@ -20,7 +20,7 @@ const exempt = {
   "bench/e2e/sdk": ["calls.mjs"],
   "bench/load/report": ["page.js"],
   "bench/load/report/uplot": ["uPlot.iife.min.js"],
-  "node/admin/console/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
+  "node/admin/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
   "node/web/page": [
     "app.js", "chat.js", "chatpanel.js", "controls.js", "data.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
     "lobby.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
@@ -75,7 +75,7 @@ export default [
     },
   },
   {
-    files: ["node/{meet,web}/page/**/*.js", "bench/load/probe/page/*.js"],
+    files: ["node/{meet,web}/page/**/*.js", "bench/load/page/*.js"],
     ignores: ["node/web/page/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },

@@ -61,14 +61,26 @@ var clockCalls = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc"
 
 // pure lists the directories of packages that must take the current time as an argument.
 var pure = []string{
-	"relay/packet", "relay/codec", "relay/ring", "relay/rewrite", "relay/layer", "relay/audio", "relay/bwe", "relay/twcc", "relay/allocate",
+	"relay/packet", "relay/codec", "relay/rewrite", "relay/layer", "relay/audio", "relay/bwe",
+	"relay/twcc", "relay/allocate",
 	"relay/wire", "relay/backoff", "relay/leaky", "placement/policy", "placement/state", "mesh/view", "node/agent/jobplan", "node/config/migrate", "node/sip/dsp", "bench/load/netpath",
-	"relay/link/fec", "node/steering/nearest/estimate", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
+	"relay/link/fec", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
 	"bench/load/script", "bench/load/ledger",
 }
 
-// isPure reports whether the package in dir must take the current time as an argument.
-func isPure(dir string) bool {
+// pureFiles lists such files in other packages.
+var pureFiles = []string{
+	"relay/track/ring.go", "node/rtc/playoutdelay.go", "node/steering/nearest/choose.go",
+	"node/steering/nearest/distance.go", "node/steering/nearest/evidence.go", "node/steering/nearest/explore.go",
+	"node/steering/nearest/network.go",
+}
+
+// isPure reports whether a file must take the current time as an argument.
+func isPure(file string) bool {
+	if slices.Contains(pureFiles, file) {
+		return true
+	}
+	dir := path.Dir(file)
 	return slices.Contains(pure, dir) || strings.HasPrefix(dir, "node/room/") || strings.HasPrefix(dir, "node/rtc/") && dir != "node/rtc/rtpio" && dir != "node/rtc/icelite"
 }
 
@@ -76,7 +88,7 @@ func isPure(dir string) bool {
 func Clocks(files []Source) ([]string, error) {
 	var out []string
 	for _, f := range files {
-		if path.Ext(f.Path) != ".go" || f.Generated() || strings.HasSuffix(f.Path, "_test.go") || !isPure(path.Dir(f.Path)) {
+		if path.Ext(f.Path) != ".go" || f.Generated() || strings.HasSuffix(f.Path, "_test.go") || !isPure(f.Path) {
 			continue
 		}
 		found, err := uses(f, "time", func(name string) bool { return slices.Contains(clockCalls, name) })

@@ -177,18 +177,18 @@ func TestClocks(t *testing.T) {
 	report(t, violations, err)
 
 	violations, err = Clocks([]Source{
-		{"relay/ring/a_test.go", "package a\nimport \"time\"\nfunc f() { time.Sleep(1); _ = time.Now() }\n"},
+		{"relay/codec/a_test.go", "package a\nimport \"time\"\nfunc f() { time.Sleep(1); _ = time.Now() }\n"},
 		{"node/a.go", "package a\nimport \"time\"\nfunc f() { time.Sleep(1) }\n"},
-		{"relay/ring/c.go", "package a\nfunc f() { time.Sleep(1) }\nvar time sleeper\n"},
-		{"relay/ring/a.go", "package ring\nimport clock \"time\"\nvar _ = clock.Now\n"},
+		{"relay/codec/c.go", "package a\nfunc f() { time.Sleep(1) }\nvar time sleeper\n"},
+		{"relay/codec/a.go", "package codec\nimport clock \"time\"\nvar _ = clock.Now\n"},
 		{"node/room/a.go", "package room\nimport \"time\"\nvar _ = time.Now\n"},
 		{"node/room/roster/a.go", "package roster\nimport \"time\"\nvar _ = time.Now\n"},
-		{"relay/ring/b.go", "package ring\nimport \"time\"\nconst d = time.Second\n"},
+		{"relay/codec/b.go", "package codec\nimport \"time\"\nconst d = time.Second\n"},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, violations, "relay/ring/a.go:3:9: time.Now: pass the time as an argument",
+	expect(t, violations, "relay/codec/a.go:3:9: time.Now: pass the time as an argument",
 		"node/room/roster/a.go:3:9: time.Now: pass the time as an argument")
 }
 

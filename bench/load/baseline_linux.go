@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"maille/bench/load/result"
-	"maille/bench/load/usage"
 )
 
 // baseline is a snapshot of the resource usage and send counters, taken when the ramp ends.
 type baseline struct {
-	machine    usage.Machine
+	machine    MachineUsage
 	generator  time.Duration
 	overflowed int
 	overload   overload
@@ -20,10 +19,10 @@ type baseline struct {
 }
 
 func (r *run) baseline() (b baseline, err error) {
-	if b.machine, err = usage.ReadMachine(); err != nil {
+	if b.machine, err = ReadMachineUsage(); err != nil {
 		return b, err
 	}
-	if b.generator, err = usage.Process(os.Getpid()); err != nil {
+	if b.generator, err = ProcessUsage(os.Getpid()); err != nil {
 		return b, err
 	}
 	b.overflowed = r.collector.overflows()

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"maille/bench/load/access"
-	"maille/bench/load/probe"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
 )
@@ -68,9 +67,9 @@ func (r *run) lacksFeedback() bool {
 const probeLead = 4 * time.Second
 
 // startProbes starts a browser for each probe, before the script starts. They stop when ctx is done.
-func (r *run) startProbes(ctx context.Context) (browsers []*probe.Browser, err error) {
+func (r *run) startProbes(ctx context.Context) (browsers []*probeBrowser, err error) {
 	for range r.plan.Probes {
-		b, err := probe.Start(ctx)
+		b, err := startProbeBrowser(ctx)
 		if err != nil {
 			return browsers, err
 		}
@@ -80,7 +79,7 @@ func (r *run) startProbes(ctx context.Context) (browsers []*probe.Browser, err e
 }
 
 // runProbes returns what the probes have seen in a room.
-func (r *run) runProbes(ctx context.Context, browsers []*probe.Browser, room *room) []result.Probe {
+func (r *run) runProbes(ctx context.Context, browsers []*probeBrowser, room *room) []result.Probe {
 	reports := make([]result.Probe, len(browsers))
 	var wg sync.WaitGroup
 	for i, b := range browsers {
@@ -100,7 +99,7 @@ func (r *run) runProbes(ctx context.Context, browsers []*probe.Browser, room *ro
 }
 
 // runProbe uses a gateway even without a line, because the page cannot take a server's path or query.
-func (r *run) runProbe(b *probe.Browser, room *room, name string, line access.Line) (out result.Probe, _ error) {
+func (r *run) runProbe(b *probeBrowser, room *room, name string, line access.Line) (out result.Probe, _ error) {
 	plan, server := &r.plan, r.plan.Groups[0].URL
 	gateway, err := r.openGateway(line, server, plan.Seed)
 	if err != nil {
@@ -108,7 +107,7 @@ func (r *run) runProbe(b *probe.Browser, room *room, name string, line access.Li
 	}
 	defer gateway.Close()
 	defer b.Close()
-	o := probe.Order{From: room.start.Add(plan.Ramp), Until: room.start.Add(plan.Ramp + plan.Duration)}
+	o := probeOrder{From: room.start.Add(plan.Ramp), Until: room.start.Add(plan.Ramp + plan.Duration)}
 	if o.URL, err = gateway.Through(server); err != nil {
 		return out, err
 	}

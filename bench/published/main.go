@@ -1,5 +1,7 @@
-// Command published compares load test results with the table of meeting scenarios in bench/RESULTS.md, and fails if they
-// are much worse. Its arguments are the --out directories of the runs. Run it with `make bench-results`.
+// Command published keeps bench/RESULTS.md true. Run it from the repository root.
+//
+// Given the --out directories of load tests, it compares them with the table of meeting scenarios, and fails if they
+// are much worse. Without arguments, it draws the page's bar charts from its tables.
 package main
 
 import (
@@ -19,6 +21,9 @@ func main() {
 }
 
 func run(dirs []string) error {
+	if len(dirs) == 0 {
+		return writePlots()
+	}
 	page, err := os.ReadFile("bench/RESULTS.md")
 	if err != nil {
 		return err

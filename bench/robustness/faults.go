@@ -7,22 +7,21 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 )
 
 // stopDrainTimeout is how long a stopping node drains. It is short, so that some clients are left when it shuts down.
 const stopDrainTimeout = 2 * time.Second
 
 // inject starts a node fault. It returns false if the step is not one.
-func (r *run) inject(s schedule.Step) bool {
+func (r *run) inject(s Step) bool {
 	p := r.resolve(s.Target)
-	if p == nil && s.Op != schedule.AddNode {
+	if p == nil && s.Op != AddNode {
 		return true
 	}
 	switch s.Op {
-	case schedule.Kill, schedule.PowerOff:
+	case Kill, PowerOff:
 		r.kill(s, p)
-	case schedule.LoseQuorum:
+	case LoseQuorum:
 		_, voters := r.raft()
 		majority := len(voters)/2 + 1
 		for _, other := range r.running() {
@@ -31,12 +30,12 @@ func (r *run) inject(s schedule.Step) bool {
 				majority--
 			}
 		}
-	case schedule.Freeze:
+	case Freeze:
 		r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name()})
 		r.markUnhealthy(p, s.For)
 		r.net.Freeze(p.Name(), s.For)
 		r.after(s.For, func() {})
-	case schedule.Partition:
+	case Partition:
 		r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name()})
 		for _, m := range r.machines {
 			if m != p.machine {
@@ -44,32 +43,32 @@ func (r *run) inject(s schedule.Step) bool {
 				r.cut(m.Name(), p.Name(), s.For)
 			}
 		}
-	case schedule.OneWay:
+	case OneWay:
 		if to := r.resolve(s.Arg); to != nil && to != p {
 			r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name(), Peer: to.Name()})
 			r.cut(p.Name(), to.Name(), s.For)
 		}
-	case schedule.Overload:
+	case Overload:
 		r.overload(s, p.machine)
-	case schedule.BlockMedia:
+	case BlockMedia:
 		r.blockMedia(s, p.machine)
-	case schedule.Drain:
+	case Drain:
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
 		r.steps.Go(func() { r.drain(p, s.For) })
-	case schedule.Stop:
+	case Stop:
 		r.stop(s, p)
-	case schedule.RemoveNode:
+	case RemoveNode:
 		if len(r.running()) > 3 {
 			r.stop(s, p)
 		}
-	case schedule.AddNode:
+	case AddNode:
 		m := r.addMachine()
 		r.recordFault(s, history.Event{Name: history.Harmless, Node: m.Name()})
 		if s.Arg == "unchecked" { // as with round-robin DNS, clients arrive before the node is ready
 			r.locked(func() { m.unhealthyUntil = time.Time{} })
 		}
 		r.steps.Go(func() { r.boot(m) })
-	case schedule.Skew: // see newMachine
+	case Skew: // see newMachine
 		r.record(history.Event{Kind: history.Fault, Name: history.Skewed, Reason: string(s.Op), Node: p.Name(), Until: history.Forever})
 	default:
 		return false
@@ -79,7 +78,7 @@ func (r *run) inject(s schedule.Step) bool {
 
 // resolve returns the running node that a step's target stands for, or nil.
 func (r *run) resolve(target string) *process {
-	if target == schedule.Leader {
+	if target == Leader {
 		target, _ = r.raft()
 	} else if v, ok := r.view(target); ok {
 		target = v.Node
@@ -92,7 +91,7 @@ func (r *run) resolve(target string) *process {
 	return nil
 }
 
-func (r *run) recordFault(s schedule.Step, e history.Event) {
+func (r *run) recordFault(s Step, e history.Event) {
 	e.Kind, e.Reason, e.Until = history.Fault, string(s.Op), r.now()+history.Time(s.For.Milliseconds())
 	r.record(e)
 }
@@ -108,14 +107,14 @@ func (r *run) takeDown(p *process) {
 }
 
 // kill ends a process. Its successor gets a copy of the data directory, because closing the node still writes to it.
-func (r *run) kill(s schedule.Step, p *process) {
+func (r *run) kill(s Step, p *process) {
 	r.recordFault(s, history.Event{Name: history.Down, Node: p.Name()})
 	r.takeDown(p)
 	disk := r.newDir()
 	check(os.CopyFS(disk, os.DirFS(p.options.Config.DataDir)))
 	p.options.Config.DataDir = disk
 	p.dead.Store(true)
-	if s.Op == schedule.PowerOff {
+	if s.Op == PowerOff {
 		r.net.Kill(p.Name())
 	} else {
 		r.net.Crash(p.Name())
@@ -127,7 +126,7 @@ func (r *run) kill(s schedule.Step, p *process) {
 	})
 }
 
-func (r *run) stop(s schedule.Step, p *process) {
+func (r *run) stop(s Step, p *process) {
 	r.takeDown(p)
 	r.steps.Go(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), stopDrainTimeout)
@@ -142,7 +141,7 @@ func (r *run) stop(s schedule.Step, p *process) {
 		if leader, voters := r.raft(); leader != "" {
 			r.record(history.Event{Kind: history.Stopped, Node: p.Name(), Voters: len(voters)})
 		}
-		if s.Op == schedule.Stop {
+		if s.Op == Stop {
 			time.Sleep(s.For)
 			r.boot(p.machine)
 		}

@@ -10,7 +10,6 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 	"maille/node/admin"
 	"maille/node/auth"
 	"maille/node/store/legacy"
@@ -37,10 +36,10 @@ const (
 // everyone sends a message first, to show that the meeting still works.
 func (r *run) settle() history.Report {
 	deadline := time.Now().Add(settleTimeout)
-	r.join(newcomer, schedule.Regions[r.Seed%uint64(len(schedule.Regions))])
+	r.join(newcomer, Regions[r.Seed%uint64(len(Regions))])
 	r.steps.Wait()
 	time.Sleep(time.Second)
-	r.act(schedule.Step{Op: schedule.Publish, Target: newcomer})
+	r.act(Step{Op: Publish, Target: newcomer})
 	time.Sleep(r.Quiet - time.Second)
 	for _, p := range r.pages {
 		p.Chat()
@@ -61,7 +60,7 @@ func (r *run) settle() history.Report {
 		for _, e := range observations {
 			r.logf("%v", e)
 		}
-		if r.includes(schedule.RevokeKey) {
+		if r.includes(RevokeKey) {
 			report = history.Check(append(events, r.restoreSnapshot()))
 		}
 		report.Counts["simulated seconds"] = int(r.now() / history.Second)
@@ -69,8 +68,8 @@ func (r *run) settle() history.Report {
 	}
 }
 
-func (r *run) includes(op schedule.Op) bool {
-	return slices.ContainsFunc(r.Steps, func(s schedule.Step) bool { return s.Op == op })
+func (r *run) includes(op Op) bool {
+	return slices.ContainsFunc(r.Steps, func(s Step) bool { return s.Op == op })
 }
 
 func (r *run) observe() (all []history.Event) {
@@ -87,10 +86,10 @@ func (r *run) observe() (all []history.Event) {
 		if r.UsesService() {
 			all = append(all, r.observeService(p.Name()))
 		}
-		if r.includes(schedule.Move) {
+		if r.includes(Move) {
 			all = append(all, p.list(sideRoom))
 		}
-		if r.includes(schedule.ClaimPIN) || r.includes(schedule.RevokeKey) {
+		if r.includes(ClaimPIN) || r.includes(RevokeKey) {
 			all = append(all, p.entries(history.Stored))
 		}
 	}

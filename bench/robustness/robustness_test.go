@@ -13,7 +13,6 @@ import (
 
 	"maille/bench/fasttest"
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 )
 
 var (
@@ -26,7 +25,7 @@ var (
 
 // job is a schedule to run, and the arguments that select it.
 type job struct {
-	schedule.Schedule
+	Schedule
 	name, args string
 }
 
@@ -38,10 +37,13 @@ func TestSeeds(t *testing.T) {
 			t.Fatalf("-seeds: %q is not a seed or a range", part)
 		}
 		for seed := first; seed <= max(first, last); seed++ {
-			jobs = append(jobs, job{schedule.Generate(seed), fmt.Sprint("seed-", seed), fmt.Sprint("-run TestSeeds -seeds ", seed)})
+			jobs = append(jobs, job{
+				Generate(seed), fmt.Sprint("seed-", seed),
+				fmt.Sprint("-run TestSeeds -seeds ", seed),
+			})
 		}
 	}
-	degraded := func(j job) bool { return j.Seed >= schedule.FirstDegradedSeed }
+	degraded := func(j job) bool { return j.Seed >= FirstDegradedSeed }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !degraded(j) }), exemptInSeeds,
 		"connected: checked", "diagnosis: checked")
 	jobs = slices.DeleteFunc(jobs, degraded)
@@ -78,7 +80,7 @@ func TestSchedules(t *testing.T) {
 	}
 	var jobs []job
 	for _, file := range must(filepath.Glob(*schedules)) {
-		s := must(schedule.Parse(string(must(os.ReadFile(file)))))
+		s := must(ParseSchedule(string(must(os.ReadFile(file)))))
 		jobs = append(jobs, job{s, strings.TrimSuffix(filepath.Base(file), ".txt"), "-run TestSchedules -schedules " + file})
 	}
 	if len(jobs) == 0 {
@@ -154,7 +156,7 @@ func explain(j job, violations []history.Violation, log []byte, shrink bool) str
 		fmt.Fprintf(&b, "\n%s: %v", j.name, v)
 	}
 	if shrink {
-		j.Schedule = schedule.Shrink(j.Schedule, func(s schedule.Schedule) bool {
+		j.Schedule = Shrink(j.Schedule, func(s Schedule) bool {
 			report, shorterLog := execute(s, *out != "")
 			fails := slices.ContainsFunc(report.Violations, func(v history.Violation) bool { return v.Invariant == violations[0].Invariant })
 			if fails {

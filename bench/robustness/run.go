@@ -13,7 +13,6 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/mesh/identity"
 )
@@ -23,7 +22,7 @@ const resolution = 5 * time.Millisecond
 
 // run is one execution of a schedule.
 type run struct {
-	schedule.Schedule
+	Schedule
 	dir     string
 	log     io.Writer // nil disables logging
 	net     *sim.Network
@@ -49,18 +48,18 @@ type run struct {
 
 // Run executes a schedule and checks its history. It must be called in a synctest bubble. The nodes keep their data in
 // dir. log receives the history, the signalling messages and the nodes' logs, and may be nil.
-func Run(s schedule.Schedule, dir string, log io.Writer) history.Report {
+func Run(s Schedule, dir string, log io.Writer) history.Report {
 	r := &run{
 		Schedule: s, room: mainRoom, dir: dir, log: log, net: sim.New(s.Seed), ca: must(identity.NewCA(clusterName, 0)),
 		users: make(map[string]*user), cuts: make(map[[2]string]int),
 	}
 	r.net.Resolution(resolution)
-	for i, a := range schedule.Regions {
-		for _, b := range schedule.Regions[:i] {
+	for i, a := range Regions {
+		for _, b := range Regions[:i] {
 			r.net.Path(a, b, sim.Path{Delay: s.Latency})
 		}
 	}
-	r.backend = r.net.Host("backend", schedule.Regions[0], "10.2.0.1")
+	r.backend = r.net.Host("backend", Regions[0], "10.2.0.1")
 	receiver, listener := &http.Server{Handler: http.HandlerFunc(r.receiveWebhook)}, must(r.backend.Listen("tcp", ":80"))
 	r.cleanups.Go(func() { _ = receiver.Serve(listener) })
 	r.startCluster()

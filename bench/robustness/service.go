@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 	"maille/node/egress/storage"
 	"maille/node/files"
 	adminpb "maille/proto/admin"
@@ -53,8 +52,8 @@ func (r *run) createMeeting() {
 	m := must(r.running()[0].node.Admin().CreateMeeting(context.Background(), new(adminpb.CreateMeetingRequest)))
 	link, hostKey, _ := strings.Cut(m.HostLink, "#host=")
 	r.room, r.meeting = m.Room, meeting{m.Id, path.Base(link), hostKey}
-	r.request(r.running()[0].Name(), schedule.Host, "PATCH", object{"attendance": true})
-	r.request(r.running()[0].Name(), schedule.Host, "POST chat/history", object{"on": true})
+	r.request(r.running()[0].Name(), Host, "PATCH", object{"attendance": true})
+	r.request(r.running()[0].Name(), Host, "POST chat/history", object{"on": true})
 	time.Sleep(time.Second) // for replication
 }
 
@@ -64,7 +63,7 @@ func (r *run) request(node, user, request string, body object) (out reply) {
 	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s", node, path.Join(r.meeting.id, route))
 	req := must(http.NewRequest(method, url, bytes.NewReader(must(json.Marshal(body)))))
 	req.AddCookie(&http.Cookie{Name: "maille-browser", Value: user})
-	if user == schedule.Host || user == newcomer || isTypist(user) { // these must get past a lock
+	if user == Host || user == newcomer || isTypist(user) { // these must get past a lock
 		req.AddCookie(&http.Cookie{Name: "maille-host", Value: r.meeting.hostKey})
 	}
 	response, err := fetch(r.backend, req)
@@ -86,9 +85,9 @@ func (r *run) enter(user, region string) (identity, token string) {
 			return answer.Identity, answer.Token
 		case answer.Reason == "approval":
 			node := r.balance(nodes, "").Name()
-			for _, w := range r.request(node, schedule.Host, "GET state", nil).Waiting {
+			for _, w := range r.request(node, Host, "GET state", nil).Waiting {
 				if w.Name == user {
-					r.request(node, schedule.Host, "POST admit", object{"ids": []string{w.ID}})
+					r.request(node, Host, "POST admit", object{"ids": []string{w.ID}})
 				}
 			}
 		}
@@ -98,35 +97,35 @@ func (r *run) enter(user, region string) (identity, token string) {
 }
 
 // moderate starts an action of the host. It returns false if the step is not one.
-func (r *run) moderate(s schedule.Step) bool {
+func (r *run) moderate(s Step) bool {
 	if !r.UsesService() {
 		return false
 	}
 	v, _ := r.view(s.Target)
 	e := history.Event{Kind: history.Call, Since: r.now(), Node: r.balance(r.random(s), "").Name(), Room: r.room}
-	on := !slices.Contains([]schedule.Op{schedule.StopRecording, schedule.StopTranscript, schedule.StopWebinar, schedule.Unshare}, s.Op)
+	on := !slices.Contains([]Op{StopRecording, StopTranscript, StopWebinar, Unshare}, s.Op)
 	route := ""
 	switch s.Op {
-	case schedule.HostMute:
+	case HostMute:
 		if v.Track == "" {
 			return true
 		}
 		route, e.Name, e.Identity, e.Sid, e.Track = "mute", "MutePublishedTrack", v.Identity, v.Sid, v.Track
-	case schedule.Remove:
+	case Remove:
 		route, e.Name, e.Identity, e.Sid = "remove", "RemoveParticipant", v.Identity, v.Sid
-	case schedule.Lock:
+	case Lock:
 		route, e.Key = "lock", history.Locked
-	case schedule.Record:
+	case Record:
 		route, e.Key = "recording/start", history.Recording
-	case schedule.StopRecording:
+	case StopRecording:
 		route, e.Key = "recording/stop", history.Recording
-	case schedule.Transcribe, schedule.StopTranscript:
+	case Transcribe, StopTranscript:
 		route, e.Key = "transcription", history.Transcript
-	case schedule.Webinar, schedule.StopWebinar:
+	case Webinar, StopWebinar:
 		route, e.Key = "webinar", history.Webinar
-	case schedule.Share, schedule.Unshare:
+	case Share, Unshare:
 		e.Key = history.Shared
-	case schedule.KeepMessage:
+	case KeepMessage:
 		r.steps.Go(func() { r.writeChat(s) })
 		return true
 	default:
@@ -140,7 +139,7 @@ func (r *run) moderate(s schedule.Step) bool {
 			e.Error = r.share(e.Node, on)
 		} else {
 			body := object{"identity": v.Identity, "on": on, "transcript": true}
-			e.Error = r.request(e.Node, schedule.Host, "POST "+route, body).Code
+			e.Error = r.request(e.Node, Host, "POST "+route, body).Code
 		}
 		r.record(e)
 	})
@@ -149,18 +148,18 @@ func (r *run) moderate(s schedule.Step) bool {
 
 // share creates or revokes a link to one of the files that a node lists, and returns the code of a failure.
 func (r *run) share(node string, on bool) string {
-	switch listing := r.request(node, schedule.Host, "GET files", nil); {
+	switch listing := r.request(node, Host, "GET files", nil); {
 	case on && len(listing.Items) > 0:
-		return r.request(node, schedule.Host, "POST shares", object{"items": []string{listing.Items[0].ID}}).Code
+		return r.request(node, Host, "POST shares", object{"items": []string{listing.Items[0].ID}}).Code
 	case !on && len(listing.Shares) > 0:
-		return r.request(node, schedule.Host, "DELETE shares/"+listing.Shares[0].ID, nil).Code
+		return r.request(node, Host, "DELETE shares/"+listing.Shares[0].ID, nil).Code
 	}
 	return "nothing is listed"
 }
 
 // observeService returns what a node tells the host, the guests and a stranger.
 func (r *run) observeService(node string) history.Event {
-	ask := func(route string) reply { return r.request(node, schedule.Host, "GET "+route, nil) }
+	ask := func(route string) reply { return r.request(node, Host, "GET "+route, nil) }
 	verdict := func(user string) string {
 		answer := r.knock(node, user)
 		return cmp.Or(answer.Code, answer.Reason, "admitted")

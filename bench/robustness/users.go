@@ -10,13 +10,12 @@ import (
 
 	"maille/bench/robustness/browser"
 	"maille/bench/robustness/history"
-	"maille/bench/robustness/schedule"
 	"maille/bench/sim"
 	"maille/node/auth"
 )
 
 const (
-	// Users join mainRoom, and schedule.Move takes them to sideRoom.
+	// Users join mainRoom, and Move takes them to sideRoom.
 	mainRoom = "main"
 	sideRoom = "side"
 	// chatInterval puts several messages into each phase of a failover.
@@ -33,38 +32,38 @@ type user struct {
 }
 
 // act performs a user's action or starts a fault of their network. It returns false if the step is neither.
-func (r *run) act(s schedule.Step) bool {
+func (r *run) act(s Step) bool {
 	onPage := func(do func(*browser.Page)) {
 		if p := r.page(s.Target); p != nil {
 			do(p)
 		}
 	}
 	switch s.Op {
-	case schedule.Join:
+	case Join:
 		r.join(s.Target, s.Arg)
-	case schedule.Reload:
+	case Reload:
 		onPage((*browser.Page).Leave)
 		r.join(s.Target, s.Arg)
-	case schedule.Leave:
+	case Leave:
 		onPage((*browser.Page).Leave)
-	case schedule.Vanish:
+	case Vanish:
 		onPage((*browser.Page).Vanish)
-	case schedule.Publish:
+	case Publish:
 		onPage((*browser.Page).Publish)
-	case schedule.Unpublish:
+	case Unpublish:
 		onPage((*browser.Page).Unpublish)
-	case schedule.Camera:
+	case Camera:
 		onPage((*browser.Page).ToggleCamera)
-	case schedule.Mute, schedule.Unmute:
-		onPage(func(p *browser.Page) { p.SetMuted(s.Op == schedule.Mute) })
-	case schedule.Chat:
+	case Mute, Unmute:
+		onPage(func(p *browser.Page) { p.SetMuted(s.Op == Mute) })
+	case Chat:
 		r.steps.Go(func() {
 			for range s.For / chatInterval {
 				onPage((*browser.Page).Chat)
 				time.Sleep(chatInterval)
 			}
 		})
-	case schedule.CutSocket, schedule.StallSocket, schedule.Offline:
+	case CutSocket, StallSocket, Offline:
 		onPage(func(p *browser.Page) { r.disconnect(s, p) })
 	default:
 		return false
@@ -72,21 +71,21 @@ func (r *run) act(s schedule.Step) bool {
 	return true
 }
 
-func (r *run) disconnect(s schedule.Step, p *browser.Page) {
+func (r *run) disconnect(s Step, p *browser.Page) {
 	var u *user
 	r.locked(func() { u = r.users[s.Target] })
 	effect, hosts := history.Harmless, []*sim.Host{u.signalling}
 	switch s.Op {
-	case schedule.CutSocket:
+	case CutSocket:
 		hosts = nil
 		r.locked(func() { u.refusedUntil = time.Now().Add(s.For) })
 		p.CutSocket()
-	case schedule.Offline:
+	case Offline:
 		effect, hosts = history.Offline, append(hosts, u.media)
 	}
 	r.recordFault(s, history.Event{Name: effect, Identity: u.identity})
 	for _, h := range hosts {
-		for _, region := range schedule.Regions {
+		for _, region := range Regions {
 			r.cut(h.Name(), region, s.For)
 			r.cut(region, h.Name(), s.For)
 		}
@@ -133,7 +132,7 @@ func (r *run) open(who, region, identity, token string) {
 	if u == nil {
 		network, host := len(r.users), 1
 		if r.Learns() {
-			network, host = slices.Index(schedule.Regions, region), 2*len(r.users)+1
+			network, host = slices.Index(Regions, region), 2*len(r.users)+1
 		}
 		u = &user{
 			identity:   identity,

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"maille/bench/load"
 	"maille/bench/load/loadtest"
-	"maille/bench/load/scenarios"
 	"maille/bench/load/wan"
 )
 
@@ -46,7 +46,7 @@ func benchListCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := cmd.OutOrStdout()
 			if err := table(out, "SCENARIO PARTICIPANTS NODES CORES TIME DESCRIPTION", func(row func(...any)) {
-				for _, name := range scenarios.Names() {
+				for _, name := range load.ScenarioNames() {
 					if s, err := loadScenario(name); err == nil {
 						row(name, s.People(), s.Nodes(), max(s.Cores, 1), s.WarmUp()+s.Duration, s.About)
 					}
@@ -70,10 +70,10 @@ func benchSampleCommand() *cobra.Command {
 		Short: "Print a commented sample scenario, or a built-in scenario",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			b := scenarios.Sample()
+			b := load.SampleScenario()
 			if len(args) > 0 {
 				var ok bool
-				if b, ok = scenarios.Read(args[0]); !ok {
+				if b, ok = load.ReadScenario(args[0]); !ok {
 					return unknownScenario(args[0])
 				}
 			}
@@ -131,11 +131,12 @@ func unknownScenario(name string) error {
 	if strings.HasSuffix(name, ".yaml") {
 		return fmt.Errorf("file %s does not exist; create one with:  maille bench sample > %s", name, name)
 	}
-	return fmt.Errorf("unknown scenario %q; use one of %s, or specify a .yaml file", name, strings.Join(scenarios.Names(), ", "))
+	return fmt.Errorf("unknown scenario %q; use one of %s, or specify a .yaml file", name,
+		strings.Join(load.ScenarioNames(), ", "))
 }
 
 func loadScenario(name string) (*loadtest.Scenario, error) {
-	b, shipped := scenarios.Read(name)
+	b, shipped := load.ReadScenario(name)
 	file := name + ".yaml"
 	if !shipped {
 		file = name

@@ -15,7 +15,6 @@ import (
 	"maille/node/transcribe"
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/minutes"
-	"maille/node/transcribe/minutes/minutescheck"
 	"maille/node/util/redact"
 )
 
@@ -73,7 +72,7 @@ missed or invented. A server without a GPU can take several minutes.`,
 type minutesResult struct {
 	Passed    bool    `json:"passed"`
 	DurationS float64 `json:"duration_s"`
-	minutescheck.Report
+	minutes.CheckReport
 	Minutes minutes.Minutes `json:"minutes"`
 }
 
@@ -91,13 +90,13 @@ func checkMinutes(ctx context.Context, o minutes.Options, progress io.Writer) (m
 	}
 	defer client.Close()
 	fmt.Fprintf(progress, "Sending a French meeting to %s.\n", redact.URL(o.URL))
-	m, err := client.Write(ctx, minutescheck.Language, minutescheck.Lines())
+	m, err := client.Write(ctx, minutes.CheckLanguage, minutes.CheckLines())
 	if err != nil {
 		return minutesResult{}, fmt.Errorf("%s wrote no minutes: %w", redact.URL(o.URL), err)
 	}
-	report := minutescheck.Score(m)
+	report := minutes.Check(m)
 	duration := time.Since(started).Round(time.Second / 10)
-	return minutesResult{Passed: report.Passed(), DurationS: duration.Seconds(), Report: report, Minutes: m}, nil
+	return minutesResult{Passed: report.Passed(), DurationS: duration.Seconds(), CheckReport: report, Minutes: m}, nil
 }
 
 func (r minutesResult) print(out io.Writer) {

@@ -22,7 +22,7 @@ const (
 )
 
 // printOverview prints a small cluster in full, and a summary of a large one. It shortens the lists in s itself,
-// because older nodes respond with everything.
+// because nodes before v0.3.0 respond with everything.
 func printOverview(w io.Writer, s *adminpb.StatusResponse) error {
 	if s.RoomsTotal > roomListLimit {
 		slices.SortStableFunc(s.Rooms, func(a, b *adminpb.RoomStatus) int { return cmp.Compare(b.Participants, a.Participants) })

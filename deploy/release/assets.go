@@ -52,10 +52,10 @@ var assets = []asset{
 // ownAssets are the directories of embedded files that were made for maille. The load tester's clips are synthetic.
 var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
-	"maille/docs", "maille/node/admin/console/page", "maille/node/meet/page", "maille/node/web/page",
+	"maille/docs", "maille/node/admin/page", "maille/node/meet/page", "maille/node/web/page",
 	"maille/node/web/page/browser", "maille/node/web/page/model", "maille/node/web/page/effects", "maille/node/meet/page/guide",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
-	"maille/bench/load/probe/page",
+	"maille/bench/load/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 

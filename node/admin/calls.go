@@ -81,7 +81,7 @@ func (s *Service) clusterService() *grpc.ServiceDesc {
 	return &desc
 }
 
-// consoleCalls implements console.Admin.
+// consoleCalls implements consoleAPI.
 type consoleCalls struct{ s *Service }
 
 func (c consoleCalls) Status(ctx context.Context, req *adminpb.StatusRequest) (*adminpb.StatusResponse, error) {

@@ -8,8 +8,8 @@ import (
 )
 
 // Successor returns the node that should take over a task: the Alive candidate whose name sorts first, or "" if there
-// is none. Nodes that agree on the candidates choose the same successor without exchanging messages. All existing
-// releases sort by name, so the order must not change while older nodes can be in the cluster.
+// is none. Nodes that agree on the candidates choose the same successor without exchanging messages. v1.2.0 and
+// earlier sort by name, so the order must not change while they can be in the cluster.
 func (c *Cluster) Successor(candidates []string) string {
 	if line := c.Succession(candidates); len(line) > 0 {
 		return line[0]

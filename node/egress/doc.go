@@ -22,8 +22,8 @@
 // None of this needs a quorum, so during a partition two nodes can run the same recording. Afterwards, the one that took
 // over last continues (conflict.go).
 //
-// Recordings use cluster.Takeover, but no store.Lease. The owner is a field of the record that older nodes read, and
-// changes together with the list of files. The order also depends on where the chunks are, and on overload.
+// Recordings use cluster.Takeover, but no store.Lease. The owner is a field of the record that v1.2.0 and earlier read,
+// and changes together with the list of files. The order also depends on where the chunks are, and on overload.
 //
 // # Containment
 //

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"maille/node/meet/calendar"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
@@ -23,14 +22,14 @@ func (s *Service) requestedSchedule(c *webapi.Call) (func(*meetpb.Meeting), erro
 	if q.Schedule.Start == "" {
 		return func(m *meetpb.Meeting) { m.Schedule, m.AppointmentEndS = nil, 0 }, nil
 	}
-	start, err := calendar.Start(q.Schedule, s.api.Now())
+	start, err := scheduleStart(q.Schedule, s.api.Now())
 	if err != nil {
 		return nil, webapi.Fail(http.StatusBadRequest, "invalid_schedule", err.Error())
 	}
 	return func(m *meetpb.Meeting) {
 		m.Schedule, m.ExpiresS = q.Schedule, max(m.ExpiresS, start.AddDate(0, 0, int(s.cfg.ExpiryDays)).Unix())
 		if c.Proved == rights.Applications || m.AppointmentEndS != 0 {
-			m.AppointmentEndS = calendar.EndS(q.Schedule, start)
+			m.AppointmentEndS = scheduleEndS(q.Schedule, start)
 		}
 	}, nil
 }
@@ -73,7 +72,7 @@ func (s *Service) calendarFile(c *webapi.Call) (any, error) {
 	if m.Attendance {
 		description += texts.attendance
 	}
-	file, err := calendar.Event{
+	file, err := calendarEvent{
 		UID: c.Room + "@maille", Title: cmp.Or(m.Title, texts.untitled), URL: url, Description: description,
 		Created: time.Unix(m.CreatedS, 0), Schedule: m.Schedule,
 	}.File(s.api.Now())

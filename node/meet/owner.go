@@ -3,7 +3,6 @@ package meet
 import (
 	"cmp"
 
-	"maille/node/meet/brand"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
@@ -52,7 +51,7 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 	}
 	return map[string]any{
 		"provider": provider, "user": user, "may_create": s.mayCreate(c), "subtitles": subtitles, "minutes": minutes,
-		"unverified": unverified, "brand": brand.ViewOf(cfg.Brand), "speech": abilities,
+		"unverified": unverified, "brand": brandViewOf(cfg.Brand), "speech": abilities,
 	}, nil
 }
 

@@ -11,18 +11,15 @@ import (
 	"maille/node/files"
 	"maille/node/meet/admission"
 	"maille/node/meet/attendance"
-	"maille/node/meet/brand"
 	"maille/node/meet/chat"
 	"maille/node/meet/controls"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/helpdesk"
-	"maille/node/meet/monthly"
 	"maille/node/meet/occupants"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
-	"maille/node/meet/users"
 	"maille/node/meet/webapi"
 	"maille/node/quality/sessions"
 	"maille/node/transcribe"
@@ -56,8 +53,8 @@ type Service struct {
 	api   *webapi.Router
 	cfg   config.Meetings
 	opts  Options
-	users *users.Registry
-	usage *monthly.Counter
+	users *helpdesk.Users
+	usage *monthlyCounter
 	desk  *helpdesk.Desk
 
 	admission  *admission.Service
@@ -75,9 +72,9 @@ type Service struct {
 // New registers the service. Where it is off, the node has no pages, but still enforces the hosts' decisions on the
 // participants that other nodes send to it.
 func New(d feature.Deps, o Options) *Service {
-	s := &Service{cfg: d.Config.Meetings, opts: o, usage: monthly.Open(d.Store), started: time.Now()}
+	s := &Service{cfg: d.Config.Meetings, opts: o, usage: openMonthlyCounter(d.Store), started: time.Now()}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.users = users.Open(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
+	s.users = helpdesk.OpenUsers(d.Store, time.Duration(s.cfg.ExpiryDays)*day)
 	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
 	s.api.Directory.KeepWhile(s.hasRecords)
 
@@ -132,7 +129,7 @@ func (s *Service) serve() {
 	s.chat.Serve()
 	s.files.Serve()
 	s.attendance.Serve()
-	brand.Serve(s.api.Deps)
+	serveLogo(s.api.Deps)
 }
 
 // Admission returns the part that joins and phone calls ask.
@@ -156,7 +153,7 @@ func (s *Service) Start() {
 	})
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
-	s.repeat("meeting usage", monthly.FlushInterval, func(time.Time) {
+	s.repeat("meeting usage", UsageFlushInterval, func(time.Time) {
 		_ = s.usage.Flush() // maille status reports a full quota
 	})
 }

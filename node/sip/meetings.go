@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"maille/node/room"
-	"maille/node/sip/number"
+	"maille/node/sip/registry"
 	"maille/proto/livekit"
 )
 
@@ -83,7 +83,7 @@ func (s *Service) withMeetings(who caller, m menu) menu {
 		return m
 	}
 	dialIn, pinLength := (*meetings).DialIn()
-	if dialIn == "" || who.calledFit([]string{number.Compact(dialIn)}) == excluded {
+	if dialIn == "" || who.calledFit([]string{registry.CompactNumber(dialIn)}) == excluded {
 		return m
 	}
 	longest, name := m.longest, who.participant(&livekit.SIPDispatchRuleInfo{HidePhoneNumber: true}).Name

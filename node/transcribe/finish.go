@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/transcribe/transcript"
-	"maille/node/transcribe/voiceprint"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )
@@ -142,7 +141,7 @@ func (r *replica) write(claim *transcribepb.Job) error {
 			recordings = []transcript.Recording{{ID: stored.Recording, Start: stored.Started}}
 		}
 	}
-	doc := transcript.New(h, voiceprint.Label(utterances), recordings)
+	doc := transcript.New(h, labelVoices(utterances), recordings)
 	doc.Truncated = truncated
 	// The JSON file comes last, because journals are removed once it contains them.
 	text := doc.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()

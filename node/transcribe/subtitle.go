@@ -4,7 +4,6 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/transcribe/agreement"
 	"maille/proto/livekit"
 )
 
@@ -34,7 +33,7 @@ const phraseInterval = time.Second
 
 // phrases divides the growing text of an utterance into subtitles. A retry does not repeat them.
 type phrases struct {
-	agreement.Text
+	agreedText
 	count int       // sent so far
 	since time.Time // when the first unsent word arrived
 }

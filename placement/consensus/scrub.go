@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"maille/mesh/boltfile"
+	"maille/mesh/filesystem"
 	"maille/placement/state"
 )
 
@@ -78,6 +78,6 @@ func (c *Consensus) scrub(index uint64) error {
 func (b *boltStore) rewrite(dir string) (err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.db, err = boltfile.Rewrite(b.db, filepath.Join(dir, dbFile), boltOptions(false))
+	b.db, err = filesystem.RewriteBolt(b.db, filepath.Join(dir, dbFile), boltOptions(false))
 	return err
 }

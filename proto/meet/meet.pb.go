@@ -335,7 +335,7 @@ func (x *Meeting) GetChatOff() bool {
 	return false
 }
 
-// The date on the invitation. The link works at any time. See package calendar for the values.
+// The date on the invitation. The link works at any time. node/meet/calendarschedule.go has the values.
 type Schedule struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Start         string                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"maille/relay"
-	"maille/relay/ring"
 )
 
 const (
@@ -47,7 +46,7 @@ type encoding struct {
 	packets, bytes, keyframes, duplicates atomic.Uint64
 
 	mu     sync.Mutex // guards the fields below
-	ring   *ring.Ring // nil before the first packet and after the track is closed
+	ring   *ring      // nil before the first packet and after the track is closed
 	gop    group
 	cost   keyframeCost
 	nacks  *upstreamNACKs // nil before the first missing packet
@@ -86,18 +85,18 @@ func (g *group) replayable(now int64) bool {
 
 // put stores the packet in the ring, updates the keyframe state and releases the packets that can no longer be used. The
 // caller must hold deliverMu.
-func (e *encoding) put(p *relay.Packet, size int) ring.Verdict {
+func (e *encoding) put(p *relay.Packet, size int) putVerdict {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
-		return ring.Late
+		return putLate
 	}
 	if e.ring == nil {
-		e.ring = ring.New(size, ringAge)
+		e.ring = newRing(size, ringAge)
 	}
 	previous, started := e.ring.Newest()
 	verdict := e.ring.Put(p)
-	if verdict != ring.Fresh && verdict != ring.Filled {
+	if verdict != putFresh && verdict != putFilled {
 		return verdict
 	}
 	e.cost.record(p)

@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 
 	"maille/relay"
-	"maille/relay/ring"
 )
 
 const (
@@ -160,11 +159,11 @@ func (t *Track) accept(p *relay.Packet) (fresh, muted bool) {
 // hold e.deliverMu.
 func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
 	switch e.put(p, t.ringSize()) {
-	case ring.Duplicate:
+	case putDuplicate:
 		e.duplicates.Add(1)
 		t.drops.Add(relay.DropDuplicate)
 		return false
-	case ring.Late:
+	case putLate:
 		t.drops.Add(relay.DropLate)
 		return false
 	}

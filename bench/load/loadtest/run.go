@@ -16,7 +16,6 @@ import (
 	"maille/bench/load"
 	"maille/bench/load/report"
 	"maille/bench/load/result"
-	"maille/bench/load/usage"
 	"maille/bench/load/wan"
 )
 
@@ -133,7 +132,7 @@ func (r *run) open(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	r.net.Apply(profile)
-	idle, err := usage.ReadMachine()
+	idle, err := load.ReadMachineUsage()
 	if err != nil {
 		return err
 	}

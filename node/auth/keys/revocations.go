@@ -63,7 +63,7 @@ func (r *Revocations) Watch(fn func(*linkpb.Revocation)) { r.watchers = append(r
 // Revoke applies a revocation on all nodes. It never blocks.
 func (r *Revocations) Revoke(v auth.Revocation) { r.Add(encodeRevocation(v)) }
 
-// Add is like Revoke, but takes a revocation in wire form, such as one received from an older node. It ignores
+// Add is like Revoke, but takes a revocation in wire form, such as one received from a node before v0.3.0. It ignores
 // revocations that are invalid, expired or already stored.
 func (r *Revocations) Add(v *linkpb.Revocation) {
 	if err := r.CheckQuota(v.Room); err != nil {

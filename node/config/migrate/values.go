@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"maille/node/config/migrate/yamltree"
 )
 
 // The methods in this file return the zero value for a key that is not set. They record an error for an invalid value,
@@ -23,7 +21,7 @@ func (t *translation) has(key string) bool { return t.values[key].node != nil }
 func (t *translation) isZero(key string) bool {
 	n := t.values[key].node
 	switch {
-	case n.Kind != yamltree.Scalar:
+	case n.Kind != yamlScalar:
 		return len(n.Items) == 0
 	case t.table.shapes[key] == boolean:
 		return !t.flag(key)
@@ -47,7 +45,7 @@ func (t *translation) text(key string) (s string) {
 func (t *translation) flag(key string) bool {
 	s := t.text(key)
 	on, err := strconv.ParseBool(s)
-	if err != nil && t.has(key) && (s == "" || !yamltree.Plain(s).Decode(&on)) {
+	if err != nil && t.has(key) && (s == "" || !yamlPlain(s).Decode(&on)) {
 		t.fail(key, "must be true or false")
 	}
 	return on
@@ -55,7 +53,7 @@ func (t *translation) flag(key string) bool {
 
 func (t *translation) number(key string) int64 {
 	var f float64
-	if s := t.text(key); s != "" && !yamltree.Plain(s).Decode(&f) {
+	if s := t.text(key); s != "" && !yamlPlain(s).Decode(&f) {
 		t.fail(key, "must be a number")
 		return 0
 	}
@@ -74,7 +72,7 @@ func (t *translation) duration(key string) (d time.Duration) {
 
 // list also accepts a single value, which it splits at commas.
 func (t *translation) list(key string) (out []string) {
-	if t.has(key) && t.values[key].node.Kind == yamltree.Scalar {
+	if t.has(key) && t.values[key].node.Kind == yamlScalar {
 		return strings.FieldsFunc(t.text(key), func(r rune) bool { return r == ',' || r == ' ' })
 	}
 	t.decode(key, &out, "a list of single values")

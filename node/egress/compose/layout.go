@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/egress/graphics"
 	"maille/node/egress/recorder"
 )
 
@@ -21,8 +20,11 @@ type tile struct {
 }
 
 // graphic returns what to draw on the tile, or in its place if it has no video.
-func (t tile) graphic() graphics.Tile {
-	return graphics.Tile{Width: t.w, Height: t.h, Identity: t.identity, Name: t.name, Muted: t.muted, Speaking: t.speaking, Light: t.light, More: t.more}
+func (t tile) graphic() Tile {
+	return Tile{
+		Width: t.w, Height: t.h, Identity: t.identity, Name: t.name, Muted: t.muted, Speaking: t.speaking,
+		Light: t.light, More: t.more,
+	}
 }
 
 const (

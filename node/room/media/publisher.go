@@ -313,7 +313,8 @@ func (p *Publisher) UpdateVideo(u *livekit.UpdateLocalVideoTrack) {
 
 func (p *Publisher) Describe(m *roster.Member) {
 	m.Permission = p.Permission
-	if m.Permission != nil && proto.Size(m.Permission) == 0 { // deny all; older nodes would read an empty message as allow all
+	// deny all; nodes before v0.1.0 would read an empty message as allow all
+	if m.Permission != nil && proto.Size(m.Permission) == 0 {
 		m.Permission = &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{{}}}
 	}
 	for _, pub := range p.inOrder() {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"maille/node/room/roster"
-	"maille/node/room/route"
 	"maille/node/rtc"
 	"maille/proto/livekit"
 	"maille/relay"
@@ -122,7 +121,7 @@ func (t *Tracks) route(r *remote) {
 		}
 		r.current.node = ""
 	}
-	ways := &route.Ways{
+	ways := &routeChoice{
 		Self: t.node.Self(), Region: t.node.Region(), Origin: r.origin, Serving: t.exchange.Regions(),
 		Linked: t.node.Linked, Avoid: func(node string) bool { return r.avoid[node].until.After(now) },
 	}
@@ -173,7 +172,8 @@ func (t *Tracks) watch(r *remote, source Upstream) {
 // upstream of this node.
 func (t *Tracks) revoke(r *remote) {
 	for node := range r.served {
-		if r.current.node == "" || !route.MayServe(r.origin, r.current.node, t.sameRegion(node), t.sameRegion(r.current.node)) {
+		if r.current.node == "" || !mayServe(r.origin, r.current.node, t.sameRegion(node),
+			t.sameRegion(r.current.node)) {
 			delete(r.served, node)
 			t.node.Revoke(node, r.track.ID())
 		}

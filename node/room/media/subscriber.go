@@ -11,7 +11,6 @@ import (
 	"maille/node/room/disclosure"
 	"maille/node/room/exchange"
 	"maille/node/room/quirks"
-	"maille/node/room/rating"
 	"maille/node/room/roster"
 	"maille/node/rtc"
 	"maille/proto/livekit"
@@ -296,7 +295,7 @@ func (s *Subscriber) Hears(m *roster.Member) bool {
 }
 
 // AddStats adds the RTT that the client has reported for the subscriptions that carry media.
-func (s *Subscriber) AddStats(to *rating.Stats) {
+func (s *Subscriber) AddStats(to *RatingStats) {
 	for sid, sender := range s.peer.Awake {
 		sub := s.subscriptionOf(sid, sender)
 		if sub == nil {

@@ -1,5 +1,5 @@
 // Package nearest learns the RTT from each client network to each region, so that clients get the nearest region without
-// a list of networks. Package estimate makes the decisions.
+// a list of networks. The decisions are pure: see evidence.go.
 //
 //  1. learn.go: the media node stores one sample per session in a replicated table.
 //  2. service.go: Service.Choose reads the entry node's copy of that table at each join.
@@ -22,7 +22,6 @@ import (
 	"maille/node/feature"
 	"maille/node/room"
 	"maille/node/signal"
-	"maille/node/steering/nearest/estimate"
 	"maille/node/store"
 	"maille/placement"
 	meshpb "maille/proto/mesh"
@@ -44,7 +43,7 @@ const (
 )
 
 // An entry's ID is the network, a space and the region. An entry has about 150 bytes.
-var kind = store.Kind{Name: "network RTTs", Prefix: "rtt/", MaxEntries: 64_000, MaxBytes: 16 << 20, Life: estimate.Life}
+var kind = store.Kind{Name: "network RTTs", Prefix: "rtt/", MaxEntries: 64_000, MaxBytes: 16 << 20, Life: evidenceLife}
 
 // Service is safe for concurrent use.
 type Service struct {
@@ -96,13 +95,14 @@ func (s *Service) Close() error {
 
 func (s *Service) enabled() bool { return s.deps.Config.RegionLearning != config.LearnNothing }
 
-var reasons = map[estimate.Reason]signal.Placement{
-	estimate.Entry: signal.PlacedByEntry, estimate.Measured: signal.PlacedByMeasurement, estimate.Exploring: signal.PlacedByExploration,
+var reasons = map[choiceReason]signal.Placement{
+	reasonEntry: signal.PlacedByEntry, reasonMeasured: signal.PlacedByMeasurement,
+	reasonExploring: signal.PlacedByExploration,
 }
 
 // Choose returns the region of a client that connected to this node. It waits for neither a disk nor another node.
 func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool) (string, signal.Placement) {
-	join := estimate.Join{Entry: s.deps.Config.Region}
+	join := joinRequest{Entry: s.deps.Config.Region}
 	network := s.networkOf(j.RemoteAddr)
 	if !s.enabled() || !network.IsValid() || len(s.evidence(network)) == 0 {
 		return join.Entry, signal.PlacedByEntry
@@ -116,16 +116,16 @@ func (s *Service) Choose(j *signal.Join, req placement.Request, mayExplore bool)
 	defer s.mu.Unlock()
 	if mayExplore {
 		s.joins++
-		join.Recheck = s.joins%estimate.RecheckPeriod == 0
+		join.Recheck = s.joins%recheckPeriod == 0
 	}
 	evidence, now := s.evidence(network), s.deps.Cluster.Now()
-	estimates := evidence.Read(now, v, estimate.ClientOf(network, j.Identity))
+	estimates := evidence.Read(now, v, clientNetworkOf(network, j.Identity))
 	region, why := estimates.Choose(join)
-	if why == estimate.Exploring {
+	if why == reasonExploring {
 		if s.write(network, region, evidence.Try(region, now)) {
 			s.metrics.count(explored)
 		} else { // an unrecorded trial would not stop the next join from making one
-			region, why = estimates.Choose(estimate.Join{Entry: join.Entry})
+			region, why = estimates.Choose(joinRequest{Entry: join.Entry})
 		}
 	}
 	// Gossip takes seconds to drop a failed region, and a join gives up after a few unreachable nodes.
@@ -163,8 +163,8 @@ func (s *Service) openRegions(v view.Snapshot, req placement.Request) (regions [
 
 func entryID(network netip.Prefix, region string) string { return network.String() + " " + region }
 
-func (s *Service) evidence(network netip.Prefix) estimate.Evidence {
-	evidence, prefix := make(estimate.Evidence), entryID(network, "")
+func (s *Service) evidence(network netip.Prefix) evidence {
+	evidence, prefix := make(evidence), entryID(network, "")
 	for _, row := range s.table.List(prefix) {
 		evidence[strings.TrimPrefix(row.ID, prefix)] = row.Value
 	}

@@ -13,7 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"maille/mesh/boltfile"
+	"maille/mesh/filesystem"
 	"maille/relay/fault"
 )
 
@@ -143,7 +143,7 @@ func (j *Journal) run() {
 // scrub rewrites the file, and returns how long that took. After a failure, such as a full disk, it is due again.
 func (j *Journal) scrub() time.Duration {
 	start := time.Now()
-	db, err := boltfile.Rewrite(j.db, j.path, &bbolt.Options{Timeout: lockTimeout})
+	db, err := filesystem.RewriteBolt(j.db, j.path, &bbolt.Options{Timeout: lockTimeout})
 	j.db, j.hasDeleted = db, err != nil
 	return time.Since(start)
 }

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// heartbeatInterval is how often older nodes expect the entry of a running recording to be rewritten. After 2 s
-	// without a link or a heartbeat, they take over the recording and end its file at the time of the last heartbeat.
+	// heartbeatInterval is how often nodes before v0.3.0 expect the entry of a running recording to be rewritten. After
+	// 2 s without a link or a heartbeat, they take over the recording and end its file at the time of the last
+	// heartbeat.
 	heartbeatInterval = time.Second
 	recordingPrefix   = "egress/"
 )

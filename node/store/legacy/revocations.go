@@ -21,7 +21,7 @@ type Revocations interface {
 	Watch(func(*linkpb.Revocation))
 }
 
-// ShareRevocations exchanges revocations with older nodes while the Bridge is Active. Call it before Start.
+// ShareRevocations exchanges revocations with nodes before v0.3.0 while the Bridge is Active. Call it before Start.
 func (b *Bridge) ShareRevocations(list Revocations) {
 	// Room and identity are valid UTF-8, which never contains this byte.
 	const separator = "\xff"

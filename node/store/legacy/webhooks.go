@@ -23,8 +23,8 @@ const (
 
 // Webhooks keeps the format 1 webhook entries in sync with the outbox for as long as the Bridge is Active:
 //
-//   - Each of this node's events is mirrored as an entry. Older nodes can then queue their own events behind it and
-//     take over its delivery, and this node can find it after a rollback.
+//   - Each of this node's events is mirrored as an entry. Nodes before v0.3.0 can then queue their own events
+//     behind it and take over its delivery, and this node can find it after a rollback.
 //   - Entries left by failed nodes, or by this node before a restart, are moved into the outbox.
 //   - When an event is completed in the outbox, its entry is marked as done, and vice versa.
 type Webhooks struct {

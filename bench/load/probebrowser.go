@@ -1,0 +1,186 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"sync"
+	"time"
+
+	"maille/bench/load/result"
+	"maille/bench/load/script"
+	"maille/node/web"
+)
+
+// A probe joins a load test with a real Chromium, which only watches and listens. It runs the built-in page's
+// client without its interface (page/probe.js), and posts the browser's own statistics to a server on loopback.
+
+//go:embed page
+var probePage embed.FS
+
+const (
+	// probeStartTimeout allows for a busy machine.
+	probeStartTimeout = 45 * time.Second
+	// probeReportTimeout is how long after the measurement the page may report, and probeStopTimeout how long Chromium
+	// may take to exit.
+	probeReportTimeout, probeStopTimeout = 5 * time.Second, 5 * time.Second
+	maxProbeReportSize                   = 64 << 10
+)
+
+// probeOrder tells the page what to do.
+type probeOrder struct {
+	URL   string `json:"url"` // of the server, with the scheme ws or wss
+	Token string `json:"token"`
+	// Tiles are the sizes in which it displays the videos of Identities, in that order.
+	Tiles      []script.Size `json:"tiles"`
+	Identities []string      `json:"identities"`
+	// It measures during this period.
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
+}
+
+// probeBrowser is a Chromium whose page waits for one probeOrder.
+type probeBrowser struct {
+	orders  chan probeOrder
+	reports chan result.Probe
+	stop    context.CancelFunc
+	exited  chan struct{}
+}
+
+func findChromium() (string, error) {
+	names := []string{"chromium", "chromium-browser", "google-chrome"}
+	if chosen := os.Getenv("CHROME_PATH"); chosen != "" {
+		names = []string{chosen}
+	}
+	for _, name := range names {
+		if path, err := exec.LookPath(name); err == nil {
+			return path, nil
+		}
+	}
+	return "", errors.New("probes need Chromium: install it, name it in CHROME_PATH, or run with --no-probes")
+}
+
+func chromiumArguments(profile, url string) []string {
+	args := []string{
+		"--headless", "--user-data-dir=" + profile, "--no-first-run", "--disable-gpu", "--disable-dev-shm-usage",
+		"--disable-background-networking", "--disable-component-update", "--disable-extensions", "--no-proxy-server",
+		"--autoplay-policy=no-user-gesture-required", "--mute-audio",
+		// With access to a device, the page may use every network interface.
+		"--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream", "--allow-loopback-in-peer-connection",
+		"--remote-debugging-pipe", // Chromium exits when the pipe closes, so it cannot outlast this process
+	}
+	if os.Geteuid() == 0 {
+		args = append(args, "--no-sandbox") // Chromium refuses to start otherwise
+	}
+	return append(args, url)
+}
+
+// startProbeBrowser returns when the page has loaded. The caller must close the browser.
+func startProbeBrowser(ctx context.Context) (*probeBrowser, error) {
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	b := &probeBrowser{
+		orders: make(chan probeOrder, 1), reports: make(chan result.Probe, 1),
+		exited: make(chan struct{}),
+	}
+	ctx, b.stop = context.WithCancel(ctx)
+	// The secret keeps the order's token from web pages that are open on this machine.
+	loaded, secret := make(chan struct{}), "/"+rand.Text()
+	server := &http.Server{
+		Handler: b.routes(secret, sync.OnceFunc(func() { close(loaded) })), ReadHeaderTimeout: probeStartTimeout,
+	}
+	go func() { _ = server.Serve(listener) }() // until Chromium exits
+	go func() {
+		defer close(b.exited)
+		defer server.Close()
+		err = runChromium(ctx, "http://"+listener.Addr().String()+secret+"/page/")
+	}()
+	select {
+	case <-loaded:
+		return b, nil
+	case <-b.exited:
+	case <-time.After(probeStartTimeout):
+	}
+	b.Close()
+	return nil, cmp.Or(err, errors.New("the probe's Chromium has not loaded its page"))
+}
+
+func runChromium(ctx context.Context, url string) error {
+	binary, err := findChromium()
+	if err != nil {
+		return err
+	}
+	profile, err := os.MkdirTemp("", "maille-probe-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(profile)
+	commands, lifeline, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer commands.Close()
+	defer lifeline.Close()
+	cmd := exec.CommandContext(ctx, binary, chromiumArguments(profile, url)...)
+	cmd.Stderr, cmd.ExtraFiles = os.Stderr, []*os.File{commands, os.Stderr}
+	cmd.Cancel, cmd.WaitDelay = lifeline.Close, probeStopTimeout
+	if err := cmd.Run(); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%s has failed, see the load agent's log: %w", binary, err)
+	}
+	return nil
+}
+
+func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /assets/{name...}", web.PageAssets())
+	mux.Handle("GET "+secret+"/page/", http.StripPrefix(secret, http.FileServerFS(probePage)))
+	mux.HandleFunc("GET "+secret+"/order", func(w http.ResponseWriter, r *http.Request) {
+		loaded()
+		select {
+		case o := <-b.orders:
+			_ = json.NewEncoder(w).Encode(o) // without it, no report arrives
+		case <-r.Context().Done():
+		}
+	})
+	mux.HandleFunc("POST "+secret+"/report", func(_ http.ResponseWriter, r *http.Request) {
+		var report result.Probe
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxProbeReportSize)).Decode(&report); err != nil {
+			report.Error = err.Error()
+		}
+		select {
+		case b.reports <- report:
+		default:
+		}
+	})
+	return mux
+}
+
+// Watch joins a meeting, and returns what the browser has measured.
+func (b *probeBrowser) Watch(o probeOrder) result.Probe {
+	b.orders <- o
+	select {
+	case report := <-b.reports:
+		return report
+	case <-b.exited:
+		return result.Probe{Error: "Chromium has exited"}
+	case <-time.After(time.Until(o.Until) + probeReportTimeout):
+		return result.Probe{Error: "the page has not reported"}
+	}
+}
+
+// Close stops Chromium, and waits for it.
+func (b *probeBrowser) Close() {
+	b.stop()
+	<-b.exited
+}

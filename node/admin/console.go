@@ -1,0 +1,152 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"embed"
+	"encoding/json"
+	"html"
+	"io"
+	"io/fs"
+	"net/http"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	adminpb "maille/proto/admin"
+	sessionspb "maille/proto/sessions"
+)
+
+// The console serves the web page on which operators inspect the cluster and its sessions, and drain nodes. Its data
+// comes from the admin service as JSON, with the same field names as in maille status --json.
+
+//go:embed page
+var consoleFiles embed.FS
+
+const (
+	// consoleTimeout limits one request. The admin service waits 2 s for an unresponsive node.
+	consoleTimeout = 10 * time.Second
+	// maxConsoleRooms limits the length of the room list. Other rooms can be found by searching for their name.
+	maxConsoleRooms = 50
+	// maxConsoleBody limits the body of a state-changing request, in bytes. The body contains only a node name.
+	maxConsoleBody = 4 << 10
+	// consolePolicy is the Content-Security-Policy. It allows no external resources, and forbids framing to prevent
+	// clickjacking.
+	consolePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; " +
+		"form-action 'none'; frame-ancestors 'none'"
+)
+
+// consoleAPI is the part of the admin service that the console uses. It checks the caller's credential.
+type consoleAPI interface {
+	Status(context.Context, *adminpb.StatusRequest) (*adminpb.StatusResponse, error)
+	RoomShow(context.Context, *adminpb.RoomShowRequest) (*adminpb.RoomShowResponse, error)
+	Explain(context.Context, *adminpb.ExplainRequest) (*adminpb.ExplainResponse, error)
+	Drain(context.Context, *adminpb.DrainRequest) (*adminpb.DrainResponse, error)
+	ListSessions(context.Context, *sessionspb.ListRequest) (*sessionspb.ListResponse, error)
+	ShowSession(context.Context, *sessionspb.ShowRequest) (*sessionspb.ShowResponse, error)
+	ListNetworks(context.Context, *sessionspb.NetworksRequest) (*sessionspb.NetworksResponse, error)
+	Search(context.Context, *adminpb.SearchRequest) (*adminpb.SearchResponse, error)
+	ShowUser(context.Context, *adminpb.UserRequest) (*adminpb.UserReport, error)
+	Usage(context.Context, *adminpb.UsageRequest) (*adminpb.UsageResponse, error)
+}
+
+// consoleHandler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for
+// the console to link to; empty means no link.
+func consoleHandler(admin consoleAPI, meeting string) http.Handler {
+	page, err := fs.Sub(consoleFiles, "page")
+	if err != nil {
+		panic(err) // cannot happen: the files are embedded
+	}
+	mux := http.NewServeMux()
+	index, err := fs.ReadFile(page, "console.html")
+	if err != nil {
+		panic(err) // cannot happen: the files are embedded
+	}
+	if meeting != "" {
+		index = bytes.Replace(index, []byte("<html "), []byte(`<html data-meeting="`+html.EscapeString(meeting)+`" `), 1)
+	}
+	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "console.html", time.Time{}, bytes.NewReader(index))
+	})
+	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
+	mux.Handle("GET /console/", http.StripPrefix("/console/", http.FileServerFS(page)))
+	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
+		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
+			FindRoom: r.FormValue("find"), MostRooms: maxConsoleRooms, Summary: r.FormValue(
+				"summary") != "", LinksOf: r.FormValue("links_of"),
+		})
+	})
+	mux.HandleFunc("GET /console/room", func(w http.ResponseWriter, r *http.Request) {
+		callAdmin(w, r, admin.RoomShow, &adminpb.RoomShowRequest{Room: r.FormValue("room")})
+	})
+	mux.HandleFunc("GET /console/explain", func(w http.ResponseWriter, r *http.Request) {
+		callAdmin(w, r, admin.Explain, &adminpb.ExplainRequest{Room: r.FormValue("room"), Region: r.FormValue("region")})
+	})
+	mux.Handle("GET /console/sessions", historyQuery(admin.ListSessions))
+	mux.Handle("GET /console/session", historyQuery(admin.ShowSession))
+	mux.Handle("GET /console/networks", historyQuery(admin.ListNetworks))
+	mux.Handle("GET /console/search", historyQuery(admin.Search))
+	mux.Handle("GET /console/user", historyQuery(admin.ShowUser))
+	mux.Handle("GET /console/usage", historyQuery(admin.Usage))
+	mux.Handle("POST /console/drain", requireHeader(func(w http.ResponseWriter, r *http.Request) {
+		req := new(adminpb.DrainRequest)
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxConsoleBody))
+		if err == nil {
+			err = protojson.Unmarshal(body, req)
+		}
+		if err != nil || req.Node == "" {
+			refuseRequest(w, http.StatusBadRequest, `the body must have the form {"node": "paris-1"}`)
+			return
+		}
+		callAdmin(w, r, admin.Drain, req)
+	}))
+	return guardOrigin(mux.ServeHTTP)
+}
+
+// callAdmin calls the admin service and writes its response, or {"error": ...}.
+func callAdmin[Q, A proto.Message](w http.ResponseWriter, r *http.Request, call func(context.Context, Q) (A, error), req Q) {
+	ctx, cancel := context.WithTimeout(r.Context(), consoleTimeout)
+	defer cancel()
+	res, err := call(ctx, req)
+	if err != nil {
+		refuseRequest(w, httpStatus(status.Code(err)), status.Convert(err).Message())
+		return
+	}
+	b, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(res)
+	if err != nil {
+		refuseRequest(w, http.StatusInternalServerError, err.Error())
+		return
+	}
+	writeAnswer(w, http.StatusOK, b)
+}
+
+func refuseRequest(w http.ResponseWriter, code int, text string) {
+	b, _ := json.Marshal(map[string]string{"error": text})
+	writeAnswer(w, code, b)
+}
+
+func writeAnswer(w http.ResponseWriter, code int, b []byte) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(code)
+	_, _ = io.Copy(w, bytes.NewReader(b))
+}
+
+// httpStatus returns the HTTP status for an error of the admin service.
+func httpStatus(c codes.Code) int {
+	switch c {
+	case codes.PermissionDenied, codes.Unauthenticated:
+		return http.StatusForbidden
+	case codes.NotFound:
+		return http.StatusNotFound
+	case codes.InvalidArgument:
+		return http.StatusBadRequest
+	case codes.FailedPrecondition:
+		return http.StatusConflict
+	case codes.Unavailable, codes.DeadlineExceeded:
+		return http.StatusServiceUnavailable
+	}
+	return http.StatusInternalServerError
+}
