@@ -20,15 +20,16 @@
 //  2. auth/verify.go: Verifier.Verify checks the token and returns its claims.
 //  3. signal/join.go: NewJoin checks the request against the claims.
 //  4. join/join.go: Service.Join runs the stages that join/doc.go lists, and asks placement for a node.
-//  5. placement/join.go: Service.Join selects the node that serves the participant. If a node in the region already serves
-//     the room, it answers from the local copy of Raft's state. Otherwise it asks the Raft leader, which commits the room
-//     and its new node.
+//  5. ../placement/join.go: Service.Join selects the node that serves the participant. If a node in the region already
+//     serves the room, it answers from the local copy of Raft's state. Otherwise it asks the Raft leader, which commits
+//     the room and its new node.
 //  6. rooms/service.go: Service.Open opens the room if this node was selected, and Room.NewSession creates the session.
-//  7. join/proxy.go: Service.dialProxy opens the session remotely if another node was selected. That node performs step 6,
-//     and this node only forwards the signalling messages.
+//  7. join/proxy.go: Service.dialProxy opens the session remotely if another node was selected. There,
+//     proxyServer.Proxy performs step 6, and this node only forwards the signalling messages.
 //  8. signal/handler.go: Handler.serve upgrades the request to a WebSocket and passes it to Session.Run.
 //  9. room/join.go: Session.Run creates the participant with its peer connections, adds it to the room and sends the
-//     JoinResponse. The other participants receive a ParticipantUpdate.
+//     JoinResponse. The other participants receive a ParticipantUpdate after its first request, or once it is
+//     connected.
 //  10. room/join.go: Participant.negotiate starts the first SDP exchange. ICE and DTLS then connect the client to this
 //     node's media port.
 //

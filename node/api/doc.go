@@ -14,6 +14,9 @@
 //     includes the revocation of the tokens, which the calling node enforces immediately (node/rooms/calls.go).
 //  4. handler.go: exchange.serve writes the response.
 //
+// The effect is Participant.expel, in node/room. A host's removal starts in node/meet/controls/removal.go, and reaches
+// step 2 through local.go.
+//
 // # Unimplemented fields
 //
 // No field of a request is ignored silently. unimplemented.go lists what nodes do not implement, inspect.go finds that

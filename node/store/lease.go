@@ -14,13 +14,15 @@ type LeaseKind struct {
 	// Kind.Life frees a lease whose holder is alive but no longer renews it.
 	Kind
 	// Guard is the first argument of Tx.Lock in Claim. All nodes must use the same one, so it must not change.
+	// Keep ignores it.
 	Guard string
 	// HolderTimeout is how long a holder must be down before its lease is vacant.
 	HolderTimeout time.Duration
 	// Takeover is the schedule for claiming a vacant lease in Keep, and in Claim without a quorum. Its Stagger must
 	// exceed the latency between regions, so that a node sees the claim of the one before it.
 	Takeover cluster.Takeover
-	// Candidates returns the nodes that get a turn, such as cluster.Cluster.Nodes.
+	// Candidates returns the nodes that get a turn, such as cluster.Cluster.Nodes. It only orders them: in Keep,
+	// Job.Willing excludes a node.
 	Candidates func(*cluster.Cluster) []string
 }
 
@@ -33,8 +35,8 @@ type Leases struct {
 
 // NewLeases registers a kind. Like NewTable, it must be called on every node.
 func NewLeases(s *Store, kind LeaseKind) *Leases {
-	if kind.Candidates == nil || kind.Takeover.Stagger <= 0 {
-		panic("store: the leases for " + kind.Name + " need Candidates and a Stagger")
+	if kind.Candidates == nil || kind.Takeover.Stagger <= 0 || kind.Life <= 0 {
+		panic("store: the leases for " + kind.Name + " need Candidates, a Stagger and a Life")
 	}
 	return &Leases{kind: kind, cfg: &s.cfg, table: NewTable[*wrapperspb.StringValue](s, kind.Kind, nil)}
 }

@@ -20,7 +20,8 @@ const Forever = 100 * 365 * 24 * time.Hour
 type Kind struct {
 	// Name describes the entries in error messages, for example "SIP trunks".
 	Name string
-	// Prefix is prepended to the key of each entry. It is persisted, so it must not change.
+	// Prefix is prepended to the key of each entry. It is persisted, so it must not change. NewTable panics if it
+	// overlaps with that of another table.
 	Prefix string
 	// MaxEntries and MaxBytes are the table's cluster-wide quota. Writing a new entry fails if it would exceed the
 	// quota.

@@ -200,7 +200,7 @@ func (ds *Store) NotePresence(c rights.Controls, a rights.Attendee) error {
 	return ds.table.Put(directory.RoundKey(c.Meeting, aboutPresence+string(a)), d)
 }
 
-// Keep is like Put, but returns only when the decision would survive this node.
+// Keep is like Put, but waits up to commitTimeout for Raft, so that the decision survives this node.
 func (ds *Store) Keep(ctx context.Context, c rights.Controls, subject string, d *meetpb.Decision) error {
 	if err := ds.Put(c, subject, d); err != nil {
 		return err

@@ -138,6 +138,7 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 }
 
 // Meeting registers a route of one meeting, for callers with its link or a pass. The path is relative to the meeting's.
+// rights/routes.go says who may call it.
 func (rt *Router) Meeting(route string, h Handler) {
 	method, path, _ := strings.Cut(route, " ")
 	pattern := method + " " + rights.MeetingPath + path
