@@ -17,7 +17,6 @@ import (
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
 	"maille/node/meet/helpdesk"
-	"maille/node/meet/occupants"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
@@ -78,7 +77,7 @@ func New(d feature.Deps, o Options) *Service {
 	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
 	s.api.Directory.KeepWhile(s.hasRecords)
 
-	rooms := occupants.Rooms{Call: d.Call, Faults: d.Faults}
+	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults}
 	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
 	s.controls = controls.New(s.api, controls.Options{
 		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRoom, Occupied: s.occupied,

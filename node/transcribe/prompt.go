@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 	"maille/proto/livekit"
 )
 
@@ -27,7 +27,7 @@ func promptOf(vocabulary []string, participants []*livekit.ParticipantInfo) stri
 			if len(p.Tracks) > 0 != publishes {
 				continue
 			}
-			name := plaintext.Line(strings.Map(wordCharacter, p.Name), promptNameSize)
+			name := document.Line(strings.Map(wordCharacter, p.Name), promptNameSize)
 			if name != "" && size+len(", ")+len(name) <= maxPromptSize && !slices.Contains(terms, name) {
 				terms, size = append(terms, name), size+len(", ")+len(name)
 			}

@@ -9,8 +9,8 @@ import (
 	"maille/node/room"
 	"maille/node/room/sid"
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/document"
 	"maille/node/transcribe/languages"
-	"maille/node/transcribe/plaintext"
 	"maille/proto/livekit"
 )
 
@@ -49,7 +49,7 @@ func newSpeaker(identity string, sampleRate int) *speaker {
 func (s *speaker) update(info *livekit.ParticipantInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.name = plaintext.Line(info.Name, maxNameSize)
+	s.name = document.Line(info.Name, maxNameSize)
 	s.shared = info.Attributes[room.RoomMicrophoneAttribute] == "true"
 	s.chosen, s.page = languages.Known(info.Attributes[room.SpokenLanguageAttribute]), languages.Known(info.Attributes[room.PageLanguageAttribute])
 }

@@ -5,7 +5,6 @@ import (
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -82,5 +81,5 @@ func (s *Service) CheckCaller(room string, p *livekit.ParticipantInfo) (seated, 
 // Crowded implements sip.Meetings.
 func (s *Service) Crowded(ctx context.Context, room string) bool {
 	present, err := s.opts.Rooms.Seated(ctx, room)
-	return occupants.UnlessGone(err) != nil || len(present) >= mutedEntryAbove
+	return webapi.UnlessGone(err) != nil || len(present) >= mutedEntryAbove
 }

@@ -10,13 +10,12 @@ package admission
 import (
 	"context"
 
-	"maille/node/meet/occupants"
 	"maille/node/meet/webapi"
 )
 
 // Options holds what admission needs from the rest of the node.
 type Options struct {
-	Rooms occupants.Rooms
+	Rooms webapi.Rooms
 	// AutoCreates reports whether a join can open a room.
 	AutoCreates func(room string) bool
 	// Joining is called with the ID of a meeting in which this node is about to have a participant.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"maille/node/meet/credentials"
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
@@ -38,14 +37,14 @@ type visitRow = store.Row[*meetpb.Visit]
 // Service is safe for concurrent use.
 type Service struct {
 	api        *webapi.Router
-	rooms      occupants.Rooms
+	rooms      webapi.Rooms
 	visits     *store.Table[*meetpb.Visit]
 	heartbeats *store.Table[*meetpb.Heartbeat]
 	run        string // tells this process's heartbeats from those before a crash
 }
 
 // New declares the tables.
-func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 	byMeeting := func(v *meetpb.Visit) []string { return []string{v.Meeting} }
 	return &Service{
 		api: rt, rooms: rooms, run: rand.Text(),

@@ -8,7 +8,7 @@ import (
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
-	"maille/node/meet/occupants"
+	"maille/node/meet/webapi"
 	"maille/node/store"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
@@ -66,7 +66,7 @@ func (s *Service) completed(ctx context.Context, id string, rows []visitRow) []v
 		return rows
 	}
 	present, err := s.rooms.All(ctx, directory.RoomName(id))
-	if occupants.UnlessGone(err) != nil { // the departures stay unknown
+	if webapi.UnlessGone(err) != nil { // the departures stay unknown
 		return rows
 	}
 	seen := s.lastSeen(id)

@@ -17,7 +17,6 @@ import (
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
-	"maille/node/meet/occupants"
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	meetpb "maille/proto/meet"
@@ -58,7 +57,7 @@ type messageTable = store.Table[*meetpb.ChatMessage]
 // Service is safe for concurrent use.
 type Service struct {
 	api                 *webapi.Router
-	rooms               occupants.Rooms
+	rooms               webapi.Rooms
 	inMeetings, inRooms *messageTable
 	stays               *store.Table[*meetpb.Stay]
 	pages               *store.Table[*emptypb.Empty]
@@ -67,7 +66,7 @@ type Service struct {
 }
 
 // New registers the routes that every node has.
-func New(rt *webapi.Router, rooms occupants.Rooms) *Service {
+func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
 	s := &Service{
 		api: rt, rooms: rooms,
 		departures: leaky.Keyed{Rate: departureRate, Burst: departureBurst, MaxKeys: webapi.LimiterSize},

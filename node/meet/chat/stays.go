@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"maille/node/meet/credentials"
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/node/room/events"
@@ -64,5 +63,5 @@ func (s *Service) staysOf(c *webapi.Call, m *meetpb.Meeting) (stays []*meetpb.St
 	for _, row := range s.stays.List(personKey(c.Room, m, c.Pass.Attendee, c.Identity)) {
 		stays = append(stays, row.Value)
 	}
-	return stays, occupants.UnlessGone(err)
+	return stays, webapi.UnlessGone(err)
 }

@@ -8,7 +8,6 @@ import (
 	"maille/node/api"
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/proto/livekit"
@@ -45,7 +44,7 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 					Room: c.Room, Identity: p.Identity, TrackSid: t.Sid, Muted: true,
 				})
 				if all {
-					err = occupants.UnlessGone(err)
+					err = webapi.UnlessGone(err)
 				}
 				failed = cmp.Or(failed, err)
 			}

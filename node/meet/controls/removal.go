@@ -8,7 +8,6 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/node/store"
@@ -32,7 +31,7 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 	if a == "" {
 		p, err := s.opts.Rooms.Get(c.Ctx, c.Room, o.Identity)
 		if err != nil {
-			return occupants.UnlessGone(err)
+			return webapi.UnlessGone(err)
 		}
 		seat, seated := credentials.SeatOf(p.Attributes)
 		switch {

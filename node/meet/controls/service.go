@@ -9,7 +9,6 @@ import (
 	"context"
 	"time"
 
-	"maille/node/meet/occupants"
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	"maille/node/transcribe"
@@ -19,7 +18,7 @@ import (
 
 // Options holds what the controls need from the rest of the service.
 type Options struct {
-	Rooms       occupants.Rooms
+	Rooms       webapi.Rooms
 	Transcriber *transcribe.Service
 	// Close disconnects the participants of a round that is over, and reports whether it could.
 	Close func(ctx context.Context, id string) bool

@@ -10,7 +10,6 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 
-	"maille/node/meet/occupants"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	meetpb "maille/proto/meet"
@@ -49,7 +48,7 @@ func (s *Service) preset(c *webapi.Call, decided map[string]bool) error {
 	if err := s.api.Decisions.KeepAll(c.Ctx, c.Controls, decided); err != nil {
 		return err
 	}
-	applied := occupants.UnlessGone(s.apply(c))
+	applied := webapi.UnlessGone(s.apply(c))
 	stored := proto.CloneOf(c.Meeting)
 	decisions.SetPresets(stored, decided)
 	if proto.Equal(stored, c.Meeting) {

@@ -91,7 +91,7 @@ func (r Result) Text() string {
 	return strings.Join(parts, " ")
 }
 
-// Segment is what one speaker said. Its strings have passed through plaintext.Line.
+// Segment is what one speaker said. Its strings have passed through document.Line.
 type Segment struct {
 	// Start and End are offsets in the audio.
 	Start, End time.Duration

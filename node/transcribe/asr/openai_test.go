@@ -16,8 +16,8 @@ import (
 	"go.uber.org/goleak"
 
 	"maille/node/sip/dsp"
+	"maille/node/transcribe/document"
 	"maille/node/transcribe/endpoint/endpointtest"
-	"maille/node/transcribe/plaintext"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -226,7 +226,7 @@ func FuzzTranscription(f *testing.F) {
 		size := 0
 		for _, s := range parsed.turns(time.Second) {
 			size += len(s.Text)
-			clean := s.Text == plaintext.Line(s.Text, maxTextSize) && s.Speaker == plaintext.Line(s.Speaker, maxLabelSize)
+			clean := s.Text == document.Line(s.Text, maxTextSize) && s.Speaker == document.Line(s.Speaker, maxLabelSize)
 			if !clean || s.Text == "" || size > maxTextSize || s.Start < 0 || s.End < s.Start || s.End > time.Second {
 				t.Fatalf("%+v", s)
 			}

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 )
 
 const (
@@ -27,8 +27,8 @@ var (
 
 // spokenText returns up to maxBytes of s without annotations and inventions, or "" if no word remains.
 func spokenText(s string, maxBytes int) string {
-	s = annotation.ReplaceAllString(plaintext.Line(s, 2*maxTextSize), " ")
-	s = plaintext.Line(withoutInventions(aside.ReplaceAllString(s, "$1 ")), maxBytes)
+	s = annotation.ReplaceAllString(document.Line(s, 2*maxTextSize), " ")
+	s = document.Line(withoutInventions(aside.ReplaceAllString(s, "$1 ")), maxBytes)
 	if !strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Number) }) {
 		return ""
 	}

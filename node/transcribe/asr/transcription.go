@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 )
 
 // transcription is a response in the json, verbose_json or diarized_json format.
@@ -26,7 +26,7 @@ func (t transcription) turns(length time.Duration) (turns []Segment) {
 	var start time.Duration
 	for _, s := range t.Segments {
 		silent = silent && noSpeech(s.Text, s.NoSpeech, s.LogProbability)
-		text, speaker := spokenText(s.Text, max(0, room)), plaintext.Line(s.Speaker, maxLabelSize)
+		text, speaker := spokenText(s.Text, max(0, room)), document.Line(s.Speaker, maxLabelSize)
 		if text == "" {
 			continue
 		}

@@ -5,8 +5,6 @@ package document
 import (
 	"bytes"
 	"strings"
-
-	"maille/node/transcribe/plaintext"
 )
 
 // Kind is the role of a paragraph.
@@ -57,8 +55,8 @@ func (d *Document) Add(kind Kind, texts ...string) {
 
 // Continue appends a span to the last paragraph, unless it is empty.
 func (d *Document) Continue(style Style, text string) {
-	if last := &d.Paragraphs[len(d.Paragraphs)-1]; plaintext.Line(text, len(text)) != "" {
-		last.Spans = append(last.Spans, Span{style, plaintext.Line(text, len(text))})
+	if last := &d.Paragraphs[len(d.Paragraphs)-1]; Line(text, len(text)) != "" {
+		last.Spans = append(last.Spans, Span{style, Line(text, len(text))})
 	}
 }
 
@@ -72,7 +70,7 @@ func (d *Document) Markdown() []byte {
 		var spans []string
 		for _, s := range p.Spans {
 			mark := [...]string{Bold: "**", Italic: "*"}[s.Style]
-			spans = append(spans, mark+plaintext.Markdown(s.Text)+mark)
+			spans = append(spans, mark+EscapeMarkdown(s.Text)+mark)
 		}
 		b.WriteString([...]string{Title: "# ", Heading: "## ", Notice: "> ", Item: "- "}[p.Kind])
 		b.WriteString(strings.Join(spans, " ") + "\n")

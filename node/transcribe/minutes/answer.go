@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 )
 
 // maxCandidates limits the opening braces at which an answer is parsed.
@@ -84,7 +84,7 @@ func (t task) parse(answer string) (notes, error) {
 		}
 		var n notes
 		err := json.NewDecoder(strings.NewReader(answer[start:])).Decode(&n)
-		if n.Summary = plaintext.Line(n.Summary, maxSummaryLength*utf8.UTFMax); err == nil && t.answered(n) {
+		if n.Summary = document.Line(n.Summary, maxSummaryLength*utf8.UTFMax); err == nil && t.answered(n) {
 			n.Decisions, n.Actions = cleanItems(n.Decisions), cleanItems(n.Actions)
 			return n, nil
 		}
@@ -121,7 +121,7 @@ func (n notes) check() error {
 
 func cleanItems(items []item) (clean []item) {
 	for _, it := range items {
-		if it.Text = plaintext.Line(it.Text, maxItemLength*utf8.UTFMax); it.Text != "" {
+		if it.Text = document.Line(it.Text, maxItemLength*utf8.UTFMax); it.Text != "" {
 			clean = append(clean, it)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 	"maille/node/transcribe/transcript"
 )
 
@@ -40,11 +40,11 @@ type Correction struct {
 
 // Correct applies a correction, whose size the caller has limited. The summary keeps its paragraphs.
 func (m *Minutes) Correct(c Correction) error {
-	summary := plaintext.Lines(c.Summary)
+	summary := document.Lines(c.Summary)
 	if summary == "" {
 		return errors.New("the minutes need a summary")
 	}
-	line := func(s string) string { return plaintext.Line(s, len(s)) }
+	line := func(s string) string { return document.Line(s, len(s)) }
 	entries := func(all []Entry) (texts []string, times []transcript.Seconds) {
 		texts = []string{}
 		for _, e := range all {

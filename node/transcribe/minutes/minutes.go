@@ -14,9 +14,9 @@ import (
 	"fmt"
 	"strings"
 
+	"maille/node/transcribe/document"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/languages"
-	"maille/node/transcribe/plaintext"
 	"maille/node/transcribe/transcript"
 )
 
@@ -67,7 +67,7 @@ func (l Line) String() string {
 	return l.Start.Clock() + " " + l.Speaker + ": " + l.Text
 }
 
-// Minutes is the result. Its strings have passed through plaintext.Line.
+// Minutes is the result. Its strings have passed through document.Line.
 type Minutes struct {
 	MachineWritten bool `json:"machine_written"`
 	// Approved means that a host has read the minutes.
@@ -147,10 +147,13 @@ func (c *Client) Check(ctx context.Context) error {
 // Write returns the minutes in the language with the given BCP 47 tag, or in that of the transcript if it is empty.
 // It retries each request, and continues for as long as the server makes progress.
 func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minutes, error) {
-	m := Minutes{MachineWritten: true, Model: plaintext.Line(c.model, maxNameSize), Decisions: []string{}, Actions: []string{}}
+	m := Minutes{
+		MachineWritten: true, Model: document.Line(c.model, maxNameSize), Decisions: []string{},
+		Actions: []string{},
+	}
 	var spoken []Line
 	for _, l := range lines {
-		if l.Speaker, l.Text = plaintext.Line(l.Speaker, maxNameSize), plaintext.Line(l.Text, len(l.Text)); l.Missing {
+		if l.Speaker, l.Text = document.Line(l.Speaker, maxNameSize), document.Line(l.Text, len(l.Text)); l.Missing {
 			m.Gaps = append(m.Gaps, l.Start)
 		} else if l.Text != "" {
 			spoken = append(spoken, l)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 )
 
 const (
@@ -123,7 +123,7 @@ func (e *editor) rename(renames []Rename) error {
 
 // attribute gives a segment to the speaker with the given label.
 func (e *editor) attribute(s *Segment, label string) error {
-	name := plaintext.Line(label, len(label))
+	name := document.Line(label, len(label))
 	voice, isNumbered := e.numbered[label]
 	switch {
 	case name != "" && (label == s.Label() || name == s.Label()):
@@ -139,7 +139,7 @@ func (e *editor) attribute(s *Segment, label string) error {
 
 // fill sets the speaker and the words of a segment. A gap stays marked until it has words.
 func (e *editor) fill(s *Segment, label, text string) error {
-	s.Text = plaintext.Line(text, len(text))
+	s.Text = document.Line(text, len(text))
 	s.Missing = s.Missing && s.Text == ""
 	if len(s.Text) > maxLineSize {
 		return fmt.Errorf("a text must have at most %d bytes", maxLineSize)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"maille/node/transcribe/plaintext"
+	"maille/node/transcribe/document"
 )
 
 // The usual limits of broadcast subtitles.
@@ -49,8 +49,8 @@ func (d *Document) WebVTT() []byte {
 // cues divides a segment's time in proportion to its text. The first cue repeats the voice as text, which players would not
 // show otherwise.
 func (s Segment) cues(text string) (cues []cue) {
-	voice, start := plaintext.Line(s.Label(), maxLineSize), max(s.Start, 0)
-	lines := wrap(voice + ": " + plaintext.Line(text, maxLineSize))
+	voice, start := document.Line(s.Label(), maxLineSize), max(s.Start, 0)
+	lines := wrap(voice + ": " + document.Line(text, maxLineSize))
 	perByte := (s.End - start) / Seconds(len(strings.Join(lines, "")))
 	for part := range slices.Chunk(lines, cueLines) {
 		share := max(perByte*Seconds(len(strings.Join(part, ""))), minCueDuration)

@@ -1,5 +1,4 @@
-// Package occupants reads and changes the participants of a meeting's room, through the server API.
-package occupants
+package webapi
 
 import (
 	"cmp"
@@ -18,7 +17,8 @@ import (
 // callConcurrency is the number of server API calls that one action runs at a time, which is a room's share of them.
 const callConcurrency = 8
 
-// Rooms is safe for concurrent use. Its errors are gRPC status errors.
+// Rooms reads and changes the participants of a meeting's rooms, through the server API. It is safe for concurrent use.
+// Its errors are gRPC status errors.
 type Rooms struct {
 	Call   api.Invoker
 	Faults *fault.Monitor

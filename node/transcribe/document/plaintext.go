@@ -1,5 +1,4 @@
-// Package plaintext keeps names, recognised speech and model output from being interpreted as anything but text.
-package plaintext
+package document
 
 import (
 	"regexp"
@@ -7,6 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 )
+
+// This file keeps names, recognised speech and model output from being interpreted as anything but text.
 
 // Line returns s as one line of valid UTF-8 of at most maxBytes, with single spaces, and without control characters or
 // bidirectional overrides.
@@ -39,8 +40,8 @@ func Lines(s string) string {
 // GitHub Flavored Markdown turns into a link.
 var markup = regexp.MustCompile("[\\\\`*_\\[\\]<>&#|~$@{]" + `|^[-+=]|^\d+[.)]|:/|(?i:www)\.`)
 
-// Markdown returns s as one line that a Markdown renderer shows literally.
-func Markdown(s string) string {
+// EscapeMarkdown returns s as one line that a Markdown renderer shows literally.
+func EscapeMarkdown(s string) string {
 	return markup.ReplaceAllStringFunc(Line(s, len(s)), func(m string) string {
 		return m[:len(m)-1] + `\` + m[len(m)-1:]
 	})

@@ -1,4 +1,4 @@
-package plaintext
+package document
 
 import "testing"
 
@@ -17,7 +17,7 @@ func TestMarkdown(t *testing.T) {
 		"12. *a* `b` &lt; \\<i>":     "12\\. \\*a\\* \\`b\\` \\&lt; \\\\\\<i\\>",
 		"[a](http://b.test) www.c.d": `\[a\](http:\//b.test) www\.c.d`,
 	} {
-		if got := Markdown(s); got != want {
+		if got := EscapeMarkdown(s); got != want {
 			t.Errorf("%q: got %q, want %q", s, got, want)
 		}
 	}
