@@ -28,7 +28,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 
 // Only static files, CORS preflights and the steps of signing in need no rule.
 func TestNoRouteBypassesTheRouter(t *testing.T) {
-	exempt := []string{"pages.go", "brand/brand.go", "signin/service.go", "webapi/router.go"}
+	exempt := []string{"pages.go", "brand.go", "signin/service.go", "webapi/router.go"}
 	registration := regexp.MustCompile(`HTTP\.Handle(?:Func)?\(([^,]*)`)
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") ||
