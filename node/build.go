@@ -80,6 +80,7 @@ func (b *builder) build() (*Node, error) {
 		return transcribe.New(d, transcribe.Parts{
 			Agents: agents, Files: b.files, Rooms: b.rooms.All, Recordings: recorder.List,
 			Describe: func(room string, at time.Time) document.Meeting { return b.meetings.Describe(room, at) },
+			Votes:    func(room string, from, to time.Time) []document.Vote { return b.meetings.Votes(room, from, to) },
 		})
 	})
 	phone := add(b, sip.New)
@@ -89,7 +90,8 @@ func (b *builder) build() (*Node, error) {
 	}
 
 	b.meetings = meet.New(b.deps, meet.Options{
-		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
+		Regions: pageRegions(b.mesh), AutoCreates: b.rooms.AutoCreates, Fits: b.rooms.Fits,
+		Transcriber: b.transcriber, Files: b.files, Audit: auditLog.Called,
 		Recordings: recorder.List, History: b.history,
 		CatchUp: func(ctx context.Context) bool {
 			index, ok := b.mesh.LeaderIndex(ctx)
@@ -98,7 +100,8 @@ func (b *builder) build() (*Node, error) {
 		},
 	})
 	b.keep(b.meetings)
-	phone.UseMeetings(b.meetings.Admission())
+	phone.UseMeetings(b.meetings.Phones())
+	b.rooms.KeepsOpen = b.meetings.AwaitsGroups
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}

@@ -86,6 +86,25 @@ async function hold(ctx, language) {
   await shoot(host, "call");
   await host.click("#host-toggle");
   await shoot(host, "host");
+  for (const control of ["#host-toggle", "#more", "#polls-toggle", "#poll-new", "[value=secret]"]) {
+    await host.click(control);
+  }
+  await host.fill("#poll-question", minutes.decisions[0]);
+  for (const control of ["#poll-save", "#polls .open", "#vote-everyone", "#vote-open"]) await host.click(control);
+  for (const control of ["#poll-show", "#polls form input"]) await guests[0].click(control);
+  await shoot(guests[0], "vote");
+  for (const guest of guests.slice(1)) await guest.click("#poll-show");
+  for (const voter of [host, ...guests]) {
+    for (const control of ["#polls form input", "#polls .cast"]) await voter.click(control);
+    await voter.locator("#poll-status", { hasText: /[A-Z2-7]{12}/ }).waitFor();
+  }
+  for (const control of ["#poll-close", "#more", "#groups-toggle"]) await host.click(control);
+  await host.fill("#groups-minutes", "15");
+  await host.locator("#groups label", { hasText: names[1] }).locator("select").selectOption({ index: 0 });
+  await host.click("#groups-open");
+  await host.waitForFunction(() => document.querySelectorAll("#groups .part + .part .move").length === 2);
+  await shoot(host, "groups");
+  await host.click("#host-toggle");
   for (const control of ["#end", "#confirm-yes", "#open-recordings", ".play"]) await host.click(control);
   await host.waitForSelector("[data-kind=minutes] .reader li");
   await host.waitForFunction(() => document.querySelector(".player video")?.currentTime > 2);

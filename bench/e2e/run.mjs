@@ -76,6 +76,8 @@ import watch from "./cases/watch.mjs";
 import webinar from "./cases/webinar.mjs";
 import whip from "./cases/whip.mjs";
 import words from "./cases/words.mjs";
+import council from "./council/act.mjs";
+import groupMove from "./council/gaps.mjs";
 import effects from "./firstweek/effects.mjs";
 import invitation from "./firstweek/invitation.mjs";
 import jury from "./firstweek/jury.mjs";
@@ -143,6 +145,8 @@ const after = [
   consent,
   ...workday,
   ...organisation,
+  ...council,
+  groupMove,
   { name: "alerts", cases: alerts },
   { name: "sdk", cases: sdk },
 ];

@@ -218,6 +218,9 @@ func (j *jury) searchDocuments() {
 			texts[path.Ext(name)] += j.unzip(body)
 		}
 	}
+	if strings.Contains(texts["the prompts"], motion) || strings.Contains(texts[".md"], motion) == j.limited {
+		j.t.Errorf("the vote must be in the minutes, but not in the prompts:\n%s", texts[".md"])
+	}
 	for format, text := range texts {
 		found := slices.Compact(slices.Sorted(slices.Values(markerPattern.FindAllString(text, -1))))
 		wantLines(j.t, "the markers in "+format, found, slices.Sorted(slices.Values(j.spoken))...)

@@ -83,7 +83,10 @@ type presentation struct {
 }
 
 // mutations take no body that could make them fail, so only credentials that must be refused try them.
-var mutations = []string{"POST ~/end", "POST ~/revoke", "POST ~/test", "POST ~/recording/start", "POST /m/api/meetings"}
+var mutations = []string{
+	"POST ~/end", "POST ~/revoke", "POST ~/test", "POST ~/recording/start", "POST /m/api/meetings",
+	"POST ~/groups/plan", "POST ~/groups/close",
+}
 
 func (j *jury) presentCredentials() {
 	var reads, others []presentation // reads come first, because the others use up the rate limits

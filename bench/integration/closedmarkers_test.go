@@ -62,7 +62,7 @@ func (j *jury) searchInboxes() {
 	for _, a := range j.people {
 		text := a.inbox.take()
 		for _, marker := range markerPattern.FindAllString(text, -1) {
-			if !slices.Contains(slices.Concat(a.heard, a.read, j.history(&a.juror)), marker) {
+			if !slices.Contains(slices.Concat(a.heard, a.read, a.readInGroup, j.history(&a.juror)), marker) {
 				j.t.Errorf("%s has received %s", a.name, marker)
 			}
 		}

@@ -29,7 +29,8 @@ const (
 
 // Random admissions, absences, messages, role changes, sign-outs, faults and empty rooms, in meetings and webinars.
 // After each, every credential issued so far gets on every route what the model says, and each person has received the
-// chat, subtitles, media and names that it says. Recordings, streams, documents and disks are searched at the end.
+// chat, subtitles, media and names that it says. Groups and a secret vote follow. Recordings, streams, documents and
+// disks are searched at the end.
 func TestClosedMeeting(t *testing.T) {
 	fasttest.RunSeeds(t, *closedSeeds, playClosedMeeting)
 }
@@ -52,6 +53,8 @@ func playClosedMeeting(t *testing.T, seed uint64) {
 			j.observe()
 		}
 	}
+	j.holdWorkshop()
+	j.holdVote()
 	j.searchCapture()
 	j.searchDocuments()
 	j.cutRegions()

@@ -25,7 +25,8 @@ type juror struct {
 	inside         *credential // with which the person is connected, or nil
 	heard, read    []string    // live
 	mayRead        []string
-	saidWhenLastIn int // how much of a shared chat they may read
+	readInGroup    []string // including their own
+	saidWhenLastIn int      // how much of a shared chat they may read
 	// missed is what was said since a reload or an outage, which the person gets if they return by catchUpBy.
 	missed    []string
 	catchUpBy time.Time
@@ -75,11 +76,13 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 		return false
 	case among("~/open ~/join ~/leave ~/test ~/notices ~/calendar"):
 		return k.kind == "cookies" || !k.revoked() // without a sign-in, the link is a guest's
-	case among("~/state ~/hand ~/subtitles ~/chat"):
+	case among("~/state ~/hand ~/subtitles ~/chat ~/groups ~/groups/choose ~/groups/help ~/polls/{item}/ballot"),
+		method == "GET" && among("~/polls ~/polls/{item}"):
 		return member
 	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
 		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone
-		~/recording/start ~/recording/stop`):
+		~/recording/start ~/recording/stop ~/groups/open ~/groups/assign ~/groups/timer ~/groups/message ~/groups/close
+		~/voters ~/polls ~/polls/{item} ~/polls/{item}/open ~/polls/{item}/close`):
 		return k.hosts() || member && k.holder.cohost
 	case slices.Contains([]string{"DELETE ~", "POST ~/organisers", "POST ~/owner"}, method+" "+path):
 		return false // only the owner

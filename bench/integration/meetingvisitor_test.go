@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -48,22 +47,23 @@ type object = map[string]any
 
 // meetingReply has the fields of all responses.
 type meetingReply struct {
-	Code, State, Reason, Token, Identity, Role, Pass, Path string
-	HostPath                                               string `json:"host_path"`
-	Locked                                                 bool
-	Waiting                                                []struct{ ID, Name string }
-	Meetings                                               []struct{ Title string }
-	Messages                                               []struct{ Text string }
-	Deleted                                                []struct{ ID string }
-	DialIn                                                 struct{ PIN string } `json:"dial_in"`
-	Items                                                  []struct{ Formats []struct{ URL string } }
-	Shares                                                 []struct{ Path string }
-	Visits                                                 []struct {
+	Code, State, Reason, Token, Identity, Role, Pass, Path, Receipt string
+	HostPath                                                        string `json:"host_path"`
+	Locked                                                          bool
+	Waiting                                                         []struct{ ID, Name string }
+	Meetings                                                        []struct{ Title string }
+	Messages                                                        []struct{ Text string }
+	Deleted                                                         []struct{ ID string }
+	DialIn                                                          struct{ PIN string } `json:"dial_in"`
+	Items                                                           []struct{ Formats []struct{ URL string } }
+	Shares                                                          []struct{ Path string }
+	Visits                                                          []struct {
 		Name, User string
 		JoinedS    int64 `json:"joined_s"`
 		LeftS      int64 `json:"left_s"`
 	}
 	header http.Header
+	body   []byte
 }
 
 func (c *Cluster) visit(node, name, link string) *visitor {
@@ -105,8 +105,10 @@ func (v *visitor) request(method, route string, body object) (reply meetingReply
 	res, err := v.http.Do(r)
 	check(v.c.t, err)
 	defer res.Body.Close()
-	if err := json.NewDecoder(res.Body).Decode(&reply); !errors.Is(err, io.EOF) {
-		check(v.c.t, err)
+	reply.body, err = io.ReadAll(res.Body)
+	check(v.c.t, err)
+	if len(reply.body) > 0 {
+		check(v.c.t, json.Unmarshal(reply.body, &reply))
 	}
 	v.pass, reply.header = cmp.Or(reply.Pass, v.pass), res.Header
 	return reply
@@ -121,6 +123,13 @@ func (v *visitor) expect(code, request string, body object) meetingReply {
 		v.c.t.Fatalf("%s on %s, %s: error %q, want %q", v.name, v.node, request, reply.Code, code)
 	}
 	return reply
+}
+
+// read decodes the response to a GET request that must succeed.
+func read[T any](v *visitor, route string) (response T) {
+	v.c.t.Helper()
+	check(v.c.t, json.Unmarshal(v.expect("", "GET "+route, nil).body, &response))
+	return response
 }
 
 // act performs an action that must succeed, and waits for its effects.

@@ -36,6 +36,7 @@ const (
 // everyone sends a message first, to show that the meeting still works.
 func (r *run) settle() history.Report {
 	deadline := time.Now().Add(settleTimeout)
+	r.finishVote()
 	r.join(newcomer, Regions[r.Seed%uint64(len(Regions))])
 	r.steps.Wait()
 	time.Sleep(time.Second)
@@ -85,6 +86,9 @@ func (r *run) observe() (all []history.Event) {
 		all = append(all, p.list(r.room))
 		if r.UsesService() {
 			all = append(all, r.observeService(p.Name()))
+		}
+		for _, room := range r.groupRooms() {
+			all = append(all, p.list(room))
 		}
 		if r.includes(Move) {
 			all = append(all, p.list(sideRoom))

@@ -48,6 +48,10 @@ func TestSeeds(t *testing.T) {
 		"connected: checked", "diagnosis: checked")
 	jobs = slices.DeleteFunc(jobs, degraded)
 	const takenOver = "sessions: taken over"
+	holdsCouncil := func(j job) bool { return j.HoldsCouncil() }
+	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !holdsCouncil(j) }),
+		exemptInServiceSeeds, "groups: checked", "ballots: checked")
+	jobs = slices.DeleteFunc(jobs, holdsCouncil)
 	usesService := func(j job) bool { return j.UsesService() }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked", takenOver)
 	runSeeds(t, slices.DeleteFunc(jobs, func(j job) bool { return !usesService(j) }), exemptInServiceSeeds,

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"maille/bench/robustness/history"
 )
 
 // Regions are assigned to the nodes in turn.
@@ -67,7 +69,7 @@ func Generate(seed uint64) Schedule {
 		g.regions = []string{pick(g, Regions...)}
 	}
 	if g.oneIn(4) {
-		g.add(Step{Op: Skew, Target: g.node(), For: g.between(-20_000, 20_000)})
+		g.add(Step{Op: Skew, Target: g.node(), For: g.between(-int(history.MaxSkew), int(history.MaxSkew))})
 	}
 	for _, user := range g.users {
 		g.add(Step{At: g.between(0, 500), Op: Join, Target: user, Arg: pick(g, g.regions...)})
@@ -97,7 +99,10 @@ func Generate(seed uint64) Schedule {
 		}
 	}
 	g.cameras(at)
-	if g.UsesService() {
+	switch {
+	case g.HoldsCouncil():
+		g.council(first-time.Second, at)
+	case g.UsesService():
 		g.hosting(first-time.Second, at)
 	}
 	return g.sorted()

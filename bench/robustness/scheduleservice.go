@@ -51,6 +51,10 @@ func (g *generator) service(at time.Duration) time.Duration {
 		g.add(Step{Op: LoseQuorum, Target: g.node(), For: g.between(15_000, 25_000)})
 		at += 2 * detection
 	}
+	if g.HoldsCouncil() {
+		g.calls = councilActions
+		return at + 2*time.Second
+	}
 	for _, op := range []Op{Record, Transcribe} {
 		if !g.oneIn(3) {
 			g.add(Step{At: at + g.between(-1000, 1000), Op: op})

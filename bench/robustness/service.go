@@ -36,13 +36,16 @@ type object = map[string]any
 
 // reply has the fields of all responses of the meeting service.
 type reply struct {
-	Code, Reason, Token, Identity  string
-	Recording, Transcript, Webinar bool
-	Messages, Shares               []struct{ ID string }
-	Interrupted                    string `json:"interrupted_recording"`
-	Waiting                        []struct{ ID, Name string }
-	Visits                         []struct{ Attendee string }
-	Items                          []struct {
+	Code, Reason, Token, Identity, Room, Pass, Receipt string
+	Recording, Transcript, Webinar                     bool
+	Messages, Shares                                   []struct{ ID string }
+	Interrupted                                        string `json:"interrupted_recording"`
+	Waiting                                            []struct{ ID, Name string }
+	Visits                                             []struct{ Attendee string }
+	Groups                                             []struct{ ID string }
+	People                                             []struct{ ID string }
+	vote
+	Items []struct {
 		ID, State string
 		Formats   []struct{}
 	}
@@ -58,13 +61,21 @@ func (r *run) createMeeting() {
 }
 
 // request sends a request such as "POST lock" with a user's cookies. If it fails, the reply has a Code.
-func (r *run) request(node, user, request string, body object) (out reply) {
+func (r *run) request(node, user, request string, body object) reply {
+	return r.requestWithPass(node, user, "", request, body)
+}
+
+// requestWithPass is for the routes that need the pass from an admission.
+func (r *run) requestWithPass(node, user, pass, request string, body object) (out reply) {
 	method, route, _ := strings.Cut(request, " ")
 	url := fmt.Sprintf("http://%s:7880/m/api/meetings/%s", node, path.Join(r.meeting.id, route))
 	req := must(http.NewRequest(method, url, bytes.NewReader(must(json.Marshal(body)))))
 	req.AddCookie(&http.Cookie{Name: "maille-browser", Value: user})
 	if user == Host || user == newcomer || isTypist(user) { // these must get past a lock
 		req.AddCookie(&http.Cookie{Name: "maille-host", Value: r.meeting.hostKey})
+	}
+	if pass != "" {
+		req.Header.Set("Authorization", "Bearer "+pass)
 	}
 	response, err := fetch(r.backend, req)
 	_ = json.Unmarshal(response, &out) // some responses have no body
@@ -129,7 +140,7 @@ func (r *run) moderate(s Step) bool {
 		r.steps.Go(func() { r.writeChat(s) })
 		return true
 	default:
-		return false
+		return r.chair(s)
 	}
 	if e.Key != "" {
 		e.Name, e.Value = history.Toggle, fmt.Sprint(on)
@@ -183,6 +194,9 @@ func (r *run) observeService(node string) history.Event {
 		listed := slices.ContainsFunc(visits, func(v struct{ Attendee string }) bool { return strings.HasPrefix(u.identity, v.Attendee+"-") })
 		e.Entries["listed/"+u.identity] = fmt.Sprint(listed)
 		e.Entries["user/"+u.identity] = verdict(name)
+	}
+	if r.HoldsCouncil() {
+		r.observeCouncil(node, e.Entries)
 	}
 	return e
 }

@@ -32,6 +32,8 @@ const (
 		"RoomService/MutePublishedTrack")
 	UpdateParticipant = Route[*livekit.UpdateParticipantRequest, *livekit.ParticipantInfo](
 		"RoomService/UpdateParticipant")
+	MoveParticipant = Route[*livekit.MoveParticipantRequest, *livekit.MoveParticipantResponse](
+		"RoomService/MoveParticipant")
 	SendData = Route[*livekit.SendDataRequest, *livekit.SendDataResponse]("RoomService/SendData")
 )
 

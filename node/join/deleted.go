@@ -22,7 +22,7 @@ func formerRoom(j *signal.Join) string {
 // answerDeleted answers a client that is reconnecting to a deleted room, so that it stops trying. If the participant was
 // moved out before the deletion, as from a breakout room, the client is sent to its new room instead.
 func (s *Service) answerDeleted(ctx context.Context, j *signal.Join) (signal.Session, error) {
-	switch token := s.rooms.MissedMove(j); {
+	switch token, _ := s.rooms.MissedMove(j); {
 	case token != "" && j.Reconnect:
 		return refusal{&livekit.LeaveRequest{Reason: livekit.DisconnectReason_MIGRATION, Action: livekit.LeaveRequest_RECONNECT, CanReconnect: true}}, nil
 	case token != "":

@@ -5,7 +5,8 @@
 //
 //  1. checks.go: Service.checkToken rejects a token that has a valid signature but may no longer be used: it is
 //     revoked, too large or out of scope, a host has barred its holder, or its agent job has ended.
-//  2. join.go: Service.limitRate rejects a client that joins too often.
+//  2. join.go: Service.limitRate rejects a client that joins too often. A participant of a meeting who now
+//     belongs in another of its rooms then starts again there (moved.go).
 //  3. join.go: Service.resolveSettings computes the room's settings and allowed regions, once. They are checked
 //     if the join would create the room.
 //  4. join.go: Service.checkLoad rejects a new participant whom no node would admit.

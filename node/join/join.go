@@ -36,6 +36,9 @@ func (s *Service) join(ctx context.Context, j *signal.Join) (signal.Session, err
 	if err := s.limitRate(j); err != nil {
 		return nil, err
 	}
+	if s.cfg.Meetings.Redirects(j) {
+		return s.joinElsewhere(ctx, j)
+	}
 	q := s.resolveSettings(j)
 	if err := s.rooms.CheckSettings(j.Room, q.configuration); err != nil {
 		return nil, err

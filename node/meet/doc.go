@@ -7,6 +7,8 @@
 //   - admission: joins, the waiting room and phone callers
 //   - controls: what hosts do to a running meeting, and its enforcement
 //   - chat: the history of messages
+//   - groups: breakout rooms; webapi/meetingrooms.go says which rooms a meeting has
+//   - polls: quick polls and formal votes
 //   - recordings and attendance: what remains of a meeting
 //
 // Two hooks are not part of the server API. Package join calls admission's CheckJoin, because the API can only remove

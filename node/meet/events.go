@@ -1,6 +1,7 @@
 package meet
 
 import (
+	"slices"
 	"time"
 
 	"maille/node/meet/credentials"
@@ -22,22 +23,48 @@ func (s *Service) observe(e *livekit.WebhookEvent) {
 		return
 	}
 	if _, seated := credentials.SeatOf(e.Participant.GetAttributes()); seated || e.Participant == nil {
-		s.usage.Event(e, time.Now())
+		moved := e.Event == events.Left && s.api.BelongsElsewhere(room, e.Participant.GetAttributes())
+		s.usage.Event(e, moved, time.Now())
 	}
 	switch e.Event {
 	case events.Joined:
 		s.attendance.Note(id, e.Participant, 0)
-		s.controls.Watch(id)
+		s.noteArrival(id, room, e.Participant)
+		s.controls.Watch(room)
 	case events.TrackPublished:
-		s.controls.Watch(id)
+		s.controls.Watch(room)
 	case events.RoomFinished:
-		if m := s.api.Directory.Get(id); m != nil {
-			if err := s.api.Decisions.Finish(m, e.Room.Sid, hadChat); err != nil {
-				s.api.Deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", room, "err", err)
-			}
-			s.api.Decisions.Release(id, m)
-		}
+		s.finishIfEmpty(id, e.Room, hadChat)
 	}
+}
+
+func (s *Service) noteArrival(id, room string, p *livekit.ParticipantInfo) {
+	seat, seated := credentials.SeatOf(p.Attributes)
+	if !seated || s.api.Decisions.LastGroups(id) == nil {
+		return
+	}
+	if m := s.api.Directory.Get(id); m != nil {
+		s.api.Decisions.NoteArrival(m, seat.Attendee, directory.GroupOf(room))
+	}
+}
+
+// finishIfEmpty ends a meeting when the last of its rooms has closed.
+func (s *Service) finishIfEmpty(id string, closed *livekit.Room, hadChat bool) {
+	m := s.api.Directory.Get(id)
+	others := slices.DeleteFunc(s.api.RoomsOf(id), func(room string) bool { return room == closed.Name })
+	if m == nil || s.api.AnyOpen(others) {
+		return
+	}
+	if err := s.api.Decisions.Finish(m, closed.Sid, hadChat || s.polls.Held(m)); err != nil {
+		s.api.Deps.Log.Warn("the hosts' decisions stay in force after the meeting", "room", closed.Name, "err", err)
+	}
+	s.api.Decisions.Release(id, m)
+}
+
+// AwaitsGroups reports whether a room is a main room whose groups are in use. It keeps its chat for their return.
+func (s *Service) AwaitsGroups(room string) bool {
+	id, ok := directory.MeetingID(room)
+	return ok && directory.GroupOf(room) == "" && s.api.AnyOpen(s.api.RoomsOf(id)[1:])
 }
 
 func (s *Service) observeDeparture(d events.Departure) {

@@ -3,6 +3,7 @@ package meet
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,7 +64,7 @@ func (s *Service) create(ctx context.Context, m *meetpb.Meeting, title, access s
 func (s *Service) revoke(ctx context.Context, old *meetpb.Meeting) (*meetpb.Meeting, error) {
 	m, err := s.api.Directory.Revoke(ctx, old)
 	if err == nil {
-		s.closeRoom(ctx, m.Id)
+		s.closeRooms(ctx, m.Id)
 	}
 	return m, err
 }
@@ -72,28 +73,34 @@ func (s *Service) remove(ctx context.Context, m *meetpb.Meeting) error {
 	if err := s.api.Directory.Delete(ctx, m); err != nil {
 		return err
 	}
-	s.closeRoom(ctx, m.Id)
+	s.closeRooms(ctx, m.Id)
 	s.attendance.Erase(m.Id)
+	s.groups.Erase(m.Id)
+	s.polls.Erase(m.Id)
 	return s.opts.Files.DeleteAll(directory.RoomName(m.Id))
 }
 
-// closeRoom releases the decisions of a round that is over, disconnects its participants, and reports whether it could.
-// If not, their own nodes disconnect them.
-func (s *Service) closeRoom(ctx context.Context, id string) bool {
+// closeRooms releases the decisions of a round that is over, disconnects its participants, and reports whether it
+// could. If not, their own nodes disconnect them.
+func (s *Service) closeRooms(ctx context.Context, id string) bool {
 	s.api.Decisions.Release(id, s.api.Directory.Get(id))
-	s.chat.Erase(directory.RoomName(id))
-	_, err := api.DeleteRoom.Call(ctx, s.api.Deps.Call, &livekit.DeleteRoomRequest{Room: directory.RoomName(id)})
-	return err == nil
+	closed := true
+	for _, room := range slices.Backward(s.api.RoomsOf(id)) { // the main room is last, because its host waits for that
+		s.chat.Erase(room)
+		_, err := api.DeleteRoom.Call(ctx, s.api.Deps.Call, &livekit.DeleteRoomRequest{Room: room})
+		closed = closed && webapi.UnlessGone(err) == nil
+	}
+	return closed
 }
 
-// hasRecords reports whether a meeting has files or an attendance list, which would be lost with it.
+// hasRecords reports whether a meeting has files, results or an attendance list, which would be lost with it.
 func (s *Service) hasRecords(id string) bool {
-	return len(s.opts.Files.List(directory.RoomName(id))) > 0 || s.attendance.Exists(id)
+	return len(s.opts.Files.List(directory.RoomName(id))) > 0 || s.attendance.Exists(id) || s.polls.HasResults(id)
 }
 
 // occupied is controls.Options.Occupied.
-func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, local []*livekit.ParticipantInfo) error {
-	err := s.attendance.Beat(m.Id, local)
+func (s *Service) occupied(ctx context.Context, m *meetpb.Meeting, room string, local []webapi.Occupant) error {
+	err := s.attendance.Beat(m.Id, room, local)
 	if len(local) == 0 {
 		return err
 	}

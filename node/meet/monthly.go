@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"maille/node/meet/directory"
 	"maille/node/quality/connevent"
 	"maille/node/quality/sessions/part"
 	"maille/node/quality/sessions/verdict"
@@ -55,16 +56,21 @@ func (c *monthlyCounter) month(at time.Time) *adminpb.UsageMonth {
 	return c.months[name]
 }
 
-// Event counts what has happened in a meeting's room.
-func (c *monthlyCounter) Event(e *livekit.WebhookEvent, now time.Time) {
+// Event counts what has happened in a meeting's room. moved is true for a participant who leaves for another of its
+// rooms.
+func (c *monthlyCounter) Event(e *livekit.WebhookEvent, moved bool, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch e.Event {
 	case events.RoomStarted:
-		c.month(now).Meetings++
+		if directory.GroupOf(e.Room.GetName()) == "" {
+			c.month(now).Meetings++
+		}
 	case events.Left:
 		m := c.month(now)
-		m.Participants++
+		if !moved {
+			m.Participants++
+		}
 		m.ParticipantSeconds += max(0, now.Unix()-cmp.Or(e.Participant.JoinedAt, now.Unix()))
 	}
 }

@@ -16,7 +16,9 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/decisions"
 	"maille/node/meet/directory"
+	"maille/node/meet/groups"
 	"maille/node/meet/helpdesk"
+	"maille/node/meet/polls"
 	"maille/node/meet/recordings"
 	"maille/node/meet/signin"
 	"maille/node/meet/webapi"
@@ -36,6 +38,8 @@ type Options struct {
 	Regions func() []web.Region
 	// AutoCreates reports whether a join can open a room.
 	AutoCreates func(room string) bool
+	// Fits reports whether the quotas allow a room.
+	Fits        func(room string) bool
 	Transcriber *transcribe.Service
 	Files       *files.Service
 	History     *sessions.Service
@@ -61,6 +65,8 @@ type Service struct {
 	chat       *chat.Service
 	files      *recordings.Routes
 	attendance *attendance.Service
+	groups     *groups.Service
+	polls      *polls.Service
 
 	started time.Time
 	ctx     context.Context // canceled by Close
@@ -77,14 +83,15 @@ func New(d feature.Deps, o Options) *Service {
 	s.api = newRouter(d, func() bool { return o.CatchUp(s.ctx) }, o.Audit)
 	s.api.Directory.KeepWhile(s.hasRecords)
 
-	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults}
+	s.api.Fits = o.Fits
+	rooms := webapi.Rooms{Call: d.Call, Faults: d.Faults, AutoCreates: o.AutoCreates}
+	s.groups, s.polls = groups.New(s.api, rooms, s.users), polls.New(s.api, rooms)
+	s.api.ConfirmUpgrade()
 	s.chat, s.attendance = chat.New(s.api, rooms), attendance.New(s.api, rooms)
 	s.controls = controls.New(s.api, controls.Options{
-		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRoom, Occupied: s.occupied,
+		Rooms: rooms, Transcriber: o.Transcriber, Close: s.closeRooms, Move: s.groups.Move, Occupied: s.occupied,
 	})
-	s.admission = admission.New(s.ctx, s.api, admission.Options{
-		Rooms: rooms, AutoCreates: o.AutoCreates, Joining: s.controls.Watch,
-	})
+	s.admission = admission.New(s.ctx, s.api, admission.Options{Rooms: rooms, Joining: s.controls.Watch})
 	s.files = &recordings.Routes{
 		API: s.api, Recordings: recordings.New(d.Call, o.Files, d.Faults), Files: o.Files, Transcriber: o.Transcriber,
 		Egress: o.Recordings, HasAttendance: s.attendance.Exists,
@@ -92,7 +99,7 @@ func New(d feature.Deps, o Options) *Service {
 	s.files.Open()
 	s.desk = &helpdesk.Desk{
 		Directory: s.api.Directory, Users: s.users, SignIn: s.api.Checker.SignIn, History: o.History, Files: o.Files,
-		Attendance: s.attendance, Call: d.Call, Delete: s.remove,
+		Attendance: s.attendance, Groups: s.groups, Polls: s.polls, Call: d.Call, Delete: s.remove,
 	}
 
 	o.Files.Manage(files.Manager{Retention: s.files.Retention, Deleted: s.files.Deleted, CatchUp: o.CatchUp})
@@ -128,11 +135,28 @@ func (s *Service) serve() {
 	s.chat.Serve()
 	s.files.Serve()
 	s.attendance.Serve()
+	s.groups.Serve()
+	s.polls.Serve()
 	serveLogo(s.api.Deps)
 }
 
-// Admission returns the part that joins and phone calls ask.
+// Admission returns the part that joins ask.
 func (s *Service) Admission() *admission.Service { return s.admission }
+
+// Phones implements sip.Meetings.
+type Phones struct {
+	*admission.Service
+	groups.Helpline
+	polls.Keypad
+}
+
+// Phones returns the parts that phone calls ask.
+func (s *Service) Phones() Phones { return Phones{s.admission, s.groups.Helpline(), s.polls.Keypad()} }
+
+// Votes is polls.Service.Results.
+func (s *Service) Votes(room string, from, to time.Time) []document.Vote {
+	return s.polls.Results(room, from, to)
+}
 
 // HelpDesk returns the operators' view of users and their calls.
 func (s *Service) HelpDesk() *helpdesk.Desk { return s.desk }
@@ -147,9 +171,8 @@ func (s *Service) Describe(room string, started time.Time) document.Meeting {
 
 // Start starts the background work.
 func (s *Service) Start() {
-	s.repeat("meeting controls", controls.EnforceInterval, func(now time.Time) {
-		s.controls.EnforceDue(s.ctx, &s.wg, now)
-	})
+	s.api.Deps.Faults.Loop(s.ctx, &s.wg, "meeting controls", func() { s.controls.Enforce(s.ctx, &s.wg) })
+	s.polls.Start(s.ctx, &s.wg)
 	s.repeat("chat expiry", chat.SweepInterval, func(time.Time) { s.chat.Sweep() })
 	s.repeat("meeting expiry", directory.PurgeInterval, s.purge)
 	s.repeat("meeting usage", UsageFlushInterval, func(time.Time) {

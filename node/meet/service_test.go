@@ -129,7 +129,7 @@ func TestOnlyAKnownDeletionClosesARoom(t *testing.T) {
 				last = method
 				return &livekit.ListParticipantsResponse{Participants: []*livekit.ParticipantInfo{p}}, nil
 			}
-			f.controls.Watch(id)
+			f.controls.Watch(directory.RoomName(id))
 			f.controls.EnforceDue(t.Context(), &f.wg, time.Now())
 			if f.wg.Wait(); last != want {
 				t.Errorf("the last call is %s, want %s", last, want)

@@ -11,6 +11,7 @@ import (
 
 	"maille/node/auth"
 	"maille/node/room/changelog"
+	"maille/node/room/media"
 	"maille/node/room/roster"
 	"maille/node/signal"
 	"maille/proto/livekit"
@@ -305,6 +306,15 @@ func (p *Participant) merge(records []*roompb.Tombstone) {
 	if len(added) > 0 {
 		p.enforce(added)
 	}
+}
+
+// MissedMutes returns auth.Claims.Muted for a participant who has these records of one session.
+func MissedMutes(records []*roompb.Tombstone) []string {
+	merged := new(roompb.History)
+	for _, t := range records {
+		changelog.Merge(merged, proto.CloneOf(t.Member.Info), t.Member)
+	}
+	return media.MissedMutes(merged)
 }
 
 // followMove completes a move that another owner has executed. A later owner issues a new token, because it may have

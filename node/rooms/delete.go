@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/cluster"
+	"maille/node/room"
 	"maille/node/signal"
 	"maille/node/store"
 	"maille/placement"
@@ -41,14 +42,18 @@ func (s *Service) Deleted(sid string) bool {
 	return ok
 }
 
-// MissedMove returns the token with which the server API moved a client out of a room that is now deleted, or "". The
-// client must have a refreshed token.
-func (s *Service) MissedMove(j *signal.Join) (token string) {
+// MissedMove returns the token with which the server API moved a client out of a room, or "", and the mutes that the
+// client has not confirmed there. It only knows of clients that have a refreshed token.
+func (s *Service) MissedMove(j *signal.Join) (token string, mutes []string) {
 	session := j.Claims.Session
-	for _, t := range (env{s}).SharedChanges(j.Room, j.Identity, cmp.Or(session.Origin, session.Sid)) {
+	if session == nil {
+		return "", nil
+	}
+	changes := (env{s}).SharedChanges(j.Room, j.Identity, cmp.Or(session.Origin, session.Sid))
+	for _, t := range changes {
 		token = cmp.Or(t.MoveToken, token)
 	}
-	return token
+	return token, room.MissedMutes(changes)
 }
 
 // record returns a room's record from the Raft state, or nil if there is none or the room was deleted.

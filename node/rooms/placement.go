@@ -22,7 +22,11 @@ import (
 // Reports implements cluster.RoomHost.
 func (s *Service) Reports() (out []*meshpb.RoomReport) {
 	for _, r := range s.All() {
-		out = append(out, r.Report())
+		report := r.Report()
+		if s.KeepsOpen != nil && s.KeepsOpen(report.Room) {
+			report.EmptyForMs = 0
+		}
+		out = append(out, report)
 	}
 	return out
 }

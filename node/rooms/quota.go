@@ -153,6 +153,15 @@ func (s *Service) reserve(name string) (release func(), err error) {
 	}, nil
 }
 
+// Fits reports whether a room is open, or its scope has space for it now.
+func (s *Service) Fits(name string) bool {
+	release, err := s.reserve(name)
+	if err == nil {
+		release()
+	}
+	return err == nil
+}
+
 // exists reports whether a room is in the Raft state or open on this node.
 func (s *Service) exists(name string) bool {
 	return s.mesh.State().Room(name) != nil || s.Find(name) != nil

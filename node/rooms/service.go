@@ -65,6 +65,9 @@ type Service struct {
 	ctx      context.Context // canceled by Leave
 	cancel   context.CancelFunc
 
+	// KeepsOpen reports whether an empty room is still needed. It can be set until the node starts.
+	KeepsOpen func(room string) bool
+
 	placing sync.Mutex // ensures that rooms receive their records in order
 
 	mu sync.Mutex // ensures that no goroutine is added to wg after ctx is canceled

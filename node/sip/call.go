@@ -64,6 +64,9 @@ type call struct {
 	prompter          prompter
 	hangUpAfterPrompt bool // hang up once the current prompt has finished
 	liveness          liveness
+	voting            voting
+	asking            bool              // askMeeting is waiting for the meeting service
+	answers           chan prompts.Name // of askMeeting; capacity 1
 	dtmf              dtmfSender
 	out               *outgoing   // nil for inbound calls
 	transferStatus    chan int    // final SIP status of a transfer; capacity 1
@@ -93,7 +96,7 @@ func (s *Service) newCall(who caller, t *trunk, ua *endpoint, d *dialog) (*call,
 	}
 	c := &call{
 		service: s, caller: who, trunk: t, dialog: d, ua: ua, startedAt: time.Now(), log: s.deps.Log.With("call", who.id, "trunk", t.SipTrunkId),
-		joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1),
+		joinResult: make(chan *membership, 1), transferStatus: make(chan int, 1), answers: make(chan prompts.Name, 1),
 		media: &rtpSession{conn: conn, local: netip.AddrPortFrom(s.address(who.address), uint16(port)), signalling: who.address, digits: make(chan byte, maxPendingDigits)},
 	}
 	c.prompter.clips = s.clips
@@ -228,6 +231,7 @@ func (c *call) processFrame(now int64, frames int) {
 	var in, out dsp.Frame
 	heard := c.media.play(now, &in)
 	if v := c.membership; v != nil {
+		heard = c.voting.delay(&in, heard, c.media.pressed.Swap(false), time.Now())
 		v.speak(&in, heard, time.Now(), now)
 		v.mix.render(now, &out)
 	}
@@ -249,6 +253,10 @@ func (c *call) processFrame(now int64, frames int) {
 			continue
 		case v := <-c.joinResult:
 			c.finishJoin(v)
+			continue
+		case prompt := <-c.answers:
+			c.asking = false
+			c.prompter.say(prompt)
 			continue
 		default:
 		}

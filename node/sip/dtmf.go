@@ -70,6 +70,7 @@ func (f *digitFilter) sourceChanged() { f.best = inBand }
 
 // queueDigit queues a received digit for the call. The caller must hold mu.
 func (l *rtpSession) queueDigit(digit byte, method dtmfMethod, now int64) {
+	l.pressed.Store(true)
 	if l.digitFilter.accept(digit, method, now) {
 		select {
 		case l.digits <- digit:

@@ -21,6 +21,16 @@ type Meetings interface {
 	CheckCaller(room string, p *livekit.ParticipantInfo) (seated, hold, refuse bool)
 	// Crowded reports whether a meeting is so large that callers enter it muted.
 	Crowded(ctx context.Context, room string) bool
+
+	// IsGroup reports whether a room is a breakout room, and CallHost asks the hosts to visit one.
+	IsGroup(room string) bool
+	CallHost(ctx context.Context, room string) error
+	// OpenPoll returns the poll or the formal vote that is open in a room's meeting, or "". choices is 0 unless the
+	// caller with these attributes has a ballot left. It does not block.
+	OpenPoll(room string, attributes map[string]string) (poll string, choices int, formal bool)
+	// Vote casts a caller's ballot, and reports whether it counts. After an error, it can be repeated with the same
+	// nonce.
+	Vote(ctx context.Context, poll string, attributes map[string]string, choice int, nonce string) (bool, error)
 }
 
 // The reasons for which the meeting service keeps a caller out.
@@ -43,6 +53,11 @@ func (s *Service) checkCaller(room string, p *livekit.ParticipantInfo) (seated b
 	default:
 		return seated, nil
 	}
+}
+
+func (s *Service) isGroup(room string) bool {
+	meetings := s.meetings.Load()
+	return meetings != nil && (*meetings).IsGroup(room)
 }
 
 // applyMeeting gives a caller who is about to join the meeting service's rights. From then on, only the caller opens

@@ -204,7 +204,12 @@ func (c *call) finishJoin(v *membership) {
 	} else {
 		c.service.counts.add(joined)
 	}
-	if wasHeld := c.held.Swap(false); previous == nil || wasHeld {
+	wasHeld := c.held.Swap(false)
+	moved := previous != nil && previous.room != v.room
+	switch {
+	case moved && c.service.isGroup(v.room):
+		c.prompter.say(prompts.Group)
+	case previous == nil, wasHeld, moved && c.service.isGroup(previous.room):
 		c.prompter.say(prompts.Joined)
 	}
 	if c.muted.Load() {
@@ -253,6 +258,7 @@ func (c *call) handleRoomEvents() {
 	}
 	c.announce(&v.recorded, prompts.Recorded)
 	c.announce(&v.transcribed, prompts.Transcribed)
+	c.inviteToVote(time.Now())
 	if n.move != "" {
 		c.enterRoom(&membership{rule: v.rule, room: n.move, microphone: v.microphone})
 	}
@@ -282,7 +288,8 @@ func (c *call) handleRoomEvents() {
 	}
 }
 
-// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute, and *9 raises or lowers a hand.
+// handleDigit handles a DTMF digit during the meeting. The sequence *6 toggles mute, *9 raises or lowers a hand, and *0
+// calls a host to a group. During a poll, any other digit is a vote, and none reaches the room.
 func (v *membership) handleDigit(k byte) {
 	if v.star && k == '6' {
 		muted := !v.call.muted.Load()
@@ -297,8 +304,18 @@ func (v *membership) handleDigit(k byte) {
 		}
 		v.participant.SetAttributes(map[string]string{livekit.HandAttribute: since})
 	}
+	if v.star && k == '0' && v.call.service.isGroup(v.room) {
+		v.call.callHost()
+	}
+	isCommand, now := v.star || k == '*', time.Now()
 	v.star = k == '*'
-	v.participant.Press(uint32(strings.IndexByte(dtmfDigits, k)), string(k))
+	v.call.followPoll(now)
+	switch {
+	case !now.Before(v.call.voting.secretUntil):
+		v.participant.Press(uint32(strings.IndexByte(dtmfDigits, k)), string(k))
+	case !isCommand:
+		v.call.vote(k)
+	}
 }
 
 // setStatus updates the participant's sip.callStatus attribute.

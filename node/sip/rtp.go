@@ -33,6 +33,7 @@ type rtpSession struct {
 	check        func(netip.Addr) error // approves the address in the phone's SDP; nil for inbound calls
 	policy       mediaPolicy            // set before the first offer or answer
 	digits       chan byte
+	pressed      atomic.Bool  // set for every key, even one that digitFilter drops
 	lastPacketAt atomic.Int64 // arrival time of the last packet, in relay.Now nanoseconds
 
 	mu sync.Mutex // guards the fields below

@@ -184,6 +184,14 @@ func (s *Store) current(key string) *meshpb.Entry {
 	return e
 }
 
+// Replayed reports whether reads show Raft's own state. After a restart, they first show what the disk had.
+func (s *Store) Replayed() bool {
+	s.follow()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.base == s.live
+}
+
 // follow updates the Store to the current Raft state.
 func (s *Store) follow() {
 	s.update(func(refresh func(string)) {

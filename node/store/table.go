@@ -115,6 +115,9 @@ func (t *Table[M]) Find(label string) []Row[M] { return t.rows(t.labelled(label)
 // Count returns how many entries have a label, without decoding them.
 func (t *Table[M]) Count(label string) int { return len(t.labelled(label)) }
 
+// CountUnder returns how many IDs start with prefix, without decoding their entries.
+func (t *Table[M]) CountUnder(prefix string) int { return len(t.entries(prefix)) }
+
 // Len returns the number of entries, including those that expired within the last minute.
 func (t *Table[M]) Len() int {
 	t.store.mu.Lock()
@@ -187,7 +190,8 @@ func (t *Table[M]) CommitErase(ctx context.Context, id string) error {
 		return err
 	}
 	entries := []*meshpb.Entry{t.store.scrubEntry(), e}
-	return t.store.commitLast(ctx, &meshpb.WriteEntries{Entries: entries, Overwrite: true})
+	_, err = t.store.commitLast(ctx, &meshpb.WriteEntries{Entries: entries, Overwrite: true})
+	return err
 }
 
 // Put writes a provisional entry. It never blocks and needs no quorum.

@@ -37,6 +37,7 @@ type Tx struct {
 	store   *Store
 	guards  []*meshpb.Entry // with the versions that this transaction has read or written
 	unlocks []func()
+	index   uint64 // in the log, of its last write
 }
 
 // Transact runs fn, which locks names, reads entries and then writes. If another node has written under one of the same
@@ -93,16 +94,31 @@ func (tx *Tx) commit(ctx context.Context, e *meshpb.Entry, overwrite bool) error
 	for i, g := range tx.guards {
 		next[i] = &meshpb.Entry{Key: g.Key, Version: g.Version + 1, ExpiresMs: math.MaxInt64}
 	}
-	err := s.commitLast(ctx, &meshpb.WriteEntries{Entries: append(slices.Clip(next), e), Guards: uint32(len(next)), Overwrite: overwrite})
+	index, err := s.commitLast(ctx, &meshpb.WriteEntries{
+		Entries: append(slices.Clip(next), e), Guards: uint32(len(next)), Overwrite: overwrite,
+	})
 	if err == nil {
-		tx.guards = next
+		tx.guards, tx.index = next, index
 	}
 	return err
 }
 
+// AwaitApplied waits until reads show everything that Raft committed before the transaction's last write, in any table.
+func (tx *Tx) AwaitApplied(ctx context.Context) error {
+	if !tx.store.awaitIndex(ctx, tx.index) {
+		return status.Error(codes.Unavailable, "this node is behind the Raft leader; retry")
+	}
+	return nil
+}
+
 // CommitIn is like Commit, within a transaction.
 func (t *Table[M]) CommitIn(ctx context.Context, tx *Tx, id string, m M) error {
-	e, err := t.entry(id, m, t.index.kind.Life)
+	return t.CommitInFor(ctx, tx, id, m, t.index.kind.Life)
+}
+
+// CommitInFor is like CommitFor, within a transaction.
+func (t *Table[M]) CommitInFor(ctx context.Context, tx *Tx, id string, m M, life time.Duration) error {
+	e, err := t.entry(id, m, life)
 	if err != nil {
 		return err
 	}

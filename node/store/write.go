@@ -98,27 +98,29 @@ func (s *Store) announce(o *overlayEntry) {
 
 // commitNow returns once Raft has committed an entry and the entry is readable on this node.
 func (s *Store) commitNow(ctx context.Context, e *meshpb.Entry) error {
-	return s.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true})
+	_, err := s.commitLast(ctx, &meshpb.WriteEntries{Entries: []*meshpb.Entry{e}, Overwrite: true})
+	return err
 }
 
-// commitLast is like commitNow, for a command whose last entry belongs to a table.
-func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) error {
+// commitLast is like commitNow, for a command whose last entry belongs to a table. It returns the log index.
+func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) (uint64, error) {
 	e := write.Entries[len(write.Entries)-1]
 	res, err := s.submit(ctx, write)
 	if errors.Is(err, placement.ErrInvalid) { // the leader still uses store format 1
 		if s.diverted(e) {
-			return nil
+			return 0, nil
 		}
 		res, err = s.submit(ctx, write)
 	}
 	if errors.Is(err, placement.ErrNoQuorum) {
-		return status.Error(codes.Unavailable, "the cluster has no leader to commit this change; retry when `maille status` shows one")
+		return 0, status.Error(codes.Unavailable,
+			"the cluster has no leader to commit this change; retry when `maille status` shows one")
 	}
 	if err != nil {
-		return placement.Status(err)
+		return 0, placement.Status(err)
 	}
 	if res.Conflict {
-		return conflictError{res.Index}
+		return 0, conflictError{res.Index}
 	}
 	s.follow()
 	s.announce(&overlayEntry{
@@ -130,7 +132,7 @@ func (s *Store) commitLast(ctx context.Context, write *meshpb.WriteEntries) erro
 	for _, g := range state.Guards(write) {
 		s.guards[g.Key] = g.Version
 	}
-	return nil
+	return res.Index, nil
 }
 
 // await waits until ok returns true, calling it with mu held. It returns false if ctx is done first.

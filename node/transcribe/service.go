@@ -34,6 +34,8 @@ type Parts struct {
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// Describe returns the title and the local time of a room's documents.
 	Describe func(room string, started time.Time) document.Meeting
+	// Votes returns the results of the polls and votes that were opened in a room during a period.
+	Votes func(room string, from, to time.Time) []document.Vote
 }
 
 // Service transcribes the participants of one node. It is safe for concurrent use, and returns gRPC status errors.

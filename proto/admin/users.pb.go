@@ -292,6 +292,7 @@ type UserReport struct {
 	MeetingsWithFiles []string      `protobuf:"bytes,6,rep,name=meetings_with_files,json=meetingsWithFiles,proto3" json:"meetings_with_files,omitempty"`
 	Pending           []string      `protobuf:"bytes,7,rep,name=pending,proto3" json:"pending,omitempty"` // after an erasure: see maille.sessions.EraseResponse
 	Attendance        []*Attendance `protobuf:"bytes,8,rep,name=attendance,proto3" json:"attendance,omitempty"`
+	Votes             []*Vote       `protobuf:"bytes,9,rep,name=votes,proto3" json:"votes,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -382,6 +383,99 @@ func (x *UserReport) GetAttendance() []*Attendance {
 	return nil
 }
 
+func (x *UserReport) GetVotes() []*Vote {
+	if x != nil {
+		return x.Votes
+	}
+	return nil
+}
+
+// A ballot to which a user was entitled in a formal vote.
+type Vote struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Meeting  string                 `protobuf:"bytes,1,opt,name=meeting,proto3" json:"meeting,omitempty"` // its ID
+	Question string                 `protobuf:"bytes,2,opt,name=question,proto3" json:"question,omitempty"`
+	OpenedMs int64                  `protobuf:"varint,3,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
+	Name     string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	ProxyFor string                 `protobuf:"bytes,5,opt,name=proxy_for,json=proxyFor,proto3" json:"proxy_for,omitempty"` // the member whom the user represented
+	// For a roll call: for, against or abstain. For a secret vote: voted. Empty without a ballot, or before the count.
+	Ballot        string `protobuf:"bytes,6,opt,name=ballot,proto3" json:"ballot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Vote) Reset() {
+	*x = Vote{}
+	mi := &file_admin_users_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Vote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Vote) ProtoMessage() {}
+
+func (x *Vote) ProtoReflect() protoreflect.Message {
+	mi := &file_admin_users_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Vote.ProtoReflect.Descriptor instead.
+func (*Vote) Descriptor() ([]byte, []int) {
+	return file_admin_users_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Vote) GetMeeting() string {
+	if x != nil {
+		return x.Meeting
+	}
+	return ""
+}
+
+func (x *Vote) GetQuestion() string {
+	if x != nil {
+		return x.Question
+	}
+	return ""
+}
+
+func (x *Vote) GetOpenedMs() int64 {
+	if x != nil {
+		return x.OpenedMs
+	}
+	return 0
+}
+
+func (x *Vote) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Vote) GetProxyFor() string {
+	if x != nil {
+		return x.ProxyFor
+	}
+	return ""
+}
+
+func (x *Vote) GetBallot() string {
+	if x != nil {
+		return x.Ballot
+	}
+	return ""
+}
+
 // One of a user's sessions in a meeting's attendance list.
 type Attendance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -396,7 +490,7 @@ type Attendance struct {
 
 func (x *Attendance) Reset() {
 	*x = Attendance{}
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +502,7 @@ func (x *Attendance) String() string {
 func (*Attendance) ProtoMessage() {}
 
 func (x *Attendance) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[5]
+	mi := &file_admin_users_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +515,7 @@ func (x *Attendance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
 func (*Attendance) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{5}
+	return file_admin_users_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Attendance) GetMeeting() string {
@@ -480,7 +574,7 @@ type SignInTest struct {
 
 func (x *SignInTest) Reset() {
 	*x = SignInTest{}
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -492,7 +586,7 @@ func (x *SignInTest) String() string {
 func (*SignInTest) ProtoMessage() {}
 
 func (x *SignInTest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[6]
+	mi := &file_admin_users_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -505,7 +599,7 @@ func (x *SignInTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignInTest.ProtoReflect.Descriptor instead.
 func (*SignInTest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{6}
+	return file_admin_users_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SignInTest) GetId() string {
@@ -600,7 +694,7 @@ type UsageRequest struct {
 
 func (x *UsageRequest) Reset() {
 	*x = UsageRequest{}
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +706,7 @@ func (x *UsageRequest) String() string {
 func (*UsageRequest) ProtoMessage() {}
 
 func (x *UsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[7]
+	mi := &file_admin_users_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +719,7 @@ func (x *UsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRequest.ProtoReflect.Descriptor instead.
 func (*UsageRequest) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{7}
+	return file_admin_users_proto_rawDescGZIP(), []int{8}
 }
 
 // Also stored, as one node's share of a month, so field numbers must not change.
@@ -643,7 +737,7 @@ type UsageMonth struct {
 
 func (x *UsageMonth) Reset() {
 	*x = UsageMonth{}
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +749,7 @@ func (x *UsageMonth) String() string {
 func (*UsageMonth) ProtoMessage() {}
 
 func (x *UsageMonth) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[8]
+	mi := &file_admin_users_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +762,7 @@ func (x *UsageMonth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageMonth.ProtoReflect.Descriptor instead.
 func (*UsageMonth) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{8}
+	return file_admin_users_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UsageMonth) GetMonth() string {
@@ -724,7 +818,7 @@ type UsageResponse struct {
 
 func (x *UsageResponse) Reset() {
 	*x = UsageResponse{}
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +830,7 @@ func (x *UsageResponse) String() string {
 func (*UsageResponse) ProtoMessage() {}
 
 func (x *UsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_admin_users_proto_msgTypes[9]
+	mi := &file_admin_users_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +843,7 @@ func (x *UsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageResponse.ProtoReflect.Descriptor instead.
 func (*UsageResponse) Descriptor() ([]byte, []int) {
-	return file_admin_users_proto_rawDescGZIP(), []int{9}
+	return file_admin_users_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UsageResponse) GetMonths() []*UsageMonth {
@@ -797,7 +891,7 @@ const file_admin_users_proto_rawDesc = "" +
 	"\vUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12'\n" +
-	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\xf3\x02\n" +
+	"\x0fdelete_meetings\x18\x03 \x01(\bR\x0edeleteMeetings\"\x9d\x03\n" +
 	"\n" +
 	"UserReport\x12&\n" +
 	"\x04user\x18\x01 \x01(\v2\x12.maille.admin.UserR\x04user\x121\n" +
@@ -809,7 +903,15 @@ const file_admin_users_proto_rawDesc = "" +
 	"\apending\x18\a \x03(\tR\apending\x128\n" +
 	"\n" +
 	"attendance\x18\b \x03(\v2\x18.maille.admin.AttendanceR\n" +
-	"attendance\"\x86\x01\n" +
+	"attendance\x12(\n" +
+	"\x05votes\x18\t \x03(\v2\x12.maille.admin.VoteR\x05votes\"\xa2\x01\n" +
+	"\x04Vote\x12\x18\n" +
+	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x1a\n" +
+	"\bquestion\x18\x02 \x01(\tR\bquestion\x12\x1b\n" +
+	"\topened_ms\x18\x03 \x01(\x03R\bopenedMs\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x1b\n" +
+	"\tproxy_for\x18\x05 \x01(\tR\bproxyFor\x12\x16\n" +
+	"\x06ballot\x18\x06 \x01(\tR\x06ballot\"\x86\x01\n" +
 	"\n" +
 	"Attendance\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12\x14\n" +
@@ -863,38 +965,40 @@ func file_admin_users_proto_rawDescGZIP() []byte {
 	return file_admin_users_proto_rawDescData
 }
 
-var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_admin_users_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_admin_users_proto_goTypes = []any{
 	(*User)(nil),              // 0: maille.admin.User
 	(*SearchRequest)(nil),     // 1: maille.admin.SearchRequest
 	(*SearchResponse)(nil),    // 2: maille.admin.SearchResponse
 	(*UserRequest)(nil),       // 3: maille.admin.UserRequest
 	(*UserReport)(nil),        // 4: maille.admin.UserReport
-	(*Attendance)(nil),        // 5: maille.admin.Attendance
-	(*SignInTest)(nil),        // 6: maille.admin.SignInTest
-	(*UsageRequest)(nil),      // 7: maille.admin.UsageRequest
-	(*UsageMonth)(nil),        // 8: maille.admin.UsageMonth
-	(*UsageResponse)(nil),     // 9: maille.admin.UsageResponse
-	nil,                       // 10: maille.admin.SignInTest.ClaimsEntry
-	(*Meeting)(nil),           // 11: maille.admin.Meeting
-	(*sessions.Session)(nil),  // 12: maille.sessions.Session
-	(*sessions.Coverage)(nil), // 13: maille.sessions.Coverage
+	(*Vote)(nil),              // 5: maille.admin.Vote
+	(*Attendance)(nil),        // 6: maille.admin.Attendance
+	(*SignInTest)(nil),        // 7: maille.admin.SignInTest
+	(*UsageRequest)(nil),      // 8: maille.admin.UsageRequest
+	(*UsageMonth)(nil),        // 9: maille.admin.UsageMonth
+	(*UsageResponse)(nil),     // 10: maille.admin.UsageResponse
+	nil,                       // 11: maille.admin.SignInTest.ClaimsEntry
+	(*Meeting)(nil),           // 12: maille.admin.Meeting
+	(*sessions.Session)(nil),  // 13: maille.sessions.Session
+	(*sessions.Coverage)(nil), // 14: maille.sessions.Coverage
 }
 var file_admin_users_proto_depIdxs = []int32{
 	0,  // 0: maille.admin.SearchResponse.users:type_name -> maille.admin.User
-	11, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
+	12, // 1: maille.admin.SearchResponse.meetings:type_name -> maille.admin.Meeting
 	0,  // 2: maille.admin.UserReport.user:type_name -> maille.admin.User
-	11, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
-	12, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
-	13, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
-	5,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
-	10, // 7: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
-	8,  // 8: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	12, // 3: maille.admin.UserReport.meetings:type_name -> maille.admin.Meeting
+	13, // 4: maille.admin.UserReport.sessions:type_name -> maille.sessions.Session
+	14, // 5: maille.admin.UserReport.coverage:type_name -> maille.sessions.Coverage
+	6,  // 6: maille.admin.UserReport.attendance:type_name -> maille.admin.Attendance
+	5,  // 7: maille.admin.UserReport.votes:type_name -> maille.admin.Vote
+	11, // 8: maille.admin.SignInTest.claims:type_name -> maille.admin.SignInTest.ClaimsEntry
+	9,  // 9: maille.admin.UsageResponse.months:type_name -> maille.admin.UsageMonth
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_admin_users_proto_init() }
@@ -909,7 +1013,7 @@ func file_admin_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_admin_users_proto_rawDesc), len(file_admin_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -11,24 +11,29 @@ let phones = 0;
 
 export class Baresip {
   /** codec is as in SDP, with the rate of its sound; account has further parameters of baresip's accounts. */
-  static async open(ctx, number, { sentence, codec, account = "", regint = 0 }) {
+  static async open(ctx, number, { sentence, codec, account = "", regint = 0, seconds = 120, network, site }) {
     const phone = new Baresip();
+    const address = network?.sites[site].ipv4 ?? "127.0.0.1";
     const name = `baresip-${++phones}`;
     const dir = (phone.dir = path.join(ctx.out, name));
     phone.port = 16000 + 10 * phones;
     await mkdir(dir);
     // The call ends with this file.
-    await promisify(execFile)("ffmpeg", ["-stream_loop", "-1", "-i", sentence, "-t", "120", "-ar", codec.split("/")[1], "-bitexact", "-map_metadata", "-1", `${dir}/say.wav`]);
+    await promisify(execFile)("ffmpeg", ["-stream_loop", "-1", "-i", sentence, "-t", String(seconds),
+      "-ar", codec.split("/")[1], "-bitexact", "-map_metadata", "-1", `${dir}/say.wav`]);
     const modules = ["g711", "g722", "opus", "srtp", "aufile", "aubridge", "sndfile"].map((m) => `module ${m}.so`);
     await writeFile(`${dir}/config`, [
-      `sip_listen 127.0.0.1:${phone.port}`, "net_interface 127.0.0.1", "dns_server 127.0.0.1:53", "rtp_ports 24000-24999", `ctrl_tcp_listen 127.0.0.1:${phone.port + 5}`,
+      `sip_listen ${address}:${phone.port}`, `net_interface ${address}`,
+      "dns_server 127.0.0.1:53", "rtp_ports 24000-24999", `ctrl_tcp_listen 127.0.0.1:${phone.port + 5}`,
       `audio_source aufile,${dir}/say.wav`, "audio_player aubridge,none", "audio_alert aubridge,ring", `snd_path ${dir}`, "opus_stereo no", "opus_sprop_stereo no",
       "module_path /usr/lib/baresip/modules", ...modules, "module_app account.so", "module_app menu.so", "module_app ctrl_tcp.so", "",
     ].join("\n"));
-    await writeFile(`${dir}/accounts`, `<sip:${number}@127.0.0.1>;regint=${regint};audio_codecs=${codec}${account}\n`);
-    phone.child = start(ctx, name, "baresip", ["-4", "-f", dir]);
+    await writeFile(`${dir}/accounts`, `<sip:${number}@${address}>;regint=${regint};audio_codecs=${codec}${account}\n`);
+    const [program, ...args] = [...(network?.sites[site].command() ?? []), "baresip", "-4", "-f", dir];
+    phone.child = start(ctx, name, program, args);
     await phone.prints("baresip is ready");
-    phone.control = net.connect(phone.port + 5, "127.0.0.1").on("error", () => {}).resume();
+    const control = await network?.reach(site, phone.port + 5) ?? phone.port + 5;
+    phone.control = net.connect(control, "127.0.0.1").on("error", () => {}).resume();
     return phone;
   }
 

@@ -14,6 +14,7 @@ export const groups = {
   service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
   page: ["page-"],
   organisation: ["organisation-"],
+  council: ["council-"],
   recording: ["record", "hls"],
   ingress: ["whip", "interop", "ingress"],
   phones: ["phones", "kamailio"],

@@ -21,7 +21,7 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	if !open && call.Name != "RemoveParticipant" {
 		return
 	}
-	if c.doubleFault(call.Since, Forever) && !c.holderSurvives(call) {
+	if (c.outageAfter(call.Since) || c.doubleFault(call.Since, Forever)) && !c.holderSurvives(call) {
 		exemption = "every node that held the change failed"
 	}
 	if !c.applies(Acknowledged, exemption) {
@@ -41,6 +41,18 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	if undone {
 		c.violated(Acknowledged, "%s %s%s %q at %d is undone: %s is in %s as %v", call.Name, call.Track, call.Key, call.Value, call.At, page, v.Room, v.self())
 	}
+}
+
+// outageAfter reports whether all nodes were down together, as a single server is during any restart.
+func (c *checker) outageAfter(since Time) bool {
+	isDown := func(f Event) bool { return f.Name == Down || f.Name == Stopping }
+	return c.has(Fault, func(last Event) bool {
+		return isDown(last) && last.At >= since && !c.has(Listing, func(l Event) bool {
+			return !c.has(Fault, func(f Event) bool {
+				return isDown(f) && f.Node == l.Node && f.disrupts(last.At, last.At)
+			})
+		})
+	})
 }
 
 // holderSurvives reports whether a node received a call's change and kept its memory until the end. The session's owner

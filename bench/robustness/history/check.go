@@ -35,6 +35,8 @@ const (
 	Attendance   Invariant = "attendance"   // every participant is on the attendance list
 	Audience     Invariant = "audience"     // the audience of a webinar publishes nothing
 	ChatHistory  Invariant = "chat history" // every node returns the messages that were accepted
+	Groups       Invariant = "groups"       // everyone is in the room to which the host has sent them
+	Ballots      Invariant = "ballots"      // an acknowledged ballot is counted exactly once
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
@@ -55,6 +57,8 @@ type Report struct {
 const (
 	// Forever is later than the end of any run.
 	Forever Time = math.MaxInt32
+	// MaxSkew is how wrong the clock of a Skewed node can be in a meeting of the meeting service.
+	MaxSkew = 20 * Second
 	// transitTime is the longest that a message takes from a client to a second node on a healthy network.
 	transitTime = Second / 4
 	// relinkTime is how long after a fault a node may still lack its links and its copies of other nodes' records.

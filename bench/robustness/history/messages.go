@@ -232,7 +232,8 @@ func (c *checker) unheardEnd(m Event, ended Time) bool {
 	joined := c.first(Joined, ofSession(m.Sid))
 	return c.has(Opened, func(o Event) bool { return o.Identity == m.Identity && o.At > joined.Since && o.At < ended }) ||
 		c.has(Call, func(call Event) bool {
-			ends := call.Name == "DeleteRoom" || call.Identity == m.Identity && (call.Name == "RemoveParticipant" || call.Name == "MoveParticipant")
+			sendsAway := slices.Contains([]string{"RemoveParticipant", "MoveParticipant", SendToGroup}, call.Name)
+			ends := call.Name == "DeleteRoom" || call.Identity == m.Identity && sendsAway
 			return ends && call.Since < ended
 		})
 }

@@ -46,6 +46,7 @@ func (c *checker) checkService() {
 			}
 		}
 		c.checkFiles(s)
+		c.checkCouncil(s)
 		if s.Entries[Webinar] == "true" {
 			c.checkAudience()
 		}
@@ -86,6 +87,10 @@ func (c *checker) checkHostAction(call, s Event) {
 		} else if c.applies(ChatHistory, c.forgotten(call)) {
 			c.violated(ChatHistory, "%s lacks the message that %s accepted at %d", s.Node, call.Node, call.At)
 		}
+	case SendToGroup:
+		c.checkAssignment(call, s)
+	case CastBallot:
+		c.checkBallot(call, s)
 	case Toggle:
 		c.Counts["controls: "+call.Key]++
 		switch c.checked(Controls); {
@@ -124,7 +129,11 @@ func (c *checker) lockedOut(closed Event) bool {
 	acknowledged := c.first(Call, func(call Event) bool { return call.Key == Locked && call.Error == "" })
 	return c.has(Call, func(call Event) bool {
 		rejoining := c.disrupted(call.Since, call.At) && c.first(Ended, ofPage(closed.Page)).At < closed.At
-		return call.Key == Locked && call.Since <= min(acknowledged.At, closed.At) && (call.Since <= joined.At+transitTime || rejoining && closed.Reason == Refused)
+		// Only the token proves the presence of a failed node's participant, and it has the time of that node's clock.
+		misdated := call.Since <= joined.At+MaxSkew && c.disrupted(call.Since, call.At) &&
+			c.has(Fault, func(f Event) bool { return f.Name == Skewed && f.Node == joined.Node })
+		return call.Key == Locked && call.Since <= min(acknowledged.At, closed.At) &&
+			(call.Since <= joined.At+transitTime || (rejoining || misdated) && closed.Reason == Refused)
 	})
 }
 

@@ -2,8 +2,11 @@ package admission
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
+	"maille/node/auth"
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
@@ -72,6 +75,34 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 		credentials.Describe(p.Attributes, c.Controls, c.Standing)
 		credentials.Permit(p.Permission, c.Controls, c.Standing)
 	}
-	s.opts.Joining(id)
+	s.opts.Joining(j.Room)
 	return nil
+}
+
+// Redirects reports whether a joining participant belongs in another room of their meeting. It must follow CheckJoin. A
+// session that resumes is moved afterwards, like any other.
+func (s *Service) Redirects(j *signal.Join) bool {
+	return !j.Reconnect && s.api.BelongsElsewhere(j.Room, j.Claims.Attributes)
+}
+
+// Redirect returns a token for that room. mutes are added to its auth.Claims.Muted.
+func (s *Service) Redirect(j *signal.Join, mutes []string) (token string, _ error) {
+	id, _ := directory.MeetingID(j.Room)
+	seat, _ := credentials.SeatOf(j.Claims.Attributes)
+	m, err := s.meetingOf(id, seat)
+	if err != nil {
+		return "", signal.Unavailable("the meeting has just changed; retry", nil)
+	}
+	c, claims := s.api.Invitee(m, seat.Attendee, rights.Proof{}), j.Claims.Clone()
+	claims.Session, claims.Moved, claims.Muted = nil, false, slices.Concat(claims.Muted, mutes)
+	claims.Video = claims.Video.MovedTo(s.api.RoomOf(c.Controls, c.Standing))
+	limitRegions(claims, c.Controls)
+	return s.sign(claims)
+}
+
+// limitRegions gives a group the limit of its main room, in case the token opens it.
+func limitRegions(claims *auth.Claims, c rights.Controls) {
+	if regions := c.Groups.GetRegions(); len(regions) > 0 && directory.GroupOf(claims.Video.Room) != "" {
+		claims.LimitRegions(strings.Join(regions, ","))
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/api"
 	"maille/node/auth"
 	"maille/node/config"
 	"maille/node/meet/credentials"
@@ -15,7 +14,6 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
-	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -70,7 +68,7 @@ func (s *Service) join(c *webapi.Call) (any, error) {
 		return nil, webapi.Refusal(verdict)
 	}
 	return &joinResponse{
-		State: "waiting", Reason: reason, NoHost: s.hostless(c.Room), Held: verdict == rights.Held,
+		State: "waiting", Reason: reason, NoHost: s.hostless(c.Meeting.Id), Held: verdict == rights.Held,
 		Pass: p.Sign(c.Meeting),
 	}, nil
 }
@@ -127,7 +125,7 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 	}
 	claims := &auth.Claims{
 		Identity: p.Identity(m), Name: p.Name, Attributes: seat.Attributes(),
-		Video: &auth.Grants{RoomJoin: true, Room: c.Room}, User: p.User,
+		Video: &auth.Grants{RoomJoin: true, Room: c.Here}, User: p.User,
 	}
 	claims.Attributes[credentials.NameAttribute] = p.Name
 	if p.Attendee.Kind() == rights.Guest {
@@ -137,13 +135,14 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 		claims.Attributes[credentials.ListedAttribute] = "true"
 	}
 	credentials.Grant(claims, c.Controls, c.Standing)
+	limitRegions(claims, c.Controls)
 	token, err := s.sign(claims)
 	if err != nil {
 		return nil, err
 	}
 	s.api.Metrics.Count(webapi.EventAdmitted)
 	return &joinResponse{
-		State: "admitted", Token: token, Room: c.Room, Identity: claims.Identity, Role: c.Role(), Pass: p.Sign(m),
+		State: "admitted", Token: token, Room: c.Here, Identity: claims.Identity, Role: c.Role(), Pass: p.Sign(m),
 	}, nil
 }
 
@@ -163,18 +162,13 @@ func (s *Service) prepareRoom(c *webapi.Call) error {
 			return err
 		}
 	}
-	if s.opts.AutoCreates(c.Room) {
+	if s.opts.Rooms.AutoCreates(c.Here) {
 		return nil
 	}
 	if err := s.api.Limits.Action(c); err != nil {
 		return err
 	}
-	q := &livekit.ListRoomsRequest{Names: []string{c.Room}}
-	open, err := api.ListRooms.Call(c.Ctx, s.opts.Rooms.Call, q)
-	if err == nil && len(open.Rooms) == 0 {
-		_, err = api.CreateRoom.Call(c.Ctx, s.opts.Rooms.Call, &livekit.CreateRoomRequest{Name: c.Room})
-	}
-	return err
+	return s.opts.Rooms.Ensure(c.Ctx, c.Here, c.Controls.OpenGroups(s.api.Now()).GetRegions())
 }
 
 // sign uses an API key of the room's own scope if there is one, and otherwise a key without a scope.

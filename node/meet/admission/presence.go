@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/meet/credentials"
+	"maille/node/meet/webapi"
 )
 
 const (
@@ -30,24 +30,24 @@ type presenceQuery struct {
 }
 
 // hostless reports whether a meeting is known to have nobody who could admit a guest.
-func (s *Service) hostless(room string) bool {
+func (s *Service) hostless(id string) bool {
 	p := &s.presence
 	p.mu.Lock()
 	if time.Since(p.since) >= presenceInterval {
 		p.since, p.meetings = time.Now(), make(map[string]*presenceQuery)
 	}
-	if q := p.meetings[room]; q != nil {
+	if q := p.meetings[id]; q != nil {
 		p.mu.Unlock()
 		<-q.done
 		return q.hostless
 	}
 	q := &presenceQuery{done: make(chan struct{})}
 	defer close(q.done)
-	p.meetings[room] = q
+	p.meetings[id] = q
 	p.mu.Unlock()
 	ctx, cancel := context.WithTimeout(s.ctx, presenceTimeout)
 	defer cancel()
-	seated, err := s.opts.Rooms.Seated(ctx, room)
-	q.hostless = err == nil && !slices.ContainsFunc(seated, credentials.Moderates)
+	seated, err := s.opts.Rooms.Seated(ctx, s.api.RoomsOf(id)...)
+	q.hostless = err == nil && !slices.ContainsFunc(seated, webapi.Occupant.Moderates)
 	return q.hostless
 }

@@ -16,10 +16,8 @@ import (
 // Options holds what admission needs from the rest of the node.
 type Options struct {
 	Rooms webapi.Rooms
-	// AutoCreates reports whether a join can open a room.
-	AutoCreates func(room string) bool
-	// Joining is called with the ID of a meeting in which this node is about to have a participant.
-	Joining func(id string)
+	// Joining is called with a room of a meeting in which this node is about to have a participant.
+	Joining func(room string)
 }
 
 // Service is safe for concurrent use.

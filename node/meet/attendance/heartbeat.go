@@ -10,14 +10,13 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
-	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
 // A single server without webhooks never reports the departures that its crash has caused. Its last heartbeat dates
 // them.
 
-// heartbeatKind is keyed by the meeting and Service.run. Only a crash leaves an entry behind.
+// heartbeatKind is keyed by the meeting, Service.run and the group. Only a crash leaves an entry behind.
 var heartbeatKind = store.Kind{
 	Name: "attendance heartbeats", Prefix: "meet/seen/", MaxEntries: 100_000, MaxBytes: 32 << 20, Life: day,
 }
@@ -29,8 +28,8 @@ const (
 	changeInterval = 2 * time.Second
 )
 
-// Beat is called at least every few seconds with the participants that this node has in a meeting.
-func (s *Service) Beat(id string, local []*livekit.ParticipantInfo) error {
+// Beat is called at least every few seconds with the participants that this node has in a meeting's room.
+func (s *Service) Beat(id, room string, local []webapi.Occupant) error {
 	next := &meetpb.Heartbeat{SeenS: s.api.Now().Unix()}
 	for _, p := range local {
 		if p.Attributes[credentials.ListedAttribute] != "" {
@@ -38,7 +37,7 @@ func (s *Service) Beat(id string, local []*livekit.ParticipantInfo) error {
 		}
 	}
 	slices.Sort(next.Sids)
-	key := id + "/" + s.run
+	key := id + "/" + s.run + directory.GroupOf(room)
 	last, _ := s.heartbeats.Get(key)
 	switch age := time.Duration(next.SeenS-last.GetSeenS()) * time.Second; {
 	case len(next.Sids) == 0:
@@ -65,7 +64,7 @@ func (s *Service) completed(ctx context.Context, id string, rows []visitRow) []v
 	if !slices.ContainsFunc(rows, func(row visitRow) bool { return row.Value.LeftS == 0 }) {
 		return rows
 	}
-	present, err := s.rooms.All(ctx, directory.RoomName(id))
+	present, err := s.rooms.All(ctx, s.api.RoomsOf(id)...)
 	if webapi.UnlessGone(err) != nil { // the departures stay unknown
 		return rows
 	}

@@ -30,7 +30,7 @@ func (s *Service) messages(room string, m *meetpb.Meeting) (out []copied) {
 		}
 	}
 	add(s.inRooms, roundKey(room, m))
-	if m != nil {
+	if m != nil && directory.GroupOf(room) == "" {
 		add(s.inMeetings, directory.RoundKey(m, ""))
 	}
 	slices.SortFunc(out, func(a, b copied) int { return cmp.Compare(b.Value.SentMs, a.Value.SentMs) })
@@ -42,20 +42,20 @@ func (s *Service) list(c *webapi.Call) (any, error) {
 	if err := s.api.Limits.Action(c); err != nil {
 		return nil, err
 	}
-	m := s.meetingOf(c.Room)
+	m := s.meetingOf(c.Here)
 	stays, err := s.staysOf(c, m)
 	if err != nil {
 		return nil, err
 	}
-	if c.Meeting == nil && len(stays) > 0 && s.api.Allows(c.Room, s.api.Deps.Config.Region) {
-		s.markRoom(c.Room)
+	if c.Meeting == nil && len(stays) > 0 && s.api.Allows(c.Here, s.api.Deps.Config.Region) {
+		s.markRoom(c.Here)
 	}
 	messages, deleted := []*meetpb.ChatMessage{}, []deletion{}
 	// The entries of an earlier room may not have been swept yet.
-	openedMs := s.api.Deps.Raft.State().Room(c.Room).GetCreatedMs()
+	openedMs := s.api.Deps.Raft.State().Room(c.Here).GetCreatedMs()
 	stays = slices.DeleteFunc(stays, func(stay *meetpb.Stay) bool { return stay.LeftMs < openedMs })
 	reader := disclosure.Recipient{Admitted: c.Controls.ChatPeriods(c.Standing, stays)}
-	for _, row := range slices.Backward(s.messages(c.Room, m)) {
+	for _, row := range slices.Backward(s.messages(c.Here, m)) {
 		unswept := row.table == s.inRooms && row.Value.SentMs < openedMs
 		item := disclosure.Item{Kind: disclosure.Message, Made: time.UnixMilli(row.Value.SentMs)}
 		switch {
@@ -82,7 +82,7 @@ func (s *Service) tableFor(room string) (_ *messageTable, prefix string, _ error
 		return nil, "", webapi.ErrRestricted
 	}
 	m := s.meetingOf(room)
-	if m != nil && !s.api.Restricted(room) {
+	if m != nil && directory.GroupOf(room) == "" && !s.api.Restricted(room) {
 		return s.inMeetings, directory.RoundKey(m, ""), nil
 	}
 	s.markRoom(room)

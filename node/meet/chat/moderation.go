@@ -2,11 +2,8 @@ package chat
 
 import (
 	"cmp"
-	"encoding/json"
 
-	"maille/node/api"
 	"maille/node/meet/webapi"
-	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -29,12 +26,12 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	if o.Identity == "" || q.ID == "" || len(q.ID) > messageIDLimit {
 		return nil, webapi.Invalid("name the message by its identity and its id")
 	}
-	table, prefix, err := s.tableFor(c.Room)
+	table, prefix, err := s.tableFor(c.Here)
 	if err != nil {
 		return nil, err
 	}
 	empty := &meetpb.ChatMessage{Id: q.ID, Identity: o.Identity, SentMs: s.api.Now().UnixMilli(), Deleted: true}
-	for _, row := range s.messages(c.Room, c.Meeting) {
+	for _, row := range s.messages(c.Here, c.Meeting) {
 		if !row.is(o.Identity, q.ID) {
 			continue
 		}
@@ -46,9 +43,5 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
 		return nil, err
 	}
-	payload, _ := json.Marshal(deletion{q.ID, o.Identity}) // cannot fail for strings
-	_, err = api.SendData.Call(c.Ctx, s.rooms.Call, &livekit.SendDataRequest{
-		Room: c.Room, Data: payload, Kind: livekit.DataPacket_RELIABLE, Topic: new(deletionTopic),
-	})
-	return nil, err
+	return nil, s.rooms.Send(c.Ctx, []string{c.Here}, deletionTopic, deletion{q.ID, o.Identity})
 }

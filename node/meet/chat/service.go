@@ -29,7 +29,7 @@ const roomPath = "/rtc/chat"
 // All tables are shared, so that nothing reaches a disk. The keys of the last three start with roomKey, and their
 // entries reach only the regions that the room may use.
 var (
-	// meetingKind has the messages of unrestricted meetings, where v1.1.0 reads them.
+	// meetingKind has the messages of the main rooms of unrestricted meetings, where v1.1.0 reads them.
 	meetingKind = store.Kind{
 		Name: "chat messages", Prefix: "meet/chat/", MaxEntries: 200_000, MaxBytes: 64 << 20,
 		Life:  credentials.PassLife,
@@ -124,7 +124,8 @@ func (s *Service) reaches(id, peer string) bool {
 	d, room := &s.api.Deps, roomOf(id)
 	node, _ := d.Cluster.Members().Node(peer) // an unknown one is in no region
 	record := d.Raft.State().Room(room)
-	if _, isMeeting := directory.MeetingID(room); !isMeeting && record == nil {
+	_, isMeeting := directory.MeetingID(room)
+	if record == nil && (!isMeeting || directory.GroupOf(room) != "") {
 		// Only the record has the regions that a token has set.
 		return node.Region == d.Config.Region && d.Cluster.Admit(peer, []string{node.Region})
 	}
@@ -155,7 +156,7 @@ func (s *Service) Sweep() {
 // Erase forgets a room's chat, and reports whether there were any messages.
 func (s *Service) Erase(room string) bool {
 	n := unshare(s.inRooms, roomKey(room))
-	if id, ok := directory.MeetingID(room); ok {
+	if id, ok := directory.MeetingID(room); ok && directory.GroupOf(room) == "" {
 		n += unshare(s.inMeetings, id+"/")
 	}
 	unshare(s.stays, roomKey(room))

@@ -48,6 +48,9 @@ func (s *Service) NoteDeparture(d events.Departure) {
 		byAge := func(a, b store.Row[*meetpb.Stay]) int { return cmp.Compare(a.Value.JoinedMs, b.Value.JoinedMs) }
 		s.stays.Unshare(slices.MinFunc(rows, byAge).ID)
 	}
+	if s.api.BelongsElsewhere(room, p.Attributes) { // unlike an outage, a move gives no right to catch up
+		d.Reason = livekit.DisconnectReason_PARTICIPANT_REMOVED
+	}
 	stay := &meetpb.Stay{
 		Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: d.At(s.api.Now()).UnixMilli(), Reason: int32(d.Reason),
 	}
@@ -56,11 +59,11 @@ func (s *Service) NoteDeparture(d events.Departure) {
 
 // staysOf returns the caller's sessions, including the one that is running.
 func (s *Service) staysOf(c *webapi.Call, m *meetpb.Meeting) (stays []*meetpb.Stay, _ error) {
-	p, err := s.rooms.Get(c.Ctx, c.Room, c.Identity)
+	p, err := s.rooms.Get(c.Ctx, c.Here, c.Identity)
 	if err == nil {
 		stays = append(stays, &meetpb.Stay{Identity: p.Identity, JoinedMs: p.JoinedAtMs, LeftMs: rights.Connected})
 	}
-	for _, row := range s.stays.List(personKey(c.Room, m, c.Pass.Attendee, c.Identity)) {
+	for _, row := range s.stays.List(personKey(c.Here, m, c.Pass.Attendee, c.Identity)) {
 		stays = append(stays, row.Value)
 	}
 	return stays, webapi.UnlessGone(err)

@@ -32,10 +32,10 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil || q.ID == "" || max(len(q.ID), len(q.Follows)) > messageIDLimit {
 		return nil, cmp.Or(err, webapi.Invalid("a message needs an ID of at most %d bytes", messageIDLimit))
 	}
-	if !s.api.Allows(c.Room, s.api.Deps.Config.Region) {
+	if !s.api.Allows(c.Here, s.api.Deps.Config.Region) {
 		return nil, webapi.ErrRestricted
 	}
-	p, err := s.rooms.Get(c.Ctx, c.Room, c.Identity)
+	p, err := s.rooms.Get(c.Ctx, c.Here, c.Identity)
 	if err != nil {
 		return nil, err
 	}
@@ -49,9 +49,9 @@ func (s *Service) upload(c *webapi.Call) (any, error) {
 	case !errors.Is(err, cluster.ErrAbsent):
 		return nil, webapi.ErrUnavailable
 	}
-	earlier := s.messages(c.Room, s.meetingOf(c.Room))
+	earlier := s.messages(c.Here, s.meetingOf(c.Here))
 	carriedMs := max(s.api.Now().UnixMilli()-int64(q.AgeMs), c.Controls.FinishedMs+1)
-	return nil, s.add(c.Room, &meetpb.ChatMessage{
+	return nil, s.add(c.Here, &meetpb.ChatMessage{
 		Id: q.ID, Identity: p.Identity, Name: p.Name, Role: string(c.Role()), Text: q.Text,
 		Follows: q.Follows, SentMs: sentAt(q.ID, q.Follows, earlier, carriedMs),
 	}, earlier)

@@ -13,21 +13,35 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/signin"
+	"maille/node/meet/webapi"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 	"maille/relay/fault"
 )
 
-// EnforceDue checks each meeting in its own goroutine, so that an unreachable node delays only its own meetings.
+// Enforce applies the decisions until ctx is done. A change of the groups does not wait for the next interval: those
+// who move together could not hear each other until the last of their nodes had acted.
+func (s *Service) Enforce(ctx context.Context, wg *sync.WaitGroup) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.regrouped:
+		case <-time.After(s.watched.wait(time.Now())):
+		}
+		s.EnforceDue(ctx, wg, time.Now())
+	}
+}
+
+// EnforceDue checks each room in its own goroutine, so that an unreachable node delays only its own rooms.
 func (s *Service) EnforceDue(ctx context.Context, wg *sync.WaitGroup, now time.Time) {
 	ctx = api.OnBehalfOf(ctx, "meeting service", "")
-	for _, id := range s.watched.start(now) {
-		room := directory.RoomName(id)
+	for _, room := range s.watched.start(now) {
 		s.api.Deps.Faults.Unit(fault.APICall, nil, "room", room).Go(wg, func() {
 			occupied := true
-			defer func() { s.watched.done(id, occupied, time.Now()) }()
+			defer func() { s.watched.done(room, occupied, time.Now()) }()
 			var err error
-			if occupied, err = s.enforceLocally(ctx, id); err != nil {
+			if occupied, err = s.enforceLocally(ctx, room); err != nil {
 				s.api.Deps.Log.Debug("the hosts' decisions are not applied yet", "room", room, "err", err)
 			}
 		})
@@ -36,33 +50,34 @@ func (s *Service) EnforceDue(ctx context.Context, wg *sync.WaitGroup, now time.T
 
 // enforceLocally applies the policy to this node's participants, and reports whether there may be any. It leaves the
 // others to their own nodes, so that nodes with different views do not undo each other's work.
-func (s *Service) enforceLocally(ctx context.Context, id string) (occupied bool, err error) {
-	room, m := directory.RoomName(id), s.api.Directory.Get(id)
+func (s *Service) enforceLocally(ctx context.Context, room string) (occupied bool, err error) {
+	id, _ := directory.MeetingID(room)
+	m := s.api.Directory.Get(id)
 	all, err := s.opts.Rooms.Seated(ctx, room)
 	if err != nil {
 		return true, err
 	}
-	local := slices.DeleteFunc(slices.Clone(all), func(p *livekit.ParticipantInfo) bool {
-		return livekit.NodeOf(p) != s.api.Deps.Cluster.Self()
+	local := slices.DeleteFunc(slices.Clone(all), func(p webapi.Occupant) bool {
+		return livekit.NodeOf(p.ParticipantInfo) != s.api.Deps.Cluster.Self()
 	})
-	current := func(p *livekit.ParticipantInfo) bool { return !outdated(m, p) }
+	current := func(p webapi.Occupant) bool { return !outdated(m, p) }
 	switch {
 	case m == nil && (len(local) == 0 || !s.api.Directory.Deleted(id)): // this node may be behind
 		return len(local) > 0, nil
 	case len(local) == 0 || slices.ContainsFunc(all, current):
-		s.watched.setUsers(id, usersOf(m, local))
-		return len(local) > 0, cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, local))
+		s.watched.setUsers(room, usersOf(m, local))
+		return len(local) > 0, cmp.Or(s.enforce(ctx, m, local), s.opts.Occupied(ctx, m, room, local))
 	}
 	// Closing the room also stops a recording, and gives clients the right reason.
-	if s.api.Deps.Raft.Quorum() && s.opts.Close(ctx, id) {
+	if s.api.Deps.Raft.Quorum() && slices.Contains(s.api.RoomsOf(id), room) && s.opts.Close(ctx, id) {
 		return true, nil
 	}
-	return true, s.opts.Rooms.ForEach(local, func(p *livekit.ParticipantInfo) error {
-		return s.opts.Rooms.Disconnect(ctx, room, p.Identity)
+	return true, s.opts.Rooms.ForEach(local, func(p webapi.Occupant) error {
+		return s.opts.Rooms.Disconnect(ctx, p)
 	})
 }
 
-func usersOf(m *meetpb.Meeting, seated []*livekit.ParticipantInfo) map[string]bool {
+func usersOf(m *meetpb.Meeting, seated []webapi.Occupant) map[string]bool {
 	users := make(map[string]bool)
 	for _, p := range seated {
 		seat, _ := credentials.SeatOf(p.Attributes)
@@ -72,20 +87,20 @@ func usersOf(m *meetpb.Meeting, seated []*livekit.ParticipantInfo) map[string]bo
 }
 
 // outdated reports whether a participant's round is over. m is nil if the meeting was deleted.
-func outdated(m *meetpb.Meeting, p *livekit.ParticipantInfo) bool {
+func outdated(m *meetpb.Meeting, p webapi.Occupant) bool {
 	seat, _ := credentials.SeatOf(p.Attributes)
 	return m == nil || seat.Round < m.Round
 }
 
-// enforce removes or updates the participants who differ from what the policy says.
-func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*livekit.ParticipantInfo) error {
+// enforce removes, moves or updates the participants who differ from what the policy says.
+func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webapi.Occupant) error {
 	for _, p := range seated {
 		if !outdated(m, p) {
 			s.api.Decisions.Resume(m, p.JoinedAtMs)
 		}
 	}
-	controls, room := s.api.Decisions.Controls(m), directory.RoomName(m.Id)
-	return s.opts.Rooms.ForEach(seated, func(p *livekit.ParticipantInfo) error {
+	controls := s.api.Decisions.Controls(m)
+	return s.opts.Rooms.ForEach(seated, func(p webapi.Occupant) error {
 		seat, _ := credentials.SeatOf(p.Attributes)
 		if seat.Round > m.Round { // this node is behind
 			return nil
@@ -93,7 +108,16 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 		standing, proof := s.api.Decisions.Standing(m, seat.Attendee), s.api.Checker.OfSeat(m, seat)
 		proof.JoinedMs, proof.SeenMs = p.JoinedAtMs, rights.Connected
 		if outdated(m, p) || controls.Decide(standing, proof, s.api.Now()) != rights.Admitted {
-			return s.opts.Rooms.Disconnect(ctx, room, p.Identity)
+			return s.opts.Rooms.Disconnect(ctx, p)
+		}
+		if to := s.api.RoomOf(controls, standing); to != p.Room {
+			s.watched.checkBy(p.Room, time.Now().Add(moveRetryInterval))
+			s.api.Decisions.NoteMove(m, seat.Attendee, directory.GroupOf(to))
+			if s.opts.Move(ctx, controls, p, to) == nil { // otherwise the hosts see why, and the rest still applies
+				return nil
+			}
+		} else if endsMs := controls.OpenGroups(s.api.Now()).GetEndsMs(); endsMs != 0 {
+			s.watched.checkBy(p.Room, time.Now().Add(time.UnixMilli(endsMs).Sub(s.api.Now())))
 		}
 		var err error
 		if standing.FormerHost && !controls.InForce(standing.Admission) { // so that they can reload, like the others
@@ -105,7 +129,7 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []*live
 			return err
 		}
 		_, updateErr := api.UpdateParticipant.Call(ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-			Room: room, Identity: p.Identity, Permission: p.Permission,
+			Room: p.Room, Identity: p.Identity, Permission: p.Permission,
 			Attributes: credentials.Described(controls, standing),
 		})
 		return cmp.Or(updateErr, err)

@@ -14,17 +14,17 @@ import (
 	meetpb "maille/proto/meet"
 )
 
-// forTargets calls fn for the participant whom an order names, or for all of them.
-func (s *Service) forTargets(c *webapi.Call, fn func(p *livekit.ParticipantInfo, all bool) error) error {
+// forTargets calls fn for the participant whom an order names, or for all in the caller's room.
+func (s *Service) forTargets(c *webapi.Call, fn func(p webapi.Occupant, all bool) error) error {
 	o, err := c.Order()
 	if err != nil {
 		return err
 	}
 	if o.All {
-		all, err := s.opts.Rooms.All(c.Ctx, c.Room)
-		return cmp.Or(err, s.opts.Rooms.ForEach(all, func(p *livekit.ParticipantInfo) error { return fn(p, true) }))
+		all, err := s.opts.Rooms.All(c.Ctx, c.Here)
+		return cmp.Or(err, s.opts.Rooms.ForEach(all, func(p webapi.Occupant) error { return fn(p, true) }))
 	}
-	p, err := s.opts.Rooms.Get(c.Ctx, c.Room, o.Identity)
+	p, err := s.opts.Rooms.Find(c.Ctx, s.api.RoomsFor(c), o.Identity)
 	if err != nil {
 		return err
 	}
@@ -32,8 +32,8 @@ func (s *Service) forTargets(c *webapi.Call, fn func(p *livekit.ParticipantInfo,
 }
 
 func (s *Service) mute(c *webapi.Call) (any, error) {
-	return nil, s.forTargets(c, func(p *livekit.ParticipantInfo, all bool) (failed error) {
-		if all && credentials.Moderates(p) {
+	return nil, s.forTargets(c, func(p webapi.Occupant, all bool) (failed error) {
+		if all && p.Moderates() {
 			return nil
 		}
 		for _, t := range p.Tracks {
@@ -41,7 +41,7 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 			if t.Type == livekit.TrackType_AUDIO && !t.Muted &&
 				(!all || t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO) {
 				_, err := api.MutePublishedTrack.Call(c.Ctx, s.opts.Rooms.Call, &livekit.MuteRoomTrackRequest{
-					Room: c.Room, Identity: p.Identity, TrackSid: t.Sid, Muted: true,
+					Room: p.Room, Identity: p.Identity, TrackSid: t.Sid, Muted: true,
 				})
 				if all {
 					err = webapi.UnlessGone(err)
@@ -54,7 +54,7 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 }
 
 // setHand leaves a raised hand its place in the queue.
-func (s *Service) setHand(c *webapi.Call, p *livekit.ParticipantInfo, raised bool) error {
+func (s *Service) setHand(c *webapi.Call, p webapi.Occupant, raised bool) error {
 	if raised == (p.Attributes[livekit.HandAttribute] != "") {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (s *Service) setHand(c *webapi.Call, p *livekit.ParticipantInfo, raised boo
 		s.api.Decisions.SetHand(c.Meeting, seat.Attendee, at)
 	}
 	_, err := api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-		Room: c.Room, Identity: p.Identity, Attributes: map[string]string{livekit.HandAttribute: since},
+		Room: p.Room, Identity: p.Identity, Attributes: map[string]string{livekit.HandAttribute: since},
 	})
 	return err
 }
@@ -78,7 +78,7 @@ func (s *Service) raiseHand(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil {
 		return nil, err
 	}
-	p, err := s.opts.Rooms.Get(c.Ctx, c.Room, c.Identity)
+	p, err := s.opts.Rooms.Find(c.Ctx, s.api.RoomsFor(c), c.Identity)
 	if err != nil {
 		return nil, err
 	}
@@ -86,10 +86,10 @@ func (s *Service) raiseHand(c *webapi.Call) (any, error) {
 }
 
 func (s *Service) lowerHands(c *webapi.Call) (any, error) {
-	return nil, s.forTargets(c, func(p *livekit.ParticipantInfo, _ bool) error { return s.setHand(c, p, false) })
+	return nil, s.forTargets(c, func(p webapi.Occupant, _ bool) error { return s.setHand(c, p, false) })
 }
 
-// decide stores a decision and applies it to the room.
+// decide stores a decision and applies it to the meeting's rooms.
 func (s *Service) decide(c *webapi.Call, subject string, d *meetpb.Decision) error {
 	if err := s.api.Decisions.Keep(c.Ctx, c.Controls, subject, d); err != nil {
 		return err
@@ -98,17 +98,18 @@ func (s *Service) decide(c *webapi.Call, subject string, d *meetpb.Decision) err
 }
 
 func (s *Service) apply(c *webapi.Call) error {
-	seated, err := s.opts.Rooms.Seated(c.Ctx, c.Room)
+	seated, err := s.opts.Rooms.Seated(c.Ctx, s.api.RoomsFor(c)...)
 	return cmp.Or(err, s.enforce(c.Ctx, c.Meeting, seated))
 }
 
 // Restrict stores a decision from which those who are present are exempt.
 func (s *Service) Restrict(c *webapi.Call, subject string, on bool) error {
-	seated, err := s.opts.Rooms.Seated(c.Ctx, c.Room)
+	present := s.api.Decisions.Moving(c.Meeting) // they may arrive or leave while the rooms are listed
+	seated, err := s.opts.Rooms.Seated(c.Ctx, s.api.RoomsFor(c)...)
 	if err != nil {
 		return err
 	}
-	var present []string
+	present = append(present, s.api.Decisions.Moving(c.Meeting)...)
 	for _, p := range seated {
 		seat, _ := credentials.SeatOf(p.Attributes)
 		present = append(present, string(seat.Attendee))

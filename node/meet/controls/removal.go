@@ -29,7 +29,7 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 	}
 	a, name := credentials.ParseAttendee(o.Identity), o.Name
 	if a == "" {
-		p, err := s.opts.Rooms.Get(c.Ctx, c.Room, o.Identity)
+		p, err := s.opts.Rooms.Find(c.Ctx, s.api.RoomsFor(c), o.Identity)
 		if err != nil {
 			return webapi.UnlessGone(err)
 		}
@@ -38,7 +38,7 @@ func (s *Service) expel(c *webapi.Call, toWaitingRoom bool) error {
 		case !seated && toWaitingRoom:
 			return webapi.Invalid("an application has added this participant, who can only be removed")
 		case !seated:
-			return s.opts.Rooms.Disconnect(c.Ctx, c.Room, o.Identity)
+			return s.opts.Rooms.Disconnect(c.Ctx, p)
 		}
 		a, name = seat.Attendee, cmp.Or(p.Name, name)
 	}

@@ -9,10 +9,10 @@ import (
 	"context"
 	"time"
 
+	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	"maille/node/transcribe"
-	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -20,32 +20,43 @@ import (
 type Options struct {
 	Rooms       webapi.Rooms
 	Transcriber *transcribe.Service
-	// Close disconnects the participants of a round that is over, and reports whether it could.
+	// Close disconnects the participants of a round that is over, in all rooms, and reports whether it could.
 	Close func(ctx context.Context, id string) bool
-	// Occupied is called regularly with the participants that this node has in a meeting, and for a while after the
+	// Move sends a participant to the room in which they belong.
+	Move func(ctx context.Context, c rights.Controls, p webapi.Occupant, to string) error
+	// Occupied is called regularly with the participants that this node has in a room, and for a while after the
 	// last has left.
-	Occupied func(ctx context.Context, m *meetpb.Meeting, local []*livekit.ParticipantInfo) error
+	Occupied func(ctx context.Context, m *meetpb.Meeting, room string, local []webapi.Occupant) error
 }
 
 // Service is safe for concurrent use.
 type Service struct {
-	api     *webapi.Router
-	opts    Options
-	removed *store.Table[*meetpb.Knock]
-	watched watchList
+	api       *webapi.Router
+	opts      Options
+	removed   *store.Table[*meetpb.Knock]
+	watched   watchList
+	regrouped chan struct{} // wakes Enforce
 }
 
-// New returns a Service. The caller must call EnforceDue every EnforceInterval.
+// New returns a Service. The caller must run Enforce.
 func New(rt *webapi.Router, o Options) *Service {
 	s := &Service{api: rt, opts: o, removed: store.NewTable[*meetpb.Knock](rt.Deps.Store, removedKind, nil)}
-	rt.Directory.Watch(s.watched.shardChanged)
+	rt.Directory.Watch(s.watched.changed)
 	rt.Decisions.Watch(s.watched.changed)
+	s.regrouped = make(chan struct{}, 1)
+	rt.Decisions.WatchGroups(func(id string) {
+		s.watched.hurry(id, time.Now())
+		select {
+		case s.regrouped <- struct{}{}:
+		default:
+		}
+	})
 	rt.Checker.SignIn.WatchSignOuts(s.watched.signedOut)
 	return s
 }
 
-// Watch schedules a check of a meeting, because a participant is joining or publishing.
-func (s *Service) Watch(id string) { s.watched.add(id, time.Now()) }
+// Watch schedules a check of a room, because a participant is joining or publishing.
+func (s *Service) Watch(room string) { s.watched.add(room, time.Now()) }
 
 // Serve registers the routes.
 func (s *Service) Serve() {

@@ -20,7 +20,7 @@ func (s *Service) startSubtitles(c *webapi.Call) (any, error) {
 	if err := c.Decode(&q); err != nil {
 		return nil, err
 	}
-	return nil, transcriptionError(s.opts.Transcriber.Subtitles(c.Ctx, c.Room, q.Language))
+	return nil, transcriptionError(s.opts.Transcriber.Subtitles(c.Ctx, c.Here, q.Language))
 }
 
 func (s *Service) setTranscription(c *webapi.Call) (any, error) {
@@ -30,12 +30,15 @@ func (s *Service) setTranscription(c *webapi.Call) (any, error) {
 		return nil, err
 	}
 	if !on {
-		return nil, transcriptionError(s.opts.Transcriber.Stop(c.Ctx, c.Room))
+		return nil, transcriptionError(s.opts.Transcriber.Stop(c.Ctx, c.Here))
 	}
 	if o.Transcript || o.Minutes {
+		if c.Here != c.Room {
+			return nil, webapi.ErrMainRoomOnly
+		}
 		c.Setting = "stored"
 	}
-	return nil, transcriptionError(s.opts.Transcriber.Set(c.Ctx, c.Room, o))
+	return nil, transcriptionError(s.opts.Transcriber.Set(c.Ctx, c.Here, o))
 }
 
 // markRoomMicrophone stores no decision, because the mark describes a device and a decision applies to a person.
@@ -53,7 +56,7 @@ func (s *Service) markRoomMicrophone(c *webapi.Call) (any, error) {
 		value = "true"
 	}
 	_, err = api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-		Room: c.Room, Identity: identity, Attributes: map[string]string{room.RoomMicrophoneAttribute: value},
+		Room: c.Here, Identity: identity, Attributes: map[string]string{room.RoomMicrophoneAttribute: value},
 	})
 	return nil, err
 }

@@ -4,21 +4,27 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"maille/node/meet/directory"
 )
 
 const (
-	// EnforceInterval is the longest delay between a change and the check that it causes.
-	EnforceInterval = 500 * time.Millisecond
-	// recheckInterval is the time between checks of a meeting without changes.
+	// enforceInterval is the longest delay between a change and the check that it causes.
+	enforceInterval = 500 * time.Millisecond
+	// recheckInterval is the time between checks of a room without changes.
 	recheckInterval = 10 * time.Second
-	// watchTimeout is how long a meeting stays on the list without a participant on this node. It covers a slow join.
+	// moveRetryInterval is how long a participant has to leave for another room, before the move is repeated.
+	moveRetryInterval = 2 * time.Second
+	// busyDelay is more than a check of a healthy room takes.
+	busyDelay = 50 * time.Millisecond
+	// watchTimeout is how long a room stays on the list without a participant on this node. It covers a slow join.
 	watchTimeout = time.Minute
 )
 
-// watchList schedules the checks of the meetings that have participants on this node. The zero value is ready to use.
+// watchList schedules the checks of the rooms that have participants on this node. The zero value is ready to use.
 type watchList struct {
-	mu       sync.Mutex // guards meetings and their fields
-	meetings map[string]*watch
+	mu    sync.Mutex // guards rooms and their fields
+	rooms map[string]*watch
 }
 
 type watch struct {
@@ -28,42 +34,58 @@ type watch struct {
 }
 
 // add schedules a check, because a participant is joining.
-func (l *watchList) add(id string, now time.Time) {
+func (l *watchList) add(room string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.meetings == nil {
-		l.meetings = make(map[string]*watch)
+	if l.rooms == nil {
+		l.rooms = make(map[string]*watch)
 	}
-	if l.meetings[id] == nil {
-		l.meetings[id] = new(watch)
+	if l.rooms[room] == nil {
+		l.rooms[room] = new(watch)
 	}
-	l.meetings[id].due, l.meetings[id].occupied = now, now
+	l.rooms[room].due, l.rooms[room].occupied = now, now
 }
 
-// changed schedules a check of a meeting, if it is on the list.
-func (l *watchList) changed(id string) {
+// changed schedules a check of the rooms of the meetings whose IDs start with prefix, which is an ID or a shard.
+func (l *watchList) changed(prefix string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if w := l.meetings[id]; w != nil {
-		w.due = time.Time{}
-	}
-}
-
-func (l *watchList) shardChanged(shard string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id, w := range l.meetings {
-		if strings.HasPrefix(id, shard) {
+	prefix = directory.RoomName(prefix)
+	for room, w := range l.rooms {
+		if strings.HasPrefix(room, prefix) {
 			w.due = time.Time{}
 		}
 	}
 }
 
-// signedOut schedules a check of the meetings that a user may be in.
+// hurry is like changed for one meeting. It plans the check of a room whose previous one is still running.
+func (l *watchList) hurry(id string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for room, w := range l.rooms {
+		if strings.HasPrefix(room, directory.RoomName(id)) {
+			w.due = time.Time{}
+			if w.running {
+				w.due = now.Add(busyDelay)
+			}
+		}
+	}
+}
+
+// checkBy brings the next check of a room forward, if the room is on the list.
+func (l *watchList) checkBy(room string, due time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if w := l.rooms[room]; w != nil && due.Before(w.due) {
+		w.due = due
+	}
+}
+
+// signedOut schedules a check of the rooms that a user may be in.
 func (l *watchList) signedOut(user string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, w := range l.meetings {
+	for _, w := range l.rooms {
 		if w.running || w.users[user] {
 			w.due = time.Time{}
 		}
@@ -71,32 +93,45 @@ func (l *watchList) signedOut(user string) {
 }
 
 // setUsers may only be called during a check.
-func (l *watchList) setUsers(id string, users map[string]bool) {
+func (l *watchList) setUsers(room string, users map[string]bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.meetings[id].users = users
+	l.rooms[room].users = users
 }
 
-// start returns the meetings to check now. The caller must call done for each.
-func (l *watchList) start(now time.Time) (ids []string) {
+// wait returns the time until the next check that is planned, or enforceInterval if that is shorter.
+func (l *watchList) wait(now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for id, w := range l.meetings {
-		if !w.running && !w.due.After(now) {
-			w.running, w.due = true, now.Add(recheckInterval)
-			ids = append(ids, id)
+	wait := enforceInterval
+	for _, w := range l.rooms {
+		if w.due.After(now) {
+			wait = min(wait, w.due.Sub(now))
 		}
 	}
-	return ids
+	return wait
 }
 
-func (l *watchList) done(id string, occupied bool, now time.Time) {
+// start returns the rooms to check now. The caller must call done for each.
+func (l *watchList) start(now time.Time) (rooms []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	w := l.meetings[id]
+	for room, w := range l.rooms {
+		if !w.running && !w.due.After(now) {
+			w.running, w.due = true, now.Add(recheckInterval)
+			rooms = append(rooms, room)
+		}
+	}
+	return rooms
+}
+
+func (l *watchList) done(room string, occupied bool, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w := l.rooms[room]
 	if w.running = false; occupied {
 		w.occupied = now
 	} else if now.Sub(w.occupied) > watchTimeout {
-		delete(l.meetings, id)
+		delete(l.rooms, room)
 	}
 }

@@ -72,12 +72,12 @@ func (s *Service) giveFloor(c *webapi.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.opts.Rooms.Get(c.Ctx, c.Room, identity)
+	p, err := s.opts.Rooms.Find(c.Ctx, s.api.RoomsFor(c), identity)
 	if err != nil {
 		return nil, err
 	}
 	seat, seated := credentials.SeatOf(p.Attributes)
-	if !c.Controls.InForce(c.Controls.Webinar) || !seated || credentials.Moderates(p) {
+	if !c.Controls.InForce(c.Controls.Webinar) || !seated || p.Moderates() {
 		return nil, webapi.Invalid("this applies only to the audience of a webinar")
 	}
 	err = s.decide(c, decisions.AboutFloor+string(seat.Attendee), &meetpb.Decision{On: on})

@@ -60,11 +60,6 @@ func SeatOf(attributes map[string]string) (s Seat, ok bool) {
 	return s, err == nil
 }
 
-// Moderates reports whether the room lists a participant as a host or a co-host.
-func Moderates(p *livekit.ParticipantInfo) bool {
-	return rights.Role(p.Attributes[RoleAttribute]).Moderates()
-}
-
 // Permit makes p say what an attendee may publish, and reports whether that has changed it.
 func Permit(p *livekit.ParticipantPermission, c rights.Controls, s rights.Standing) (changed bool) {
 	could, wrote, sources := p.CanPublish, p.CanPublishData, p.CanPublishSources

@@ -67,16 +67,21 @@ const (
 
 // Store is safe for concurrent use.
 type Store struct {
-	table, admissions, hands *store.Table[*meetpb.Decision]
-	now                      func() time.Time
+	table, admissions, hands, assignments, moves *store.Table[*meetpb.Decision]
+	groups                                       *store.Table[*meetpb.Groups]
+	now                                          func() time.Time
 }
 
 // Open declares the tables.
 func Open(s *store.Store, now func() time.Time) *Store {
 	return &Store{
-		store.NewTable[*meetpb.Decision](s, decisionKind, nil),
-		store.NewTable[*meetpb.Decision](s, admissionKind, nil),
-		store.NewTable[*meetpb.Decision](s, handKind, nil), now,
+		table:       store.NewTable[*meetpb.Decision](s, decisionKind, nil),
+		admissions:  store.NewTable[*meetpb.Decision](s, admissionKind, nil),
+		hands:       store.NewTable[*meetpb.Decision](s, handKind, nil),
+		assignments: store.NewTable[*meetpb.Decision](s, assignmentKind, nil),
+		moves:       store.NewTable[*meetpb.Decision](s, moveKind, nil),
+		groups:      store.NewTable[*meetpb.Groups](s, groupKind, nil),
+		now:         now,
 	}
 }
 
@@ -88,11 +93,13 @@ func roundOf(key string) uint64 {
 }
 
 // Watch calls changed with the ID of a meeting after any node has decided about it.
-func (ds *Store) Watch(changed func(id string)) {
-	ds.table.Watch(func(key string) {
+func (ds *Store) Watch(changed func(id string)) { ds.table.Watch(byMeeting(changed)) }
+
+func byMeeting(changed func(id string)) func(key string) {
+	return func(key string) {
 		id, _, _ := strings.Cut(key, "/")
 		changed(id)
-	})
+	}
 }
 
 func (ds *Store) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
@@ -104,7 +111,7 @@ func (ds *Store) get(m *meetpb.Meeting, subject string) *meetpb.Decision {
 func (ds *Store) Controls(m *meetpb.Meeting) rights.Controls {
 	c := rights.Controls{
 		Meeting: m, Lock: ds.get(m, AboutLock), Screening: ds.get(m, AboutScreening),
-		Reopened: ds.get(m, AboutReopening) != nil,
+		Reopened: ds.get(m, AboutReopening) != nil, Groups: ds.LastGroups(m.Id),
 	}
 	for _, finish := range ds.table.List(directory.RoundKey(m, aboutFinish)) {
 		c.FinishedMs = max(c.FinishedMs, finish.Value.MadeMs)
@@ -149,6 +156,7 @@ func (ds *Store) Standing(m *meetpb.Meeting, a rights.Attendee) rights.Standing 
 		Removal: about(AboutRemoval), Cohost: about(AboutCohost), Screen: about(AboutScreen), Floor: about(AboutFloor),
 	}
 	s.Hand, _ = ds.hands.Get(directory.RoundKey(m, a.Person()))
+	s.Assignment, _ = ds.assignments.Get(directory.RoundKey(m, a.Person()))
 	if a.Kind() == rights.Host {
 		isCaller := func(user string) bool { return credentials.UserAttendee(m, rights.Host, user) == a }
 		s.Owner = !directory.HasAccount(m) || isCaller(m.Owner)
@@ -262,13 +270,13 @@ func (ds *Store) Readmit(ctx context.Context, c rights.Controls, a rights.Attend
 }
 
 // Finish makes a meeting's decisions lapse when its room closes, so that the next meeting on the same link starts
-// afresh. That includes chat which an unreachable node has kept. Restrictions stay, because a room also closes when
-// its hosts lose their connection.
-func (ds *Store) Finish(m *meetpb.Meeting, sid string, hadChat bool) error {
+// afresh. leftovers is true if something else must lapse, such as chat that an unreachable node has kept. Restrictions
+// stay, because a room also closes when its hosts lose their connection.
+func (ds *Store) Finish(m *meetpb.Meeting, sid string, leftovers bool) error {
 	c, round := ds.Controls(m), directory.RoundKey(m, "")
 	current := func(row store.Row[*meetpb.Decision]) bool { return row.Value.MadeMs > c.FinishedMs }
 	rows := slices.Concat(ds.table.List(round), ds.admissions.List(round), ds.hands.List(round))
-	if hadChat || slices.ContainsFunc(rows, current) {
+	if leftovers || c.Groups.GetOpenedMs() > c.FinishedMs || slices.ContainsFunc(rows, current) {
 		return ds.Put(c, aboutFinish+sid, &meetpb.Decision{On: true})
 	}
 	return nil

@@ -99,19 +99,44 @@ func PIN(m *meetpb.Meeting) string {
 // RoomPrefix starts the name of every meeting's room.
 const RoomPrefix = "meeting-"
 
-// RoomName returns the name of a meeting's room.
+// groupInfix separates a meeting's ID from that of a group, in the name of the group's room.
+const groupInfix = "-group-"
+
+// RoomName returns the name of a meeting's main room.
 func RoomName(id string) string { return RoomPrefix + id }
 
-// MeetingID reports whether a room is named like a meeting's. The meeting may not exist.
+// GroupRoom returns the name of a group's room, or of the main room for the group "".
+func GroupRoom(id, group string) string {
+	if group == "" {
+		return RoomName(id)
+	}
+	return RoomName(id) + groupInfix + group
+}
+
+// MeetingID reports whether a room is named like a meeting's main room, or like one of its groups. The meeting may not
+// exist.
 func MeetingID(room string) (id string, ok bool) {
 	id, ok = strings.CutPrefix(room, RoomPrefix)
+	id, _, _ = strings.Cut(id, groupInfix)
 	return id, ok && ValidID(id)
+}
+
+// GroupOf returns the group whose room has this name, or "" for any other room.
+func GroupOf(room string) string {
+	if _, ok := MeetingID(room); !ok {
+		return ""
+	}
+	_, group, _ := strings.Cut(room, groupInfix)
+	return group
 }
 
 // ParseID returns the ID in a meeting's link or room name. Any other text is returned unchanged.
 func ParseID(text string) string {
 	if _, path, ok := strings.Cut(strings.ToLower(text), "/m/"); ok {
 		text, _, _ = strings.Cut(path, "/")
+	}
+	if id, ok := MeetingID(text); ok {
+		return id
 	}
 	return strings.TrimPrefix(text, RoomPrefix)
 }

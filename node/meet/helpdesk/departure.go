@@ -56,6 +56,7 @@ func (d *Desk) ShowUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.U
 			JoinedMs: v.JoinedS * 1000, LeftMs: v.LeftS * 1000,
 		})
 	}
+	r.Votes = d.Polls.OfUser(id)
 	r.MeetingsWithFiles = d.withFiles(slices.Sorted(maps.Keys(attended)))
 	return r, nil
 }
@@ -144,6 +145,9 @@ func (d *Desk) EraseUser(ctx context.Context, q *adminpb.UserRequest) (*adminpb.
 		if err != nil {
 			return nil, unfinished("remove the user from a meeting", err)
 		}
+	}
+	if err := cmp.Or(d.Polls.EraseUser(ctx, id), d.Groups.EraseUser(id)); err != nil {
+		return nil, unfinished("erase the user from votes and groups", err)
 	}
 	d.Attendance.EraseUser(id, identitiesOf(r)) // before the calls, by which a repeated command finds older entries
 	erased, err := d.eraseCalls(ctx, id, nil, r.Sessions)

@@ -11,6 +11,8 @@ import (
 	"maille/node/files"
 	"maille/node/meet/attendance"
 	"maille/node/meet/directory"
+	"maille/node/meet/groups"
+	"maille/node/meet/polls"
 	"maille/node/meet/signin"
 	"maille/node/quality/sessions"
 	adminpb "maille/proto/admin"
@@ -25,6 +27,8 @@ type Desk struct {
 	History    *sessions.Service
 	Files      *files.Service
 	Attendance *attendance.Service
+	Groups     *groups.Service
+	Polls      *polls.Service
 	Call       api.Invoker
 	// Delete deletes a meeting with its files.
 	Delete func(context.Context, *meetpb.Meeting) error

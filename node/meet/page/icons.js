@@ -5,6 +5,7 @@
 const paths = {
   add: "M12 5v14M5 12h14",
   back: "M19 12H5m6-6-6 6 6 6",
+  ballot: "M4 13h16v7H4ZM8 13V4h8v9M10 8.5l1.5 1.5L14 7",
   clock: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 7v5l3 2",
   copy: "M9 9h11v11H9ZM5 15H4V4h11v1",
   dial: "M8 3h8a1 1 0 0 1 1 1v16a1 1 0 0 1-1 1H8a1 1 0 0 1-1-1V4a1 1 0 0 1 1-1M11 18h2",

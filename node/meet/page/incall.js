@@ -10,12 +10,15 @@ import { put } from "/assets/tile.js";
 import { reachable } from "/assets/toolbar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
+import { Groups } from "./groups/groups.js";
 import { HostPanel } from "./hostpanel.js";
 import { openInvitation } from "./invitation.js";
+import { Polls } from "./polls/polls.js";
 import { InterruptionAlert } from "./recordingnotices.js";
 import { Removals } from "./removals.js";
 import { describeRestrictions } from "./restrictions.js";
 import { GUIDE } from "./shell.js";
+import { mount } from "./sidepanel.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, hint, keepingFocus } from "./widgets.js";
 
@@ -46,6 +49,8 @@ export class InCall {
   #moderation;
   #interruption;
   #speech;
+  #groups;
+  #polls;
   /** @type {State} */
   #state;
   /** Counts state requests, so that a late response cannot undo a newer one. */
@@ -79,16 +84,18 @@ export class InCall {
     this.#removals.root.after(this.#restrictions);
 
     this.#interruption = new InterruptionAlert(() => chime(call.controller));
-    this.#mount("cards-extra", this.#interruption.root);
-    this.#mount("people-extra", this.#moderation);
-    this.#mount("cards-extra", this.#waitingRoom.alert);
-    this.#mount("tools-extra", this.#panel.toggle);
-    this.#mount("meeting", this.#panel.root);
-    this.#mount("more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
+    mount(call, "cards-extra", this.#interruption.root);
+    mount(call, "people-extra", this.#moderation);
+    mount(call, "cards-extra", this.#waitingRoom.alert);
+    mount(call, "tools-extra", this.#panel.toggle);
+    mount(call, "meeting", this.#panel.root);
+    this.#groups = new Groups(client, call);
+    this.#polls = new Polls(client, call);
+    mount(call, "more-extra", button(t("invite"), { id: "invite", icon: "add" }, () => {
       fold(byId("more-menu"));
       openInvitation(this.#state.meeting, client);
     }));
-    this.#mount("more-extra", button(t("guide"), { icon: "info" }, () => { open(GUIDE, "_blank", "noopener"); }));
+    mount(call, "more-extra", button(t("guide"), { icon: "info" }, () => { open(GUIDE, "_blank", "noopener"); }));
     signal.addEventListener("abort", () => call.leave(), { signal: call.signal });
     if (call.session.self.attributes["maille.attendance"]) call.notice(t("attendanceNotice"), true);
     this.draw();
@@ -96,13 +103,16 @@ export class InCall {
   }
 
   /**
-   * @param {string} slot
-   * @param {HTMLElement} child stays until the call ends
+   * @param {string} topic
+   * @param {any} payload
    */
-  #mount(slot, child) {
-    byId(slot).append(child);
-    this.#call.signal.addEventListener("abort", () => child.remove());
+  serverMessage(topic, payload) {
+    if (topic === "maille.groups") this.#groups.announced(payload);
+    if (topic === "maille.polls") this.#polls.announced();
   }
+
+  /** Whether the meeting has participants in other rooms than the user's. */
+  get inGroups() { return this.#groups.open; }
 
   get state() { return this.#state; }
 
@@ -146,6 +156,8 @@ export class InCall {
       put(this.#restrictions, describeRestrictions(this.#state));
       this.#restrictions.hidden = !this.#restrictions.textContent;
       this.#panel.draw(this.#state, recording, transcription);
+      this.#groups.draw();
+      this.#polls.draw();
     }, () => reachable(byId("people").hidden ? "people-toggle" : "people-search"));
     this.#call.grid.floating.draw(); // it mirrors the knock
   }

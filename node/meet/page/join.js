@@ -82,7 +82,8 @@ function createLobby({ session }) {
       if (joined.signal.aborted) call.leave();
       else inCall = new InCall(joined, call);
     },
-    leave: (call) => leave(call, joined.client, inCall?.state),
+    leave: (call) => leave(call, joined.client, inCall?.state, inCall?.inGroups),
+    serverMessage: (topic, payload) => inCall?.serverMessage(topic, payload),
     changed: () => inCall?.draw(),
     actions: (person) => inCall?.actions(person) ?? [],
     raiseHand: (raised) => joined.client.post("/hand", { raised }),

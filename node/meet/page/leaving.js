@@ -10,13 +10,15 @@ import { Feedback, box, button, openDialog } from "./widgets.js";
  * @param {import("./incall.js").Call} call
  * @param {import("./api.js").MeetingClient} client
  * @param {import("./incall.js").State} [state]
+ * @param {boolean} [inGroups] other rooms may then have participants, and hosts
  */
-export function leave(call, client, state) {
+export function leave(call, client, state, inGroups = false) {
   const { self, roster, recording, transcription, recovering } = call.session;
   /** @type {import("/assets/participants.js").Person[]} */
   const others = roster.list().filter((/** @type {{identity: string}} */ p) => p.identity !== self.identity);
   const transcript = transcription.state !== "stopped" && transcription.transcript, storing = recording || transcript;
-  const restrictions = state ? describeRestrictions(state) : "", abandons = others.length || storing || restrictions;
+  const restrictions = state ? describeRestrictions(state) : "";
+  const abandons = others.length || storing || restrictions || inGroups;
   if (!self.role || recovering || others.some((p) => p.role) || !abandons) return call.leave();
 
   async function stopAndLeave() {
@@ -25,8 +27,9 @@ export function leave(call, client, state) {
     call.leave();
   }
   const feedback = new Feedback();
-  const consequence = [t("lastHostHint"), storing && t("lastHostRecording"), restrictions].filter(Boolean).join(" ");
-  const dialog = openDialog(t("lastHost"), element("p", { id: "consequence" }, consequence), feedback.root,
+  const [title, effect] = inGroups ? [t("leaveGroups"), t("leaveGroupsHint")] : [t("lastHost"), t("lastHostHint")];
+  const consequence = [effect, storing && t("lastHostRecording"), restrictions].filter(Boolean).join(" ");
+  const dialog = openDialog(title, element("p", { id: "consequence" }, consequence), feedback.root,
     box("stack tight",
       storing && feedback.button(t("stopAndLeave"), { id: "stop-and-leave", className: "primary" }, stopAndLeave),
       button(t("justLeave"), { id: "just-leave", className: storing ? "" : "primary" }, () => call.leave()),

@@ -3,6 +3,7 @@
 // script, because the node that served them may have failed since.
 import { extend, t } from "/assets/i18n.js";
 import { list } from "/assets/regions.js";
+import { showActivities } from "./activities.js";
 import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
 import { showHome } from "./home.js";
 import { installIcons } from "./icons.js";
@@ -28,7 +29,9 @@ extend(strings);
 installIcons();
 
 /** The screens that only a meeting's host can open, by URL fragment. */
-const hostScreens = new Map([["#settings", showSettings], ["#recordings", showRecordings]]);
+const hostScreens = new Map([
+  ["#settings", showSettings], ["#activities", showActivities], ["#recordings", showRecordings],
+]);
 const shell = new Shell();
 const origins = list().then(failoverOrder);
 /** @type {import("./api.js").Session | undefined} */

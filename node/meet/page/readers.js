@@ -3,6 +3,7 @@
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { formatDuration } from "./format.js";
+import { resultLine } from "./polls/results.js";
 import { speakerOf } from "./timeline.js";
 import { box, hint } from "./widgets.js";
 
@@ -33,6 +34,7 @@ export function transcriptText({ segments, language = "" }) {
  * @property {{text: string, time: number}[]} [superseded]
  * @property {boolean} [unreconciled]
  * @property {number[]} [gaps]
+ * @property {import("./polls/results.js").Result[]} [votes]
  */
 
 /** @param {Minutes} minutes */
@@ -47,6 +49,7 @@ export function minutesText({ language: lang = "", superseded = [], ...minutes }
     Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
     ...section(t("minutesParticipants"), minutes.participants ? [minutes.participants.join(", ")] : null),
     element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
+    ...section(t("polls"), minutes.votes?.map(resultLine) ?? null),
     ...section(t("minutesDecisions"), minutes.decisions, minutes.decision_times),
     ...section(t("minutesActions"), minutes.actions, minutes.action_times),
     ...section(t("minutesSuperseded"), superseded.map((s) => s.text), superseded.map((s) => s.time)));

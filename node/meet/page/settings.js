@@ -32,11 +32,11 @@ export function meetingFields(session, { title, access }) {
 }
 
 /**
- * Returns the title and tabs above the settings and the recordings.
+ * Returns the title and tabs of the hosts' screens.
  * @param {MeetingContext} context
  */
 export function meetingHeader({ meeting, session }) {
-  const tabs = ["settings", "recordings"].map((name) =>
+  const tabs = ["settings", "activities", "recordings"].map((name) =>
     element("a", { id: `open-${name}`, href: `${meeting.path}#${name}`, ariaCurrent: location.hash === `#${name}` ? "page" : null }, t(name)));
   return box("stack tight",
     (session.user || session.may_create) && box("row", link(t("myMeetings"), { className: "plain back", icon: "back" }, HOME)),

@@ -1,5 +1,7 @@
 // @ts-check
 // The texts of the meeting service. In a key with an underscore, the suffix is a value from the API.
+import { strings as groups } from "./groups/strings.js";
+import { strings as polls } from "./polls/strings.js";
 
 const en = {
   // Shared by several screens.
@@ -17,6 +19,8 @@ const en = {
   untitled: "Meeting of {date}",
   settings: "Settings",
   recordings: "Recordings",
+  activities: "Groups and votes",
+  error_upgrade_needed: "This needs all servers to be upgraded. Try again later, or tell your administrator.",
 
   // Signing in.
   signIn: "Sign in",
@@ -407,6 +411,8 @@ const fr = {
   untitled: "Réunion du {date}",
   settings: "Paramètres",
   recordings: "Enregistrements",
+  activities: "Groupes et votes",
+  error_upgrade_needed: "Tous les serveurs doivent être à jour. Réessayez plus tard, ou prévenez votre administrateur.",
 
   // Signing in.
   signIn: "Se connecter",
@@ -781,4 +787,4 @@ const fr = {
   unshared: "Le lien ne fonctionne plus.",
 };
 
-export const strings = { en, fr };
+export const strings = { en: { ...en, ...groups.en, ...polls.en }, fr: { ...fr, ...groups.fr, ...polls.fr } };

@@ -83,13 +83,13 @@ func (s *Routes) Deleted(room string) bool {
 	return ok && s.API.Directory.Deleted(id)
 }
 
-// notices tells a visitor who has not joined yet whether the meeting is being recorded or transcribed, or lists its
-// participants.
+// notices tells a visitor who has not joined yet whether their room is being recorded or transcribed, and whether
+// the meeting lists its participants.
 func (s *Routes) notices(c *webapi.Call) (any, error) {
-	active := s.Egress(&livekit.ListEgressRequest{RoomName: c.Room, Active: true}).GetItems()
+	active := s.Egress(&livekit.ListEgressRequest{RoomName: c.Here, Active: true}).GetItems()
 	out := map[string]bool{"recording": slices.ContainsFunc(active, Running), "attendance": c.Meeting.Attendance}
 	if s.Transcriber.Enabled() {
-		o, on := s.Transcriber.Requested(c.Room)
+		o, on := s.Transcriber.Requested(c.Here)
 		out["subtitles"], out["transcript"], out["minutes"] = on, o.Transcript, o.Minutes
 	}
 	return out, nil
@@ -101,6 +101,9 @@ func (s *Routes) OwnsRecording(info *livekit.EgressInfo) bool {
 }
 
 func (s *Routes) startRecording(c *webapi.Call) (any, error) {
+	if c.Here != c.Room {
+		return nil, webapi.ErrMainRoomOnly
+	}
 	switch err := s.Recordings.Start(c.Ctx, c.Room); {
 	case err == nil:
 		return nil, nil

@@ -3,6 +3,7 @@
 //
 //   - admission.go decides who may be in a meeting, and in which role.
 //   - routes.go has the rule of each route.
+//   - groups.go decides in which of a meeting's rooms a person belongs.
 //   - replay.go decides which earlier chat messages a person may read.
 package rights
 
@@ -91,6 +92,8 @@ type Controls struct {
 	// ChatClosed lets only hosts and co-hosts write, and ChatOff nobody.
 	ChatClosed, ChatOff *meetpb.Decision
 	Reopened            bool // a host has joined since the meeting was ended
+	// Groups are those that were opened last, in any round. See OpenGroups.
+	Groups *meetpb.Groups
 	// FinishedMs is when the room last closed. Earlier tokens and decisions have lapsed, except for restrictions.
 	FinishedMs int64
 }
@@ -102,6 +105,8 @@ type Standing struct {
 	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
 	Presence *meetpb.Decision
 	Hand     *meetpb.Decision // dated when it was raised
+	// Assignment replaces the group in which the person was when the groups opened.
+	Assignment *meetpb.Decision
 	// FormerHost makes a user of a host who has been replaced.
 	FormerHost bool
 	Owner      bool // the person owns the meeting, or its hosts have no accounts

@@ -59,6 +59,26 @@ var rules = map[string]Audience{
 	"GET /rtc/chat":    Members,
 	"POST /rtc/chat":   Members,
 
+	"GET ~/groups":          Members,
+	"POST ~/groups/choose":  Members, // if Controls.MayChooseGroup
+	"POST ~/groups/help":    Members,
+	"POST ~/groups/open":    Moderators,
+	"POST ~/groups/assign":  Moderators,
+	"POST ~/groups/timer":   Moderators,
+	"POST ~/groups/message": Moderators,
+	"POST ~/groups/close":   Moderators,
+	"POST ~/groups/plan":    Hosts,
+
+	"GET ~/polls":                Members, // the room's disclosure rule then selects the results
+	"GET ~/polls/{item}":         Members,
+	"POST ~/polls/{item}/ballot": Members,
+	"GET ~/voters":               Moderators,
+	"POST ~/polls":               Moderators,
+	"POST ~/polls/{item}/open":   Moderators,
+	"POST ~/polls/{item}/close":  Moderators,
+	"DELETE ~/polls/{item}":      Moderators, // a co-host can only delete a draft
+	"GET ~/poll-report":          Hosts,
+
 	"POST ~/admit":           Moderators,
 	"POST ~/refuse":          Moderators,
 	"POST ~/hold":            Moderators,

@@ -32,10 +32,11 @@ type Call struct {
 	browser string // see Router.browser
 
 	rights.Caller
-	// These fields are set for the routes of a meeting. For a token of another room, only Room and Identity are.
-	Meeting        *meetpb.Meeting
-	Pass           credentials.Pass
-	Room, Identity string
+	// These fields are set for the routes of a meeting. For a token of another room, only the last three are.
+	Meeting *meetpb.Meeting
+	Pass    credentials.Pass
+	// Room is the meeting's main room, which owns its files. Here is the room in which the caller belongs.
+	Room, Here, Identity string
 	// Target and Setting describe a host's action in the audit log.
 	Target, Setting string
 }

@@ -41,6 +41,7 @@ func (rt *Router) identifyInvitee(c *Call) error {
 		return err
 	}
 	c.Identity, c.Caller = c.Pass.Identity(m), rt.Invitee(m, c.Pass.Attendee, rt.Checker.OfPass(m, c.Pass))
+	c.Here = rt.RoomOf(c.Controls, c.Standing)
 	return nil
 }
 
@@ -51,7 +52,7 @@ func (rt *Router) IdentifyParticipant(c *Call) error {
 	if err != nil || claims.Video == nil || !claims.Video.RoomJoin || claims.Video.Room == "" {
 		return errBadToken
 	}
-	c.Room, c.Identity = claims.Video.Room, claims.Identity
+	c.Room, c.Here, c.Identity = claims.Video.Room, claims.Video.Room, claims.Identity
 	id, isMeeting := directory.MeetingID(c.Room)
 	seat, seated := credentials.SeatOf(claims.Attributes)
 	if !isMeeting || !seated {

@@ -14,6 +14,9 @@ const (
 	// behind one NAT.
 	actionRate  = 20
 	actionBurst = 200
+	// Ballots are limited per room and address. A ministry behind one NAT answers a poll within seconds.
+	ballotRate  = 500
+	ballotBurst = 2000
 	// Writes go through Raft, and are limited per owner.
 	writeRate  = 1
 	WriteBurst = 20
@@ -23,15 +26,16 @@ const (
 
 // Limits is safe for concurrent use. Its methods return an error if the request must be refused.
 type Limits struct {
-	actions, writes leaky.Keyed
-	now             func() time.Time
-	metrics         *Metrics
+	actions, ballots, writes leaky.Keyed
+	now                      func() time.Time
+	metrics                  *Metrics
 }
 
 // NewLimits returns limits that nobody has used yet.
 func NewLimits(now func() time.Time, metrics *Metrics) *Limits {
 	return &Limits{
 		actions: leaky.Keyed{Rate: actionRate, Burst: actionBurst, MaxKeys: LimiterSize},
+		ballots: leaky.Keyed{Rate: ballotRate, Burst: ballotBurst, MaxKeys: LimiterSize},
 		writes:  leaky.Keyed{Rate: writeRate, Burst: WriteBurst, MaxKeys: LimiterSize},
 		now:     now, metrics: metrics,
 	}
@@ -52,6 +56,9 @@ func (l *Limits) Action(c *Call) error {
 	}
 	return l.take(&l.actions, c.Room+c.Source()) // a guest can have any number of pseudonyms
 }
+
+// Ballot counts a ballot, or an answer to a poll.
+func (l *Limits) Ballot(c *Call) error { return l.take(&l.ballots, c.Room+c.Source()) }
 
 // Write counts a write to the directory against a meeting's owner, or against a meeting that has none.
 func (l *Limits) Write(m *meetpb.Meeting) error { return l.take(&l.writes, cmp.Or(m.Owner, m.Id)) }

@@ -35,13 +35,18 @@ func (f *freshness) check(now time.Time, ask func() bool) bool {
 	return caughtUp
 }
 
+// CaughtUp is like CatchUp, but reuses a recent answer, so that any request may call it.
+func (rt *Router) CaughtUp() bool {
+	return rt.Deps.Raft.Quorum() && rt.freshness.check(time.Now(), rt.CatchUp)
+}
+
 // LookUp returns the meeting that a browser asks for. A node that is new or cut off may not have received it yet, and
 // must not tell the user that the link is dead.
 func (rt *Router) LookUp(id string) (*meetpb.Meeting, error) {
 	if m := rt.Directory.Get(id); m != nil {
 		return m, nil
 	}
-	if !rt.Deps.Raft.Quorum() || !rt.freshness.check(time.Now(), rt.CatchUp) {
+	if !rt.CaughtUp() {
 		return nil, ErrUnavailable
 	}
 	if m := rt.Directory.Get(id); m != nil {

@@ -19,3 +19,13 @@ func (rt *Router) Allows(room, region string) bool {
 	return (configured == nil || slices.Contains(configured, region)) &&
 		state.Allowed(rt.Deps.Raft.State().Room(room).GetSettings(), region)
 }
+
+// RegionsOf returns the regions that Allows accepts, or nil if it accepts all.
+func (rt *Router) RegionsOf(room string) []string {
+	own := rt.Deps.Raft.State().Room(room).GetSettings().GetAllowedRegions()
+	regions, ok := state.Common(rt.Deps.Config.Current().AllowedRegions(room), own)
+	if !ok { // the configuration has changed since the room opened, and placement then accepts neither
+		return own
+	}
+	return regions
+}

@@ -30,7 +30,13 @@ const (
 	// editLimit replaces it for the route that ends in EditPath, and fits the corrections of a transcript of two hours.
 	editLimit = 512 << 10
 	EditPath  = "/edit"
+	// listLimit replaces it for the listRoutes, and fits a list of a thousand participants.
+	listLimit = 128 << 10
+	// BallotPath ends the route that has its own rate limit.
+	BallotPath = "/ballot"
 )
+
+var listRoutes = []string{"/groups/open", "/groups/plan", "/polls/{item}/open"}
 
 // Router also holds what all parts of the service read. Its fields must be set before the node starts.
 type Router struct {
@@ -44,6 +50,8 @@ type Router struct {
 	User func(*http.Request) *signin.User
 	// CatchUp waits briefly until this node has applied the Raft leader's log, and reports whether it has.
 	CatchUp func() bool
+	// Fits reports whether the quotas allow a room.
+	Fits func(room string) bool
 	// AuditLog receives the hosts' actions.
 	AuditLog func(api.Call)
 
@@ -105,6 +113,8 @@ func (rt *Router) read(w http.ResponseWriter, r *http.Request) (*Call, error) {
 	limit := int64(bodyLimit)
 	if strings.HasSuffix(r.Pattern, EditPath) {
 		limit = editLimit
+	} else if slices.ContainsFunc(listRoutes, func(path string) bool { return strings.HasSuffix(r.Pattern, path) }) {
+		limit = listLimit
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	if err != nil {
@@ -148,7 +158,11 @@ func (rt *Router) Meeting(route string, h Handler) {
 		if who == rights.Invitees || method == http.MethodGet {
 			return h(c)
 		}
-		if err := rt.Limits.Action(c); err != nil {
+		count := rt.Limits.Action
+		if strings.HasSuffix(path, BallotPath) {
+			count = rt.Limits.Ballot
+		}
+		if err := count(c); err != nil {
 			return nil, err
 		}
 		result, err := h(c)

@@ -32,10 +32,21 @@ const (
 
 	Recorded    Name = "recorded"    // the meeting is being recorded or streamed
 	Transcribed Name = "transcribed" // the meeting is being transcribed
+
+	Group       Name = "group"       // the caller is in a breakout room; *0 calls a host
+	HostCalled  Name = "called"      // the hosts were asked to come
+	Poll        Name = "poll"        // a poll is open; press the number of a choice
+	Vote        Name = "vote"        // a formal vote is open; press 1 for, 2 against, 3 to abstain
+	Voted       Name = "voted"       // the ballot counts
+	NoBallot    Name = "noballot"    // the caller has voted already, may not vote, or is too late
+	Unconfirmed Name = "unconfirmed" // the request could not be confirmed; try again
 )
 
 // Names lists all prompts, including the hold music.
-var Names = []Name{Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Recorded, Transcribed, Ended, Bye, Melody}
+var Names = []Name{
+	Code, Wrong, Early, Wait, Tries, Joined, Muted, Unmuted, Recorded, Transcribed, Ended, Bye, Melody,
+	Group, HostCalled, Poll, Vote, Voted, NoBallot, Unconfirmed,
+}
 
 //go:embed en/*.opus fr/*.opus
 var files embed.FS

@@ -39,6 +39,13 @@ SENTENCES = {
         "transcribed": "This meeting is being transcribed.",
         "ended": "The meeting has ended. Goodbye!",
         "bye": "Thank you for calling. Goodbye!",
+        "group": "You are now in a group. To call a host, press star, zero.",
+        "called": "The hosts have been called.",
+        "poll": "A poll is open. Press the number of your answer.",
+        "vote": "A vote is open. Press one to vote for, two to vote against, or three to abstain.",
+        "voted": "Your vote is recorded.",
+        "noballot": "This key was not counted. You have already voted, or you cannot vote now.",
+        "unconfirmed": "This could not be confirmed. Please try again.",
     },
     "fr": {
         "code": "Bienvenue ! Tapez le code de la réunion, puis la touche dièse.",
@@ -53,6 +60,13 @@ SENTENCES = {
         "transcribed": "Cette réunion est transcrite automatiquement.",
         "ended": "La réunion est terminée. Au revoir !",
         "bye": "Merci de votre appel. Au revoir !",
+        "group": "Vous êtes dans un groupe. Pour appeler un organisateur, tapez étoile, puis zéro.",
+        "called": "Les organisateurs sont prévenus.",
+        "poll": "Un sondage est ouvert. Tapez le numéro de votre réponse.",
+        "vote": "Un vote est ouvert. Pour voter pour, tapez un. Pour voter contre, deux. Pour vous abstenir, trois.",
+        "voted": "Votre vote est enregistré.",
+        "noballot": "Cette touche n'est pas comptée. Vous avez déjà voté, ou vous ne pouvez pas voter maintenant.",
+        "unconfirmed": "La confirmation a échoué. Veuillez réessayer.",
     },
 }
 

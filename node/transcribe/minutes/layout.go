@@ -89,6 +89,7 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 			}
 		}
 	}
+	d.AddVotes(m.Votes)
 	section(l.decisions, m.Decisions, m.DecisionTimes)
 	section(l.actions, m.Actions, m.ActionTimes)
 	if len(m.Superseded) > 0 {

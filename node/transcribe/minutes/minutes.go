@@ -87,6 +87,8 @@ type Minutes struct {
 	Unreconciled bool `json:"unreconciled,omitempty"`
 	// Gaps has the start of each passage that was not transcribed.
 	Gaps []transcript.Seconds `json:"gaps,omitempty"`
+	// Votes are added after the model has written, and corrections leave them unchanged.
+	Votes []document.Vote `json:"votes,omitempty"`
 }
 
 // Superseded is a decision or action that held from Time until another decision.

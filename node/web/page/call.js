@@ -35,6 +35,7 @@ import { Session } from "./session.js";
  * @property {(why: import("./model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
  *   the user left
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
+ * @property {(topic: string, payload: any) => void} [serverMessage] receives the JSON that the server sends to the room
  * @property {(raised: boolean) => Promise<unknown>} [raiseHand] for tokens that cannot update their own attributes
  * @property {(meeting: Meeting) => Promise<unknown>} [startSubtitles]
  * @property {(message: {id: string, identity: string}) => Promise<unknown>} [deleteMessage] offered to moderators

@@ -67,7 +67,7 @@ export class ChatHistory {
       if (sid !== this.#sid || signal.aborted) return;
       const response = await this.#request(() => ({}));
       const history = response?.ok && await response.json().catch(() => null);
-      if (!history || signal.aborted) continue;
+      if (!history || signal.aborted || sid !== this.#call.session.sid) continue; // it may be of another room
       for (const message of history.deleted ?? []) this.#call.panel.remove(message);
       this.#show(history.messages);
     }

@@ -97,11 +97,18 @@ export class ChatPanel {
     if (delivery !== "sent") row.firstElementChild.append(element("span", { className: "delivery" }, { pending: t("chatPending"), failed: t("chatForbidden") }[delivery]));
   }
 
-  clear() {
+  hasUnsent() { return Boolean($("messages").querySelector("[data-delivery=failed]")); }
+
+  clearMessages() {
     $("messages").replaceChildren();
     $("chat-empty").hidden = false;
-    $("text").value = "";
+    this.unread = 0;
     this.rows.clear();
+  }
+
+  clear() {
+    this.clearMessages();
+    $("text").value = "";
   }
 }
 

@@ -86,7 +86,11 @@ export class Meeting {
       chat: (message) => this.heard(message),
       reaction: (identity, name) => this.reaction(identity, name),
       reactionTotals: (counts) => this.applause.add(counts),
-      deleted: (message) => this.panel.remove(message),
+      serverMessage: (topic, payload) => {
+        if (topic === "maille.chat.deleted") this.panel.remove(payload);
+        else this.extension.serverMessage?.(topic, payload);
+      },
+      moved: () => this.moved(),
       measured: () => this.advise(),
     };
   }
@@ -160,6 +164,15 @@ export class Meeting {
     return [pin, ...this.extension.actions?.(person, this) ?? []].map((action) => ({ ...action, run: () => this.attempt(action.run) }));
   }
 
+  // moved starts afresh in another room. The microphone and the camera stay as they are.
+  moved() {
+    if (this.panel.hasUnsent()) this.notice(t("chatLeftBehind"), true);
+    this.panel.clearMessages();
+    if (this.controller.state.inputs.screen.wanted) this.toggle("screen");
+    this.up = this.presenters = undefined;
+    this.arriving = true;
+  }
+
   // followSelf reacts to the changes that a moderator has made to the user.
   followSelf() {
     const { self } = this.session, before = this.self;
@@ -168,6 +181,7 @@ export class Meeting {
     for (const input of INPUTS) this.controller.dispatch({ type: "allowed", input,
       on: mayPublish(self, SOURCES[input]), expected: listens(self) });
     if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.count });
+    if (this.arriving) return;
     const lowered = before.hand && !self.hand && !this.lowering;
     const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
     if (text) this.notice(text);
@@ -222,8 +236,9 @@ export class Meeting {
     this.drawTitle();
     const alone = first && this.session.roster.count === 1;
     if (first && this.grid.lowBandwidth) this.notice(t("lowBandwidthOn"), true);
-    this.notices.welcome(t(first ? "connected" : "back"),
+    this.notices.welcome(this.arriving ? "" : t(first ? "connected" : "back"),
       ...(alone ? [t(this.invitation ? "aloneInvite" : "alone")] : []));
+    this.arriving = false;
     if (first) {
       $("meeting-name").focus();
       this.extension.started?.(this);
@@ -334,7 +349,7 @@ export class Meeting {
     const { inputs, connection } = this.controller.state;
     const keys = new Set([...INPUTS.map((name) => inputs[name].problem).filter(Boolean), ...this.adviser.shown]);
     this.notices.drawProblems([...keys], unheard(this.session.roster));
-    this.notices.drawConnection(connection, this.sounds.blocked);
+    this.notices.drawConnection(connection, this.sounds.blocked, this.session.moving);
   }
 
   drawTitle() {

@@ -42,7 +42,7 @@ message("ServerInfo", "2 version string; 4 region string; 5 nodeId string; 6 deb
 message("ICEServer", "1 urls []string; 2 username string; 3 credential string");
 message("ParticipantInfo", `1 sid string; 2 identity string; 3 state int; 4 tracks []TrackInfo; 9 name string;
   10 version int; 11 permission ParticipantPermission; 12 region string; 14 kind int; 15 attributes map;
-  17 joinedAtMs int; 1000 node string`);
+  16 disconnectReason int; 17 joinedAtMs int; 1000 node string`);
 message("ParticipantPermission", "2 canPublish bool; 3 canPublishData bool; 9 canPublishSources []int; 10 canUpdateMetadata bool");
 message("TrackInfo", `1 sid string; 2 type int; 3 name string; 4 muted bool; 5 width int; 6 height int; 9 source int;
   10 layers []VideoLayer; 11 mimeType string; 12 mid string; 13 codecs []SimulcastCodecInfo; 17 stream string; 18 version TimedVersion`);
@@ -92,7 +92,8 @@ export const Kind = { SIP: 3 };
 export const Action = { DISCONNECT: 0, RESUME: 1, RECONNECT: 2 };
 export const Reason = {
   CLIENT_INITIATED: 1, DUPLICATE_IDENTITY: 2, SERVER_SHUTDOWN: 3, PARTICIPANT_REMOVED: 4, ROOM_DELETED: 5,
-  STATE_MISMATCH: 6, JOIN_FAILURE: 7, SIGNAL_CLOSE: 9, ROOM_CLOSED: 10, CONNECTION_TIMEOUT: 14, MEDIA_FAILURE: 15,
+  STATE_MISMATCH: 6, JOIN_FAILURE: 7, MIGRATION: 8, SIGNAL_CLOSE: 9, ROOM_CLOSED: 10, CONNECTION_TIMEOUT: 14,
+  MEDIA_FAILURE: 15,
 };
 export const LinkQuality = { POOR: 0, GOOD: 1, EXCELLENT: 2, LOST: 3 };
 export const StreamState = { PAUSED: 1 };

@@ -88,9 +88,10 @@ export class Notices {
   /**
    * @param {import("./model/connection.js").Connection} connection
    * @param {boolean} soundBlocked
+   * @param {boolean} moving to another room, which is no fault
    */
-  drawConnection({ waiting, phase }, soundBlocked) {
-    const key = waiting ? "readmitting" : phase === "reconnecting" ? "reconnecting"
+  drawConnection({ waiting, phase }, soundBlocked, moving) {
+    const key = waiting ? "readmitting" : phase === "reconnecting" && !moving ? "reconnecting"
       : soundBlocked ? "soundBlocked" : "";
     showCard(byId("banner"), key && t(key), levelOf([key]));
     byId("sound").hidden = key !== "soundBlocked";

@@ -3,8 +3,8 @@
 import { byId } from "./dom.js";
 import { reachable } from "./toolbar.js";
 
-/** @type {Record<string, {entry: string, exit: string}>} the IDs that receive the focus, by the panel's ID */
-const panels = {
+/** The IDs that receive the focus when a panel opens and when it closes, by the panel's ID. */
+const BUILT_IN = {
   people: { entry: "people-title", exit: "people-toggle" },
   chat: { entry: "text", exit: "chat-toggle" },
   transcript: { entry: "transcript-title", exit: "more" },
@@ -13,7 +13,10 @@ const panels = {
 
 export class Panels {
   current = "";
+  /** @type {Record<string, {entry: string, exit: string}>} */
+  #panels = {};
   #onChange;
+  #signal;
 
   /**
    * @param {() => void} onChange
@@ -21,19 +24,28 @@ export class Panels {
    */
   constructor(onChange, signal) {
     this.#onChange = onChange;
-    for (const id of Object.keys(panels)) {
-      byId(`${id}-toggle`).addEventListener("click", () => this.open(this.current === id ? "" : id), { signal });
-      byId(`${id}-close`).addEventListener("click", () => this.open(""), { signal });
-      byId(id).addEventListener("keydown", (event) => {
-        if (event.key === "Escape") this.open("");
-      }, { signal });
-    }
+    this.#signal = signal;
+    for (const [id, focus] of Object.entries(BUILT_IN)) this.add(id, focus);
     signal.addEventListener("abort", () => this.#show(""));
+  }
+
+  /**
+   * @param {string} id of an aside, for which the page also has the buttons "-toggle" and "-close"
+   * @param {{entry: string, exit: string}} focus as in BUILT_IN
+   */
+  add(id, focus) {
+    const signal = this.#signal;
+    this.#panels[id] = focus;
+    byId(`${id}-toggle`).addEventListener("click", () => this.open(this.current === id ? "" : id), { signal });
+    byId(`${id}-close`).addEventListener("click", () => this.open(""), { signal });
+    byId(id).addEventListener("keydown", (event) => {
+      if (event.key === "Escape") this.open("");
+    }, { signal });
   }
 
   /** @param {string} id a panel, or "" for none */
   open(id) {
-    const focus = panels[id]?.entry ?? panels[this.current]?.exit;
+    const focus = this.#panels[id]?.entry ?? this.#panels[this.current]?.exit;
     this.#show(id);
     if (focus) reachable(focus).focus();
     this.#onChange();
@@ -42,7 +54,7 @@ export class Panels {
   /** @param {string} current */
   #show(current) {
     this.current = current;
-    for (const id of Object.keys(panels)) {
+    for (const id of Object.keys(this.#panels)) {
       byId(id).hidden = id !== current;
       byId(`${id}-toggle`).ariaExpanded = String(id === current);
     }

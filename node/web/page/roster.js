@@ -1,5 +1,5 @@
 // The participants. The node sends a list after the join, and then updates.
-import { Kind, ParticipantState, TrackType, Source, LinkQuality } from "./messages.js";
+import { Kind, ParticipantState, Reason, TrackType, Source, LinkQuality } from "./messages.js";
 import { raisedAt } from "./floor.js";
 
 const qualityNames = { [LinkQuality.POOR]: "poor", [LinkQuality.LOST]: "poor", [LinkQuality.GOOD]: "fair", [LinkQuality.EXCELLENT]: "good" };
@@ -31,7 +31,7 @@ export class Roster {
         // After a resume, the sid can be that of a later session which this page has missed.
         if (known && (known.sid === info.sid || info.joinedAtMs > known.joinedAtMs) && known.identity !== this.me) {
           this.people.delete(known.identity);
-          left.push(known);
+          if (info.disconnectReason !== Reason.MIGRATION) left.push(known); // or else they are in another room
         }
         continue;
       }

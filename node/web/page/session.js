@@ -1,5 +1,5 @@
 // One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
-import { Action, Extension, ParticipantState, Target } from "./messages.js";
+import { Action, Extension, ParticipantState, Reason, Target } from "./messages.js";
 import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
@@ -19,6 +19,7 @@ import * as chat from "./chat.js";
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
 const GRACE = 3000; // ms that a peer connection may be disconnected and silent before we act
 const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
+const GATHERING_TIME = 3000; // ms after a move in which the others arrive, perhaps in mid-sentence
 const QUEUED = 4; // the reason of a RequestResponse that is no refusal
 const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
 const RECORDS_CHAT = "chat"; // that of one which says that the node keeps the chat history
@@ -26,7 +27,7 @@ const RECORDS_CHAT = "chat"; // that of one which says that the node keeps the c
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
   // change(), came(joined, left), chat(message), reaction(identity, name), media(),
-  // reactionTotals(counts), deleted(message), measured(), transcribed(identity, segments).
+  // reactionTotals(counts), serverMessage(topic, payload), moved(), measured(), transcribed(identity, segments).
   constructor({ bases, regions, token, region, on }) {
     Object.assign(this, { token, region, on });
     this.regions = regions;
@@ -45,6 +46,7 @@ export class Session {
     this.stats = new Stats(() => this, () => this.media, () => on.measured());
     this.begun = false; // the first join has worked
     this.recovering = false;
+    this.moving = false; // the node has sent the user to another room, where they have not arrived yet
     this.ended = false;
   }
 
@@ -61,12 +63,13 @@ export class Session {
     try {
       if (!(resume && this.publisher && !this.publications.pending && await this.resume())) await this.start();
     } catch (err) {
+      this.moving = false; // from here on, it is an outage
       this.elsewhere(err);
       throw err;
     }
     if (this.ended) return;
     this.begun = true;
-    this.recovering = false;
+    this.recovering = this.moving = false;
     this.watchdog ??= new Watchdog(this);
     this.flush();
   }
@@ -109,7 +112,9 @@ export class Session {
     const { join, leave } = socket.first;
     if (!join && leave) throw leave.action === Action.DISCONNECT ? new Refused("left", String(leave.reason)) : new Refused("busy");
     if (!join) throw new Refused("node");
+    const moved = this.terms && this.terms.room?.name !== join.room?.name;
     this.terms = join;
+    if (moved) this.forgetRoom();
     this.sid = join.participant.sid;
     this.roster.reset(join.participant, join.otherParticipants);
     this.roster.short = socket.offers(Extension.FULL_ROSTER);
@@ -127,6 +132,14 @@ export class Session {
     this.connectPeers(join.iceServers, performance.now() - began);
     socket.keepAlive(join.pingInterval, join.pingTimeout);
     await this.up();
+  }
+
+  // forgetRoom keeps the messages that were written for one room out of the next.
+  forgetRoom() {
+    this.outbox.forbid();
+    this.chat = new chat.Reader();
+    this.gatheredAt = performance.now() + GATHERING_TIME;
+    this.on.moved();
   }
 
   async open(resume) {
@@ -269,7 +282,7 @@ export class Session {
     const { joined, left } = this.roster.update(infos);
     if (partOf(this.self) === "audience") this.roster.short = true;
     if (!this.may.talk) this.outbox.forbid();
-    this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
+    this.send(...this.subscriptions.hear(this.roster.remoteTracks(), performance.now() < this.gatheredAt));
     if (joined.length || left.length) this.on.came(joined, left);
     this.on.media();
   }
@@ -290,9 +303,9 @@ export class Session {
     if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
     const message = this.chat.read(packet);
     if (message) this.on.chat(message);
-    const totals = fromServer(packet, ""), deleted = fromServer(packet, "maille.chat.deleted");
-    if (totals?.type === "reactionTotals") this.on.reactionTotals(totals.data);
-    if (deleted) this.on.deleted(deleted);
+    const topic = packet.user?.topic ?? "", payload = fromServer(packet, topic);
+    if (payload && topic) this.on.serverMessage(topic, payload);
+    else if (payload?.type === "reactionTotals") this.on.reactionTotals(payload.data);
     if (packet.user && !packet.user.topic) this.reacted(packet.participantIdentity, readReaction(packet.user.payload));
   }
 
@@ -341,6 +354,7 @@ export class Session {
   watch(sizes) { this.send(...this.subscriptions.watch(sizes)); }
 
   told({ action, reason }) {
+    this.moving = action === Action.RECONNECT && reason === Reason.MIGRATION;
     if (action === Action.DISCONNECT) this.on.event({ type: "dismissed", why: { kind: "left", text: String(reason) } });
     else this.lost(action === Action.RECONNECT);
     this.socket?.close(); // fails an attempt that is running

@@ -53,9 +53,10 @@ export class Subscriptions {
 
   /**
    * @param {Track[]} tracks all tracks of the other participants
+   * @param {boolean} [hurry] newcomers are as urgent as those who unmute
    * @returns {object[]}
    */
-  hear(tracks) {
+  hear(tracks, hurry = false) {
     if (this.#shared) return [];
     const audio = tracks.filter((track) => track.type === TrackType.AUDIO), before = this.#audio;
     this.#shared = this.#sharable && (this.#crowded || audio.length > MUTED_LIMIT);
@@ -65,7 +66,7 @@ export class Subscriptions {
     const spare = audio.length <= MUTED_LIMIT ? muted : [...before].filter((sid) => muted.has(sid)).slice(-MUTED_LIMIT);
     this.#audio = new Set([...spare, ...open]);
     // A participant who unmutes is about to speak. Newcomers can share a negotiation.
-    const urgent = open.filter((sid) => !before.has(sid) && (this.#known?.has(sid) ?? true));
+    const urgent = open.filter((sid) => !before.has(sid) && (hurry || (this.#known?.has(sid) ?? true)));
     this.#known = new Set(audio.map((track) => track.sid));
     return [
       ...subscription([...before].filter((sid) => muted.has(sid) && !this.#audio.has(sid)), false),

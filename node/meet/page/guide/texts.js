@@ -43,6 +43,26 @@ export const chapters = {
         "Turn on {chatHistory} for late joiners, and {writeMinutes} if your service offers it.",
       ],
     },
+    groups: {
+      title: "Work in groups",
+      alt: "The host’s list of groups, with who is in each.",
+      steps: [
+        "As a host, choose {more}, then {groups}. Say who goes where, and press {groupsOpen}.",
+        "You can then visit a group, move someone, write to everyone, and press {groupsEnd}.",
+        "Participants are moved with their microphone and camera as they were. They can press {groupsAskHelp}.",
+        "To prepare groups or votes, open {settings}, then {activities}. The results are there too.",
+      ],
+    },
+    vote: {
+      title: "Polls and votes",
+      alt: "A secret ballot beside the meeting.",
+      steps: [
+        "As a host, choose {more}, then {polls}, and press {pollNew}.",
+        "Before a vote opens, choose who may vote and record the proxies. A caller votes with 1, 2 or 3.",
+        "To vote, press {voteCast} in the notice. If your ballot is not confirmed, {voteRetry} is safe.",
+        "A secret ballot gives you a receipt. After the count, find it under {voteLists}.",
+      ],
+    },
     files: {
       title: "For hosts: afterwards",
       alt: "A recording beside its minutes.",
@@ -91,6 +111,26 @@ export const chapters = {
         "Dans {participants}, admettez les personnes en attente, coupez un micro, placez quelqu’un en salle d’attente ou nommez un co-organisateur.",
         "Dans {hostButton}, enregistrez, verrouillez la réunion ou passez en {webinar}. Les participants sont informés d’un enregistrement.",
         "Activez {chatHistory} pour les retardataires, et {writeMinutes} si votre service le propose.",
+      ],
+    },
+    groups: {
+      title: "Travailler en groupes",
+      alt: "La liste des groupes et de leurs membres, vue par l’organisateur.",
+      steps: [
+        "Si vous organisez, choisissez {more}, puis {groups}. Faites la répartition, puis choisissez {groupsOpen}.",
+        "Vous pouvez alors visiter un groupe, déplacer quelqu’un, écrire à tous, puis choisir {groupsEnd}.",
+        "Les participants sont déplacés sans que leur micro ni leur caméra changent. Ils peuvent {groupsAskHelp}.",
+        "Pour préparer des groupes ou des votes, ouvrez {settings}, puis {activities}. Les résultats y sont aussi.",
+      ],
+    },
+    vote: {
+      title: "Sondages et votes",
+      alt: "Un vote à bulletin secret à côté de la réunion.",
+      steps: [
+        "Si vous organisez, choisissez {more}, puis {polls}, et {pollNew}.",
+        "Avant d’ouvrir un vote, désignez les votants et notez les procurations. Par téléphone, on tape 1, 2 ou 3.",
+        "Pour voter, choisissez {voteCast} dans l’avis. Un bulletin non confirmé peut se {voteRetry} sans risque.",
+        "Un bulletin secret vous donne un reçu. Après le dépouillement, retrouvez-le dans {voteLists}.",
       ],
     },
     files: {

@@ -1,0 +1,95 @@
+// The council works in two groups.
+import { assert, until } from "../lib/check.mjs";
+import { all } from "../network/deployment.mjs";
+import { say, shows } from "../workday/office.mjs";
+import { convene, dialKeys, meets } from "./chamber.mjs";
+import { converse, gapsOf } from "./gaps.mjs";
+
+export async function prepare({ chamber }) {
+  const user = await chamber.openSettings(chamber.leader);
+  for (let i = 0; i < 2; i++) await user.press("#plan-add");
+  await user.page.locator(".activity .part input").first().fill("<u>Budget</u>");
+  await user.press("#plan-save");
+  await user.sees(".toast");
+  await user.press("#poll-new");
+  await user.type("#poll-question", "=Adopt the <u>budget</u>?");
+  await user.page.check("[value=secret]");
+  await user.check("poll-editor", "dialog[open]");
+  await user.press("#poll-save");
+  await user.check("activities", ".part h3", "Adopt");
+  await user.page.close();
+}
+
+export async function split(ctx) {
+  const { chamber } = ctx;
+  await convene(ctx, chamber);
+  const { chair, member, firefox, application } = chamber;
+  await converse([member, firefox]);
+  await say(member.view.page, "for the main room");
+
+  const user = chamber.keyboard(chair.view);
+  await user.press("#groups-toggle");
+  await user.type("#groups-minutes", "10");
+  for (const [name, index] of [["Member", 1], ["Firefox", 1], ["Application", 2], ["Phone", 2]]) {
+    await user.page.locator("#groups label", { hasText: name }).locator("select").selectOption({ index });
+  }
+  await user.check("planner", "#groups-open");
+  await user.press("#groups-open");
+  await all([meets(member, "Firefox"), meets(firefox, "Member"), meets(chair)]);
+  await until("livekit-client is with the caller", 15, () => application.do(5, ({ room }) =>
+    room.name.includes("-group-") && room.remoteParticipants.size === 1));
+  await gapsOf([member, firefox]);
+
+  await say(firefox.view.page, "for the group");
+  await until("the chat is that of the group", 10, async () => {
+    const text = await member.view.page.textContent("#messages");
+    return text.includes("for the group") && !text.includes("for the main room") || text;
+  });
+}
+
+export async function supervise({ chamber }) {
+  const { chair, member, firefox, phone, keyboard } = chamber, host = keyboard(chair.view);
+  const guest = keyboard(member.view);
+  await guest.press("#groups-ask");
+  await dialKeys(phone, "*0");
+  await host.sees("#groups-help", /Budget.*2/);
+  await host.type("#groups-text", "<u>Five</u> more minutes");
+  await host.press("#groups-send");
+  await shows(firefox.view.page, "#groups-message", "more minutes");
+  await guest.check("in-group", "#groups-timer", "9:");
+  await host.check("board", "#groups .move");
+
+  await host.press("#groups-visit");
+  await meets(member, "Chair", "Firefox");
+  await host.press("#groups li:has-text('Phone') .move");
+  await host.page.selectOption("#groups-destination", { index: 1 });
+  await host.check("move", "dialog[open]");
+  await host.press("#groups-move");
+  await meets(firefox, "Chair", "Member", "Phone");
+
+  await host.press("#groups-end");
+  await meets(member, "Application", "Chair", "Firefox", "Phone");
+  await gapsOf([member, firefox]);
+  await until("the main room's chat is back", 10, async () => {
+    const text = await member.view.page.textContent("#messages");
+    return text.includes("for the main room") && !text.includes("for the group") || text;
+  });
+}
+
+export async function choose({ chamber }) {
+  const { chair, member, keyboard } = chamber, host = keyboard(chair.view), guest = keyboard(member.view);
+  await member.ask(5, "microphone", false);
+  await member.ask(5, "screen", true);
+  await shows(host.page, ".big .who", "Member");
+  await host.page.check("#groups [value=choose]");
+  await host.press("#groups-open");
+  await guest.press("#groups-list");
+  await guest.check("choose", "#groups .enter");
+  await guest.press("#groups .part:last-child .enter");
+  await meets(member);
+  const state = await member.do(5, (client) => [Boolean(client.sender("screen")),
+    document.getElementById("microphone").classList.contains("off"), document.getElementById("problems").textContent]);
+  assert(state.join() === "false,true,", `after the move, the screen, the mute state and the problems are ${state}`);
+  await host.press("#groups-end");
+  await meets(member, "Application", "Chair", "Firefox", "Phone");
+}

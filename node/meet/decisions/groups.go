@@ -1,0 +1,103 @@
+package decisions
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"maille/node/meet/directory"
+	"maille/node/meet/rights"
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+)
+
+// Assignments have their own table, because participants can cause them.
+var (
+	// groupKind has the groups that each meeting opened last, by its ID.
+	groupKind = store.Kind{
+		Name: "breakout groups", Prefix: "meet/groups/", MaxEntries: 50_000, MaxBytes: 64 << 20, Life: 24 * time.Hour,
+	}
+	assignmentKind = store.Kind{
+		Name: "group assignments", Prefix: "meet/assigned/", MaxEntries: 200_000, MaxBytes: 32 << 20,
+		Life: 24 * time.Hour,
+	}
+	// moveKind has those who are between two rooms, where a lock cannot list them. Its Life covers a failover.
+	moveKind = store.Kind{
+		Name: "moves between groups", Prefix: "meet/moving/", MaxEntries: 200_000, MaxBytes: 32 << 20,
+		Life: 2 * time.Minute,
+	}
+)
+
+// shardAssignmentLimit is like ShardLimit.
+const shardAssignmentLimit = 5000
+
+// WatchGroups is like Watch, for groups and assignments.
+func (ds *Store) WatchGroups(changed func(id string)) {
+	ds.groups.Watch(byMeeting(changed))
+	ds.assignments.Watch(byMeeting(changed))
+}
+
+// LastGroups returns the groups that a meeting opened last, or nil. They may be closed.
+func (ds *Store) LastGroups(id string) *meetpb.Groups {
+	g, _ := ds.groups.Get(id)
+	return g
+}
+
+// OpenGroups dates new groups, starts their timer, and stores them like KeepGroups.
+func (ds *Store) OpenGroups(ctx context.Context, c rights.Controls, g *meetpb.Groups) error {
+	g.Round, g.OpenedMs = c.Meeting.Round, max(ds.Stamp(c), c.Groups.GetOpenedMs()+1)
+	if g.Minutes != 0 {
+		g.EndsMs = g.OpenedMs + int64(g.Minutes)*time.Minute.Milliseconds()
+	}
+	return ds.KeepGroups(ctx, c.Meeting, g)
+}
+
+// KeepGroups is like Keep, for a meeting's groups.
+func (ds *Store) KeepGroups(ctx context.Context, m *meetpb.Meeting, g *meetpb.Groups) error {
+	if err := ds.groups.Put(m.Id, g); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	ds.groups.AwaitCommit(ctx, m.Id)
+	return nil
+}
+
+// Assign is like Keep, for the group of a person. The group "" is the main room.
+func (ds *Store) Assign(ctx context.Context, c rights.Controls, a rights.Attendee, group string) error {
+	key := directory.RoundKey(c.Meeting, a.Person())
+	old, known := ds.assignments.Get(key)
+	if !known && ds.assignments.CountUnder(directory.ShardOf(c.Meeting.Id)) >= shardAssignmentLimit {
+		return ErrFull
+	}
+	madeMs := max(ds.Stamp(c), c.Groups.GetOpenedMs()+1, old.GetMadeMs()+1)
+	if err := ds.assignments.Put(key, &meetpb.Decision{Group: group, MadeMs: madeMs}); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	ds.assignments.AwaitCommit(ctx, key)
+	return nil
+}
+
+// NoteMove records that an attendee is on the way to a group. If the table is full, a lock may shut them out.
+func (ds *Store) NoteMove(m *meetpb.Meeting, a rights.Attendee, group string) {
+	_ = ds.moves.Put(directory.RoundKey(m, string(a)), &meetpb.Decision{Group: group})
+}
+
+// NoteArrival ends a move, if the group is its destination.
+func (ds *Store) NoteArrival(m *meetpb.Meeting, a rights.Attendee, group string) {
+	key := directory.RoundKey(m, string(a))
+	if move, ok := ds.moves.Get(key); ok && move.Group == group {
+		ds.moves.Delete(key)
+	}
+}
+
+// Moving returns the attendees whose moves have not ended.
+func (ds *Store) Moving(m *meetpb.Meeting) (attendees []string) {
+	prefix := directory.RoundKey(m, "")
+	for _, row := range ds.moves.List(prefix) {
+		attendees = append(attendees, strings.TrimPrefix(row.ID, prefix))
+	}
+	return attendees
+}

@@ -1,0 +1,190 @@
+// Package polls has the quick polls and the formal votes of a meeting. Unlike the hosts' other decisions, they need a
+// quorum.
+//
+// # Life of a vote
+//
+//  1. draft.go: a host prepares it. electorate.go fixes who may vote when it opens.
+//  2. ballot.go: each ballot is one entry in the store, under the key of its voter, so there cannot be two.
+//  3. count.go: closing takes two commits. The first ends the voting, and the second has the count of all ballots that
+//     precede the first in Raft's log. A ballot is only acknowledged once it is known to be among them.
+//
+// # Secrecy
+//
+// Raft's log says who voted, when and on which node, so it must not say how. A secret ballot is therefore encrypted
+// with a key that never enters the store (keys.go). The count publishes the ballots in the order of their receipts, and
+// every node then deletes the key.
+package polls
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"maille/node/cluster"
+	"maille/node/meet/directory"
+	"maille/node/meet/webapi"
+	"maille/node/store"
+	meetpb "maille/proto/meet"
+)
+
+const day = 24 * time.Hour
+
+// Answers to quick polls have their own table, so that large audiences cannot prevent a formal vote.
+var (
+	// pollKind is keyed by the meeting and an ID that the host's page chooses, which makes its retries harmless.
+	pollKind = store.Kind{
+		Name: "polls and votes", Prefix: "meet/poll/", MaxEntries: 200_000, MaxBytes: 128 << 20, Life: day,
+		Advice: "lower meetings.recording_retention_days",
+	}
+	ballotKind = store.Kind{
+		Name: "ballots", Prefix: "meet/ballot/", MaxEntries: 300_000, MaxBytes: 96 << 20, Life: ballotLife,
+	}
+	answerKind = store.Kind{
+		Name: "answers to polls", Prefix: "meet/answer/", MaxEntries: 300_000, MaxBytes: 64 << 20, Life: ballotLife,
+	}
+	countingKind = store.LeaseKind{
+		Kind: store.Kind{
+			Name: "vote counters", Prefix: "meet/counter/", MaxEntries: 10, MaxBytes: 1 << 20, Life: 10 * time.Minute,
+		},
+		HolderTimeout: 2 * time.Second,
+		Takeover:      cluster.Takeover{Stagger: 2 * time.Second, MaxTurn: 4},
+		Candidates:    (*cluster.Cluster).Nodes,
+	}
+)
+
+// The spaces of the store's locks, which are persisted.
+const pollSpace, ballotSpace = "polls", "ballots"
+
+// topic is that of the server's message that makes pages read the polls again.
+const topic = "maille.polls"
+
+// unfinished labels the polls that are open or closing.
+const unfinished = "unfinished"
+
+var (
+	errNoPoll  = webapi.Fail(http.StatusNotFound, "no_poll", "this poll was deleted or has expired")
+	errClosed  = webapi.Fail(http.StatusConflict, "poll_closed", "the vote is closed; this ballot was not accepted")
+	errRunning = webapi.Fail(http.StatusConflict, "poll_running", "a poll or a vote is open; close it first")
+)
+
+type (
+	pollRow     = store.Row[*meetpb.Poll]
+	ballotTable = store.Table[*meetpb.Ballot]
+)
+
+// Service is safe for concurrent use.
+type Service struct {
+	api              *webapi.Router
+	rooms            webapi.Rooms
+	polls            *store.Table[*meetpb.Poll]
+	ballots, answers *ballotTable
+	keys             *keyring
+	counting         *store.Lease
+	latest           latestCache
+}
+
+// New declares the tables. Every node needs a Service, because it may have to hold a key or serve a caller.
+func New(rt *webapi.Router, rooms webapi.Rooms) *Service {
+	st := rt.Deps.Store
+	s := &Service{
+		api: rt, rooms: rooms, keys: openKeyring(rt),
+		polls:    store.NewTable(st, pollKind, labelsOf),
+		ballots:  store.NewTable[*meetpb.Ballot](st, ballotKind, nil),
+		answers:  store.NewTable[*meetpb.Ballot](st, answerKind, nil),
+		counting: store.NewLeases(st, countingKind).For("all"),
+	}
+	s.polls.Watch(func(key string) {
+		id, _, _ := strings.Cut(key, "/")
+		s.latest.forget(id)
+	})
+	return s
+}
+
+func labelsOf(p *meetpb.Poll) []string {
+	labels := []string{meetingLabel(p.Meeting), shardLabel(p.Meeting)}
+	if isRunning(p) {
+		labels = append(labels, unfinished)
+	}
+	for _, v := range p.Roll {
+		if v.User != "" && v.ProxyFor == "" {
+			labels = append(labels, userLabel(v.User))
+		}
+	}
+	return labels
+}
+
+func meetingLabel(id string) string { return "meeting " + id }
+func shardLabel(id string) string   { return "shard " + directory.ShardOf(id) }
+func userLabel(user string) string  { return "user " + user }
+
+func isRunning(p *meetpb.Poll) bool {
+	return p.State == meetpb.Poll_OPEN || p.State == meetpb.Poll_CLOSING
+}
+
+// Serve registers the routes.
+func (s *Service) Serve() {
+	s.api.Meeting("GET /polls", s.list)
+	s.api.Meeting("POST /polls", s.create)
+	s.api.Meeting("GET /polls/{item}", s.show)
+	s.api.Meeting("DELETE /polls/{item}", s.remove)
+	s.api.Meeting("POST /polls/{item}/open", s.open)
+	s.api.Meeting("POST /polls/{item}/close", s.close)
+	s.api.Meeting("POST /polls/{item}"+webapi.BallotPath, s.castBallot)
+	s.api.Meeting("GET /voters", s.listVoters)
+	s.api.Meeting("GET /poll-report", s.report)
+}
+
+// Start runs the background work until ctx is done.
+func (s *Service) Start(ctx context.Context, wg *sync.WaitGroup) {
+	s.api.Deps.Faults.Loop(ctx, wg, "ballot keys", func() { s.discardKeys(ctx) })
+	s.api.Deps.Faults.Loop(ctx, wg, "vote counting", func() {
+		s.counting.Keep(ctx, store.Job{
+			Name: "vote counting", Run: s.countAbandoned, Willing: func() bool { return s.polls.Count(unfinished) > 0 },
+		})
+	})
+}
+
+// keyOf returns the key of the poll that a route names.
+func keyOf(c *webapi.Call) string { return c.Meeting.Id + "/" + c.R.PathValue("item") }
+
+// ballotsOf returns the table of a poll's ballots, and the prefix of their keys.
+func (s *Service) ballotsOf(row pollRow) (_ *ballotTable, prefix string) {
+	prefix = fmt.Sprintf("%s/%d/", row.ID, row.Value.OpenedMs) // a later poll may have the same ID
+	if row.Value.Kind == meetpb.Poll_QUICK {
+		return s.answers, prefix
+	}
+	return s.ballots, prefix
+}
+
+// change runs fn as the only transaction on a meeting's polls.
+func (s *Service) change(ctx context.Context, meeting string, fn func(*store.Tx) error) error {
+	s.api.Deps.Store.AwaitSwitch(ctx)
+	_, err := store.Transact(ctx, s.api.Deps.Store, func(tx *store.Tx) (none struct{}, _ error) {
+		if err := tx.Lock(ctx, pollSpace, meeting); err != nil {
+			return none, err
+		}
+		return none, fn(tx)
+	})
+	return err
+}
+
+// commit keeps a draft as long as an unused link, and a result as long as a recording.
+func (s *Service) commit(ctx context.Context, tx *store.Tx, row pollRow) error {
+	cfg := &s.api.Deps.Config.Meetings
+	life := time.Duration(cfg.ExpiryDays) * day
+	switch row.Value.State {
+	case meetpb.Poll_OPEN, meetpb.Poll_CLOSING:
+		life = ballotLife - s.api.Now().Sub(time.UnixMilli(row.Value.OpenedMs)) // it must not outlast its ballots
+	case meetpb.Poll_CLOSED:
+		life = time.Duration(cfg.RecordingRetentionDays)*day - s.api.Now().Sub(time.UnixMilli(row.Value.ClosedMs))
+	}
+	return s.polls.CommitInFor(ctx, tx, row.ID, row.Value, life)
+}
+
+// announce cannot fail, because pages also read the polls regularly.
+func (s *Service) announce(ctx context.Context, meeting string) {
+	_ = s.rooms.Send(ctx, s.api.RoomsOf(meeting), topic, struct{}{})
+}
