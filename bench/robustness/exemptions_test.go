@@ -19,6 +19,8 @@ var (
 	exemptInServiceSeeds = shares{
 		history.Acknowledged: 6, history.ChatHistory: 5, history.Delivery: 6, history.Sessions: 12,
 	}
+	// Each move ends a session, whose node may be lost later.
+	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 7, history.Sessions: 24}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the accepted shares.

@@ -50,7 +50,7 @@ func TestSeeds(t *testing.T) {
 	const takenOver = "sessions: taken over"
 	holdsCouncil := func(j job) bool { return j.HoldsCouncil() }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !holdsCouncil(j) }),
-		exemptInServiceSeeds, "groups: checked", "ballots: checked")
+		exemptInCouncilSeeds, "groups: checked", "ballots: checked")
 	jobs = slices.DeleteFunc(jobs, holdsCouncil)
 	usesService := func(j job) bool { return j.UsesService() }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), usesService), exemptInSeeds, "acknowledged: checked", takenOver)

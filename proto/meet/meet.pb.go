@@ -121,7 +121,7 @@ func (x Poll_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Poll_Kind.Descriptor instead.
 func (Poll_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{13, 0}
+	return file_meet_meet_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type Poll_State int32
@@ -173,7 +173,7 @@ func (x Poll_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Poll_State.Descriptor instead.
 func (Poll_State) EnumDescriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{13, 1}
+	return file_meet_meet_proto_rawDescGZIP(), []int{14, 1}
 }
 
 // The meetings whose IDs start with the same digits.
@@ -1307,6 +1307,67 @@ func (x *Groups) GetRegions() []string {
 	return nil
 }
 
+// A participant's latest change of rooms.
+type Move struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`                           // the destination; empty for the main room
+	SinceMs       int64                  `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`       // Unix time from which they have been in the meeting
+	ArrivedMs     int64                  `protobuf:"varint,3,opt,name=arrived_ms,json=arrivedMs,proto3" json:"arrived_ms,omitempty"` // 0 while they are on the way
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Move) Reset() {
+	*x = Move{}
+	mi := &file_meet_meet_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Move) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Move) ProtoMessage() {}
+
+func (x *Move) ProtoReflect() protoreflect.Message {
+	mi := &file_meet_meet_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Move.ProtoReflect.Descriptor instead.
+func (*Move) Descriptor() ([]byte, []int) {
+	return file_meet_meet_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Move) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Move) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *Move) GetArrivedMs() int64 {
+	if x != nil {
+		return x.ArrivedMs
+	}
+	return 0
+}
+
 // A quick poll or a formal vote.
 type Poll struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1329,7 +1390,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1402,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[13]
+	mi := &file_meet_meet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1415,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{13}
+	return file_meet_meet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Poll) GetMeeting() string {
@@ -1463,7 +1524,7 @@ type Voter struct {
 
 func (x *Voter) Reset() {
 	*x = Voter{}
-	mi := &file_meet_meet_proto_msgTypes[14]
+	mi := &file_meet_meet_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1536,7 @@ func (x *Voter) String() string {
 func (*Voter) ProtoMessage() {}
 
 func (x *Voter) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[14]
+	mi := &file_meet_meet_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1549,7 @@ func (x *Voter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voter.ProtoReflect.Descriptor instead.
 func (*Voter) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{14}
+	return file_meet_meet_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Voter) GetPerson() string {
@@ -1544,7 +1605,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_meet_meet_proto_msgTypes[15]
+	mi := &file_meet_meet_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1617,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[15]
+	mi := &file_meet_meet_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1630,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{15}
+	return file_meet_meet_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Receipt) GetCode() string {
@@ -1597,7 +1658,7 @@ type Ballot struct {
 
 func (x *Ballot) Reset() {
 	*x = Ballot{}
-	mi := &file_meet_meet_proto_msgTypes[16]
+	mi := &file_meet_meet_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1670,7 @@ func (x *Ballot) String() string {
 func (*Ballot) ProtoMessage() {}
 
 func (x *Ballot) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[16]
+	mi := &file_meet_meet_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1683,7 @@ func (x *Ballot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ballot.ProtoReflect.Descriptor instead.
 func (*Ballot) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{16}
+	return file_meet_meet_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Ballot) GetAttempt() []byte {
@@ -1659,7 +1720,7 @@ type BallotKey struct {
 
 func (x *BallotKey) Reset() {
 	*x = BallotKey{}
-	mi := &file_meet_meet_proto_msgTypes[17]
+	mi := &file_meet_meet_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1732,7 @@ func (x *BallotKey) String() string {
 func (*BallotKey) ProtoMessage() {}
 
 func (x *BallotKey) ProtoReflect() protoreflect.Message {
-	mi := &file_meet_meet_proto_msgTypes[17]
+	mi := &file_meet_meet_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1745,7 @@ func (x *BallotKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BallotKey.ProtoReflect.Descriptor instead.
 func (*BallotKey) Descriptor() ([]byte, []int) {
-	return file_meet_meet_proto_rawDescGZIP(), []int{17}
+	return file_meet_meet_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BallotKey) GetPoll() string {
@@ -1828,7 +1889,12 @@ const file_meet_meet_proto_rawDesc = "" +
 	"\aregions\x18\b \x03(\tR\aregions\x1a:\n" +
 	"\fMembersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
+	"\x04Move\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x1d\n" +
+	"\n" +
+	"arrived_ms\x18\x03 \x01(\x03R\tarrivedMs\"\x96\x04\n" +
 	"\x04Poll\x12\x18\n" +
 	"\ameeting\x18\x01 \x01(\tR\ameeting\x12*\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x16.maille.meet.Poll.KindR\x04kind\x12-\n" +
@@ -1899,7 +1965,7 @@ func file_meet_meet_proto_rawDescGZIP() []byte {
 }
 
 var file_meet_meet_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_meet_meet_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_meet_meet_proto_goTypes = []any{
 	(Access)(0),         // 0: maille.meet.Access
 	(Poll_Kind)(0),      // 1: maille.meet.Poll.Kind
@@ -1917,25 +1983,26 @@ var file_meet_meet_proto_goTypes = []any{
 	(*Knock)(nil),       // 13: maille.meet.Knock
 	(*Group)(nil),       // 14: maille.meet.Group
 	(*Groups)(nil),      // 15: maille.meet.Groups
-	(*Poll)(nil),        // 16: maille.meet.Poll
-	(*Voter)(nil),       // 17: maille.meet.Voter
-	(*Receipt)(nil),     // 18: maille.meet.Receipt
-	(*Ballot)(nil),      // 19: maille.meet.Ballot
-	(*BallotKey)(nil),   // 20: maille.meet.BallotKey
-	nil,                 // 21: maille.meet.Shard.DeletedEntry
-	nil,                 // 22: maille.meet.Groups.MembersEntry
+	(*Move)(nil),        // 16: maille.meet.Move
+	(*Poll)(nil),        // 17: maille.meet.Poll
+	(*Voter)(nil),       // 18: maille.meet.Voter
+	(*Receipt)(nil),     // 19: maille.meet.Receipt
+	(*Ballot)(nil),      // 20: maille.meet.Ballot
+	(*BallotKey)(nil),   // 21: maille.meet.BallotKey
+	nil,                 // 22: maille.meet.Shard.DeletedEntry
+	nil,                 // 23: maille.meet.Groups.MembersEntry
 }
 var file_meet_meet_proto_depIdxs = []int32{
 	4,  // 0: maille.meet.Shard.meetings:type_name -> maille.meet.Meeting
-	21, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
+	22, // 1: maille.meet.Shard.deleted:type_name -> maille.meet.Shard.DeletedEntry
 	0,  // 2: maille.meet.Meeting.access:type_name -> maille.meet.Access
 	5,  // 3: maille.meet.Meeting.schedule:type_name -> maille.meet.Schedule
 	14, // 4: maille.meet.Groups.groups:type_name -> maille.meet.Group
-	22, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
+	23, // 5: maille.meet.Groups.members:type_name -> maille.meet.Groups.MembersEntry
 	1,  // 6: maille.meet.Poll.kind:type_name -> maille.meet.Poll.Kind
 	2,  // 7: maille.meet.Poll.state:type_name -> maille.meet.Poll.State
-	17, // 8: maille.meet.Poll.roll:type_name -> maille.meet.Voter
-	18, // 9: maille.meet.Poll.receipts:type_name -> maille.meet.Receipt
+	18, // 8: maille.meet.Poll.roll:type_name -> maille.meet.Voter
+	19, // 9: maille.meet.Poll.receipts:type_name -> maille.meet.Receipt
 	10, // [10:10] is the sub-list for method output_type
 	10, // [10:10] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
@@ -1954,7 +2021,7 @@ func file_meet_meet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meet_meet_proto_rawDesc), len(file_meet_meet_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -21,12 +21,6 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	if !open && call.Name != "RemoveParticipant" {
 		return
 	}
-	if (c.outageAfter(call.Since) || c.doubleFault(call.Since, Forever)) && !c.holderSurvives(call) {
-		exemption = "every node that held the change failed"
-	}
-	if !c.applies(Acknowledged, exemption) {
-		return
-	}
 	undone := false
 	switch call.Name {
 	case "RemoveParticipant":
@@ -38,7 +32,11 @@ func (c *checker) checkParticipantCall(call Event, page string) {
 	case "MutePublishedTrack":
 		undone = v.self().live() && !c.has(Unmuted, func(u Event) bool { return u.Page == page && u.At >= call.Since-transitTime })
 	}
-	if undone {
+	missedMute := undone && call.Name == "MutePublishedTrack" && c.outageAfter(call.Since)
+	if (missedMute || c.doubleFault(call.Since, Forever)) && !c.holderSurvives(call) {
+		exemption = "every node that held the change failed"
+	}
+	if c.applies(Acknowledged, exemption) && undone {
 		c.violated(Acknowledged, "%s %s%s %q at %d is undone: %s is in %s as %v", call.Name, call.Track, call.Key, call.Value, call.At, page, v.Room, v.self())
 	}
 }

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -54,6 +55,9 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	proof := c.Proof
 	if session := j.Claims.Session; session != nil {
 		proof.JoinedMs, proof.SeenMs, proof.Resuming = session.Joined, j.Claims.NotBefore.UnixMilli(), j.Reconnect
+	}
+	if move := s.api.Decisions.RecentMove(m, seat.Attendee); move != nil {
+		proof.JoinedMs, proof.SeenMs = move.SinceMs, max(proof.SeenMs, cmp.Or(move.ArrivedMs, rights.Connected))
 	}
 	if err := webapi.Refusal(decide(proof)); err != nil {
 		return refuse(err)

@@ -92,6 +92,24 @@ func outdated(m *meetpb.Meeting, p webapi.Occupant) bool {
 	return m == nil || seat.Round < m.Round
 }
 
+// mayStay decides about a participant who is present since sinceMs, which is earlier than their session after a move.
+func (s *Service) mayStay(c rights.Controls, standing rights.Standing, p webapi.Occupant, sinceMs int64) bool {
+	seat, _ := credentials.SeatOf(p.Attributes)
+	proof := s.api.Checker.OfSeat(c.Meeting, seat)
+	admits := func(joinedMs int64) bool {
+		proof.JoinedMs, proof.SeenMs = joinedMs, rights.Connected
+		return c.Decide(standing, proof, s.api.Now()) == rights.Admitted
+	}
+	if admits(p.JoinedAtMs) {
+		return true
+	}
+	if !admits(sinceMs) {
+		return false
+	}
+	_ = s.api.Decisions.NotePresence(c, seat.Attendee) // the note of the move expires; the next check tries again
+	return true
+}
+
 // enforce removes, moves or updates the participants who differ from what the policy says.
 func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webapi.Occupant) error {
 	for _, p := range seated {
@@ -105,14 +123,14 @@ func (s *Service) enforce(ctx context.Context, m *meetpb.Meeting, seated []webap
 		if seat.Round > m.Round { // this node is behind
 			return nil
 		}
-		standing, proof := s.api.Decisions.Standing(m, seat.Attendee), s.api.Checker.OfSeat(m, seat)
-		proof.JoinedMs, proof.SeenMs = p.JoinedAtMs, rights.Connected
-		if outdated(m, p) || controls.Decide(standing, proof, s.api.Now()) != rights.Admitted {
+		standing := s.api.Decisions.Standing(m, seat.Attendee)
+		sinceMs := cmp.Or(s.api.Decisions.RecentMove(m, seat.Attendee).GetSinceMs(), p.JoinedAtMs)
+		if outdated(m, p) || !s.mayStay(controls, standing, p, sinceMs) {
 			return s.opts.Rooms.Disconnect(ctx, p)
 		}
 		if to := s.api.RoomOf(controls, standing); to != p.Room {
 			s.watched.checkBy(p.Room, time.Now().Add(moveRetryInterval))
-			s.api.Decisions.NoteMove(m, seat.Attendee, directory.GroupOf(to))
+			s.api.Decisions.NoteMove(m, seat.Attendee, directory.GroupOf(to), sinceMs)
 			if s.opts.Move(ctx, controls, p, to) == nil { // otherwise the hosts see why, and the rest still applies
 				return nil
 			}

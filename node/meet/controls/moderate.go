@@ -104,12 +104,11 @@ func (s *Service) apply(c *webapi.Call) error {
 
 // Restrict stores a decision from which those who are present are exempt.
 func (s *Service) Restrict(c *webapi.Call, subject string, on bool) error {
-	present := s.api.Decisions.Moving(c.Meeting) // they may arrive or leave while the rooms are listed
 	seated, err := s.opts.Rooms.Seated(c.Ctx, s.api.RoomsFor(c)...)
 	if err != nil {
 		return err
 	}
-	present = append(present, s.api.Decisions.Moving(c.Meeting)...)
+	var present []string
 	for _, p := range seated {
 		seat, _ := credentials.SeatOf(p.Attributes)
 		present = append(present, string(seat.Attendee))

@@ -67,9 +67,10 @@ const (
 
 // Store is safe for concurrent use.
 type Store struct {
-	table, admissions, hands, assignments, moves *store.Table[*meetpb.Decision]
-	groups                                       *store.Table[*meetpb.Groups]
-	now                                          func() time.Time
+	table, admissions, hands, assignments *store.Table[*meetpb.Decision]
+	moves                                 *store.Table[*meetpb.Move]
+	groups                                *store.Table[*meetpb.Groups]
+	now                                   func() time.Time
 }
 
 // Open declares the tables.
@@ -79,7 +80,7 @@ func Open(s *store.Store, now func() time.Time) *Store {
 		admissions:  store.NewTable[*meetpb.Decision](s, admissionKind, nil),
 		hands:       store.NewTable[*meetpb.Decision](s, handKind, nil),
 		assignments: store.NewTable[*meetpb.Decision](s, assignmentKind, nil),
-		moves:       store.NewTable[*meetpb.Decision](s, moveKind, nil),
+		moves:       store.NewTable[*meetpb.Move](s, moveKind, nil),
 		groups:      store.NewTable[*meetpb.Groups](s, groupKind, nil),
 		now:         now,
 	}

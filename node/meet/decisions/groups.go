@@ -2,7 +2,6 @@ package decisions
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"maille/node/meet/directory"
@@ -21,7 +20,8 @@ var (
 		Name: "group assignments", Prefix: "meet/assigned/", MaxEntries: 200_000, MaxBytes: 32 << 20,
 		Life: 24 * time.Hour,
 	}
-	// moveKind has those who are between two rooms, where a lock cannot list them. Its Life covers a failover.
+	// moveKind joins the sessions before and after a move, because a lock spares those whose session spans it. Its Life
+	// covers a failover.
 	moveKind = store.Kind{
 		Name: "moves between groups", Prefix: "meet/moving/", MaxEntries: 200_000, MaxBytes: 32 << 20,
 		Life: 2 * time.Minute,
@@ -80,24 +80,23 @@ func (ds *Store) Assign(ctx context.Context, c rights.Controls, a rights.Attende
 	return nil
 }
 
-// NoteMove records that an attendee is on the way to a group. If the table is full, a lock may shut them out.
-func (ds *Store) NoteMove(m *meetpb.Meeting, a rights.Attendee, group string) {
-	_ = ds.moves.Put(directory.RoundKey(m, string(a)), &meetpb.Decision{Group: group})
+// NoteMove records that an attendee, present since a Unix time in milliseconds, is on the way to a group. If the table
+// is full, a lock may shut them out.
+func (ds *Store) NoteMove(m *meetpb.Meeting, a rights.Attendee, group string, sinceMs int64) {
+	sinceMs = min(sinceMs, ds.now().UnixMilli()) // a join is dated by its node's clock, which may be ahead
+	_ = ds.moves.Put(directory.RoundKey(m, string(a)), &meetpb.Move{Group: group, SinceMs: sinceMs})
 }
 
 // NoteArrival ends a move, if the group is its destination.
 func (ds *Store) NoteArrival(m *meetpb.Meeting, a rights.Attendee, group string) {
-	key := directory.RoundKey(m, string(a))
-	if move, ok := ds.moves.Get(key); ok && move.Group == group {
-		ds.moves.Delete(key)
+	if move := ds.RecentMove(m, a); move != nil && move.ArrivedMs == 0 && move.Group == group {
+		move.ArrivedMs = ds.now().UnixMilli()
+		_ = ds.moves.Put(directory.RoundKey(m, string(a)), move) // see NoteMove
 	}
 }
 
-// Moving returns the attendees whose moves have not ended.
-func (ds *Store) Moving(m *meetpb.Meeting) (attendees []string) {
-	prefix := directory.RoundKey(m, "")
-	for _, row := range ds.moves.List(prefix) {
-		attendees = append(attendees, strings.TrimPrefix(row.ID, prefix))
-	}
-	return attendees
+// RecentMove returns an attendee's latest move, or nil.
+func (ds *Store) RecentMove(m *meetpb.Meeting, a rights.Attendee) *meetpb.Move {
+	move, _ := ds.moves.Get(directory.RoundKey(m, string(a)))
+	return move
 }
