@@ -91,7 +91,7 @@ async function unplug({ deployment: { network } }, region) {
   }
 }
 
-const freeze = (ctx) => ctx.deployment.served.child(VICTIM).kill("SIGSTOP");
+const freeze = (ctx) => { ctx.deployment.served.child(VICTIM).kill("SIGSTOP"); }; // its result awaits the exit
 
 /** The standing checks fail this case if a participant reconnects. */
 async function pause(ctx) {

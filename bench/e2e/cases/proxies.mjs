@@ -113,7 +113,7 @@ async function drainKeepsConnections(ctx) {
 function freeze(ctx) {
   const node = ctx.served.child("paris");
   node.kill("SIGSTOP");
-  ctx.undo.push(async () => node.kill("SIGCONT"));
+  ctx.undo.push(async () => { node.kill("SIGCONT"); });
 }
 
 const behind = (name, program, ...cases) => ({
