@@ -14,7 +14,7 @@ import (
 	adminpb "maille/proto/admin"
 )
 
-// Groups and polls wait for the last node, and a result outlasts a rollback.
+// Groups and polls are refused until the last node is upgraded, and a stored result survives a rollback.
 func TestGroupsAndPollsNeedAllNodesUpgraded(t *testing.T) {
 	if *olderBinary == "" || *newerBinary == "" {
 		t.Skip("needs -older and -newer; run make upgrade-test")
