@@ -205,7 +205,9 @@ func (p *fileParser) mapping(prefix, written string, n ast.Node) {
 		case !known && !section:
 			p.fail(kv.Key, true, fmt.Sprintf("unknown key %q%s", key, didYouMean(key, keysUnder(prefix))))
 		case kv.Value == nil || kv.Value.Type() == ast.NullType:
-			// A key without a value keeps its default.
+			if known { // a key without a value keeps its default
+				p.warnOfHash(f, kv.Key)
+			}
 		case section:
 			p.mapping(key+".", spelling+":", kv.Value)
 		case p.seen[spelling] != 0:

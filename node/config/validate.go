@@ -219,7 +219,7 @@ func (c Config) Check() error {
 
 // Warnings returns messages about settings that are accepted but should be changed.
 func (c Config) Warnings() []string {
-	out := slices.Clone(c.fileWarnings)
+	out := slices.Concat(c.fileWarnings, c.listWarnings())
 	if err := c.Check(); err != nil {
 		out = append(out, err.Error())
 	}

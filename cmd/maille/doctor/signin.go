@@ -16,7 +16,7 @@ func (e *examination) signIn(ctx context.Context) {
 	} else {
 		e.report(OK, "", "%s answers, and does not reject this client; to test an account, run:  maille meeting test-sign-in", o.Issuer)
 	}
-	for _, text := range signin.DeadRules(o) {
-		e.report(Warning, signin.DeadRuleAdvice, "%s", text)
+	for _, rule := range o.DeadRules() {
+		e.report(Warning, rule.Correction, "%s", rule.Problem)
 	}
 }

@@ -3,7 +3,6 @@ package signin
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -132,21 +131,6 @@ func InDomain(email, pattern string) bool {
 func bareDomain(pattern string) string {
 	return LowerASCII(strings.TrimPrefix(strings.TrimPrefix(pattern, "*@"), "@"))
 }
-
-var domainPattern = regexp.MustCompile(`^(\*|[\pL\pN_-]+)(\.[\pL\pN_-]+)*$`)
-
-// DeadRules describes the domain rules that can match nobody. They are not refused, because nodes have started with them.
-func DeadRules(cfg config.OIDC) (out []string) {
-	for _, pattern := range slices.Concat(cfg.AllowedDomains, cfg.CreatorDomains, cfg.MemberDomains) {
-		if !domainPattern.MatchString(bareDomain(pattern)) {
-			out = append(out, fmt.Sprintf("%q in meetings.oidc is not a domain, and matches nobody", pattern))
-		}
-	}
-	return out
-}
-
-// DeadRuleAdvice accompanies DeadRules.
-const DeadRuleAdvice = "write example.org or *.example.org; for one user, use the claim rule email=ADDRESS"
 
 // LowerASCII differs from strings.ToLower, which turns some other letters into ASCII ones, such as İ into i.
 func LowerASCII(s string) string {

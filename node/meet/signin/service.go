@@ -83,8 +83,8 @@ func (s *Service) rules() config.OIDC { return s.deps.Config.Current().Meetings.
 
 func (s *Service) problems() []*adminpb.Problem {
 	out := s.provider.problems()
-	for _, text := range DeadRules(s.rules()) {
-		out = append(out, &adminpb.Problem{Node: s.deps.Config.Name, Text: text, Next: DeadRuleAdvice})
+	for _, rule := range s.rules().DeadRules() {
+		out = append(out, &adminpb.Problem{Node: s.deps.Config.Name, Text: rule.Problem, Next: rule.Correction})
 	}
 	return out
 }

@@ -77,9 +77,13 @@ func reportOf(cfg config.OIDC, id *identity, failure error) *adminpb.SignInTest 
 	f := factsOf(cfg, id.claims)
 	r := f.rights(cfg)
 	report := &adminpb.SignInTest{
-		Done: true, Name: userOf(cfg, id.claims).Name, Allowed: r.signIn.ok, Claims: make(map[string]string), Notes: append(DeadRules(cfg), id.notes...),
+		Done: true, Name: userOf(cfg, id.claims).Name, Allowed: r.signIn.ok, Claims: make(map[string]string),
 		SignIn: r.signIn.String(), Create: r.create.String(), Colleague: r.colleague.String(),
 	}
+	for _, rule := range cfg.DeadRules() {
+		report.Notes = append(report.Notes, rule.Problem)
+	}
+	report.Notes = append(report.Notes, id.notes...)
 	id.claims.flatten("", report.Claims)
 	return report
 }
