@@ -154,6 +154,7 @@ func tiles(tracks []media.Recordable, participants []*livekit.ParticipantInfo) [
 	out := make([]recorder.Participant, 0, len(participants))
 	for _, p := range participants {
 		tile := recorder.Participant{Identity: recordedIdentity(p), Name: recordedName(p)}
+		tile.Interpreter = livekit.Interprets(p)
 		tile.Muted = !slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool {
 			return t.Type == livekit.TrackType_AUDIO && t.Source != livekit.TrackSource_SCREEN_SHARE_AUDIO && !t.Muted
 		})

@@ -8,6 +8,7 @@ import (
 
 	"maille/node/rtc/rtpio"
 	"maille/relay"
+	"maille/relay/allocate"
 	"maille/relay/fifo"
 	"maille/relay/leaky"
 	"maille/relay/rewrite"
@@ -41,7 +42,7 @@ type pacer struct {
 
 	mu      sync.Mutex        // guards the fields below; no other lock is taken while it is held
 	sent    leaky.Bucket      // bytes
-	repair  fifo.Queue[paced] // sent first, because a decoder is waiting for them
+	urgent  fifo.Queue[paced] // sent first: repairs, for which a decoder is waiting, and sign language
 	video   fifo.Queue[paced]
 	demand  float64 // sum of paced.demand over both queues
 	minRate float64 // rate needed to drain the queues in time
@@ -59,8 +60,8 @@ type paced struct {
 	marker     bool
 	retransmit bool
 	key        bool // starts a keyframe, which makes earlier queued packets obsolete
-	screen     bool // belongs to a shared screen
-	size       int  // size on the wire, in bytes
+	class      allocate.Class
+	size       int // size on the wire, in bytes
 
 	// Used only if p is nil:
 	padding int  // probe size in bytes
@@ -90,14 +91,14 @@ func (q *pacer) enqueue(w *paced) bool {
 	if w.key {
 		q.drop(w.s)
 	}
-	if q.repair.Len()+q.video.Len() >= paceQueueLimit {
+	if q.urgent.Len()+q.video.Len() >= paceQueueLimit {
 		w.s.drops.Add(relay.DropShed)
 		return true
 	}
 	w.retain()
 	to := &q.video
-	if w.retransmit {
-		to = &q.repair
+	if w.retransmit || w.class == allocate.Interpreter {
+		to = &q.urgent
 	}
 	to.Push(*w)
 	q.demand += w.demand()
@@ -125,7 +126,7 @@ func (q *pacer) drop(s *Subscriber) {
 		s.drops.Add(relay.DropShed)
 		return false
 	}
-	q.repair.Filter(keep)
+	q.urgent.Filter(keep)
 	q.video.Filter(keep)
 	q.minRate = q.demand
 }
@@ -134,7 +135,7 @@ func (q *pacer) drop(s *Subscriber) {
 func (q *pacer) next(now int64) (w paced, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	from := &q.repair
+	from := &q.urgent
 	if from.Len() == 0 {
 		from = &q.video
 	}
@@ -183,7 +184,7 @@ func (q *pacer) close() {
 
 // demand returns the rate that sends the packet within its delay limit, in bytes per second.
 func (w *paced) demand() float64 {
-	if w.screen {
+	if w.class == allocate.Screen {
 		return float64(w.size) / paceScreenDelay.Seconds()
 	}
 	return float64(w.size) / paceMaxDelay.Seconds()

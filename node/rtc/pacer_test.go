@@ -8,6 +8,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/relay"
+	"maille/relay/allocate"
 	"maille/relay/rewrite"
 )
 
@@ -16,7 +17,7 @@ type pacing struct {
 	*pacer
 	now         int64
 	s           *Subscriber
-	screen      bool
+	class       allocate.Class
 	sentPackets []sentPacket
 }
 
@@ -38,7 +39,7 @@ func newPacing(rate float64) *pacing {
 func (c *pacing) offer(seq uint16, again bool) {
 	p := relay.NewPacket()
 	defer p.Release()
-	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, retransmit: again, size: 1000, screen: c.screen}
+	w := paced{s: c.s, p: p, out: rewrite.Out{Seq: seq}, retransmit: again, size: 1000, class: c.class}
 	if !c.enqueue(&w) {
 		c.sentPackets = append(c.sentPackets, sentPacket{seq, c.now, again})
 	}
@@ -109,7 +110,7 @@ func TestPacerLimitsDelay(t *testing.T) {
 func TestLargeScreenFrameDoesNotOverrunSlowLink(t *testing.T) {
 	const link = 50_000 // 400 kbit/s
 	c := newPacing(link / 3)
-	c.screen = true
+	c.class = allocate.Screen
 	start := c.now
 	for seq := range uint16(70) {
 		c.offer(seq, false)
@@ -131,6 +132,21 @@ func TestRetransmissionsHavePriority(t *testing.T) {
 	c.run()
 	if got := c.sentPackets[first]; !got.again {
 		t.Fatalf("number %d left before the repair", got.seq)
+	}
+}
+
+func TestInterpreterDoesNotWaitForASlide(t *testing.T) {
+	c := newPacing(50_000)
+	c.class = allocate.Screen
+	for seq := range uint16(60) {
+		c.offer(seq, false)
+	}
+	c.class = allocate.Interpreter
+	c.offer(1000, false)
+	first := len(c.sentPackets)
+	c.run()
+	if got := c.sentPackets[first]; got.seq != 1000 {
+		t.Fatalf("the slide's packet %d left first", got.seq)
 	}
 }
 
@@ -186,7 +202,7 @@ func TestPacerIsBoundedAndReleasesPackets(t *testing.T) {
 	for seq := range uint16(3 * paceQueueLimit) {
 		c.offer(seq, false)
 	}
-	if n := c.repair.Len() + c.video.Len(); n != paceQueueLimit {
+	if n := c.urgent.Len() + c.video.Len(); n != paceQueueLimit {
 		t.Fatalf("%d packets wait", n)
 	}
 	if got := c.s.drops.Snapshot()[relay.DropShed.String()]; got < 2*paceQueueLimit-2 {

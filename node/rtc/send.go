@@ -5,7 +5,6 @@ import (
 
 	"maille/node/rtc/srtp"
 	"maille/relay"
-	"maille/relay/allocate"
 	"maille/relay/layer"
 	"maille/relay/packet"
 	"maille/relay/rewrite"
@@ -151,7 +150,7 @@ func (s *Subscriber) sendRequested(b *binding, p *relay.Packet, why relay.Drop) 
 
 // send writes a packet, or queues it in the pacer. The caller holds mu.
 func (s *Subscriber) send(w *paced) {
-	w.size, w.screen = packetOverhead, s.allocation.class == allocate.Screen
+	w.size, w.class = packetOverhead, s.allocation.class
 	if w.p != nil {
 		w.size += len(w.p.Payload)
 	}

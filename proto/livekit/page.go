@@ -19,6 +19,15 @@ const (
 // InAudience reports whether a participant is told only about a webinar's stage.
 func InAudience(p *ParticipantInfo) bool { return p.GetAttributes()[WebinarAttribute] == Audience }
 
+// InterpreterAttribute is "true" for a sign-language interpreter.
+const InterpreterAttribute = "maille.interpreter"
+
+// Interprets reports whether a participant's camera has priority over other video. The attribute does not count for one
+// who could have set it themselves.
+func Interprets(p *ParticipantInfo) bool {
+	return p.GetAttributes()[InterpreterAttribute] == "true" && !p.GetPermission().GetCanUpdateMetadata()
+}
+
 // HandAttribute holds the time at which a participant raised their hand, in HandFormat, which is that of JavaScript's
 // Date.toISOString.
 const (

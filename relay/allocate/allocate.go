@@ -19,6 +19,9 @@ const (
 	Thumbnail Class = iota // a participant who is not speaking
 	Screen
 	Speaker
+	// Interpreter is a sign-language interpreter. Signs are unreadable at a low frame rate, so this class gets its full
+	// frame rate before any other track gets anything.
+	Interpreter
 )
 
 // Choice specifies which layers of a track are forwarded.
@@ -44,7 +47,7 @@ type Track struct {
 	// next attempt.
 	Tries int
 	// Keep is true if the track must not be paused. It then receives at least its lowest layer, regardless of the
-	// budget.
+	// budget. Beside an Interpreter, it only applies to that class, because an overrun link would delay the signs too.
 	Keep  bool
 	Rates Rates
 }
@@ -111,6 +114,7 @@ type Allocator struct {
 	spent float64
 	// shortfall is the extra bitrate needed by the first upgrade that exceeded the budget.
 	shortfall float64
+	signing   bool // a track is of the class Interpreter
 }
 
 // Divide writes the choice for each track to out. It returns the total bitrate of those choices and the budget that the
@@ -128,12 +132,19 @@ func (a *Allocator) Divide(now int64, budget float64, tracks []Track, out []Choi
 		}
 		return cmp.Compare(on(t.Has), on(s.Has)) // favour visible tracks so they stay visible
 	})
+	a.signing = len(tracks) > 0 && tracks[a.order[0]].Class == Interpreter
+	for _, i := range a.order {
+		if tracks[i].Class == Interpreter {
+			a.raise(now, budget, tracks, i, slow)
+			a.raise(now, budget, tracks, i, small)
+		}
+	}
 	for _, step := range []int{slow, small} {
 		for _, i := range a.order {
 			a.raise(now, budget, tracks, i, step)
 		}
 	}
-	for class := Speaker; ; class-- {
+	for class := Interpreter; ; class-- {
 		// Upgrade round-robin: every track in a class gains one layer before any track gains a second.
 		for step := small + 1; step < small+relay.MaxSpatial; step++ {
 			for _, i := range a.order {
@@ -187,7 +198,7 @@ func (a *Allocator) raise(now int64, budget float64, tracks []Track, i, step int
 		wait = resumeDelay
 	}
 	switch {
-	case step == slow && t.Keep:
+	case step == slow && t.Keep && (!a.signing || t.Class == Interpreter):
 	case a.spent+more > budget*margin:
 		if a.shortfall == 0 {
 			a.shortfall = max(more, math.SmallestNonzeroFloat64)

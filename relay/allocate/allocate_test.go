@@ -67,6 +67,28 @@ func TestTrackOverBudgetIsPaused(t *testing.T) {
 	}
 }
 
+func TestInterpreterKeepsTheFullFrameRate(t *testing.T) {
+	for budget := 165.0; budget < 3000; budget += 15 {
+		out := divide(budget*kbit, camera(Screen, 2), camera(Speaker, 2), camera(Interpreter, 1), camera(Thumbnail, 0))
+		if got := out[2]; !got.On || got.Temporal != relay.MaxTemporal-1 {
+			t.Fatalf("with %v kbit/s, the interpreter gets %+v", budget, got)
+		}
+		if budget >= 400 && !(out[0].On && out[1].On) {
+			t.Fatalf("with %v kbit/s, the slide or the speaker is paused: %+v", budget, out)
+		}
+	}
+}
+
+func TestKeptTracksMakeRoomForAnInterpreter(t *testing.T) {
+	slide, interpreter := camera(Screen, 2), camera(Interpreter, 1)
+	slide.Keep, interpreter.Keep = true, true
+	for _, budget := range []float64{10, 200} {
+		if out := divide(budget*kbit, slide, interpreter); out[0].On || !out[1].On {
+			t.Errorf("with %v kbit/s: %+v", budget, out)
+		}
+	}
+}
+
 func TestKeepIsNeverPaused(t *testing.T) {
 	kept := camera(Thumbnail, 2)
 	kept.Keep = true

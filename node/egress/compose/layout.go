@@ -14,9 +14,10 @@ type tile struct {
 	occupant
 	name                   string
 	source                 string // SID of the video track; "" shows a placeholder
-	noCrop                 bool   // must not be cropped, as for a screen share
+	noCrop                 bool   // must not be cropped, as for a screen share or an interpreter's hands
 	muted, speaking, light bool
-	more                   int // the counter's value
+	signing                bool // the camera of a sign-language interpreter
+	more                   int  // the counter's value
 }
 
 // graphic returns what to draw on the tile, or in its place if it has no video.
@@ -36,6 +37,10 @@ const (
 	maxTiles      = 25
 	// thumbnailShare is the fraction of the width that the thumbnails take up.
 	thumbnailShare = 0.2
+	// Signs need larger tiles. With an interpreter, the thumbnails take up signingShare and are signingThumbnails, and
+	// a grid of more than signingTiles becomes the speaker layout.
+	signingShare                    = 0.3
+	signingThumbnails, signingTiles = 3, 9
 )
 
 // arrange returns the tiles of a layout. The large tile, if there is one, comes first. A screen share takes it from the
@@ -47,21 +52,29 @@ func (s *seating) arrange(layout string, participants []recorder.Participant, sp
 	if len(all) == 0 {
 		return nil
 	}
-	if grid(layout) && !all[0].screen {
+	signing := slices.DeleteFunc(slices.Clone(all), func(t tile) bool { return !t.signing })
+	if grid(layout) && !all[0].screen && (len(signing) == 0 || len(all) <= signingTiles) {
 		return gridLayout(s.seat(all, maxTiles), width, height)
 	}
 	i := 0
 	if !all[0].screen {
-		i = slices.Index(all, slices.MinFunc(all, func(a, b tile) int { return s.priority(a) - s.priority(b) }))
+		i = slices.Index(all, slices.MinFunc(all, func(a, b tile) int { return s.stageClaim(a) - s.stageClaim(b) }))
 	}
 	large := all[i]
-	if len(all) == 1 || strings.HasPrefix(layout, "single-speaker") {
+	others := slices.Delete(all, i, i+1)
+	if strings.HasPrefix(layout, "single-speaker") {
+		others = slices.DeleteFunc(others, func(t tile) bool { return !t.signing })
+	}
+	if len(others) == 0 {
 		large.x, large.y, large.w, large.h, large.speaking = gap, gap, even(width-2*gap), even(height-2*gap), false
 		return []tile{large}
 	}
-	others := slices.Delete(all, i, i+1)
 	slices.SortStableFunc(others, func(a, b tile) int { return s.priority(a) - s.priority(b) })
-	return speakerLayout(append([]tile{large}, s.seat(others, maxThumbnails)...), width, height)
+	limit, share := maxThumbnails, thumbnailShare
+	if len(signing) > 0 { // each further interpreter adds a thumbnail, so that the speaker keeps theirs
+		limit, share = min(signingThumbnails+len(signing)-1, maxThumbnails), signingShare
+	}
+	return speakerLayout(append([]tile{large}, s.seat(others, limit)...), share, width, height)
 }
 
 // candidates returns a tile for each screen share, followed by one for each participant.
@@ -73,7 +86,11 @@ func candidates(participants []recorder.Participant, speaker string, light bool)
 	}
 	for _, p := range participants {
 		speaking := speaker != "" && p.Identity == speaker && !p.Muted && len(participants) > 1
-		tiles = append(tiles, tile{occupant: occupant{p.Identity, false}, name: p.Name, source: p.Camera, muted: p.Muted, speaking: speaking, light: light})
+		signing := p.Interpreter && p.Camera != ""
+		tiles = append(tiles, tile{
+			occupant: occupant{p.Identity, false}, name: p.Name, source: p.Camera, muted: p.Muted, speaking: speaking,
+			light: light, signing: signing, noCrop: signing,
+		})
 	}
 	return tiles
 }
@@ -98,9 +115,9 @@ func gridLayout(tiles []tile, width, height int) []tile {
 	return tiles
 }
 
-// speakerLayout shows the first tile large and the others in a column to its right.
-func speakerLayout(tiles []tile, width, height int) []tile {
-	side := even(int(thumbnailShare * float64(width)))
+// speakerLayout shows the first tile large and the others in a column to its right, with a share of the width.
+func speakerLayout(tiles []tile, share float64, width, height int) []tile {
+	side := even(int(share * float64(width)))
 	tiles[0].x, tiles[0].y, tiles[0].w, tiles[0].h = gap, gap, even(width-side-3*gap), even(height-2*gap)
 	h := even(min(side*9/16, (height-gap)/(len(tiles)-1)-gap))
 	for i := range tiles[1:] {

@@ -3,6 +3,7 @@ package compose
 import (
 	"fmt"
 	"image"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -12,6 +13,7 @@ import (
 )
 
 // In every layout, tiles stay inside the frame, do not overlap, and have even positions and dimensions.
+// Interpreters are always shown, on at least a quarter of the width.
 func TestTilesDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		participants := make([]recorder.Participant, rapid.IntRange(0, 40).Draw(t, "people"))
@@ -21,11 +23,21 @@ func TestTilesDoNotOverlap(t *testing.T) {
 				participants[i].Screen = fmt.Sprint("s", i)
 			}
 		}
+		interpreters := participants[max(0, len(participants)-rapid.IntRange(0, 2).Draw(t, "interpreters")):]
+		for i := range interpreters {
+			interpreters[i].Interpreter = true
+		}
 		size := rapid.SampledFrom([][2]int{{1280, 720}, {1920, 1080}, {720, 1280}, {320, 180}}).Draw(t, "size")
 		layout := rapid.SampledFrom([]string{"", "grid", "grid-light", "speaker", "speaker-light", "single-speaker"}).Draw(t, "layout")
 		tiles := new(seating).arrange(layout, participants, fmt.Sprint(rapid.IntRange(0, 40).Draw(t, "speaker")), size[0], size[1])
 		if len(participants) > 0 && len(tiles) == 0 {
 			t.Fatal("nobody is shown")
+		}
+		for _, p := range interpreters {
+			i := slices.IndexFunc(tiles, func(t tile) bool { return t.source == p.Camera })
+			if i < 0 || tiles[i].w < size[0]/4 || !tiles[i].noCrop {
+				t.Fatalf("%s: the interpreter %s is missing, small or cropped: %+v", layout, p.Identity, tiles)
+			}
 		}
 		for i, a := range tiles {
 			if a.x < 0 || a.y < 0 || a.x+a.w > size[0] || a.y+a.h > size[1] || a.x%2+a.y%2+a.w%2+a.h%2 > 0 || a.w < 2 || a.h < 2 {

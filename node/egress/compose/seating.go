@@ -2,6 +2,7 @@ package compose
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -29,10 +30,21 @@ func (s *seating) noteSpeaker(identity string) {
 	}
 }
 
-// priority orders the claims to a tile, lowest first: the speaker, screen shares, recent speakers, cameras, the rest.
+// stageClaim orders the claims to the large tile, lowest first. An interpreter has a place beside it.
+func (s *seating) stageClaim(t tile) int {
+	if t.signing {
+		return math.MaxInt32
+	}
+	return s.priority(t)
+}
+
+// priority orders the claims to a tile, lowest first: interpreters, the speaker, screen shares, recent speakers,
+// cameras, the rest.
 func (s *seating) priority(t tile) int {
 	turnsAgo := slices.Index(s.speakers, t.identity)
 	switch {
+	case t.signing:
+		return -1
 	case t.screen:
 		return 1
 	case turnsAgo == 0:

@@ -30,6 +30,8 @@ type Participant struct {
 	Screen   string `json:"screen,omitempty"`
 	// Muted is set if the participant publishes no microphone, or has muted it.
 	Muted bool `json:"muted,omitempty"`
+	// Interpreter is set for a sign-language interpreter, whose camera is in every layout.
+	Interpreter bool `json:"interpreter,omitempty"`
 }
 
 // notesUID is the UID of the metadata track. The UIDs of other tracks are hashes.

@@ -17,7 +17,7 @@ func moderates(m *roster.Member) bool {
 }
 
 func prominent(m *roster.Member) bool {
-	return !muted(m) || moderates(m) || m.Info.Attributes[livekit.HandAttribute] != ""
+	return !muted(m) || moderates(m) || m.Info.Attributes[livekit.HandAttribute] != "" || livekit.Interprets(m.Info)
 }
 
 // inBackground updates the foreground for a change, and reports whether short rosters omit it.

@@ -40,6 +40,8 @@ func (t *Tracks) priority(publisher string, info *livekit.TrackInfo) priority {
 		return priorityMuted
 	case info.Source == livekit.TrackSource_SCREEN_SHARE, info.Source == livekit.TrackSource_SCREEN_SHARE_AUDIO:
 		return priorityScreen
+	case interprets(t.roster.Get(publisher)):
+		return priorityScreen
 	case t.speaking[publisher]:
 		return prioritySpeaker
 	}

@@ -166,11 +166,15 @@ func (t *Tracks) class(publisher string, info *livekit.TrackInfo) allocate.Class
 	switch {
 	case info.Source == livekit.TrackSource_SCREEN_SHARE:
 		return allocate.Screen
+	case interprets(t.roster.Get(publisher)):
+		return allocate.Interpreter
 	case t.speaking[publisher]:
 		return allocate.Speaker
 	}
 	return allocate.Thumbnail
 }
+
+func interprets(m *roster.Member) bool { return m != nil && livekit.Interprets(m.Info) }
 
 // Speaking sets the active speakers, by identity. During silence, the most recent speakers keep their priority.
 func (t *Tracks) Speaking(now map[string]bool) {
@@ -218,6 +222,9 @@ func (t *Tracks) Follow(changes []roster.Change) {
 		c.New = t.roster.Get(c.Identity()) // handling an earlier change may have updated the roster again
 		for s := range t.concerned(c) {
 			s.follow(c)
+		}
+		if interprets(c.Old) != interprets(c.New) {
+			t.rank(c.Identity())
 		}
 		t.follow(c)
 		t.share(c.Old)
