@@ -25,7 +25,7 @@ const exempt = {
     "app.js", "chat.js", "chatpanel.js", "controls.js", "data.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
     "lobby.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
     "proto.js", "regions.js", "roster.js", "session.js", "socket.js", "stage.js", "stats.js",
-    "strings.js", "tile.js", "weblinks.js",
+    "tile.js", "weblinks.js",
   ],
 };
 

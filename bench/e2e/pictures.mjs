@@ -24,6 +24,22 @@ const SCRIPTS = {
     locale: "fr-FR", names: ["Présidente", "Trésorier", "Secrétaire", "Architecte"], sentence: "Je propose de rénover la bibliothèque l’an prochain.",
     minutes: { summary: "La commission a examiné le budget.", decisions: ["Rénover la bibliothèque."], actions: ["Publier l’appel d’offres d’ici mars."] },
   },
+  de: {
+    locale: "de-DE", names: ["Vorsitzende", "Kämmerer", "Schriftführerin", "Architektin"],
+    sentence: "Ich schlage vor, die Bibliothek nächstes Jahr zu sanieren.",
+    minutes: {
+      summary: "Der Ausschuss hat den Haushalt beraten.", decisions: ["Die Bibliothek sanieren."],
+      actions: ["Die Ausschreibung bis März veröffentlichen."],
+    },
+  },
+  nl: {
+    locale: "nl-NL", names: ["Voorzitter", "Penningmeester", "Secretaris", "Architect"],
+    sentence: "Ik stel voor de bibliotheek volgend jaar te renoveren.",
+    minutes: {
+      summary: "De commissie heeft de begroting besproken.", decisions: ["De bibliotheek renoveren."],
+      actions: ["De aanbesteding uiterlijk in maart publiceren."],
+    },
+  },
 };
 
 /** @param {string[]} args */

@@ -112,6 +112,49 @@ func TestAudienceIsNamedOnlyAfterWritingOrSpeaking(t *testing.T) {
 	})
 }
 
+func TestLoweredHandStaysDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, host, link := startWebinar(t, 7610)
+		ann := c.visit("lyon", "Ann", link).enters("guest")
+		hand := func() string { return ann.Join().Participant.Attributes[livekit.HandAttribute] }
+		for name, lower := range map[string]func(){
+			"by the host": func() { host.act("lower", object{"all": true}) },
+			"by herself":  func() { ann.act("hand", object{"raised": false}) },
+		} {
+			ann.act("hand", object{"raised": true})
+			token := ann.act("join", object{"name": "Ann"}).Token // it has the hand
+			_ = ann.Close()
+			c.waitFor(time.Minute, "Ann to leave", func() bool { return host.sees(ann) == nil })
+			lower()
+			time.Sleep(time.Second)
+			if ann.connects(token, ""); hand() != "" {
+				t.Errorf("a hand that was lowered %s returns with an earlier token", name)
+			}
+			if ann.reload().enters("guest"); hand() != "" {
+				t.Errorf("a hand that was lowered %s returns after a reload", name)
+			}
+		}
+	})
+}
+
+func TestInterpreterStaysOnStage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, host, link := startWebinar(t, 7611)
+		ann, bob := c.visit("lyon", "Ann", link).enters("guest"), c.visit("brest", "Bob", link).enters("guest")
+		ann.expect("forbidden", "POST interpreter", object{"identity": ann.ownIdentity, "on": true})
+		host.act("interpreter", object{"identity": ann.ownIdentity, "on": true})
+		host.act("webinar", object{"on": true})
+		ann.reload().enters("guest")
+		c.waitFor(5*time.Second, "the audience to see the interpreter", func() bool {
+			return livekit.Interprets(bob.sees(ann)) && bob.sees(ann).Permission.CanPublish
+		})
+		host.act("interpreter", object{"identity": ann.ownIdentity, "on": false})
+		c.waitFor(5*time.Second, "Ann to join the audience", func() bool {
+			return bob.sees(ann) == nil && !livekit.Interprets(host.sees(ann))
+		})
+	})
+}
+
 func TestHostDeletesMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, host, link := startWebinar(t, 7603)

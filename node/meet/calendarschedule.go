@@ -26,11 +26,35 @@ var recurrenceRules = map[string]string{
 	"": "", "weekdays": "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "weekly": "FREQ=WEEKLY", "fortnightly": "FREQ=WEEKLY;INTERVAL=2", "monthly": "FREQ=MONTHLY;BYDAY=",
 }
 
-// scheduleStart checks a schedule, and returns its first occurrence.
-func scheduleStart(s *meetpb.Schedule, now time.Time) (time.Time, error) {
+func zoneOf(s *meetpb.Schedule) (*time.Location, error) {
 	zone, err := time.LoadLocation(s.Zone[:min(len(s.Zone), zoneLimit)])
 	if err != nil || s.Zone == "" || s.Zone == "Local" || zone.String() != s.Zone {
-		return time.Time{}, errors.New("zone must be a time zone such as Europe/Paris")
+		return nil, errors.New("zone must be a time zone such as Europe/Paris")
+	}
+	return zone, nil
+}
+
+// toStartLayout converts a start as calendars send it, with seconds or with an offset from UTC. Only startLayout is
+// stored, because v1.2.0 reads no other. Any other start is left for scheduleStart to judge.
+func toStartLayout(s *meetpb.Schedule) string {
+	zone, err := zoneOf(s)
+	if err != nil {
+		return s.Start
+	}
+	for _, rest := range []string{"", ":05", "Z07:00", ":05Z07:00"} { // seconds may have a fraction
+		if start, err := time.ParseInLocation(startLayout+rest, strings.Replace(s.Start, " ", "T", 1),
+			zone); err == nil {
+			return start.In(zone).Format(startLayout)
+		}
+	}
+	return s.Start
+}
+
+// scheduleStart checks a schedule, and returns its first occurrence.
+func scheduleStart(s *meetpb.Schedule, now time.Time) (time.Time, error) {
+	zone, err := zoneOf(s)
+	if err != nil {
+		return time.Time{}, err
 	}
 	start, err := time.ParseInLocation(startLayout, s.Start, zone)
 	_, known := recurrenceRules[s.Repeat]

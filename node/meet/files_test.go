@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"mime"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -126,6 +127,12 @@ func TestServeFile(t *testing.T) {
 		h := f.fetch(item.Formats[0].URL+"?download=1", "").Header()
 		if !strings.HasPrefix(h.Get("Content-Type"), "text/plain") || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") {
 			t.Errorf("headers: %v", h)
+		}
+		f.expect("", "user=host", "PATCH /"+m.ID, `{"title":"Comité: 1/2"}`)
+		h = f.fetch(item.Formats[0].URL+"?language=de", "").Header()
+		_, parameters, _ := mime.ParseMediaType(h.Get("Content-Disposition"))
+		if got := parameters["filename"]; !strings.HasPrefix(got, "Comité 1 2 - Protokoll - 2000-01-01T") {
+			t.Errorf("the file is saved as %q", got)
 		}
 		f.expect("", "user=host", "DELETE /"+m.ID, "")
 		if left := f.opts.Files.List(directory.RoomName(m.ID)); len(left) > 0 {

@@ -106,7 +106,7 @@ func withProvider(cfg *config.Config) { cfg.Meetings.OIDC.Issuer = "https://id.e
 type reply struct {
 	meetingView
 	Code, Token, Identity string
-	Reason                string
+	Reason, Message       string
 	Recording             bool
 	Interrupted           string `json:"interrupted_recording"`
 	NoHost                bool   `json:"no_host"`

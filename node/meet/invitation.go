@@ -2,7 +2,6 @@ package meet
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -22,6 +21,7 @@ func (s *Service) requestedSchedule(c *webapi.Call) (func(*meetpb.Meeting), erro
 	if q.Schedule.Start == "" {
 		return func(m *meetpb.Meeting) { m.Schedule, m.AppointmentEndS = nil, 0 }, nil
 	}
+	q.Schedule.Start = toStartLayout(q.Schedule)
 	start, err := scheduleStart(q.Schedule, s.api.Now())
 	if err != nil {
 		return nil, webapi.Fail(http.StatusBadRequest, "invalid_schedule", err.Error())
@@ -54,32 +54,29 @@ func (s *Service) requestedInvitation(c *webapi.Call) (func(*meetpb.Meeting), er
 	}, nil
 }
 
-var invitationTexts = map[string]struct{ untitled, join, dialIn, attendance string }{
-	"en": {"Meeting", "Join the meeting:\n", "\n\nBy phone: %s\nPIN: %s#", "\n\nThe hosts keep an attendance list."},
-	"fr": {"Réunion", "Rejoindre la réunion\u00a0:\n", "\n\nPar téléphone\u00a0: %s\nCode\u00a0: %s#", "\n\nLes organisateurs tiennent une liste de présence."},
-}
-
 func (s *Service) calendarFile(c *webapi.Call) (any, error) {
-	m, texts := c.Meeting, cmp.Or(invitationTexts[c.R.URL.Query().Get("language")], invitationTexts["en"])
+	m, language := c.Meeting, c.Language()
 	if m.Schedule == nil {
 		return nil, webapi.Invalid("this meeting has no date")
 	}
 	url := s.api.Origin(c.R) + guestPath(m)
-	description := texts.join + url
+	description := language.Text("calendarJoin") + "\n" + url
 	if s.admission.TakesCalls(m) {
-		description += fmt.Sprintf(texts.dialIn, s.cfg.DialInNumber, directory.PIN(m))
+		description += "\n\n" + language.Text("calendarDialIn", "{number}", s.cfg.DialInNumber, "{pin}",
+			directory.PIN(m))
 	}
 	if m.Attendance {
-		description += texts.attendance
+		description += "\n\n" + language.Text("attendanceNotice")
 	}
 	file, err := calendarEvent{
-		UID: c.Room + "@maille", Title: cmp.Or(m.Title, texts.untitled), URL: url, Description: description,
+		UID: c.Room + "@maille", Title: cmp.Or(m.Title, language.Text("title")), URL: url, Description: description,
 		Created: time.Unix(m.CreatedS, 0), Schedule: m.Schedule,
 	}.File(s.api.Now())
 	if err != nil {
 		return nil, err
 	}
 	c.W.Header().Set("Content-Type", "text/calendar; charset=utf-8")
+	webapi.NameFile(c.W, "attachment", "ics", cmp.Or(m.Title, language.Text("title")))
 	_, _ = c.W.Write(file) // fails only if the client has gone
 	return webapi.Written, nil
 }

@@ -42,7 +42,7 @@ func TestSeating(t *testing.T) {
 		const seating = new Seating();
 		const all = () => new Map(roster.list().flatMap((person) => pictures(person).map((p) => [p.key, { ...p, person, mine: p.key === "me" }])));
 		let now = 0;
-		const page = (stage = "") => seating.update(all(), stage, 4, now += 100).join(" ");
+		const page = (stage = "") => seating.update(all(), stage ? [stage] : [], 4, now += 100).join(" ");
 		const speak = (n) => roster.speakers(roster.list().map(({ sid }) => ({ sid, level: 1, active: sid === "PA_" + n })));
 		equal(page(), "me p1 p2 p3");
 

@@ -100,7 +100,7 @@ func node(t *testing.T, script string, input, output any) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(path, "--input-type=module", "-e", script)
+	cmd := exec.Command(path, "--input-type=module", "-e", `import "../../../bench/e2e/lib/texts.mjs";`+script)
 	cmd.Dir = "page"
 	cmd.Stdin = strings.NewReader(string(in))
 	out, err := cmd.Output()

@@ -6,32 +6,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// All languages have the same keys and placeholders, and every key that the page uses exists.
-func TestLanguagesAreComplete(t *testing.T) {
-	var problems []string
-	node(t, `
-		import { readdirSync, readFileSync } from "node:fs";
-		import { strings } from "./strings.js";
-		const problems = [], places = (s) => (s.match(/\{\w+\}/g) || []).sort().join();
-		for (const [tag, table] of Object.entries(strings)) {
-			for (const key of Object.keys(strings.en)) {
-				if (!table[key]) problems.push(tag + " lacks " + key);
-				else if (places(table[key]) !== places(strings.en[key])) problems.push(tag + " has other places in " + key);
-			}
-			for (const key of Object.keys(table)) if (!(key in strings.en)) problems.push("en lacks " + key);
-		}
-		for (const file of readdirSync(".").filter((f) => /\.(js|html)$/.test(f))) {
-			const source = readFileSync(file, "utf8");
-			const uses = [...source.matchAll(/\bt\(([^)]*)\)|data-t(?:-label|-hint)?=("\w+")/g)].flatMap(([, call, attribute]) =>
-				[...(call || attribute).matchAll(/"(\w+)"/g)].map((m) => m[1]));
-			for (const key of uses) if (!(key in strings.en)) problems.push(file + " uses " + key);
-		}
-		process.stdout.write(JSON.stringify(problems));`, nil, &problems)
-	for _, p := range problems {
-		t.Error(p)
-	}
-}
-
 func TestPureFunctions(t *testing.T) {
 	type result struct {
 		Language []string
@@ -47,7 +21,7 @@ func TestPureFunctions(t *testing.T) {
 	}
 	var got result
 	node(t, `
-		import { choose, use, failure } from "./i18n.js";
+		import { choose, failure } from "./i18n.js";
 		import { median, order } from "./regions.js";
 		import { write, Reader } from "./chat.js";
 		import { Roster, pictures, microphoneOff } from "./roster.js";
@@ -57,8 +31,7 @@ func TestPureFunctions(t *testing.T) {
 		import { large, Spotlight } from "./stage.js";
 		import { incoming, judge, outgoing, path, steady, worst } from "./stats.js";
 		const out = {};
-		out.Language = [["fr-CA", "en"], ["de", "fr"], ["de"], []].map(choose);
-		use("en");
+		out.Language = [["fr-CA", "en"], ["es", "de"], ["es"], []].map(choose);
 		out.Failure = [{ kind: "left", text: "4" }, { kind: "token", text: "token expired" }, { kind: "left", text: "99" },
 			{ kind: "cameraDenied" }].map(failure);
 		out.Median = [median([5, 1, 3]), median([4, 1, 3, 2])];
@@ -135,9 +108,9 @@ func TestPureFunctions(t *testing.T) {
 		];
 		process.stdout.write(JSON.stringify(out));`, nil, &got)
 	want := result{
-		Language: []string{"fr", "fr", "en", "en"},
+		Language: []string{"fr", "de", "en", "en"},
 		Failure: []string{
-			"A moderator removed you from the meeting.", "This invitation is not valid, or has expired. Ask for a new one.",
+			"A host removed you from the meeting.", "This invitation is not valid, or has expired. Ask for a new one.",
 			"You were disconnected (reason 99). You can join again.",
 			"Camera access is blocked. Allow it using the icon in the address bar, then turn the camera on.",
 		},

@@ -87,7 +87,8 @@ async function listEverybody({ people }) {
     const known = await person.do(5, ({ session }) => session.roster.people.size);
     assert(known < AUDIENCE / 3, `${person.name} was sent ${known} participants`);
     await page.click("#people-toggle");
-    await until("the list is complete", 10, () => page.evaluate((n) => document.querySelectorAll("#people-list > li").length === n, AUDIENCE + 2));
+    await until("the list is complete", 10,
+      () => page.evaluate((n) => document.querySelectorAll("#people-list li").length === n, AUDIENCE + 2));
     await page.click("#people-close");
   }
 }

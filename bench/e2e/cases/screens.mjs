@@ -1,15 +1,14 @@
 // Every screen of the meeting service, by keyboard alone, checked with axe-core. The host uses English on a desktop, and
-// the guests French on a narrow phone. With SCREENSHOTS=1 the languages are then swapped, and each screen is saved at
-// each size.
+// the guests French on a narrow phone. A second walk is in German and Dutch. With SCREENSHOTS=1 each screen is saved at
+// each size, and the languages are swapped too.
 import { readFile } from "node:fs/promises";
-import { strings as serviceStrings } from "../../../node/meet/page/strings.js";
-import { strings as callStrings } from "../../../node/web/page/strings.js";
 import { DESKTOP, KeyboardUser, REFLOW_VIEWPORT } from "../lib/accessibility.mjs";
 import { launch, open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { speakingMicrophone, startModels } from "../lib/models.mjs";
 import { startProvider } from "../lib/provider.mjs";
 import { Served } from "../lib/served.mjs";
+import { strings } from "../lib/texts.mjs";
 
 const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
 // The node advertises 127.0.0.1, so the page takes it for a second node to fail over to.
@@ -40,10 +39,11 @@ async function start(ctx, hostLanguage, guestLanguage) {
     ctx.undo.push(() => browser.close());
     await ready;
     return Promise.all(["host", "guest", "latecomer"].map(async (name) => {
-      const options = name === "host" ? { locale: hostLanguage, ...DESKTOP } : { locale: guestLanguage, viewport: REFLOW_VIEWPORT, colorScheme: "dark" };
+      const options = name === "host" ? { locale: hostLanguage, timezoneId: "Europe/Paris", ...DESKTOP }
+        : { locale: guestLanguage, timezoneId: "America/Martinique", viewport: REFLOW_VIEWPORT, colorScheme: "dark" };
       const view = await open(browser, `screens-${name}`, `${ORIGIN}/readyz`, ctx.out, options);
       if (name !== "host") await view.page.addInitScript(refuseCamera);
-      const texts = { ...callStrings[options.locale], ...serviceStrings[options.locale] };
+      const texts = strings[options.locale];
       return Object.assign(new KeyboardUser(view, findings, SCREENSHOTS ? ctx.out : undefined), { texts });
     }));
   }
@@ -95,6 +95,7 @@ async function browse({ host }) {
 async function knock({ guest, latecomer }) {
   await Promise.all([guest.page.reload(), latecomer.page.goto(guest.page.url())]);
   await guest.type("#name", NAME);
+  await guest.sees("#join-extra strong", /\b0?5:00/);
   await guest.check("prejoin-camera-refused", "#preview-problem", guest.texts.cameraDenied);
   await guest.press("#go");
   await guest.press("#stop-waiting");
@@ -280,10 +281,15 @@ async function revoke({ host, guest }) {
   await guest.page.reload();
   await guest.check("revoked", "#outcome[data-reason=not_found]");
   await guest.press("#language");
+  await guest.check("languages", "dialog[open]");
+  await guest.press(`dialog [lang=${await host.page.getAttribute("html", "lang")}]`);
   await guest.sees("h1", host.texts.outcome_not_found);
   await host.press("#delete");
   await host.press("#confirm-yes");
   await host.sees("#home", host.texts.noMeetings);
+  await host.press("#meet-now");
+  await host.check("instant", "#meeting-name");
+  await host.press("#leave");
   await host.press("#sign-out");
   await host.press("#log-out");
   await host.sees("#sign-in");
@@ -298,7 +304,7 @@ const steps = {
   "a guest opens the panels, while the host locks the meeting": together(openPanels, lockOut),
   "the host moderates and ends the meeting": together(moderate, knockAgain),
   "the host plays the recording and reads the transcript and minutes": replay,
-  "the host revokes the link, deletes the meeting and signs out": revoke,
+  "the host revokes the link, deletes the meeting, starts an instant one and signs out": revoke,
   "no screen has an accessibility fault": ({ findings }) => assert(findings.size === 0, [...findings].join("\n")),
 };
 
@@ -310,4 +316,6 @@ const walk = (hostLanguage, guestLanguage) => ({
   ],
 });
 
-export default SCREENSHOTS ? [walk("en", "fr"), walk("fr", "en")] : [walk("en", "fr")];
+const PAIRS = [["en", "fr"], ["nl", "de"], ...SCREENSHOTS ? [["fr", "en"], ["de", "nl"]] : []];
+
+export default PAIRS.map((languages) => walk(...languages));

@@ -74,7 +74,7 @@ async function knock(ctx, browser, name, region) {
   const page = await visit(ctx, browser, name, nodes[region].http + ctx.invitation);
   await shows(page, "#name");
   await page.type("#name", name);
-  await page.evaluate(() => document.querySelector("#with-camera:checked")?.click()); // saves CPU time
+  await page.evaluate(() => document.querySelector("#with-camera:not(.off)")?.click()); // saves CPU time
   await enter(page, region);
   await shows(page, "#waiting");
   return page;
@@ -123,7 +123,7 @@ async function loseNode(ctx) {
   const { host, guest } = ctx;
   await ctx.served.crash("paris");
   await admit(host, ctx.latecomer);
-  await shows(host, "#people-list > li", 3);
+  await shows(host, "#people-list li", 3);
   await shows(guest, "#microphone.off");
   await recorded(ctx, ["lyon", "marseille"], 2);
   await shows(host, "#recording");

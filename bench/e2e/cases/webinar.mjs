@@ -11,7 +11,7 @@ async function enter(ctx, browser, name, link) {
   const page = await visit(ctx, browser, name, link);
   await shows(page, "#name");
   await page.type("#name", name);
-  await page.evaluate(() => document.querySelector("#with-camera:checked")?.click()); // saves CPU time
+  await page.evaluate(() => document.querySelector("#with-camera:not(.off)")?.click()); // saves CPU time
   await page.click("#go");
   await shows(page, "#meeting");
   return page;
@@ -73,14 +73,13 @@ async function giveFloor(ctx) {
   await shows(guest, "#microphone", 0);
   for (const [name, page] of Object.entries({ host, audience: guest })) await checkStage(ctx, name, page);
   await guest.click("#people-toggle");
-  await shows(guest, "#people-list > li", 2); // the host and the guest
+  await shows(guest, "#people-list li", 2); // the host and the guest
   await guest.click("#people-toggle");
   await guest.click("#hand");
   await openPanel(host, "people");
-  await host.click("#people-list li:has(.raised:not([hidden])) > button");
-  await host.getByRole("button", { name: "Give the floor", exact: true }).click();
+  await host.click("#people-hands .direct button");
   await shows(guest, "#microphone.off[aria-disabled=false]");
-  await shows(host, "#people-list .raised", 0);
+  await shows(host, "#people-hands li", 0);
   await speak(ctx);
 }
 

@@ -39,7 +39,7 @@ export async function fillIn(page, name) {
   await page.evaluate(recordOutput);
   await page.evaluate((name) => {
     document.getElementById("name").value = name;
-    for (const box of document.querySelectorAll("#with-camera:checked, #with-microphone:checked")) box.click();
+    for (const box of document.querySelectorAll(".switches button:not(.off)")) box.click();
   }, name);
   return page;
 }

@@ -52,7 +52,7 @@ function submit(_client, token, name, region) {
   document.getElementById("name").value = name;
   [...document.querySelectorAll("#region-list label")].find((label) => label.textContent.toLowerCase().startsWith(region)).click();
   document.getElementById("token").value = token;
-  for (const box of document.querySelectorAll("#with-camera:checked, #with-microphone:checked")) box.click();
+  for (const box of document.querySelectorAll(".switches button:not(.off)")) box.click();
   document.getElementById("go").click();
 }
 

@@ -1,14 +1,11 @@
-// The pure parts of links, attendance, the connection test, the muted hint and the guide.
+// The pure parts of links, attendance, the connection test and the muted hint.
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { attendanceRows, csv } from "../../../node/meet/page/attendancefile.js";
-import { diagnose, strings as findings } from "../../../node/meet/page/diagnosis.js";
-import { chapters } from "../../../node/meet/page/guide/texts.js";
+import { diagnose } from "../../../node/meet/page/diagnosis.js";
 import { repair } from "../../../node/meet/page/links.js";
-import { strings } from "../../../node/meet/page/strings.js";
 import { isSpeech } from "../../../node/web/page/mutedspeech.js";
-import { strings as callStrings } from "../../../node/web/page/strings.js";
+import { strings } from "../lib/texts.mjs";
 
 test("links survive punctuation and capitals", () => {
   const keys = `0123abcdefghij/${"k2".repeat(13)}`;
@@ -28,27 +25,17 @@ test("attendance counts reloads and second devices once, and names stay text", (
   assert.equal(csv(rows.slice(0, 1), ";"), `\ufeff"'=1;""x""";"guest";"1970-01-01 01:00:00";"1970-01-01 01:40:00";"30"\r\n`);
 });
 
-test("each finding of the connection test has advice in both languages", () => {
+test("each finding of the connection test has advice", () => {
   const good = { protocol: "udp", rtt: 40, loss: 0, bitrate: 5e5 };
   assert.equal(diagnose(good).verdict, "good");
   const faults = { relayed: { protocol: "turn" }, loss: { loss: 0.05 }, latency: { rtt: 400 }, slow: { bitrate: NaN }, socket: { failure: "blocked" }, server: { failure: "busy" } };
   for (const [name, fault] of Object.entries(faults)) {
     assert.deepEqual(diagnose({ ...good, ...fault }).findings, [name]);
-    assert.ok(findings.en[`finding_${name}`]);
+    assert.ok(strings.en[`finding_${name}`]);
   }
-  assert.deepEqual(Object.keys(findings.fr), Object.keys(findings.en));
 });
 
 test("a fan and a cough are not speech", () => {
   const verdicts = [(i) => (i % 4 ? 0.3 : 0.02), () => 0.3, (i) => (i < 6 ? 0.9 : 0.01)].map((level) => isSpeech(Array.from({ length: 36 }, (_, i) => level(i))));
   assert.deepEqual(verdicts, [true, false, false]);
-});
-
-test("the guide names existing labels and screenshots", () => {
-  for (const language of ["en", "fr"]) {
-    for (const name of Object.keys(chapters.en)) {
-      assert.ok(existsSync(new URL(`../../../node/meet/page/guide/${name}-${language}.webp`, import.meta.url)), name);
-      for (const [, key] of chapters[language][name].steps.join().matchAll(/\{(\w+)\}/g)) assert.ok(strings[language][key] ?? callStrings[language][key], key);
-    }
-  }
 });

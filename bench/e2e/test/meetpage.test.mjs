@@ -1,33 +1,10 @@
 // The modules of the meeting service's page that need no browser.
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 import { MeetingClient, failoverOrder } from "../../../node/meet/page/api.js";
-import { strings as testStrings } from "../../../node/meet/page/diagnosis.js";
-import { strings } from "../../../node/meet/page/strings.js";
 import { callKey, cues, groupByCall } from "../../../node/meet/page/timeline.js";
-import { strings as callStrings } from "../../../node/web/page/strings.js";
 
 globalThis.location = { origin: "https://a" };
-
-/** Returns the first group of each match in the files of node/meet whose names match. */
-function scan(names, pattern) {
-  const directory = new URL("../../../node/meet/", import.meta.url);
-  const found = readdirSync(directory, { recursive: true }).filter((name) => names.test(name))
-    .flatMap((name) => [...readFileSync(new URL(name, directory), "utf8").matchAll(pattern)].map((match) => match[1]));
-  assert.ok(found.length > 0, `nothing matches ${pattern}`);
-  return found;
-}
-
-test("every text and every error code is translated", () => {
-  const places = (text) => text.match(/\{\w+\}/g)?.sort();
-  for (const [key, text] of Object.entries(strings.en)) {
-    assert.deepEqual(places(strings.fr[key]), places(text), key);
-    assert.ok(!(key in callStrings.en), `${key} replaces a text of the call`);
-  }
-  const codes = scan(/(?<!_test|application)\.go$/, /\{http\.Status\w+, "([a-z_]+)"/g).map((code) => `error_${code}`); // no page calls the application API
-  assert.deepEqual([...codes, ...scan(/\.js$/, /\bt\("(\w+)"/g)].filter((key) => !(key in strings.en || key in testStrings.en || key in callStrings.en)), []);
-});
 
 /** Returns a client whose requests get the given responses in turn, and the log of those requests. Timers fire immediately. */
 function scripted(t, ...responses) {

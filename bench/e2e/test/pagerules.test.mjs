@@ -7,6 +7,7 @@ import { Outbox } from "../../../node/web/page/model/outbox.js";
 import { place } from "../../../node/web/page/names.js";
 import { permissionChanges } from "../../../node/web/page/permissions.js";
 import { buttonFor } from "../../../node/web/page/shortcuts.js";
+import "../lib/texts.mjs";
 
 test("a new session sends the pending messages again, dated by their first attempt, and no others", () => {
   const packets = [], sent = [];

@@ -1,10 +1,10 @@
 // What the page tells the node about its user's speech: the language, and whether the microphone is shared.
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { use } from "../../../node/web/page/i18n.js";
 import { RoomMicrophone } from "../../../node/web/page/roommicrophone.js";
 import { languageMenu } from "../../../node/web/page/spokenlanguage.js";
 import { readStatus } from "../../../node/web/page/transcript.js";
+import { speak } from "../lib/texts.mjs";
 
 function storage() {
   const items = new Map();
@@ -65,9 +65,9 @@ test("a user who changes their mind before the node has answered has the last wo
 
 test("a language menu has the engine's languages by name after the page's, or else a short list", () => {
   const codes = (supported) => languageMenu(supported).map(({ code }) => code).join();
-  use("fr");
+  speak("fr");
   assert.equal(codes(["sv", "en", "el", "fr", "de"]), ",fr,de,en,el,sv");
-  use("en");
+  speak("en");
   assert.equal(codes(["sv", "en", "el", "fr", "de"]), ",en,fr,de,el,sv");
   assert.equal(codes(undefined), ",fr,en,de,es,it,nl,pl,pt,ro,uk,ar,zh");
 });

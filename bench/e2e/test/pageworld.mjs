@@ -5,7 +5,7 @@ import { decodeData, encodeData } from "../../../node/web/page/messages.js";
 import { INPUTS, speaker } from "../../../node/web/page/model/inputs.js";
 import * as model from "../../../node/web/page/model/model.js";
 import { Outbox } from "../../../node/web/page/model/outbox.js";
-import { strings } from "../../../node/web/page/strings.js";
+import { strings } from "../lib/texts.mjs";
 import { seeded } from "../lib/random.mjs";
 
 const KINDS = ["microphone", "camera", "speaker"];

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { mkdir, readdir, rm, statfs } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
-import { strings } from "../../../node/web/page/strings.js";
+import { strings } from "../lib/texts.mjs";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { need } from "../lib/program.mjs";

@@ -1,5 +1,5 @@
 // A real outage, long enough for the room to close and for the guest's admission to lapse.
-import { strings } from "../../../node/web/page/strings.js";
+import { strings } from "../lib/texts.mjs";
 import { until } from "../lib/check.mjs";
 import { all } from "../network/deployment.mjs";
 import { openOffice, say, shows } from "./office.mjs";

@@ -1,7 +1,14 @@
-// Users who click, type, unplug, reload, sleep and lose the network or their node, in seeded bursts. A steady colleague
-// sees what arrives. BURSTS=7-9 selects the seeds; Firefox plays every fifth too.
+// Users who click, double-click, type, go back, open tabs, unplug, reload, sleep and lose the network or their node, in
+// seeded bursts. A steady colleague sees what arrives.
+// BURSTS=7-9 selects the seeds; Firefox plays every fifth too. make test-js plays 500 users against the page's
+// model. The invariants are:
+// - Nothing is sent unless the user chose it and the button says so.
+// - Audio plays on the chosen speaker, and a lost device is replaced with a notice.
+// - The meeting returns with the network, and chat that is shown as sent arrives.
+// - Errors are in the user's language.
+// - Controls stay in place, nothing overlaps, and a typist keeps the focus and the draft.
 import { setTimeout as sleep } from "node:timers/promises";
-import { strings } from "../../../node/web/page/strings.js";
+import { strings } from "../lib/texts.mjs";
 import { open } from "../lib/browser.mjs";
 import { assert, until } from "../lib/check.mjs";
 import { seeded } from "../lib/random.mjs";
@@ -9,21 +16,28 @@ import { all } from "../network/deployment.mjs";
 import { startAudioServer } from "../soak/audioserver.mjs";
 import { openOffice, say, shows } from "./office.mjs";
 import { installDesk } from "./page/desk.mjs";
+import { watchLayout } from "./page/layout.mjs";
 
 const [FIRST, LAST = FIRST] = (process.env.BURSTS ?? "1-40").split("-").map(Number);
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, i) => FIRST + i);
 /** Each user has a browser and a network of their own. */
 const USERS = { odd: (seed) => seed % 2 === 1, even: (seed) => seed % 2 === 0, firefox: (seed) => seed % 5 === 0 };
-const ACTIONS = { press: 8, choose: 4, replug: 3, say: 4, hear: 2, typeOutside: 1, refuseScreen: 1 };
+const ACTIONS = {
+  press: 8, choose: 4, replug: 3, say: 4, hear: 2, typeOutside: 1, refuseScreen: 1, doubleClick: 3, back: 2, draft: 2,
+  secondTab: 1, hand: 1,
+};
 const FAULTS = { outage: 3, sleep: 2, reload: 2, crash: 3 };
 const ACTIONS_PER_PHASE = 4, PAUSE_LIMIT_MS = 300;
+/** The page drops a click on a control that has appeared under the pointer less than this long ago. */
+const AIM_TIME_MS = 400;
 /** Every ordered selection of some names. */
 const selections = (names) =>
   names.flatMap((name) => [[], ...selections(names.filter((other) => other !== name))].map((rest) => [name, ...rest]));
 /** A page may report the outages of the other users. The colleague has none. */
 const UNHEARD = selections(Object.keys(USERS).map((name) => `${name} (invité)`))
   .map((names) => strings.fr.unheard.replace("{names}", new Intl.ListFormat("fr").format(names)));
-const TEXTS = [...Object.values(strings.fr), ...UNHEARD].sort((a, b) => b.length - a.length);
+const TEXTS = [...Object.values(strings.fr).filter((text) => typeof text === "string"), ...UNHEARD]
+  .sort((a, b) => b.length - a.length);
 
 const messages = (page, selector) => page.$$eval(`#messages ${selector} .body`, (bodies) => bodies.map((body) => body.textContent));
 
@@ -45,6 +59,7 @@ class User {
   /** The colleague's messages since this page joined. */
   #addressed = [];
   #shownAsSent = new Set();
+  #offline = false;
 
   constructor(office, colleague, name) {
     Object.assign(this, { office, colleague, name });
@@ -55,7 +70,9 @@ class User {
     const view = await open(browser, this.name, new URL("/readyz", guestURL).href, deployment.out, { viewport: { width: 420, height: 560 } });
     ctx.guests.push({ view });
     const page = (this.page = view.page);
-    await (page.addInitScript ?? page.evaluateOnNewDocument).call(page, installDesk, TEXTS);
+    const addScript = (page.addInitScript ?? page.evaluateOnNewDocument).bind(page);
+    await addScript(installDesk, TEXTS);
+    await addScript(watchLayout);
     await page.goto(guestURL);
     await this.#join();
   }
@@ -83,9 +100,49 @@ class User {
       else if (action === "say") await say(this.page, text);
       else if (action === "hear") await say(this.colleague.view.page, text).then(() => this.#addressed.push(text));
       else if (action === "typeOutside") await this.page.type("#meeting-name", "vu, merci");
+      else if (action === "doubleClick") await this.#doubleClick(pick(["microphone", "camera"]));
+      else if (action === "back") await this.#back();
+      else if (action === "draft") await this.#draft(text);
+      else if (action === "secondTab") await this.#secondTab();
       else await this.#desk(action);
       await sleep(below(PAUSE_LIMIT_MS));
     }
+  }
+
+  async #doubleClick(input) {
+    const { mouse } = this.page, { x, y } = await this.#desk("aim", input);
+    await mouse.move(x, y);
+    await sleep(AIM_TIME_MS);
+    await this.#desk("expectClick", input);
+    await mouse.click(x, y, this.name === "firefox" ? { count: 2 } : { clickCount: 2 });
+  }
+
+  async #back() {
+    await this.page.evaluate(() => new Promise((resolve) => {
+      const timer = setInterval(() => history.state?.inCall && resolve(clearInterval(timer)), 200);
+      history.back();
+    }));
+  }
+
+  /** Types in the chat while a message arrives, and sends the text with the keyboard. */
+  async #draft(text) {
+    const { page } = this, heard = `${text} heard`;
+    await this.#desk("openChat");
+    await all([page.keyboard.type(text, { delay: 20 }), say(this.colleague.view.page, heard)]);
+    this.#addressed.push(heard);
+    const typed = await page.$eval("#text", ({ value }) => value);
+    assert(typed === text, `${this.name} has typed "${typed}" instead of "${text}"`);
+    for (const key of ["Tab", "Enter"]) await page.keyboard.press(key);
+  }
+
+  /** Opens the meeting again, as far as the warning. The page itself could not load while the network is down. */
+  async #secondTab() {
+    if (this.#offline) return;
+    const tab = await (this.page.context ?? this.page.browserContext).call(this.page).newPage();
+    await tab.goto(this.office.guestURL);
+    await shows(tab, "#other-tab");
+    await tab.close();
+    await this.page.bringToFront();
   }
 
   async #noteSent() {
@@ -106,11 +163,13 @@ class User {
         await served.restart(region);
       }));
     }
+    this.#offline = true;
     await office.setOffline(name, true);
     if (fault === "sleep") await this.#desk("sleep", 12);
     await this.#act(random);
     if (random.below(3) > 0) await shows(page, "#banner", strings.fr.reconnecting).then(() => this.#act(random));
-    return office.setOffline(name, false);
+    await office.setOffline(name, false);
+    this.#offline = false;
   }
 
   async #unsettled() {
@@ -129,7 +188,9 @@ class User {
     await this.#suffer(fault, random);
     await this.#act(random);
     const unsettled = await until("the page settles", 6, async () => (await this.#unsettled()).join("\n") || true).then(() => [], (err) => [err.message]);
-    const violations = [...await this.#desk("violations"), ...unsettled];
+    const violations = [
+      ...await this.#desk("violations"), ...await this.page.evaluate(() => window.layoutFaults()), ...unsettled,
+    ];
     console.log(`     ${title}: ${violations.join("\n") || "no violation"}, ${Math.round((Date.now() - began) / 1000)} s`);
     assert(violations.length === 0, `${title} has violations`);
     this.#shownAsSent.clear();

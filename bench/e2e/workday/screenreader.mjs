@@ -69,14 +69,15 @@ async function run(ctx) {
   };
 
   await xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus");
-  await until("Orca has handled the page load", 3, () => /Page has.*\n./.test(speech()) || speech());
+  const loaded = /Finished loading.*\n(Page has.*\n)?(?!Page has)./;
+  await until("Orca has handled the page load", 3, () => loaded.test(speech()) || speech());
   await says(/Your name/, showForm);
   await shows(view.page, "#mirror");
-  await says(/Microphone check box/, () => tabTo("with-microphone"));
+  await says(/Microphone (switch|toggle)/, () => tabTo("with-microphone"));
   await says(/Focus mode/, key("shift+Tab"));
   await xdotool("type", "Guest");
-  await says(/Camera check box checked/, () => tabTo("with-camera"));
-  await says(/not checked/, key("space"));
+  await says(/Camera (switch|toggle).* (on|pressed|checked)/, () => tabTo("with-camera"));
+  await says(/\boff|not (checked|pressed)/, key("space"));
   await says(/Join push button/, () => tabTo("go"));
   await says(/when a host admits you/, key("Return"));
   await says(/You are in the meeting/, hostClicks("#waiting-open", "#waiting-list .admit"));
@@ -85,9 +86,9 @@ async function run(ctx) {
   await says(/Microphone on/, key("ctrl+d"));
   await says(/Camera on/, key("ctrl+e"));
   await says(/Camera off/, key("ctrl+e"));
-  await says(/raised a hand/, key("ctrl+shift+h"));
+  await says(/Your hand is raised/, key("ctrl+shift+h"));
   await says(/Hand lowered/, key("ctrl+shift+h"));
-  await says(/A moderator muted you/, hostClicks("#mute-all"));
+  await says(/A host muted you/, hostClicks("#mute-all"));
   await says(/Welcome/, () => say(host, "Welcome"));
   await says(/Message entry/, key("ctrl+shift+m"));
   await says(/Chair: Next item/, () => say(host, "Next item"));

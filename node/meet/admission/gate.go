@@ -77,6 +77,7 @@ func (s *Service) CheckJoin(j *signal.Join) error {
 	credentials.Grant(j.Claims, c.Controls, c.Standing)
 	j.Amend = func(p *livekit.ParticipantInfo) {
 		credentials.Describe(p.Attributes, c.Controls, c.Standing)
+		credentials.DropLoweredHand(p.Attributes, c.Standing)
 		credentials.Permit(p.Permission, c.Controls, c.Standing)
 	}
 	s.opts.Joining(j.Room)

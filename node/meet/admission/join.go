@@ -14,6 +14,7 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	"maille/node/web"
 	meetpb "maille/proto/meet"
 )
 
@@ -128,8 +129,8 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 		Video: &auth.Grants{RoomJoin: true, Room: c.Here}, User: p.User,
 	}
 	claims.Attributes[credentials.NameAttribute] = p.Name
-	if p.Attendee.Kind() == rights.Guest {
-		claims.Name = markGuest(p.Name, p.Language)
+	if p.Attendee.Kind() == rights.Guest { // the name is all that recordings, transcripts and other clients show
+		claims.Name = web.LanguageOf(p.Language).Text("guestName", "{name}", p.Name)
 	}
 	if m.Attendance {
 		claims.Attributes[credentials.ListedAttribute] = "true"
@@ -144,14 +145,6 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 	return &joinResponse{
 		State: "admitted", Token: token, Room: c.Here, Identity: claims.Identity, Role: c.Role(), Pass: p.Sign(m),
 	}, nil
-}
-
-// markGuest puts the mark in the name itself, which is all that recordings, transcripts and other clients show.
-func markGuest(name, language string) string {
-	if language == "fr" {
-		return name + " (invité)"
-	}
-	return name + " (guest)"
 }
 
 // prepareRoom reopens an ended meeting for its host, and creates the room where a join cannot.

@@ -3,7 +3,6 @@ package controls
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"maille/node/api"
 	"maille/node/meet/credentials"
@@ -53,42 +52,6 @@ func (s *Service) mute(c *webapi.Call) (any, error) {
 	})
 }
 
-// setHand leaves a raised hand its place in the queue.
-func (s *Service) setHand(c *webapi.Call, p webapi.Occupant, raised bool) error {
-	if raised == (p.Attributes[livekit.HandAttribute] != "") {
-		return nil
-	}
-	var at time.Time
-	since := ""
-	if raised {
-		at = s.api.Now()
-		since = at.UTC().Format(livekit.HandFormat)
-	}
-	if seat, seated := credentials.SeatOf(p.Attributes); seated {
-		s.api.Decisions.SetHand(c.Meeting, seat.Attendee, at)
-	}
-	_, err := api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-		Room: p.Room, Identity: p.Identity, Attributes: map[string]string{livekit.HandAttribute: since},
-	})
-	return err
-}
-
-func (s *Service) raiseHand(c *webapi.Call) (any, error) {
-	var q struct{ Raised bool }
-	if err := c.Decode(&q); err != nil {
-		return nil, err
-	}
-	p, err := s.opts.Rooms.Find(c.Ctx, s.api.RoomsFor(c), c.Identity)
-	if err != nil {
-		return nil, err
-	}
-	return nil, s.setHand(c, p, q.Raised)
-}
-
-func (s *Service) lowerHands(c *webapi.Call) (any, error) {
-	return nil, s.forTargets(c, func(p webapi.Occupant, _ bool) error { return s.setHand(c, p, false) })
-}
-
 // decide stores a decision and applies it to the meeting's rooms.
 func (s *Service) decide(c *webapi.Call, subject string, d *meetpb.Decision) error {
 	if err := s.api.Decisions.Keep(c.Ctx, c.Controls, subject, d); err != nil {
@@ -109,9 +72,8 @@ func (s *Service) Restrict(c *webapi.Call, subject string, on bool) error {
 		return err
 	}
 	var present []string
-	for _, p := range seated {
-		seat, _ := credentials.SeatOf(p.Attributes)
-		present = append(present, string(seat.Attendee))
+	for _, a := range attendeesOf(seated) {
+		present = append(present, string(a))
 	}
 	slices.Sort(present)
 	return s.api.Decisions.Keep(c.Ctx, c.Controls, subject, &meetpb.Decision{On: on, Present: slices.Compact(present)})
@@ -155,6 +117,18 @@ func (s *Service) nameCohost(c *webapi.Call) (any, error) {
 		return nil, err
 	}
 	return nil, s.decideAbout(c, decisions.AboutCohost, identity, on)
+}
+
+func (s *Service) nameInterpreter(c *webapi.Call) (any, error) {
+	identity, on, err := c.Toggle()
+	if err != nil {
+		return nil, err
+	}
+	a := credentials.ParseAttendee(identity)
+	if a == "" || a.Kind() == rights.Phone {
+		return nil, webapi.Invalid("this applies only to participants who have joined with a browser")
+	}
+	return nil, s.decide(c, decisions.AboutInterpreter+string(a), &meetpb.Decision{On: on})
 }
 
 // end starts a new round, in which no earlier token, admission or co-host counts.

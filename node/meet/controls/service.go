@@ -1,8 +1,9 @@
 // Package controls has the hosts' controls of a running meeting.
 //
-// An action (moderate.go, removal.go, webinar.go) stores a decision and applies it to the room (enforce.go). Each node
-// also applies the policy to its own participants, which covers concurrent joins, failed calls, healed partitions and
-// sign-outs. A participant's token is only renewed while they are connected, so this ends its renewal too.
+// An action (moderate.go, hands.go, removal.go, webinar.go) stores a decision and applies it to the room (enforce.go).
+// Each node also applies the policy to its own participants, which covers concurrent joins, failed calls, healed
+// partitions and sign-outs. A participant's token is only renewed while they are connected, so this ends its renewal
+// too.
 package controls
 
 import (
@@ -72,6 +73,7 @@ func (s *Service) Serve() {
 	s.api.Meeting("POST /chat/mode", s.setChatMode)
 	s.api.Meeting("POST /floor", s.giveFloor)
 	s.api.Meeting("POST /cohost", s.nameCohost)
+	s.api.Meeting("POST /interpreter", s.nameInterpreter)
 	s.api.Meeting("POST /end", s.end)
 	s.api.Meeting("POST /subtitles", s.startSubtitles)
 	s.api.Meeting("POST /transcription", s.setTranscription)

@@ -82,8 +82,17 @@ func Grant(claims *auth.Claims, c rights.Controls, s rights.Standing) {
 	Permit(permission, c, s)
 	claims.Video.SetPermission(permission)
 	Describe(claims.Attributes, c, s)
+	DropLoweredHand(claims.Attributes, s)
 	if c.InForce(s.Hand) {
 		claims.Attributes[livekit.HandAttribute] = time.UnixMilli(s.Hand.MadeMs).UTC().Format(livekit.HandFormat)
+	}
+}
+
+// DropLoweredHand removes the hand of a token or an earlier session, if it has been lowered since it was raised.
+func DropLoweredHand(attributes map[string]string, s rights.Standing) {
+	raised, err := time.Parse(livekit.HandFormat, attributes[livekit.HandAttribute])
+	if err == nil && !s.Hand.GetOn() && s.Hand.GetMadeMs() >= raised.UnixMilli() {
+		delete(attributes, livekit.HandAttribute)
 	}
 }
 
@@ -97,7 +106,13 @@ func Described(c rights.Controls, s rights.Standing) map[string]string {
 	default:
 		part = livekit.Audience
 	}
-	return map[string]string{RoleAttribute: string(role), livekit.WebinarAttribute: part}
+	interpreter := ""
+	if c.InForce(s.Interpreter) {
+		interpreter = "true"
+	}
+	return map[string]string{
+		RoleAttribute: string(role), livekit.WebinarAttribute: part, livekit.InterpreterAttribute: interpreter,
+	}
 }
 
 // Describe applies Described to attributes, and reports whether that has changed them.

@@ -56,11 +56,12 @@ const (
 	aboutChatClosed = "chat-closed"
 	aboutChatOff    = "chat-off"
 	// These are followed by an attendee.
-	AboutRemoval  = "removed/"
-	AboutCohost   = "cohost/"
-	AboutScreen   = "screen/"
-	AboutFloor    = "floor/"
-	aboutPresence = "present/"
+	AboutRemoval     = "removed/"
+	AboutCohost      = "cohost/"
+	AboutScreen      = "screen/"
+	AboutFloor       = "floor/"
+	AboutInterpreter = "interpreter/"
+	aboutPresence    = "present/"
 	// aboutFinish is followed by the SID of a room that has closed.
 	aboutFinish = "finished/"
 )
@@ -155,6 +156,7 @@ func (ds *Store) Standing(m *meetpb.Meeting, a rights.Attendee) rights.Standing 
 	s := rights.Standing{
 		Attendee: a, Admission: latest(ds.admissions, m, "", a), Presence: about(aboutPresence),
 		Removal: about(AboutRemoval), Cohost: about(AboutCohost), Screen: about(AboutScreen), Floor: about(AboutFloor),
+		Interpreter: about(AboutInterpreter),
 	}
 	s.Hand, _ = ds.hands.Get(directory.RoundKey(m, a.Person()))
 	s.Assignment, _ = ds.assignments.Get(directory.RoundKey(m, a.Person()))

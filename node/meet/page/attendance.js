@@ -1,6 +1,6 @@
 // @ts-check
 // The hosts' card for the attendance list.
-import { language, t } from "/assets/i18n.js";
+import { t } from "/assets/i18n.js";
 import { attendanceRows, csv } from "./attendancefile.js";
 import { titleOf } from "./format.js";
 import { box, confirmed, heading, saveFile } from "./widgets.js";
@@ -14,7 +14,7 @@ export function attendanceCard({ client, meeting, shell: { feedback } }, refresh
   async function download() {
     const { visits, incomplete } = await client.request("GET", "/attendance");
     const rows = [t("attendanceColumns").split(","), ...attendanceRows(visits, (kind) => t(kind === "host" ? "markHost" : `visitor_${kind}`))];
-    saveFile(`${titleOf(meeting)} - ${name}.csv`, new Blob([csv(rows, language === "fr" ? ";" : ",")], { type: "text/csv" }));
+    saveFile(`${titleOf(meeting)} - ${name}.csv`, new Blob([csv(rows, t("csvSeparator"))], { type: "text/csv" }));
     if (incomplete) feedback.error(t("attendanceIncomplete"));
   }
   async function remove() {

@@ -1,7 +1,7 @@
 // @ts-check
 // The organisation's name, logo, colour and links.
 import { element, icon } from "/assets/dom.js";
-import { extend, language, t } from "/assets/i18n.js";
+import { catalogue, t } from "/assets/i18n.js";
 
 /** @typedef {{name?: string, logo?: string, light?: string, dark?: string, links?: [string, string][]}} Brand */
 
@@ -11,7 +11,7 @@ import { extend, language, t } from "/assets/i18n.js";
  * @param {HTMLElement} footer
  */
 export function applyBrand({ name, logo, light = "", dark = "", links = [] }, home, footer) {
-  if (name) extend({ [language]: { product: name } });
+  if (name) Object.assign(catalogue, { product: name });
   document.documentElement.style.setProperty("--brand-light", light);
   document.documentElement.style.setProperty("--brand-dark", dark);
   if (logo) document.querySelector("link[rel=icon]")?.replaceWith(element("link", { rel: "icon", href: logo }));

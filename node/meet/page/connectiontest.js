@@ -1,19 +1,17 @@
 // @ts-check
 // The connection test: the call's own session sends a pattern to a separate room.
 import { element } from "/assets/dom.js";
-import { extend, t } from "/assets/i18n.js";
+import { t } from "/assets/i18n.js";
 import { order } from "/assets/regions.js";
 import { Session } from "/assets/session.js";
 import { sleep } from "./api.js";
-import { diagnose, strings } from "./diagnosis.js";
+import { diagnose } from "./diagnosis.js";
 import { copy } from "./invitation.js";
 import { Feedback, box, button, openDialog } from "./widgets.js";
 
 /** @import { MeetingContext } from "./main.js" */
 /** @typedef {import("/assets/lobby.js").Lobby} Lobby */
 /** @typedef {import("./diagnosis.js").Measurements & {server?: string, node?: string, session?: string, media?: string}} Result */
-
-extend(strings);
 
 /** In ms. After 10 s, a node pauses a camera that nobody watches. */
 const DURATION = 6000;

@@ -1,7 +1,7 @@
 // @ts-check
 // One recording, transcript or set of minutes, with its player or text.
 import { element, icon } from "/assets/dom.js";
-import { failure, t } from "/assets/i18n.js";
+import { failure, language, t } from "/assets/i18n.js";
 import { ApiError } from "./api.js";
 import { editMinutes } from "./editors.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
@@ -102,7 +102,9 @@ export class FileCard {
     const description = t("downloadAs", { name, format: label });
     return this.#feedback.button(label, { className: "download small", icon: "download", ariaLabel: description, title: description }, async () => {
       const download = `${titleOf(this.#context.meeting)} - ${name} - ${this.item.started.slice(0, 10)}.${format}`;
-      element("a", { href: await this.#source(url), download }).click();
+      // The server's name for the file overrides this one, except after a failover.
+      const href = await this.#source(`${url}${url.includes("?") ? "&" : "?"}language=${language}`);
+      element("a", { href, download }).click();
     });
   }
 

@@ -1,10 +1,11 @@
 // @ts-check
 // The home screen: creating a meeting, and the list of the user's meetings.
-import { element, icon } from "/assets/dom.js";
+import { byId, element, icon } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { request } from "./api.js";
 import { formatDate, titleOf } from "./format.js";
 import { copy, invitationURL } from "./invitation.js";
+import { joinNow } from "./join.js";
 import { presetSwitch } from "./presets.js";
 import { meetingFields } from "./settings.js";
 import { providerLink } from "./shell.js";
@@ -26,9 +27,25 @@ export async function showHome(context) {
 /** @param {Context} context */
 function firstStep(context) {
   const { may_create: mayCreate, provider, user, unverified } = context.session;
-  if (mayCreate) return button(t("newMeeting"), { id: "new-meeting", className: "primary large", icon: "add" }, () => newMeeting(context));
+  if (mayCreate) {
+    return box("row",
+      context.shell.feedback.button(t("meetNow"), { id: "meet-now", className: "primary large", icon: "cam" },
+        () => meetNow(context)),
+      button(t("newMeeting"), { id: "new-meeting", className: "large", icon: "add" }, () => newMeeting(context)));
+  }
   if (provider && !user) return providerLink(provider);
   return element("p", { className: "alert calm" }, t(unverified ? "addressUnverified" : user ? "mayNotCreate" : "askForLink"));
+}
+
+/**
+ * Creates a meeting that needs no decisions, and enters it.
+ * @param {Context} context
+ */
+async function meetNow({ session, navigate }) {
+  const access = session.provider ? "colleagues" : "waiting_room";
+  const { path } = await request("POST", "/m/api/meetings", { title: "", access });
+  await navigate(path);
+  if (location.pathname === path && !byId("lobby").hidden) await joinNow();
 }
 
 /** @param {Context} context */

@@ -12,14 +12,13 @@ const paths = {
   document: "M6 3h8l4 4v14H6ZM9 12h6M9 16h6",
   done: "m5 13 4 4L19 7",
   download: "M12 4v11m-4-4 4 4 4-4M5 20h14",
+  globe: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M3 12h18M12 3c-5 5-5 13 0 18 5-5 5-13 0-18",
   info: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 11v5M12 8v.01",
   merge: "M12 3v6M9 6l3 3 3-3M12 21v-6m-3 3 3-3 3 3M4 12h16",
   padlock: "M5 11h14v9H5ZM8 11V8a4 4 0 0 1 8 0v3",
   play: "M8 5v14l11-7Z",
-  recorder: "M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M9 12a3 3 0 1 0 6 0 3 3 0 1 0-6 0",
   shield: "M12 3 5 6v6c0 4 3 7 7 9 4-2 7-5 7-9V6ZM9 12l2 2 4-4",
   split: "M12 9V3M9 6l3-3 3 3M12 15v6m-3-3 3 3 3-3M4 12h3m3.5 0h3m3.5 0h3",
-  trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
 };
 
 export function installIcons() {

@@ -1,13 +1,14 @@
 // @ts-check
 // What the service adds to a running call: the invitation, and the controls of hosts and co-hosts.
 import { chime, cue } from "/assets/cues.js";
-import { byId, fold } from "/assets/dom.js";
+import { byId, fold, keepingFocus } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Source } from "/assets/messages.js";
 import { hasRoomMicrophone } from "/assets/roommicrophone.js";
 import { mayPublish, microphoneOff } from "/assets/roster.js";
 import { put } from "/assets/tile.js";
 import { reachable } from "/assets/toolbar.js";
+import { partOf } from "/assets/webinar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { Groups } from "./groups/groups.js";
@@ -20,7 +21,7 @@ import { describeRestrictions } from "./restrictions.js";
 import { GUIDE } from "./shell.js";
 import { mount } from "./sidepanel.js";
 import { WaitingRoom } from "./waitingroom.js";
-import { Feedback, box, button, confirmed, hint, keepingFocus } from "./widgets.js";
+import { Feedback, box, button, confirmed, hint } from "./widgets.js";
 
 /** @typedef {import("/assets/meeting.js").Meeting} Call */
 
@@ -114,6 +115,8 @@ export class InCall {
   /** Whether the meeting has participants in other rooms than the user's. */
   get inGroups() { return this.#groups.open; }
 
+  get handRaised() { return Boolean(this.#call.session.self.hand); }
+
   get state() { return this.#state; }
 
   async #poll() {
@@ -170,19 +173,24 @@ export class InCall {
     const { identity, name, role } = person;
     const { self, transcription } = this.#call.session;
     if (!this.#role) return [];
-    /** @type {{label: string, run: () => Promise<void>, danger?: boolean}[]} */
+    /** @type {import("/assets/participants.js").Action[]} */
     const actions = [];
     /** @type {(label: string, route: string, on?: boolean) => unknown} */
-    const offer = (label, route, on) => actions.push({ label: t(label), run: () => this.#send(route, { identity, on }, t(`${label}Done`, { name })) });
+    const offer = (label, route, on) => actions.push({
+      label: t(label), direct: route === "/floor",
+      run: () => this.#send(route, { identity, on }, t(`${label}Done`, { name })),
+    });
     const other = identity !== self.identity, shared = hasRoomMicrophone(person);
     if (other && !microphoneOff(person)) offer("muteOne", "/mute");
     if (other && person.hand) offer("lowerOne", "/lower");
     const running = transcription.state !== "stopped";
     const separates = running ? transcription.roomMicrophones : this.#speech?.room_microphones;
     if (separates) offer(shared ? "unmarkShared" : "markShared", "/room-microphone", !shared);
+    const { interpreter } = person;
+    if (!person.phone) offer(interpreter ? "unmakeInterpreter" : "makeInterpreter", "/interpreter", !interpreter);
     if (!other) return actions;
     const hasFloor = mayPublish(person, Source.MICROPHONE);
-    if (!role && this.#state.webinar) offer(hasFloor ? "takeFloor" : "giveFloor", "/floor", !hasFloor);
+    if (!role && !interpreter && partOf(self)) offer(hasFloor ? "takeFloor" : "giveFloor", "/floor", !hasFloor);
     if (!role && !person.phone && hasFloor) {
       const allowed = mayPublish(person, Source.SCREEN_SHARE);
       offer(allowed ? "forbidScreen" : "allowScreen", "/screen", !allowed);

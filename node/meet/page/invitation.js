@@ -3,7 +3,7 @@
 import { element, icon } from "/assets/dom.js";
 import { language, t } from "/assets/i18n.js";
 import { titleOf } from "./format.js";
-import { describeSchedule } from "./schedule.js";
+import { describeSchedule, scheduleLines } from "./schedule.js";
 import { Feedback, box, button, field, hint, openDialog, saveFile } from "./widgets.js";
 
 /** @import { Meeting, MeetingClient } from "./api.js" */
@@ -60,7 +60,7 @@ export function invitation(meeting, client, feedback) {
   return box("stack",
     linkField("invite-link", t("invitationLink"), invitationURL(meeting), feedback),
     hint(t(`access_${meeting.access}_hint`)),
-    date && element("p", { className: "dial-in" }, icon("clock"), date),
+    meeting.schedule && box("dial-in", icon("clock"), scheduleLines(meeting.schedule)),
     dialIn(meeting),
     box("row", button(t("copyInvitation"), { id: "copy-invitation", icon: "document" }, () => copy(lines.join("\n"), feedback)),
       date && feedback.button(t("calendarFile"), { id: "calendar-file", icon: "download" }, download)));

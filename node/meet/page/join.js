@@ -13,7 +13,7 @@ import { dialIn, invitationURL } from "./invitation.js";
 import { leave } from "./leaving.js";
 import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
 import { joinNotice } from "./recordingnotices.js";
-import { describeSchedule } from "./schedule.js";
+import { scheduleLines } from "./schedule.js";
 import { noteDeparture, tabID } from "./tab.js";
 import { box, button, heading, hint, link } from "./widgets.js";
 
@@ -21,6 +21,8 @@ import { box, button, heading, hint, link } from "./widgets.js";
 
 /** In characters, as on the server. */
 const NAME_LIMIT = 60;
+/** In ms: how long an instant meeting waits to learn the nearest region. */
+const REGION_TIMEOUT = 1000;
 
 // A document has one pre-join form, which serves every meeting that the user opens.
 /** @type {ReturnType<typeof prepare>} */
@@ -47,7 +49,7 @@ export function showJoin(context) {
     hint(waits ? `${role} ${t("joinWillWait")}` : role),
     meeting.listens && hint(t("joinAsAudience")),
     waits && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
-    meeting.schedule && hint(describeSchedule(meeting.schedule)),
+    meeting.schedule && box("dial-in", icon("clock"), scheduleLines(meeting.schedule)),
     dialIn(meeting),
     box("row", shell.feedback.button(t("testConnection"), { id: "test-connection", icon: "network" }, async () => {
       const { testConnection } = await import("./connectiontest.js").catch(() => { throw new ApiError("unreachable"); });
@@ -72,11 +74,19 @@ export function showJoin(context) {
   });
 }
 
+/** Submits the form that showJoin has shown, unless the user still has to enter a name. */
+export async function joinNow() {
+  const { signal } = shown;
+  await Promise.race([lobby.measured, sleep(REGION_TIMEOUT)]);
+  if (!signal.aborted && /** @type {HTMLInputElement} */ (byId("name")).value) byId("go").click();
+}
+
 /** @param {MeetingContext} context */
 function createLobby({ session }) {
   return prepare({
     wish: { name: session.user?.name },
     fixed: session.user ? ["room", "name"] : ["room"],
+    room: () => shown.meeting.id,
     admit: ({ name }) => admit(joined = shown, name),
     started(call) {
       if (joined.signal.aborted) call.leave();
@@ -90,8 +100,11 @@ function createLobby({ session }) {
     deleteMessage: (message) => joined.client.post("/chat/delete", message),
     startSubtitles: session.subtitles ? () => joined.client.post("/subtitles") : undefined,
     ended(why) {
+      const raised = inCall?.handRaised;
       inCall = undefined;
-      if (!why) noteDeparture();
+      // A reload keeps the hand's place in the queue, but one who leaves gives it up. It would otherwise expire.
+      const left = !why && noteDeparture();
+      if (left && raised) joined.client.post("/hand", { raised: false }).catch(() => {});
       if (!joined.signal.aborted) leaveCall(joined, why);
     },
   });

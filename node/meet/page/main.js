@@ -1,7 +1,7 @@
 // @ts-check
 // Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
 // script, because the node that served them may have failed since.
-import { extend, t } from "/assets/i18n.js";
+import { catalogue, t } from "/assets/i18n.js";
 import { list } from "/assets/regions.js";
 import { showActivities } from "./activities.js";
 import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
@@ -13,7 +13,6 @@ import { showFailure } from "./outcome.js";
 import { showRecordings } from "./recordings.js";
 import { showSettings } from "./settings.js";
 import { GUIDE, HOME, Shell } from "./shell.js";
-import { strings } from "./strings.js";
 
 /**
  * @typedef {object} Context what a screen works with
@@ -25,7 +24,6 @@ import { strings } from "./strings.js";
 
 /** @typedef {Context & {client: MeetingClient, meeting: import("./api.js").Meeting}} MeetingContext */
 
-extend(strings);
 installIcons();
 
 /** The screens that only a meeting's host can open, by URL fragment. */
@@ -107,4 +105,4 @@ addEventListener("click", (event) => {
 const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
 history.replaceState(null, "", repair(location));
 await render();
-if (signInError in strings.en) shell.feedback.error(t(signInError));
+if (signInError in catalogue) shell.feedback.error(t(signInError));

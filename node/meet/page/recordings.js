@@ -1,6 +1,6 @@
 // @ts-check
 // The recordings screen: each call's recording, with its transcript and minutes beside it.
-import { element, icon } from "/assets/dom.js";
+import { element, icon, keepingFocus } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { put } from "/assets/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
@@ -11,7 +11,7 @@ import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
 import { offerKey, shareControl, sharesOf } from "./sharing.js";
 import { callKey, groupByCall } from "./timeline.js";
-import { KeyedList, box, heading, hint, keepingFocus } from "./widgets.js";
+import { KeyedList, box, heading, hint } from "./widgets.js";
 
 /** @import { Item } from "./timeline.js" */
 /** @import { Share } from "./sharing.js" */
@@ -67,7 +67,7 @@ export async function showRecordings(context) {
     const { items, retention_days: n, shares = [], attendance } = await client.request("GET", "/files", { timeout: POLL_TIMEOUT });
     draw(items, shares);
     keepingFocus(() => { list.hidden = !attendance; }, () => status);
-    put(status, items.some((item) => item.state === "processing") ? t("filesProcessing") : t(n === 1 ? "retentionOneDay" : "retention", { n }));
+    put(status, items.some((item) => item.state === "processing") ? t("filesProcessing") : t("retention", { n }));
   }
 
   await refresh();

@@ -3,6 +3,7 @@
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { formatDate, formatDateTime } from "./format.js";
+import { instantOf } from "./zones.js";
 import { box, button, field, heading, hint } from "./widgets.js";
 
 /** @typedef {{start: string, zone: string, minutes: number, repeat?: string, until?: string}} Schedule start is local to zone */
@@ -11,6 +12,18 @@ import { box, button, field, heading, hint } from "./widgets.js";
 export function describeSchedule({ start, zone, minutes, repeat, until }) {
   const series = repeat && t(`repeat_${repeat}`) + (until ? ` ${t("repeatUntil", { date: formatDate(`${until}T12:00`) })}` : "");
   return [`${formatDateTime(start)} (${zone})`, `${minutes}\u00a0min`, series].filter(Boolean).join(" · ");
+}
+
+/**
+ * Like describeSchedule, and adds the start in the reader's zone if that differs. A copied invitation has other
+ * readers.
+ * @param {Schedule} schedule
+ */
+export function scheduleLines(schedule) {
+  const instant = instantOf(schedule.start, schedule.zone);
+  const differs = instant && instant !== Date.parse(schedule.start);
+  const own = differs && t("inYourZone", { time: formatDateTime(new Date(instant).toISOString()) });
+  return box("lines", element("span", {}, describeSchedule(schedule)), own ? element("strong", {}, own) : null);
 }
 
 /**

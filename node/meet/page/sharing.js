@@ -30,7 +30,7 @@ export function sharesOf(items, shares) {
 export const offerKey = ({ share, offered }) => JSON.stringify([share, offered.map(({ id }) => id)]);
 
 /** @param {Item[]} items */
-const named = (items) => ({ files: [...new Set(items.map(({ kind }) => t(`kind_${kind}`).toLowerCase()))].join(", ") });
+const named = (items) => ({ files: [...new Set(items.map(({ kind }) => t(`kind_${kind}`)))].join(", ") });
 
 /**
  * @param {import("./main.js").MeetingContext} context

@@ -1,11 +1,11 @@
 // @ts-check
 // The frame around the screens: the header with the account, and the place of the current screen.
 import { element } from "/assets/dom.js";
-import { language, t } from "/assets/i18n.js";
-import { memory } from "/assets/names.js";
+import { t } from "/assets/i18n.js";
 import { request } from "./api.js";
 import { applyBrand } from "./brand.js";
-import { Feedback, box, button, link } from "./widgets.js";
+import { languageButton } from "./languages.js";
+import { Feedback, box, link } from "./widgets.js";
 
 export const HOME = "/m/", GUIDE = "/m/guide";
 
@@ -20,16 +20,6 @@ export const signInLink = (label, appearance) =>
 /** @param {{name: string}} provider */
 export function providerLink({ name }) {
   return signInLink(name ? t("signInWith", { name }) : t("signIn"), { id: "sign-in-provider", className: "primary large" });
-}
-
-function languageButton() {
-  const [tag, name] = language === "fr" ? ["en", "English"] : ["fr", "Français"];
-  const control = button(name, { id: "language", className: "plain" }, () => {
-    memory.set("language", tag);
-    location.reload();
-  });
-  control.lang = tag;
-  return control;
 }
 
 export class Shell {
@@ -51,6 +41,7 @@ export class Shell {
   drawFrame({ provider, user, brand = {} }) {
     applyBrand(brand, this.#logo, this.#footer);
     this.#footer.prepend(element("a", { href: GUIDE, target: "_blank" }, t("guide")));
+    this.#footer.append(element("p", { className: "hint translation" }, t("translationNote")));
     this.#account.replaceChildren(languageButton());
     if (user) {
       const signOut = async () => location.assign((await request("POST", "/auth/signout")).redirect);

@@ -18,11 +18,15 @@ let unloading = false;
 addEventListener("pagehide", () => { unloading = true; }, { capture: true });
 addEventListener("pageshow", () => { unloading = false; });
 
-/** Makes the next join a new visit, which gets none of the chat that is written until then. */
+/**
+ * Makes the next join a new visit, which gets none of the chat that is written until then.
+ * @returns {boolean} false if the page is only being reloaded or closed
+ */
 export function noteDeparture() {
   try {
     if (!unloading) sessionStorage.removeItem(KEY);
   } catch {
     // tabID is then new for each join
   }
+  return !unloading;
 }

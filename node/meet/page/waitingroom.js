@@ -1,10 +1,10 @@
 // @ts-check
 // The hosts' view of the waiting room.
-import { element } from "/assets/dom.js";
+import { element, keepingFocus } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { showCard } from "/assets/notices.js";
 import { put } from "/assets/tile.js";
-import { KeyedList, box, button, heading, hint, keepingFocus } from "./widgets.js";
+import { KeyedList, box, button, heading, hint } from "./widgets.js";
 
 /** @typedef {"guest" | "user" | "phone"} Role */
 /** @typedef {{id: string, name: string, role: Role, external?: boolean, held?: boolean}} Visitor */
@@ -73,6 +73,7 @@ export class WaitingRoom {
       : t("waitingRoomCount", { n });
     showCard(this.#announcement, n ? text : "", "info");
     this.#admit.hidden = !this.#named;
+    this.#admit.dataset.subject = this.#named?.id ?? ""; // see clickguard.js
     this.#admit.ariaLabel = t("actionOn", { action: t("admit"), name });
     keepingFocus(() => { this.#bulk.hidden = visitors.filter(({ held }) => !held).length < 2; }, () => this.#title);
     this.#list.update(visitors, ({ id, name, held }) => `${id} ${name} ${held}`,

@@ -197,18 +197,6 @@ export class KeyedList {
 }
 
 /**
- * Applies a change to the page. If that leaves no visible element with the focus, the fallback receives it.
- * @param {() => void} change
- * @param {() => HTMLElement} fallback
- */
-export function keepingFocus(change, fallback) {
-  const hasFocus = () => document.activeElement !== document.body && !document.activeElement?.closest("[hidden]");
-  const hadFocus = hasFocus();
-  change();
-  if (hadFocus && !hasFocus()) fallback().focus();
-}
-
-/**
  * Offers a file to the user as a download.
  * @param {string} name
  * @param {Blob} content

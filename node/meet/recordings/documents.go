@@ -119,7 +119,7 @@ func (s *Routes) export(c *webapi.Call, item string, who Readers) error {
 	if err != nil {
 		return err
 	}
-	return s.Recordings.send(c.W, c.R, f, "odt", who, func() (io.ReadSeeker, error) {
+	return s.Recordings.send(c, f, "odt", who, func() (io.ReadSeeker, error) {
 		var odt []byte
 		err := s.withText(c.Ctx, f, who, func(_ context.Context, t text) error {
 			m := s.Describe(c.Room, time.Unix(0, f.StartedNs))

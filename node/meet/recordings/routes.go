@@ -147,7 +147,7 @@ func (s *Routes) serveOrExport(c *webapi.Call, name string, who Readers) error {
 	if item, ok := strings.CutSuffix(name, ".odt"); ok {
 		return fileFailure(s.export(c, item, who))
 	}
-	return fileFailure(s.Recordings.Serve(c.W, c.R, c.Room, name, who))
+	return fileFailure(s.Recordings.Serve(c, name, who))
 }
 
 func (s *Routes) deleteFile(c *webapi.Call) (any, error) {

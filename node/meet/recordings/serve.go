@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"mime"
 	"net/http"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/meet/webapi"
 	"maille/node/transcribe/document"
 	filespb "maille/proto/files"
 )
@@ -42,20 +42,20 @@ var contentTypes = map[string]string{
 	"odt": document.ODTType,
 }
 
-// Serve sends one of a room's files, or the requested range of it. If it returns an error, it has written nothing.
-func (s *Service) Serve(w http.ResponseWriter, r *http.Request, room, name string, who Readers) error {
-	f, err := s.files.Get(room, name)
+// Serve sends one of a meeting's files, or the requested range of it. If it returns an error, it has written nothing.
+func (s *Service) Serve(c *webapi.Call, name string, who Readers) error {
+	f, err := s.files.Get(c.Room, name)
 	if err != nil {
 		return err
 	}
-	return s.send(w, r, f, f.Extension, who, func() (io.ReadSeeker, error) { return s.files.Open(r.Context(), f) })
+	return s.send(c, f, f.Extension, who, func() (io.ReadSeeker, error) { return s.files.Open(c.R.Context(), f) })
 }
 
 // send is like Serve for the content that open derives from a file.
 func (s *Service) send(
-	w http.ResponseWriter, r *http.Request, f *filespb.File, extension string, who Readers,
-	open func() (io.ReadSeeker, error),
+	c *webapi.Call, f *filespb.File, extension string, who Readers, open func() (io.ReadSeeker, error),
 ) error {
+	w, r := c.W, c.R
 	if !s.transfers[who].acquire(f.Room, [...]int{Hosts: roomTransferLimit, Public: publicTransferLimit}[who]) {
 		return status.Error(codes.Unavailable, "too many downloads are in progress; retry later")
 	}
@@ -68,10 +68,10 @@ func (s *Service) send(
 	if r.URL.Query().Has("download") {
 		disposition = "attachment"
 	}
-	filename := item.Kind + item.Started.Format("-2006-01-02T150405Z.") + extension
+	kind, started := c.Language().Text("kind_"+item.Kind), item.Started.Format("2006-01-02T150405Z")
+	webapi.NameFile(w, disposition, extension, c.Meeting.Title, kind, started)
 	h := w.Header()
 	h.Set("Content-Type", cmp.Or(contentTypes[extension], "application/octet-stream"))
-	h.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": filename}))
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")

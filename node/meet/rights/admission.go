@@ -103,8 +103,9 @@ type Standing struct {
 	Attendee                                  Attendee
 	Admission, Removal, Cohost, Screen, Floor *meetpb.Decision
 	// Presence is dated like the last restriction from whose list of those present a failover had kept the attendee.
-	Presence *meetpb.Decision
-	Hand     *meetpb.Decision // dated when it was raised
+	Presence    *meetpb.Decision
+	Hand        *meetpb.Decision // dated when it was raised or lowered
+	Interpreter *meetpb.Decision
 	// Assignment replaces the group in which the person was when the groups opened.
 	Assignment *meetpb.Decision
 	// FormerHost makes a user of a host who has been replaced.
@@ -169,9 +170,11 @@ func (c Controls) MayShare(s Standing) bool {
 	return c.Role(s).Moderates() || !c.valid(d) || d.On
 }
 
-// MayPublish is false for the audience of a webinar. A floor that was given in an earlier webinar does not count.
+// MayPublish is false for the audience of a webinar. A floor that was given in an earlier webinar does not count. A
+// sign-language interpreter needs none.
 func (c Controls) MayPublish(s Standing) bool {
-	return !c.InForce(c.Webinar) || c.Role(s).Moderates() || s.Floor.GetOn() && s.Floor.MadeMs > c.Webinar.MadeMs
+	hasFloor := s.Floor.GetOn() && s.Floor.MadeMs > c.Webinar.GetMadeMs()
+	return !c.InForce(c.Webinar) || c.Role(s).Moderates() || hasFloor || c.InForce(s.Interpreter)
 }
 
 // ChatMode says who may write in the chat.

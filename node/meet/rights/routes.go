@@ -90,6 +90,7 @@ var rules = map[string]Audience{
 	"POST ~/screen":          Moderators,
 	"POST ~/webinar":         Moderators,
 	"POST ~/floor":           Moderators,
+	"POST ~/interpreter":     Moderators,
 	"POST ~/end":             Moderators,
 	"POST ~/chat/mode":       Moderators,
 	"POST ~/chat/delete":     Moderators,

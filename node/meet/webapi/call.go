@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/netip"
+	"reflect"
 	"strings"
 
 	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
+	"maille/node/web"
 	meetpb "maille/proto/meet"
 )
 
@@ -44,12 +47,44 @@ type Call struct {
 // Concerns says which meeting a request is about.
 func (c *Call) Concerns(m *meetpb.Meeting) { c.Meeting, c.Room = m, directory.RoomName(m.Id) }
 
+// Language returns that of the parameter "language".
+func (c *Call) Language() web.Language { return web.LanguageOf(c.R.URL.Query().Get("language")) }
+
 // Decode treats an empty body as an empty object.
 func (c *Call) Decode(request any) error {
-	if len(c.body) > 0 && json.Unmarshal(c.body, request) != nil {
+	if len(c.body) == 0 {
+		return nil
+	}
+	err := json.Unmarshal(c.body, request)
+	if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && mistyped.Field != "" {
+		found, _, _ := strings.Cut(mistyped.Value, " ") // the rest is the value itself
+		return Invalid("%s must be %s, not this %s", strings.ToLower(mistyped.Field), jsonType(mistyped.Type), found)
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return Invalid("the body is not valid JSON at byte %d: %v", syntax.Offset, syntax)
+	}
+	if err != nil {
 		return Invalid("the body is not the JSON object that this request takes")
 	}
 	return nil
+}
+
+func jsonType(t reflect.Type) string {
+	switch zero := reflect.Zero(t); {
+	case zero.CanUint():
+		return "a whole number that is not negative"
+	case zero.CanInt():
+		return "a whole number"
+	case zero.CanFloat():
+		return "a number"
+	case t.Kind() == reflect.Bool:
+		return "true or false"
+	case t.Kind() == reflect.String:
+		return "a string"
+	case t.Kind() == reflect.Slice:
+		return "an array"
+	}
+	return "an object"
 }
 
 // Source names what the caller cannot multiply at will: an account, or else an address.

@@ -1,8 +1,12 @@
 // @ts-check
 // Connects the pre-join form to the call. Every entry module, app.js or that of a feature, starts here.
 import { Controller } from "./browser/controller.js";
+import { dismissPopovers } from "./browser/popovers.js";
+import { download } from "./catalogue.js";
+import { guardClicks } from "./clickguard.js";
 import { choose, use, t, translate, failure } from "./i18n.js";
 import { Lobby } from "./lobby.js";
+import { keepLongPastes } from "./longpaste.js";
 import { Meeting } from "./meeting.js";
 import { memory } from "./names.js";
 import { connectOptions } from "./options.js";
@@ -29,6 +33,7 @@ import { Session } from "./session.js";
  * @property {boolean} [needsToken] shows the token field
  * @property {(choice: Choice) => Promise<Admission | null>} admit may take minutes, during which the preview continues;
  *   null cancels the join
+ * @property {() => string} [room] what Admission.room will be
  * @property {(meeting: Meeting) => void} [started]
  * @property {(meeting: Meeting) => void} [leave] replaces the action of the Leave button
  * @property {(meeting: Meeting) => void} [changed] called after each redraw
@@ -42,10 +47,13 @@ import { Session } from "./session.js";
  */
 
 const language = choose([memory.get("language") ?? "", ...navigator.languages]);
-use(language);
+use(language, await download(language));
 document.documentElement.lang = language;
 translate(document);
 for (const template of document.querySelectorAll("template")) translate(template.content);
+guardClicks();
+keepLongPastes();
+dismissPopovers();
 
 /**
  * Sets up the pre-join form, which stays hidden until its show method is called. Call it once per page.

@@ -68,7 +68,7 @@ export class ChatHistory {
       const response = await this.#request(() => ({}));
       const history = response?.ok && await response.json().catch(() => null);
       if (!history || signal.aborted || sid !== this.#call.session.sid) continue; // it may be of another room
-      for (const message of history.deleted ?? []) this.#call.panel.remove(message);
+      for (const message of history.deleted ?? []) this.#call.deleted(message);
       this.#show(history.messages);
     }
   }

@@ -1,6 +1,6 @@
 // The chat beside the tiles.
 import { clock, t } from "./i18n.js";
-import { element } from "./dom.js";
+import { element, icon } from "./dom.js";
 import { parts } from "./weblinks.js";
 import { put } from "./tile.js";
 
@@ -8,34 +8,14 @@ const $ = (id) => document.getElementById(id);
 const KEPT = 500; // messages on the page
 
 export class ChatPanel {
-  // onSay sends a text and returns whether that worked.
-  constructor(onSay, gone, onDelete) {
+  constructor(onDelete) {
     this.onDelete = onDelete;
     this.deleted = new Set(); // keys of rows; a copy from the history can arrive later
-    this.unread = 0;
+    this.unread = new Set(); // keys of rows
     this.rows = new Map(); // by sender and id, for edits
-    const on = (id, kind, act) => $(id).addEventListener(kind, act, { signal: gone });
-    on("text", "keydown", (event) => {
-      if (event.key === "Enter" && !event.shiftKey && !event.isComposing) {
-        event.preventDefault();
-        this.submit(onSay);
-      }
-    });
-    on("say", "submit", (event) => {
-      event.preventDefault();
-      this.submit(onSay);
-    });
   }
 
-  submit(onSay) {
-    const text = $("text").value.trim();
-    if (text && onSay(text)) $("text").value = "";
-    $("text").focus();
-  }
-
-  permit(write, moderate) {
-    $("say").hidden = !write;
-    $("chat-closed").hidden = write;
+  permit(moderate) {
     this.moderates = moderate;
     for (const button of $("messages").querySelectorAll(".from button")) button.hidden = !moderate;
   }
@@ -46,13 +26,16 @@ export class ChatPanel {
     row?.remove();
     this.rows.delete(key);
     this.deleted.add(key);
+    this.unread.delete(key);
+    $("chat-empty").hidden = this.rows.size > 0;
+    this.drawToggle();
   }
 
   drawToggle() {
-    const open = !$("chat").hidden, toggle = $("chat-toggle");
-    if (open) this.unread = 0;
-    toggle.classList.toggle("unread", this.unread > 0);
-    put(toggle.querySelector("span"), this.unread ? t("unreadChat", { n: this.unread }) : t("showChat"));
+    if (!$("chat").hidden) this.unread.clear();
+    const n = this.unread.size;
+    put($("chat-count"), n ? String(n) : "");
+    $("chat-toggle").ariaLabel = n ? t("unreadChat", { n }) : null;
   }
 
   add({ id, from, text, timestamp, edited, delivery, earlier }, name, marks, mine) {
@@ -64,15 +47,16 @@ export class ChatPanel {
     const head = document.createElement("p"), body = document.createElement("p"), when = document.createElement("time");
     head.className = "from";
     body.className = "body";
-    const date = new Date(timestamp || Date.now());
+    body.dir = "auto";
+    const date = new Date(row.querySelector("time")?.dateTime ?? timestamp);
     when.dateTime = date.toISOString();
     when.textContent = clock(date);
     head.append(element("bdi", {}, mine ? t("you", { name }) : name), " ", element("span", { className: "mark" }, marks), " ");
     head.append(when, edited ? ` (${t("edited")})` : "");
     head.append(element("button", {
-      type: "button", hidden: !this.moderates, ariaLabel: t("deleteMessageOf", { name }),
-      onclick: () => this.onDelete({ id, identity: from }),
-    }, t("deleteMessage")));
+      type: "button", className: "icon", hidden: !this.moderates, ariaLabel: t("deleteMessageOf", { name }),
+      title: t("deleteMessage"), onclick: () => this.onDelete({ id, identity: from }),
+    }, icon("trash")));
     body.append(...parts(text).map(({ text: words, href }) => (href ? link(words, href) : words)));
     row.replaceChildren(head, body);
     row.classList.toggle("mine", mine);
@@ -87,7 +71,7 @@ export class ChatPanel {
     }
     $("chat-empty").hidden = true;
     if (atEnd || mine) log.scrollTop = log.scrollHeight;
-    if ($("chat").hidden && !mine) this.unread++;
+    if ($("chat").hidden && !mine) this.unread.add(key);
     this.drawToggle();
   }
 
@@ -99,16 +83,11 @@ export class ChatPanel {
 
   hasUnsent() { return Boolean($("messages").querySelector("[data-delivery=failed]")); }
 
-  clearMessages() {
+  clear() {
     $("messages").replaceChildren();
     $("chat-empty").hidden = false;
-    this.unread = 0;
+    this.unread.clear();
     this.rows.clear();
-  }
-
-  clear() {
-    this.clearMessages();
-    $("text").value = "";
   }
 }
 

@@ -12,7 +12,7 @@ import { fold } from "./dom.js";
 import { buttonFor, shortcutNames } from "./shortcuts.js";
 import { put } from "./tile.js";
 import { Toolbar } from "./toolbar.js";
-import { listens, partOf } from "./webinar.js";
+import { listens, mayReact } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
 
@@ -71,7 +71,7 @@ export class Controls {
     if (!event.repeat) $(id).click();
   }
 
-  draw({ self, may }, inputs, { view, lowBandwidth }, mayRaise) {
+  draw({ self }, inputs, { view, lowBandwidth }, mayRaise) {
     const set = (id, icon, label) => {
       const use = $(id).querySelector("use");
       if (use.getAttribute("href") !== icon) use.setAttribute("href", icon); // setting it rebuilds and repaints the icon
@@ -95,7 +95,7 @@ export class Controls {
     $("screen").ariaDisabled = String(!mayPublish(self, Source.SCREEN_SHARE));
     for (const label of document.querySelectorAll(".tools button > span")) label.parentElement.title = label.textContent;
     $("hand").hidden = !mayRaise;
-    $("react").hidden = !may.talk && partOf(self) !== "audience";
+    $("react").ariaDisabled = String(!mayReact(self));
     $("microphone").hidden = $("camera").hidden = listens(self);
     $("screen").hidden = listens(self) || !(navigator.mediaDevices && navigator.mediaDevices.getDisplayMedia);
     $("camera-options").hidden = listens(self); // the audience keeps the other menu, for its speaker
@@ -103,7 +103,7 @@ export class Controls {
   }
 
   close() {
-    for (const id of ["react-menu", "more-menu", "microphone-menu", "camera-menu"]) fold($(id));
+    for (const id of ["react-menu", "more-menu", "microphone-menu", "camera-menu", "status"]) fold($(id));
     $("devices").close();
   }
 }

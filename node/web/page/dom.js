@@ -73,9 +73,33 @@ const ANNOUNCEMENT_LIMIT = 3;
  * Makes screen readers say a text. The regions are outside #meeting, because they skip one that appears together with its text.
  * @param {string} text
  * @param {"announcements" | "polite-announcements"} [id] the first interrupts
+ * @returns {HTMLElement} the announcement
  */
 export function announce(text, id = "announcements") {
-  const region = byId(id);
-  region.append(element("p", {}, text));
+  const region = byId(id), line = region.appendChild(element("p", {}, text));
   if (region.children.length > ANNOUNCEMENT_LIMIT) region.children[0].remove();
+  return line;
+}
+
+/**
+ * Applies a change to the page. If that leaves no visible element with the focus, the fallback receives it.
+ * @param {() => void} change
+ * @param {() => HTMLElement} fallback
+ */
+export function keepingFocus(change, fallback) {
+  const hasFocus = () => document.activeElement !== document.body && document.activeElement?.getClientRects().length;
+  const hadFocus = hasFocus();
+  change();
+  if (hadFocus && !hasFocus()) fallback().focus();
+}
+
+/**
+ * Places an item of a flex container with data-queue after those that are shown, so that they do not move.
+ * @param {HTMLElement} item
+ * @param {boolean} shown
+ */
+export function queueUp(item, shown) {
+  const orders = [...item.parentElement?.closest("[data-queue]")?.querySelectorAll("[style]") ?? []]
+    .map((other) => Number(/** @type {HTMLElement} */ (other).style.order));
+  item.style.order = shown ? item.style.order || String(Math.max(0, ...orders) + 1) : "";
 }

@@ -73,11 +73,13 @@ export class FloatingWindow {
     if (document.pictureInPictureElement) document.exitPictureInPicture();
   }
 
-  /** Mirrors the page: the other participants' tiles, of which speakers come first, and the latest notices. */
+  /** Mirrors the page: the other participants' tiles, the pinned and the speakers first, and the latest notices. */
   draw() {
     if (!this.#window) return;
     const tiles = [...document.querySelectorAll("#grid li:not(.own)")], kept = this.#shown.filter((tile) => tile.isConnected);
-    this.#shown = [...new Set([...tiles.filter((tile) => tile.matches(".speaking, .big") && !kept.includes(tile)), ...kept, ...tiles])].slice(0, TILE_LIMIT);
+    const entering = tiles.filter((tile) => tile.matches(".speaking, .big") && !kept.includes(tile));
+    const pinned = tiles.filter((tile) => tile.matches(".pinned"));
+    this.#shown = [...new Set([...pinned, ...entering, ...kept, ...tiles])].slice(0, TILE_LIMIT);
     this.#figures.forEach(({ root, video, name }, i) => {
       const tile = this.#shown.at(i), stream = tile?.querySelector("video")?.srcObject;
       Object.assign(root, { hidden: !tile, className: tile?.className ?? "" });

@@ -7,6 +7,9 @@ import { tabMemory } from "./browser/storage.js";
 import { Seating } from "./seating.js";
 import { SizeHold } from "./sizehold.js";
 import { hands } from "./floor.js";
+import { knowsAllHands } from "./hands.js";
+import { arrangePinned } from "./pinnedlayout.js";
+import { PIN_LIMIT, Pins } from "./pins.js";
 import { judge, worst } from "./stats.js";
 import { Spotlight, arrange, large } from "./stage.js";
 import { arrangePair, partnerOf } from "./pair.js";
@@ -24,7 +27,7 @@ const LISTENER_FRAME_RATE = 15; // for those tiles, while the participant is mut
 const FULL_SIZE = { width: 7680, height: 4320, fps: 0 };
 
 export class Grid {
-  // redraw requests a call of draw. onPin gets the caption of a tile that was pinned or unpinned.
+  // redraw requests a call of draw. onPin gets the notice about a tile that was pinned or unpinned.
   constructor(redraw, onPin, gone) {
     this.redraw = redraw;
     this.onPin = onPin;
@@ -35,7 +38,7 @@ export class Grid {
     this.tiles = new Map(); // by picture key
     this.spotlight = new Spotlight();
     this.view = memory.get("view") === "speaker" ? "speaker" : "grid";
-    this.pinned = "";
+    this.pins = new Pins();
     this.lowBandwidth = tabMemory.get("low-bandwidth") === "on"; // receives no cameras
     this.presentation = new Presentation(redraw, gone);
     this.floating = new FloatingWindow(redraw, gone);
@@ -56,12 +59,13 @@ export class Grid {
     memory.set("view", view);
   }
 
-  // pin keeps a tile large until it is unpinned or its track ends.
   pin(key) {
-    this.pinned = this.pinned === key ? "" : key;
-    const { person, screen, mine } = this.pictures.get(key);
-    this.onPin(caption(person.name, screen, mine));
+    const picture = this.pictures.get(key), name = caption(picture.person.name, picture.screen, picture.mine);
+    const done = this.pins.toggle(picture);
+    this.onPin(t(!done ? "pinLimit" : this.pins.has(key) ? "nowPinned" : "nowUnpinned", { name, n: PIN_LIMIT }));
   }
+
+  receives({ key, screen }) { return screen || !this.lowBandwidth || this.pins.interpreters.includes(key); }
 
   draw(session, controller) {
     const { roster, media, paused, stats } = session;
@@ -69,24 +73,30 @@ export class Grid {
       now = performance.now();
     this.pictures = new Map(people.flatMap((person) =>
       pictures(person).map((picture) => [picture.key, { ...picture, person, mine: person.identity === roster.me }])));
-    if (!this.pictures.has(this.pinned)) this.pinned = "";
+    this.pins.follow(this.pictures);
+    const pinned = this.pins.staged(this.pictures);
     const speaker = this.spotlight.follow(people.filter((p) => p.identity !== roster.me), now);
-    const partner = this.pinned ? "" : partnerOf([...this.pictures.values()]);
-    const stage = partner || large([...this.pictures.values()], { pinned: this.pinned, view: this.view, speaker });
+    const partner = pinned ? "" : partnerOf([...this.pictures.values()]);
+    const stage = partner || large([...this.pictures.values()], { pinned, view: this.view, speaker });
     const staged = this.pictures.get(stage), presenting = Boolean(staged?.screen && !staged.mine);
     const expanded = this.presentation.layOut(presenting);
     const { width, height } = $("grid").getBoundingClientRect();
-    const count = expanded ? 1 : this.pictures.size;
-    const layout = partner ? arrangePair(width, height) : arrange(count, width, height, Boolean(stage));
+    const kept = this.pins.beside(stage), fixed = stage ? [stage, ...kept] : kept;
+    const count = expanded ? fixed.length : this.pictures.size;
+    const layout = partner ? arrangePair(width, height)
+      : stage && kept.length ? arrangePinned(Math.min(count - 1, kept.length + 1), width, height)
+      : arrange(count, width, height, Boolean(stage));
     $("grid").classList.toggle("pair", Boolean(partner));
-    this.show(expanded ? [stage] : this.seating.update(this.pictures, stage, layout.seats, now));
+    const seats = Math.max(1, layout.seats - kept.length);
+    this.show(expanded ? fixed : this.seating.update(this.pictures, fixed, seats, now));
     this.presentation.attach(presenting ? this.tiles.get(stage).viewport : null);
     for (const [key, tile] of this.tiles) {
       const picture = this.pictures.get(key), { person, sid, screen, mine } = picture;
       tile.element.classList.toggle("big", key === stage);
-      const video = mine ? controller.track(screen ? "screen" : "camera") : (screen || !this.lowBandwidth) && media.get(sid);
+      const video = mine ? controller.track(screen ? "screen" : "camera") : this.receives(picture) && media.get(sid);
       tile.draw(picture, video, paused, {
-        pinned: key === this.pinned, quality: quality(picture, stats), turn: screen ? 0 : waiting.indexOf(person) + 1,
+        pinned: this.pins.has(key), quality: quality(picture, stats), raised: !screen && person.hand > 0,
+        turn: knowsAllHands(session.self) ? waiting.indexOf(person) + 1 : 0,
       });
     }
     this.resize(layout);
@@ -105,13 +115,13 @@ export class Grid {
     for (const [key, { video, element }] of this.tiles) {
       const { person, sid, screen, mine } = this.pictures.get(key), camera = track(person, Source.CAMERA)?.sid;
       // A camera that is turned off keeps its subscription, and so returns without a negotiation.
-      if (mine || (this.lowBandwidth && !screen) || !(sid || subscriptions.has(camera))) continue;
+      if (mine || !this.receives(this.pictures.get(key)) || !(sid || subscriptions.has(camera))) continue;
       // A screen's lower layer is made for slow lines, whatever the size of the stage.
       if (visible && screen && element.classList.contains("big")) {
         sizes.set(sid, FULL_SIZE);
         continue;
       }
-      const crowded = this.seating.pages > 1 && !element.classList.contains("big");
+      const crowded = this.seating.pages > 1 && !element.matches(".big, .pinned");
       const scale = !visible ? 0 : crowded ? CROWDED_SCALE : devicePixelRatio;
       const fps = crowded && microphoneOff(person) ? LISTENER_FRAME_RATE : 0;
       sizes.set(sid || camera, { width: Math.round(video.clientWidth * scale), height: Math.round(video.clientHeight * scale), fps });
@@ -138,6 +148,7 @@ export class Grid {
     $("pager").hidden = pages === 1;
     // The number of pages changes as participants join, which is announced only to a user who is turning them.
     $("page-number").ariaLive = $("pager").contains(document.activeElement) ? "polite" : "off";
+    $("page-number").dataset.short = `${page + 1}/${pages}`;
     put($("page-number"), t("pageOf", { n: page + 1, total: pages }));
   }
 

@@ -1,29 +1,28 @@
 // Selects the language and inserts the texts.
-import { strings } from "./strings.js";
+import { LANGUAGES, fill } from "./catalogue.js";
 
 // choose returns the first wanted language that exists, or English.
 export function choose(wanted) {
   for (const tag of wanted) {
     const short = tag.toLowerCase().split("-")[0];
-    if (strings[short]) return short;
+    if (LANGUAGES.includes(short)) return short;
   }
   return "en";
 }
 
 export let language = "en";
 
-export function use(tag) { language = tag; }
+export let catalogue = {};
 
-// extend adds or replaces texts, given by language.
-export function extend(more) {
-  for (const [tag, table] of Object.entries(more)) Object.assign(strings[tag], table);
+export function use(tag, texts) {
+  language = tag;
+  catalogue = texts;
 }
 
 // t returns a text with values for its {places}.
 export function t(key, values = {}) {
-  const sentence = strings[language][key];
-  if (sentence === undefined) throw new Error(`no string ${key}`);
-  return sentence.replace(/\{(\w+)\}/g, (_, name) => String(values[name] ?? ""));
+  if (catalogue[key] === undefined) throw new Error(`no string ${key}`);
+  return fill(catalogue[key], values, language);
 }
 
 // number formats a number for the language, and millis a time in ms.
@@ -43,11 +42,11 @@ export function translate(root) {
 // failure returns the text for an error. Messages of the server and the browser are in English, and go to the console.
 export function failure(err) {
   const { kind, text = "" } = err;
-  if (kind === "left") return strings[language][`left${text}`] || t("leftOther", { text });
+  if (kind === "left") return catalogue[`left${text}`] || t("leftOther", { text });
   if (kind === "token") return t("refusedToken");
   // No firewall stands before this computer, but Firefox has no ICE candidate on a machine with only loopback.
   if (kind === "media" && ["127.0.0.1", "localhost"].includes(globalThis.location?.hostname)) return t("mediaLocal");
-  if (kind && strings[language][kind]) return t(kind);
+  if (kind && catalogue[kind]) return t(kind);
   console.error(err);
   return t(kind ? "node" : "unexpected");
 }

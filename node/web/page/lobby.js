@@ -2,6 +2,7 @@
 import { millis, t } from "./i18n.js";
 import { byRegion, list, probe } from "./regions.js";
 import { capital, memory } from "./names.js";
+import { isOpenInTab } from "./browser/audiotab.js";
 import { Preview } from "./preview.js";
 
 const $ = (id) => document.getElementById(id);
@@ -26,6 +27,9 @@ export class Lobby {
       event.preventDefault();
       this.submit();
     });
+    this.room = extension.room ?? (() => $("room").value.trim());
+    $("room").addEventListener("input", () => this.checkTabs());
+    addEventListener("focus", () => this.checkTabs());
     this.measured = this.measure();
   }
 
@@ -36,9 +40,12 @@ export class Lobby {
     this.busy(false);
     this.say(sentence, problem);
     this.preview.show();
+    this.checkTabs();
     if (sentence) $("join").querySelector("h1").focus();
     else (["name", "room"].map($).find((input) => !input.value && !input.hidden) || $("go")).focus();
   }
+
+  async checkTabs() { $("other-tab").hidden = !await isOpenInTab(this.room()); }
 
   hide() {
     $("lobby").hidden = true;
@@ -70,6 +77,8 @@ export class Lobby {
 
   async submit() {
     const name = $("name").value.trim(), room = $("room").value.trim(), token = $("token").value.trim();
+    const overlong = [$("name"), $("room")].find((input) => input.validity.tooLong);
+    if (overlong) return overlong.reportValidity();
     if (!name) return this.complain($("name"), "nameMissing");
     if (!room && !$("room").hidden) return this.complain($("room"), "roomMissing");
     if (!$("token-part").hidden && !token) return this.complain($("token"), "tokenMissing");

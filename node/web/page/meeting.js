@@ -1,6 +1,8 @@
 // The meeting: the controls, messages for the user, and the code that connects the session
 // to the tiles and the chat.
 import { t, failure } from "./i18n.js";
+import { AudioTab } from "./browser/audiotab.js";
+import { catchBack } from "./browser/backbutton.js";
 import { AudioOutput } from "./browser/playback.js";
 import { SOURCES } from "./browser/publications.js";
 import { tabMemory } from "./browser/storage.js";
@@ -10,27 +12,29 @@ import { INPUTS, speaker } from "./model/inputs.js";
 import { Grid } from "./grid.js";
 import { ChatHistory } from "./chathistory.js";
 import { ChatPanel } from "./chatpanel.js";
+import { Composer } from "./composer.js";
+import { RaisedHands } from "./hands.js";
 import { NetworkPanel } from "./network.js";
 import { Controls } from "./controls.js";
 import { Notices } from "./notices.js";
 import { Panels } from "./panels.js";
 import { ParticipantList } from "./participants.js";
-import { permissionChanges } from "./permissions.js";
+import { OwnChanges } from "./permissions.js";
 import { mayPublish, pictures } from "./roster.js";
 import { PrivacyNotices, notices } from "./privacy.js";
 import { RoomMicrophoneField } from "./roommicrophonefield.js";
 import { SpokenLanguage } from "./spokenlanguage.js";
 import { Subtitles } from "./subtitles.js";
 import { marks, place } from "./names.js";
-import { hands, reactions, reactionKeys } from "./floor.js";
-import { announce, element } from "./dom.js";
+import { reactions, reactionKeys } from "./floor.js";
+import { announce, keepingFocus } from "./dom.js";
 import { put } from "./tile.js";
 import { cue } from "./cues.js";
 import { MutedSpeech } from "./mutedspeech.js";
 import { isOn } from "./options.js";
 import { Demo } from "./demo.js";
 import { unheard } from "./unheard.js";
-import { Applause, drawWebinar, listens, partOf } from "./webinar.js";
+import { Applause, drawWebinar, listens, mayReact, partOf } from "./webinar.js";
 
 const $ = (id) => document.getElementById(id);
 const DRAW_INTERVAL = 20; // ms
@@ -51,11 +55,14 @@ export class Meeting {
     const { signal } = this.gone;
     this.signal = signal;
     this.notices = new Notices(signal);
-    this.grid = new Grid(() => this.draw(), (name) => this.pinned(name), signal);
+    this.grid = new Grid(() => this.draw(), (text) => this.pinned(text), signal);
     this.sounds = new AudioOutput($("sounds"), { blocked: () => this.draw(), failed: (device) => controller.dispatch({ type: "speakerFailed", device }) });
     this.panels = new Panels(() => this.draw(), signal);
-    this.panel = new ChatPanel((text) => this.say(text), signal,
-      (message) => this.attempt(() => extension.deleteMessage(message)));
+    this.panel = new ChatPanel((message) => this.attempt(() => extension.deleteMessage(message)));
+    this.composer = new Composer((text) => this.say(text), signal);
+    this.hands = new RaisedHands(this);
+    this.ownChanges = new OwnChanges();
+    this.audioTab = new AudioTab(admission.room || room, () => this.audioMoved(), signal);
     this.history = new ChatHistory(this);
     this.network = new NetworkPanel();
     this.participants = new ParticipantList((person) => this.actions(person), () => this.draw(), signal);
@@ -87,7 +94,7 @@ export class Meeting {
       reaction: (identity, name) => this.reaction(identity, name),
       reactionTotals: (counts) => this.applause.add(counts),
       serverMessage: (topic, payload) => {
-        if (topic === "maille.chat.deleted") this.panel.remove(payload);
+        if (topic === "maille.chat.deleted") this.deleted(payload);
         else this.extension.serverMessage?.(topic, payload);
       },
       moved: () => this.moved(),
@@ -121,6 +128,7 @@ export class Meeting {
       hand: () => this.raise(!this.session.self.hand),
       leave: () => (this.extension.leave ? this.extension.leave(this) : this.leave()),
       sound: () => {
+        this.audioTab.take();
         this.sounds.unblock();
         $("grid").focus();
         this.draw();
@@ -140,7 +148,7 @@ export class Meeting {
         $("grid").focus();
       },
       "devices-open": () => $("devices").showModal(),
-    }, (name) => this.session.react(name) || this.notice(t("notSent")), this.controller, this.gone.signal);
+    }, (name) => this.react(name), this.controller, this.gone.signal);
     document.addEventListener("visibilitychange", () => document.hidden || this.sounds.unblock(), { signal: this.gone.signal });
   }
 
@@ -159,17 +167,19 @@ export class Meeting {
   }
 
   actions(person) {
-    const pinned = this.grid.pinned === person.identity;
+    const pinned = this.grid.pins.has(person.identity);
     const pin = { label: t(pinned ? "unpinShort" : "pinShort"), run: () => this.grid.pin(person.identity) };
-    return [pin, ...this.extension.actions?.(person, this) ?? []].map((action) => ({ ...action, run: () => this.attempt(action.run) }));
+    return [...listens(person) ? [] : [pin], ...this.extension.actions?.(person, this) ?? []]
+      .map((action) => ({ ...action, run: () => this.attempt(action.run) }));
   }
 
   // moved starts afresh in another room. The microphone and the camera stay as they are.
   moved() {
     if (this.panel.hasUnsent()) this.notice(t("chatLeftBehind"), true);
-    this.panel.clearMessages();
+    this.panel.clear();
     if (this.controller.state.inputs.screen.wanted) this.toggle("screen");
-    this.up = this.presenters = undefined;
+    this.hands.reset();
+    this.presenters = undefined;
     this.arriving = true;
   }
 
@@ -182,14 +192,25 @@ export class Meeting {
       on: mayPublish(self, SOURCES[input]), expected: listens(self) });
     if (!before) return this.controller.dispatch({ type: "entered", input: "microphone", participants: this.session.roster.count });
     if (this.arriving) return;
-    const lowered = before.hand && !self.hand && !this.lowering;
-    const text = `${permissionChanges(before, self)} ${lowered ? t("handLowered") : ""}`.trim();
-    if (text) this.notice(text);
-    else if (before.hand && !self.hand) this.notice(t("handDown"));
+    if (before.hand && !self.hand) this.notices.update("hand", "");
+    for (const { topic, text } of this.ownChanges.describe(before, self, performance.now())) {
+      this.notices.update(topic, text);
+    }
+  }
+
+  audioMoved() {
+    if (this.audioTab.elsewhere) this.controller.dispatch({ type: "want", input: "microphone", on: false });
+    this.play();
+    this.draw();
+  }
+
+  react(name) {
+    if (!mayReact(this.session.self)) this.notice(t("reactForbidden"));
+    else if (!this.session.react(name)) this.notice(t("notSent"));
   }
 
   raise(up) {
-    this.lowering = !up;
+    this.ownChanges.lowering = !up;
     if (this.extension.raiseHand) this.attempt(() => this.extension.raiseHand(up));
     else this.session.raise(up);
   }
@@ -209,8 +230,8 @@ export class Meeting {
     this.draw();
   }
 
-  pinned(name) {
-    this.notice(t(this.grid.pinned ? "nowPinned" : "nowUnpinned", { name }));
+  pinned(text) {
+    this.notice(text);
     this.draw();
   }
 
@@ -226,6 +247,7 @@ export class Meeting {
     this.phase = state.connection.phase;
     this.sounds.use(speaker(state), state.devices.map(({ id }) => id).join());
     this.mutedSpeech.follow(!state.inputs.microphone.wanted && isOn("muted-hint") ? this.controller.device("microphone") : null);
+    if (state.inputs.microphone.wanted && this.audioTab.elsewhere) this.audioTab.take();
     this.drawControls(); // immediately, so that a button never contradicts its device
     this.draw();
     if (this.phase === "joining" && state.connection.failures) put($("go"), t("waitingForServer"));
@@ -241,11 +263,13 @@ export class Meeting {
     this.arriving = false;
     if (first) {
       $("meeting-name").focus();
+      this.audioTab.take();
+      catchBack(() => (this.panels.current ? this.aside("") : this.notice(t("backStays"))), this.signal);
       this.extension.started?.(this);
     }
   }
 
-  play() { this.sounds.play(this.session.subscriptions.audible(this.session.media)); }
+  play() { this.sounds.play(this.audioTab.elsewhere ? [] : this.session.subscriptions.audible(this.session.media)); }
 
   advise() {
     const { stats, quality, paused, subscriptions, recovering } = this.session;
@@ -297,8 +321,15 @@ export class Meeting {
     if (!mine && ($("chat").hidden || document.hidden)) this.cue("message");
     const name = p ? p.name : message.from;
     this.panel.add(message, p ? p.shortName : name, p ? marks(p) : "", mine);
-    if (!mine && $("chat").hidden) this.notice(t("said", { name, text: message.text.slice(0, 80) }));
-    else if (!mine) announce(t("said", { name, text: message.text }), "polite-announcements");
+    const row = this.panel.rows.get(`${message.from}/${message.id}`);
+    if (mine || !row) return;
+    row.mention = $("chat").hidden ? this.notices.pass(t("said", { name, text: message.text.slice(0, 80) }))
+      : announce(t("said", { name, text: message.text }), "polite-announcements");
+  }
+
+  deleted(message) {
+    this.notices.withdraw(this.panel.rows.get(`${message.from}/${message.id}`)?.mention);
+    this.panel.remove(message);
   }
 
   async copy() {
@@ -316,40 +347,49 @@ export class Meeting {
     this.drawing = setTimeout(() => {
       this.drawing = 0;
       if (this.session.ended || $("meeting").hidden) return;
-      const { roster, recording, transcription } = this.session;
-      this.drawTitle();
-      this.drawProblems();
-      this.privacy.draw(notices(recording, transcription));
-      this.spokenLanguage.announce(this.session);
-      this.roomMicrophone.draw(this.session);
-      this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
-      this.participants.draw(roster.list(), roster.me, roster.count);
-      if (!$("people").hidden || this.grid.seating.page > 0) this.session.listAll();
-      this.grid.draw(this.session, this.controller);
-      this.play();
-      this.drawControls();
-      this.panel.drawToggle();
-      this.panel.permit(this.session.may.talk, Boolean(this.session.self.role && this.extension.deleteMessage));
-      drawWebinar(this.session.self, roster.list(), roster.count);
-      this.history.follow();
-      this.network.draw(this.session);
-      if (this.demo) this.demo.draw(this.session);
-      this.drawPlace();
-      this.drawFloor(roster);
-      this.grid.floating.draw();
-      this.extension.changed?.(this);
+      keepingFocus(() => this.drawAll(), () => this.panels.anchor);
     }, DRAW_INTERVAL);
   }
 
+  drawAll() {
+    const { roster, recording, transcription, self } = this.session;
+    this.drawTitle();
+    this.drawProblems();
+    this.privacy.draw(notices(recording, transcription));
+    this.spokenLanguage.announce(this.session);
+    this.roomMicrophone.draw(this.session);
+    this.subtitles.draw(transcription, Boolean(this.extension.startSubtitles));
+    this.participants.draw(roster.list(), self, roster.count);
+    if (!$("people").hidden || this.grid.seating.page > 0) this.session.listAll();
+    this.grid.draw(this.session, this.controller);
+    this.play();
+    this.drawControls();
+    this.panel.drawToggle();
+    this.panel.permit(Boolean(self.role && this.extension.deleteMessage));
+    this.composer.permit(this.session.may.talk);
+    drawWebinar(self, roster.list(), roster.count);
+    this.history.follow();
+    this.network.draw(this.session);
+    if (this.demo) this.demo.draw(this.session);
+    this.drawPlace();
+    this.hands.draw(roster.list(), self);
+    this.drawFloor(roster);
+    this.grid.floating.draw();
+    this.extension.changed?.(this);
+  }
+
   drawControls() {
-    this.controls.draw(this.session, this.controller.state.inputs, this.grid, this.session.may.raise || Boolean(this.extension.raiseHand));
+    const mayRaise = this.session.may.raise || Boolean(this.extension.raiseHand);
+    keepingFocus(() => this.controls.draw(this.session, this.controller.state.inputs, this.grid, mayRaise),
+      () => this.panels.anchor);
   }
 
   drawProblems() {
     const { inputs, connection } = this.controller.state;
     const keys = new Set([...INPUTS.map((name) => inputs[name].problem).filter(Boolean), ...this.adviser.shown]);
     this.notices.drawProblems([...keys], unheard(this.session.roster));
-    this.notices.drawConnection(connection, this.sounds.blocked, this.session.moving);
+    const silence = this.audioTab.elsewhere ? "audioElsewhere" : this.sounds.blocked ? "soundBlocked" : "";
+    this.notices.drawConnection(connection, silence, this.session.moving);
   }
 
   drawTitle() {
@@ -366,17 +406,11 @@ export class Meeting {
     put($("place"), !values ? "" : t(Number.isFinite(rtt) ? "connectedToRtt" : "connectedTo", values));
   }
 
-  // drawFloor shows who speaks and who has raised a hand, and announces new hands and presenters.
+  // drawFloor shows who speaks, and announces new presenters.
   drawFloor(roster) {
-    const people = roster.list(), waiting = hands(people);
+    const people = roster.list();
     const speaking = people.filter((p) => p.speaking).map((p) => p.name);
     put($("speaking"), speaking.length ? t("speaks", { names: speaking.slice(0, 3).join(", ") }) : "");
-    put($("hands"), waiting.length ? t("handsUp", { names: waiting.slice(0, 8).map((p, i) => `${i + 1}. ${p.name}`).join(", ") }) : "");
-    const up = new Map(waiting.map((p) => [p.identity, p.name]));
-    const fresh = [...up].filter(([identity]) => this.up && !this.up.has(identity)).map(([, name]) => name);
-    if (fresh.length) this.notice(t("raised", { name: fresh.slice(0, 3).join(", ") }));
-    if ([...up.keys()].some((identity) => identity !== roster.me && this.up && !this.up.has(identity))) this.cue("hand");
-    this.up = up;
     const presenters = people.filter((p) => p.identity !== roster.me && pictures(p)[0].screen);
     const started = presenters.find((p) => !this.presenters?.has(p.identity));
     if (started) this.notice(t("presents", { name: started.name }), !this.presenters);

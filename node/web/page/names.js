@@ -6,12 +6,6 @@ export const capital = (region) => region.charAt(0).toUpperCase() + region.slice
 // place returns the region of a participant, or "" if the operator has not named it.
 export const place = ({ region }) => (region === "default" ? "" : capital(region));
 
-export function initials(name) {
-  const words = name.trim().split(/\s+/);
-  const letters = words.length > 1 ? [words[0], words[words.length - 1]] : [words[0]];
-  return letters.map((w) => [...w][0] || "").join("").toUpperCase();
-}
-
 // caption returns the name for a tile: the person, or whose screen it is.
 export function caption(name, screen, mine) {
   if (screen) return mine ? t("yourScreen") : t("screenOf", { name });
@@ -19,9 +13,10 @@ export function caption(name, screen, mine) {
 }
 
 // marks returns a participant's roles as one text, which is empty for an ordinary participant.
-export function marks({ role, guest, phone, external = false }) {
+export function marks({ role, guest, phone, external = false, interpreter = false }) {
   const rank = { host: t("markHost"), cohost: t("markCohost") }[role];
-  return [rank, phone ? t("markPhone") : guest && t("markGuest"), external && t("markExternal")].filter(Boolean).join(" · ");
+  return [rank, phone ? t("markPhone") : guest && t("markGuest"), external && t("markExternal"),
+    interpreter && t("markInterpreter")].filter(Boolean).join(" · ");
 }
 
 // memory stores the user's choices in this browser, but not in a private window.

@@ -1,6 +1,6 @@
 // @ts-check
 // Everything that the call says to its user. A card stays while its condition lasts, and a passing notice fades.
-import { byId, element } from "./dom.js";
+import { byId, element, queueUp } from "./dom.js";
 import { t } from "./i18n.js";
 import { put } from "./tile.js";
 
@@ -10,8 +10,9 @@ import { put } from "./tile.js";
  * @typedef {"info" | "wait" | "act"} Level
  */
 
-/** In ms. */
-const PASSING_TIME = 7000;
+/** In ms: how long a notice is shown, and how long if others wait for their turn. */
+const PASSING_TIME = 7000, HURRIED_TIME = 3500;
+const QUEUE_LIMIT = 6;
 const ACT = /(Denied|Busy)$|^(insecure|trackRefused|blurFailed|microphoneSilent|soundBlocked)$/;
 const WAIT = /^(reconnecting|readmitting|poorConnection|cpuLimited|denoiseFailed|mutedAfterAbsence)$/;
 /** A button already shows these, so only screen readers get them. */
@@ -32,18 +33,29 @@ export const levelOf = (keys) =>
  */
 export function showCard(line, text, level) {
   put(line, text);
-  line.parentElement?.setAttribute("data-level", text ? level : "");
+  if (!line.parentElement) return;
+  line.parentElement.dataset.level = text ? level : "";
+  queueUp(line.parentElement, Boolean(text));
 }
 
+/** Passing notices take turns in a place of their own, so that they cover nothing. Screen readers get each at once. */
 export class Notices {
   /** @type {string[]} from before the meeting is seen */
   #early = [];
-  /** @type {HTMLElement | undefined} */
-  #replaceable;
+  /** @type {HTMLElement[]} the first is shown */
+  #queue = [];
+  #shownAt = 0;
+  #timer = 0;
 
   /** @param {AbortSignal} signal aborts when the call ends */
   constructor(signal) {
+    // On a phone, an open panel leaves this much room for the cards.
+    const cards = byId("cards");
+    const sizes = new ResizeObserver(() => byId("meeting").style.setProperty("--cards", `${cards.offsetHeight}px`));
+    sizes.observe(cards);
     signal.addEventListener("abort", () => {
+      sizes.disconnect();
+      clearTimeout(this.#timer);
       for (const id of ["notice", "polite-announcements"]) byId(id).replaceChildren();
       for (const id of ["banner", "problems"]) showCard(byId(id), "", "info");
     });
@@ -52,14 +64,43 @@ export class Notices {
   /**
    * Shows a text for a short time, or with welcome if the meeting has not begun.
    * @param {string} text
-   * @param {boolean} [important] it stays for its whole time, beside later ones
+   * @param {boolean} [important] a later notice waits for it, instead of replacing it
+   * @returns {HTMLElement | undefined} for withdraw
    */
   pass(text, important = false) {
     if (byId("meeting").hidden) return void this.#early.push(text);
-    if (!text) return;
-    if (!important) this.#replaceable?.remove();
-    const line = this.#add(text, "");
-    if (!important) this.#replaceable = line;
+    if (!text) return undefined;
+    const line = byId("notice").appendChild(element("span", { className: important ? "important" : "" }, `${text} `));
+    const kept = this.#queue.filter(({ className, textContent }) => className && textContent !== line.textContent);
+    this.#show([...kept, line].slice(-QUEUE_LIMIT));
+    return line;
+  }
+
+  /**
+   * Like pass for an important notice, which outdates the last one about its topic.
+   * @param {string} topic
+   * @param {string} text
+   */
+  update(topic, text) {
+    this.withdraw(this.#queue.find(({ dataset }) => dataset.topic === topic));
+    const line = this.pass(text, true);
+    if (line) line.dataset.topic = topic;
+  }
+
+  /** @param {HTMLElement | undefined} line a notice or an announcement that is no longer true */
+  withdraw(line) {
+    line?.remove();
+    this.#show(this.#queue.filter((other) => other !== line));
+  }
+
+  /** @param {HTMLElement[]} queue */
+  #show(queue) {
+    for (const line of this.#queue) if (!queue.includes(line)) line.remove();
+    if (queue[0] !== this.#queue[0]) this.#shownAt = performance.now();
+    this.#queue = queue;
+    clearTimeout(this.#timer);
+    const remaining = this.#shownAt + (queue.length > 1 ? HURRIED_TIME : PASSING_TIME) - performance.now();
+    if (queue.length) this.#timer = setTimeout(() => this.withdraw(queue[0]), remaining);
   }
 
   /**
@@ -68,33 +109,29 @@ export class Notices {
    * @param {string} [label] of a device
    */
   report(key, label) {
-    if (!SPOKEN_ONLY.test(key)) this.pass(t(key, { label }), Boolean(label) || key === "screenAudioWithheld");
-    else if (!byId("meeting").hidden) this.#add(t(key), "quiet"); // before that, the join may still mute the user
+    if (label) return this.update(key, t(key, { label }));
+    if (!SPOKEN_ONLY.test(key)) return void this.pass(t(key), key === "screenAudioWithheld");
+    if (byId("meeting").hidden) return; // the join may still mute the user
+    const line = byId("notice").appendChild(element("span", { className: "quiet" }, `${t(key)} `));
+    setTimeout(() => line.remove(), PASSING_TIME);
   }
 
-  /** @param {string[]} texts shown together with those from before the meeting was seen */
-  welcome(...texts) { this.pass([...texts, ...this.#early.splice(0)].join(" ").trim()); }
-
-  /**
-   * @param {string} text
-   * @param {string} className
-   */
-  #add(text, className) {
-    const line = byId("notice").appendChild(element("span", { className }, `${text} `));
-    setTimeout(() => line.remove(), PASSING_TIME);
-    return line;
+  /** @param {string[]} texts followed by those from before the meeting was seen */
+  welcome(...texts) {
+    const early = this.#early.splice(0).filter(Boolean);
+    this.pass([...texts, early.shift()].join(" ").trim(), early.length > 0);
+    for (const text of early) this.pass(text, true);
   }
 
   /**
    * @param {import("./model/connection.js").Connection} connection
-   * @param {boolean} soundBlocked
+   * @param {"soundBlocked" | "audioElsewhere" | ""} silence why no audio plays
    * @param {boolean} moving to another room, which is no fault
    */
-  drawConnection({ waiting, phase }, soundBlocked, moving) {
-    const key = waiting ? "readmitting" : phase === "reconnecting" && !moving ? "reconnecting"
-      : soundBlocked ? "soundBlocked" : "";
+  drawConnection({ waiting, phase }, silence, moving) {
+    const key = waiting ? "readmitting" : phase === "reconnecting" && !moving ? "reconnecting" : silence;
     showCard(byId("banner"), key && t(key), levelOf([key]));
-    byId("sound").hidden = key !== "soundBlocked";
+    byId("sound").hidden = !key || key !== silence;
   }
 
   /**

@@ -43,6 +43,9 @@ export class Panels {
     }, { signal });
   }
 
+  /** Where the focus goes if its element disappears. */
+  get anchor() { return byId(this.#panels[this.current]?.entry ?? "grid"); }
+
   /** @param {string} id a panel, or "" for none */
   open(id) {
     const focus = this.#panels[id]?.entry ?? this.#panels[this.current]?.exit;

@@ -2,11 +2,12 @@
 // The participant list: search, roles, and the actions on each participant.
 import { drawAvatar } from "./avatar.js";
 import { byId, element, icon, setChildren } from "./dom.js";
-import { language, t } from "./i18n.js";
+import { language, number, t } from "./i18n.js";
 import { caption, marks } from "./names.js";
 import { hasRoomMicrophone } from "./roommicrophone.js";
 import { microphoneOff } from "./roster.js";
 import { put } from "./tile.js";
+import { listens, partOf } from "./webinar.js";
 
 /**
  * @typedef {object} Person an entry of the roster
@@ -16,6 +17,7 @@ import { put } from "./tile.js";
  * @property {"host" | "cohost" | ""} role
  * @property {boolean} guest
  * @property {boolean} phone
+ * @property {boolean} interpreter of sign language
  * @property {Record<string, string>} attributes
  * @property {{canPublish: boolean, canPublishData: boolean, canPublishSources: number[]}} [permission]
  * @property {Map<string, {sid: string, type: number, source: number, muted: boolean}>} tracks
@@ -23,7 +25,8 @@ import { put } from "./tile.js";
  * @property {boolean} speaking
  * @property {number} level
  *
- * @typedef {{label: string, run: () => unknown, danger?: boolean}} Action
+ * @typedef {{label: string, run: () => unknown, danger?: boolean, direct?: boolean}} Action a direct one is in the
+ *   participant's row instead of its menu
  */
 
 /** @param {string} text */
@@ -45,7 +48,17 @@ export function search(people, me, query) {
     .sort((a, b) => rank(a) - rank(b) || a.hand - b.hand || compare(a.shortName, b.shortName));
 }
 
+/** The lists of a webinar's hosts. Everyone else has only the first, without its heading. */
+const LISTS = ["stage", "hands", "audience"];
+
+/** @param {Person} person in a webinar */
+export const listOf = (person) => (!listens(person) ? "stage" : person.hand ? "hands" : "audience");
+
 export class ParticipantList {
+  #lists = LISTS.map((name) => {
+    const title = element("h3", { id: `people-${name}-title`, hidden: true });
+    return { name, title, rows: element("ul", { id: `people-${name}`, role: "list" }) };
+  });
   /** @type {Map<string, Row>} by identity */
   #rows = new Map();
   #expanded = ""; // identity whose actions are shown
@@ -62,6 +75,7 @@ export class ParticipantList {
     this.#actions = actions;
     this.#redraw = redraw;
     this.#query.addEventListener("input", redraw, { signal });
+    byId("people-list").replaceChildren(...this.#lists.flatMap(({ title, rows }) => [title, rows]));
     signal.addEventListener("abort", () => {
       this.#query.value = "";
       byId("people-list").replaceChildren();
@@ -70,19 +84,29 @@ export class ParticipantList {
 
   /**
    * @param {Person[]} people
-   * @param {string} me
+   * @param {Person} self
    * @param {number} count includes those that a short roster omits
    */
-  draw(people, me, count) {
+  draw(people, self, count) {
     put(byId("people-count"), String(count));
     if (byId("people").hidden) return;
-    const found = search(people, me, this.#query.value);
+    const found = search(people, self.identity, this.#query.value), split = partOf(self) === "presenter";
     this.#rows = new Map(found.map((person) => {
       const { identity } = person, row = this.#rows.get(identity) ?? new Row(() => this.#toggle(identity));
-      row.draw(person, identity === me, identity === this.#expanded ? this.#actions(person) : []);
+      row.draw(person, person === self, this.#actions(person), identity === this.#expanded);
       return [identity, row];
     }));
-    setChildren(byId("people-list"), [...this.#rows.values()].map((row) => row.element), this.#query);
+    const focused = /** @type {HTMLElement} */ (document.activeElement);
+    const hadFocus = byId("people-list").contains(focused);
+    for (const { name, title, rows } of this.#lists) {
+      const members = found.filter((person) => (split ? listOf(person) : "stage") === name);
+      title.hidden = !split;
+      rows.hidden = !members.length;
+      rows.setAttribute("aria-labelledby", split ? title.id : "people-title");
+      put(title, t(`list_${name}`, { n: number(members.length, 0) }));
+      setChildren(rows, members.flatMap(({ identity }) => this.#rows.get(identity)?.element ?? []), this.#query);
+    }
+    if (hadFocus && focused.isConnected) focused.focus({ preventScroll: true }); // its row may have changed lists
     put(byId("people-found"), this.#query.value ? t(found.length ? "found" : "noneFound", { n: found.length }) : "");
   }
 
@@ -104,7 +128,9 @@ class Row {
   #menu = element("div", { className: "actions" });
   /** @type {Map<string, HTMLButtonElement>} by label */
   #buttons = new Map();
-  element = element("li", {}, this.#face, element("p", {}, this.#name, " ", this.#marks, this.#state), this.#hand, this.#muted, this.#toggle, this.#menu);
+  #direct = element("span", { className: "direct" });
+  element = element("li", {}, this.#face, element("p", {}, this.#name, " ", this.#marks, this.#state), this.#hand,
+    this.#muted, this.#direct, this.#toggle, this.#menu);
 
   /** @param {() => void} onToggle */
   constructor(onToggle) {
@@ -114,10 +140,11 @@ class Row {
   /**
    * @param {Person} person
    * @param {boolean} mine
-   * @param {Action[]} actions empty while the row is collapsed
+   * @param {Action[]} actions
+   * @param {boolean} expanded
    */
-  draw(person, mine, actions) {
-    const muted = microphoneOff(person);
+  draw(person, mine, actions, expanded) {
+    const muted = microphoneOff(person) && !listens(person);
     drawAvatar(this.#face, person.shortName);
     put(this.#name, caption(person.shortName, false, mine));
     const shared = hasRoomMicrophone(person) && t("markRoomMicrophone");
@@ -127,17 +154,26 @@ class Row {
     this.#muted.hidden = !muted;
     this.element.classList.toggle("speaking", person.speaking);
     this.#toggle.ariaLabel = t("actionsFor", { name: person.name });
-    this.#toggle.ariaExpanded = String(actions.length > 0);
-    this.#buttons = new Map(actions.map((action) => [action.label, this.#button(action)]));
-    setChildren(this.#menu, [...this.#buttons.values()], this.#toggle);
+    const direct = actions.filter((action) => action.direct), others = actions.filter((action) => !action.direct);
+    const menu = expanded ? others : [];
+    this.#toggle.hidden = !others.length;
+    this.#toggle.ariaExpanded = String(menu.length > 0);
+    this.#buttons = new Map([...direct, ...menu].map((action) => [action.label, this.#button(action, person.name)]));
+    const buttons = [...this.#buttons.values()];
+    setChildren(this.#direct, buttons.slice(0, direct.length), this.#toggle);
+    setChildren(this.#menu, buttons.slice(direct.length), this.#toggle);
   }
 
-  /** @param {Action} action */
-  #button({ label, run, danger }) {
+  /**
+   * @param {Action} action
+   * @param {string} name of the participant
+   */
+  #button({ label, run, danger, direct }, name) {
     const button = this.#buttons.get(label) ?? element("button", { type: "button", className: danger ? "danger" : "" }, label);
+    if (direct) button.ariaLabel = t("actionOn", { action: label, name });
     button.onclick = () => {
       this.#toggle.focus(); // a dialog that the action opens returns the focus here
-      this.#toggle.click();
+      if (!direct) this.#toggle.click();
       run();
     };
     return button;

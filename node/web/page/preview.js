@@ -11,8 +11,7 @@ import { put } from "./tile.js";
 
 const DEVICES = /** @type {const} */ (["camera", "microphone"]);
 
-/** @param {string} input */
-const checkbox = (input) => /** @type {HTMLInputElement} */ (byId(`with-${input}`));
+const ICONS = { camera: "#i-cam", microphone: "#i-mic" };
 
 export class Preview {
   #controller;
@@ -27,8 +26,9 @@ export class Preview {
     new Choosers({ camera: byId("camera-choice"), microphone: byId("microphone-choice"), speaker: byId("speaker-choice") }, controller);
     byId("setup").addEventListener("input", () => { this.#notice = ""; });
     for (const input of DEVICES) {
-      checkbox(input).addEventListener("change", () => {
-        const on = checkbox(input).checked;
+      byId(`with-${input}`).addEventListener("click", () => {
+        const on = !controller.state.inputs[input].wanted;
+        this.#notice = "";
         memory.set(input, on ? "on" : "off");
         controller.dispatch({ type: "want", input, on });
       });
@@ -50,14 +50,20 @@ export class Preview {
   #draw() {
     const { inputs, view, connection } = this.#controller.state, shown = view === "preview" || connection.phase === "joining";
     const [camera, microphone] = DEVICES.map((input) => (shown ? this.#controller.track(input) : null));
-    for (const input of DEVICES) checkbox(input).checked = inputs[input].wanted;
+    for (const input of DEVICES) {
+      const button = byId(`with-${input}`), { wanted } = inputs[input];
+      if (button.getAttribute("aria-checked") === String(wanted)) continue;
+      button.setAttribute("aria-checked", String(wanted));
+      button.classList.toggle("off", !wanted);
+      button.querySelector("use")?.setAttribute("href", ICONS[input] + (wanted ? "" : "-off"));
+    }
     showVideo(/** @type {HTMLVideoElement} */ (byId("mirror")), camera);
     if (this.#metered !== microphone) this.#meter.follow(this.#metered = microphone);
     byId("mirror").hidden = !camera;
     byId("preview-off").hidden = Boolean(camera);
     put(byId("preview-off"), t(!inputs.camera.wanted ? "previewOff" : inputs.camera.filtered && inputs.camera.opening ? "blurLoading" : "previewWaits"));
     byId("preview-start").hidden = !DEVICES.some((input) => inputs[input].wanted && !inputs[input].mayPrompt);
-    byId("level-part").hidden = !microphone;
+    byId("level-part").style.visibility = microphone ? "" : "hidden"; // it keeps its place
     const problems = new Set(DEVICES.map((input) => inputs[input].problem).filter(Boolean));
     put(byId("preview-problem"), [...[...problems].map((key) => t(key)), this.#notice].join(" ").trim());
   }

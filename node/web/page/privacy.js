@@ -2,7 +2,7 @@
 // The notices that the meeting is being recorded or transcribed. They cannot be dismissed.
 import { announce, byId } from "./dom.js";
 import { t } from "./i18n.js";
-import { put } from "./tile.js";
+import { showIndicator } from "./indicators.js";
 
 /** @typedef {{recording: string, transcribing: string, trouble: string}} Notices texts, empty if they do not apply */
 
@@ -60,8 +60,8 @@ export class PrivacyNotices {
   /** @param {Notices} now */
   #show(now) {
     this.#shown = now;
-    put(byId("recording"), now.recording);
-    put(byId("transcribing"), now.transcribing);
-    put(byId("speech-trouble"), now.trouble);
+    showIndicator("recording", now.recording, t("recordingTab"));
+    showIndicator("transcribing", now.transcribing, t("transcribingShort"));
+    showIndicator("speech-trouble", now.trouble);
   }
 }

@@ -93,6 +93,7 @@ function standing({ name, identity, kind, attributes, permission }) {
   const role = trusted["maille.role"], guest = trusted["maille.guest"] === "true";
   return {
     role: role === "host" || role === "cohost" ? role : "", guest, phone: kind === Kind.SIP, external: trusted["maille.affiliation"] === "external",
+    interpreter: trusted["maille.interpreter"] === "true",
     shortName: (guest && trusted["maille.name"]) || name || identity,
   };
 }

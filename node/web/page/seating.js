@@ -32,21 +32,21 @@ export class Seating {
   /**
    * Returns the keys of the tiles on the current page.
    * @param {Map<string, Picture>} pictures by key
-   * @param {string} stage the key of the large tile, which is on every page and needs no seat, or ""
+   * @param {string[]} fixed the keys of the large and the pinned tiles, which are on every page and need no seat
    * @param {number} seats tiles per page
    * @param {number} now ms
    * @returns {string[]}
    */
-  update(pictures, stage, seats, now) {
+  update(pictures, fixed, seats, now) {
     for (const [key, { person, screen }] of pictures) if (person.speaking && !screen) this.#spokeAt.set(key, now);
     for (const [key, at] of this.#spokeAt) if (now - at >= SPEAKER_TIMEOUT) this.#spokeAt.delete(key);
     this.#order = [...new Set([...this.#order.filter((key) => pictures.has(key)), ...pictures.keys()])];
-    const seated = () => this.#order.filter((key) => key !== stage);
+    const seated = () => this.#order.filter((key) => !fixed.includes(key));
     this.pages = Math.max(1, Math.ceil(seated().length / seats));
     this.page = Math.min(this.page, this.pages - 1);
     // On a later page, a promotion would remove the very participant who starts to speak.
     if (this.page === 0) this.#promote(seated().flatMap((key) => pictures.get(key) ?? []), seats);
-    return [...(stage ? [stage] : []), ...seated().slice(this.page * seats, (this.page + 1) * seats)];
+    return [...fixed, ...seated().slice(this.page * seats, (this.page + 1) * seats)];
   }
 
   /**

@@ -8,6 +8,7 @@ import { isLost } from "./browser/disconnection.js";
 import { Publications } from "./browser/publications.js";
 import { NODE_FAILURES } from "./model/connection.js";
 import { Outbox } from "./model/outbox.js";
+import { noteServerTime, serverTime } from "./servertime.js";
 import { Stats, worst } from "./stats.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
@@ -219,7 +220,7 @@ export class Session {
 
   receive(m) {
     if (this.socket.receipts && (this.may.talk || partOf(this.self) === "audience")) this.data.retry();
-    if (m.pongResp) return; // several arrive each second, and none needs a redraw
+    if (m.pongResp) return noteServerTime(m.pongResp); // several arrive each second, and none needs a redraw
     if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
     else if (m.offer) this.subscriber.offered(m.offer);
     else if (m.mediaSectionsRequirement) this.publisher.negotiate();
@@ -302,7 +303,7 @@ export class Session {
     }
     if (transcription) this.on.transcribed(transcription.transcribedParticipantIdentity, transcription.segments);
     const message = this.chat.read(packet);
-    if (message) this.on.chat(message);
+    if (message) this.on.chat({ ...message, timestamp: serverTime() });
     const topic = packet.user?.topic ?? "", payload = fromServer(packet, topic);
     if (payload && topic) this.on.serverMessage(topic, payload);
     else if (payload?.type === "reactionTotals") this.on.reactionTotals(payload.data);
@@ -324,7 +325,7 @@ export class Session {
 
   // raise raises or lowers the hand. The node sends the change to everybody, also to us.
   raise(up) {
-    this.send({ updateMetadata: { attributes: { [HAND]: up ? new Date().toISOString() : "" } } });
+    this.send({ updateMetadata: { attributes: { [HAND]: up ? new Date(serverTime()).toISOString() : "" } } });
   }
 
   get self() { return this.roster.people.get(this.roster.me); }
@@ -338,7 +339,7 @@ export class Session {
 
   // say queues a chat message, and returns false if too many are waiting.
   say(text) {
-    const queued = this.outbox.add(crypto.getRandomValues(new Uint32Array(3)).join("-"), text, Date.now());
+    const queued = this.outbox.add(crypto.getRandomValues(new Uint32Array(3)).join("-"), text, serverTime());
     this.flush();
     return queued;
   }

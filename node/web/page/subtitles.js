@@ -4,6 +4,7 @@ import { byId, element, setChildren } from "./dom.js";
 import { clock, language, t } from "./i18n.js";
 import { memory } from "./names.js";
 import { RollUp } from "./rollup.js";
+import { serverTime } from "./servertime.js";
 import { put } from "./tile.js";
 import { Transcript } from "./transcript.js";
 
@@ -103,7 +104,7 @@ export class Subtitles {
 
 /** @param {Paragraph} paragraph */
 function heading({ name, started }) {
-  const date = new Date(started);
+  const date = new Date(serverTime(started));
   const time = element("time", { dateTime: date.toISOString() }, clock(date));
   return element("p", { className: "from" }, element("bdi", {}, name), " ", time);
 }

@@ -25,9 +25,9 @@ export class Tile {
     element.addEventListener("dblclick", (event) => { if (!event.target.closest("button")) onPin(key); });
   }
 
-  // draw gets the track and {pinned, quality, turn}, where turn is the person's
-  // place among the raised hands, or 0.
-  draw({ sid, screen, person, mine }, track, paused, { pinned, quality, turn }) {
+  // draw gets the track and {pinned, quality, raised, turn}, where turn is the person's
+  // place among the raised hands, or 0 if it is unknown.
+  draw({ sid, screen, person, mine }, track, paused, { pinned, quality, raised, turn }) {
     showVideo(this.video, track || null);
     const { classList } = this.element, silent = microphoneOff(person) && !screen;
     classList.toggle("mirror", Boolean(mine && !screen));
@@ -41,7 +41,7 @@ export class Tile {
     const name = caption(person.shortName, screen, mine);
     const state = [
       silent && t("micOff"), !screen && person.speaking && t("speaking"), quality === "poor" && t("weak"),
-      quality === "fair" && t("fair"), turn && t("handUp", { n: turn }), pinned && t("pinned"),
+      quality === "fair" && t("fair"), raised && t(turn ? "handUp" : "handRaised", { n: turn }), pinned && t("pinned"),
     ].filter(Boolean);
     drawAvatar(this.face, person.shortName);
     put(this.mark, marks(person));
@@ -50,7 +50,7 @@ export class Tile {
     put(this.where, person.region ? place(person) : "");
     put(this.state, state.length ? `, ${state.join(", ")}` : "");
     put(this.hand.querySelector("span"), turn ? String(turn) : "");
-    this.hand.hidden = !turn;
+    this.hand.hidden = !raised;
     this.pin.setAttribute("aria-pressed", String(pinned));
     this.pin.setAttribute("aria-label", t("pin", { name }));
     this.pin.title = t(pinned ? "unpinShort" : "pinShort");

@@ -1,14 +1,17 @@
 // @ts-check
-// Decides which controls are in the toolbar. On a phone, it has room for five, and the others move to the More menu.
+// Decides which controls are in the toolbar. On a phone, it has room for six, and the others move to the More menu.
 import { byId } from "./dom.js";
 
 /** The same as in controls.css. */
 const COMPACT = "(max-width: 47.99rem), (max-height: 30rem)";
-/** Beside More and Leave. A webinar's audience has no microphone or camera, and gets the next ones. */
-const COMPACT_SEATS = 3, PRIORITY = ["microphone", "camera", "chat-toggle", "hand", "react", "people-toggle"];
+/**
+ * The places beside More and Leave. Each takes the first of its controls that is available, so that the others stay
+ * where they are when a webinar's attendee is given a microphone and a camera.
+ */
+const COMPACT_SEATS = [["microphone", "react"], ["camera", "people-toggle"], ["hand"], ["chat-toggle"]];
 /** In their order. "tools-extra" contains those of an extension. */
 const MOVABLE = [
-  "microphone", "microphone-options", "camera", "camera-options", "screen", "hand", "react", "subtitles-toggle",
+  "microphone", "microphone-options", "camera", "camera-options", "screen", "subtitles-toggle", "hand", "react",
   "people-toggle", "chat-toggle", "tools-extra",
 ];
 
@@ -18,7 +21,7 @@ const MOVABLE = [
  * @returns {string[]} the IDs of those that stay in the toolbar, hidden or not
  */
 export const seated = (available, compact) =>
-  compact ? PRIORITY.filter((id) => available.includes(id)).slice(0, COMPACT_SEATS) : MOVABLE;
+  compact ? COMPACT_SEATS.flatMap((ids) => ids.find((id) => available.includes(id)) ?? []) : MOVABLE;
 
 /**
  * Returns a control, or the More button while the control is in its menu. Give the focus to this.
@@ -44,7 +47,7 @@ export class Toolbar {
     // The options come last, because they are used least.
     const moved = MOVABLE.filter((id) => !ids.includes(id))
       .sort((a, b) => +a.endsWith("-options") - +b.endsWith("-options"));
-    byId("more").before(...MOVABLE.filter((id) => ids.includes(id)).map(byId));
+    byId("more").before(...ids.map(byId));
     byId("more-menu").prepend(...moved.map(byId));
     if (focused?.id && focused !== document.activeElement) reachable(focused.id).focus(); // a move drops the focus
   }

@@ -3,9 +3,9 @@
 import { byId, element } from "./dom.js";
 import { reactionKeys, reactions } from "./floor.js";
 import { number, t } from "./i18n.js";
+import { showIndicator } from "./indicators.js";
 import { Source } from "./messages.js";
 import { mayPublish } from "./roster.js";
-import { put } from "./tile.js";
 
 /** @typedef {import("./participants.js").Person} Person */
 
@@ -23,6 +23,12 @@ export const partOf = (person) => person?.attributes["maille.webinar"] ?? "";
 export const listens = (person) => partOf(person) === "audience" && !mayPublish(person, Source.MICROPHONE);
 
 /**
+ * The node counts an audience's reactions even while it may not send other data.
+ * @param {Person | undefined} person
+ */
+export const mayReact = (person) => person?.permission?.canPublishData !== false || partOf(person) === "audience";
+
+/**
  * Explains a webinar, and counts its audience.
  * @param {Person} self
  * @param {Person[]} people those that the page lists
@@ -30,9 +36,9 @@ export const listens = (person) => partOf(person) === "audience" && !mayPublish(
  */
 export function drawWebinar(self, people, count) {
   const speakers = people.filter((person) => !listens(person)).length, n = Math.max(count - speakers, 0);
-  const audience = t(n === 1 ? "audienceOfOne" : "audienceOf", { n: number(n, 0) });
+  const audience = t("audienceOf", { n });
   const part = t(listens(self) ? "webinarListening" : "webinarSpeaking");
-  put(byId("webinar-line"), partOf(self) ? `${part} ${audience}` : "");
+  showIndicator("webinar-line", partOf(self) ? `${part} ${audience}` : "", t("webinar"), number(n, 0));
   byId("empty-stage").hidden = speakers > 0;
 }
 

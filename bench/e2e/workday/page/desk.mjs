@@ -82,6 +82,19 @@ export function installDesk(texts) {
       state.wanted[input] = !isOn(input);
       byId(input).click();
     },
+    aim(input) {
+      const { x, y, width } = byId(input).getBoundingClientRect();
+      return { x: x + width / 2, y: y + 20 };
+    },
+    /** The next click toggles an input, however many follow it. */
+    expectClick(input) {
+      byId(input).addEventListener("pointerdown", () => { state.wanted[input] = !isOn(input); }, { once: true });
+    },
+    hand() { if (!byId("banner").textContent) byId("hand").click(); },
+    openChat() {
+      if (byId("chat").hidden) byId("chat-toggle").click();
+      byId("text").focus();
+    },
     async refuseScreen() {
       if (isOn("screen")) return;
       await new Promise((resolve) => setTimeout(resolve, 2 * OPEN_MS)); // an earlier dialogue has closed

@@ -1,9 +1,9 @@
 // @ts-check
 // Breakout groups during a call. The server moves the participants, so this only shows the groups and sends requests.
+import { keepingFocus } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { Feed } from "../feed.js";
 import { SidePanel } from "../sidepanel.js";
-import { keepingFocus } from "../widgets.js";
 import { Board } from "./board.js";
 import { Cards } from "./cards.js";
 import { Planner } from "./planner.js";

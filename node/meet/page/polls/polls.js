@@ -1,13 +1,13 @@
 // @ts-check
 // Polls and votes during a call: the panel, and the notice that leads to it.
 import { tabMemory } from "/assets/browser/storage.js";
-import { element } from "/assets/dom.js";
+import { element, keepingFocus } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { showCard } from "/assets/notices.js";
 import { put } from "/assets/tile.js";
 import { Feed } from "../feed.js";
 import { SidePanel, mount } from "../sidepanel.js";
-import { KeyedList, box, button, keepingFocus } from "../widgets.js";
+import { KeyedList, box, button } from "../widgets.js";
 import { Ballots } from "./ballots.js";
 import { CurrentPoll } from "./current.js";
 import { PollList } from "./list.js";

@@ -26,7 +26,7 @@ export async function pollsCard({ client, meeting }) {
     await refresh();
     const rows = [t("pollColumns").split(",")];
     for (const { id } of closed) rows.push(...rowsOf(await client.request("GET", `/polls/${id}`)));
-    return new Blob([csv(rows, language === "fr" ? ";" : ",")], { type: "text/csv" });
+    return new Blob([csv(rows, t("csvSeparator"))], { type: "text/csv" });
   }
 
   async function report() {

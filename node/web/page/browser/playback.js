@@ -44,6 +44,9 @@ export async function route(audio, speaker) {
   }
 }
 
+/** In ms between attempts to restart paused audio. During an alarm or a phone call, the system pauses it again. */
+const RESTART_INTERVAL = 1000;
+
 /** The other participants' audio, with one element for each track. */
 export class AudioOutput {
   /** Whether the browser waits for a click before it plays. */
@@ -58,6 +61,7 @@ export class AudioOutput {
   /** iOS plays no new audio on a page that is neither capturing nor playing. */
   #silence = platform.ios ? new AudioContext() : null;
   #silentTracks = this.#silence?.createMediaStreamDestination().stream.getTracks() ?? [];
+  #restarts = setInterval(() => this.#restart(), RESTART_INTERVAL);
   #parent;
   #on;
 
@@ -105,7 +109,14 @@ export class AudioOutput {
     this.#elements.forEach((audio) => this.#play(audio));
   }
 
+  /** The system pauses audio for an interruption, and does not restart it. */
+  #restart() {
+    if (this.#silence && this.#silence.state !== "running") this.#silence.resume().catch(() => {});
+    for (const audio of this.#elements.values()) if (audio.paused && audio.srcObject) this.#play(audio);
+  }
+
   close() {
+    clearInterval(this.#restarts);
     this.#silence?.close();
     this.#silentTracks = [];
     this.play([]);
@@ -130,10 +141,14 @@ export class AudioOutput {
 
   /** @param {HTMLAudioElement} audio */
   #play(audio) {
-    audio.play().catch((err) => {
-      if (err.name !== "NotAllowedError") return;
-      this.blocked = true;
-      this.#on.blocked();
-    });
+    audio.play().then(() => this.#setBlocked([...this.#elements.values()].some(({ paused }) => paused) && this.blocked),
+      (err) => this.#setBlocked(this.blocked || err.name === "NotAllowedError"));
+  }
+
+  /** @param {boolean} blocked */
+  #setBlocked(blocked) {
+    if (blocked === this.blocked) return;
+    this.blocked = blocked;
+    this.#on.blocked();
   }
 }

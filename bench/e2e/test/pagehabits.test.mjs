@@ -1,0 +1,54 @@
+// The page's decisions about clicks, long messages, the floor and time zones.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { instantOf } from "../../../node/meet/page/zones.js";
+import { ClickGuard } from "../../../node/web/page/clickguard.js";
+import { excessOf } from "../../../node/web/page/composer.js";
+import { OwnChanges } from "../../../node/web/page/permissions.js";
+import { strings } from "../lib/texts.mjs";
+
+const HERE = { x: 100, y: 100 }, THERE = { x: 300, y: 100 };
+
+test("a double click or a double tap acts once, unless the control is made for repetition", () => {
+  const clicks = (more, ...series) => {
+    const guard = new ClickGuard();
+    return series.map(([now, count, point = HERE]) => guard.allows(point, { control: "a", count, ...more }, now));
+  };
+  assert.deepEqual(clicks({}, [0, 1], [200, 2], [400, 3], [1500, 1]), [true, false, false, true]);
+  assert.deepEqual(clicks({ repeatable: true }, [0, 1], [200, 2]), [true, true]);
+  assert.deepEqual(clicks({ touch: true }, [0, 1], [200, 1], [300, 1, THERE], [900, 1, THERE]),
+    [true, false, true, true]);
+});
+
+test("a control that has just slid under a resting mouse takes no click", () => {
+  const click = (before, point, now) => {
+    const guard = new ClickGuard();
+    guard.see(HERE, before, 0);
+    guard.see(HERE, "Lise", 1000);
+    return guard.allows(point, { control: "Lise", count: 1 }, now);
+  };
+  assert.equal(click("Karim", HERE, 1200), false);
+  assert.deepEqual([click("Karim", HERE, 1500), click("Karim", THERE, 1200), click("Lise", HERE, 1200)],
+    [true, true, true]);
+});
+
+test("a message is too long if another page would cut it", () => {
+  const pastes = ["x".repeat(8000), "x".repeat(8003), "é".repeat(8000), "語".repeat(5462)];
+  assert.deepEqual(pastes.map(excessOf), [0, 3, 0, 1]);
+});
+
+test("a hand that goes down with the floor is not reported as lowered", () => {
+  const self = (canPublish, hand) => ({ hand, permission: { canPublish, canPublishSources: [] } });
+  const changes = new OwnChanges(), told = (...args) => changes.describe(...args).map(({ text }) => text);
+  assert.deepEqual(told(self(false, 1), self(true, 1), 0), [strings.en.floorGiven]);
+  assert.deepEqual(told(self(true, 1), self(true, 0), 100), []);
+  assert.deepEqual(told(self(true, 1), self(true, 0), 60_000), [strings.en.handLowered]);
+});
+
+test("a meeting's start is converted around a clock change", () => {
+  const utc = (...args) => new Date(instantOf(...args)).toISOString().slice(0, 16);
+  assert.equal(utc("2027-03-28T01:30", "Europe/Paris"), "2027-03-28T00:30");
+  assert.equal(utc("2027-03-28T03:30", "Europe/Paris"), "2027-03-28T01:30");
+  assert.equal(utc("2027-03-22T20:00", "America/Martinique"), "2027-03-23T00:00");
+  assert.equal(instantOf("2027-03-22T10:00", "Mars/Olympus"), NaN);
+});

@@ -1,0 +1,42 @@
+// @ts-check
+// Reads a language's file in the directory "texts", and fills in its sentences. It does not change the page.
+
+/** Each has a file of that name. node/web/texts.go reads them too. */
+export const LANGUAGES = ["en", "fr", "de", "nl"];
+
+/**
+ * @typedef {string | Partial<Record<Intl.LDMLPluralRule, string>>} Text the plural forms depend on the value of {n}
+ * @typedef {Record<string, Text>} Catalogue in a key with an underscore, the suffix is often a value from the API
+ */
+
+/**
+ * @param {Record<string, Catalogue>} sections of a file, which only serve its translators
+ * @returns {Catalogue}
+ */
+export const flatten = (sections) => Object.assign({}, ...Object.values(sections));
+
+/** @param {string} language */
+export async function download(language) {
+  const response = await fetch(new URL(`texts/${language}.json`, import.meta.url));
+  return flatten(await response.json());
+}
+
+/** In French, "de" becomes "d’" before these: Odile, Hélène and Yves, but not Yann. */
+const FRENCH_VOWEL = /^(?:h?[aeiouœæ]|h?y(?![aeiou]))/i;
+const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
+
+/**
+ * @param {Text} text
+ * @param {Record<string, unknown>} values for its {placeholders}
+ * @param {string} language
+ */
+export function fill(text, values, language) {
+  const n = Number(values.n), plural = typeof text !== "string";
+  const sentence = plural ? text[new Intl.PluralRules(language).select(n)] ?? text.other ?? "" : text;
+  return sentence.replace(/(\bde )?\{(\w+)\}/g, (_, preposition = "", name) => {
+    const value = plural && name === "n" ? n.toLocaleString(language) : String(values[name] ?? "");
+    const elided = preposition && language === "fr" && FRENCH_VOWEL.test(value.normalize("NFD"));
+    // Without isolation, a name in Arabic would reorder the words and punctuation around it (UAX #9).
+    return (elided ? "d’" : preposition) + (RIGHT_TO_LEFT.test(value) ? `\u2068${value}\u2069` : value);
+  });
+}
