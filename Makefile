@@ -230,7 +230,7 @@ SPEECH_ENGINE ?= $(HOME)/.cache/maille/test-speech
 speech-engine: build ## install the speech engine for tests, in SPEECH_ENGINE
 	bin/maille speech install --dir $(SPEECH_ENGINE)
 
-bench-speech: speech-engine $(NODE_MODULES) ## measure the speech engine's subtitles, transcript and speaker labels (requires root); ARGS='-recordings DIR', see bench/README.md
+bench-speech: speech-engine $(NODE_MODULES) ## measure the speech engine's subtitles, transcript and speaker labels (requires root); ARGS='-recordings DIR', see bench/speech/doc.go
 	go run ./bench/speech -engine $(SPEECH_ENGINE) $(ARGS)
 
 bench-speech-server: build $(NODE_MODULES) ## measure what maille adds to the errors, latency and load of whisper.cpp (requires root); SPEECH_SERVER=/path/to/script selects another server

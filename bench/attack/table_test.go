@@ -49,27 +49,26 @@ func declared(t *testing.T) map[string]bool {
 	return out
 }
 
-var quoted = regexp.MustCompile("`([a-z]+)\\.([A-Za-z]+)`")
+var identifier = regexp.MustCompile(`\b[a-z]+\.[A-Za-z]{3,}\b`)
 
-// README.md matches the code: every identifier in it exists, every row names a test, and every test in this directory
-// is listed.
+// The list in doc.go matches the code: every identifier in it exists, every attack names a test, and every test in this
+// directory is listed.
 func TestTableIsTrue(t *testing.T) {
-	page, err := os.ReadFile("README.md")
+	page, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	known, named := declared(t), make(map[string]bool)
-	for line := range strings.Lines(string(page)) {
-		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| Attack") {
+	for item := range strings.Lines(strings.ReplaceAll(string(page), "\n//     ", " ")) {
+		if !strings.HasPrefix(item, "//   - ") {
 			continue
 		}
-		cells := strings.Split(line, "|")
-		if len(cells) != 5 || !quoted.MatchString(cells[3]) {
-			t.Errorf("not a row with a test: %s", line)
+		if _, tests, _ := strings.Cut(item, "Tests: "); !identifier.MatchString(tests) {
+			t.Errorf("an attack has no test: %s", item)
 		}
-		for _, m := range quoted.FindAllStringSubmatch(line, -1) {
-			name := m[1] + "." + m[2]
-			if named[name] = true; !known[name] {
+		for _, name := range identifier.FindAllString(item, -1) {
+			named[name] = true
+			if !known[name] {
 				t.Errorf("%s does not exist", name)
 			}
 		}
@@ -77,7 +76,7 @@ func TestTableIsTrue(t *testing.T) {
 	for name := range known {
 		test := strings.HasPrefix(name, "attack.Test")
 		if test && !named[name] && name != "attack.TestTableIsTrue" && name != "attack.TestNothingDisturbsTheVictims" && name != "attack.TestMain" {
-			t.Errorf("%s is not on the page", name)
+			t.Errorf("%s is not in doc.go", name)
 		}
 	}
 }

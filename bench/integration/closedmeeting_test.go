@@ -31,6 +31,11 @@ const (
 // After each, every credential issued so far gets on every route what the model says, and each person has received the
 // chat, subtitles, media and names that it says. Groups and a secret vote follow. Recordings, streams, documents and
 // disks are searched at the end.
+//
+// A seed draws the access, a webinar, pages or SDK clients, a slow speech server, a region limit, a transcript, and a
+// recording with an HLS stream. Every fourth has a phone caller. Every sentence, message and name is a unique marker,
+// which the test looks for in all signalling, data packets, HTTP responses, composed frames and files. The recording
+// needs ffmpeg, and has no audio. make closed-meetings CLOSED_SEEDS=7-7 replays a seed.
 func TestClosedMeeting(t *testing.T) {
 	fasttest.RunSeeds(t, *closedSeeds, playClosedMeeting)
 }

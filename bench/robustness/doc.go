@@ -1,5 +1,5 @@
 // Package robustness runs meetings on complete nodes in virtual time while faults overlap, and checks that the server
-// keeps its guarantees. bench/README.md describes how to run it.
+// keeps its guarantees. Run it with make robustness.
 //
 //  1. schedulegenerate.go: Generate turns a seed into user actions, API calls and faults.
 //  2. run.go: Run executes them on the network of package sim, with the clients of package browser.
@@ -9,4 +9,34 @@
 //
 // A seed fixes the schedule and the network, but not goroutine scheduling, map order or Raft's election timeouts. A
 // failure can therefore take several runs to reproduce.
+//
+// # Seeds
+//
+// Meetings start with up to six nodes. Seeds above 10000 add a condition:
+//   - To 20000, nodes report overload and move meetings. They still run at full speed.
+//   - To 30000, one node's media port is blocked.
+//   - To 40000, clients request no region, so faults coincide with region learning.
+//   - To 45000, guests enter through the meeting service, on one node or three. The host admits, mutes, removes, locks,
+//     records, transcribes, chats, shares files, holds a webinar and keeps an attendance list. Recordings are not
+//     composed, and transcripts contain no speech.
+//   - To 50000, the same guests are sent to groups, and vote from two tabs with retries.
+//   - Above that, one partial failure hits a meeting on two nodes of three or six, for 32 s. The pages and maille
+//     status are sampled meanwhile.
+//
+// go test runs the first seeds, and with FULL_TESTS=1 the schedules in testdata. With -run TestSchedules -schedules
+// 'testdata/long/*', it checks that an hour without faults moves nobody.
+//
+// # Exemptions
+//
+// The checker exempts the losses that the guarantees exclude, such as messages written to a failed connection. A run
+// prints the exempt share of each invariant, and fails if one exceeds its figure in exemptions_test.go by more than
+// goroutine scheduling explains. Service seeds are counted separately. With fewer than 200 seeds, the excess must also
+// be significant in a one-sided t-test over the seeds, at 99%. That test needs at least 30 seeds.
+//
+// # What is not covered
+//
+// A track counts as playing only if livekit-client would have kept it, and video only if every frame since a keyframe
+// has arrived. However, the clients use one peer connection and send two frames a second, so the simulation does not
+// cover simulcast or the length of media gaps. A frozen node's I/O stops, but its timers keep running. Clock skew does
+// not affect certificates or gossip. The simulated TCP has no MTU.
 package robustness

@@ -5,5 +5,9 @@
 //   - The other tests run the real gossip, Raft, QUIC links, gRPC, store, webhook outbox and egress service with stub
 //     rooms. They check webhooks and recordings while nodes restart, and the traffic per store write.
 //
-// The default sizes are small enough for every test run. bench/README.md has the commands for the large ones.
+// The default sizes are small enough for every test run. make bench-scale runs the control plane at full size.
+// This runs webhook delivery through restarts and an outage:
+//
+//	FULL_TESTS=1 go test -v -timeout 1h ./bench/scale \
+//		-nodes 30 -recordings 300 -rooms 3000 -rate 800 -bytes 1000 -outage 10m
 package scale

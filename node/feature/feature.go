@@ -1,5 +1,3 @@
-// Package feature defines the contract between a node and its features, such as egress or SIP. A feature is a package
-// with a New(Deps) function that registers the feature's handlers. One line in node/build.go adds it to the node.
 package feature
 
 import (

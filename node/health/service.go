@@ -3,6 +3,8 @@
 //
 // Most faults of a link never reach it, because package detour routes around them. What remains are groups of running
 // nodes with no route between them, here called sides (graph.go). Each meeting then gathers on one side (gather.go).
+// That is the largest side that serves it, and joins follow. A node whose side is smaller than another is cut off: it
+// is not ready, and gets no new rooms. If all sides are equal, none is.
 //
 // The package also compares the nodes' clocks (clock.go).
 package health

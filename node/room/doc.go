@@ -28,4 +28,17 @@
 //
 // A client that has lost its socket or its media transport resumes its session by sid. If the session was on another node,
 // this node takes it over and keeps the same sids, so that other participants do not notice. See Sessions.
+//
+// A resume, or a full reconnect with a refreshed token, restores the session's record. If no node supplies it within
+// 500 ms, the session continues from the token, and package changelog merges the changes that arrive later. Each new
+// owner takes a higher fencing number, so clock skew cannot reorder owners. A session that leaves the roster is kept
+// for up to 5 minutes as a tombstone, which overrides its earlier owners, and redirects a client that missed a move to
+// another room.
+//
+// A standby that fails or drains is replaced, and placement does not count it. Unless the room is restricted to
+// regions, a server API change also goes to the memory of every node, in case the owner and the standby fail together.
+//
+// If the new media node fails during a resume, the entry node repeats the resume on a third node. This works with
+// livekit-client in Chrome. In other browsers, or if the entry node is the one that fails, the SDK retries after 2 s,
+// or after up to 17 s if a handshake was unfinished.
 package room

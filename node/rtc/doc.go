@@ -18,4 +18,30 @@
 // until ICE is restarted. A Peer closes, and notifies its handler, when the client closes its SCTP association or DTLS
 // session, when the DTLS handshake fails, when the client exceeds a per-connection limit, or when the node cannot
 // create an offer.
+//
+// To save round trips, DTLS needs no cookie exchange, and with Chrome it starts at the first ICE check. Media follows
+// the path on which the client's traffic arrives, so it continues with the first check after a NAT rebinding. For
+// libwebrtc clients, the packets of a frame are padded to equal sizes, so that the kernel can send them as one message.
+//
+// # Congestion and loss
+//
+//   - On a congested downlink, the node estimates the bandwidth from transport-cc feedback, switches to lower video
+//     layers and paces video packets. It probes with padding to switch back up. A screen keeps its layer through
+//     bursts.
+//   - Random downlink loss of up to 20% (10% without transport-cc) does not cause a switch to a lower layer.
+//     Retransmissions are sent up to three times. From 60 ms RTT, the last packet of each frame is also sent twice if
+//     the client has RTX and spare bandwidth.
+//   - Under random uplink loss, the node repeats its NACKs for video every 10 ms if the publisher uses libwebrtc, which
+//     retransmits a packet at most once per round trip.
+//   - After repeated slow repairs on any hop, the node asks a libwebrtc subscriber to buffer that video for up to 150
+//     ms, or 320 ms under heavy loss (the playout-delay extension). The built-in page delays the audio to match.
+//   - After an outage, the node restores its bandwidth estimate, and repairs large losses older than 1 s with a
+//     keyframe.
+//   - On a congested uplink, send times (abs-send-time) distinguish a queue from a busy computer. For the first 1.5 s,
+//     transport-cc feedback to a simulcast publisher omits losses, whose retransmission would delay the lowest layer.
+//     If the queue persists and audio is at least 10% of the traffic, the node caps the publisher's video with REMB,
+//     because Chromium allocates its entire bandwidth estimate to video even though audio uses the same uplink.
+//   - When that congestion ends, the node lifts the cap. It asks a publisher below half of its former bitrate to
+//     renegotiate, which makes libwebrtc probe. An SDK with two peer connections or more than 128 m-lines recovers
+//     slowly by itself.
 package rtc

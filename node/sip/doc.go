@@ -34,6 +34,10 @@
 // nexthop.go decides where they go, and handlers.go answers those of the remote party. liveness.go ends the calls whose
 // remote party is gone, and acts on the session timer (sessiontimer.go).
 //
+// Later requests, such as BYE, follow Record-Route and Contact. If that address is unreachable or denied, or an inbound
+// call used no proxy, they go to the server that set up the call. A call that delivers no audio is probed with OPTIONS.
+// Once a call has used RTP events or SIP INFO, its tones no longer count as digits, until its RTP source changes.
+//
 // sipgo provides the parser, the transactions and the connection pool. Its dialog sessions (v1.7.4), on which diago
 // builds, are not used to send requests. They have no target refresh and no failover, build strict routes wrongly, send
 // to unchecked addresses, and route a CANCEL differently from its INVITE. They also give up after ten provisional

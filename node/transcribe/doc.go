@@ -24,4 +24,20 @@
 //
 // The claim is not a store.Lease. It must fail without a quorum, or two sides of a partition would overwrite each
 // other's files, and it changes in one entry with the revision of those files.
+//
+// # The engine
+//
+// Subtitles come from windows of a few seconds. The second pass covers up to 20 s of one microphone, and gives way to
+// subtitles. Parakeet only amends Canary's text where the two models mostly agree, because it can drift into English.
+// Speech that the model skips for 2 s is transcribed again, and then marked as a gap. Voices are compared over the
+// whole meeting when it is written, so they keep their numbers after a move to another node. In a long meeting, a voice
+// with less than 6 s of speech is attributed to the most similar one.
+//
+// # Speech servers
+//
+// Previews start 2.4 s into an utterance, and the words on which two of them agree are shown. The transcript uses the
+// last request, and keeps any sentence that only the subtitles have. Previews stop for 30 s when a request takes 2 s
+// and half of its audio's length. A slow server also gets fewer requests at a time, starting with the newest speech. A
+// speaker's waiting utterances are joined, and meetings take turns. The subtitle credits and loops that Whisper invents
+// are dropped, and its no_speech_prob is used.
 package transcribe

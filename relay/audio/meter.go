@@ -1,6 +1,3 @@
-// Package audio uses RFC 6464 audio levels to detect active speakers, measure their volume and select the loudest
-// speakers in a room. The levels are carried in a header extension, so this also works for end-to-end encrypted audio.
-// Nodes that receive the same packets reach the same result.
 package audio
 
 import (

@@ -1,6 +1,3 @@
-// Package layer selects the simulcast or SVC layers of a video track that are forwarded to one subscriber. It picks the
-// highest wanted layer that the publisher is sending, and switches layers only at packets where the stream remains
-// decodable. Times are in nanoseconds on the clock of relay.Packet.Arrived.
 package layer
 
 import "maille/relay"

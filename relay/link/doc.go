@@ -37,6 +37,37 @@
 //
 // A panic ends its session with fault.ErrPanic, and the dialing node reconnects. A panic in Handler.Message only loses
 // that message, and one in Handler.Serve refuses that track.
+//
+// # Rate control
+//
+// RFC 9002 section 7 allows a sender its own congestion controller. This one reacts as follows:
+//   - Under random loss, it keeps its rate and repairs the loss.
+//   - Above 25 ms of queueing delay, it limits the rate to what arrives, and raises the limit slowly.
+//   - If loss follows the slowest datagrams, it assumes a shallow buffer, lowers the limit by 15% per round trip, and
+//     sends smaller bursts.
+//   - After more than 10% loss for a second, it tries a limit for 1.4 s, and keeps it only if the loss falls, as behind
+//     a policer.
+//   - If packets overtake each other by up to 100 ms, it accepts each one once, and waits that long before it repairs a
+//     loss.
+//   - If the delay rises, and stays level although the link slows down, it assumes a longer path and returns to its
+//     former rate.
+//   - After a minute without congestion, it removes its rate limit.
+//   - If only large datagrams are lost, it sends smaller ones. Full-size packets fit an MTU of 1,280 with IPv6, and
+//     QUIC needs 1,228 with IPv4.
+//   - After 1.2 s without a reply, it closes the link and dials again.
+//
+// A track changes between media connections only between frames, so its packets stay in order. The sender has only two
+// stages, packing and encryption, because splitting it further would reorder packets.
+//
+// # Redundancy
+//
+// Each audio packet is sent twice above 2% loss, and three times above 10%. FEC for video and retransmissions starts at
+// 0.02% loss if the RTT is at least 50 ms, and stops after 10 s without loss, so it cannot cover the first loss on a
+// clean link. Parity covers all of a link's tracks together, so a busier link recovers sooner. A busy link adds 14%
+// parity at 1% loss.
+//
+// All redundancy shares a budget of 28%, which it exceeds if much of the traffic is audio or the loss is heavy. Parity
+// never exceeds 50%, and only uses bandwidth that the requested video leaves free.
 package link
 
 import (

@@ -1,5 +1,9 @@
 // Standing checks apply to every case: no participant reconnects, no media uses TCP, and no node logs an error, unless
 // the case allows it.
+//
+// A case or an act declares that in its field allow, with the names of the pages or with patterns for the log lines, as
+// in allow: { reconnects: ["publisher"] }. standing.allow({ errors: [/data cannot be written/] }) lasts until the act
+// ends. An error in a node's log is final, even if the act passes in a replay.
 import { createReadStream, existsSync } from "node:fs";
 import path from "node:path";
 import { buffer } from "node:stream/consumers";

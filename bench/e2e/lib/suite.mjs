@@ -1,4 +1,12 @@
 // Runs a suite: reads its flags, prepares its directory and its context, clears away, and reports.
+//
+// Nodes start in nodeprocess.mjs. Outside an acceptance group, these variables name the programs that some cases need:
+// - FIREFOX and CHROMIUM: other builds of the browsers. Firefox 140 works, but Puppeteer cannot drive Firefox 125.
+// - FFMPEG: ffmpeg 8 or later, for WHIP.
+// - SPEECH_ENGINE (see make speech-engine) and SPEECH_SERVER=$(bench/speech/install.sh whisper-tiny), for subtitles.
+//
+// The browser matrix needs nft and conntrack. No group runs the case "a backup codec of its own", because it needs a
+// Firefox that has downloaded its H.264 plugin.
 import { mkdir, rm } from "node:fs/promises";
 import path from "node:path";
 import { parseArgs } from "node:util";

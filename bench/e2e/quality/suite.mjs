@@ -1,6 +1,20 @@
-// Measures the built-in page's video quality, bits and CPU time, alternating between builds. See bench/README.md.
+// Measures the built-in page's video quality, bits and CPU time, alternating between builds.
 //
 //   node bench/e2e/run.mjs quality --maille BINARY [--maille BINARY]... [--seconds 6] [--rests 3] CLIP...
+//
+// One Chromium sends and another views, in a window of 1280x720, through a node at 40 ms RTT. Microphones are muted. It
+// needs root, ffmpeg and tesseract. Frames and results.json go to bench/out/quality.
+// - Faces: the first 120 frames of each clip become a 720p camera at 30 fps. The viewer's tile takes its size in
+//   meetings of 2, 4 and 10, and then that of a call of two on a 400 kbit/s line. Quality is the SSIM of 20 frames
+//   against their source, at the tile's size.
+// - Text: a document scrolls for two seconds and rests for two. Quality is the share of its words that OCR reads
+//   after each rest.
+// - Bits are all IP packets of each browser, in both directions. A meeting's total is calculated as if every
+//   participant sent and viewed like these two. CPU time is that of the whole browser, which renders without a GPU.
+//
+// Suitable clips are res/Zhling_1280x720.264 of cisco/openh264 (BSD), examples/face/1.mp4, 2.mp4 and 5.mp4 of
+// OpenTalker/video-retalking (Apache 2.0), and asl_gestures/sister.mkv of intel-iot-devkit/sample-videos (CC BY 4.0).
+// Only the first is filmed in 720p. The first two also served to choose the bitrates.
 import { rm, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { playOnce } from "../lib/act.mjs";

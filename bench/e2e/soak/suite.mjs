@@ -1,6 +1,18 @@
 // Runs the soak test at full length, against the limits for an idle machine. It is never replayed.
 //
 //   node bench/e2e/run.mjs soak [--minutes 60] [--sdk]
+//
+// Three nodes at RTTs of 40 and 180 ms serve the meeting service's page in Chromium and Firefox, and three simulated
+// participants. --sdk replaces the page with livekit-client and sync_streams. Every path has 1% loss and up to 10 ms of
+// jitter. It needs root and pulseaudio. The acceptance group network runs two minutes of it with looser limits.
+//
+// It fails on a standing check, a freeze over 1 s (8 s at the NAT rebinding), lip sync off by more than 80 ms at the
+// end, or 10% growth of a node's memory or goroutines. A freeze is the time between two rendered frames. Lip sync
+// compares flashes and beeps in the decoded media, as the median over 30 s. bench/out/soak/soak-page/observations.json
+// has every freeze of 500 ms or more, and every sample.
+//
+// To save CPU time, the browsers paint the page scaled down, and Firefox at 30 Hz, but they request video for the full
+// size. The nodes get CPU priority over the browsers, and run with GOMAXPROCS=1 (scheduling.mjs).
 import { playOnce } from "../lib/act.mjs";
 import { assert } from "../lib/check.mjs";
 import { soak } from "./meeting.mjs";

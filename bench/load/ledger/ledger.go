@@ -1,7 +1,3 @@
-// Package ledger compares what the participants of a room receive with what the room's script says they should.
-//
-// Nothing that the server announces changes what is expected. The package uses no socket and no clock: times are
-// arguments, relative to the start of the script.
 package ledger
 
 import (

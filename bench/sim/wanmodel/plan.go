@@ -1,7 +1,3 @@
-// Package wanmodel generates untidy wide-area networks from a seed, and judges how a mesh carries a meeting over them.
-//
-// Draw makes the topology and the faults (plan.go). An oracle knows the best route through at most one transit node
-// (oracle.go). Run plays the faults in virtual time, and compares the mesh with the oracle (run.go).
 package wanmodel
 
 import (

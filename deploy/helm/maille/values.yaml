@@ -31,12 +31,20 @@ advertise: $(HOST_IP)
 # Secret with the files from `maille cert credential`. Any number of pods enrol with it, in the credential's region.
 credentialSecret: ""
 
-# Used only without credentialSecret: a secret with ca.crt, and POD.crt and POD.key for each pod.
+# Used only without credentialSecret: a secret with ca.crt, and POD.crt and POD.key for each pod, which reads
+# them when it starts. Once all nodes are upgraded, you can switch to a credential. The nodes then restart one at a time,
+# under new names.
+#   for n in paris-0 paris-1 paris-2; do maille cert node --ca ca --name $n --region paris --dir $n; done
+#   kubectl create secret generic maille-certs --from-file=ca.crt=ca/ca.crt $(for n in paris-0 paris-1 paris-2; do
+#       echo --from-file=$n.crt=$n/node.crt --from-file=$n.key=$n/node.key; done)
 certsSecret: maille-certs
 
 # Required with config.turn.tls_port: the host name at which clients reach each node's TURN server, such as
 # $(HOST_NAME).nodes.example.org, and a secret of type kubernetes.io/tls with a certificate for these names.
 # Both are optional with config.https.domain, and config.turn.external_tls needs no secret.
+#   kubectl create secret tls maille-turn --cert=fullchain.pem --key=privkey.pem    # *.nodes.example.org
+#   helm upgrade paris deploy/helm/maille --reset-then-reuse-values \
+#       --set config.turn.tls_port=443 --set 'turnDomain=$(HOST_NAME).nodes.example.org'
 turnDomain: ""
 turnSecret: maille-turn
 
@@ -72,8 +80,8 @@ storage:
   whenScaled: ""
 
 # The speech engine for subtitles. An init container installs it on each pod's volume, which takes minutes at the first
-# start and when a new image changes the engine. If that fails, the node still starts. Add the engine's memory to
-# resources; see docs/subtitles.md.
+# start and when a new image changes the engine. If that fails, the node still starts, and `kubectl logs POD -c speech`
+# shows why. Add the engine's memory to resources; see docs/subtitles.md.
 speech:
   enabled: false
   # On a closed network: where extraVolumeMounts has the result of `maille speech download DIRECTORY`.

@@ -6,4 +6,7 @@
 //
 // A Stage turns the notes of a recording into tiles. The compositor collects frames and scenes, during which the tiles do
 // not change, and renders them in clips of whole keyframe intervals, each with one filter graph.
+//
+// A composite subscribes only to the cameras that it shows, at the lowest simulcast layer that fills each tile with at
+// most 10% upscaling.
 package compose

@@ -1,5 +1,3 @@
-// Package overload decides which new work an overloaded node refuses, so that running meetings keep their quality, and
-// which video it sheds if that is not enough.
 package overload
 
 import (

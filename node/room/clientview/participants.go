@@ -1,6 +1,3 @@
-// Package clientview decides which room updates are sent to clients: the full state once, and then only changes. Participants
-// tracks the state that is common to all clients, and Client tracks the state sent to one client. A resuming client may
-// have missed messages, so it receives the full state again.
 package clientview
 
 import (

@@ -1,10 +1,3 @@
-// Package delivery delivers a room's reliable data exactly once and in order, across link and node failures.
-//
-// Between two nodes, the sender wraps each packet in a numbered parcel and keeps it in an Outbox until it is
-// acknowledged. When the route changes, unacknowledged parcels are retransmitted. The receiver's Inbox drops duplicates.
-// Each node's Log then orders the packets, retains them, and fetches those that a failed node sent only to others. A
-// Session says which of them a participant still needs. All types use bounded memory, and none of them performs I/O,
-// blocks or reads the clock. Nodes exchange durations, never times, so their clocks need not agree.
 package delivery
 
 import (

@@ -1,10 +1,3 @@
-// Package fallback remembers the nodes to which a client's media has failed to connect, and detects when no client can
-// reach this node. policy.Detour and policy.Reachability make the decisions.
-//
-//  1. clients.go: Service.stalled shares a failure with all nodes, because the retry can enter through any of them.
-//  2. clients.go: Service.Failed gives package join the nodes to avoid.
-//  3. clients.go: Service.connected reports to those nodes that the client has connected elsewhere.
-//  4. reach.go: Service.confirm counts such reports, and gossip advertises the resulting Service.Reach.
 package fallback
 
 import (
