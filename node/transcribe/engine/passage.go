@@ -43,7 +43,7 @@ func (e *Engine) TranscribePassage(ctx context.Context, requests []asr.Request) 
 		return nil, err
 	}
 	byPart := p.divide(p.words(text))
-	if p.isMisplaced(text, byPart) {
+	if p.isMisplaced(text, byPart) || p.movesShownWords(text, byPart) {
 		return e.transcribeEach(ctx, requests)
 	}
 	retry := question{Language: text.Language, background: true}
@@ -125,6 +125,20 @@ func (p passage) isMisplaced(text answer, byPart [][]word) bool {
 	matched := max(len(align(text.Words, p.shown)), len(align(text.Words, text.Verbatim)))
 	anyEmpty := slices.ContainsFunc(byPart, func(words []word) bool { return len(words) == 0 })
 	return anyEmpty && 2*matched < len(text.Words)
+}
+
+// movesShownWords reports whether the text has what an utterance's subtitles showed, but gave it to another utterance.
+// That happens if Parakeet skips some utterances, and one of its next words also occurs in them. The emptied ones would
+// be transcribed again, and so appear twice.
+func (p passage) movesShownWords(text answer, byPart [][]word) bool {
+	words := timed(text.Words, p.speech)
+	for i, shown := range p.divide(p.shown) {
+		found := len(align(words, movedWords(shown, p.parts[i].Start)))
+		if 2*found > len(shown) && 2*len(byPart[i]) < found {
+			return true
+		}
+	}
+	return false
 }
 
 func movedWords(words []word, by float64) []word {

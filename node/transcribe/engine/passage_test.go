@@ -39,6 +39,18 @@ func TestMisplacedWordsAreTranscribedSeparately(t *testing.T) {
 	wantPassage(t, e, requests, "0-1 Sept.", "0-1 Quatre.")
 }
 
+// Parakeet skips the first utterance, and its first "oui" pulls that utterance's words into the second.
+func TestSkippedUtteranceIsNotRepeated(t *testing.T) {
+	const first, second = "Oui, je viens de Québec.", "Oui, puisque tout va bien."
+	speech, text := answer{Speech: heard(0.5, 3, 1)}, func(s string) answer { return answer{Words: said(s, 0.5, 0)} }
+	both := answer{Words: said(first+" "+second, 0.5, 0), Verbatim: said("Oui oui puisque tout va bien.", 3.5, 0)}
+	e := scripted(speech, speech, both, speech, text(first), speech, text(second))
+	wantPassage(t, e, []asr.Request{
+		{Audio: audio(3), Progress: draft{words: said(first, 0.5, 0)}},
+		{Audio: audio(3), Progress: draft{words: said(second, 0.5, 0)}},
+	}, "0-3 "+first, "0-3 "+second)
+}
+
 func TestTurnsChangeBetweenSentences(t *testing.T) {
 	e := scripted(answer{Speech: heard(1, 4, 1), Turns: []turn{
 		{span: span{0, 2.2}, Print: []byte("A")},
