@@ -54,7 +54,7 @@ var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
 	"maille/docs", "maille/node/admin/page", "maille/node/meet/page", "maille/node/web/page",
 	"maille/node/web/page/browser", "maille/node/web/page/model", "maille/node/web/page/effects", "maille/node/meet/page/guide",
-	"maille/node/meet/page/groups", "maille/node/meet/page/polls",
+	"maille/node/meet/page/groups", "maille/node/meet/page/polls", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
 	"maille/bench/load/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds

@@ -1,9 +1,9 @@
 // Package nearest learns the RTT from each client network to each region, so that clients get the nearest region
 // without a list of networks. The decisions are pure: see evidence.go.
 //
-//  1. learn.go: the media node stores one sample per session in a replicated table.
+//  1. The media node stores one sample per session in a replicated table (learn.go).
 //  2. service.go: Service.Choose reads the entry node's copy of that table at each join.
-//  3. move.go: the media node asks a client to migrate if another region is much nearer.
+//  3. The media node asks a client to migrate if another region is much nearer (move.go).
 //  4. explain.go: Service.Explain shows the evidence to an operator.
 //
 // A region's estimate is the second lowest sample of up to five clients, once it has three, so one bad connection does
