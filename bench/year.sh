@@ -1,5 +1,7 @@
 #!/bin/bash
 # Simulates a year of the meeting service, and measures how long a real server takes to restart with the result.
+# The simulation has fake rooms, sign-in and Raft. The 400 users of 20 directory shards meet for 470 days in virtual
+# time. Their state is then copied to all 10,000 shards, for a working day at full size.
 # Usage: bench/year.sh MAILLE [SNAPSHOT]. With a SNAPSHOT, it skips the simulation.
 set -euo pipefail
 

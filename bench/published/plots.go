@@ -9,9 +9,9 @@ import (
 // plotted maps each image to the table columns that it shows. A table's first column labels the groups of bars.
 // To add a chart, put an image such as ![Title](plots/name.svg) directly above a table, and list it here.
 var plotted = map[string][]string{
-	"plots/capacity.svg": {"maille", "LiveKit"},
+	"plots/capacity.svg": {"maille", "Other server"},
 	"plots/failover.svg": {"Median", "95th percentile"},
-	"plots/weak.svg":     {"maille, Chromium", "LiveKit, Chromium", "maille, Firefox"},
+	"plots/weak.svg":     {"maille", "LiveKit"},
 }
 
 func writePlots() error {

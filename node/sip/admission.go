@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// callsPerCore is how many silent calls one core can run (0.4% each, see bench/RESULTS.md). Speech costs more, and
+	// callsPerCore is how many silent calls one core can run (0.4% of an EPYC core each). Speech costs more, and
 	// overload.Gate refuses calls when it has used up the CPU.
 	callsPerCore = 250
 	// maxCalls caps the limit that is derived from the number of cores, and with it the sockets and goroutines.

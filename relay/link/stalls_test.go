@@ -155,7 +155,7 @@ var (
 )
 
 // Without parity, a camera stalls about 45 times per minute at 1% loss and 100 times at 5%. Which datagrams are lost
-// depends on goroutine scheduling, so the limits are well above the means in bench/RESULTS.md.
+// depends on goroutine scheduling, so the limits are well above the means that TestStallTable prints.
 func TestParityPreventsStalls(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -198,7 +198,7 @@ func TestParityIsSentOnlyWhereItHelps(t *testing.T) {
 
 var stallMinutes = flag.Int("stall-minutes", 0, "camera-minutes that TestStallTable simulates for each cell")
 
-// TestStallTable measures the table in bench/RESULTS.md.
+// TestStallTable prints how often cameras stall on a lossy link, for make bench-link.
 func TestStallTable(t *testing.T) {
 	if *stallMinutes == 0 {
 		t.Skip("run by make bench-link")

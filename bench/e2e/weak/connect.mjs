@@ -1,4 +1,4 @@
-// Prints the time-to-connect table of bench/RESULTS.md: how long Room.connect takes in Chromium on a link with a long RTT.
+// Prints how long Room.connect takes in Chromium on a link with a long RTT.
 // The two servers are measured in turn, so that a busy machine affects both.
 import { mkdirSync } from "node:fs";
 import path from "node:path";
