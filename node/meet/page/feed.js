@@ -58,7 +58,9 @@ export class Feed {
     for (let woken = false; !signal.aborted; woken = this.#wake.signal.aborted) {
       if (woken) await sleep(Math.random() * crowd() * CROWD_SPREAD, signal);
       this.#wake = new AbortController();
-      const answered = await this.refresh();
+      // After an outage, Chromium makes new requests wait for the connection attempts that earlier ones have left
+      // behind. TCP retries those ever more rarely, so the page would be without the server for up to a minute.
+      const answered = session.recovering ? false : await this.refresh();
       // The node that has answered may not have had the announced change yet.
       const regular = Math.max(this.#reader.watching() ? POLL_INTERVAL : IDLE_INTERVAL, crowd() * CROWD_INTERVAL);
       await sleep(woken || !answered ? POLL_INTERVAL : regular, this.#wake.signal);

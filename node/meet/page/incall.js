@@ -120,9 +120,9 @@ export class InCall {
   get state() { return this.#state; }
 
   async #poll() {
-    const { signal } = this.#call;
+    const { signal, session } = this.#call;
     while (!signal.aborted) {
-      if (this.#role) await this.#refresh();
+      if (this.#role && !session.recovering) await this.#refresh(); // feed.js explains why
       await sleep(POLL_INTERVAL, signal);
     }
   }
