@@ -159,7 +159,7 @@ type Down struct {
 	// CutTrailer strips LiveKit's packet trailers, which the client would otherwise decode as part of the frame.
 	CutTrailer bool
 	Class      allocate.Class // priority under limited bandwidth; see Subscriber.Rank
-	Keep       bool           // never pause the video for lack of bandwidth
+	Keep       bool           // see allocate.Track.Keep
 	shared     bool           // a stream of SharedAudio
 }
 
