@@ -32,6 +32,15 @@ test("a control that has just slid under a resting mouse takes no click", () => 
     [true, true, true]);
 });
 
+test("a control that the user has scrolled under the mouse takes a click at once", () => {
+  const guard = new ClickGuard();
+  guard.see(HERE, "Karim", 0);
+  guard.scrolled(1000);
+  for (const [control, now] of [["Karim", 1010], ["Lise", 1110], ["Anna", 1210]]) guard.see(HERE, control, now);
+  assert.equal(guard.allows(HERE, { control: "Anna", count: 1 }, 1300), true);
+  assert.equal(guard.allows(HERE, { control: "Paul", count: 1 }, 2000), false);
+});
+
 test("a message is too long if another page would cut it", () => {
   const pastes = ["x".repeat(8000), "x".repeat(8003), "é".repeat(8000), "語".repeat(5462)];
   assert.deepEqual(pastes.map(excessOf), [0, 3, 0, 1]);

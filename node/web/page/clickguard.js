@@ -4,6 +4,8 @@
 
 /** In ms: the double-click time of Windows, and about the time to notice a change and hold back a click. */
 const REPEAT_TIME = 500, REACTION_TIME = 400;
+/** In ms: how long smooth scrolling continues after the wheel has turned. */
+const SCROLL_TIME = 250;
 /** In px: how far a resting mouse and a repeated tap may drift. */
 const MOUSE_DRIFT = 4, FINGER_DRIFT = 24;
 const CONTROL = "button, a[href], label, input[type=checkbox], input[type=radio]";
@@ -27,6 +29,16 @@ export class ClickGuard {
   #rest;
   /** @type {(Point & {control: unknown, at: number}) | undefined} */
   #last;
+  #scrolledAt = -Infinity;
+
+  /**
+   * Notes that the user scrolls. They then aim by moving the controls instead of the mouse.
+   * @param {number} now in ms
+   */
+  scrolled(now) {
+    this.#scrolledAt = now;
+    this.#rest = undefined;
+  }
 
   /**
    * Notes what is under the mouse.
@@ -36,6 +48,7 @@ export class ClickGuard {
    */
   see(point, control, now) {
     const rest = this.#rest;
+    if (now - this.#scrolledAt < SCROLL_TIME) return;
     if (!rest || distance(rest, point) > MOUSE_DRIFT) {
       this.#rest = { ...point, control, changedAt: -Infinity };
     } else if (control !== rest.control) {
@@ -82,6 +95,10 @@ export function guardClicks() {
     mouse = pointerType === "mouse" ? { x, y } : undefined;
     look();
   }, { capture: true, passive: true });
+  // Only the window's own scroll events count, because a list also scrolls by itself when it grows.
+  for (const type of ["wheel", "scroll"]) {
+    addEventListener(type, () => guard.scrolled(performance.now()), { passive: true });
+  }
   addEventListener("pointerdown", ({ pointerType }) => {
     touch = pointerType !== "mouse";
     pressed = true;
