@@ -10,7 +10,7 @@ async function hand([grace, zoe]) {
   await tile(zoe, "Grace").locator(".hand", { hasText: "1" }).waitFor({ timeout: 5000 });
   await until("Zoé can read that Grace's hand is up", 3, async () => {
     const text = await zoe.view.page.textContent("#hands");
-    return /Mains levées : 1\. Grace/.test(text) || text;
+    return /Mains levées\u00a0: 1\. Grace/.test(text) || text;
   });
   await grace.view.page.click("#hand");
   await tile(zoe, "Grace").locator(".hand").waitFor({ state: "hidden", timeout: 5000 });
