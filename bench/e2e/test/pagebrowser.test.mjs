@@ -135,6 +135,16 @@ for (const [agent, limit, layers] of [
   });
 }
 
+for (const [agent, height, heights] of [
+  ["chrome", 1080, [540, 600, 1080]], ["chrome", 600, [450, 500, 600]], ["firefox", 1080, [480, 540, 1080]],
+]) {
+  test(`${agent}: the layers of a screen of ${height} lines keep enough lines for text`, (t) => {
+    start(t, agent);
+    const { layers } = describe(Source.SCREEN_SHARE, "", { width: 1920, height }).request;
+    assert.deepEqual(layers.map((layer) => layer.height), heights);
+  });
+}
+
 for (const [settings, sent, cancelsNextTime] of [
   [{ displaySurface: "browser", echoCancellation: false }, true, true],
   [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: true }, true, false],

@@ -30,16 +30,20 @@ function cameraLayers(lines) {
 }
 
 /**
- * The lower layers fit lines of 400 and 800 kbit/s. They give up frames rather than the 480 lines that keep body text readable.
+ * The lower layers fit lines of 400 and 800 kbit/s. They give up frames rather than resolution: just after a scroll,
+ * the encoder is at its lowest quality, at which body text in Arial needs 540 lines.
  * @param {number} lines
  * @returns {Layer[]} the smallest first
  */
 function screenLayers(lines) {
-  const full = { lines, bitrate: 2_500_000, fps: 15 }, low = Math.min(lines * 2 / 3, 480);
+  const full = { lines, bitrate: 2_500_000, fps: 15 };
   if (platform.firefox && platform.firefox < FIREFOX_SCREEN_SIMULCAST) return [full];
   // Firefox always adds a temporal layer, and so needs more bits for the same text.
-  const middle = { lines: low * 9 / 8, bitrate: platform.firefox ? 540_000 : 450_000, fps: 5 };
-  return [{ lines: low, bitrate: 300_000, fps: 5 }, middle, full];
+  const [low, middle, middleBitrate] = platform.firefox ? [480, 540, 540_000] : [540, 600, 450_000];
+  const scale = Math.min(lines / 720, 1);
+  return [
+    { lines: low * scale, bitrate: 300_000, fps: 5 }, { lines: middle * scale, bitrate: middleBitrate, fps: 5 }, full,
+  ];
 }
 
 /**
