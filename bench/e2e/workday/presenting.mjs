@@ -25,7 +25,7 @@ const TARGETS = {
   chromium: { slow: { moving: 33, read: 0.9 }, slower: { moving: 25, read: 0.9 } },
   firefox: { slow: { moving: 30, read: 0.8 }, slower: { moving: 18, read: 0.45 } },
 };
-const SETTLE_MS = 12_000, WATCH_S = 35, FRAMES_TO_READ = 5;
+const SETTLE_MS = 12_000, WATCH_S = 35, FRAMES_TO_READ = 9;
 
 async function meet(ctx, prepare, context) {
   const office = await openOffice(ctx), instance = await office.deployment.launch("chromium", "viewer", "home");
@@ -73,16 +73,23 @@ async function launchKiosk(ctx, deployment) {
   return deployment.launch("firefox", "presenter", "chromium", { headless: false, args });
 }
 
+/** Even a muted microphone is processed. Four would saturate two cores, and delay the presenter's frames. */
+const removeMicrophone = (page) => page.addInitScript(() => {
+  navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("no device", "NotFoundError"));
+});
+
 async function slowLines(ctx, browser) {
   need("tesseract", "tesseract-ocr");
   const sites = Object.keys(LINES), pathOf = (_, site) => ({ ...PATH, rate: LINES[site] });
-  const context = { viewport: { width: 500, height: 500 } };
+  const context = { viewport: { width: 500, height: 500 } }, listening = { beforeLoad: removeMicrophone };
   const { deployment, enter } = await openOffice(ctx, { clientSites: ["chromium", ...sites], pathOf });
   const instance = browser === "firefox" ? await launchKiosk(ctx, deployment) : undefined;
   // A viewer on a fast line keeps the highest layer running, which takes bitrate from the others.
   const [presenter, , ...viewers] = await all([
-    enter("presenter", { prepare: shareDocument, context, instance }), enter("fast", { context }),
-    ...sites.map(async (site) => enter(site, { instance: await deployment.launch("chromium", site, site) })),
+    enter("presenter", { prepare: shareDocument, context, instance }),
+    enter("fast", { context: { ...context, ...listening } }),
+    ...sites.map(async (site) =>
+      enter(site, { context: listening, instance: await deployment.launch("chromium", site, site) })),
   ]);
   await presenter.view.page.mouse.click(1, 1); // capturing a real screen needs a recent user gesture
   await presenter.ask(5, "screen", true);

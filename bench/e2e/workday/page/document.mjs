@@ -6,6 +6,7 @@
 export function shareDocument() {
   const [WIDTH, HEIGHT, LINE_HEIGHT, LINES, FRAME_MS, CYCLE_MS] = [1280, 720, 24, 200, 200, 4000];
   const WORDS = "budget council road school library tender report annual public service region office water housing vote draft".split(" ");
+  const FONT = '18px "Liberation Sans"'; // has Arial's shapes; OCR finds more words in a wider default font
   let state = 1;
   const next = () => (state = (state * 16807) % 2147483647);
   const lines = Array.from({ length: LINES }, () => Array.from({ length: 16 }, (_, i) => (i % 4 ? WORDS[next() % WORDS.length] : next() % 100000)).join(" "));
@@ -16,7 +17,7 @@ export function shareDocument() {
     setInterval(() => {
       if (Date.now() % CYCLE_MS < CYCLE_MS / 2) top = (top + 100) % (LINES * LINE_HEIGHT - HEIGHT);
       else window.restingText = lines.slice(Math.ceil(top / LINE_HEIGHT), (top + HEIGHT / 4) / LINE_HEIGHT).join(" ");
-      Object.assign(g, { fillStyle: "white", font: "18px sans-serif", textBaseline: "top" }).fillRect(0, 0, WIDTH, HEIGHT);
+      Object.assign(g, { fillStyle: "white", font: FONT, textBaseline: "top" }).fillRect(0, 0, WIDTH, HEIGHT);
       g.fillStyle = "#111";
       lines.forEach((line, i) => Math.abs(i * LINE_HEIGHT - top - HEIGHT / 2) < HEIGHT && g.fillText(line, 60, i * LINE_HEIGHT - top));
     }, FRAME_MS);
