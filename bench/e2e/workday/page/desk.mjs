@@ -86,9 +86,9 @@ export function installDesk(texts) {
       const { x, y, width } = byId(input).getBoundingClientRect();
       return { x: x + width / 2, y: y + 20 };
     },
-    /** The next click toggles an input, however many follow it. */
+    /** The next click toggles an input, however many follow it. The monitor cannot run between pointerup and click. */
     expectClick(input) {
-      byId(input).addEventListener("pointerdown", () => { state.wanted[input] = !isOn(input); }, { once: true });
+      byId(input).addEventListener("pointerup", () => { state.wanted[input] = !isOn(input); }, { once: true });
     },
     hand() { if (!byId("banner").textContent) byId("hand").click(); },
     openChat() {
