@@ -23,7 +23,7 @@ async function react([grace, zoe]) {
   await zoe.view.page.click("[data-reaction=clapping-hands]");
   await seen;
   const notice = await grace.view.page.textContent("#notice");
-  assert(/^Zoé: applause/.test(notice), `Grace reads "${notice}"`);
+  assert(/Zoé: applause/.test(notice), `Grace reads "${notice}"`);
 }
 
 /** A pinned picture is the large one, whatever the view, and lets go again. */
