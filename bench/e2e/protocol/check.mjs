@@ -8,6 +8,8 @@ import { fileURLToPath } from "node:url";
 
 import { createDescriptorSet, createRegistryFromDescriptors, proto3, ScalarType } from "@bufbuild/protobuf";
 
+import { registeredMethods } from "./methods.mjs";
+
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const modules = join(root, "bench/e2e/node_modules");
 const exceptionsFile = "bench/e2e/protocol/exceptions.txt";
@@ -57,9 +59,7 @@ function describeOurs() {
   const registry = createRegistryFromDescriptors(set);
   for (const name of set.messages.keys()) describe(description, registry.findMessage(name));
   for (const name of set.enums.keys()) describe(description, registry.findEnum(name));
-  // The API has no service descriptors: each feature registers its methods by name.
-  const source = execFileSync("git", ["grep", "-hE", "NewMethod\\(|inRoom\\[", "--", "node/*.go", ":!*_test.go"], { cwd: root, encoding: "utf8" });
-  for (const [, service, method] of source.matchAll(/"(\w+)\/(\w+)"/g)) {
+  for (const [service, method] of registeredMethods(root).map((name) => name.split("/"))) {
     description.set(`livekit.${service}`, "service").set(`livekit.${service}.${method}`, "method");
   }
   return description;
