@@ -16,7 +16,8 @@ const assetsPath = HomePath + "assets/"
 // servePages serves the same page for every link, so that only the JSON API has to check links. The page repairs a link that a
 // mail client has changed.
 func (s *Service) servePages() {
-	page := web.Page(s.opts.Regions, assetsPath+"main.js", assetsPath+"service.css")
+	assets := web.NewAssets(assetsPath, pageFiles)
+	page := web.Page(s.opts.Regions, assets, "main.js", "service.css")
 	unlisted := func(w http.ResponseWriter, r *http.Request) {
 		if r.PathValue("id") == "api" {
 			http.NotFound(w, r)
@@ -30,5 +31,5 @@ func (s *Service) servePages() {
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
 		s.api.Deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}
-	s.api.Deps.HTTP.Handle("GET "+assetsPath+"{name...}", web.Assets(pageFiles))
+	s.api.Deps.HTTP.Handle("GET "+assetsPath+"{name...}", assets)
 }

@@ -17,30 +17,52 @@ import (
 // indexName is the page itself, which must only be served with its security headers.
 const indexName = "index.html"
 
-// PageAssets serves the assets of the built-in page.
-func PageAssets() http.Handler { return Assets(files) }
+// The values of Cache-Control.
+const (
+	revalidate   = "no-cache"                    // with the ETag
+	cacheForever = "max-age=31536000, immutable" // a year, in seconds
+)
 
-// Assets serves the scripts, styles and images in the directory "page" of files. Its route must end in the wildcard "name".
-func Assets(files embed.FS) http.Handler {
-	assets := make(map[string]asset)
+// Assets are a page's scripts, styles and images.
+type Assets struct {
+	prefix string
+	byName map[string]asset
+}
+
+var pageAssets = sync.OnceValue(func() *Assets { return NewAssets("/assets/", files) })
+
+// PageAssets returns the assets of the built-in page.
+func PageAssets() *Assets { return pageAssets() }
+
+// NewAssets reads the directory "page" of files. prefix is the path of their URLs, and ends in a slash.
+func NewAssets(prefix string, files embed.FS) *Assets {
+	byName := make(map[string]asset)
 	err := fs.WalkDir(files, "page", func(path string, e fs.DirEntry, err error) error {
 		if name := strings.TrimPrefix(path, "page/"); err == nil && !e.IsDir() {
-			assets[name] = newAsset(name, read(files, name))
+			byName[name] = newAsset(name, read(files, name))
 		}
 		return err
 	})
 	if err != nil {
 		panic(err) // cannot happen: the files are embedded
 	}
-	delete(assets, indexName)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		a, ok := assets[r.PathValue("name")]
-		if !ok {
-			http.NotFound(w, r)
-			return
-		}
-		a.serve(w, r)
-	})
+	delete(byName, indexName)
+	return &Assets{prefix, byName}
+}
+
+// ServeHTTP serves the URLs under the prefix.
+func (s *Assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	a, ok := s.byName[strings.TrimPrefix(r.URL.Path, s.prefix)]
+	if !ok {
+		http.NotFound(w, r)
+		return
+	}
+	// During an upgrade, the page may come from a node that has another version of the file.
+	if r.URL.RawQuery == a.versionQuery() {
+		a.serve(w, r, cacheForever)
+	} else {
+		a.serve(w, r, revalidate)
+	}
 }
 
 func read(files embed.FS, name string) []byte {
@@ -67,9 +89,13 @@ func newAsset(name string, body []byte) asset {
 	})}
 }
 
-func (a asset) serve(w http.ResponseWriter, r *http.Request) {
+// versionQuery is the query of a URL that names this content and no other.
+func (a asset) versionQuery() string { return "v=" + a.version }
+
+func (a asset) serve(w http.ResponseWriter, r *http.Request, cacheControl string) {
 	body := a.body
-	if describeAsset(w.Header(), a.version, acceptsGzip(r)); acceptsGzip(r) {
+	describeAsset(w.Header(), a.version, cacheControl, acceptsGzip(r))
+	if acceptsGzip(r) {
 		body = a.gzipped()
 	}
 	http.ServeContent(w, r, a.name, time.Time{}, bytes.NewReader(body))
@@ -80,12 +106,12 @@ func acceptsGzip(r *http.Request) bool {
 	return slices.Contains(strings.Fields(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), ",", " ")), "gzip")
 }
 
-func describeAsset(h http.Header, version string, gzipped bool) {
+func describeAsset(h http.Header, version, cacheControl string, gzipped bool) {
 	if h.Add("Vary", "Accept-Encoding"); gzipped {
 		h.Set("Content-Encoding", "gzip")
 		version += "-gzip"
 	}
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", "no-cache") // revalidate with the ETag
+	h.Set("Cache-Control", cacheControl)
 	h.Set("ETag", `"`+version+`"`)
 }

@@ -27,7 +27,8 @@ func serveLibrary(w http.ResponseWriter, r *http.Request) {
 	info, _ := f.Stat() // cannot fail for an embedded file
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(libraryTimeout))
 	w.Header().Set("Content-Type", cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"))
-	if describeAsset(w.Header(), info.Name(), acceptsGzip(r)); acceptsGzip(r) {
+	describeAsset(w.Header(), info.Name(), revalidate, acceptsGzip(r))
+	if acceptsGzip(r) {
 		http.ServeContent(w, r, name, time.Time{}, f.(io.ReadSeeker))
 	} else if plain, err := gzip.NewReader(f); err == nil { // some proxies remove Accept-Encoding
 		_, _ = io.Copy(w, plain)

@@ -15,7 +15,6 @@ import (
 	"strings"
 
 	"maille/node/signal"
-	"maille/node/web/effects"
 )
 
 //go:embed page
@@ -82,7 +81,7 @@ const maxName = 256
 
 type page struct {
 	opts  Options
-	index asset
+	index index
 }
 
 // Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json, /links.json and
@@ -92,7 +91,7 @@ func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &page{opts: opts, index: indexWith("<html ", rootTag(opts))}
+	p := &page{opts: opts, index: newIndex("<html ", rootTag(opts), PageAssets())}
 	mux := http.NewServeMux()
 	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
 	// whether its node is available again.
@@ -113,21 +112,15 @@ func Handler(opts Options) http.Handler {
 	return mux
 }
 
-// Page serves the page with another entry module instead of app.js, and with one more style sheet. A feature uses it to
-// build on the pre-join and call screens; see page/call.js. Handler must be served on the same origin.
-func Page(regions func() []Region, script, stylesheet string) http.Handler {
+// Page serves the page with another entry module instead of app.js, and with one more style sheet. Both are names in
+// assets. A feature uses it to build on the pre-join and call screens; see page/call.js. Handler and assets must be
+// served on the same origin.
+func Page(regions func() []Region, assets *Assets, script, stylesheet string) http.Handler {
 	entry := fmt.Sprintf(`<link rel="stylesheet" href="%s"><script type="module" src="%s">`,
-		html.EscapeString(stylesheet), html.EscapeString(script))
-	p := &page{opts: Options{Regions: regions}, index: indexWith(`<script type="module" src="/assets/app.js">`, entry)}
+		html.EscapeString(assets.prefix+stylesheet), html.EscapeString(assets.prefix+script))
+	index := newIndex(`<script type="module" src="/assets/app.js">`, entry, PageAssets(), assets)
+	p := &page{opts: Options{Regions: regions}, index: index}
 	return http.HandlerFunc(p.serveIndex)
-}
-
-func indexWith(old, replacement string) asset {
-	index := strings.Replace(string(read(files, indexName)), old, replacement, 1)
-	if effects.Included() {
-		index = strings.Replace(index, "<body>", "<body data-effects>", 1)
-	}
-	return newAsset(indexName, []byte(index))
 }
 
 // rootTag returns the start of the html tag, whose attributes pass the options to the page's scripts.
@@ -170,7 +163,7 @@ func (p *page) serveIndex(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "no-referrer") // the URL contains the room name
 	h.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), autoplay=(self)")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
-	p.index.serve(w, r)
+	p.index.serve(w, r, revalidate)
 }
 
 func (p *page) regions() []Region {

@@ -72,7 +72,9 @@ func TestStuckNode(t *testing.T) {
 
 func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	w := get(t, Options{Regions: func() []Region { return regions }}, "GET", "/", "Accept", "text/html")
-	want := "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self'; " +
+	_, source := importMapOf(t, w.Body.String())
+	want := "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' " + source + "; " +
+		"style-src 'self'; img-src 'self'; " +
 		"media-src 'self' blob: https://paris.example http://127.0.0.1:7890; " +
 		"connect-src 'self' ws://example.com wss://example.com " +
 		"https://paris.example ws://paris.example wss://paris.example " +
@@ -111,16 +113,24 @@ func TestPageCompliesWithPolicy(t *testing.T) {
 func TestPageWithAnotherScript(t *testing.T) {
 	list := func() []Region { return regions }
 	w := httptest.NewRecorder()
-	Page(list, "/m/main.js", "/m/more.css").ServeHTTP(w, httptest.NewRequest("GET", "/m/", nil))
-	for text, want := range map[string]bool{`src="/m/main.js"`: true, `href="/m/more.css"`: true, "app.js": false} {
+	Page(list, NewAssets("/m/", files), "demo.js", "floating.css").ServeHTTP(w, httptest.NewRequest("GET", "/m/", nil))
+	for text, want := range map[string]bool{
+		`src="/m/demo.js?v=`: true, `href="/m/floating.css?v=`: true, `src="/assets/app.js`: false,
+	} {
 		if strings.Contains(w.Body.String(), text) != want {
 			t.Errorf("page contains %s: %t, want %t", text, !want, want)
 		}
 	}
-	plain := get(t, Options{Regions: list}, "GET", "/r/standup").Header()
+	imports, source := importMapOf(t, w.Body.String())
+	if imports["/m/dom.js"] == "" || imports["/assets/dom.js"] == "" {
+		t.Errorf("the import map lacks one of the two directories: %v", imports)
+	}
+	plain := get(t, Options{Regions: list}, "GET", "/r/standup")
+	_, plainSource := importMapOf(t, plain.Body.String())
 	for name, same := range map[string]bool{"Content-Security-Policy": true, "Referrer-Policy": true, "ETag": false} {
-		if got := w.Header().Get(name); (got == plain.Get(name)) != same {
-			t.Errorf("%s is %q, and %q for the plain page", name, got, plain.Get(name))
+		got, other := w.Header().Get(name), strings.Replace(plain.Header().Get(name), plainSource, source, 1)
+		if (got == other) != same {
+			t.Errorf("%s is %q, and %q for the plain page", name, got, other)
 		}
 	}
 }
