@@ -122,6 +122,31 @@ async function goBack(ctx) {
   }
 }
 
+/** Runs in the page. Adds a card like that of the problems, which the next redraw would overwrite. */
+function addProblemCard(text) {
+  const card = document.getElementById("problems").parentElement.cloneNode(true);
+  Object.assign(card.dataset, { level: "act", added: "" });
+  card.firstElementChild.textContent = text;
+  for (const button of card.querySelectorAll("button")) button.hidden = false;
+  document.getElementById("cards-extra").append(card);
+}
+
+async function showCardsOverChat(ctx) {
+  const { guest } = ctx, original = guest.viewportSize();
+  await guest.tap("#chat-toggle");
+  for (const size of [{ width: 420, height: 560 }, { width: 320, height: 480 }, { width: 667, height: 331 }]) {
+    await guest.setViewportSize(size);
+    const before = await guest.locator("#text").boundingBox();
+    for (let i = 0; i < 2; i++) await guest.evaluate(addProblemCard, `${fr.screenDenied} ${fr.poorConnection}`);
+    await look(ctx, guest, `cards-${size.width}`);
+    const after = await guest.locator("#text").boundingBox();
+    await guest.$$eval("[data-added]", (cards) => cards.forEach((card) => card.remove()));
+    assert(after.y === before.y, `at ${size.width} px, cards move the chat's field from ${before.y} to ${after.y}`);
+  }
+  await guest.setViewportSize(original);
+  await guest.tap("#chat-close");
+}
+
 async function useMenusOnPhone(ctx) {
   const { guest } = ctx;
   await guest.tap("#hand");
@@ -165,6 +190,19 @@ async function openSecondTab(ctx) {
   await until("the audio returns", 10, async () => await playing(host) > 0 && !await host.textContent("#banner"));
 }
 
+async function visitAgain({ host, firefox }) {
+  for (const [page, context] of [[host, host.context()], [firefox, firefox.browserContext()]]) {
+    const tab = await context.newPage();
+    await tab.goto(page.url());
+    await shows(tab, "#other-tab");
+    const files = await tab.evaluate(() => performance.getEntriesByType("resource")
+      .filter(({ name }) => /\.(js|css)\b/.test(name)).map(({ name, transferSize }) => ({ name, transferSize })));
+    await tab.close();
+    const requested = files.filter(({ transferSize }) => transferSize > 0).map(({ name }) => name);
+    assert(files.length > 0 && requested.length === 0, `of ${files.length} files, these are requested: ${requested}`);
+  }
+}
+
 async function zoom(ctx) {
   const { host, guest, firefox, findings } = ctx;
   for (const page of [host, guest, firefox]) await assertSteady(page);
@@ -186,8 +224,10 @@ export default {
     { name: "a typist keeps the focus and the draft when the chat is limited", seconds: 15, run: typeWhileChatCloses },
     { name: "a long paste is kept", seconds: 10, run: pasteTooMuch },
     { name: "Back closes the chat, and not the call", seconds: 10, run: goBack },
+    { name: "long notices leave a phone's chat field in place", seconds: 10, run: showCardsOverChat },
     { name: "a phone has the hand in its toolbar, and its menus close", seconds: 10, run: useMenusOnPhone },
     { name: "one tab at a time has the audio, which restarts after a pause", seconds: 30, run: openSecondTab },
+    { name: "a second visit requests no script or style sheet", seconds: 20, run: visitAgain },
     { name: "nothing has moved or overlapped, and the chat is usable at 400% zoom", seconds: 15, run: zoom },
   ],
 };

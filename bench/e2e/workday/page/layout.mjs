@@ -27,9 +27,10 @@ export function watchLayout() {
     }
   }
 
-  /** The grid clips its tiles. */
+  /** The grid clips its tiles, and the cards scroll. */
   function visibleBox(element) {
-    const box = element.getBoundingClientRect(), clip = element.closest("#grid")?.getBoundingClientRect() ?? box;
+    const box = element.getBoundingClientRect();
+    const clip = element.closest("#grid, #cards")?.getBoundingClientRect() ?? box;
     const [left, top] = ["left", "top"].map((side) => Math.max(box[side], clip[side]));
     const [right, bottom] = ["right", "bottom"].map((side) => Math.min(box[side], clip[side]));
     return { left, top, right, bottom };
