@@ -19,6 +19,15 @@ func OnlyIfFull(t testing.TB) {
 	}
 }
 
+// SkipShortUnlessFull skips a test with -short, unless [Full] is true. It suits a test that takes seconds under the
+// race detector: the gate then runs it without the detector, and the acceptance group "race" with it.
+func SkipShortUnlessFull(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		OnlyIfFull(t)
+	}
+}
+
 // IfFull returns full if [Full] is true, and otherwise sample.
 func IfFull[T any](full, sample T) T {
 	if Full() {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -28,6 +29,7 @@ func (m *virtual) wantGivenUp(id string) {
 }
 
 func TestRecordingIsNotHandedOnForever(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, tc := range []struct {
 		name     string
 		interval time.Duration

@@ -14,6 +14,7 @@ import (
 	"github.com/coder/websocket"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/proto/livekit"
 )
@@ -21,6 +22,7 @@ import (
 // An HLS playlist with the requested encoding grows while Ann speaks for a few seconds. The test runs in real time,
 // because the encoders are external processes.
 func TestLive(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	encoded.Need(t)
 	dir := t.TempDir()
 	a := open(t, dir, new(net.Dialer).DialContext, 0)

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/node/config"
 	"maille/node/feature"
 	"maille/proto/livekit"
@@ -89,6 +90,7 @@ func TestManifestOnS3(t *testing.T) {
 // Live outputs start although everyone is muted, and each gets the manifest unless it disables that. The test runs in real
 // time, because virtual time does not advance while a goroutine reads from ffmpeg.
 func TestManifestOfLiveOutputs(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	encoded.Need(t)
 	t.Parallel()
 	n := open(t, t.TempDir(), new(net.Dialer).DialContext, 0)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 )
 
@@ -23,6 +24,7 @@ func (m *mesh) await(id string) *livekit.EgressInfo {
 
 // A composite of muted participants starts immediately, survives a failover, and has the length of the meeting.
 func TestCompositeWithoutMedia(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	encoded.Need(t)
 	tone := encoded.Make(t, "audio/opus", time.Second)
 	for _, tc := range []struct {

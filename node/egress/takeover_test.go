@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"maille/bench/encoded"
+	"maille/bench/fasttest"
 	"maille/proto/livekit"
 )
 
 // Ann stays on the left channel and Bob on the right after a takeover, even if the new node sees Bob first and cannot
 // read the earlier chunks.
 func TestChannelsSurviveTakeover(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	encoded.Need(t)
 	tone := encoded.Make(t, "audio/opus", time.Second)
 	for _, outage := range []bool{false, true} {

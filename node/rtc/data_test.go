@@ -15,6 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	_ "maille/bench/fixedseed"
+
+	"maille/bench/fasttest"
 )
 
 // When the queue is full, the oldest messages are dropped to make room for new ones.
@@ -184,6 +186,7 @@ func TestBatchedMessagesWaitAndStayInOrder(t *testing.T) {
 // In a flood of ten thousand small messages per second, reliable messages are throttled to the rate limit and all
 // arrive in order. Lossy messages over the limit are dropped.
 func TestFloodIsRateLimited(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
 		defer w.close()
@@ -244,6 +247,7 @@ func TestFloodIsRateLimited(t *testing.T) {
 
 // A file sent in 15 kB chunks, as livekit-client does, is not throttled.
 func TestFileIsNotSlowed(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestEnv(t)
 		defer w.close()

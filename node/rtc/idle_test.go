@@ -10,6 +10,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 	"maille/relay/track"
 )
@@ -24,6 +25,7 @@ func liveHeap() int {
 
 // A meeting of 150 participants has 22,000 video subscriptions, of which about 1,400 are shown.
 func TestPausedSubscriptionTakesLessThan1kB(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	const n = 5000
 	for _, wasShown := range []bool{false, true} {
 		var clock atomic.Int64

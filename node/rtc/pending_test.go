@@ -9,6 +9,7 @@ import (
 	"github.com/pion/rtp"
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/bench/sim"
 	"maille/relay"
 	"maille/relay/track"
@@ -129,6 +130,7 @@ func TestLostPacketIsGivenUp(t *testing.T) {
 // A link between nodes repairs its own packet loss. A client that NACKs immediately and repeatedly causes no extra
 // traffic and misses no packets.
 func TestLinkLossCausesNoNackStorm(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := newRelayed(t, sim.Path{Delay: 50 * time.Millisecond, Loss: 0.03})
 		defer r.close()

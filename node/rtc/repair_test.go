@@ -5,6 +5,7 @@ import (
 
 	"github.com/pion/webrtc/v4"
 
+	"maille/bench/fasttest"
 	"maille/node/rtc/rtpio"
 	"maille/relay"
 )
@@ -110,6 +111,7 @@ func TestFrameEndIsProtectedOnLongLossyPaths(t *testing.T) {
 }
 
 func TestBurstIsRepairedLongAfterKeyframe(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	s, tr := bench(t, relay.Video, webrtc.MimeTypeVP8)
 	f := newPacketFeed(webrtc.MimeTypeVP8, 100)
 	for sent := 10_000; sent <= 70_000; sent += 10_000 {

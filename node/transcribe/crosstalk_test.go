@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 )
@@ -47,6 +48,7 @@ func fixtureWord(pitch float64) []int16 {
 }
 
 func TestRemove(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	english, french := fixtureSentence(t, "en"), fixtureSentence(t, "fr")
 	for name, c := range map[string]struct {
 		own, other []int16

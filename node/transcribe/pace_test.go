@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"maille/bench/fasttest"
 )
 
 // meetingHour is what one room got from a slow server.
@@ -73,6 +75,7 @@ func flat(d time.Duration) func(time.Duration) time.Duration {
 }
 
 func TestSlowServerMakesSubtitlesLater(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for name, c := range map[string]struct {
 		serial       bool
 		cost         func(time.Duration) time.Duration
@@ -110,6 +113,7 @@ func TestSlowServerMakesSubtitlesLater(t *testing.T) {
 }
 
 func TestBusyRoomLeavesOthersTheirShare(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	busy, quiet := &meetingHour{sentenceInterval: 2 * time.Second}, &meetingHour{sentenceInterval: 15 * time.Second}
 	playHour(true, flat(5*time.Second), busy, quiet)
 	if 100*quiet.shown < 95*quiet.spoken || busy.longestWait > 30*time.Second {

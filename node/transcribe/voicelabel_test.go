@@ -12,6 +12,8 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	transcribepb "maille/proto/transcribe"
+
+	"maille/bench/fasttest"
 )
 
 // voiceMeeting invents voice prints.
@@ -63,6 +65,7 @@ func (m *voiceMeeting) say(identity string, people ...int) *transcribepb.Utteran
 }
 
 func TestVoicesKeepTheirLabelsThroughALongMeeting(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	m := newVoiceMeeting()
 	m.say("chamber", 12, 12, 12) // only speaks at the start and the end
 	for range 3 * voiceBatchSize {
@@ -98,6 +101,7 @@ func TestOutliersOfALongMeetingGetNoVoiceOfTheirOwn(t *testing.T) {
 }
 
 func TestThresholdFollowsTheMicrophone(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for name, tt := range map[string]struct {
 		same, different float64
 		people          int

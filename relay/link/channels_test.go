@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 )
 
@@ -140,6 +141,7 @@ func TestFullChannelRefusesMessagesUntilItDrains(t *testing.T) {
 
 // The peer's handler blocks on some channels while far more than the session's budget is offered to them.
 func TestStalledChannelsAffectNeitherMediaNorOtherChannels(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, c := range []struct {
 		name    string
 		stalled int

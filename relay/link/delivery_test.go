@@ -346,6 +346,7 @@ func TestDeliveryThroughBottleneck(t *testing.T) {
 // The path has enough bandwidth for the two lower encodings of all cameras and part of the highest one. The two lower
 // encodings must arrive intact.
 func TestUpperLayersAreShedFirst(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 10, videoPPS: 150, size: 1198, simulcast: true, audios: 3, warm: 3 * time.Second, measured: 10 * time.Second}
 		x := deliver(t, conditions{Delay: 50 * ms, Rate: 12e6, Queue: 1_500_000}, ld, nil)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay"
 	"maille/relay/link/detour"
 	"maille/relay/track"
@@ -79,6 +80,7 @@ func (tr *triangle) speak(t *testing.T) (run func(time.Duration) time.Duration, 
 }
 
 func TestAudioTakesDetourAndReturns(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	viaC := detour.Route{Via: "c"}
 	for name, c := range map[string]struct {
 		fault func(*triangle)
@@ -123,6 +125,7 @@ func TestAudioTakesDetourAndReturns(t *testing.T) {
 }
 
 func TestFlappingPathIsLeftUntilStable(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		tr := newTriangle(t)
 		defer tr.stop()
@@ -147,6 +150,7 @@ func TestFlappingPathIsLeftUntilStable(t *testing.T) {
 }
 
 func TestModerateLossAndPausesKeepDirectRoute(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		tr := newTriangle(t, func(c *Config) {
 			c.Rerouted = func(s *Session) { t.Errorf("%s changed its route to %s", c.Self, s.Peer()) }

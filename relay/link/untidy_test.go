@@ -12,6 +12,7 @@ import (
 // These tests hold what TestUntidyNetworks cannot see: exact counts, busy links, and the load of transit nodes.
 
 func TestReorderingCostsNothing(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for name, path := range fasttest.SampleMap("two paths", map[string]conditions{
 		"two paths":     {Delay: 5 * ms, Reorder: .5, ReorderDelay: 100 * ms},
 		"large packets": {Delay: 5 * ms, Reorder: 1, ReorderAbove: 1000, ReorderDelay: 100 * ms},
@@ -94,6 +95,7 @@ func TestBusyLinkKeepsItsLanesOnADetour(t *testing.T) {
 }
 
 func TestTransitNodeKeepsItsBandwidth(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	synctest.Test(t, func(t *testing.T) {
 		const spare = 300e3 // bytes per second, half of the demand
 		ld := load{videos: 4, videoPPS: 125, size: 1198, audios: 1, warm: 2 * time.Second, measured: 20 * time.Second}
@@ -124,6 +126,7 @@ func TestTransitNodeKeepsItsBandwidth(t *testing.T) {
 
 // A message that a filter has held back must not follow the link through another region, however old it is.
 func TestEndedRegionLimitCoversUnsentMessages(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, stuck := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			tr := newTriangle(t)

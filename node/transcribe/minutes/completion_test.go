@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/node/transcribe/endpoint/endpointtest"
 	"maille/node/transcribe/transcript"
 	"maille/node/util/pause"
@@ -158,6 +159,7 @@ func TestServerThatNeverAnswersGetsOneRequest(t *testing.T) {
 }
 
 func TestBrokenStreamIsRetried(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	// Each starts with a valid answer, which must not be taken for the complete one.
 	for name, c := range map[string]struct {
 		fail func(exchange)

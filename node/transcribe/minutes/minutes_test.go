@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"maille/bench/fasttest"
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/endpoint/endpointtest"
 	"maille/node/transcribe/transcript"
@@ -74,6 +75,7 @@ func repeatTopics(r chatRequest) choice {
 }
 
 func TestThreeHoursFitASmallContext(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	lines := slices.Repeat([]Line{{Speaker: "Ada", Text: "Nous avons étudié le budget de l'année prochaine avec toute l'équipe, hier."}}, 3*3600/5)
 	var topics []string
 	for i := 0; i < len(lines); i += 127 { // includes the last line

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"maille/bench/fasttest"
 )
 
 // overflows sends bursts of 20 datagrams, each of which waits longer than the one before, and counts the verdicts.
@@ -25,6 +27,7 @@ func overflows(d time.Duration, isLost func(rng *rand.Rand, position int) bool) 
 }
 
 func TestOverflowIsToldFromRandomLoss(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, loss := range []float64{.001, .01, .05, .2} {
 		if n := overflows(time.Hour, func(rng *rand.Rand, _ int) bool { return rng.Float64() < loss }); n > 0 {
 			t.Errorf("%d overflows in an hour of %v random loss", n, loss)

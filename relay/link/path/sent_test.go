@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"maille/bench/fasttest"
 	"maille/relay/wire"
 )
 
@@ -83,6 +84,7 @@ func exchange(g *Sent, perMs, rttMs int, down func(ms int) bool) (sent int) {
 }
 
 func TestFastLinksLoseNoReports(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	for _, c := range []struct{ perMs, rttMs int }{{104, 180}, {210, 180}, {210, 600}, {600, 10}} {
 		g := new(Sent)
 		sent := exchange(g, c.perMs, c.rttMs, func(int) bool { return false })
@@ -94,6 +96,7 @@ func TestFastLinksLoseNoReports(t *testing.T) {
 
 // During the outage, the sequence numbers wrap.
 func TestReportsResumeAfterAnOutageOfAFastLink(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
 	const perMs, rttMs, outageMs = 210, 180, 500
 	g := new(Sent)
 	sent := exchange(g, perMs, rttMs, func(m int) bool { return m >= 500 && m < 500+outageMs })
