@@ -93,7 +93,7 @@ acceptance: ## run the acceptance groups listed below, which install their tools
 race-nodes: ## run bench/integration with the race detector (10 min); ARGS='-run Drain' selects tests
 	GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -timeout 1h $(ARGS) ./bench/integration
 
-bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (8 min, requires root and an idle machine); ARGS='--only drain' selects acts
+bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (11 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --out bench/out/timings --group timings --timings $(ARGS)
 
 bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
