@@ -53,11 +53,22 @@ class Participant {
   #publishing = new Set();
   #chatting = true;
   #chatted;
+  /** The data channel's node. If signalling stalls after a resume, that is still the previous one. */
+  #channelNode;
   /** Collected by the test. */
   events = [];
 
   record(kind, fields) {
     if (this.#open) this.events.push({ at: Date.now(), kind, ...this.#names, ...this.#session, ...fields });
+  }
+
+  /** Notes that the session's node has answered the publisher's offer. */
+  answered() {
+    this.#channelNode = this.#session?.node;
+  }
+
+  transmitted(id) {
+    this.record("transmitted", { id, node: this.#channelNode });
   }
 
   /** Joins, retrying like a user would, and publishes the given sources. */
@@ -89,6 +100,7 @@ class Participant {
         if (join.participant.state === DISCONNECTED) return;
         this.#session = { sid: join.participant.sid, room: join.room.name, roomSid: join.room.sid, node: nodeName(join.serverInfo) };
         this.#sequence = 0;
+        this.#channelNode = this.#session.node; // the answer can precede this event
         this.record("joined", { since });
       })
       .on("resuming", () => this.record("interrupted"))
@@ -206,13 +218,14 @@ const { send } = RTCDataChannel.prototype;
 RTCDataChannel.prototype.send = function (packet) {
   send.call(this, packet);
   const [id] = decode(packet).match(/message:\w+:\d+;/) ?? [];
-  if (id) window.participant.record("transmitted", { id });
+  if (id) window.participant.transmitted(id);
 };
 
 // Before an ICE restart, the SDK settles an unanswered offer with the previous answer. That fails if the offer adds an m-line.
 const { setRemoteDescription } = RTCPeerConnection.prototype;
 RTCPeerConnection.prototype.setRemoteDescription = function (description) {
   const previous = description.sdp === this.remoteDescription?.sdp;
+  if (description.type === "answer" && !previous) window.participant.answered();
   return setRemoteDescription.call(this, description).catch((err) => {
     if (previous) window.participant.record("aborted", { reason: String(err) });
     throw err;
