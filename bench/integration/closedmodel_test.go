@@ -80,7 +80,7 @@ func (m *juryModel) allows(k *credential, method, path string) bool {
 		method == "GET" && among("~/polls ~/polls/{item}"):
 		return member
 	case among(`~/admit ~/refuse ~/hold ~/remove ~/readmit ~/lock ~/mute ~/lower ~/screen ~/webinar ~/floor ~/end
-		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone
+		~/chat/history ~/chat/mode ~/chat/delete ~/transcription ~/room-microphone ~/interpreter
 		~/recording/start ~/recording/stop ~/groups/open ~/groups/assign ~/groups/timer ~/groups/message ~/groups/close
 		~/voters ~/polls ~/polls/{item} ~/polls/{item}/open ~/polls/{item}/close`):
 		return k.hosts() || member && k.holder.cohost
