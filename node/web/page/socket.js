@@ -1,5 +1,6 @@
 // The signalling WebSocket: opens it, finds the reason of a failure, and detects a lost connection by pings.
 import { encodeRequest, decodeResponse } from "./messages.js";
+import { PingTimeout } from "./pingtimeout.js";
 
 const OPEN_TIMEOUT = 12000, FIRST_TIMEOUT = 5000;
 const PROTOCOL = 16; // the signal protocol version the page speaks
@@ -91,8 +92,9 @@ export class Socket {
     clearInterval(this.pinger);
     if (!interval) return;
     this.ping();
+    const silence = new PingTimeout(interval * 1000, timeout * 1000, performance.now());
     this.pinger = setInterval(() => {
-      if (timeout && performance.now() - this.heard > timeout * 1000) {
+      if (silence.expired(this.heard, performance.now())) {
         this.end();
         return;
       }
