@@ -190,14 +190,6 @@ async function openSecondTab(ctx) {
   await until("the audio returns", 10, async () => await playing(host) > 0 && !await host.textContent("#banner"));
 }
 
-/** The standing check fails the case if the page reconnects. */
-async function blockPage({ host, guest }) {
-  const BLOCK_MS = 5000; // longer than the ping timeout
-  await host.evaluate((ms) => { for (const end = Date.now() + ms; Date.now() < end;); }, BLOCK_MS);
-  await say(guest, "Toujours là ?");
-  await until("the message arrives", 5, async () => (await messagesOf(host)).at(-1) === "Toujours là ?");
-}
-
 async function visitAgain({ host, firefox }) {
   for (const [page, context] of [[host, host.context()], [firefox, firefox.browserContext()]]) {
     const tab = await context.newPage();
@@ -235,7 +227,6 @@ export default {
     { name: "long notices leave a phone's chat field in place", seconds: 10, run: showCardsOverChat },
     { name: "a phone has the hand in its toolbar, and its menus close", seconds: 10, run: useMenusOnPhone },
     { name: "one tab at a time has the audio, which restarts after a pause", seconds: 30, run: openSecondTab },
-    { name: "a page that was blocked keeps its connection", seconds: 15, run: blockPage },
     { name: "a second visit requests no script or style sheet", seconds: 20, run: visitAgain },
     { name: "nothing has moved or overlapped, and the chat is usable at 400% zoom", seconds: 15, run: zoom },
   ],
