@@ -37,6 +37,7 @@ async function keycloak(ctx) {
     meetings.brand = { name: "Town <u>Meet</u>", logo, color: "#22aa22", help_url: "mailto:help@town.example", privacy_url: "https://town.example/privacy" };
   });
   await leaver.page.reload();
+  await leaver.sees("#new-meeting"); // the logo appears one request before the screen, which takes the focus
   await leaver.check("brand", ".logo:has(img)", "Town <u>Meet</u>");
   await leaver.sees("#site-links", "Privacy");
 }
