@@ -19,7 +19,8 @@ type index struct {
 	importMapSource string
 }
 
-// newIndex returns index.html with the first old replaced. It loads its files from directories.
+// newIndex builds the page from index.html. It substitutes replacement for the first occurrence of old, and adds a
+// version to the URL of each file in directories.
 func newIndex(old, replacement string, directories ...*Assets) index {
 	text := strings.Replace(string(read(files, indexName)), old, replacement, 1)
 	if effects.Included() {
