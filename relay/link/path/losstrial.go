@@ -10,6 +10,7 @@ type LossTrial struct {
 	recent         [trialOutcomes + 1]tally // ring buffer of the totals passed to recent Decide calls
 	n              int
 	lossyDecisions int     // consecutive Decide calls with high loss
+	excess         float64 // datagrams lost beyond trialLoss; less loss reduces it (CUSUM)
 	startedAt      int64   // when the limit was set; 0 if no trial is running
 	loss           float64 // loss rate before the limit was set
 	notBefore      int64   // earliest start of the next trial, unless loss has doubled
@@ -23,6 +24,10 @@ const (
 	// A trial also needs trialLosses lost datagrams. Fewer can be chance, and the loss would then seem to end with the
 	// limit.
 	trialLosses = 25
+	// Bursts of random loss often exceed trialLoss for a second on a thin link, and then end by themselves. A trial
+	// therefore waits for an excess of trialExcess datagrams, which 5% loss in bursts of 2 reaches about once in five
+	// days on a link with one camera. maxExcess limits how long the excess outlasts its cause.
+	trialExcess, maxExcess = 30, 60
 	// Loss must persist for trialOutcomes Decide calls, which distinguishes sustained loss from a burst.
 	trialOutcomes = 5
 	// trialDuration covers trialOutcomes calls to Decide plus one round trip, which is long enough for the effect of
@@ -42,11 +47,8 @@ const (
 // limit.
 func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, lift bool) {
 	last := tally{arrived, lost}
-	// Count consecutive lossy intervals, because an outage also causes high loss but only in a single interval.
-	if t.n > 0 && t.recent[(t.n-1)%len(t.recent)].until(last).loss() > trialLoss/2 {
-		t.lossyDecisions++
-	} else {
-		t.lossyDecisions = 0
+	if t.n > 0 {
+		t.noteInterval(t.recent[(t.n-1)%len(t.recent)].until(last))
 	}
 	t.recent[t.n%len(t.recent)] = last
 	t.n++
@@ -66,12 +68,28 @@ func (t *LossTrial) Decide(now int64, arrived, lost uint64) (limit, lift bool) {
 		t.backoff = min(max(2*t.backoff, minTrialBackoff), maxTrialBackoff)
 		t.notBefore = now + t.backoff
 		return false, true
-	case loss > trialLoss && window.lost >= trialLosses && t.lossyDecisions >= trialOutcomes &&
-		(now >= t.notBefore || loss > retrialLossFactor*t.loss):
+	case t.lossIsSustained(window) && (now >= t.notBefore || loss > retrialLossFactor*t.loss):
 		t.startedAt, t.loss = now, loss
 		return true, false
 	}
 	return false, false
+}
+
+// noteInterval records the outcome since the previous call to Decide.
+func (t *LossTrial) noteInterval(o outcome) {
+	t.excess = min(max(t.excess+o.lost-trialLoss*o.sent(), 0), maxExcess)
+	// Count consecutive lossy intervals, because an outage also causes high loss but only in a single interval.
+	if o.loss() > trialLoss/2 {
+		t.lossyDecisions++
+	} else {
+		t.lossyDecisions = 0
+	}
+}
+
+// lossIsSustained reports whether the loss is too high and has lasted too long to be chance.
+func (t *LossTrial) lossIsSustained(window outcome) bool {
+	return window.loss() > trialLoss && window.lost >= trialLosses &&
+		t.lossyDecisions >= trialOutcomes && t.excess >= trialExcess
 }
 
 // Running reports whether a trial is in progress.

@@ -53,3 +53,49 @@ func TestLossTrial(t *testing.T) {
 		})
 	}
 }
+
+// thinLinkTrials returns the times at which a link with one camera starts a trial. It sends 34 datagrams every 200 ms.
+func thinLinkTrials(d time.Duration, isLost func() bool) (starts []time.Duration) {
+	var trial LossTrial
+	var arrived, lost uint64
+	for now := probeInterval; now < d; now += probeInterval {
+		for range 34 {
+			if isLost() {
+				lost++
+			} else {
+				arrived++
+			}
+		}
+		if limit, _ := trial.Decide(int64(now), arrived, lost); limit {
+			starts = append(starts, now)
+		}
+	}
+	return starts
+}
+
+// A cluster of random loss ends by itself, so a trial would credit the limit with that and keep it.
+func TestRandomBurstsOnAThinLinkStartNoTrial(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	inBurst := false
+	starts := thinLinkTrials(3*time.Hour, func() bool { // 5% loss, in bursts of 2 on average
+		if inBurst {
+			inBurst = rng.Float64() < .5
+		} else {
+			inBurst = rng.Float64() < .5*.05/.95
+		}
+		return inBurst
+	})
+	if len(starts) > 0 {
+		t.Errorf("%d trials in 3 hours, the first after %v", len(starts), starts[0])
+	}
+}
+
+func TestSustainedLossOnAThinLinkStartsATrial(t *testing.T) {
+	for oneIn, within := range map[int]time.Duration{2: 1200 * ms, 3: 1200 * ms, 5: 2500 * ms} {
+		n := 0
+		starts := thinLinkTrials(time.Minute, func() bool { n++; return n%oneIn == 0 })
+		if len(starts) == 0 || starts[0] > within {
+			t.Errorf("with one datagram in %d lost, trials start at %v, want one within %v", oneIn, starts, within)
+		}
+	}
+}
