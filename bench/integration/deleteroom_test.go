@@ -93,6 +93,29 @@ func TestReconnectBehindPartitionKeepsRoomDeleted(t *testing.T) {
 	})
 }
 
+// A client whose WebSocket fails asks /rtc/validate for the cause, and the network may have returned in between. After
+// a 404, it would give up without learning that the room was deleted.
+func TestValidateAgreesWithTheSocketAboutADeletedRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 445, 20*time.Millisecond, "paris", "lyon", "brest")
+		token, claims := c.Join("paris", "standup", "ann").refreshed(t)
+		c.deleteRoom("paris", "standup")
+		resume := "&reconnect=1&sid=" + claims.Session.Sid
+		for query, want := range map[string]int{
+			"&sdk=js" + resume: http.StatusOK,
+			"&sdk=js":          http.StatusOK,
+			"&sdk=go" + resume: http.StatusOK,
+			"&sdk=go":          http.StatusNotFound,
+		} {
+			for _, node := range []string{"paris", "lyon"} {
+				if status, body := c.get(node, "/rtc/validate?access_token="+token+query); status != want {
+					t.Errorf("%s through %s: %d %s, want %d", query, node, status, body, want)
+				}
+			}
+		}
+	})
+}
+
 func TestMissedMoveOutlivesDeletedRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 444, 0, "paris")
@@ -100,6 +123,9 @@ func TestMissedMoveOutlivesDeletedRoom(t *testing.T) {
 		c.backend("paris", &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "main"}).do("RoomService/MoveParticipant",
 			&livekit.MoveParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "main"}, new(livekit.MoveParticipantResponse))
 		c.deleteRoom("paris", "standup")
+		if status, body := c.get("paris", "/rtc/validate?access_token="+token); status != http.StatusOK {
+			t.Errorf("validate returned %d %s, at which a client gives up", status, body)
+		}
 		ann, err := c.Connect("paris", client.Options{Token: token}, "")
 		if check(t, err); ann.Join().Room.Name != "main" {
 			t.Errorf("ann is in %v", ann.Join().Room)

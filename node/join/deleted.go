@@ -2,6 +2,7 @@ package join
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,6 +18,26 @@ func formerRoom(j *signal.Join) string {
 		return ""
 	}
 	return j.Claims.Session.Room
+}
+
+// meansDeleted reports whether a join failed with err because the client's former room was deleted. If joins may create
+// the room, only its deletion can make it missing, and the leader may know that before this node.
+func (s *Service) meansDeleted(j *signal.Join, err error) bool {
+	sid := formerRoom(j)
+	return errors.Is(err, signal.ErrRoomMissing) && sid != "" && (s.rooms.Deleted(sid) || s.rooms.AutoCreates(j.Room))
+}
+
+// validateDeleted returns err, unless answerDeleted would accept the client's WebSocket. A client validates after its
+// WebSocket has failed. It must then try again, or it would miss the reason or its new room.
+func (s *Service) validateDeleted(j *signal.Join, err error) error {
+	if !s.meansDeleted(j, err) {
+		return err
+	}
+	moveToken, _ := s.rooms.MissedMove(j)
+	if moveToken != "" || j.Reconnect || quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresFirstLeave) {
+		return nil
+	}
+	return err
 }
 
 // answerDeleted answers a client that is reconnecting to a deleted room, so that it stops trying. If the participant was

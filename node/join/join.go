@@ -21,8 +21,7 @@ import (
 func (s *Service) Join(ctx context.Context, j *signal.Join) (signal.Session, error) {
 	j.AddrVerified = s.addrVerified(j)
 	session, err := s.join(ctx, j)
-	// If joins may create the room, only its deletion can make it missing, and the leader may know that before this node.
-	if sid := formerRoom(j); errors.Is(err, signal.ErrRoomMissing) && sid != "" && (s.rooms.Deleted(sid) || s.rooms.AutoCreates(j.Room)) {
+	if s.meansDeleted(j, err) {
 		return s.answerDeleted(ctx, j)
 	}
 	return session, err
@@ -145,7 +144,7 @@ func (s *Service) Validate(ctx context.Context, j *signal.Join) error {
 		return err
 	}
 	if err := s.rooms.CheckPlace(ctx, s.request(q, nil), creation(j)); err != nil {
-		return placementError(err)
+		return s.validateDeleted(j, placementError(err))
 	}
 	return s.checkLoad(q)
 }
