@@ -1,12 +1,19 @@
 package layer
 
-import "maille/relay"
+import (
+	"cmp"
+
+	"maille/relay"
+)
 
 const (
 	// A simulcast layer with a steady frame rate is considered stopped after stopFrames frame intervals without a
 	// packet, but no sooner than stopMin nanoseconds. This is faster than waiting for inactiveTimeout, which matters
 	// because the layer's subscribers see frozen video in the meantime.
 	stopFrames, stopMin = 3, 200 * 1e6
+
+	// A layer's frame follows that of the lowest layer by up to encodingLag nanoseconds, because it is encoded later.
+	encodingLag = 100 * 1e6
 
 	// A publisher with barely enough bandwidth for a simulcast layer turns it on and off every few seconds, and each
 	// stop freezes the video. A subscriber that had to leave a stopped layer therefore switches back only after the
@@ -20,9 +27,12 @@ const (
 type silence struct {
 	firstFrame     [relay.MaxSpatial]int64 // arrival time of each lower layer's first frame; 0 if none
 	stopped        bool                    // a lower layer has sent a second frame
-	reported       bool                    // Stalled has confirmed the stop; an unrequested layer is silent too
+	reportedAt     int64                   // when Stalled first confirmed the stop; 0 if it has not
 	withdrawnUntil int64                   // until then, the layer's packets do not show that it is running
 }
+
+// reported distinguishes a layer that the publisher has stopped from an unrequested one, which is silent too.
+func (s *silence) reported() bool { return s.reportedAt != 0 }
 
 // recordSilence records a frame of p's layer for each higher layer that has timed out.
 func (s *Selector) recordSilence(p *relay.Packet) {
@@ -43,7 +53,8 @@ func (s *Selector) Stalled(running relay.LayerSet, now int64) {
 	if !s.svc && s.current != none && !running.HasSpatial(uint8(s.current)) {
 		for spatial := range uint8(s.current) + 1 {
 			if !running.HasSpatial(spatial) {
-				s.silence[spatial].stopped, s.silence[spatial].reported = true, true
+				silent := &s.silence[spatial]
+				silent.stopped, silent.reportedAt = true, cmp.Or(silent.reportedAt, now, 1)
 			}
 		}
 		s.Live(running, now)
@@ -88,13 +99,20 @@ func (s *Selector) recordArrival(p *relay.Packet) {
 	s.lastSeq[spatial] = p.Seq
 	betweenFrames := *seen != 0 && p.FrameStart && !afterLoss
 	if betweenFrames && (*trusted == 0 || gap <= maxFrameGap) && (spatial == s.current || *seen >= s.grown) {
-		*quiet = min(max(gap, *quiet-*quiet/8), maxFrameGap)
+		*quiet = longestRecent(*quiet, gap)
+		if !s.silence[spatial].reported() {
+			gap = 0
+		}
+		s.stallGap[spatial] = longestRecent(s.stallGap[spatial], gap)
 	}
 	*seen, s.silence[spatial] = max(*seen, p.Arrived, 1), silence{}
 	if p.FrameStart && !s.svc {
 		s.recordSilence(p)
 	}
 }
+
+// longestRecent adds a gap between frames to a maximum that decays by an eighth per frame.
+func longestRecent(longest, gap int64) int64 { return min(max(gap, longest-longest/8), maxFrameGap) }
 
 // sent reports whether the publisher is currently sending the spatial layer.
 func (s *Selector) sent(spatial int8) bool {
@@ -114,17 +132,20 @@ func (s *Selector) timeout(spatial int8) int64 {
 	if quiet == 0 {
 		return inactiveTimeout
 	}
-	limit := stopFrames * quiet
-	if s.silence[spatial].reported { // lower layers keep arriving, so allow only for one lost frame and jitter
-		limit = 2*quiet + quiet/4
+	silent := &s.silence[spatial]
+	if !silent.reported() {
+		return max(min(stopFrames*quiet, inactiveTimeout), 2*quiet, stopMin)
 	}
-	return max(min(limit, inactiveTimeout), 2*quiet, stopMin)
+	// Lower layers keep arriving, so allow only for one lost frame and jitter. A pause of the whole source, such as a
+	// still screen, is then no reason to wait longer. Only the gaps that this layer had by itself are.
+	own := max(silent.reportedAt+encodingLag-s.seen[spatial], 2*s.stallGap[spatial])
+	return max(min(2*quiet+quiet/4, inactiveTimeout), min(2*quiet, own), stopMin)
 }
 
 // Deadline returns when the current layer times out after a call of Stalled, or relay.Never. The video is already
 // frozen, so a later Tick prolongs the freeze.
 func (s *Selector) Deadline() int64 {
-	if s.current == none || !s.silence[s.current].reported || !s.sent(s.current) {
+	if s.current == none || !s.silence[s.current].reported() || !s.sent(s.current) {
 		return relay.Never
 	}
 	return s.seen[s.current] + s.timeout(s.current)
@@ -204,7 +225,7 @@ func (s *Selector) choose() {
 // startProbation puts the current layer on probation, and those above the fallback that have stopped too.
 func (s *Selector) startProbation(fallback int8) {
 	for spatial := fallback + 1; spatial <= s.current; spatial++ {
-		if spatial == s.current || spatial == s.target || s.silence[spatial].reported || s.withdrawn(spatial) {
+		if spatial == s.current || spatial == s.target || s.silence[spatial].reported() || s.withdrawn(spatial) {
 			s.probationEnd[spatial] = s.now + probation
 		}
 	}

@@ -92,3 +92,39 @@ func TestStalledScreenFallsBackAtDeadline(t *testing.T) {
 		}
 	}
 }
+
+// After a long gap, the layer's last frame is followed by a report with each frame of the lowest layer.
+func TestReportedStallAfterLongGap(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		layerAlone bool    // the lowest layer continued during the gap
+		reports    []int64 // milliseconds after the last frame, like deadline
+		deadline   int64
+	}{
+		{"the source paused", false, []int64{400}, 500},
+		{"the source is still slow, and its last frame may follow", false, []int64{900}, 1000},
+		{"further reports do not postpone the fallback", false, []int64{450, 520}, 550},
+		{"the layer skips frames by itself", true, []int64{400, 600, 800}, 1600},
+	} {
+		s, seq := New(false, Want{Spatial: 1}, 1e9), uint16(0)
+		frame := func(at int64) {
+			seq++
+			s.Packet(&relay.Packet{
+				Encoding: 1, Spatial: 1, Seq: seq, Arrived: at,
+				FrameStart: true, Keyframe: seq == 1, Payload: []byte{1},
+			})
+		}
+		const last = 2000 * ms
+		frame(1000 * ms)
+		frame(1200 * ms)
+		if tc.layerAlone {
+			s.Stalled(relay.Spatial(0), 1600*ms)
+		}
+		frame(last)
+		for _, after := range tc.reports {
+			s.Stalled(relay.Spatial(0), last+after*ms)
+		}
+		equal(t, tc.name+": target", s.target, 1)
+		equal(t, tc.name+": deadline", (s.Deadline()-last)/ms, tc.deadline)
+	}
+}

@@ -67,6 +67,7 @@ type Selector struct {
 
 	seen         [relay.MaxSpatial]int64 // arrival time of each spatial layer's last packet; 0 if none
 	frameGap     [relay.MaxSpatial]int64 // longest recent gap between frames
+	stallGap     [relay.MaxSpatial]int64 // the same, among the gaps during which the lowest layer continued
 	probationEnd [relay.MaxSpatial]int64 // when a stopped layer's probation ends; 0 if not on probation
 	asked        [relay.MaxSpatial]int64 // time of the last keyframe request; 0 if none is outstanding
 	silence      [relay.MaxSpatial]silence
