@@ -136,8 +136,8 @@ func (s *Selector) timeout(spatial int8) int64 {
 	if !silent.reported() {
 		return max(min(stopFrames*quiet, inactiveTimeout), 2*quiet, stopMin)
 	}
-	// Lower layers keep arriving, so allow only for one lost frame and jitter. A pause of the whole source, such as a
-	// still screen, is then no reason to wait longer. Only the gaps that this layer had by itself are.
+	// Lower layers keep arriving, so allow only for one lost frame and jitter. Earlier gaps of this layer alone extend
+	// the timeout, but pauses of the whole source, such as a still screen, do not.
 	own := max(silent.reportedAt+encodingLag-s.seen[spatial], 2*s.stallGap[spatial])
 	return max(min(2*quiet+quiet/4, inactiveTimeout), min(2*quiet, own), stopMin)
 }
