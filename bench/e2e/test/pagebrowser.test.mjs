@@ -145,6 +145,13 @@ for (const [agent, height, heights] of [
   });
 }
 
+test("a scrolled frame of a screen's middle layer takes at most 0.7 s of its bitrate", (t) => {
+  start(t, "chrome");
+  const [, middle] = describe(Source.SCREEN_SHARE, "", { width: 1280, height: 720 }).request.layers;
+  const seconds = 8 * 47_000 / middle.bitrate;
+  assert.ok(seconds <= 0.7, `${seconds} s`);
+});
+
 for (const [settings, sent, cancelsNextTime] of [
   [{ displaySurface: "browser", echoCancellation: false }, true, true],
   [{ displaySurface: "monitor", echoCancellation: true, restrictOwnAudio: true }, true, false],

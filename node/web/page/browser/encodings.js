@@ -31,7 +31,8 @@ function cameraLayers(lines) {
 
 /**
  * The lower layers fit lines of 400 and 800 kbit/s. They give up frames rather than resolution: just after a scroll,
- * the encoder is at its lowest quality, at which body text in Arial needs 540 lines.
+ * the encoder is at its lowest quality, at which body text in Arial needs 540 lines. A scrolled frame of the middle
+ * layer then has about 47 kB, and the encoder skips frames until its bitrate has paid for it, which takes 0.7 s.
  * @param {number} lines
  * @returns {Layer[]} the smallest first
  */
@@ -39,10 +40,10 @@ function screenLayers(lines) {
   const full = { lines, bitrate: 2_500_000, fps: 15 };
   if (platform.firefox && platform.firefox < FIREFOX_SCREEN_SIMULCAST) return [full];
   // Firefox always adds a temporal layer, and so needs more bits for the same text.
-  const [low, middle, middleBitrate] = platform.firefox ? [480, 540, 540_000] : [540, 600, 450_000];
+  const [low, middle] = platform.firefox ? [480, 540] : [540, 600];
   const scale = Math.min(lines / 720, 1);
   return [
-    { lines: low * scale, bitrate: 300_000, fps: 5 }, { lines: middle * scale, bitrate: middleBitrate, fps: 5 }, full,
+    { lines: low * scale, bitrate: 300_000, fps: 5 }, { lines: middle * scale, bitrate: 540_000, fps: 5 }, full,
   ];
 }
 
