@@ -25,7 +25,9 @@ const TARGETS = {
   chromium: { slow: { moving: 33, read: 0.9 }, slower: { moving: 25, read: 0.9 } },
   firefox: { slow: { moving: 30, read: 0.8 }, slower: { moving: 18, read: 0.45 } },
 };
-const SETTLE_MS = 12_000, WATCH_S = 35, FRAMES_TO_READ = 9;
+const SETTLE_MS = 12_000, WATCH_S = 35;
+/** On the slower line, a quarter of Chromium's frames are read below the target, so a median needs many of them. */
+const FRAMES_TO_READ = 21;
 
 async function meet(ctx, prepare, context) {
   const office = await openOffice(ctx), instance = await office.deployment.launch("chromium", "viewer", "home");
