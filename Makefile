@@ -76,8 +76,9 @@ test-js: build $(NODE_MODULES) ## run the JavaScript unit tests, and those of th
 # With several CPUs, Go 1.26's race detector can crash when two timers of a synctest bubble fire at once (see go.dev/issue/78156).
 # It also finds races on one CPU, because it checks how accesses are synchronised, not whether they overlap.
 # A package is concurrent if it synchronises, or starts goroutines, which the server only does through relay/fault.
-CONCURRENT = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{join .Imports " "}}{{end}}' ./... | \
-	awk '/[ \/]sync|maille\/relay\/fault/ { print $$1 }')
+PACKAGES = ./...
+CONCURRENT = $(shell go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{join .Imports " "}}{{end}}' \
+	$(PACKAGES) | awk '/[ \/]sync|maille\/relay\/fault/ { print $$1 }')
 race: ## run the quick tests of every concurrent package with the race detector; ARGS='-short=false -timeout 2h' runs all tests
 	@GORACE=atexit_sleep_ms=0 go test -race -cpu 1 -vet=off -short $(ARGS) $(CONCURRENT)
 

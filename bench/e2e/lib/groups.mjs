@@ -7,7 +7,7 @@ import { limits } from "./timings.mjs";
  * @type {Record<string, string[]>}
  */
 export const groups = {
-  gate: ["meeting", "demo", "firefox", "matrix-av1-chromium-page", "hung-node", "service-failover"],
+  gate: ["meeting", "demo", "firefox", "hung-node", "service-failover"],
   timings: Object.keys(limits),
   clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
   codecs: ["codecs", "matrix-"],

@@ -6,8 +6,8 @@ import { groupOf, groups } from "../lib/groups.mjs";
 const read = (name) => readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8");
 
 test("an act belongs to the first group that matches, and must have one", () => {
-  assert.equal(groupOf("matrix-av1-chromium-page"), "gate");
-  assert.equal(groupOf("matrix-av1-chromium-1pc"), "codecs");
+  assert.equal(groupOf("service-failover"), "gate");
+  assert.equal(groupOf("service-other"), "service");
   assert.throws(() => groupOf("turnip"), /in no group/);
 });
 
