@@ -40,6 +40,8 @@ func TestStreamStaysDecodable(t *testing.T) {
 			case 1:
 				l := rapid.IntRange(1, 2).Draw(t, "layer")
 				sim.live[l] = !sim.live[l]
+			case 2: // a report can be outdated, so it need not agree with the live layers
+				sim.s.Stalled(relay.Spatial(0)|relay.Spatial(rapid.Uint8Range(0, 2).Draw(t, "running")), sim.now*ms)
 			}
 			until := sim.now + rapid.Int64Range(1, 700).Draw(t, "ms")
 			for ; sim.now < until; sim.now++ {
