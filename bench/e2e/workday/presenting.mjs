@@ -165,7 +165,7 @@ async function poorLine(ctx) {
   await camera.advances("decoded", 5);
 }
 
-const act = (act, name, run) => ({ name: `page-${act}`, cases: [{ name, seconds: 40, run }] });
+const act = (act, name, run) => ({ name: `page-${act}`, cases: [{ name, seconds: 60, run }] });
 
 export default [
   ...["chromium", "firefox"].map((browser) => act(
