@@ -33,6 +33,7 @@ const ADMIN_PORT = 6789;
  * @property {object} [room] options of livekit-client's Room
  * @property {object} [claims] further claims of its token
  * @property {() => void} [prepare] runs in the page before it joins
+ * @property {() => Promise<void>} [beforeJoin] is awaited between loading the page and joining
  */
 
 /**
@@ -82,7 +83,10 @@ export class Deployment {
    * @param {Participant} participant
    * @returns {Promise<Person>}
    */
-  async enter({ name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare, link, context, instance }) {
+  async enter({
+    name, browser, client, region, entry = region, signalling, fallsBack, connect, room, claims, prepare, beforeJoin,
+    link, context, instance,
+  }) {
     const node = this.served.nodes[entry];
     const credential = token(this.ctx.room, name, claims, this.served.key);
     const url = client === "page" ? node.page + (link ?? `/#${new URLSearchParams({ room: this.ctx.room, name, region })}`) : this.testPage;
@@ -92,6 +96,7 @@ export class Deployment {
     const person = new (client === "page" ? BuiltInPage : Person)(view, { name, region, url: signalling ?? `${node.ws}?region=${region}`, v0: client !== "1pc" });
     this.ctx.people[name] = person;
     if (prepare) await person.do(5, prepare);
+    await beforeJoin?.();
     const { server, peers } = await person.join(credential, { publish: false, connect, room });
     assert(fallsBack || server.region === region, `${name} was placed in ${server.region}, not in ${region}`);
     assert(peers === (person.v0 ? 2 : 1), `${name} has ${peers} peer connections`);

@@ -41,22 +41,36 @@ const plays = (camera, codec, seconds = 10) => until(`${camera.name} plays ${cod
   return counters.codec === `video/${codec}` && counters.decoded > 0 || counters;
 });
 
-async function meet(ctx, options, size = [960, 540]) {
+/** Lets the host and a viewer join. startCamera resolves with the host's camera as the viewer receives it. */
+async function gather(ctx, options) {
   const office = await openOffice(ctx, { regions: ["paris", "lyon"], ...options });
   const [host, viewer] = await all([
     office.enter("host", { link: office.meeting.host }), office.enter("viewer", { region: "lyon" }),
   ]);
-  await host.do(5, filmText, ...size);
-  return { ...office, host, camera: await observe(viewer) };
+  async function startCamera(size = [960, 540]) {
+    await host.do(5, filmText, ...size);
+    return observe(viewer);
+  }
+  return { ...office, host, startCamera };
+}
+
+async function meet(ctx, options, size) {
+  const office = await gather(ctx, options);
+  return { ...office, camera: await office.startCamera(size) };
 }
 
 async function newcomers(ctx) {
-  const { enter, deployment, meeting, camera } = await meet(ctx, { clientSites: ["chromium", "firefox"] });
+  const { enter, deployment, meeting, startCamera } = await gather(ctx, { clientSites: ["chromium", "firefox"] });
   const without = (...names) => ({ context: { beforeLoad: (page) => page.addInitScript(hideDecoders, names) } });
   const sdk = { client: "2pc", claims: { video: { room: meeting.room, roomJoin: true } } };
-  await plays(camera, "AV1");
+  // Firefox saturates two cores while it starts and loads the page. An encoder beside it would rightly give up AV1.
+  let camera;
+  async function beforeJoin() {
+    camera = await startCamera();
+    await plays(camera, "AV1");
+  }
   for (const [name, options, codec] of [
-    ["firefox", { browser: "firefox" }, "AV1"],
+    ["firefox", { browser: "firefox", beforeJoin }, "AV1"],
     ["sdk", { ...sdk, client: "1pc" }, "AV1"],
     ["without-av1", without("AV1"), "VP9"],
     ["sdk-without-vp9", { ...sdk, ...without("AV1", "VP9") }, "VP8"],
