@@ -38,6 +38,13 @@ export function showCard(line, text, level) {
   queueUp(line.parentElement, Boolean(text));
 }
 
+/**
+ * Each notice is a paragraph. Spans would merge into one text, which a screen reader repeats when any of them ends.
+ * @param {string} text
+ * @param {string} className
+ */
+const appendNotice = (text, className) => byId("notice").appendChild(element("p", { className }, `${text} `));
+
 /** Passing notices take turns in a place of their own, so that they cover nothing. Screen readers get each at once. */
 export class Notices {
   /** @type {string[]} from before the meeting is seen */
@@ -70,7 +77,7 @@ export class Notices {
   pass(text, important = false) {
     if (byId("meeting").hidden) return void this.#early.push(text);
     if (!text) return undefined;
-    const line = byId("notice").appendChild(element("span", { className: important ? "important" : "" }, `${text} `));
+    const line = appendNotice(text, important ? "important" : "");
     const kept = this.#queue.filter(({ className, textContent }) => className && textContent !== line.textContent);
     this.#show([...kept, line].slice(-QUEUE_LIMIT));
     return line;
@@ -112,7 +119,7 @@ export class Notices {
     if (label) return this.update(key, t(key, { label }));
     if (!SPOKEN_ONLY.test(key)) return void this.pass(t(key), key === "screenAudioWithheld");
     if (byId("meeting").hidden) return; // the join may still mute the user
-    const line = byId("notice").appendChild(element("span", { className: "quiet" }, `${t(key)} `));
+    const line = appendNotice(t(key), "quiet");
     setTimeout(() => line.remove(), PASSING_TIME);
   }
 
