@@ -1,5 +1,5 @@
 // A guest's whole journey with Orca and real key presses. The act checks what Orca says, and keeps it as speech.txt.
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import os from "node:os";
 import path from "node:path";
@@ -16,6 +16,8 @@ const TAB_LIMIT = 40;
 /** Starts a desktop of its own, whose speech goes nowhere. */
 async function startOrca(ctx) {
   for (const program of ["orca", "xdotool"]) need(program);
+  // Orca refuses to start beside another one, even one that an earlier act has killed and that is not yet reaped.
+  await until("no other Orca runs", 5, () => spawnSync("pgrep", ["-x", "orca"]).status !== 0);
   const home = await mkdtemp(path.join(os.tmpdir(), "maille-orca-"));
   ctx.undo.push(() => rm(home, { recursive: true, force: true, maxRetries: 3 }));
   await mkdir(`${home}/.config/speech-dispatcher`, { recursive: true });
@@ -101,6 +103,10 @@ async function run(ctx) {
   await says(/Reconnected/, () => office.setOffline("home", false));
   await says(/Leave/, () => tabTo("leave"));
   await says(/You left/, key("Return"));
+  for (const notice of ["Microphone muted.", "Camera on.", "Hand lowered."]) {
+    const count = speech().split(notice).length - 1;
+    assert(count === 1, `Orca said "${notice}" ${count} times`);
+  }
 }
 
 export default { name: "page-orca", allow: { reconnects: ["guest"] }, cases: [{ name: "Orca announces every step of a guest's meeting", seconds: 60, run }] };
