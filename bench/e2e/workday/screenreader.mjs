@@ -38,11 +38,17 @@ async function startOrca(ctx) {
   env.DBUS_SESSION_BUS_ADDRESS = (await serve("dbus-daemon", ["--session", "--nofork", "--print-address", `--address=unix:path=${home}/bus`], /unix:\S+/)).address;
   // Orca buffers its log unless that is a terminal.
   const orca = await serve("script", ["-qc", "exec setpriv --pdeathsig KILL orca --debug-file /dev/tty", "/dev/null"], /SPEECH OUTPUT/);
-  return { env, speech: () => [...orca.printed.matchAll(/SPEECH OUTPUT: '(.*?)' ?(?:\{|voice=)/g)].map(([, text]) => text.trim()).join("\n") };
+  const utterances = () => [...orca.printed.matchAll(/SPEECH OUTPUT: '(.*?)' ?(?:\{|voice=)/g)];
+  return {
+    env,
+    speech: () => utterances().map(([, text]) => text.trim()).join("\n"),
+    // Orca may say nothing more about a page that is still empty, but it logs the end of every event.
+    handledLoad: () => /Finished loading.*\^{5} PROCESS OBJECT EVENT/s.test(orca.printed),
+  };
 }
 
 async function run(ctx) {
-  const { env, speech } = await startOrca(ctx);
+  const { env, speech, handledLoad } = await startOrca(ctx);
   const office = await openOffice(ctx, { access: "waiting_room", chromiumFlags: ["--force-renderer-accessibility"] }), { out } = office.deployment;
   ctx.undo.push(() => writeFile(path.join(out, "speech.txt"), speech()));
   const { view: { page: host } } = await office.enter("Chair", { link: office.meeting.host, prepare: installDevices });
@@ -60,8 +66,9 @@ async function run(ctx) {
     await action();
     await until(`Orca says ${pattern}`, 3, () => pattern.test(speech().slice(from)) || speech().slice(from));
   }
+  const focused = () => view.page.evaluate(() => document.activeElement.id);
   async function tabTo(id) {
-    for (let i = 0; await view.page.evaluate(() => document.activeElement.id) !== id; i++) {
+    for (let i = 0; await focused() !== id; i++) {
       assert(i < TAB_LIMIT, `the Tab key does not reach #${id}`);
       await says(/tab\n./, key("Tab"));
     }
@@ -71,8 +78,7 @@ async function run(ctx) {
   };
 
   await xdotool("search", "--sync", "--onlyvisible", "--name", "maille", "windowfocus");
-  const loaded = /Finished loading.*\n(Page has.*\n)?(?!Page has)./;
-  await until("Orca has handled the page load", 3, () => loaded.test(speech()) || speech());
+  await until("Orca has handled the page load", 3, () => handledLoad() || speech());
   await says(/Your name/, showForm);
   await shows(view.page, "#mirror");
   await says(/Microphone (switch|toggle)/, () => tabTo("with-microphone"));
@@ -94,7 +100,8 @@ async function run(ctx) {
   await says(/Welcome/, () => say(host, "Welcome"));
   await says(/Message entry/, key("ctrl+shift+m"));
   await says(/Chair: Next item/, () => say(host, "Next item"));
-  await says(/Chat/, key("Escape"));
+  await says(/Chat panel closed/, key("Escape"));
+  assert(await focused() === "chat-toggle", "the focus did not return to the chat's button");
   await says(/is sharing a screen/, hostClicks("#screen"));
   await hostClicks("#screen")();
   await says(/being recorded/, hostClicks("#host-toggle", "#record"));

@@ -1,6 +1,7 @@
 // @ts-check
 // The side panels. At most one is open; the focus moves into it, and returns to the toolbar when it closes.
-import { byId } from "./dom.js";
+import { announce, byId } from "./dom.js";
+import { t } from "./i18n.js";
 import { reachable } from "./toolbar.js";
 
 /** The IDs that receive the focus when a panel opens and when it closes, by the panel's ID. */
@@ -30,7 +31,7 @@ export class Panels {
   }
 
   /**
-   * @param {string} id of an aside, for which the page also has the buttons "-toggle" and "-close"
+   * @param {string} id of an aside, for which the page also has a "-title", and the buttons "-toggle" and "-close"
    * @param {{entry: string, exit: string}} focus as in BUILT_IN
    */
   add(id, focus) {
@@ -49,6 +50,10 @@ export class Panels {
   /** @param {string} id a panel, or "" for none */
   open(id) {
     const focus = this.#panels[id]?.entry ?? this.#panels[this.current]?.exit;
+    // Chromium sometimes omits the accessibility event for a hidden panel, and Orca then follows the focus silently.
+    if (this.current && !id) {
+      announce(t("panelClosed", { name: byId(`${this.current}-title`).textContent }), "polite-announcements");
+    }
     this.#show(id);
     if (focus) reachable(focus).focus();
     this.#onChange();
