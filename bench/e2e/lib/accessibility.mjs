@@ -55,6 +55,15 @@ export class KeyboardUser {
   /** Returns whether a narrow toolbar has moved a control to the More menu. */
   #inMenu(selector) { return this.page.locator(`#more-menu:not(:popover-open) ${selector}`).count().then(Boolean); }
 
+  /**
+   * Waits for the first frame at the new size. The toolbar adapts in a media query listener, which only runs then.
+   * @param {{width: number, height: number}} viewport
+   */
+  async #resize(viewport) {
+    await this.page.setViewportSize(viewport);
+    await this.page.evaluate(() => new Promise(requestAnimationFrame));
+  }
+
   /** Tabs to an element, and checks the focus at each stop. */
   async reach(selector) {
     if (await this.#inMenu(selector)) await this.press("#more");
@@ -103,13 +112,13 @@ export class KeyboardUser {
     if (!this.gallery) note(await page.evaluate(runAxe));
     const original = page.viewportSize();
     for (const [size, { viewport, colorScheme }] of Object.entries(this.gallery ? { desktop: DESKTOP, phone: PHONE, sideways: SIDEWAYS } : {})) {
-      await page.setViewportSize(viewport);
+      await this.#resize(viewport);
       await page.emulateMedia({ colorScheme });
       note(await page.evaluate(runAxe));
       await page.screenshot({ path: path.join(this.gallery, `${language}-${size}-${screen}.png`), fullPage: true });
     }
-    await page.setViewportSize(REFLOW_VIEWPORT);
+    await this.#resize(REFLOW_VIEWPORT);
     note(await page.evaluate(findOverflow));
-    await page.setViewportSize(original);
+    await this.#resize(original);
   }
 }
