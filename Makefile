@@ -29,7 +29,7 @@ python-sdks: $(VENV)/ready
 help:
 	@awk -F ':.*## ' '/^##@/ { printf "\n%s\n", substr($$0, 5) } /^[a-z].*## / { printf "  %-17s%s\n", $$1, $$2 }' Makefile
 	@printf '\nAcceptance groups\n'
-	@.ci/acceptance --list | sed 's/^ *\([a-z]*\)/  \1     /'
+	@.ci/acceptance --list | sed 's/^ *\([a-z]*\)/  \1    /'
 
 ##@ Build and generate
 
