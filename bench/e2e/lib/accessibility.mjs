@@ -41,6 +41,13 @@ function findOverflow() {
     .filter((e) => e.scrollWidth > e.clientWidth + 1).map((e) => `${e.cloneNode().outerHTML} overflows at ${innerWidth} px`);
 }
 
+/** Runs in the page. A label that is wider than its button runs into the next label. */
+function findWideLabels() {
+  return [...document.querySelectorAll(".tools button > span")]
+    .filter((label) => label.scrollWidth > label.parentElement.clientWidth)
+    .map((label) => `"${label.textContent}" is wider than its button at ${innerWidth} px`);
+}
+
 export class KeyboardUser {
   /**
    * @param {{page: import("playwright-core").Page}} view
@@ -119,6 +126,7 @@ export class KeyboardUser {
     }
     await this.#resize(REFLOW_VIEWPORT);
     note(await page.evaluate(findOverflow));
+    note(await page.evaluate(findWideLabels));
     await this.#resize(original);
   }
 }
