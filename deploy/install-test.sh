@@ -7,7 +7,7 @@
 #   make install-test
 set -euo pipefail
 cd "$(dirname "$0")/.."
-released=8cbee37e
+released=cf556a85
 debian=${XDG_CACHE_HOME:-$HOME/.cache}/maille/debian
 
 if [ "${1:-}" != inside ]; then

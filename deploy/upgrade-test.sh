@@ -8,7 +8,7 @@
 # Both together take 8 minutes.
 set -eu
 cd "$(dirname "$0")/.."
-released=${1:-8cbee37e}
+released=${1:-cf556a85}
 
 old=$(mktemp -d)
 trap 'rm -rf "$old"' EXIT

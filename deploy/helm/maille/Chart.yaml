@@ -3,4 +3,4 @@ name: maille
 description: One region of maille, a distributed WebRTC SFU for video meetings
 type: application
 version: 0.2.0
-appVersion: v1.2.0
+appVersion: v1.3.0
