@@ -105,7 +105,7 @@ func (b *builder) build() (*Node, error) {
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}
-	recorder.OnStored(b.files.AddRecording)
+	recorder.OnStored(func(f egress.StoredFile) { b.files.AddRecording(f.Room, f.EgressID, f.Info, f.Regions) })
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	n, err := b.buildFrontend(auditLog, agents, streams.AdmitWHIP)
 	if err != nil {

@@ -65,6 +65,7 @@ var pure = []string{
 	"relay/twcc", "relay/allocate",
 	"relay/wire", "relay/backoff", "relay/leaky", "placement/policy", "placement/state", "mesh/view", "node/agent/jobplan", "node/config/migrate", "node/sip/dsp", "bench/load/netpath",
 	"relay/link/fec", "node/quality/sessions/part", "node/egress/plan", "node/egress/statemachine",
+	"node/egress/timeline",
 	"bench/load/script", "bench/load/ledger",
 }
 

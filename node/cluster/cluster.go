@@ -60,6 +60,7 @@ type Cluster struct {
 	// downSince holds the time at which each node was found to be down, or the zero time while the node is considered
 	// alive. It contains only nodes that this node has had a link to, or that a peer has reported as alive.
 	downSince map[string]time.Time
+	clocks    map[string]time.Duration // see ClockAhead
 }
 
 // New returns the Cluster of the node named self. A panic in a handler or callback fails only that invocation.
@@ -67,23 +68,13 @@ func New(self string, t Transport, faults *fault.Monitor, log *slog.Logger) *Clu
 	c := &Cluster{
 		self: self, transport: t, faults: faults, log: log, started: time.Now(), recheck: make(chan struct{}, 1),
 		methods: make(map[string]Handler), channels: make(map[string]*Channel), downSince: make(map[string]time.Time),
-		polls: make(map[string]*witnessPoll),
+		polls: make(map[string]*witnessPoll), clocks: make(map[string]time.Duration),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.Handle(hearsMethod, c.answerHears)
 	fault.Critical(&c.wg, c.watchUnlinked)
 	return c
 }
-
-// Now returns this node's time. Use it for timestamps that other nodes see, so that simulations can skew it.
-func (c *Cluster) Now() time.Time { return time.Now().Add(c.offset) }
-
-// AgreedNow is like Now, but follows the clocks of most nodes if this node's differs. Use it for expiry times that one
-// node sets and another checks. It can jump, so do not use it to measure durations.
-func (c *Cluster) AgreedNow() time.Time { return c.Now().Add(time.Duration(c.correction.Load())) }
-
-// CorrectClock sets the difference between AgreedNow and Now.
-func (c *Cluster) CorrectClock(by time.Duration) { c.correction.Store(int64(by)) }
 
 // Admit reports whether data that must stay within the given regions may be exchanged with a node, which is not the
 // case while the link passes through a node elsewhere. Call it before each transfer. An empty list allows all regions.

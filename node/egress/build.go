@@ -187,5 +187,8 @@ func (j *job) reportStored(out recorder.Result) {
 	}
 	regions, _ := j.topology.regionsOf(j.record, j.info)
 	file := &livekit.FileInfo{Filename: out.Filename, Size: out.Size, StartedAt: j.record.OriginNs, Duration: int64(out.End)}
-	j.workspace.onStored(j.info.RoomName, j.info.EgressId, file, regions)
+	j.workspace.onStored(StoredFile{
+		Room: j.info.RoomName, EgressID: j.info.EgressId, Info: file, Started: time.Unix(0, j.info.StartedAt),
+		Regions: regions,
+	})
 }

@@ -136,11 +136,11 @@ func (m *mesh) start(name, dir string) *member {
 	if n.service, err = New(d); err != nil {
 		m.t.Fatal(err)
 	}
-	n.service.OnStored(func(_, id string, _ *livekit.FileInfo, _ []string) {
+	n.service.OnStored(func(f StoredFile) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if m.nodes[name] == n {
-			m.stored = append(m.stored, name+" "+id)
+			m.stored = append(m.stored, name+" "+f.EgressID)
 		}
 	})
 	m.mu.Lock()

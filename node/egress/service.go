@@ -151,13 +151,6 @@ func (s *Service) onRecordingChanged(id string) {
 	}
 }
 
-// StoredFunc receives a finished file and the regions to which its room is limited. It must not block.
-type StoredFunc func(room, egressID string, file *livekit.FileInfo, regions []string)
-
-// OnStored sets the function to call after this node has written a file to record.s3 or record.dir. Unlike egress_ended,
-// that includes a file which the node finishes when it returns from a failure. Call OnStored before Start.
-func (s *Service) OnStored(fn StoredFunc) { s.workspace.onStored = fn }
-
 // ResumeAfterRestart selects the file recordings that wait for this node to return if it shuts down without a successor.
 // The others end, so that their backends get a result. Call ResumeAfterRestart before Start.
 func (s *Service) ResumeAfterRestart(selects func(*livekit.EgressInfo) bool) {

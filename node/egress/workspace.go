@@ -29,8 +29,9 @@ type workspace struct {
 	dir string
 	// defaultBucket is nil unless record.s3 is set.
 	defaultBucket   *storage.Default
-	onStored        StoredFunc                     // may be nil
-	resumes         func(*livekit.EgressInfo) bool // may be nil
+	onStored        func(StoredFile)                 // may be nil
+	deleted         func(room, egressID string) bool // may be nil
+	resumes         func(*livekit.EgressInfo) bool   // may be nil
 	skipComposition bool
 	checkSpace      func(dir string) error
 	// converting is a semaphore that limits concurrent conversions.

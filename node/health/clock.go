@@ -37,6 +37,7 @@ func (s *Service) compareClocks() {
 	for _, session := range s.mesh.Sessions() {
 		if offset, known := session.ClockOffset(); known {
 			peers = append(peers, offset)
+			s.deps.Cluster.SetClockAhead(session.Peer(), offset)
 		}
 	}
 	if len(peers) == 0 {
