@@ -59,6 +59,8 @@ type registrarState struct {
 	cseq                  map[string]uint32    // by Call-ID
 	accepted, wrong       int
 	probes                int
+	// single keeps only the newest Contact, and removes it on any unregistration.
+	single bool
 }
 
 func (s *stage) registrar(transport, addr string) *registrar {
@@ -119,6 +121,9 @@ func (r *registrar) handle(m message) {
 	default:
 		expiry = min(expiry, r.maxExpiry)
 		r.accepted++
+		if r.single {
+			clear(r.bindings)
+		}
 		r.bindings[contact] = time.Now().Add(time.Duration(expiry) * time.Second)
 		r.respond(m, 200, fmt.Sprintf("Contact: <sip:desk@192.0.2.9>;expires=3000, <%s>;expires=%d", contact, expiry))
 	}
@@ -291,10 +296,56 @@ func TestLineAfterPartition(t *testing.T) {
 		s.net.Cut("a", "b")
 		r.wantBindings(10*time.Second, "901@10.0.0.1:") // c still hears a
 		s.net.Cut("a", "c")
-		r.wantBindings(10*time.Second, "901@10.0.0.1:", "901@10.0.0.2:")
+		r.wantBindings(10*time.Second, "901@10.0.0.1:", "901@10.0.0.3:") // b has missed the latest claim of a
 		s.net.Heal("a", "b")
 		s.net.Heal("a", "c")
 		r.wantBindings(35*time.Second, "901@")
+	})
+}
+
+// The fake cluster's leader is a, so b is the node that returns without a quorum.
+func TestLineIsBoundAfterItsFormerHolderReturns(t *testing.T) {
+	for _, away := range []time.Duration{5 * time.Second, 40 * time.Second, 10 * time.Minute} {
+		for _, frozen := range []bool{false, true} {
+			runLine(t, func(t *testing.T, s *stage, r *registrar, nodes []*testNode) {
+				r.with(func() { r.single = true })
+				nodes[0].Drain(t.Context(), time.Second)
+				r.wantBindings(5*time.Second, "901@10.0.0.2:")
+				nodes[0].Undrain()
+				time.Sleep(10 * time.Minute)
+				s.net.Cut("b", "a")
+				s.net.Cut("b", "c")
+				if frozen {
+					r.with(func() { r.deafTo = "10.0.0.2" })
+				}
+				r.wantBindings(away, "901@")
+				r.with(func() { r.deafTo = "" })
+				s.net.Heal("b", "a")
+				s.net.Heal("b", "c")
+				r.wantBindings(5*time.Second, "901@10.0.0.1:")
+				for i, n := range nodes {
+					if got := n.Stats().Lines["line1"].Registered; got != (i == 0) {
+						t.Errorf("away for %v, frozen %v: node %d reports registered=%v", away, frozen, i, got)
+					}
+				}
+				before := r.after(10 * time.Minute).accepted
+				if n := r.after(8*time.Minute).accepted - before; n != 2 {
+					t.Errorf("%d registrations in 8 min, want the usual 2", n)
+				}
+			})
+		}
+	}
+}
+
+func TestLineIsBoundAfterARivalFailsUnseen(t *testing.T) {
+	runLine(t, func(t *testing.T, s *stage, r *registrar, _ []*testNode) {
+		r.with(func() { r.single = true })
+		r.wantBindings(10*time.Minute, "901@10.0.0.1:")
+		s.net.Cut("c", "a")
+		s.net.Cut("c", "b")
+		r.wantBindings(3*time.Second, "901@10.0.0.3:")
+		r.with(func() { r.deafTo = "10.0.0.3" })
+		r.wantBindings(3*time.Second, "901@10.0.0.1:")
 	})
 }
 

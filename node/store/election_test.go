@@ -15,6 +15,7 @@ func TestElection(t *testing.T) {
 		want decision
 	}
 	vacant, held, taken := situation{willing: true, turn: 2}, situation{holder: "c", willing: true}, situation{holder: "a", willing: true}
+	unlinked := situation{claim: claim{version: 1, node: "a"}, willing: true}
 	for name, steps := range map[string][]step{
 		"waits for its turn, claims, runs and renews": {
 			{0, vacant, decision{}},
@@ -32,11 +33,27 @@ func TestElection(t *testing.T) {
 		},
 		"waits for a limited time in a large cluster": {
 			{0, situation{willing: true, turn: 99}, decision{}},
+			{maxTurns * turnInterval / 2, situation{willing: true, turn: 99}, decision{}},
 			{maxTurns * turnInterval, situation{willing: true, turn: 99}, decision{claim: true}},
 		},
 		"resumes after a restart": {
 			{0, held, decision{claim: true}},
 			{turnInterval, held, decision{run: true}},
+		},
+		"waits for its links before it trusts that a new claim's node is down": {
+			{0, unlinked, decision{}},
+			{relinkTimeout / 2, unlinked, decision{}},
+			{relinkTimeout, unlinked, decision{claim: true}},
+		},
+		"replaces a holder that it has seen alive without that wait": {
+			{0, situation{claim: unlinked.claim, holder: "a", willing: true}, decision{}},
+			{turnInterval, unlinked, decision{claim: true}},
+		},
+		"waits for its links after a pause": {
+			{0, situation{claim: unlinked.claim, holder: "a", willing: true}, decision{}},
+			{time.Minute, unlinked, decision{}},
+			{time.Minute + relinkTimeout/2, unlinked, decision{}},
+			{time.Minute + relinkTimeout, unlinked, decision{claim: true}},
 		},
 		"releases only its own claim": {
 			{0, situation{holder: "c"}, decision{release: true}},

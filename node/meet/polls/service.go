@@ -49,6 +49,7 @@ var (
 		Kind: store.Kind{
 			Name: "vote counters", Prefix: "meet/counter/", MaxEntries: 10, MaxBytes: 1 << 20, Life: 10 * time.Minute,
 		},
+		Guard:         "vote-counter",
 		HolderTimeout: 2 * time.Second,
 		Takeover:      cluster.Takeover{Stagger: 2 * time.Second, MaxTurn: 4},
 		Candidates:    (*cluster.Cluster).Nodes,

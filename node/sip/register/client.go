@@ -24,6 +24,11 @@ const (
 	keepAliveTimeout = 5 * time.Second
 	// unregisterTimeout limits the time that a silent registrar adds to a handover or a shutdown.
 	unregisterTimeout = 2 * time.Second
+	// minRebindInterval spaces the REGISTERs that other nodes cause, because providers block clients that flood them.
+	minRebindInterval = 2 * time.Second
+	// firstRebindDelay is the time from such a REGISTER to the next. It doubles until it reaches the refresh interval.
+	// This replaces the bindings of a node that registers a little later, and is cut off or fails before it says so.
+	firstRebindDelay = 4 * time.Second
 )
 
 // Transport sends the requests of one line. It is used by one goroutine at a time. Both methods return the final response.
@@ -51,7 +56,8 @@ type client struct {
 	account   config.SIPRegistration
 	transport Transport
 	log       *slog.Logger
-	id        string // the value of lineParameter
+	id        string        // the value of lineParameter
+	disturbed chan struct{} // capacity 1; signals that another node may have replaced or removed the binding
 
 	address       netip.AddrPort // in the Contact: this node's own, until the registrar reports another one
 	expiry        time.Duration  // to ask for
@@ -59,7 +65,8 @@ type client struct {
 	seq           uint32
 	mayBeBound    bool // a REGISTER has been sent since the last unregistration or rejection
 	answersProbes bool
-	streak        int // consecutive failures that have the same backoff
+	streak        int           // consecutive failures that have the same backoff
+	rebindDelay   time.Duration // 0 unless the binding was disturbed recently
 
 	mu      sync.Mutex // guards the fields below
 	latest  Status     // without Registered
@@ -68,7 +75,7 @@ type client struct {
 
 func newClient(account config.SIPRegistration, id string, local netip.AddrPort, t Transport, log *slog.Logger) *client {
 	return &client{
-		account: account, transport: t, log: log, id: id, address: local,
+		account: account, transport: t, log: log, id: id, address: local, disturbed: make(chan struct{}, 1),
 		expiry: time.Duration(account.ExpiresS) * time.Second, callID: rand.Text(), tag: rand.Text(),
 	}
 }
@@ -81,9 +88,22 @@ func (c *client) status() Status {
 	return s
 }
 
+// reconcile makes the client register again. It does not shorten a backoff.
+func (c *client) reconcile() {
+	select {
+	case c.disturbed <- struct{}{}:
+	default:
+	}
+}
+
 // run keeps the line registered until ctx is done, and then unregisters it. A backoff carries over to the next run.
 func (c *client) run(ctx context.Context) {
 	for pause.For(ctx, time.Until(c.status().RetryAt)) {
+		select {
+		case <-c.disturbed:
+			c.rebindDelay = firstRebindDelay
+		default:
+		}
 		granted, failure := c.register(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -91,10 +111,21 @@ func (c *client) run(ctx context.Context) {
 			c.failed(failure)
 		default:
 			c.succeeded(granted)
-			c.keepAlive(ctx, time.Now().Add(refreshDelay(granted)))
+			c.keepAlive(ctx, time.Now().Add(c.nextRefresh(granted)))
 		}
 	}
 	c.unregister(context.WithoutCancel(ctx))
+}
+
+// nextRefresh returns the time from a successful REGISTER to the next one.
+func (c *client) nextRefresh(granted time.Duration) time.Duration {
+	delay := c.rebindDelay
+	if delay == 0 || delay >= refreshDelay(granted) {
+		c.rebindDelay = 0
+		return refreshDelay(granted)
+	}
+	c.rebindDelay *= 2
+	return delay
 }
 
 // register creates or refreshes the binding. If the registrar sees this node at another address than the Contact has, as
@@ -181,10 +212,12 @@ func (c *client) failed(f *Failure) {
 }
 
 // keepAlive sends OPTIONS until refreshAt. It returns early if the binding no longer leads to this node: the server has
-// stopped responding, or sees this node at a new address. Unlike CRLF keep-alives, OPTIONS reveals both.
+// stopped responding, or sees this node at a new address. Unlike CRLF keep-alives, OPTIONS reveals both. It
+// also returns after a call to reconcile.
 func (c *client) keepAlive(ctx context.Context, refreshAt time.Time) {
+	earliest := time.Now().Add(minRebindInterval)
 	for time.Until(refreshAt) > keepAliveInterval+keepAliveTimeout {
-		if !pause.For(ctx, keepAliveInterval) {
+		if !c.rest(ctx, keepAliveInterval, earliest) {
 			return
 		}
 		limited, cancel := context.WithTimeout(ctx, keepAliveTimeout)
@@ -199,7 +232,20 @@ func (c *client) keepAlive(ctx context.Context, refreshAt time.Time) {
 			return
 		}
 	}
-	pause.For(ctx, time.Until(refreshAt))
+	c.rest(ctx, time.Until(refreshAt), earliest)
+}
+
+// rest reports whether d has passed undisturbed. After a call to reconcile it returns as soon as earliest has passed.
+func (c *client) rest(ctx context.Context, d time.Duration, earliest time.Time) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-c.disturbed:
+		c.rebindDelay = firstRebindDelay
+		pause.For(ctx, time.Until(earliest))
+	case <-ctx.Done():
+	}
+	return false
 }
 
 func (c *client) send(ctx context.Context, expiry time.Duration) (*sip.Response, error) {

@@ -4,6 +4,10 @@
 //   - client.go sends REGISTER, refreshes the binding, keeps the path through a NAT open, and unregisters.
 //   - response.go interprets the registrar's responses, and computes when to refresh or retry.
 //
-// Each node registers its own Contact and removes only that one. If two nodes hold a line during a network partition,
-// the registrar has two working bindings until the later claim wins.
+// # After a takeover
+//
+// The binding is reconciled. Each node registers its own Contact and removes only that one, but many registrars keep
+// only a line's newest Contact. A former holder that was paused or cut off can therefore replace its successor's
+// binding, and then remove its own. So the holder registers again whenever a peer leaves or returns, and after another
+// node has unregistered, and repeats that at growing intervals. During a partition, both sides register the line.
 package register

@@ -19,7 +19,7 @@ import (
 const (
 	// lineParameter is the Contact's URI parameter that tells the lines of one registrar apart.
 	lineParameter = "line"
-	// maxLines and maxClaimsSize are far above what a configuration file holds.
+	// maxLines and maxClaimsSize are far above what a configuration file holds. A line takes two entries.
 	maxLines      = 1000
 	maxClaimsSize = 1 << 20
 )
@@ -29,6 +29,7 @@ var leaseKind = store.LeaseKind{
 		Name: "registered SIP lines", Prefix: "sip/line/", MaxEntries: maxLines, MaxBytes: maxClaimsSize,
 		Operator: true, Life: 90 * time.Second,
 	},
+	Guard: "sip-line",
 	// The first nodes of a large cluster may not have the trunk.
 	Takeover:   cluster.Takeover{Stagger: 500 * time.Millisecond, MaxTurn: 8},
 	Candidates: (*cluster.Cluster).ServingNodes,
@@ -90,7 +91,9 @@ func (l *Line) IsAccount(uri sip.Uri) bool {
 
 // Run keeps the line registered whenever this node holds its lease. When ctx is done, it unregisters.
 func (l *Line) Run(ctx context.Context) {
-	l.lease.Keep(ctx, store.Job{Name: "SIP registration", Willing: l.willing, Run: l.client.run})
+	l.lease.Keep(ctx, store.Job{
+		Name: "SIP registration", Willing: l.willing, Run: l.client.run, Reconcile: l.client.reconcile,
+	})
 }
 
 // willing lets the other nodes try while this one cannot reach the registrar. A node whose password is rejected keeps
