@@ -124,7 +124,10 @@ func (r *run) call(e history.Event, request, response proto.Message) {
 
 func backendClaims(room string) *auth.Claims {
 	return &auth.Claims{
-		Video: &auth.Grants{RoomAdmin: true, RoomCreate: true, RoomList: true, Room: room, DestinationRoom: sideRoom, SIPAdmin: true},
+		Video: &auth.Grants{
+			RoomAdmin: true, RoomCreate: true, RoomList: true, RoomRecord: true, SIPAdmin: true,
+			Room: room, DestinationRoom: sideRoom,
+		},
 	}
 }
 
@@ -133,6 +136,8 @@ func twirp(from *sim.Host, node, method, token string, request, response proto.M
 	service := "RoomService"
 	if strings.Contains(method, "SIP") {
 		service = "SIP"
+	} else if strings.HasSuffix(method, "Egress") {
+		service = "Egress"
 	}
 	url := fmt.Sprintf("http://%s:7880/twirp/livekit.%s/%s", node, service, method)
 	req := must(http.NewRequest(http.MethodPost, url, bytes.NewReader(must(proto.Marshal(request)))))

@@ -52,6 +52,8 @@ type process struct {
 	run   *run
 	node  *node.Node
 	close func()
+	// recordDir is set if the schedule opens files.
+	recordDir string
 	// dead is set when the process is killed. Its goroutines still have to end, without any visible effect.
 	dead atomic.Bool
 }
@@ -61,6 +63,9 @@ func (p *process) Write(b []byte) (int, error) {
 	if _, line, _ := strings.Cut(strings.TrimSpace(string(b)), " "); !p.dead.Load() {
 		if p.run.logf("%s", line); strings.Contains(line, " panic=") {
 			p.run.record(history.Event{Kind: history.Panicked, Node: p.Name(), Error: line})
+		}
+		if p.run.OpensFiles() {
+			p.run.files.noteTakeover(p.Name(), line)
 		}
 	}
 	return len(b), nil
@@ -88,6 +93,9 @@ func (r *run) newMachine(i int) *machine {
 	if r.UsesService() { // the audio contains no speech, so the speech server need not exist
 		cfg.Meetings.Enabled, cfg.Transcribe.URL = true, "http://backend:81/v1"
 	}
+	if r.setting(Storage).Target == DefaultBucket {
+		cfg.Record.S3 = bucketConfig
+	}
 	m.options.CPU = func() float64 { return 0 }
 	m.options.SkipComposition, m.options.RaftDisk = true, m.writeToDisk
 	if r.includes(Overload) {
@@ -113,8 +121,12 @@ func (r *run) addMachine() *machine {
 
 func (r *run) boot(m *machine) {
 	p, o, level := &process{machine: m, run: r}, m.options, slog.LevelError
-	if r.log != nil {
+	if r.log != nil || r.OpensFiles() {
 		level = slog.LevelInfo
+	}
+	if r.OpensFiles() {
+		p.recordDir = r.files.disks.mount(m.Name())
+		o.Config.Record.Dir = p.recordDir
 	}
 	o.Net = integration.ProcessNet{Host: m.Host, Killed: &p.dead}
 	o.Log = slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: level}))

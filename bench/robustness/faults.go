@@ -48,6 +48,10 @@ func (r *run) inject(s Step) bool {
 			r.recordFault(s, history.Event{Name: history.Unreachable, Node: p.Name(), Peer: to.Name()})
 			r.cut(p.Name(), to.Name(), s.For)
 		}
+	case BucketOutage:
+		r.recordFault(s, history.Event{Name: history.Harmless, Node: p.Name()})
+		r.cut(p.Name(), bucketHost, s.For)
+		r.cut(bucketHost, p.Name(), s.For)
 	case Overload:
 		r.overload(s, p.machine)
 	case BlockMedia:
@@ -114,6 +118,9 @@ func (r *run) kill(s Step, p *process) {
 	check(os.CopyFS(disk, os.DirFS(p.options.Config.DataDir)))
 	p.options.Config.DataDir = disk
 	p.dead.Store(true)
+	if r.OpensFiles() {
+		r.files.disks.unmount(p)
+	}
 	if s.Op == PowerOff {
 		r.net.Kill(p.Name())
 	} else {

@@ -43,6 +43,9 @@ func TestSeeds(t *testing.T) {
 			})
 		}
 	}
+	opensFiles := func(j job) bool { return j.OpensFiles() }
+	runRecordingSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !opensFiles(j) }))
+	jobs = slices.DeleteFunc(jobs, opensFiles)
 	degraded := func(j job) bool { return j.Seed >= FirstDegradedSeed }
 	runSeeds(t, slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !degraded(j) }), exemptInSeeds,
 		"connected: checked", "diagnosis: checked")
@@ -71,6 +74,24 @@ func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
 	for _, name := range append(exercised, "delivery: checked", "webhooks: checked", "playback: audio tracks",
 		"playback: video tracks") {
 		if len(jobs) >= 10 && counts[name] < len(jobs)/2 {
+			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
+		}
+	}
+}
+
+// exercisedByRecordings holds the least count for every 100 seeds from FirstRecordingSeed, which is about half of the
+// usual count.
+var exercisedByRecordings = history.Counts{
+	"preserved: checked": 3000, "recordings: taken over": 40,
+}
+
+func runRecordingSeeds(t *testing.T, jobs []job) {
+	if len(jobs) == 0 {
+		return
+	}
+	counts := total(runAll(t, jobs))
+	for name, least := range exercisedByRecordings {
+		if len(jobs) >= 100 && counts[name] < least*len(jobs)/100 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])
 		}
 	}

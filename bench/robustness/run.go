@@ -1,6 +1,7 @@
 package robustness
 
 import (
+	"context"
 	"fmt"
 	"hash/fnv"
 	"io"
@@ -34,6 +35,8 @@ type run struct {
 	// messages counts the calls of SendData.
 	messages atomic.Int32
 	blocks   []block // only the goroutine of Run appends
+	servers  []*http.Server
+	files    *recordingRun // nil unless the schedule opens files
 
 	steps    sync.WaitGroup // the goroutines of steps, which end when their fault has healed
 	cleanups sync.WaitGroup // the goroutines that close killed nodes
@@ -60,8 +63,13 @@ func Run(s Schedule, dir string, log io.Writer) history.Report {
 		}
 	}
 	r.backend = r.net.Host("backend", Regions[0], "10.2.0.1")
-	receiver, listener := &http.Server{Handler: http.HandlerFunc(r.receiveWebhook)}, must(r.backend.Listen("tcp", ":80"))
-	r.cleanups.Go(func() { _ = receiver.Serve(listener) })
+	r.serve(r.backend, ":80", http.HandlerFunc(r.receiveWebhook))
+	ctx, cancel := context.WithCancel(context.Background())
+	settle := r.settle
+	if s.OpensFiles() {
+		r.files = newRecordingRun(ctx, r)
+		settle = r.files.settleFiles
+	}
 	r.startCluster()
 	if s.UsesService() {
 		r.createMeeting()
@@ -73,12 +81,13 @@ func Run(s Schedule, dir string, log io.Writer) history.Report {
 		time.Sleep(time.Until(start.Add(step.At)))
 		synctest.Wait() // so that a kill does not interrupt a write to disk
 		r.logf("step %v", step)
-		if !r.act(step) && !r.moderate(step) && !r.callAPI(step) && !r.degrade(step) && !r.inject(step) {
+		if !r.perform(step) {
 			panic(fmt.Sprintf("unknown step %q", step.Op))
 		}
 	}
 	r.steps.Wait()
-	report := r.settle()
+	report := settle()
+	cancel()
 
 	for _, p := range r.pages {
 		p.Leave()
@@ -87,11 +96,26 @@ func Run(s Schedule, dir string, log io.Writer) history.Report {
 	for _, p := range r.running() {
 		r.cleanups.Go(p.close)
 	}
-	_ = receiver.Close()
+	for _, server := range r.servers {
+		_ = server.Close()
+	}
 	r.net.Close()
 	r.cleanups.Wait()
 	time.Sleep(time.Minute) // lets the timeouts of abandoned connections end their goroutines
 	return report
+}
+
+// perform starts a step. It returns false if the step is unknown.
+func (r *run) perform(s Step) bool {
+	return r.OpensFiles() && r.files.performStep(s) ||
+		r.act(s) || r.moderate(s) || r.callAPI(s) || r.degrade(s) || r.inject(s)
+}
+
+// serve runs an HTTP server until the run ends.
+func (r *run) serve(host *sim.Host, addr string, handler http.Handler) {
+	server, listener := &http.Server{Handler: handler}, must(host.Listen("tcp", addr))
+	r.servers = append(r.servers, server)
+	r.cleanups.Go(func() { _ = server.Serve(listener) })
 }
 
 // must is for calls that fail only if the simulation itself is broken.

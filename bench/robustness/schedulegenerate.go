@@ -53,6 +53,9 @@ func (g *generator) node() string { return NodeName(g.rand.IntN(g.Nodes)) }
 func Generate(seed uint64) Schedule {
 	g := &generator{rand: rand.New(rand.NewPCG(seed, 0)), calls: calls, faults: nodeFaults}
 	g.Seed, g.Nodes = seed, pick(g, clusterSizes...)
+	if g.OpensFiles() {
+		return g.recorded()
+	}
 	if seed >= FirstDegradedSeed {
 		return g.degraded()
 	}

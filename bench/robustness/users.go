@@ -166,6 +166,9 @@ func (r *run) open(who, region, identity, token string) {
 	if r.log != nil {
 		cfg.Trace = func(direction string, m any) { r.logf("%s %s %v", name, direction, m) }
 	}
+	if r.OpensFiles() {
+		r.files.watchFrames(&cfg)
+	}
 	p := browser.Open(cfg)
 	r.locked(func() { u.page, r.pages = p, append(r.pages, p) })
 }

@@ -19,6 +19,7 @@ const (
 // localTrack is the microphone or the camera.
 type localTrack struct {
 	kind        livekit.TrackType
+	format      *format
 	cid         string
 	ssrc        uint32
 	seq         uint16
@@ -85,6 +86,18 @@ func (p *Page) ToggleCamera() {
 	})
 }
 
+// SwitchCodec publishes the camera again with another codec. It returns false if the page has no camera or connection.
+func (p *Page) SwitchCodec() (switched bool) {
+	p.call(func() {
+		if switched = p.local[video].sid() != "" && p.socket != nil && !p.attempting; switched {
+			p.unpublish(video)
+			p.sendsVP9 = !p.sendsVP9
+			p.publish(video, false)
+		}
+	})
+	return switched
+}
+
 func (p *Page) mayPublish(kind livekit.TrackType) bool {
 	return p.local[kind] == nil && p.socket != nil && !p.attempting
 }
@@ -92,6 +105,9 @@ func (p *Page) mayPublish(kind livekit.TrackType) bool {
 func (p *Page) publish(kind livekit.TrackType, muted bool) {
 	ssrc := p.cfg.Rand.Uint32()
 	t := &localTrack{kind: kind, cid: fmt.Sprint(kind, "-", ssrc), ssrc: ssrc, seq: 1<<16 - 10, muted: muted, keyframeDue: true}
+	if t.format = &formats[kind]; kind == video && p.sendsVP9 {
+		t.format = &vp9
+	}
 	p.local[kind] = t
 	add := &livekit.AddTrackRequest{Cid: t.cid, Type: kind, Source: livekit.TrackSource_MICROPHONE, Muted: muted}
 	if kind == video {

@@ -1,39 +1,44 @@
 package browser
 
 import (
-	"bytes"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
+
+	"maille/bench/robustness/readback"
 )
 
-// A frame is one packet: a codec header, followed by frameMarker, the frame's number and the sender's identity.
-const (
-	opusHeader  = "\x78"
-	opusSilence = "\xf8\xff\xfe"
-	// These are a VP8 payload descriptor (RFC 7741, 4.2) and a frame header for 320x180 (RFC 6386, 9.1).
-	keyframeHeader = "\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00"
-	deltaHeader    = "\x10\x11\x00\x00"
-	frameMarker    = "frame "
-)
+// format is a codec. A frame is one packet: one of the codec's headers, followed by a readback.Counter.
+type format struct {
+	media, rtpmap               string
+	payloadType                 uint8
+	kHz                         int64
+	keyframeHeader, deltaHeader string
+}
 
-var formats = [...]struct {
-	media, rtpmap string
-	payloadType   uint8
-	kHz           int64
-}{audio: {"audio", "opus/48000/2", 111, 48}, video: {"video", "VP8/90000", 96, 90}}
+const opusSilence = "\xf8\xff\xfe"
+
+var (
+	// formats are those that a page receives, and sends at first.
+	formats = [...]format{
+		audio: {"audio", "opus/48000/2", 111, 48, "\x78", ""},
+		// The headers are a payload descriptor (RFC 7741, 4.2) and a frame header for 320x180 (RFC 6386, 9.1).
+		video: {"video", "VP8/90000", 96, 90, "\x10\x10\x00\x00\x9d\x01\x2a\x40\x01\xb4\x00", "\x10\x11\x00\x00"},
+	}
+	// The headers are a payload descriptor (RFC 9628, 4.2) and a frame header for 320x180 (VP9 specification, 6.2).
+	vp9 = format{"video", "VP9/90000", 98, 90, "\x0c\x82\x49\x83\x42\x20\x13\xf0\x0b\x30", "\x4c\x86\x00"}
+)
 
 func (c *peer) sendFrames() {
 	for _, t := range c.page.local {
 		if t == nil || !t.negotiated || c.transport.encrypt == nil {
 			continue
 		}
-		f := formats[t.kind]
+		f := t.format
 		t.seq++
-		packet := rtp.Packet{Payload: []byte(t.encode(c.page.cfg.Identity)), Header: rtp.Header{
+		packet := rtp.Packet{Payload: []byte(t.encode(&c.page.cfg)), Header: rtp.Header{
 			Version: 2, Marker: t.kind == video, PayloadType: f.payloadType, SSRC: t.ssrc, SequenceNumber: t.seq,
 			Timestamp: uint32(f.kHz * time.Now().UnixMilli()),
 		}}
@@ -42,34 +47,37 @@ func (c *peer) sendFrames() {
 }
 
 // encode produces a keyframe only on request, as browsers do.
-func (t *localTrack) encode(identity string) string {
-	header := deltaHeader
+func (t *localTrack) encode(cfg *Config) string {
+	header := t.format.keyframeHeader
+	counter := readback.Counter{Seq: t.seq, Publisher: cfg.Identity, Sent: time.Duration(cfg.Now()) * time.Millisecond}
 	switch {
 	case t.muted:
 		return opusSilence
 	case t.kind == audio:
-		header = opusHeader
+		counter.Kind = readback.Audio
 	case t.keyframeDue:
-		header, t.keyframeDue = keyframeHeader, false
+		counter.Kind, t.keyframeDue = readback.Keyframe, false
+	default:
+		counter.Kind, header = readback.Delta, t.format.deltaHeader
 	}
-	return fmt.Sprintf("%s%s%d %s", header, frameMarker, t.seq, identity)
+	if cfg.Sent != nil {
+		cfg.Sent(t.sid(), counter)
+	}
+	return header + counter.String()
 }
 
 // receiveRTP decodes a frame. Video needs every frame since the last keyframe.
 func (c *peer) receiveRTP(b []byte) {
 	var header rtp.Header
 	plain, err := c.transport.decrypt.DecryptRTP(nil, b, &header)
-	start, content, ok := bytes.Cut(plain, []byte(frameMarker))
+	frame, ok := readback.Find(plain)
 	i := slices.IndexFunc(c.sections, func(s *section) bool { return s.receives.ssrc == header.SSRC })
 	if err != nil || !ok || i < 0 {
 		return
 	}
-	var frame uint16
-	var sender string
-	must(fmt.Sscan(string(content), &frame, &sender))
 	t := &c.sections[i].receives
-	if !bytes.HasSuffix(start, []byte(deltaHeader)) || sender == t.sender && frame == t.frame+1 {
-		t.sender, t.frame, t.playedAt = sender, frame, time.Now()
+	if frame.Kind != readback.Delta || frame.Publisher == t.sender && frame.Seq == t.frame+1 {
+		t.sender, t.frame, t.playedAt = frame.Publisher, frame.Seq, time.Now()
 		return
 	}
 	pli := must(rtcp.Marshal([]rtcp.Packet{&rtcp.PictureLossIndication{SenderSSRC: 1, MediaSSRC: t.ssrc}}))

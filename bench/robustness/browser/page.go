@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"maille/bench/robustness/history"
+	"maille/bench/robustness/readback"
 	"maille/proto/livekit"
 )
 
@@ -32,6 +33,8 @@ type Config struct {
 	// Now returns the time of the history, and Record appends to it.
 	Now    func() history.Time
 	Record func(history.Event)
+	// Sent receives the counter of each unmuted frame that the page sends, and the sid of its track. It may be nil.
+	Sent func(track string, c readback.Counter)
 	// Trace receives each signalling message. It may be nil.
 	Trace func(direction string, message any)
 }
@@ -51,6 +54,7 @@ type Page struct {
 	reliable reliableChannel
 	messages int   // number of messages that the application has sent
 	peer     *peer // nil between sessions
+	sendsVP9 bool  // instead of VP8
 }
 
 // Open starts to connect. Like a user, it retries until it has joined or its token is rejected.
@@ -95,7 +99,7 @@ func (p *Page) after(d time.Duration, f func()) { time.AfterFunc(d, func() { p.p
 
 // tickInterval is the resolution of the timeouts and the interval between frames. Real media would multiply the
 // cost of a run without reaching more states.
-const tickInterval = 500 * time.Millisecond
+const tickInterval = readback.FrameInterval
 
 func (p *Page) tick() {
 	p.after(time.Until(time.Now().Truncate(tickInterval).Add(tickInterval)), p.tick)

@@ -50,7 +50,10 @@ func (c *peer) createOffer() *livekit.SessionDescription {
 	transport := fmt.Sprintf("c=IN IP4 0.0.0.0\na=ice-ufrag:%s\na=ice-pwd:%024d\na=fingerprint:%s\na=setup:actpass\n", c.ufrag(), c.generation, fingerprint())
 	fmt.Fprintf(&b, "\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\n%sa=mid:0\na=sctp-port:5000\n", transport)
 	for i, s := range c.sections {
-		f := formats[s.kind]
+		f := &formats[s.kind]
+		if s.sends != nil {
+			f = s.sends.format
+		}
 		fmt.Fprintf(&b, "m=%s 9 UDP/TLS/RTP/SAVPF %d\n%sa=mid:%d\na=rtcp-mux\na=rtpmap:%d %s\n", f.media, f.payloadType, transport, i+1, f.payloadType, f.rtpmap)
 		if s.kind == video {
 			fmt.Fprintf(&b, "a=rtcp-fb:%d nack pli\n", f.payloadType)

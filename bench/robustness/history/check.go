@@ -40,6 +40,17 @@ const (
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
+// The invariants that package readback checks.
+const (
+	Preserved   Invariant = "preserved"   // whatever was stored of a recording is in a listed file
+	Timeline    Invariant = "timeline"    // it is there once, at its right time
+	Replacement Invariant = "replacement" // no file is replaced by one that holds less
+	Cleanup     Invariant = "cleanup"     // no chunks or markers are left
+	Result      Invariant = "result"      // a recording ends, and its files have the listed size and duration
+	Gaps        Invariant = "gaps"        // the result says where media is missing
+	Playable    Invariant = "playable"    // a file is well-formed, and has at most one video track
+)
+
 // Violation is a broken guarantee.
 type Violation struct {
 	Invariant Invariant
@@ -70,12 +81,25 @@ type checker struct {
 	events map[Kind][]Event
 }
 
-// Check checks a history, whose events are in the order in which they happened.
-func Check(events []Event) Report {
+func newChecker(events []Event) *checker {
 	c := &checker{Report{Counts: make(Counts)}, make(map[Kind][]Event)}
 	for _, e := range events {
 		c.events[e.Kind] = append(c.events[e.Kind], e)
 	}
+	return c
+}
+
+// CheckOutside checks a history that ends after everyone has left, for the cluster's effects on the outside world.
+func CheckOutside(events []Event) Report {
+	c := newChecker(events)
+	c.countActivity()
+	c.checkProcesses()
+	return c.Report
+}
+
+// Check checks a history, whose events are in the order in which they happened.
+func Check(events []Event) Report {
+	c := newChecker(events)
 	c.countActivity()
 	c.checkProcesses()
 	c.checkRecovery()

@@ -1,0 +1,143 @@
+package robustness
+
+import (
+	"slices"
+	"time"
+)
+
+// FirstRecordingSeed is the first seed in which the backend records participants, and the checker opens the files.
+const FirstRecordingSeed = 60_001
+
+// OpensFiles reports whether the run is checked by what it leaves outside the cluster, such as files.
+func (s Schedule) OpensFiles() bool { return s.Seed >= FirstRecordingSeed }
+
+// Storage selects where recordings go throughout the run. Target is a kind of storage, and Arg says how a bucket treats
+// conditional writes.
+const Storage Op = "storage"
+
+// Kinds of storage.
+const (
+	OwnDisk       = "own-disk"       // each node has its own record.dir
+	SharedDisk    = "shared-disk"    // all nodes have the same record.dir
+	RequestBucket = "request-bucket" // the request names a bucket
+	DefaultBucket = "default-bucket" // record.s3
+)
+
+// What a bucket does with If-Match and If-None-Match in a write.
+const (
+	Honours = "honours"
+	Ignores = "ignores"
+	Refuses = "refuses" // with 501
+)
+
+// Calls of the Egress API. A recording of the user Target is requested from the node of the user Arg.
+const (
+	RecordParticipant Op = "record-participant"
+	RecordTrack       Op = "record-track" // the camera
+	RecordAudio       Op = "record-audio" // the microphone, as OGG
+	StopEgress        Op = "stop-egress"  // all recordings
+)
+
+const (
+	// SwitchCodec makes the user Target publish the camera again with another codec.
+	SwitchCodec Op = "switch-codec"
+	// BucketOutage cuts the node Target off from the bucket, for the step's duration.
+	BucketOutage Op = "bucket-outage"
+)
+
+// Targets of node faults that depend on the first recording.
+const (
+	// Recorder is the node that has last started it or taken it over.
+	Recorder = "recorder"
+	// Successor is the next node that takes it over. The fault starts the duration Arg after the takeover.
+	Successor = "successor"
+	// Uploader is the next node that uploads a finished file. The fault starts before the bucket has stored the file.
+	Uploader = "uploader"
+)
+
+// setting returns the step with an Op that applies throughout the run.
+func (s Schedule) setting(op Op) Step {
+	if i := slices.IndexFunc(s.Steps, func(step Step) bool { return step.Op == op }); i >= 0 {
+		return s.Steps[i]
+	}
+	return Step{}
+}
+
+func (s Schedule) usesBucket() bool {
+	kind := s.setting(Storage).Target
+	return kind == RequestBucket || kind == DefaultBucket
+}
+
+// recorded returns a meeting with one or two recordings, whose node fails.
+func (g *generator) recorded() Schedule {
+	g.Nodes, g.Quiet = pick(g, 1, 3, 3, 3, 3, 3, 3, 3), 10*time.Second
+	g.Latency = pick[time.Duration](g, 5, 10, 30) * time.Millisecond
+	g.add(Step{Op: Storage, Target: pick(g, OwnDisk, SharedDisk, RequestBucket, DefaultBucket, RequestBucket)})
+	if g.usesBucket() {
+		g.Steps[0].Arg = pick(g, Honours, Ignores, Refuses)
+	}
+	if g.oneIn(3) {
+		g.add(Step{Op: Skew, Target: g.node(), For: pick[time.Duration](g, -120, -120, -30, 30, 120, 120) * time.Second})
+	}
+	g.users = users[:pick(g, 2, 2, 3)]
+	for i, region := range g.rand.Perm(len(Regions))[:len(g.users)] {
+		g.add(Step{At: time.Duration(i) * 300 * time.Millisecond, Op: Join, Target: g.users[i], Arg: Regions[region]})
+	}
+	publisher := g.users[0]
+	g.add(Step{At: g.between(1200, 1600), Op: Publish, Target: publisher})
+	g.add(Step{At: g.between(1200, 1600), Op: Camera, Target: publisher})
+
+	at := 3 * time.Second
+	kinds := []Op{RecordParticipant, RecordTrack, RecordAudio}
+	first := pick(g, 0, 0, 1, 2)
+	g.add(Step{At: at, Op: kinds[first], Target: publisher, Arg: pick(g, g.users[0], g.users[1], g.users[1])})
+	if g.oneIn(2) {
+		g.add(Step{At: at + g.between(200, 900), Op: kinds[(first+pick(g, 1, 2))%len(kinds)], Target: publisher, Arg: g.users[1]})
+	}
+	stop := g.recordingFaults(at + g.between(2000, 13_000))
+	during := func() time.Duration { return g.between(4500, int(stop.Milliseconds())) }
+	if g.oneIn(5) {
+		g.add(Step{At: during(), Op: SwitchCodec, Target: publisher})
+	}
+	if g.oneIn(6) {
+		muted := during()
+		g.add(Step{At: muted, Op: Mute, Target: publisher})
+		g.add(Step{At: muted + g.between(500, 7000), Op: Unmute, Target: publisher})
+	}
+	g.add(Step{At: stop, Op: StopEgress})
+	return g.sorted()
+}
+
+// recordingFaults adds faults from the given time, and returns when the recordings are stopped.
+func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
+	faults := []Op{Kill, Kill, PowerOff, Stop, Freeze, Freeze}
+	if g.Nodes > 1 {
+		faults = append(faults, Partition, Partition, Partition)
+	}
+	if g.usesBucket() {
+		faults = append(faults, BucketOutage)
+	}
+	fault := Step{At: at, Op: pick(g, faults...), Target: Recorder, For: g.between(1000, 15_000)}
+	if g.oneIn(4) || fault.Op == Partition && g.oneIn(2) { // an isolated node ends its recording after 25 s
+		fault.For = g.between(26_000, 36_000)
+	}
+	if g.oneIn(8) {
+		fault.Target = g.users[0]
+	}
+	g.add(fault)
+	if stop = at + fault.For + g.between(1000, 9000); g.oneIn(3) {
+		stop = at + g.between(0, int(fault.For.Milliseconds()))
+	}
+	if g.usesBucket() && g.oneIn(5) { // the node fails with chunks that only its disk has
+		g.add(Step{At: at - g.between(0, 2000) - min(at-5*time.Second, 5*time.Second), Op: BucketOutage, Target: Recorder, For: g.between(5000, 20_000)})
+	}
+	if g.Nodes > 1 && g.oneIn(3) {
+		delay := pick(g, 0, g.between(0, 1000), g.between(1000, 7000))
+		g.add(Step{At: at, Op: pick(g, faults...), Target: Successor, Arg: delay.String(), For: g.between(1000, 15_000)})
+	}
+	if g.usesBucket() && g.oneIn(3) {
+		op := pick(g, Freeze, Freeze, Freeze, Kill, PowerOff)
+		g.add(Step{At: pick(g, at, stop), Op: op, Target: Uploader, For: g.between(4000, 25_000)})
+	}
+	return stop
+}
