@@ -138,6 +138,8 @@ func twirp(from *sim.Host, node, method, token string, request, response proto.M
 		service = "SIP"
 	} else if strings.HasSuffix(method, "Egress") {
 		service = "Egress"
+	} else if method == "CreateDispatch" {
+		service = "AgentDispatchService"
 	}
 	url := fmt.Sprintf("http://%s:7880/twirp/livekit.%s/%s", node, service, method)
 	req := must(http.NewRequest(http.MethodPost, url, bytes.NewReader(must(proto.Marshal(request)))))
@@ -168,6 +170,9 @@ func (r *run) receiveWebhook(w http.ResponseWriter, req *http.Request) {
 	if body, err := io.ReadAll(req.Body); err != nil || protojson.Unmarshal(body, e) != nil {
 		w.WriteHeader(http.StatusBadRequest)
 		return
+	}
+	if e.Event == "transcript_ready" && r.OpensFiles() {
+		r.files.noteTranscript(e.EgressInfo)
 	}
 	if e.Participant.GetKind() == livekit.ParticipantInfo_EGRESS { // no page stands for a recorder
 		return

@@ -58,7 +58,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 			return
 		}
 	}
-	if req.Method == http.MethodPut && isFinished(key) {
+	if req.Method == http.MethodPut && (isFinished(key) || isTranscript("/"+key)) {
 		time.Sleep(b.run.interruptUpload(node))
 	}
 	response := httptest.NewRecorder()

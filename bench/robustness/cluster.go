@@ -52,8 +52,8 @@ type process struct {
 	run   *run
 	node  *node.Node
 	close func()
-	// recordDir is set if the schedule opens files.
-	recordDir string
+	// These are set if the schedule opens files.
+	dataDir, recordDir string
 	// dead is set when the process is killed. Its goroutines still have to end, without any visible effect.
 	dead atomic.Bool
 }
@@ -91,10 +91,10 @@ func (r *run) newMachine(i int) *machine {
 		cfg.RegionLearning = config.LearnNothing
 	}
 	if r.UsesService() { // the audio contains no speech, so the speech server need not exist
-		cfg.Meetings.Enabled, cfg.Transcribe.URL = true, "http://backend:81/v1"
+		cfg.Meetings.Enabled, cfg.Transcribe.URL = true, speechURL
 	}
-	if r.setting(Storage).Target == DefaultBucket {
-		cfg.Record.S3 = bucketConfig
+	if r.OpensFiles() {
+		r.files.configure(cfg)
 	}
 	m.options.CPU = func() float64 { return 0 }
 	m.options.SkipComposition, m.options.RaftDisk = true, m.writeToDisk
@@ -125,7 +125,7 @@ func (r *run) boot(m *machine) {
 		level = slog.LevelInfo
 	}
 	if r.OpensFiles() {
-		p.recordDir = r.files.disks.mount(m.Name())
+		p.dataDir, p.recordDir = o.Config.DataDir, r.files.disks.mount(m.Name())
 		o.Config.Record.Dir = p.recordDir
 	}
 	o.Net = integration.ProcessNet{Host: m.Host, Killed: &p.dead}

@@ -50,6 +50,7 @@ func (d *disks) mount(node string) string {
 // unmount leaves a killed process with an empty directory, and closes its handles to the real one.
 func (d *disks) unmount(p *process) {
 	d.scan()
+	d.run.scanJournals(p)
 	check(os.Remove(p.recordDir))
 	check(os.Mkdir(p.recordDir, 0o750))
 	closeRoots(reflect.ValueOf(p.node), p.recordDir, make(map[visit]bool))
@@ -105,7 +106,7 @@ func (d *disks) scan() (paths []string) {
 			return nil
 		}
 		paths = append(paths, path)
-		if entry.IsDir() || !isChunk(path) && !isFinished(path) {
+		if entry.IsDir() || !isChunk(path) && !isFinished(path) && !isTranscript(path) {
 			return nil
 		}
 		if info, err := entry.Info(); err == nil && info.Size() > 0 && !info.ModTime().Equal(d.changed[path]) {

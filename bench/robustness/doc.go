@@ -20,11 +20,23 @@
 //     records, transcribes, chats, shares files, holds a webinar and keeps an attendance list. Recordings are not
 //     composed, and transcripts contain no speech.
 //   - To 50000, the same guests are sent to groups, and vote from two tabs with retries.
-//   - Above that, one partial failure hits a meeting on two nodes of three or six, for 32 s. The pages and maille
+//   - To 60000, one partial failure hits a meeting on two nodes of three or six, for 32 s. The pages and maille
 //     status are sampled meanwhile.
+//   - Above that, the checker opens what the cluster has produced. See below.
 //
 // go test runs the first seeds, and with FULL_TESTS=1 the schedules in testdata. With -run TestSchedules -schedules
 // 'testdata/long/*', it checks that an hour without faults moves nobody.
+//
+// # Recordings, transcripts, SIP lines and empty rooms
+//
+// From seed 60001 (schedulerecording.go), the backend records a participant, a track or audio, to each node's disk, a
+// shared disk (disk.go) or a bucket (bucket.go) that honours, ignores or refuses conditional writes. The faults follow
+// the recording: they hit its node, its successor during the takeover, or an upload. One clock may be two minutes off.
+// Every frame carries a counter, and the run remembers each counter that a chunk or a file has ever held (stored.go).
+// After everyone has left, observefiles.go lets package readback compare those with the files that ListEgress lists.
+//
+// Some of these seeds also transcribe a speaker whose words are tones (speech.go), register a SIP line (registrar.go),
+// or crash the node of a room that has just become empty. history/outside.go checks the line and the rooms.
 //
 // # Exemptions
 //
@@ -38,5 +50,6 @@
 // A track counts as playing only if livekit-client would have kept it, and video only if every frame since a keyframe
 // has arrived. However, the clients use one peer connection and send two frames a second, so the simulation does not
 // cover simulcast or the length of media gaps. A frozen node's I/O stops, but its timers keep running. Clock skew does
-// not affect certificates or gossip. The simulated TCP has no MTU.
+// not affect certificates or gossip. The simulated TCP has no MTU. ffmpeg cannot run in virtual time, so there are no
+// composites, MP4 files or live outputs. A frozen node can still write to its disk.
 package robustness

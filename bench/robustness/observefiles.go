@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
@@ -13,26 +14,59 @@ import (
 
 	"maille/bench/robustness/history"
 	"maille/bench/robustness/readback"
+	"maille/node/auth"
+	"maille/node/config"
 	"maille/proto/livekit"
 )
 
 // uploadTimeout is how long after the last step a fault still waits for its Uploader.
 const uploadTimeout = 4 * time.Second
 
-// newRecordingRun creates the disks and the bucket, and watches them until ctx is done.
+// newRecordingRun starts the servers outside the cluster, and watches the disks until ctx is done.
 func newRecordingRun(ctx context.Context, base *run) *recordingRun {
 	r := &recordingRun{run: base, counts: make(history.Counts)}
-	r.stored, r.disks = &storedMedia{logf: r.logf, versions: make(map[string][]readback.Media)}, newDisks(r)
+	r.stored, r.disks, r.registrar = newStoredMedia(r.logf), newDisks(r), startRegistrar(r)
 	r.startBucket()
+	r.serve(r.backend, ":81", http.HandlerFunc(serveSpeech))
 	r.cleanups.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(scanInterval) {
 			r.disks.scan()
+			for _, p := range r.running() {
+				r.scanJournals(p)
+			}
 		}
 	})
 	return r
 }
 
-// settleFiles observes the storage until it satisfies every invariant, or until settleTimeout.
+func (r *recordingRun) configure(cfg *config.Config) {
+	if r.setting(Storage).Target == DefaultBucket {
+		cfg.Record.S3 = bucketConfig
+	}
+	if r.includes(Line) {
+		cfg.SIP.Port, cfg.SIP.Trunks = 5060, lineTrunks
+	}
+	if r.includes(Transcribe) {
+		cfg.Transcribe.URL, cfg.Webhook.Events = speechURL, []string{"room_finished", "transcript_ready"}
+	}
+}
+
+// emptyRoom lets a user visit a room alone, and kills the user's node around the departure.
+func (r *recordingRun) emptyRoom(s Step) {
+	random := r.random(s)
+	claims := &auth.Claims{Identity: newcomer, Video: &auth.Grants{RoomJoin: true, Room: sideRoom}}
+	r.open(newcomer, Regions[random.IntN(len(Regions))], newcomer, token(claims))
+	time.Sleep(time.Duration(2+random.IntN(6)) * time.Second)
+	v, _ := r.view(newcomer)
+	r.after(time.Second, r.page(newcomer).Leave)
+	time.Sleep(time.Second + must(time.ParseDuration(s.Arg)) + quietDelay)
+	r.count("faults: around the last departure")
+	r.inject(Step{Op: Op(s.Target), Target: v.Node, For: s.For})
+	r.steps.Wait()
+}
+
+// settleFiles lets everyone leave, and observes the outside world until it satisfies every invariant, or until
+// settleTimeout.
 func (r *recordingRun) settleFiles() history.Report {
 	r.stopRecordings() // if the schedule has not
 	r.steps.Wait()
@@ -42,8 +76,16 @@ func (r *recordingRun) settleFiles() history.Report {
 	for _, p := range r.pages {
 		p.Leave()
 	}
-	deadline := time.Now().Add(settleTimeout)
-	for time.Sleep(r.Quiet - uploadTimeout); ; time.Sleep(observeInterval) {
+	if r.includes(EmptyRoom) {
+		r.emptyRoom(r.setting(EmptyRoom))
+	}
+	var healed history.Time
+	r.locked(func() { healed = history.Healed(r.events) })
+	time.Sleep(time.Duration(healed+history.RegistrationTimeout-r.now()) * time.Millisecond)
+	for deadline := time.Now().Add(settleTimeout); ; time.Sleep(r.Quiet) {
+		if r.includes(Line) {
+			r.registrar.observe()
+		}
 		var report history.Report
 		r.locked(func() {
 			report = history.CheckOutside(r.events)
@@ -51,6 +93,9 @@ func (r *recordingRun) settleFiles() history.Report {
 		})
 		for _, rec := range r.recordings {
 			r.checkRecording(rec, &report)
+		}
+		if r.includes(Transcribe) {
+			r.checkTranscript(&report)
 		}
 		if len(report.Violations) > 0 && time.Now().Before(deadline) {
 			r.logf("not converged: %v", report.Violations[0])
@@ -68,9 +113,11 @@ func (r *recordingRun) checkRecording(rec *recording, report *history.Report) {
 		return
 	}
 	r.logf("listed %v", info)
+	started := time.Unix(0, info.StartedAt).Sub(*r.start.Load())
+	rec.skew = r.skewOf(started - rec.asked)
 	observed := readback.Recording{
-		Name: string(rec.op), Info: info, Origin: r.trueStart(rec, info), Stop: rec.stopped,
-		Unconditional: r.usesBucket() && r.setting(Storage).Arg != Honours, Files: make(map[string]readback.Media),
+		Name: string(rec.op), Info: info, Origin: started - rec.skew, Stop: rec.stopped,
+		Unconditional: r.unconditional(), Files: make(map[string]readback.Media),
 	}
 	r.locked(func() {
 		for _, frame := range r.sent {
@@ -114,14 +161,13 @@ func (r *recordingRun) listRecording(id string) (info *livekit.EgressInfo, err e
 	return info, nil
 }
 
-// trueStart returns the true time of a recording's started_at, which is on the clock of the node that started it. Skews
-// are so large that only one clock puts it near the request.
-func (r *recordingRun) trueStart(rec *recording, info *livekit.EgressInfo) time.Duration {
-	listed := time.Unix(0, info.StartedAt).Sub(*r.start.Load())
-	if corrected := listed - r.setting(Skew).For; (corrected - rec.asked).Abs() < (listed - rec.asked).Abs() {
-		return corrected
+// skewOf returns the error of the clock that has dated a recording, given how long after the request it seems to have
+// started. Skews are so large that only one clock puts the start near the request.
+func (r *recordingRun) skewOf(delay time.Duration) time.Duration {
+	if skew := r.setting(Skew).For; (delay - skew).Abs() < delay.Abs() {
+		return skew
 	}
-	return listed
+	return 0
 }
 
 func (r *recordingRun) readFile(location string) (content []byte, ok bool) {
@@ -130,4 +176,15 @@ func (r *recordingRun) readFile(location string) (content []byte, ok bool) {
 	}
 	content, err := r.disks.read(location)
 	return content, err == nil
+}
+
+func (r *recordingRun) freezes() (all readback.Freezes) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range r.events {
+		if e.Kind == history.Fault && e.Reason == string(Freeze) {
+			all.Add(e)
+		}
+	}
+	return all
 }

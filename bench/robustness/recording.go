@@ -1,6 +1,7 @@
 package robustness
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -30,19 +31,22 @@ type recording struct {
 	id, publisher  string
 	track          string // empty if all tracks of the publisher are recorded
 	asked, stopped time.Duration
+	skew           time.Duration // of its times; see recordingRun.skewOf
 }
 
 // recordingRun is the part of a run that only the seeds from FirstRecordingSeed have.
 type recordingRun struct {
 	*run
-	disks  *disks
-	bucket *bucket
-	stored *storedMedia
+	disks     *disks
+	bucket    *bucket
+	stored    *storedMedia
+	registrar *registrar
 
 	// run.mu guards the fields below.
-	recordings []*recording
-	recorders  []string // the nodes that have run the first recording, in order
-	sent       []sentFrame
+	recordings  []*recording
+	recorders   []string // the nodes that have run the first recording, in order
+	sent        []sentFrame
+	transcripts []string // the location of each announced JSON file
 	// uploadFault waits for the Uploader.
 	uploadFault *Step
 	counts      history.Counts
@@ -60,8 +64,17 @@ func (r *recordingRun) count(name string) { r.locked(func() { r.counts[name]++ }
 // performStep returns false if the step has nothing to do with recordings.
 func (r *recordingRun) performStep(s Step) bool {
 	switch {
-	case s.Op == Storage:
-		r.count(strings.TrimSpace("storage: " + s.Target + " " + s.Arg))
+	case s.Op == Storage, s.Op == Line:
+		r.count(strings.TrimSpace(fmt.Sprintf("%s: %s %s", s.Op, s.Target, s.Arg)))
+	case s.Op == EmptyRoom: // see settleFiles
+	case s.Op == Transcribe:
+		r.steps.Go(func() { r.startTranscript(s) })
+	case s.Target == LineHolder:
+		if bindings := r.registrar.current(); len(bindings) > 0 {
+			s.Target = bindings[len(bindings)-1].node
+			r.count("faults: of a line holder")
+			r.inject(s)
+		}
 	case s.Op == RecordParticipant, s.Op == RecordTrack, s.Op == RecordAudio:
 		r.steps.Go(func() { r.startRecording(s) })
 	case s.Op == StopEgress:
@@ -157,8 +170,11 @@ func (r *recordingRun) stopRecording(rec *recording) {
 	}
 }
 
-// watchFrames makes a page report the frames that it sends.
-func (r *recordingRun) watchFrames(cfg *browser.Config) {
+// configurePage makes a page report the frames that it sends, and speak if it is transcribed.
+func (r *recordingRun) configurePage(cfg *browser.Config) {
+	if r.setting(Transcribe).Target == cfg.Identity {
+		cfg.Speak = speak
+	}
 	cfg.Sent = func(track string, c readback.Counter) {
 		r.locked(func() { r.sent = append(r.sent, sentFrame{c, track}) })
 	}

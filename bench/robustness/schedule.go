@@ -121,7 +121,7 @@ func ParseSchedule(text string) (s Schedule, err error) {
 		default:
 			var step Step
 			_, err = fmt.Sscan(line, duration{&step.At}, &step.Op, &step.Target, &step.Arg, duration{&step.For})
-			step.Target, step.Arg = strings.TrimPrefix(step.Target, "-"), strings.TrimPrefix(step.Arg, "-")
+			step.Target, step.Arg = parseField(step.Target), parseField(step.Arg)
 			s.Steps = append(s.Steps, step)
 		}
 		if err != nil {
@@ -129,6 +129,14 @@ func ParseSchedule(text string) (s Schedule, err error) {
 		}
 	}
 	return s, nil
+}
+
+// parseField reads a Target or an Arg, in which a dash stands for the empty string.
+func parseField(text string) string {
+	if text == "-" {
+		return ""
+	}
+	return text
 }
 
 // Shrink removes steps for as long as the schedule still fails, in chunks of decreasing size.

@@ -7,7 +7,8 @@ import (
 )
 
 func TestPrintedScheduleParsesToTheSameSeed(t *testing.T) {
-	for seed := range uint64(100) {
+	for i := range uint64(200) {
+		seed := i/2 + i%2*FirstRecordingSeed
 		got, err := ParseSchedule("# comment\n" + Generate(seed).String())
 		if want := Generate(seed); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %v, %v, want %v", got, err, want)

@@ -45,9 +45,24 @@ const (
 	BucketOutage Op = "bucket-outage"
 )
 
-// Targets of node faults that depend on the first recording.
+// Line gives the nodes a SIP line throughout the run. Target says which contacts its registrar keeps.
+const Line Op = "line"
+
+// Kinds of registrars.
 const (
-	// Recorder is the node that has last started it or taken it over.
+	NewestContact = "newest-contact"
+	AllContacts   = "all-contacts"
+)
+
+// EmptyRoom takes place after all other steps: a user visits another room alone, and that user's node suffers the fault
+// Target from the duration Arg after the departure. Arg may be as low as -1s.
+const EmptyRoom Op = "empty-room"
+
+// Targets of node faults.
+const (
+	// LineHolder is the node that has last registered the SIP line.
+	LineHolder = "line-holder"
+	// Recorder is the node that has last started the first recording or taken it over.
 	Recorder = "recorder"
 	// Successor is the next node that takes it over. The fault starts the duration Arg after the takeover.
 	Successor = "successor"
@@ -68,16 +83,20 @@ func (s Schedule) usesBucket() bool {
 	return kind == RequestBucket || kind == DefaultBucket
 }
 
+// unconditional reports whether the storage accepts every upload, however late.
+func (s Schedule) unconditional() bool { return s.usesBucket() && s.setting(Storage).Arg != Honours }
+
 // recorded returns a meeting with one or two recordings, whose node fails.
 func (g *generator) recorded() Schedule {
-	g.Nodes, g.Quiet = pick(g, 1, 3, 3, 3, 3, 3, 3, 3), 10*time.Second
+	g.Nodes, g.Quiet = pick(g, 1, 3, 3, 3, 3, 3, 3, 3), 5*time.Second
 	g.Latency = pick[time.Duration](g, 5, 10, 30) * time.Millisecond
 	g.add(Step{Op: Storage, Target: pick(g, OwnDisk, SharedDisk, RequestBucket, DefaultBucket, RequestBucket)})
 	if g.usesBucket() {
 		g.Steps[0].Arg = pick(g, Honours, Ignores, Refuses)
 	}
 	if g.oneIn(3) {
-		g.add(Step{Op: Skew, Target: g.node(), For: pick[time.Duration](g, -120, -120, -30, 30, 120, 120) * time.Second})
+		node := g.node()
+		g.add(Step{Op: Skew, Target: node, For: pick[time.Duration](g, -120, -120, -30, 30, 120, 120) * time.Second})
 	}
 	g.users = users[:pick(g, 2, 2, 3)]
 	for i, region := range g.rand.Perm(len(Regions))[:len(g.users)] {
@@ -92,7 +111,8 @@ func (g *generator) recorded() Schedule {
 	first := pick(g, 0, 0, 1, 2)
 	g.add(Step{At: at, Op: kinds[first], Target: publisher, Arg: pick(g, g.users[0], g.users[1], g.users[1])})
 	if g.oneIn(2) {
-		g.add(Step{At: at + g.between(200, 900), Op: kinds[(first+pick(g, 1, 2))%len(kinds)], Target: publisher, Arg: g.users[1]})
+		later, second := at+g.between(200, 900), kinds[(first+pick(g, 1, 2))%len(kinds)]
+		g.add(Step{At: later, Op: second, Target: publisher, Arg: g.users[1]})
 	}
 	stop := g.recordingFaults(at + g.between(2000, 13_000))
 	during := func() time.Duration { return g.between(4500, int(stop.Milliseconds())) }
@@ -105,7 +125,26 @@ func (g *generator) recorded() Schedule {
 		g.add(Step{At: muted + g.between(500, 7000), Op: Unmute, Target: publisher})
 	}
 	g.add(Step{At: stop, Op: StopEgress})
+	g.otherWork(stop)
 	return g.sorted()
+}
+
+// otherWork adds a transcript, a SIP line or an empty room to some seeds.
+func (g *generator) otherWork(stop time.Duration) {
+	if speaker := g.users[1]; g.oneIn(4) {
+		g.add(Step{At: g.between(1200, 1600), Op: Publish, Target: speaker})
+		g.add(Step{At: g.between(2000, 3500), Op: Transcribe, Target: speaker})
+	}
+	if g.oneIn(3) {
+		g.add(Step{Op: Line, Target: pick(g, NewestContact, NewestContact, AllContacts)})
+		if op := pick(g, Freeze, Freeze, Partition, Kill, PowerOff, Stop); !g.oneIn(3) {
+			g.add(Step{At: stop + g.between(0, 5000), Op: op, Target: LineHolder, For: g.between(2000, 32_000)})
+		}
+	}
+	if g.oneIn(4) {
+		fault, delay := pick(g, Kill, Kill, PowerOff), g.between(-1000, 5000)
+		g.add(Step{At: stop, Op: EmptyRoom, Target: string(fault), Arg: delay.String(), For: g.between(500, 8000)})
+	}
 }
 
 // recordingFaults adds faults from the given time, and returns when the recordings are stopped.
@@ -129,7 +168,8 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 		stop = at + g.between(0, int(fault.For.Milliseconds()))
 	}
 	if g.usesBucket() && g.oneIn(5) { // the node fails with chunks that only its disk has
-		g.add(Step{At: at - g.between(0, 2000) - min(at-5*time.Second, 5*time.Second), Op: BucketOutage, Target: Recorder, For: g.between(5000, 20_000)})
+		from := max(at-g.between(0, 8000), 4*time.Second)
+		g.add(Step{At: from, Op: BucketOutage, Target: Recorder, For: g.between(5000, 20_000)})
 	}
 	if g.Nodes > 1 && g.oneIn(3) {
 		delay := pick(g, 0, g.between(0, 1000), g.between(1000, 7000))

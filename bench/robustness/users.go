@@ -167,7 +167,7 @@ func (r *run) open(who, region, identity, token string) {
 		cfg.Trace = func(direction string, m any) { r.logf("%s %s %v", name, direction, m) }
 	}
 	if r.OpensFiles() {
-		r.files.watchFrames(&cfg)
+		r.files.configurePage(&cfg)
 	}
 	p := browser.Open(cfg)
 	r.locked(func() { u.page, r.pages = p, append(r.pages, p) })

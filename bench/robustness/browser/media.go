@@ -18,7 +18,10 @@ type format struct {
 	keyframeHeader, deltaHeader string
 }
 
-const opusSilence = "\xf8\xff\xfe"
+const (
+	opusSilence    = "\xf8\xff\xfe"
+	opusPacketTime = 20 * time.Millisecond
+)
 
 var (
 	// formats are those that a page receives, and sends at first.
@@ -36,20 +39,31 @@ func (c *peer) sendFrames() {
 		if t == nil || !t.negotiated || c.transport.encrypt == nil {
 			continue
 		}
-		f := t.format
-		t.seq++
-		packet := rtp.Packet{Payload: []byte(t.encode(&c.page.cfg)), Header: rtp.Header{
-			Version: 2, Marker: t.kind == video, PayloadType: f.payloadType, SSRC: t.ssrc, SequenceNumber: t.seq,
-			Timestamp: uint32(f.kHz * time.Now().UnixMilli()),
-		}}
-		_, _ = c.socket.WriteTo(must(c.transport.encrypt.EncryptRTP(nil, must(packet.Marshal()), nil)), c.transport.remote)
+		cfg := &c.page.cfg
+		if t.kind == video || t.muted || cfg.Speak == nil {
+			c.sendRTP(t, []byte(t.encode(cfg)), time.Now())
+			continue
+		}
+		packets := append(cfg.Speak(time.Duration(cfg.Now())*time.Millisecond), []byte(opusSilence))
+		for i, payload := range packets {
+			c.sendRTP(t, payload, time.Now().Add(time.Duration(i+1-len(packets))*opusPacketTime))
+		}
 	}
 }
 
-// encode produces a keyframe only on request, as browsers do.
+func (c *peer) sendRTP(t *localTrack, payload []byte, captured time.Time) {
+	t.seq++
+	packet := must((&rtp.Packet{Payload: payload, Header: rtp.Header{
+		Version: 2, Marker: t.kind == video, PayloadType: t.format.payloadType, SSRC: t.ssrc, SequenceNumber: t.seq,
+		Timestamp: uint32(t.format.kHz * captured.UnixMilli()),
+	}}).Marshal())
+	_, _ = c.socket.WriteTo(must(c.transport.encrypt.EncryptRTP(nil, packet, nil)), c.transport.remote)
+}
+
+// encode returns the next frame. It produces a keyframe only on request, as browsers do.
 func (t *localTrack) encode(cfg *Config) string {
 	header := t.format.keyframeHeader
-	counter := readback.Counter{Seq: t.seq, Publisher: cfg.Identity, Sent: time.Duration(cfg.Now()) * time.Millisecond}
+	counter := readback.Counter{Seq: t.seq + 1, Publisher: cfg.Identity, Sent: time.Duration(cfg.Now()) * time.Millisecond}
 	switch {
 	case t.muted:
 		return opusSilence

@@ -35,6 +35,9 @@ type Config struct {
 	Record func(history.Event)
 	// Sent receives the counter of each unmuted frame that the page sends, and the sid of its track. It may be nil.
 	Sent func(track string, c readback.Counter)
+	// Speak, if not nil, returns the 20 ms Opus packets that the microphone has produced by a time of the history. They
+	// replace its counters.
+	Speak func(now time.Duration) [][]byte
 	// Trace receives each signalling message. It may be nil.
 	Trace func(direction string, message any)
 }

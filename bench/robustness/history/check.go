@@ -37,6 +37,8 @@ const (
 	ChatHistory  Invariant = "chat history" // every node returns the messages that were accepted
 	Groups       Invariant = "groups"       // everyone is in the room to which the host has sent them
 	Ballots      Invariant = "ballots"      // an acknowledged ballot is counted exactly once
+	Line         Invariant = "line"         // a call to a SIP line reaches the one node that reports it as registered
+	Closing      Invariant = "closing"      // an empty room closes on time
 	Process      Invariant = "process"      // nodes do not panic or hang
 )
 
@@ -49,6 +51,7 @@ const (
 	Result      Invariant = "result"      // a recording ends, and its files have the listed size and duration
 	Gaps        Invariant = "gaps"        // the result says where media is missing
 	Playable    Invariant = "playable"    // a file is well-formed, and has at most one video track
+	Transcripts Invariant = "transcript"  // every stored word is in an announced file, at its right time
 )
 
 // Violation is a broken guarantee.
@@ -87,14 +90,6 @@ func newChecker(events []Event) *checker {
 		c.events[e.Kind] = append(c.events[e.Kind], e)
 	}
 	return c
-}
-
-// CheckOutside checks a history that ends after everyone has left, for the cluster's effects on the outside world.
-func CheckOutside(events []Event) Report {
-	c := newChecker(events)
-	c.countActivity()
-	c.checkProcesses()
-	return c.Report
 }
 
 // Check checks a history, whose events are in the order in which they happened.

@@ -77,6 +77,8 @@ const (
 	// and the answer to each "user/IDENTITY" who asks to join. Reason is the answer to a stranger, ID the recording that the host is
 	// told was interrupted, and Unlisted the number of files on disk minus the number that the host can download.
 	Service Kind = "service"
+	// Registration has the nodes that are Contacts of the SIP line at its registrar, and the Claimants that say they are.
+	Registration Kind = "registration"
 	// Restored has the Entries of a new cluster that was started from a snapshot.
 	Restored Kind = "restored"
 )
@@ -124,6 +126,8 @@ type Event struct {
 	Problems     []Problem         `json:"problems,omitempty"`
 	Hears        []string          `json:"hears,omitempty"`
 	Sees         []string          `json:"sees,omitempty"`
+	Contacts     []string          `json:"contacts,omitempty"`
+	Claimants    []string          `json:"claimants,omitempty"`
 	Entries      map[string]string `json:"entries,omitempty"`
 	Recorded     bool              `json:"recorded,omitempty"` // a View shows the recording notice
 	Unlisted     int               `json:"unlisted,omitempty"`

@@ -37,7 +37,7 @@ type Recording struct {
 	Chunks map[Counter]string
 	// Versions has the successive contents of each finished file, by path.
 	Versions map[string][]Media
-	// Unconditional is set if the storage cannot refuse a late upload, which may then replace a file until it is repaired.
+	// Unconditional is set if the storage cannot refuse a late upload. A replaced file must then be repaired.
 	Unconditional bool
 	// Files has the current content of each file in Info that exists, by location.
 	Files map[string]Media

@@ -99,7 +99,8 @@ func (c *checker) checkGaps() {
 		c.checked(history.Gaps, 1)
 		omitted := func(f Counter) bool { return gap.contains(f.Sent, 0) && !isReported(f.Sent, timeTolerance) }
 		if slices.ContainsFunc(missing, omitted) {
-			c.violated(history.Gaps, "lacks the frames sent at %v, but reports the gaps %v (%q)", gap, reported, c.Info.Details)
+			c.violated(history.Gaps, "lacks the frames sent at %v, but reports the gaps %v (%q)",
+				gap, reported, c.Info.Details)
 		}
 	}
 }
