@@ -117,7 +117,7 @@ func (r *recordingRun) checkRecording(rec *recording, report *history.Report) {
 	rec.skew = r.skewOf(started - rec.asked)
 	observed := readback.Recording{
 		Name: string(rec.op), Info: info, Origin: started - rec.skew, Stop: rec.stopped,
-		Unconditional: r.unconditional(), Files: make(map[string]readback.Media),
+		Delays: r.delays(), Unconditional: r.unconditional(), Files: make(map[string]readback.Media),
 	}
 	r.locked(func() {
 		for _, frame := range r.sent {
@@ -178,12 +178,12 @@ func (r *recordingRun) readFile(location string) (content []byte, ok bool) {
 	return content, err == nil
 }
 
-func (r *recordingRun) freezes() (all readback.Freezes) {
+func (r *recordingRun) delays() (all readback.Delays) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, e := range r.events {
-		if e.Kind == history.Fault && e.Reason == string(Freeze) {
-			all.Add(e)
+		if e.Kind == history.Fault && e.Name != history.Harmless && e.Name != history.Skewed {
+			all.Add(e, e.Reason == string(Freeze))
 		}
 	}
 	return all

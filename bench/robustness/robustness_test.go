@@ -82,14 +82,22 @@ func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
 // exercisedByRecordings holds the least count for every 100 seeds from FirstRecordingSeed, which is about half of the
 // usual count.
 var exercisedByRecordings = history.Counts{
-	"preserved: checked": 3000, "recordings: taken over": 40,
+	"preserved: checked": 3500, "timeline: checked": 3500, "gaps: checked": 10, "transcript: checked": 200,
+	"line: checked": 10, "closing: checked": 100, "recordings: taken over": 50, "recordings: codec switches": 6,
+	"recordings: record-participant": 25, "recordings: record-track": 20, "recordings: record-audio": 15,
+	"faults: of a successor": 10, "faults: during an upload": 8, "faults: of a line holder": 5,
+	"faults: around the last departure": 10,
 }
 
 func runRecordingSeeds(t *testing.T, jobs []job) {
 	if len(jobs) == 0 {
 		return
 	}
-	counts := total(runAll(t, jobs))
+	runs := runAll(t, jobs)
+	for _, problem := range excessExemptions(runs, exemptInRecordingSeeds, len(jobs) >= representativeSeeds) {
+		t.Error(problem)
+	}
+	counts := total(runs)
 	for name, least := range exercisedByRecordings {
 		if len(jobs) >= 100 && counts[name] < least*len(jobs)/100 {
 			t.Errorf("%d seeds exercised too little: %s is %d", len(jobs), name, counts[name])

@@ -43,7 +43,7 @@ func (r *recordingRun) noteTranscript(info *livekit.EgressInfo) {
 func (r *recordingRun) checkTranscript(report *history.Report) {
 	t := readback.Transcript{
 		Start: *r.start.Load(), Skew: r.setting(Skew).For, RecordingSkew: make(map[string]time.Duration),
-		Freezes: r.freezes(), Unconditional: r.unconditional(), Files: make(map[string][]byte),
+		Delays: r.delays(), Unconditional: r.unconditional(), Files: make(map[string][]byte),
 	}
 	for _, rec := range r.recordings {
 		t.RecordingSkew[rec.id] = rec.skew

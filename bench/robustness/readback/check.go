@@ -32,7 +32,8 @@ type Recording struct {
 	// Stop is the time of the first stop request.
 	Stop time.Duration
 	// Sent has the unmuted frames of the recorded tracks, in order.
-	Sent []Counter
+	Sent   []Counter
+	Delays Delays
 	// Chunks has the frames that any chunk has ever held, each with the path of one such chunk.
 	Chunks map[Counter]string
 	// Versions has the successive contents of each finished file, by path.
@@ -50,11 +51,13 @@ type checker struct {
 	report *history.Report
 	// held has the frames of the listed files.
 	held map[Counter]bool
+	// delayed has those that a fault has made late, with the time at which a file presents them.
+	delayed map[Counter]time.Duration
 }
 
 // Check checks a recording that was stopped, after all nodes have returned. It adds its findings to report.
 func Check(r Recording, report *history.Report) {
-	c := &checker{r, report, make(map[Counter]bool)}
+	c := &checker{r, report, make(map[Counter]bool), make(map[Counter]time.Duration)}
 	report.Counts["recordings: "+r.Info.Status.String()]++
 	if r.Info.Status < livekit.EgressStatus_EGRESS_COMPLETE {
 		c.violated(history.Result, "is still %v after its stop: %s", r.Info.Status, r.Info.Error)

@@ -69,6 +69,12 @@ func TestCheck(t *testing.T) {
 			r.Files["a"] = m
 		}
 	}
+	delay := func(frozen bool, dated time.Duration) func(*Recording) {
+		return func(r *Recording) {
+			r.Delays.Add(history.Event{At: 3 * history.Second, Until: 8 * history.Second}, frozen)
+			r.Files["a"].Samples[0].Offset = dated - r.Origin
+		}
+	}
 	store := func(c Counter) func(*Recording) { return func(r *Recording) { r.Chunks[c] = "chunk" } }
 	details := func(text string) func(*Recording) { return func(r *Recording) { r.Info.Details = text } }
 	replace := func(unconditional bool, versions ...string) func(*Recording) {
@@ -96,6 +102,9 @@ func TestCheck(t *testing.T) {
 		{"a file is dated wrongly", func(r *Recording) {
 			r.Info.FileResults[1].StartedAt += int64(2 * second)
 		}, history.Timeline},
+		{"a frozen node dates a frame at its thaw", delay(true, 8*second), ""},
+		{"it dates the frame after its thaw", delay(true, 10*second), history.Timeline},
+		{"another fault does not delay a frame so long", delay(false, 8*second), history.Timeline},
 		{"a frame is repeated", edit(func(m *Media) { m.Samples = append(m.Samples, m.Samples[0]) }), history.Timeline},
 		{"replaced by more", replace(false, "a", "b"), ""},
 		{"replaced by less for a while", replace(false, "b", "a", "b"), history.Replacement},

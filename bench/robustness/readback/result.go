@@ -43,12 +43,18 @@ func (c *checker) checkFile(f *livekit.FileInfo) {
 		if seen[s.Counter] {
 			repeated = append(repeated, s.Counter)
 		}
-		if late := start + s.Offset - s.Sent; late.Abs() > timeTolerance {
-			misplaced, shift = append(misplaced, s.Counter), late
+		switch dated := start + s.Offset; {
+		case (dated - s.Sent).Abs() <= timeTolerance:
+			c.checked(history.Timeline, 1)
+		case c.Delays.explain(s.Sent, dated):
+			c.report.Counts[string(history.Timeline)+": exempt, delayed by a fault"]++
+			c.delayed[s.Counter] = dated
+		default:
+			misplaced, shift = append(misplaced, s.Counter), dated-s.Sent
 		}
 		seen[s.Counter], c.held[s.Counter] = true, true
 	}
-	if c.checked(history.Timeline, len(m.Samples)); len(misplaced) > 0 {
+	if len(misplaced) > 0 {
 		c.violated(history.Timeline, "shifts the frames sent at %s by %v in %s", describe(misplaced), shift, f.Filename)
 	}
 	if len(repeated) > 0 {
@@ -74,6 +80,12 @@ func (c *checker) checkGaps() {
 	for _, frame := range c.Sent {
 		heard[frame.Sent] = heard[frame.Sent] || c.held[frame]
 		incomplete[frame.Sent] = incomplete[frame.Sent] || !c.held[frame]
+	}
+	for frame, dated := range c.delayed { // the result describes the files, so either instant may count as a gap
+		incomplete[frame.Sent] = true
+		for sent := range heard {
+			heard[sent] = heard[sent] || (sent-dated).Abs() <= timeTolerance
+		}
 	}
 	end := c.Stop
 	if !strings.HasPrefix(c.Info.Details, stoppedDetails) {

@@ -40,7 +40,7 @@ type Transcript struct {
 	// Skew is the error of the one wrong clock, and RecordingSkew that of each recording's times, by egress ID.
 	Skew          time.Duration
 	RecordingSkew map[string]time.Duration
-	Freezes       Freezes
+	Delays        Delays
 	// Stored has the words that any journal or file has ever held, each with the path of one.
 	Stored map[int]string
 	// Versions has the number of words in the successive contents of each JSON file, by path.
@@ -104,7 +104,7 @@ func (t Transcript) misplaced(doc document) []int {
 		for _, s := range doc.Segments {
 			for _, word := range Words([]byte(s.Text)) {
 				spoken, segment := time.Duration(word)*WordInterval, span{at(s.Start), at(s.End)}
-				if !segment.contains(spoken, wordTolerance) && !t.Freezes.explain(spoken, segment.from) {
+				if !segment.contains(spoken, wordTolerance) && !t.Delays.explain(spoken, segment.from) {
 					words = append(words, word)
 				}
 			}

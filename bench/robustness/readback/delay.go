@@ -1,0 +1,37 @@
+package readback
+
+import (
+	"slices"
+	"time"
+
+	"maille/bench/robustness/history"
+)
+
+// rerouteDelay is how long a packet can wait between nodes while a link fails or recovers.
+const rerouteDelay = time.Second
+
+// Delays are the faults that hold up packets. A node dates media by its arrival, so it dates those packets too late.
+type Delays []delay
+
+type delay struct {
+	span
+	// frozen is set if the packets wait in a socket until the end of the fault.
+	frozen bool
+}
+
+// Add adds a node fault.
+func (d *Delays) Add(fault history.Event, frozen bool) {
+	const ms = time.Millisecond
+	*d = append(*d, delay{span{time.Duration(fault.At) * ms, time.Duration(fault.Until) * ms}, frozen})
+}
+
+// explain reports whether a fault accounts for the time at which media is dated.
+func (d Delays) explain(sent, dated time.Duration) bool {
+	return slices.ContainsFunc(d, func(fault delay) bool {
+		arrival := span{sent, sent + rerouteDelay}
+		if fault.frozen {
+			arrival.to = max(arrival.to, fault.to)
+		}
+		return fault.contains(sent, FrameInterval) && arrival.contains(dated, timeTolerance)
+	})
+}
