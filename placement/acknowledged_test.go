@@ -77,7 +77,7 @@ func TestCreatedRoomOutlivesItsNode(t *testing.T) {
 	}{{time.Minute, false, false}, {time.Minute, true, true}, {defaultEmptyTimeout, false, true}} {
 		o := observedFrom(t0.Add(tc.age), roomReport{node: "p1", age: tc.age, epoch: 1, visited: tc.visited})
 		o.unservedSince[1] = t0
-		if canClose(room, o) != tc.closes {
+		if canClose(room, false, o) != tc.closes {
 			t.Errorf("%+v", tc)
 		}
 	}

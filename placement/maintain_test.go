@@ -202,7 +202,7 @@ func TestRoomWithParticipantsNeverCloses(t *testing.T) {
 			safe = safe && r.age <= reportTTL && r.epoch == 1 && r.participants == 0 && r.empty+r.age >= defaultDepartureTimeout
 			reports = append(reports, r)
 		}
-		if canClose(twoNodeRoom().Room("a"), observedFrom(t0, reports...)) && !safe {
+		if canClose(twoNodeRoom().Room("a"), rapid.Bool().Draw(t, "marked"), observedFrom(t0, reports...)) && !safe {
 			t.Fatalf("closed on %+v", reports)
 		}
 	})

@@ -39,6 +39,7 @@ type nodeReport struct {
 // presence records when a node appeared in or disappeared from gossip.
 type presence struct {
 	incarnation  string
+	started      time.Time // when the node's process started, by its own clock
 	presentSince time.Time // when this incarnation appeared; reset when a missing node returns
 	missingSince time.Time // when the node disappeared; zero while it is alive
 	left         bool      // the node announced a clean shutdown
@@ -106,10 +107,12 @@ func (o *observations) update(v view.Snapshot, st *state.State, known []string, 
 // updatePresences must be called with mu held.
 func (o *observations) updatePresences(v view.Snapshot, known []string, now time.Time) {
 	for _, n := range v.Nodes {
-		old, ok := o.presences[n.Name]
-		if !ok || !old.missingSince.IsZero() || old.incarnation != n.Incarnation || old.left != (n.State == view.Left) {
-			o.presences[n.Name] = presence{incarnation: n.Incarnation, presentSince: now, left: n.State == view.Left}
+		p, ok := o.presences[n.Name]
+		if !ok || !p.missingSince.IsZero() || p.incarnation != n.Incarnation || p.left != (n.State == view.Left) {
+			p = presence{incarnation: n.Incarnation, presentSince: now, left: n.State == view.Left}
 		}
+		p.started = n.Started
+		o.presences[n.Name] = p
 	}
 	for _, name := range known {
 		if _, ok := o.presences[name]; !ok {

@@ -72,6 +72,7 @@ func (s *Service) report(ctx context.Context, leader string, empty map[uint64]ti
 		}
 	}
 	expiring := expiringRooms(st, rooms)
+	addVisits(st, rooms)
 	s.mu.Lock()
 	s.expiring = expiring
 	s.mu.Unlock()

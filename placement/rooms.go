@@ -37,7 +37,8 @@ func roomCommands(st *state.State, o observed) []*meshpb.Command {
 		if len(out) >= maxCommands {
 			return out
 		}
-		if canClose(room, o) || st.RoomDeleted(room.GetSid()) { // the deleting node can fail after writing the tombstone
+		deleted := st.RoomDeleted(room.GetSid()) // the deleting node can fail after writing the tombstone
+		if deleted || canClose(room, st.RoomVisited(room.GetEpoch()), o) {
 			out = append(out, CloseCommand(room))
 			continue
 		}
@@ -59,46 +60,56 @@ func CloseCommand(room *meshpb.Room) *meshpb.Command {
 
 // canClose reports whether a room can be closed. Every serving node must have reported recently, for the current epoch,
 // that the room has been empty for its timeout. The room therefore stays open if any node has participants or has not
-// reported.
-func canClose(room *meshpb.Room, o observed) bool {
+// reported. marked is true if the Raft state marks the room as visited.
+func canClose(room *meshpb.Room, marked bool, o observed) bool {
 	if fresh(o.lastJoins[room.GetName()], o.now, joinGrace) {
 		return false
 	}
 	nodes := state.ServingNodes(room)
 	if len(nodes) == 0 {
-		// No node serves the room any more. Its participants may reconnect, so it stays open
-		// for a while.
-		since, ok := o.unservedSince[room.GetEpoch()]
-		return ok && o.now.Sub(since) >= max(departureTimeout(room), joinGrace) && !o.awaitsFirstJoin(room, since)
+		return canCloseUnserved(room, marked, o)
 	}
-	empty := time.Duration(1<<63 - 1)
-	visited := false
+	created, visited := time.UnixMilli(room.GetCreatedMs()), marked || o.reportedVisit(room)
 	for _, node := range nodes {
-		d, v, ok := o.emptyFor(room, node)
-		if !ok {
-			return false
+		empty, visitedThere, ok := o.emptyFor(room, node)
+		timeout, restarted := emptyTimeout(room), o.presences[node].started.After(created)
+		switch {
+		case visited && restarted && !visitedThere:
+			timeout = max(departureTimeout(room), resumeGrace)
+		case visited:
+			timeout = departureTimeout(room)
+		case restarted && o.now.Sub(created) >= timeout:
+			// The node's timer has restarted with it. Otherwise the timer is preferred, because created is from another
+			// leader's clock.
+			timeout = min(timeout, max(departureTimeout(room), resumeGrace))
 		}
-		empty = min(empty, d)
-		visited = visited || v
-	}
-	if visited {
-		return empty >= departureTimeout(room)
-	}
-	return empty >= emptyTimeout(room)
-}
-
-// awaitsFirstJoin reports whether a room that has lost its nodes is still within the empty timeout that CreateRoom promised.
-func (o observed) awaitsFirstJoin(room *meshpb.Room, unservedSince time.Time) bool {
-	age := max(o.now.Sub(time.UnixMilli(room.GetCreatedMs())), o.now.Sub(unservedSince)) // CreatedMs is from another clock
-	if !room.GetSettings().GetCreatedByApi() || age >= emptyTimeout(room) {
-		return false
-	}
-	for _, rep := range o.nodeReports {
-		if r := rep.rooms[room.GetName()]; r.GetEpoch() == room.GetEpoch() && r.GetVisited() {
+		if !ok || empty < timeout {
 			return false
 		}
 	}
 	return true
+}
+
+// canCloseUnserved is canClose for a room that has lost all its nodes. Its participants may reconnect, so it stays open
+// for a while.
+func canCloseUnserved(room *meshpb.Room, visited bool, o observed) bool {
+	since, ok := o.unservedSince[room.GetEpoch()]
+	if !ok || o.now.Sub(since) < max(departureTimeout(room), joinGrace) {
+		return false
+	}
+	for _, rep := range o.nodeReports {
+		r := rep.rooms[room.GetName()]
+		if r.GetEpoch() != room.GetEpoch() {
+			continue
+		}
+		if r.GetEmptyForMs() == 0 && fresh(rep.at, o.now, reportTTL) { // the node still needs the room
+			return false
+		}
+		visited = visited || r.GetVisited()
+	}
+	// CreateRoom has promised the empty timeout to the first participant. CreatedMs is from another clock.
+	age := max(o.now.Sub(time.UnixMilli(room.GetCreatedMs())), o.now.Sub(since))
+	return visited || !room.GetSettings().GetCreatedByApi() || age >= emptyTimeout(room)
 }
 
 // emptyFor returns how long room has had no human participants on node, and whether it ever had any there. ok is false

@@ -86,7 +86,11 @@ func (s *Service) maintain(ctx context.Context, betterSince time.Time) (since ti
 		return left != nil && m.has(left.Node) // keep the record until the node's Raft server has been removed
 	})...)
 	s.checkMissing(ctx, st, &o)
-	s.commit(ctx, roomCommands(st, o)...)
+	commands := roomCommands(st, o)
+	if cmd := visitCommand(st, o, s.cfg.Self); cmd != nil {
+		commands = slices.Insert(commands, 0, cmd)
+	}
+	s.commit(ctx, commands...)
 	if step, ok := s.nextChange(ctx, m); ok {
 		return now, s.change(ctx, step) == nil
 	}

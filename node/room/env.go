@@ -70,6 +70,8 @@ type Credentials interface {
 type Registry interface {
 	// Idle is called by a standby that is no longer needed.
 	Idle(r *Room)
+	// Visited is called when a room gets its first participant on this node. epoch is 0 for a provisional room.
+	Visited(epoch uint64)
 	// Crashed is called by a room that is closing because of a panic.
 	Crashed(r *Room)
 	// Forward opens the room named to, and forwards a participant into it. It calls failed if repeated attempts fail.

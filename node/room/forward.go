@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -250,7 +249,7 @@ func (r *Room) addForwarded(from *forwarding) error {
 	}
 	f.publisher = r.tracks.NewPublisher(f, nil)
 	r.forwarded[m.Info.Identity] = f
-	r.emptySince, r.visited = time.Time{}, true
+	r.noteOccupied()
 	f.sync()
 	r.log.Info("participant without a client joined", "identity", m.Info.Identity, "sid", f.info.Sid, "kind", m.Info.Kind, "forwarded", from.caller == nil)
 	return nil

@@ -243,7 +243,7 @@ func (r *Room) enter(p *Participant, c signal.Conn) {
 	p.info.State = livekit.ParticipantInfo_JOINED
 	r.local[p.identity] = p
 	if !isAgentOrEgress(p.info) {
-		r.emptySince, r.visited = time.Time{}, true
+		r.noteOccupied()
 	}
 	p.data.Open(p.takeover != nil)
 	if r.transcribed() {

@@ -3,6 +3,7 @@ package room
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -227,6 +228,14 @@ func (r *Room) Participants() (out []*livekit.ParticipantInfo, err error) {
 // counts as empty.
 func isAgentOrEgress(info *livekit.ParticipantInfo) bool {
 	return info.Kind == livekit.ParticipantInfo_AGENT || info.Kind == livekit.ParticipantInfo_EGRESS
+}
+
+// noteOccupied records that a participant other than an agent or a recorder has joined on this node.
+func (r *Room) noteOccupied() {
+	if !r.visited {
+		r.env.Visited(r.Epoch())
+	}
+	r.emptySince, r.visited = time.Time{}, true
 }
 
 // noteEmpty records the time at which only agents and recorders remain on this node.

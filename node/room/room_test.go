@@ -72,6 +72,7 @@ func (a *loneNode) Pull(string, string, *track.Track) Upstream   { return nil }
 func (a *loneNode) Revoke(string, relay.TrackID)                 {}
 func (a *loneNode) Engine() *rtc.Engine                          { return a.engine }
 func (a *loneNode) Token(*auth.Claims) string                    { return "token" }
+func (a *loneNode) Visited(uint64)                               {}
 func (a *loneNode) Left(*livekit.ParticipantInfo)                {}
 func (a *loneNode) RemoteUnmute() bool                           { return false }
 func (a *loneNode) Limits() sizelimit.Set                        { return sizelimit.Set{} }

@@ -5,6 +5,7 @@
 //   - placement.go: Service.Create asks placement to create a room with the settings from settings.go.
 //   - autocreate.go: Service.requireRoom keeps joins from creating rooms when room.auto_create is off.
 //   - delete.go: Service.Delete leaves a tombstone, which keeps clients and partitioned nodes from reopening the room.
+//   - visited.go: env.Visited stores that a room has had a participant, which decides its timeout.
 //   - admission.go and quota.go: Service.Admit refuses new work under overload, and Service.reserve enforces a scope's quota.
 //   - crash.go: registry.crashed delays the reopening of a room that keeps panicking.
 //   - env.go: env.Send and the other methods of env give a room access to its node.

@@ -19,14 +19,26 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// Reports implements cluster.RoomHost.
+// Reports implements cluster.RoomHost. It also reports the rooms that KeepsOpen needs although they are not open here:
+// those that this node served before a restart and, on the leader, those that have lost all their nodes.
 func (s *Service) Reports() (out []*meshpb.RoomReport) {
+	open := make(map[string]bool)
 	for _, r := range s.All() {
 		report := r.Report()
-		if s.KeepsOpen != nil && s.KeepsOpen(report.Room) {
+		if s.KeepsOpen(report.Room) {
 			report.EmptyForMs = 0
 		}
-		out = append(out, report)
+		out, open[report.Room] = append(out, report), true
+	}
+	st := s.mesh.State()
+	records := slices.Collect(st.RoomsOn(s.cfg.Config.Name))
+	if s.mesh.IsLeader() {
+		records = slices.AppendSeq(records, st.UnservedRooms())
+	}
+	for _, record := range records {
+		if !open[record.Name] && s.KeepsOpen(record.Name) {
+			out = append(out, &meshpb.RoomReport{Room: record.Name, Epoch: record.Epoch})
+		}
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"maille/mesh/view"
 	"maille/node/auth/keys"
@@ -56,6 +57,7 @@ type Service struct {
 	open     *registry
 	omitted  *store.Table[*livekit.ParticipantInfo]
 	deleted  *store.Table[*meshpb.Room] // labelled by room name
+	visited  *store.Table[*emptypb.Empty]
 	changes  *store.Table[*roompb.Tombstone]
 	members  atomic.Pointer[view.Snapshot] // see env.members
 	updates  leaky.Keyed                   // bytes of metadata updates, by room name
@@ -65,7 +67,8 @@ type Service struct {
 	ctx      context.Context // canceled by Leave
 	cancel   context.CancelFunc
 
-	// KeepsOpen reports whether an empty room is still needed. It can be set until the node starts.
+	// KeepsOpen reports whether an empty room is still needed. The room need not be open on this node. KeepsOpen can be
+	// set until the node starts.
 	KeepsOpen func(room string) bool
 
 	placing sync.Mutex // ensures that rooms receive their records in order
@@ -80,12 +83,14 @@ func New(cfg Config) *Service {
 		cfg: cfg, mesh: cfg.Mesh, log: cfg.Log, unwatch: func() {}, opening: newOpenings(cfg.Config.Current().Scopes),
 		omitted:  store.NewTable[*livekit.ParticipantInfo](cfg.Store, omittedKind, nil),
 		deleted:  store.NewTable(cfg.Store, deletedKind, func(r *meshpb.Room) []string { return []string{r.Name} }),
+		visited:  store.NewTable[*emptypb.Empty](cfg.Store, visitedKind, nil),
 		searches: leaky.Keyed{Rate: searchRate, Burst: searchBurst, MaxKeys: maxSearched},
 		updates:  leaky.Keyed{Rate: updateRate, Burst: updateBurst, MaxKeys: state.MaxRooms},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.open = newRegistry(env{s}, cfg.Mesh.Peers, cfg.Log)
 	s.open.deleted = s.Deleted
+	s.KeepsOpen = func(string) bool { return false }
 	s.deleted.Watch(s.enforceDeletion)
 	s.changes = store.NewTable[*roompb.Tombstone](cfg.Store, changesKind, nil)
 	s.changes.Watch(s.changesShared)
