@@ -118,6 +118,23 @@ func TestTwoOfThreeDisksLost(t *testing.T) {
 			}
 		}
 	}
+	for _, p := range all {
+		p.start(ctx, t)
+	}
+	for _, p := range all {
+		poll(t, "the advice of "+p.name, func() bool {
+			out, _ := maille(ctx, "status", "--admin", p.admin).CombinedOutput()
+			text := string(out)
+			return strings.Contains(text, "2 of 3 voters have lost their data") &&
+				strings.Contains(text, "maille cluster recover") && !strings.Contains(text, "missing voters")
+		})
+	}
+	for _, p := range all {
+		if err := p.cmd.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		_ = p.cmd.Wait()
+	}
 	output(t, "cluster", "recover", "--yes", "-c", survivor.file)
 	for _, p := range []*process{survivor, all[0], all[1]} {
 		p.start(ctx, t)

@@ -21,6 +21,7 @@ type collector struct {
 	rooms    map[string]*adminpb.RoomStatus
 	reported map[string][]*adminpb.Problem // by reporting node
 	leader   string                        // as another node reports it
+	waiting  bool                          // some node is not in a cluster
 }
 
 func newCollector(local *adminpb.StatusResponse, req *adminpb.StatusRequest, own []*adminpb.Problem) *collector {
@@ -29,6 +30,7 @@ func newCollector(local *adminpb.StatusResponse, req *adminpb.StatusRequest, own
 		req: req, out: local, reported: map[string][]*adminpb.Problem{local.Self: own},
 		nodes: make(map[string]*adminpb.NodeStatus, len(local.Nodes)), rooms: make(map[string]*adminpb.RoomStatus, len(local.Rooms)),
 	}
+	c.waiting = local.Waiting != ""
 	for _, n := range local.Nodes {
 		c.nodes[n.Name] = n
 	}
@@ -63,6 +65,7 @@ func (c *collector) add(node string, report *adminpb.StatusResponse, err error) 
 		return
 	}
 	c.reported[node] = report.GetProblems()
+	c.waiting = c.waiting || report.GetWaiting() != ""
 	if report.GetQuorum() {
 		c.leader = report.GetLeader()
 	}
@@ -90,7 +93,11 @@ func (c *collector) finish(more []*adminpb.Problem) *adminpb.StatusResponse {
 	out := c.out
 	out.Rooms = chooseRooms(out.Rooms, c.req.GetFindRoom(), int(c.req.GetMostRooms()))
 	out.Closed = allDrained(out.Nodes)
-	out.Problems = urgentFirst(slices.Concat(problems(out, c.leader), more, mergeProblems(out, c.reported)))
+	quorum := quorumProblems(out, c.leader)
+	if lost := c.lostQuorum(); lost != nil {
+		quorum = []*adminpb.Problem{lost}
+	}
+	out.Problems = urgentFirst(slices.Concat(problems(out, quorum), more, mergeProblems(out, c.reported)))
 	out.RestartRisk = restartRisk(out, "")
 	for _, m := range out.Nodes {
 		m.RestartRisk = restartRisk(out, m.Name)

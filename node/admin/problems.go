@@ -33,8 +33,8 @@ const (
 // the problem, so that the caller can set its kind.
 type addProblem func(urgent bool, node, next, format string, args ...any) *adminpb.Problem
 
-// problems lists what needs an operator's attention, urgent problems first. leader is passed to quorumProblems.
-func problems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
+// problems lists what needs an operator's attention, urgent problems first. quorum explains a missing leader.
+func problems(s *adminpb.StatusResponse, quorum []*adminpb.Problem) []*adminpb.Problem {
 	var out []*adminpb.Problem
 	add := func(urgent bool, node, next, format string, args ...any) *adminpb.Problem {
 		p := &adminpb.Problem{Urgent: urgent, Node: node, Next: next, Text: fmt.Sprintf(format, args...)}
@@ -44,13 +44,14 @@ func problems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
 	if s.Closed {
 		add(true, "", "reopen one of them:  maille node undrain NODE", "no one can join: all running nodes are drained")
 	}
-	out = append(out, quorumProblems(s, leader)...)
+	out = append(out, quorum...)
 	alone := isolated(s)
 	if alone {
 		add(true, s.Self, "check its network, that the gossip port (7946, TCP and UDP) is open, and that its gossip_keys match those of the other nodes",
 			"sees none of the other nodes")
 	}
 	members := slices.ContainsFunc(s.Nodes, func(n *adminpb.NodeStatus) bool { return n.Raft != "none" })
+	lost := len(quorum) > 0 && quorum[0].Kind == summary.QuorumLost // no leader can verify a node
 	present := make(map[string]bool)
 	versions := make(map[string][]string)
 	for _, n := range s.Nodes {
@@ -69,7 +70,7 @@ func problems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
 		case n.Silent:
 			add(true, n.Name, "check its machine and its log", "does not answer").Kind = summary.NodeSilent
 			continue
-		case members && n.Raft == "none" && n.State == view.Serving.String():
+		case members && !lost && n.Raft == "none" && n.State == view.Serving.String():
 			add(false, n.Name, "if this persists, check TCP port 7884 between it and the leader",
 				"is unverified: it has not presented its certificate to the leader, and is assigned no participants").Kind = summary.NodeUnverified
 		case n.State == view.Draining.String():
@@ -90,27 +91,6 @@ func problems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
 		add(false, "", "", "versions differ: %s", strings.Join(each, "; "))
 	}
 	return urgentFirst(out)
-}
-
-// quorumProblems explains why the reporting node has no leader. leader is the one that another node reports, or "".
-//
-// It never suggests `maille cluster recover`. The voters that do not answer may have a quorum among themselves, and
-// recovering would then create a second cluster.
-func quorumProblems(s *adminpb.StatusResponse, leader string) []*adminpb.Problem {
-	p := &adminpb.Problem{Urgent: true}
-	switch {
-	case s.Waiting != "":
-		p.Text, p.Next = fmt.Sprintf("%s has not joined a cluster yet: %s", s.Self, s.Waiting), s.WaitingHint
-	case s.Quorum:
-		return nil
-	case leader != "":
-		p.Node, p.Text = s.Self, "has no contact with "+leader+", which the other nodes follow as their leader"
-		p.Next = "check its disk, and TCP port 7884 between them"
-	default:
-		p.Text = "the cluster has no leader: meetings continue, but new rooms are not recorded"
-		p.Next = "start the missing voters; if they are running, they may have a leader: run there  maille status"
-	}
-	return []*adminpb.Problem{p}
 }
 
 // nodeList names nodes in the text of a problem. A summary names only the first few.

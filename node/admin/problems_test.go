@@ -67,7 +67,7 @@ func TestProblems(t *testing.T) {
 		OtherLinks: []*adminpb.LinkStatus{{Node: "lyon", Peer: "paris", Up: true, Loss: 0.2}, {Node: "metz", Peer: "paris"}, {Node: "eve", Peer: "paris", Up: true, Loss: 0.07}},
 	}
 	var got []string
-	for _, p := range problems(s, "") {
+	for _, p := range problems(s, quorumProblems(s, "")) {
 		mark := "- "
 		if p.Urgent {
 			mark = "! "
@@ -107,7 +107,7 @@ func TestProblems(t *testing.T) {
 		}}, " paris has not joined a cluster yet: waiting for 3 nodes"},
 		{"all drained", &adminpb.StatusResponse{Quorum: true, Closed: true}, " no one can join: all running nodes are drained"},
 	} {
-		if got := problems(tt.s, ""); len(got) != 1 || !got[0].Urgent || got[0].Next == "" ||
+		if got := problems(tt.s, quorumProblems(tt.s, "")); len(got) != 1 || !got[0].Urgent || got[0].Next == "" ||
 			got[0].Node+" "+got[0].Text != tt.want {
 			t.Errorf("%s: %v", tt.name, got)
 		}
@@ -116,12 +116,12 @@ func TestProblems(t *testing.T) {
 		return &adminpb.NodeStatus{Name: name, State: "serving", Raft: "voter", Settings: map[string]string{"keys": keys, "webhook.urls": "same"}}
 	}
 	differ := &adminpb.StatusResponse{Quorum: true, Nodes: []*adminpb.NodeStatus{settings("lyon", "a"), settings("nice", "b"), settings("paris", "a"), {Name: "old", State: "serving", Raft: "voter"}}}
-	if got := problems(differ, ""); len(got) != 1 || !got[0].Urgent ||
+	if got := problems(differ, nil); len(got) != 1 || !got[0].Urgent ||
 		got[0].Text != "the nodes do not have the same keys: lyon, paris versus nice" {
 		t.Errorf("other keys on one node: %v", got)
 	}
 	healthy := &adminpb.StatusResponse{Quorum: true, Nodes: []*adminpb.NodeStatus{{Name: "paris", State: "serving", Raft: "leader"}}}
-	if got := problems(healthy, ""); len(got) != 0 {
+	if got := problems(healthy, quorumProblems(healthy, "")); len(got) != 0 {
 		t.Errorf("a healthy cluster has %v", got)
 	}
 }

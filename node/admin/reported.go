@@ -18,6 +18,7 @@ func (s *Service) ownProblems() (out []*adminpb.Problem) {
 		out = append(out, source()...)
 	}
 	out = append(out, raftProblems(s.self, s.mesh.Raft().Failed(), s.mesh.Raft().Disk())...)
+	out = append(out, lostQuorumProblems(s.mesh.Raft().Servers(), s.mesh.Members())...)
 	return append(out, windowProblems(s.mesh.Links().WindowErr())...)
 }
 

@@ -64,9 +64,12 @@ func (s *Service) localStatus() *adminpb.StatusResponse {
 	out := &adminpb.StatusResponse{Self: s.self, Leader: leader, Quorum: s.mesh.Raft().Quorum(), AtMs: time.Now().UnixMilli()}
 	roles := make(map[string]string)
 	for _, server := range s.mesh.Raft().Servers() {
-		roles[server.Name] = "nonvoter"
-		if server.Voter {
+		switch {
+		case lostStore(server, v):
+		case server.Voter:
 			roles[server.Name] = "voter"
+		default:
+			roles[server.Name] = "nonvoter"
 		}
 	}
 	rtts := make(map[string]float64)

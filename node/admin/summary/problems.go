@@ -26,6 +26,7 @@ const (
 	ClockOffset         = "clock_offset"
 	DiskSlow            = "disk_slow"
 	RaftStopped         = "raft_stopped"
+	QuorumLost          = "quorum_lost"
 	LinkDetour          = "link_detour"
 	LinkDown            = "link_down"
 	LinkCongested       = "link_congested"
