@@ -81,7 +81,7 @@ func (r *recordingRun) settleFiles() history.Report {
 	}
 	var healed history.Time
 	r.locked(func() { healed = history.Healed(r.events) })
-	time.Sleep(time.Duration(healed+history.RegistrationTimeout-r.now()) * time.Millisecond)
+	time.Sleep((healed + history.RegistrationTimeout - r.now()).Duration())
 	for deadline := time.Now().Add(settleTimeout); ; time.Sleep(r.Quiet) {
 		if r.includes(Line) {
 			r.registrar.observe()

@@ -57,8 +57,6 @@ type sentFrame struct {
 	track string
 }
 
-func (r *recordingRun) elapsed() time.Duration { return time.Duration(r.now()) * time.Millisecond }
-
 func (r *recordingRun) count(name string) { r.locked(func() { r.counts[name]++ }) }
 
 // performStep returns false if the step has nothing to do with recordings.
@@ -104,7 +102,7 @@ func (r *recordingRun) startRecording(s Step) {
 	if !open || via == nil {
 		return
 	}
-	rec := &recording{op: s.Op, publisher: s.Target, asked: r.elapsed()}
+	rec := &recording{op: s.Op, publisher: s.Target, asked: r.now().Duration()}
 	file := &livekit.EncodedFileOutput{Filepath: string(s.Op) + "/file"}
 	direct := &livekit.DirectFileOutput{Filepath: file.Filepath}
 	if c := bucketConfig; r.setting(Storage).Target == RequestBucket {
@@ -151,7 +149,7 @@ func (r *recordingRun) stopRecordings() {
 	defer r.mu.Unlock()
 	for _, rec := range r.recordings {
 		if rec.stopped == 0 {
-			rec.stopped = r.elapsed()
+			rec.stopped = r.now().Duration()
 			r.steps.Go(func() { r.stopRecording(rec) })
 		}
 	}

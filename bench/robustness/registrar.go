@@ -74,8 +74,10 @@ func (g *registrar) bind(b binding) {
 	g.run.logf("registrar: %s registers for %v", b.node, time.Until(b.expires))
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	replacesAll := g.newestOnly && time.Until(b.expires) > 0
-	g.bindings = slices.DeleteFunc(g.bindings, func(old binding) bool { return replacesAll || old.contact == b.contact })
+	if g.newestOnly && time.Until(b.expires) > 0 {
+		g.bindings = nil
+	}
+	g.bindings = slices.DeleteFunc(g.bindings, func(old binding) bool { return old.contact == b.contact })
 	g.bindings = append(g.bindings, b)
 }
 

@@ -172,8 +172,8 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 		g.add(Step{At: from, Op: BucketOutage, Target: Recorder, For: g.between(5000, 20_000)})
 	}
 	if g.Nodes > 1 && g.oneIn(3) {
-		delay := pick(g, 0, g.between(0, 1000), g.between(1000, 7000))
-		g.add(Step{At: at, Op: pick(g, faults...), Target: Successor, Arg: delay.String(), For: g.between(1000, 15_000)})
+		delay := pick(g, 0, g.between(0, 1000), g.between(1000, 7000)).String()
+		g.add(Step{At: at, Op: pick(g, faults...), Target: Successor, Arg: delay, For: g.between(1000, 15_000)})
 	}
 	if g.usesBucket() && g.oneIn(3) {
 		op := pick(g, Freeze, Freeze, Freeze, Kill, PowerOff)

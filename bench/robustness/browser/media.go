@@ -44,7 +44,7 @@ func (c *peer) sendFrames() {
 			c.sendRTP(t, []byte(t.encode(cfg)), time.Now())
 			continue
 		}
-		packets := append(cfg.Speak(time.Duration(cfg.Now())*time.Millisecond), []byte(opusSilence))
+		packets := append(cfg.Speak(cfg.Now().Duration()), []byte(opusSilence))
 		for i, payload := range packets {
 			c.sendRTP(t, payload, time.Now().Add(time.Duration(i+1-len(packets))*opusPacketTime))
 		}
@@ -63,7 +63,7 @@ func (c *peer) sendRTP(t *localTrack, payload []byte, captured time.Time) {
 // encode returns the next frame. It produces a keyframe only on request, as browsers do.
 func (t *localTrack) encode(cfg *Config) string {
 	header := t.format.keyframeHeader
-	counter := readback.Counter{Seq: t.seq + 1, Publisher: cfg.Identity, Sent: time.Duration(cfg.Now()) * time.Millisecond}
+	counter := readback.Counter{Seq: t.seq + 1, Publisher: cfg.Identity, Sent: cfg.Now().Duration()}
 	switch {
 	case t.muted:
 		return opusSilence

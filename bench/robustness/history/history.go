@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Time is in milliseconds since the start of the run.
@@ -16,6 +17,9 @@ type Time int64
 
 // Second is one second of a run.
 const Second Time = 1000
+
+// Duration returns the time since the start of the run.
+func (t Time) Duration() time.Duration { return time.Duration(t) * time.Millisecond }
 
 // Kind says what an Event records, and which of its fields are set.
 type Kind string
@@ -77,7 +81,7 @@ const (
 	// and the answer to each "user/IDENTITY" who asks to join. Reason is the answer to a stranger, ID the recording that the host is
 	// told was interrupted, and Unlisted the number of files on disk minus the number that the host can download.
 	Service Kind = "service"
-	// Registration has the nodes that are Contacts of the SIP line at its registrar, and the Claimants that say they are.
+	// Registration has the nodes that are the SIP line's Contacts at its registrar, and the Claimants that say so.
 	Registration Kind = "registration"
 	// Restored has the Entries of a new cluster that was started from a snapshot.
 	Restored Kind = "restored"

@@ -61,7 +61,8 @@ func (c *checker) checkClosing() {
 		if c.checked(Closing); finished.At == Forever {
 			c.violated(Closing, "room %s was left at %d, and has no room_finished", room, left[room])
 		} else if finished.At > deadline {
-			c.violated(Closing, "room %s was left at %d, and finished at %d, after %d", room, left[room], finished.At, deadline)
+			c.violated(Closing, "room %s was left at %d, and finished at %d, after %d",
+				room, left[room], finished.At, deadline)
 		}
 	}
 }

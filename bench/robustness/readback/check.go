@@ -138,7 +138,8 @@ func (c *checker) checkVersions() {
 			}
 			repairable := c.Unconditional && i < len(versions)-1
 			if c.checked(history.Replacement, 1); frames < most && !repairable {
-				c.violated(history.Replacement, "replaced %s, which had %d frames, with a file of %d", path, most, frames)
+				c.violated(history.Replacement, "replaced %s, which had %d frames, with a file of %d",
+					path, most, frames)
 			}
 			most = max(most, frames)
 		}

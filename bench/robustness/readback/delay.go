@@ -21,8 +21,7 @@ type delay struct {
 
 // Add adds a node fault.
 func (d *Delays) Add(fault history.Event, frozen bool) {
-	const ms = time.Millisecond
-	*d = append(*d, delay{span{time.Duration(fault.At) * ms, time.Duration(fault.Until) * ms}, frozen})
+	*d = append(*d, delay{span{fault.At.Duration(), fault.Until.Duration()}, frozen})
 }
 
 // explain reports whether a fault accounts for the time at which media is dated.
