@@ -105,7 +105,8 @@ func (b *builder) build() (*Node, error) {
 	if b.opts.SkipComposition {
 		recorder.SkipComposition()
 	}
-	recorder.OnStored(func(f egress.StoredFile) { b.files.AddRecording(f.Room, f.EgressID, f.Info, f.Regions) })
+	recorder.OnStored(b.files.AddRecording)
+	recorder.DiscardIf(b.files.Discarded)
 	recorder.ResumeAfterRestart(b.meetings.OwnsRecording)
 	n, err := b.buildFrontend(auditLog, agents, streams.AdmitWHIP)
 	if err != nil {

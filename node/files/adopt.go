@@ -9,6 +9,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,8 +30,8 @@ const (
 
 // Only files with the names that the meeting service gives are adopted, because adopted files expire.
 var (
-	documentName  = regexp.MustCompile(`^([\w-]+)-(transcript|minutes)\.[a-z]+$`)
-	recordingName = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d{6}-[a-z2-7]{8}(-\d+)?\.mp4$`)
+	documentName  = regexp.MustCompile(`^([\w-]+)-(transcript|minutes)(?:\.([0-9a-z]{12}))?\.[a-z]+$`)
+	recordingName = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d{6}-([a-z2-7]{8})(?:-\w+)*\.mp4$`)
 )
 
 // scan indexes the files in this node's storage that the index lacks. It returns nil unless that fails.
@@ -89,17 +90,29 @@ func (s *Service) adopt(ctx context.Context, room string, file storage.Stored) e
 	if !ok || file.Size == 0 || time.Since(file.Modified).Abs() < indexingDelay || s.manager.Retention(room) == 0 || path.Dir(file.Name) != s.scopedDir(room) {
 		return nil
 	}
-	if d.Regions = s.deps.Config.Current().AllowedRegions(room); file.Modified.Before(time.Now()) {
+	if d.Regions = s.deps.Config.Current().AllowedRegions(room); file.Modified.Before(s.now()) {
 		d.Started = file.Modified
 	}
+	protected := d.Version != 0
+	if !protected {
+		d.Version = file.Modified.UnixNano()
+	}
 	f := s.describe(d)
+	f.Protected, f.Adopted = protected, !protected
 	if f.Path, f.Size = file.Name, file.Size; s.Probe(ctx, f) != nil { // another node has removed it since the listing
 		return nil
 	}
-	if s.manager.Deleted(room) {
+	for _, row := range s.index.List(markKey(f)) { // its writer may have replaced a later version and then failed
+		if f.Adopted && row.Value.Protected {
+			f.WrittenNs = min(f.WrittenNs, row.Value.WrittenNs-1)
+		}
+	}
+	if hasPath(s.index.List(markKey(f)), f.Path) { // its writer has been quicker
+		return nil
+	}
+	if s.manager.Deleted(room) || s.buried(f) {
 		f.State = filespb.State_DELETED
 	}
-	f.ExpiresMs = max(f.ExpiresMs, time.Now().UnixMilli()) // the entry must last until the file is removed
 	if err := s.put(f); err != nil {
 		return err
 	}
@@ -112,6 +125,7 @@ func draftOf(room, name string) (Draft, bool) {
 	d := Draft{Room: room, Extension: strings.TrimPrefix(path.Ext(name), ".")}
 	if m := documentName.FindStringSubmatch(name); m != nil {
 		d.Group, d.Kind = m[1], filespb.Kind(filespb.Kind_value[strings.ToUpper(m[2])])
+		d.Version, _ = strconv.ParseInt(m[3], 36, 64) // only a protected copy has one
 		return d, true
 	}
 	d.Group, d.Kind = adoptedPrefix+strings.TrimSuffix(name, path.Ext(name)), filespb.Kind_RECORDING

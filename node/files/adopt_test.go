@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/codes"
 
 	filespb "maille/proto/files"
-	"maille/proto/livekit"
 )
 
 const recordingFile = "2026-03-02T091500-abcdef23.mp4"
@@ -34,7 +33,7 @@ func TestUnindexedFilesAreListedAndExpire(t *testing.T) {
 		f.read("lyon", draft("room", "a"), codes.OK)
 		f.stores(5)
 
-		f.nodes["paris"].AddRecording("room", "EG_late", &livekit.FileInfo{Filename: "scope/meetings/room/" + recordingFile, Size: 4, StartedAt: time.Now().UnixNano()}, nil)
+		f.nodes["paris"].AddRecording(stored("room", "EG_late", "scope/meetings/room/"+recordingFile, 4))
 		if listed := f.nodes["paris"].List("room"); len(listed) != 3 {
 			f.Errorf("a recording is listed twice: %v", listed)
 		}

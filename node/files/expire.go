@@ -2,7 +2,9 @@ package files
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"maille/node/store"
@@ -19,23 +21,51 @@ const (
 	removeTimeout = 30 * time.Second
 )
 
-func (s *Service) onChange(key string) {
-	if f, _ := s.index.Get(key); f.GetState() == filespb.State_DELETED {
-		select {
-		case s.deleted <- struct{}{}:
-		default:
-		}
+// changedRooms holds the keys of the rooms that need a sweep before the next one of the whole index.
+type changedRooms struct {
+	wake chan struct{} // capacity 1
+
+	mu   sync.Mutex // guards keys
+	keys map[string]bool
+}
+
+// add takes any key that starts with a roomKey.
+func (c *changedRooms) add(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.keys == nil {
+		c.keys = make(map[string]bool)
+	}
+	c.keys[key[:min(len(key), roomKeySize)]] = true
+	select {
+	case c.wake <- struct{}{}:
+	default:
 	}
 }
 
-// expire removes the content of deleted and expired files until the Service is closed.
+func (c *changedRooms) take() (keys map[string]bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	keys, c.keys = c.keys, nil
+	return keys
+}
+
+func (s *Service) onChange(key string) {
+	if f, ok := s.index.Get(key); ok && (s.gone(f) || s.index.CountUnder(markKey(f)) > 1) {
+		s.changed.add(key)
+	}
+}
+
+// expire removes the content of deleted, expired and superseded files until the Service is closed.
 func (s *Service) expire() {
 	timer := time.NewTimer(firstSweepDelay)
 	defer timer.Stop()
 	for {
 		select {
-		case <-s.deleted:
-			s.sweep(s.index.Find(deletedLabel))
+		case <-s.changed.wake:
+			for room := range s.changed.take() {
+				s.sweep(s.index.List(room))
+			}
 		case <-timer.C:
 			s.trouble.scan.Store(s.scan())
 			rows := s.index.List("")
@@ -50,32 +80,81 @@ func (s *Service) expire() {
 	}
 }
 
-// sweep reports whether it removed everything for which this node is responsible.
+// stores reports whether this node maintains a copy: it is on this node's disk, or this node sweeps the bucket.
+func (s *Service) stores(f *filespb.File) bool {
+	c := s.deps.Cluster
+	return f.Node == c.Self() || f.Node == "" && c.Successor(c.Nodes()) == c.Self()
+}
+
+// sweep takes all entries of some rooms. It reports whether it did everything for which this node is responsible.
 func (s *Service) sweep(rows []store.Row[*filespb.File]) (complete bool) {
-	c, now := s.deps.Cluster, time.Now()
-	sweepsBucket := c.Successor(c.Nodes()) == c.Self()
+	listed := make(map[string]*filespb.File) // by markKey and by path
+	for _, f := range s.latest(rows) {
+		listed[markKey(f)], listed[f.Path] = f, f
+	}
 	complete = true
 	for _, row := range rows {
-		switch f := row.Value; {
-		case s.ctx.Err() != nil:
+		if s.ctx.Err() != nil {
 			return false
-		case f.Path == "" || !gone(f, now):
-		case f.Node == c.Self() || f.Node == "" && sweepsBucket:
-			if err := s.remove(f); err != nil {
-				complete = false
-				s.trouble.removal.Store(&adminpb.Problem{
-					Node: c.Self(), Text: fmt.Sprintf("deleted or expired meeting files are still stored: %v", err),
-					Next: "check that this node may delete files in record.dir and record.s3",
-				})
-				continue
-			}
-			s.index.Delete(row.ID)
-			s.deps.Log.Info("removed a meeting's file", "room", f.Room, "path", f.Path, "expired", f.State != filespb.State_DELETED)
-		case s.stranded(f): // the entry stays, because the directory may not be shared
-			_ = s.remove(f)
+		}
+		f := row.Value
+		if err := s.sweepEntry(row, listed[markKey(f)], listed[f.Path]); err != nil {
+			complete = false
+			s.trouble.removal.Store(&adminpb.Problem{
+				Node: s.deps.Cluster.Self(),
+				Text: fmt.Sprintf("deleted or expired meeting files are still stored: %v", err),
+				Next: "check that this node may delete files in record.dir and record.s3",
+			})
 		}
 	}
 	return complete
+}
+
+// sweepEntry takes the listed files with the entry's name and with its path. Each may be nil.
+func (s *Service) sweepEntry(row store.Row[*filespb.File], named, atPath *filespb.File) error {
+	f := row.Value
+	gone := s.gone(f)
+	if f.State == filespb.State_DELETED && !f.Protected && !s.buried(f) { // v1.3.0 writes no tombstone
+		s.buryItem(f)
+	}
+	switch {
+	case f.Path == "":
+	case !gone && f == named:
+		if f.Protected {
+			s.restore(f)
+		}
+	case atPath != nil && f.State != filespb.State_DELETED && !s.buried(f): // the path has a later version's content
+		if f.Node == "" && s.stores(f) && s.replaced(f, atPath) {
+			s.index.Delete(row.ID)
+		}
+	case !gone && !(f.Protected && s.replaced(f, named)):
+	case s.stores(f):
+		if err := s.remove(f); err != nil {
+			return errors.Join(err, s.hide(row))
+		}
+		s.buryExpired(f)
+		s.index.Delete(row.ID)
+		s.deps.Log.Info("removed a meeting's file", "room", f.Room, "path", f.Path, "expired", s.expired(f))
+	case s.stranded(f): // the entry stays, because the directory may not be shared
+		_ = s.remove(f)
+		return s.hide(row)
+	}
+	return nil
+}
+
+// hide marks an entry that a tombstone covers as deleted, because the entry can outlast the tombstone.
+func (s *Service) hide(row store.Row[*filespb.File]) error {
+	if row.Value.State == filespb.State_DELETED || !s.buried(row.Value) {
+		return nil
+	}
+	return s.delete([]store.Row[*filespb.File]{row})
+}
+
+// replaced reports whether a later version has been stored for so long that no download of f is still in progress.
+// later may be nil.
+func (s *Service) replaced(f, later *filespb.File) bool {
+	return later.GetPath() != "" && compareVersions(later, f) > 0 && !s.stranded(later) &&
+		s.now().Sub(time.Unix(0, later.WrittenNs)) >= sweepInterval
 }
 
 func (s *Service) remove(f *filespb.File) error {

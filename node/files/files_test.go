@@ -25,6 +25,7 @@ import (
 	"maille/bench/sim"
 	"maille/node/cluster/clustertest"
 	"maille/node/config"
+	"maille/node/egress"
 	"maille/node/feature"
 	"maille/node/store/storetest"
 	adminpb "maille/proto/admin"
@@ -272,14 +273,17 @@ func TestRandomFaults(t *testing.T) {
 	for seed := range uint64(3) {
 		run(t, storages[:3], func(f *fixture) {
 			random, want := rand.New(rand.NewPCG(seed, 0)), make(map[string]string)
+			groups := []string{"a", "b", "c"}
 			for step := range 12 {
-				order, d := random.Perm(len(names)), draft("room", fmt.Sprint(random.IntN(3)))
+				order, slot := random.Perm(len(names)), random.IntN(len(groups))
+				d := draft("room", groups[slot])
 				down, up := names[order[0]], names[order[1]]
 				f.kill[down]()
 				f.net.SetQuorum(random.IntN(2) == 0)
 				if want[d.Group] != "" && random.IntN(3) == 0 {
 					f.must(f.nodes[up].Delete("room", d.Group+"-minutes"))
 					delete(want, d.Group)
+					groups[slot] = fmt.Sprint("after", step) // a deleted file cannot be written again
 				} else {
 					want[d.Group] = fmt.Sprint(step)
 					f.write(up, d, []byte(want[d.Group]))
@@ -302,6 +306,11 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
+func stored(room, egressID, name string, size int64) egress.StoredFile {
+	info := &livekit.FileInfo{Filename: name, Size: size, StartedAt: time.Now().UnixNano()}
+	return egress.StoredFile{Room: room, EgressID: egressID, Info: info}
+}
+
 func TestOnlyRecordingsOfMeetingsAreIndexed(t *testing.T) {
 	run(t, storages[:1], func(f *fixture) {
 		s := f.nodes["paris"]
@@ -310,7 +319,7 @@ func TestOnlyRecordingsOfMeetingsAreIndexed(t *testing.T) {
 			at := filepath.Join(s.deps.Config.Record.Dir, name)
 			f.must(os.MkdirAll(filepath.Dir(at), 0o750))
 			f.must(os.WriteFile(at, []byte("x"), 0o600))
-			s.AddRecording(room, "EG_"+filepath.Base(filepath.Dir(at)), &livekit.FileInfo{Filename: name, Size: 1, StartedAt: time.Now().UnixNano()}, nil)
+			s.AddRecording(stored(room, "EG_"+filepath.Base(filepath.Dir(at)), name, 1))
 		}
 		time.Sleep(retention + sweepInterval)
 		f.stores(2)

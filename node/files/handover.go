@@ -75,12 +75,12 @@ func (s *Service) handOver(ctx context.Context) {
 }
 
 func (s *Service) needsCopy(f *filespb.File) bool {
-	if f.Node != s.deps.Cluster.Self() || f.ExpiresMs == 0 || gone(f, time.Now()) {
+	if f.Node != s.deps.Cluster.Self() || f.ExpiresMs == 0 || s.gone(f) {
 		return false
 	}
 	recipients := s.recipients(f)
 	return !slices.ContainsFunc(s.index.List(markKey(f)), func(other store.Row[*filespb.File]) bool {
-		return other.Value.WrittenNs >= f.WrittenNs && slices.Contains(recipients, other.Value.Node)
+		return compareVersions(other.Value, f) >= 0 && slices.Contains(recipients, other.Value.Node)
 	})
 }
 
@@ -122,28 +122,47 @@ func (s *Service) answerCopy(ctx context.Context, _ cluster.Scope, q *filespb.Co
 	}
 	own := proto.CloneOf(source)
 	own.Node = s.deps.Cluster.Self()
-	if err := s.fetch(ctx, source, own); err != nil {
+	if held, ok := s.index.Get(keyOf(own)); ok && compareVersions(held, own) > 0 { // the draining node is behind
+		return new(filespb.CopyResponse), nil
+	}
+	own, err := s.fetch(ctx, source, own)
+	if err != nil {
 		return nil, err
 	}
-	if source, ok = s.index.Get(q.Key); !ok || gone(source, time.Now()) {
+	if held, ok := s.index.Get(keyOf(own)); ok && compareVersions(held, own) > 0 { // written during the transfer
+		return new(filespb.CopyResponse), nil
+	}
+	if source, ok = s.index.Get(q.Key); !ok || s.gone(source) {
 		own.State = filespb.State_DELETED
 	}
 	return new(filespb.CopyResponse), s.put(own)
 }
 
-// fetch stores the content of source as own, unless the two nodes share their directory.
-func (s *Service) fetch(ctx context.Context, source, own *filespb.File) error {
+// fetch stores the content of source, unless the two nodes share their directory, and returns the entry of the result.
+// That is own, or a protected copy if own's path has other content, which may be that of a later version.
+func (s *Service) fetch(ctx context.Context, source, own *filespb.File) (*filespb.File, error) {
 	content, err := s.Open(ctx, source)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if _, outdated := s.index.Get(keyOf(own)); !outdated && s.Probe(ctx, own) == nil {
-		return nil
+	if _, err := s.readVolume(ctx, own, 0, 1); status.Code(err) != codes.NotFound {
+		if s.holds(ctx, source, own) {
+			return own, nil
+		}
+		own = s.protectedCopy(own)
 	}
 	dir, err := storage.OpenDirectory(storage.DefaultDir(s.deps.Config))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer dir.Close()
-	return dir.Import(storage.Stored{Name: own.Path, Size: own.Size, Modified: time.Unix(0, own.WrittenNs)}, content)
+	file := storage.Stored{Name: own.Path, Size: own.Size, Modified: time.Unix(0, own.WrittenNs)}
+	return own, dir.Import(file, content)
+}
+
+// holds reports whether own's path has the content of source. It compares only the end of a large file.
+func (s *Service) holds(ctx context.Context, source, own *filespb.File) bool {
+	length := min(source.Size, blockSize)
+	want, err := s.readBlock(ctx, source, source.Size-length, length)
+	return err == nil && s.endsWith(ctx, own, want)
 }

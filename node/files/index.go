@@ -1,10 +1,12 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,28 +33,23 @@ const (
 	admitShare = 0.9
 	// unmanagedShare is the part of the quota beyond which the files of applications are not indexed.
 	unmanagedShare = 0.5
-
-	deletedLabel = "deleted"
 )
 
 var errNotFound = status.Error(codes.NotFound, "the file does not exist or has expired")
 
 func openIndex(s *store.Store) *store.Table[*filespb.File] {
-	return store.NewTable(s, store.Kind{ // an entry takes about 250 bytes
+	return store.NewTable[*filespb.File](s, store.Kind{ // an entry takes about 250 bytes
 		Name: "meeting files", Prefix: "file/", MaxEntries: 1_000_000, MaxBytes: 256 << 20, Life: unmanagedTTL,
 		Advice: "lower meetings.recording_retention_days",
-	}, func(f *filespb.File) []string {
-		if f.State == filespb.State_DELETED {
-			return []string{deletedLabel}
-		}
-		return nil
-	})
+	}, nil)
 }
 
-// roomKey has a fixed length, so that no room's key is a prefix of another's.
+// roomKeySize is fixed, so that no room's key is a prefix of another's.
+const roomKeySize = 32
+
 func roomKey(room string) string {
 	sum := sha256.Sum256([]byte(room))
-	return hex.EncodeToString(sum[:16])
+	return hex.EncodeToString(sum[:roomKeySize/2])
 }
 
 // Item returns the ID that all formats of a recording, a transcript or minutes share.
@@ -61,15 +58,26 @@ func Item(f *filespb.File) string { return f.Group + "-" + strings.ToLower(f.Kin
 // Name returns the name of a file within its room.
 func Name(f *filespb.File) string { return Item(f) + "." + f.Extension }
 
+// Version returns an ID of a file's content. Those of one document have the same length, and increase.
+func Version(f *filespb.File) string { return strconv.FormatInt(f.WrittenNs, 36) }
+
 // markKey is the key of a file that has no content.
 func markKey(f *filespb.File) string { return roomKey(f.Room) + Name(f) + "/" }
 
-// keyOf differs for each copy of a file, so that a copy which another node has superseded is still removed.
+// keyOf differs for each copy of a file, so that a copy which another node has superseded is still removed. In the
+// bucket it also differs for each version, so that a node which is behind cannot replace a later entry.
 func keyOf(f *filespb.File) string {
 	if f.Path == "" {
 		return markKey(f)
 	}
-	return markKey(f) + "@" + f.Node
+	key := markKey(f) + "@" + f.Node
+	if f.Protected {
+		return key + "/" + Version(f) + "/protected"
+	}
+	if f.Node == "" {
+		return key + "/" + Version(f)
+	}
+	return key
 }
 
 func (s *Service) put(f *filespb.File) error {
@@ -79,12 +87,19 @@ func (s *Service) put(f *filespb.File) error {
 		}
 		return s.index.Put(keyOf(f), f)
 	}
-	life := time.Until(time.UnixMilli(f.ExpiresMs))
-	if f.Path != "" {
-		life += removalTimeout
-	}
-	return s.index.PutFor(keyOf(f), f, life)
+	return s.index.PutFor(keyOf(f), f, s.lifeOf(f))
 }
+
+// lifeOf returns how long the entry of a file that expires must last.
+func (s *Service) lifeOf(f *filespb.File) time.Duration {
+	life := time.UnixMilli(f.ExpiresMs).Sub(s.now())
+	if f.Path == "" {
+		return life
+	}
+	return max(life, 0) + removalTimeout
+}
+
+func (s *Service) now() time.Time { return s.deps.Cluster.AgreedNow() }
 
 // usage returns the used part of the index's quota.
 func (s *Service) usage() float64 {
@@ -108,37 +123,75 @@ func (s *Service) Admit(room string) error {
 }
 
 // gone reports whether a file was deleted or has expired.
-func gone(f *filespb.File, now time.Time) bool {
-	return f.State == filespb.State_DELETED || f.ExpiresMs != 0 && f.ExpiresMs <= now.UnixMilli()
+func (s *Service) gone(f *filespb.File) bool {
+	return f.State == filespb.State_DELETED || s.expired(f) || s.buried(f)
+}
+
+func (s *Service) expired(f *filespb.File) bool {
+	return f.ExpiresMs != 0 && f.ExpiresMs <= s.now().UnixMilli()
 }
 
 // List returns the latest copy of each of a room's files, sorted by Name.
-func (s *Service) List(room string) []*filespb.File {
-	return s.latest(s.index.List(roomKey(room)), time.Now())
-}
+func (s *Service) List(room string) []*filespb.File { return s.latest(s.index.List(roomKey(room))) }
 
 // Get returns the latest copy of the file with the given Name.
 func (s *Service) Get(room, name string) (*filespb.File, error) {
-	found := s.latest(s.index.List(roomKey(room)+name+"/"), time.Now())
+	found := s.latest(s.index.List(roomKey(room) + name + "/"))
 	if len(found) == 0 {
 		return nil, errNotFound
 	}
 	return found[0], nil
 }
 
-// latest relies on the order of keys, in which the copies of a file are adjacent. Copies with the same WrittenNs have the
-// same content, so it prefers one that is not stranded.
-func (s *Service) latest(rows []store.Row[*filespb.File], now time.Time) (out []*filespb.File) {
+// compareVersions returns a positive number if a supersedes b, and 0 if they have the same content.
+func compareVersions(a, b *filespb.File) int {
+	if a.Adopted != b.Adopted && a.Path == b.Path { // the storage's time says nothing about the version
+		return compareBools(b.Adopted, a.Adopted)
+	}
+	return cmp.Or(cmp.Compare(recorded(a), recorded(b)), cmp.Compare(a.WrittenNs, b.WrittenNs))
+}
+
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// preferred reports whether to read a instead of b, which is a copy of the same file.
+func (s *Service) preferred(a, b *filespb.File) bool {
+	order := compareVersions(a, b)
+	if order == 0 {
+		order = cmp.Or(compareBools(s.stranded(b), s.stranded(a)), compareBools(a.Protected, b.Protected))
+	}
+	return order > 0
+}
+
+// latest returns the preferred copy of each file. It relies on the order of keys, in which the copies are adjacent.
+func (s *Service) latest(rows []store.Row[*filespb.File]) (out []*filespb.File) {
+	// One path can be listed under several names: by a scan, by v1.3.0, and by this release.
+	best := make(map[string]*filespb.File)
+	var live []*filespb.File
 	for _, row := range rows {
-		f := row.Value
-		if f.State == filespb.State_PENDING && now.Sub(time.Unix(0, f.WrittenNs)) > pendingTimeout {
+		if f := row.Value; !s.gone(f) {
+			live = append(live, f)
+			if other := best[f.Path]; other == nil || s.preferred(f, other) {
+				best[f.Path] = f
+			}
+		}
+	}
+	for _, f := range live {
+		if f.State == filespb.State_PENDING && s.now().Sub(time.Unix(0, f.WrittenNs)) > pendingTimeout {
 			f.State = filespb.State_FAILED
 		}
 		switch last := len(out) - 1; {
-		case gone(f, now):
+		case f.Path != "" && best[f.Path] != f:
 		case last < 0 || out[last].Room != f.Room || Name(out[last]) != Name(f):
 			out = append(out, f)
-		case f.WrittenNs > out[last].WrittenNs, f.WrittenNs == out[last].WrittenNs && s.stranded(out[last]):
+		case s.preferred(f, out[last]):
 			out[last] = f
 		}
 	}
@@ -151,11 +204,15 @@ func (s *Service) Delete(room, item string) error {
 	if len(rows) == 0 {
 		return errNotFound
 	}
+	s.buryItem(rows[0].Value)
 	return s.delete(rows)
 }
 
-// DeleteAll is like Delete, for all files of a room.
-func (s *Service) DeleteAll(room string) error { return s.delete(s.index.List(roomKey(room))) }
+// DeleteAll is like Delete, for all files of a room, including those that are stored later.
+func (s *Service) DeleteAll(room string) error {
+	s.bury(room, roomKey(room), 0)
+	return s.delete(s.index.List(roomKey(room)))
+}
 
 func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 	for _, row := range rows {
@@ -164,7 +221,7 @@ func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 			continue
 		}
 		row.Value.State = filespb.State_DELETED
-		if err := s.index.PutFor(row.ID, row.Value, max(time.Until(time.UnixMilli(row.Value.ExpiresMs)), 0)+removalTimeout); err != nil {
+		if err := s.index.PutFor(row.ID, row.Value, s.lifeOf(row.Value)); err != nil {
 			return err
 		}
 	}
@@ -173,7 +230,7 @@ func (s *Service) delete(rows []store.Row[*filespb.File]) error {
 
 // Retry has failed minutes produced again.
 func (s *Service) Retry(ctx context.Context, room, item string) error {
-	found := s.latest(s.index.List(roomKey(room)+item+"."), time.Now())
+	found := s.latest(s.index.List(roomKey(room) + item + "."))
 	i := slices.IndexFunc(found, func(f *filespb.File) bool { return f.State == filespb.State_FAILED })
 	switch {
 	case len(found) == 0 || found[0].Kind != filespb.Kind_MINUTES:

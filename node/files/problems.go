@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -23,7 +22,7 @@ type trouble struct {
 // soleCopies counts, for each node that is down, the files that cannot be read without it.
 func (s *Service) soleCopies(rows []store.Row[*filespb.File]) map[string]int {
 	counts := make(map[string]int)
-	for _, f := range s.latest(rows, time.Now()) {
+	for _, f := range s.latest(rows) {
 		if f.ExpiresMs != 0 && s.stranded(f) && s.Probe(s.ctx, f) != nil {
 			counts[f.Node]++
 		}

@@ -71,10 +71,15 @@ func (s *Service) Open(ctx context.Context, f *filespb.File) (io.ReadSeeker, err
 
 // Read returns the whole content of a file.
 func (s *Service) Read(ctx context.Context, d Draft) ([]byte, error) {
-	f, err := s.Get(d.Room, Name(&filespb.File{Group: d.Group, Kind: d.Kind, Extension: d.Extension}))
+	f, err := s.Get(d.Room, Name(d.file()))
 	if err != nil {
 		return nil, err
 	}
+	return s.ReadFile(ctx, f)
+}
+
+// ReadFile is like Read, for one version of a file.
+func (s *Service) ReadFile(ctx context.Context, f *filespb.File) ([]byte, error) {
 	if f.Size > readLimit {
 		return nil, status.Errorf(codes.ResourceExhausted, "%s is larger than %d MiB", Name(f), readLimit>>20)
 	}
@@ -141,7 +146,7 @@ func (s *Service) readVolume(ctx context.Context, f *filespb.File, offset, lengt
 
 func (s *Service) answerRead(ctx context.Context, _ cluster.Scope, q *filespb.ReadRequest) (*filespb.ReadResponse, error) {
 	f, ok := s.index.Get(q.Key)
-	if !ok || f.Node != s.deps.Cluster.Self() || gone(f, time.Now()) {
+	if !ok || f.Node != s.deps.Cluster.Self() || s.gone(f) {
 		return nil, errNotFound
 	}
 	if q.Offset < 0 || q.Length <= 0 || q.Length > blockSize {

@@ -3,8 +3,21 @@
 // The content is in the default storage of recordings, which is the bucket record.s3 or else the record.dir of the node
 // that produced it. A replicated index (index.go) says where, so any node in a file's regions can read it (read.go). An
 // entry stays in the index until its content has been removed (expire.go), so a deletion also reaches a node that was
-// down at the time. A draining node copies its files to other nodes (handover.go). Files that the index lacks, as after a
-// restore, are added to it (adopt.go); nothing else needs a quorum.
+// down at the time. A draining node copies its files to other nodes (handover.go). Files that the index lacks, as after
+// a restore, are added to it (adopt.go). Only that, and revising a document (revise.go), needs a quorum.
+//
+// # Outside effects
+//
+// A node can freeze before any write, or reach the storage but not its peers. No write to the storage is conditional.
+//
+//   - Writing a document is fenced by its version, which the writer commits first. If another writer may be active, the
+//     listed content is a protected copy, whose path no other version uses (protect.go). The file with the plain name
+//     is reconciled with that copy.
+//   - A host's edit is conditional: it succeeds only if no other revision was claimed in the meantime (revise.go).
+//   - Listing a recording is idempotent, and the report with the most recorded time applies (recording.go).
+//   - A handover and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
+//   - Removal is idempotent and reconciled: a tombstone hides whatever is stored later, and has it removed
+//     (tombstone.go).
 package files
 
 import (
@@ -27,10 +40,12 @@ import (
 
 // Service is one node's access to the files. It is safe for concurrent use. Errors are gRPC status errors.
 type Service struct {
-	deps    feature.Deps
-	index   *store.Table[*filespb.File]
-	manager Manager
-	retry   func(ctx context.Context, room, group string) error
+	deps       feature.Deps
+	index      *store.Table[*filespb.File]
+	tombstones *store.Table[*filespb.Tombstone]
+	claims     *store.Table[*filespb.Claim]
+	manager    Manager
+	retry      func(ctx context.Context, room, group string) error
 	// bucket is nil without record.s3. It opens the bucket on first use, because that needs a DNS lookup.
 	bucket func() (*storage.S3, error)
 	opened atomic.Pointer[storage.S3]
@@ -38,7 +53,7 @@ type Service struct {
 	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
-	deleted chan struct{} // capacity 1; signals a new entry in State_DELETED
+	changed changedRooms
 
 	draining atomic.Bool
 	uncopied atomic.Int32 // see Uncopied
@@ -52,7 +67,9 @@ func New(d feature.Deps) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Service{deps: d, index: openIndex(d.Store), deleted: make(chan struct{}, 1)}
+	s := &Service{deps: d, index: openIndex(d.Store), changed: changedRooms{wake: make(chan struct{}, 1)}}
+	s.tombstones = store.NewTable[*filespb.Tombstone](d.Store, tombstoneKind, nil)
+	s.claims = store.NewTable[*filespb.Claim](d.Store, claimKind, nil)
 	s.manager = Manager{Retention: func(string) time.Duration { return 0 }, CatchUp: func(context.Context) bool { return false }}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if bucket != nil {
@@ -66,6 +83,7 @@ func New(d feature.Deps) (*Service, error) {
 		})
 	}
 	s.index.Watch(s.onChange)
+	s.tombstones.Watch(s.changed.add)
 	readMethod.Serve(d.Cluster, s.answerRead)
 	copyMethod.Serve(d.Cluster, s.answerCopy)
 	d.Problems(s.problems)

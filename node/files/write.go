@@ -4,15 +4,12 @@ import (
 	"context"
 	"path"
 	"regexp"
-	"strconv"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	filespb "maille/proto/files"
-	"maille/proto/livekit"
 )
 
 // Draft describes a file. Room, Group, Kind and Extension identify it.
@@ -25,7 +22,23 @@ type Draft struct {
 	Duration    time.Duration
 	// Regions lists the regions in which the content may be read. Empty means all.
 	Regions []string
+	// Version orders the writes of a document. A writer that can be replaced commits it before it starts; see
+	// NextVersion. If it is 0, the write is the latest.
+	Version int64
+	// Contested means that the writer of an earlier version may still be active.
+	Contested bool
 }
+
+// file returns an entry with the fields that identify it.
+func (d Draft) file() *filespb.File {
+	return &filespb.File{Room: d.Room, Group: d.Group, Kind: d.Kind, Extension: d.Extension, WrittenNs: d.Version}
+}
+
+// Errors of Write and Mark.
+var (
+	ErrDeleted    = status.Error(codes.NotFound, "the file was deleted")
+	ErrSuperseded = status.Error(codes.Aborted, "a later version of the file is already stored")
+)
 
 // topDir holds the directories of the rooms.
 const topDir = "meetings"
@@ -48,19 +61,27 @@ func (s *Service) scopedDir(room string) string {
 	return Dir(room)
 }
 
+// NextVersion returns a Draft.Version that is later than the given one, and than those of all editions of a group.
+func (s *Service) NextVersion(room, group string, after int64) int64 {
+	for _, row := range s.index.List(roomKey(room) + Original.Of(group)) { // their nodes' clocks may be ahead
+		after = max(after, row.Value.WrittenNs)
+	}
+	for _, row := range s.tombstones.List(itemPrefix(room) + Original.Of(group)) {
+		after = max(after, row.Value.ThroughNs)
+	}
+	return max(s.now().UnixNano(), after+1)
+}
+
 // describe returns the index entry of a file that this node stores now.
 func (s *Service) describe(d Draft) *filespb.File {
-	now := s.deps.Cluster.Now()
 	if d.Started.IsZero() {
-		d.Started = now
+		d.Started = s.now()
 	}
-	f := &filespb.File{
-		Room: d.Room, Group: d.Group, Kind: d.Kind, Extension: d.Extension, Regions: d.Regions,
-		StartedNs: d.Started.UnixNano(), DurationNs: int64(d.Duration), WrittenNs: now.UnixNano(),
+	if d.Version == 0 {
+		d.Version = s.NextVersion(d.Room, d.Group, 0)
 	}
-	if previous, err := s.Get(d.Room, Name(f)); err == nil { // its node's clock may be ahead
-		f.WrittenNs = max(f.WrittenNs, previous.WrittenNs+1)
-	}
+	f := d.file()
+	f.Regions, f.StartedNs, f.DurationNs = d.Regions, d.Started.UnixNano(), int64(d.Duration)
 	if s.bucket == nil {
 		f.Node = s.deps.Cluster.Self()
 	}
@@ -70,6 +91,18 @@ func (s *Service) describe(d Draft) *filespb.File {
 	return f
 }
 
+// checkWanted spares the storage a write that this node already knows to be obsolete.
+func (s *Service) checkWanted(f *filespb.File) error {
+	if s.buried(f) {
+		return ErrDeleted
+	}
+	listed, _ := s.Get(f.Room, Name(f))
+	if listed.GetWrittenNs() > f.WrittenNs && !listed.Adopted {
+		return ErrSuperseded
+	}
+	return nil
+}
+
 // Write stores or replaces a file, and returns its index entry and its absolute path or URL. It retries an unavailable
 // bucket until ctx is done.
 func (s *Service) Write(ctx context.Context, d Draft, data []byte) (f *filespb.File, location string, err error) {
@@ -77,52 +110,52 @@ func (s *Service) Write(ctx context.Context, d Draft, data []byte) (f *filespb.F
 	if !s.InRegion(f) {
 		return nil, "", regionError(f)
 	}
+	if err := s.checkWanted(f); err != nil {
+		return nil, "", err
+	}
 	f.Path, f.Size = path.Join(s.scopedDir(d.Room), Name(f)), int64(len(data))
+	copies := []*filespb.File{f}
+	if d.Contested || EditionOf(d.Group) != Original { // any node can be writing a host's earlier edit
+		copies = []*filespb.File{s.protectedCopy(f), f}
+	}
 	err = s.withVolume(f, func(v volume) (err error) {
-		if location, err = v.Write(ctx, f.Path, data); err != nil {
-			return err
+		for _, c := range copies {
+			if location, err = v.Write(ctx, c.Path, data); err != nil {
+				return err
+			}
 		}
-		if err = s.put(f); err != nil && f.ExpiresMs != 0 { // nothing else would ever delete it
-			_ = v.Remove(ctx, f.Path)
+		for _, c := range copies {
+			if err := s.put(c); err != nil { // the content stays, because it may have replaced a listed version
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, "", status.Errorf(codes.Unavailable, "cannot store %s: %s", Name(f), status.Convert(err).Message())
 	}
-	s.index.Delete(markKey(f))
+	if mark, _ := s.index.Get(markKey(f)); mark.GetWrittenNs() <= f.WrittenNs {
+		s.index.Delete(markKey(f))
+	}
 	return f, location, nil
+}
+
+// AwaitCommit waits until Raft has committed the entries that this node has written for a file.
+func (s *Service) AwaitCommit(ctx context.Context, d Draft) error {
+	for _, row := range s.index.List(markKey(d.file())) {
+		if row.Value.WrittenNs == d.Version && !s.index.AwaitCommit(ctx, row.ID) {
+			return status.Errorf(codes.Unavailable, "cannot list %s without a quorum; retry", Name(row.Value))
+		}
+	}
+	return nil
 }
 
 // Mark lists a file as pending or failed until Write stores its content.
 func (s *Service) Mark(d Draft, state filespb.State) error {
 	f := s.describe(d)
 	f.State, f.Node = state, ""
+	if err := s.checkWanted(f); err != nil {
+		return err
+	}
 	return s.put(f)
-}
-
-// RecordingGroup returns the group of one file of a recording, which can have several after a failover.
-func RecordingGroup(egressID string, startedNs int64) string {
-	return egressID + "_" + strconv.FormatInt(startedNs, 36)
-}
-
-// AddRecording indexes a recording that this node has just written to the default storage, if it is in the Dir of a
-// managed room. Any other recording belongs to the backend that chose its path.
-func (s *Service) AddRecording(room, egressID string, file *livekit.FileInfo, regions []string) {
-	if s.manager.Retention(room) == 0 || path.Dir(file.Filename) != s.scopedDir(room) {
-		return
-	}
-	f := s.describe(Draft{
-		Room: room, Group: RecordingGroup(egressID, file.StartedAt), Extension: strings.TrimPrefix(path.Ext(file.Filename), "."),
-		Kind: filespb.Kind_RECORDING, Started: time.Unix(0, file.StartedAt), Duration: time.Duration(file.Duration), Regions: regions,
-	})
-	f.Path, f.Size = file.Filename, file.Size
-	for _, row := range s.index.List(roomKey(room) + adoptedPrefix) { // a scan may have been quicker
-		if row.Value.Path == f.Path {
-			s.index.Delete(row.ID)
-		}
-	}
-	if err := s.put(f); err != nil {
-		s.deps.Log.Error("cannot index a recording, so it is not listed until the quota allows it", "room", room, "path", f.Path, "err", err)
-	}
 }

@@ -137,9 +137,12 @@ type File struct {
 	Size          int64                  `protobuf:"varint,8,opt,name=size,proto3" json:"size,omitempty"` // bytes
 	StartedNs     int64                  `protobuf:"varint,9,opt,name=started_ns,json=startedNs,proto3" json:"started_ns,omitempty"`
 	DurationNs    int64                  `protobuf:"varint,10,opt,name=duration_ns,json=durationNs,proto3" json:"duration_ns,omitempty"`
-	Regions       []string               `protobuf:"bytes,11,rep,name=regions,proto3" json:"regions,omitempty"` // where the content may be read; empty means everywhere
-	WrittenNs     int64                  `protobuf:"varint,12,opt,name=written_ns,json=writtenNs,proto3" json:"written_ns,omitempty"`
+	Regions       []string               `protobuf:"bytes,11,rep,name=regions,proto3" json:"regions,omitempty"`                       // where the content may be read; empty means everywhere
+	WrittenNs     int64                  `protobuf:"varint,12,opt,name=written_ns,json=writtenNs,proto3" json:"written_ns,omitempty"` // orders the versions of a file
 	ExpiresMs     int64                  `protobuf:"varint,13,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"` // 0 if the content is never deleted
+	Protected     bool                   `protobuf:"varint,14,opt,name=protected,proto3" json:"protected,omitempty"`                  // the path is unique to this version, so no other writer can replace the content
+	Adopted       bool                   `protobuf:"varint,15,opt,name=adopted,proto3" json:"adopted,omitempty"`                      // found in the storage, and not reported by its writer
+	Part          *Part                  `protobuf:"bytes,16,opt,name=part,proto3" json:"part,omitempty"`                             // absent for documents, and for the recordings that v1.3.0 has stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -265,6 +268,239 @@ func (x *File) GetExpiresMs() int64 {
 	return 0
 }
 
+func (x *File) GetProtected() bool {
+	if x != nil {
+		return x.Protected
+	}
+	return false
+}
+
+func (x *File) GetAdopted() bool {
+	if x != nil {
+		return x.Adopted
+	}
+	return false
+}
+
+func (x *File) GetPart() *Part {
+	if x != nil {
+		return x.Part
+	}
+	return nil
+}
+
+// The place of a file in its recording.
+type Part struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	RecordingStartedNs int64                  `protobuf:"varint,1,opt,name=recording_started_ns,json=recordingStartedNs,proto3" json:"recording_started_ns,omitempty"`
+	RecordingEndedNs   int64                  `protobuf:"varint,2,opt,name=recording_ended_ns,json=recordingEndedNs,proto3" json:"recording_ended_ns,omitempty"` // 0 if the recording continued
+	Gaps               []*Gap                 `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`                                                    // the longest ones, in order
+	MissingNs          int64                  `protobuf:"varint,4,opt,name=missing_ns,json=missingNs,proto3" json:"missing_ns,omitempty"`                        // the length of all gaps
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *Part) Reset() {
+	*x = Part{}
+	mi := &file_files_files_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Part) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Part) ProtoMessage() {}
+
+func (x *Part) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Part.ProtoReflect.Descriptor instead.
+func (*Part) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Part) GetRecordingStartedNs() int64 {
+	if x != nil {
+		return x.RecordingStartedNs
+	}
+	return 0
+}
+
+func (x *Part) GetRecordingEndedNs() int64 {
+	if x != nil {
+		return x.RecordingEndedNs
+	}
+	return 0
+}
+
+func (x *Part) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *Part) GetMissingNs() int64 {
+	if x != nil {
+		return x.MissingNs
+	}
+	return 0
+}
+
+// An interval without media, as offsets in the file.
+type Gap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromNs        int64                  `protobuf:"varint,1,opt,name=from_ns,json=fromNs,proto3" json:"from_ns,omitempty"`
+	ToNs          int64                  `protobuf:"varint,2,opt,name=to_ns,json=toNs,proto3" json:"to_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Gap) Reset() {
+	*x = Gap{}
+	mi := &file_files_files_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Gap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Gap) ProtoMessage() {}
+
+func (x *Gap) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Gap.ProtoReflect.Descriptor instead.
+func (*Gap) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Gap) GetFromNs() int64 {
+	if x != nil {
+		return x.FromNs
+	}
+	return 0
+}
+
+func (x *Gap) GetToNs() int64 {
+	if x != nil {
+		return x.ToNs
+	}
+	return 0
+}
+
+// Keeps deleted files from returning.
+type Tombstone struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ThroughNs     int64                  `protobuf:"varint,1,opt,name=through_ns,json=throughNs,proto3" json:"through_ns,omitempty"` // the latest File.written_ns that it covers; 0 covers all
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tombstone) Reset() {
+	*x = Tombstone{}
+	mi := &file_files_files_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tombstone) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tombstone) ProtoMessage() {}
+
+func (x *Tombstone) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
+func (*Tombstone) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Tombstone) GetThroughNs() int64 {
+	if x != nil {
+		return x.ThroughNs
+	}
+	return 0
+}
+
+// The latest attempt to revise a document.
+type Claim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	VersionNs     int64                  `protobuf:"varint,1,opt,name=version_ns,json=versionNs,proto3" json:"version_ns,omitempty"` // File.written_ns of the result
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Claim) Reset() {
+	*x = Claim{}
+	mi := &file_files_files_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Claim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Claim) ProtoMessage() {}
+
+func (x *Claim) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Claim.ProtoReflect.Descriptor instead.
+func (*Claim) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Claim) GetVersionNs() int64 {
+	if x != nil {
+		return x.VersionNs
+	}
+	return 0
+}
+
 // Asks a node for part of a file on its disk.
 type ReadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -277,7 +513,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_files_files_proto_msgTypes[1]
+	mi := &file_files_files_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +525,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[1]
+	mi := &file_files_files_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +538,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{1}
+	return file_files_files_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReadRequest) GetKey() string {
@@ -335,7 +571,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_files_files_proto_msgTypes[2]
+	mi := &file_files_files_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -347,7 +583,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[2]
+	mi := &file_files_files_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -360,7 +596,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{2}
+	return file_files_files_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReadResponse) GetData() []byte {
@@ -380,7 +616,7 @@ type CopyRequest struct {
 
 func (x *CopyRequest) Reset() {
 	*x = CopyRequest{}
-	mi := &file_files_files_proto_msgTypes[3]
+	mi := &file_files_files_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -392,7 +628,7 @@ func (x *CopyRequest) String() string {
 func (*CopyRequest) ProtoMessage() {}
 
 func (x *CopyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[3]
+	mi := &file_files_files_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -405,7 +641,7 @@ func (x *CopyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyRequest.ProtoReflect.Descriptor instead.
 func (*CopyRequest) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{3}
+	return file_files_files_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CopyRequest) GetKey() string {
@@ -423,7 +659,7 @@ type CopyResponse struct {
 
 func (x *CopyResponse) Reset() {
 	*x = CopyResponse{}
-	mi := &file_files_files_proto_msgTypes[4]
+	mi := &file_files_files_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -435,7 +671,7 @@ func (x *CopyResponse) String() string {
 func (*CopyResponse) ProtoMessage() {}
 
 func (x *CopyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[4]
+	mi := &file_files_files_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -448,14 +684,14 @@ func (x *CopyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyResponse.ProtoReflect.Descriptor instead.
 func (*CopyResponse) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{4}
+	return file_files_files_proto_rawDescGZIP(), []int{8}
 }
 
 var File_files_files_proto protoreflect.FileDescriptor
 
 const file_files_files_proto_rawDesc = "" +
 	"\n" +
-	"\x11files/files.proto\x12\fmaille.files\"\xf5\x02\n" +
+	"\x11files/files.proto\x12\fmaille.files\"\xd5\x03\n" +
 	"\x04File\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12&\n" +
@@ -474,7 +710,25 @@ const file_files_files_proto_rawDesc = "" +
 	"\n" +
 	"written_ns\x18\f \x01(\x03R\twrittenNs\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\r \x01(\x03R\texpiresMs\"O\n" +
+	"expires_ms\x18\r \x01(\x03R\texpiresMs\x12\x1c\n" +
+	"\tprotected\x18\x0e \x01(\bR\tprotected\x12\x18\n" +
+	"\aadopted\x18\x0f \x01(\bR\aadopted\x12&\n" +
+	"\x04part\x18\x10 \x01(\v2\x12.maille.files.PartR\x04part\"\xac\x01\n" +
+	"\x04Part\x120\n" +
+	"\x14recording_started_ns\x18\x01 \x01(\x03R\x12recordingStartedNs\x12,\n" +
+	"\x12recording_ended_ns\x18\x02 \x01(\x03R\x10recordingEndedNs\x12%\n" +
+	"\x04gaps\x18\x03 \x03(\v2\x11.maille.files.GapR\x04gaps\x12\x1d\n" +
+	"\n" +
+	"missing_ns\x18\x04 \x01(\x03R\tmissingNs\"3\n" +
+	"\x03Gap\x12\x17\n" +
+	"\afrom_ns\x18\x01 \x01(\x03R\x06fromNs\x12\x13\n" +
+	"\x05to_ns\x18\x02 \x01(\x03R\x04toNs\"*\n" +
+	"\tTombstone\x12\x1d\n" +
+	"\n" +
+	"through_ns\x18\x01 \x01(\x03R\tthroughNs\"&\n" +
+	"\x05Claim\x12\x1d\n" +
+	"\n" +
+	"version_ns\x18\x01 \x01(\x03R\tversionNs\"O\n" +
 	"\vReadRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -509,24 +763,30 @@ func file_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_files_files_proto_goTypes = []any{
 	(Kind)(0),            // 0: maille.files.Kind
 	(State)(0),           // 1: maille.files.State
 	(*File)(nil),         // 2: maille.files.File
-	(*ReadRequest)(nil),  // 3: maille.files.ReadRequest
-	(*ReadResponse)(nil), // 4: maille.files.ReadResponse
-	(*CopyRequest)(nil),  // 5: maille.files.CopyRequest
-	(*CopyResponse)(nil), // 6: maille.files.CopyResponse
+	(*Part)(nil),         // 3: maille.files.Part
+	(*Gap)(nil),          // 4: maille.files.Gap
+	(*Tombstone)(nil),    // 5: maille.files.Tombstone
+	(*Claim)(nil),        // 6: maille.files.Claim
+	(*ReadRequest)(nil),  // 7: maille.files.ReadRequest
+	(*ReadResponse)(nil), // 8: maille.files.ReadResponse
+	(*CopyRequest)(nil),  // 9: maille.files.CopyRequest
+	(*CopyResponse)(nil), // 10: maille.files.CopyResponse
 }
 var file_files_files_proto_depIdxs = []int32{
 	0, // 0: maille.files.File.kind:type_name -> maille.files.Kind
 	1, // 1: maille.files.File.state:type_name -> maille.files.State
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 2: maille.files.File.part:type_name -> maille.files.Part
+	4, // 3: maille.files.Part.gaps:type_name -> maille.files.Gap
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_files_files_proto_init() }
@@ -540,7 +800,7 @@ func file_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_files_files_proto_rawDesc), len(file_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   5,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -52,7 +52,7 @@ func (s *Routes) withText(ctx context.Context, f *filespb.File, who Readers,
 	case <-ctx.Done():
 		return status.Error(codes.Unavailable, "too many documents are being prepared; retry later")
 	}
-	data, err := s.Files.Read(ctx, draftOf(f, files.EditionOf(f.Group), "json"))
+	data, err := s.Files.ReadFile(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -76,9 +76,11 @@ func (t text) layout(m document.Meeting) *document.Document {
 }
 
 // store writes an edition. The JSON file comes last, because it marks the edition's version.
-func (s *Routes) store(ctx context.Context, t text, e files.Edition) error {
+func (s *Routes) store(ctx context.Context, t text, e files.Edition, version int64) error {
 	write := func(extension string, data []byte) error {
-		_, _, err := s.Files.Write(ctx, draftOf(t.file, e, extension), data)
+		d := draftOf(t.file, e, extension)
+		d.Version = version
+		_, _, err := s.Files.Write(ctx, d, data)
 		return err
 	}
 	if err := write("md", t.layout(s.Describe(t.file.Room, time.Unix(0, t.file.StartedNs))).Markdown()); err != nil {

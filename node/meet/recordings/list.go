@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -50,6 +51,12 @@ type Item struct {
 	// Progress is set while a node is writing minutes, unless it runs a release up to v1.2.0.
 	Progress *minutes.Progress `json:"progress,omitempty"`
 
+	// Part counts from 1 among the Parts files of a recording. Both are 0 if it has only one.
+	Part  int `json:"part,omitempty"`
+	Parts int `json:"parts,omitempty"`
+	// Missing lists where a recording lacks media, in order.
+	Missing []Gap `json:"missing,omitempty"`
+
 	group string
 }
 
@@ -82,10 +89,11 @@ func (s *Service) List(ctx context.Context, room, base string) ([]Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	items, stored := s.itemsOf(ctx, s.files.List(room), base)
+	stored := s.files.List(room)
+	items := withParts(s.itemsOf(ctx, stored, base), stored)
 	for _, info := range recordings {
-		if IsOwn(info) {
-			items = append(items, slices.DeleteFunc(unfinished(info), func(item Item) bool { return stored[item.ID] })...)
+		if IsOwn(info) && !s.files.Discarded(room, info.EgressId) {
+			items = append(items, unfinished(info, stored)...)
 		}
 	}
 	slices.SortFunc(items, func(a, b Item) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
@@ -104,16 +112,17 @@ func (s *Routes) withProgress(items []Item) []Item {
 
 // Shared is like List for those of the given items that are stored, in no particular order.
 func (s *Service) Shared(ctx context.Context, room, base string, ids []string) []Item {
-	items, _ := s.itemsOf(ctx, slices.DeleteFunc(s.files.List(room), func(f *filespb.File) bool { return !slices.Contains(ids, files.Item(f)) }), base)
-	return items
+	shared := slices.DeleteFunc(s.files.List(room), func(f *filespb.File) bool {
+		return !slices.Contains(ids, files.Item(f))
+	})
+	return withParts(s.itemsOf(ctx, shared, base), shared)
 }
 
-func (s *Service) itemsOf(ctx context.Context, list []*filespb.File, base string) (items []Item, stored map[string]bool) {
-	items, stored = []Item{}, make(map[string]bool)
+func (s *Service) itemsOf(ctx context.Context, list []*filespb.File, base string) []Item {
+	items := []Item{}
 	for i, state := range s.states(ctx, list) { // the formats of an item are adjacent
 		f := list[i]
-		if !stored[files.Item(f)] {
-			stored[files.Item(f)] = true
+		if i == 0 || files.Item(list[i-1]) != files.Item(f) {
 			items = append(items, newItem(f, state))
 		}
 		item := &items[len(items)-1]
@@ -121,14 +130,14 @@ func (s *Service) itemsOf(ctx context.Context, list []*filespb.File, base string
 			item.State, item.Formats = ready, append(item.Formats, Format{f.Extension, f.Size, base + files.Name(f)})
 		}
 		if state == ready && f.Extension == "json" {
-			item.Version, item.Export = versionOf(f), base+item.ID+".odt"
+			item.Version, item.Export = files.Version(f), base+item.ID+".odt"
 		}
 		if item.Edition == files.Edited && (state == processing || state == failed) {
 			item.Rewrite = state
 		}
 		item.Deletable = item.State != processing
 	}
-	return items, stored
+	return items
 }
 
 const (
@@ -166,7 +175,7 @@ func (s *Service) stateOf(ctx context.Context, f *filespb.File) string {
 }
 
 // unfinished returns the parts of a recording that have not been stored. Each failover without S3 starts a new part.
-func unfinished(info *livekit.EgressInfo) (items []Item) {
+func unfinished(info *livekit.EgressInfo, stored []*filespb.File) (items []Item) {
 	parts := info.FileResults
 	if len(parts) == 0 {
 		parts = []*livekit.FileInfo{{}}
@@ -175,6 +184,8 @@ func unfinished(info *livekit.EgressInfo) (items []Item) {
 		state := unavailable
 		switch last := i == len(parts)-1; {
 		case part.Size > 0, part.EndedAt > 0: // stored, or known to be empty
+			continue
+		case slices.ContainsFunc(stored, func(f *filespb.File) bool { return isPart(f, info.EgressId, part) }):
 			continue
 		case info.Status == livekit.EgressStatus_EGRESS_FAILED:
 			state = failed
@@ -186,8 +197,14 @@ func unfinished(info *livekit.EgressInfo) (items []Item) {
 		case info.Status == livekit.EgressStatus_EGRESS_ENDING:
 			state = processing
 		}
-		f := &filespb.File{Group: files.RecordingGroup(info.EgressId, part.StartedAt), StartedNs: cmp.Or(part.StartedAt, info.UpdatedAt)}
+		group := info.EgressId + "_" + strconv.FormatInt(part.StartedAt, 36)
+		f := &filespb.File{Group: group, StartedNs: cmp.Or(part.StartedAt, info.UpdatedAt)}
 		items = append(items, newItem(f, state))
 	}
 	return items
+}
+
+// isPart reports whether a stored file is the given result of a recording, which may not have its name yet.
+func isPart(f *filespb.File, egressID string, part *livekit.FileInfo) bool {
+	return files.EgressID(f) == egressID && (f.StartedNs == part.StartedAt || f.Path == part.Filename)
 }

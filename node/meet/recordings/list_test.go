@@ -29,7 +29,7 @@ func TestUnfinishedParts(t *testing.T) {
 			info.FileResults = append(info.FileResults, &livekit.FileInfo{Size: size})
 		}
 		var states []string
-		for _, item := range unfinished(info) {
+		for _, item := range unfinished(info, nil) {
 			states = append(states, item.State)
 		}
 		if got := strings.Join(states, " "); got != tc.want {

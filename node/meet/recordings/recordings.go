@@ -1,6 +1,9 @@
 // Package recordings records meetings through the Egress API, and presents their files to hosts. It has no state of
 // its own: egress knows the recordings in progress, and package files the finished ones. Callers must check that the
 // user may read the room's files. Errors are gRPC status errors unless they are declared here.
+//
+// A host's edit of a document is conditional on the version that the host has seen (files.Service.Revise). A deletion
+// is idempotent, and also covers what nodes store later.
 package recordings
 
 import (
@@ -129,7 +132,9 @@ func Interrupted(list []*livekit.EgressInfo) string {
 		}
 	}
 	// A recording whose node is down has no details until another node has taken it over.
-	if why := latest.GetDetails(); latest.GetStatus() == livekit.EgressStatus_EGRESS_FAILED || why != "" && why != statemachine.ReasonStopped.Details() {
+	why := latest.GetDetails() // the reason can be followed by a list of missing media
+	stopped := why == "" || strings.HasPrefix(why, statemachine.ReasonStopped.Details())
+	if latest.GetStatus() == livekit.EgressStatus_EGRESS_FAILED || !stopped {
 		return latest.EgressId
 	}
 	return ""

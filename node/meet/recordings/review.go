@@ -6,14 +6,12 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"strconv"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"maille/node/files"
 	"maille/node/meet/webapi"
-	"maille/node/store"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 	filespb "maille/proto/files"
@@ -25,8 +23,6 @@ import (
 
 var errChanged = webapi.Fail(http.StatusConflict, "document_changed",
 	"the document has changed since you opened it; open it again")
-
-func versionOf(f *filespb.File) string { return strconv.FormatInt(f.WrittenNs, 36) }
 
 // edition returns the file of another edition, or nil.
 func (s *Routes) edition(f *filespb.File, e files.Edition, extension string) *filespb.File {
@@ -49,25 +45,33 @@ func (s *Routes) revise(c *webapi.Call, version string, e files.Edition, change 
 	if err := s.API.Limits.Write(c.Meeting); err != nil {
 		return err
 	}
-	_, err := store.Transact(c.Ctx, s.API.Deps.Store, func(tx *store.Tx) (struct{}, error) {
-		var none struct{}
-		if err := tx.Lock(c.Ctx, "document", c.Room); err != nil {
-			return none, err
+	f, err := s.current(c)
+	if err != nil {
+		return err
+	}
+	check := func() (err error) {
+		if f, err = s.current(c); err != nil {
+			return err
 		}
-		f, err := s.current(c)
-		if err != nil {
-			return none, err
+		if files.Version(f) != version || s.edition(f, files.Edited, "md").GetState() == filespb.State_PENDING {
+			return errChanged
 		}
-		if versionOf(f) != version || s.edition(f, files.Edited, "md").GetState() == filespb.State_PENDING {
-			return none, errChanged
+		return nil
+	}
+	err = s.Files.Revise(c.Ctx, draftOf(f, e, "json"), check, func(next int64) error {
+		if err := check(); err != nil {
+			return err
 		}
-		return none, s.withText(c.Ctx, f, Hosts, func(ctx context.Context, t text) error {
+		return s.withText(c.Ctx, f, Hosts, func(ctx context.Context, t text) error {
 			if err := change(t); err != nil {
 				return err
 			}
-			return s.store(ctx, t, e)
+			return s.store(ctx, t, e, next)
 		})
 	})
+	if status.Code(err) == codes.Aborted {
+		return errChanged
+	}
 	return fileFailure(err)
 }
 

@@ -16,6 +16,7 @@ import (
 	"maille/node/meet/webapi"
 	"maille/node/store"
 	"maille/node/transcribe"
+	filespb "maille/proto/files"
 	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
@@ -155,11 +156,30 @@ func (s *Routes) deleteFile(c *webapi.Call) (any, error) {
 	if err := s.deleteEditions(c.Room, item); err != nil {
 		return nil, err
 	}
+	before := s.Files.List(c.Room)
 	if err := s.Files.Delete(c.Room, item); err != nil {
 		return nil, fileFailure(err)
 	}
+	for _, f := range before {
+		if files.Item(f) == item && f.Kind == filespb.Kind_RECORDING && !s.continues(f, before) {
+			s.Files.DiscardRest(f)
+		}
+	}
 	c.Setting = item
 	return nil, nil
+}
+
+// continues reports whether the host can see that a file's recording is still producing another part.
+func (s *Routes) continues(f *filespb.File, stored []*filespb.File) bool {
+	id := files.EgressID(f) // a file that a scan has found can belong to any recording
+	inProgress := func(item Item) bool { return item.State == recording || item.State == processing }
+	for _, info := range s.Egress(&livekit.ListEgressRequest{RoomName: f.Room, Active: true}).GetItems() {
+		producing := Running(info) || slices.ContainsFunc(unfinished(info, stored), inProgress)
+		if producing && (id == "" || id == info.EgressId) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Routes) retryMinutes(c *webapi.Call) (any, error) {

@@ -1,0 +1,128 @@
+package files
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	filespb "maille/proto/files"
+)
+
+// overwrite completes the write of a node that was frozen after its last check.
+func (f *fixture) overwrite(node string, d Draft, content string) {
+	s := f.nodes[node]
+	file := s.describe(d)
+	file.Path, file.Size = "scope/meetings/"+d.Room+"/"+Name(file), int64(len(content))
+	f.must(s.withVolume(file, func(v volume) error {
+		_, err := v.Write(f.Context(), file.Path, []byte(content))
+		return err
+	}))
+	f.must(s.put(file))
+}
+
+func TestOutdatedWriterReplacesNothing(t *testing.T) {
+	run(t, storages[:3], func(f *fixture) {
+		stale, current := draft("room", "a"), draft("room", "a")
+		stale.Version = time.Now().UnixNano()
+		current.Version, current.Contested = stale.Version+1, true
+		plain := f.write("lyon", current, []byte("complete"))
+		if _, _, err := f.nodes["paris"].Write(f.Context(), stale, []byte("less")); !errors.Is(err, ErrSuperseded) {
+			f.Errorf("an outdated write returns %v", err)
+		}
+		f.overwrite("paris", stale, "less")
+		if got := f.read("paris", current, codes.OK); got != "complete" {
+			f.Errorf("read %q", got)
+		}
+		time.Sleep(time.Second)
+		if !f.nodes["lyon"].endsWith(f.Context(), plain, []byte("complete")) {
+			f.Error("the plain name was not restored")
+		}
+
+		f.must(f.nodes["nice"].Delete("room", "a-minutes"))
+		time.Sleep(time.Second)
+		f.overwrite("paris", stale, "less")
+		f.read("paris", current, codes.NotFound)
+		time.Sleep(time.Second)
+		f.stores(0)
+	})
+}
+
+func TestSupersededCopiesAreRemoved(t *testing.T) {
+	run(t, storages[1:3], func(f *fixture) {
+		d := draft("room", Edited.Of("a"))
+		for _, node := range names {
+			f.write(node, d, []byte(node))
+		}
+		time.Sleep(2 * sweepInterval)
+		if f.stores(2); f.read("lyon", d, codes.OK) != "paris" {
+			f.Error("the last edit is lost")
+		}
+		f.must(f.nodes["nice"].Delete("room", Item(d.file())))
+		time.Sleep(time.Second)
+		if f.write("nice", d, []byte("again")); f.read("lyon", d, codes.OK) != "again" {
+			f.Error("the original cannot be edited again")
+		}
+	})
+}
+
+func TestProtectedCopyFollowsAnApplicationsDeletion(t *testing.T) {
+	run(t, storages[:3], func(f *fixture) {
+		d := draft("app", "a")
+		d.Contested = true
+		f.must(f.nodes["paris"].remove(f.write("paris", d, []byte("text"))))
+		time.Sleep(sweepInterval)
+		f.stores(0)
+	})
+}
+
+// The recipient has an unlisted file with the same name and size, as if the two nodes shared their directory.
+func TestHandoverComparesTheContent(t *testing.T) {
+	run(t, storages[:1], func(f *fixture) {
+		d := draft("room", "a")
+		f.kill["nice"]()
+		f.write("paris", d, []byte("first"))
+		later := f.write("lyon", d, []byte("other"))
+		f.nodes["lyon"].index.Delete(keyOf(later))
+		time.Sleep(time.Second)
+		f.nodes["paris"].Drain(f.Context(), 0)
+		f.kill["paris"]()
+		if got := f.read("lyon", d, codes.OK); got != "first" {
+			f.Errorf("the copy is %q", got)
+		}
+	})
+}
+
+func TestRevisionThatWasOvertakenFails(t *testing.T) {
+	run(t, storages[2:3], func(f *fixture) {
+		revise := func(node, text string, beforeWrite func()) error {
+			d := draft("room", Edited.Of("a"))
+			return f.nodes[node].Revise(f.Context(), d, func() error { return nil }, func(version int64) error {
+				beforeWrite()
+				d.Version = version
+				_, _, err := f.nodes[node].Write(f.Context(), d, []byte(text))
+				return err
+			})
+		}
+		// The second claim comes while the first writer is at work, and its own write comes last.
+		second, proceed := make(chan error), make(chan struct{})
+		err := revise("paris", "first", func() {
+			go func() { second <- revise("lyon", "second", func() { <-proceed }) }()
+			time.Sleep(time.Second)
+		})
+		close(proceed)
+		if other := <-second; !errors.Is(err, ErrContended) || other != nil {
+			f.Errorf("the revisions return %v and %v", err, other)
+		}
+	})
+}
+
+func TestMarkOfAnOutdatedWriterHidesNothing(t *testing.T) {
+	run(t, storages[:1], func(f *fixture) {
+		d := draft("room", "a")
+		d.Version = f.write("lyon", d, []byte("text")).WrittenNs - 1
+		_ = f.nodes["paris"].Mark(d, filespb.State_FAILED)
+		f.read("paris", d, codes.OK)
+	})
+}
