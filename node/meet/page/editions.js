@@ -33,4 +33,5 @@ export function editionsOf(original, items) {
 
 /** @param {Editions} editions changes whenever their card does */
 export const editionsKey = ({ original, shown, rewrite }) =>
-  JSON.stringify([original.id, original.state, shown.id, shown.version, shown.formats?.length, rewrite]);
+  JSON.stringify([original.id, original.state, shown.id, shown.version, shown.formats?.length, rewrite,
+    original.duration_s, original.part, original.parts, original.missing]);

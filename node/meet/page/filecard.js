@@ -6,6 +6,7 @@ import { ApiError } from "./api.js";
 import { editMinutes } from "./editors.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
 import { MinutesProgress } from "./minutesprogress.js";
+import { missingMedia } from "./missingmedia.js";
 import { minutesText, transcriptText } from "./readers.js";
 import { cues } from "./timeline.js";
 import { editTranscript } from "./transcripteditor.js";
@@ -40,7 +41,8 @@ export class FileCard {
     const { original: item, shown } = editions, { kind, state } = item;
     this.#context = context;
     this.item = shown;
-    const name = t(`kind_${kind}`), route = `/files/${encodeURIComponent(item.id)}`;
+    const name = item.parts ? t("recordingPart", { part: item.part, parts: item.parts }) : t(`kind_${kind}`);
+    const route = `/files/${encodeURIComponent(item.id)}`;
     const remove = async () => {
       if (!(await confirmed(t(`delete_${kind}`), t("deleteFileConsequence"), t("delete")))) return;
       await context.client.request("DELETE", route);
@@ -64,7 +66,7 @@ export class FileCard {
     const formats = [...exported, ...shown.formats ?? []];
     this.root = box("file card stack tight",
       box("row", box("emblem", icon(kind === "recording" ? "cam" : "document")), box("lines", heading("h3", name), hint(facts.filter(Boolean).join(" · ")))),
-      content, state !== "ready" && this.progress?.root, this.#feedback.root,
+      content, missingMedia(item), state !== "ready" && this.progress?.root, this.#feedback.root,
       item.deletable && item.version && editions.rewrite !== "processing" && this.#review(editions, route, refresh),
       box("row",
         ...formats.map((format) => this.#downloadButton(name, format)),

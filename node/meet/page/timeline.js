@@ -15,6 +15,9 @@
  * @property {string} [version] of a document that is ready
  * @property {string} [export] the URL for a word processor
  * @property {"processing" | "failed"} [rewrite]
+ * @property {number} [part] from 1, if a recording has several files
+ * @property {number} [parts]
+ * @property {import("./missingmedia.js").Gap[]} [missing]
  * @property {{format: string, size: number, url: string}[]} [formats]
  */
 
@@ -37,7 +40,8 @@ export function groupByCall(items) {
     const start = Date.parse(item.started);
     if (start > end + GAP_LIMIT) groups.push([]);
     groups[groups.length - 1].push(item);
-    end = Math.max(end, start + (item.duration_s ?? 0) * 1000);
+    const untilNextPart = item.missing?.find(({ where }) => where === "between")?.duration_s ?? 0;
+    end = Math.max(end, start + ((item.duration_s ?? 0) + untilNextPart) * 1000);
   }
   return groups.reverse();
 }
