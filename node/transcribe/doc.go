@@ -25,6 +25,18 @@
 // The claim is not a store.Lease. It must fail without a quorum, or two sides of a partition would overwrite each
 // other's files, and it changes in one entry with the revision of those files.
 //
+// Each process dates its utterances with a clock that never jumps, and journals how it compares with the clocks of
+// other nodes (clock.go). transcript.Align converts all of them to one clock, which the first claim chooses.
+//
+// # Outside effects
+//
+//   - Files are fenced, and then reconciled. Each claim commits a higher version, and only the highest is listed. After
+//     a takeover the job is contested, so package files protects the listed content from the earlier claim's writes.
+//   - Adding a late part to a host's corrections is conditional, like an edit.
+//   - Removing a journal is conditional: a completed revision, whose index entry is committed, must contain it.
+//   - Webhooks are idempotent: a node that repeats a revision repeats the event's ID.
+//   - Requests to speech and chat servers change nothing there, and can be repeated.
+//
 // # The engine
 //
 // Subtitles come from windows of a few seconds. The second pass covers up to 20 s of one microphone, and gives way to

@@ -26,6 +26,9 @@ const (
 	maxJournalSize = 12 << 20
 	// journalPageSize keeps a Page well below the size limit of a call between nodes, in bytes.
 	journalPageSize = 128 << 10
+	// maxClocks allows for five restarts of each of 100 nodes, and adds up to 200 KiB to a Page. The utterances of
+	// further clocks keep their times.
+	maxClocks = 500
 )
 
 // draftJournal is safe for concurrent use, except that only one goroutine may call Save and Remove. The messages that
@@ -36,21 +39,25 @@ type draftJournal struct {
 	savedHeader  *transcribepb.Header
 	savedEntries int
 	savedBytes   int64
+	savedClocks  int  // see clockChanges
 	loaded       bool // false while the file cannot be read
 
-	mu      sync.Mutex // guards the fields below
-	header  *transcribepb.Header
-	entries []*transcribepb.Utterance          // in order of arrival
-	latest  map[string]*transcribepb.Utterance // by ID
-	size    int
+	mu           sync.Mutex // guards the fields below
+	header       *transcribepb.Header
+	entries      []*transcribepb.Utterance          // in order of arrival
+	latest       map[string]*transcribepb.Utterance // by ID
+	size         int
+	clocks       map[string]*transcribepb.Clock // by ID
+	clockChanges int
 }
 
 // openJournal reads the journal at path, up to any record that a crash has left incomplete. The file need not exist.
 // With an error, the journal is empty but usable, and Save retries the read.
 func openJournal(path string) (*draftJournal, error) {
 	j := &draftJournal{path: path, latest: make(map[string]*transcribepb.Utterance)}
+	j.clocks = make(map[string]*transcribepb.Clock)
 	err := j.load()
-	j.savedHeader, j.savedEntries = j.header, len(j.entries)
+	j.savedHeader, j.savedEntries, j.savedClocks = j.header, len(j.entries), j.clockChanges
 	return j, err
 }
 
@@ -80,6 +87,13 @@ func (j *draftJournal) Add(b *transcribepb.Batch) (changed bool) {
 	defer j.mu.Unlock()
 	if b.Header != nil && replaces(b.Header, j.header) {
 		j.header, changed = b.Header, true
+	}
+	for _, c := range b.Clocks { // a clock only changes by being compared with more nodes
+		old := j.clocks[c.Id]
+		if len(c.AheadMs) > len(old.GetAheadMs()) && (old != nil || len(j.clocks) < maxClocks) {
+			j.clocks[c.Id], changed = c, true
+			j.clockChanges++
+		}
 	}
 	for _, u := range b.Utterances {
 		if old := j.latest[u.Id]; old == nil && j.size < maxJournalSize || old != nil && advances(u, old) {
@@ -124,7 +138,7 @@ func (j *draftJournal) Full() bool {
 	return j.size >= maxJournalSize
 }
 
-// Page returns the header and the next entries from an offset.
+// Page returns the header, and the next entries from an offset with their clocks. A page at the end has all clocks.
 func (j *draftJournal) Page(offset int) *transcribepb.Batch {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -132,8 +146,26 @@ func (j *draftJournal) Page(offset int) *transcribepb.Batch {
 	for i, size := offset, 0; i < len(j.entries) && size < journalPageSize; i++ {
 		b.Utterances = append(b.Utterances, j.entries[i])
 		size += proto.Size(j.entries[i])
+		if c := j.clocks[j.entries[i].Clock]; c != nil && !slices.Contains(b.Clocks, c) {
+			b.Clocks = append(b.Clocks, c)
+		}
+	}
+	if len(b.Utterances) == 0 {
+		b.Clocks = slices.Collect(maps.Values(j.clocks))
 	}
 	return b
+}
+
+// Clocks returns the clocks of the utterances, in no particular order.
+func (j *draftJournal) Clocks() []*transcribepb.Clock {
+	clocks, _ := j.versionedClocks()
+	return clocks
+}
+
+func (j *draftJournal) versionedClocks() (clocks []*transcribepb.Clock, changes int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Collect(maps.Values(j.clocks)), j.clockChanges
 }
 
 // Utterances returns the latest state of each utterance, in no particular order.
@@ -151,8 +183,13 @@ func (j *draftJournal) Save() error {
 	for {
 		b := j.Page(j.savedEntries)
 		header := b.Header
+		clocks, clockChanges := j.versionedClocks()
+		b.Clocks = nil
+		if clockChanges != j.savedClocks {
+			b.Clocks = clocks
+		}
 		if header == j.savedHeader {
-			if b.Header = nil; len(b.Utterances) == 0 {
+			if b.Header = nil; len(b.Utterances)+len(b.Clocks) == 0 {
 				return nil
 			}
 		}
@@ -161,6 +198,7 @@ func (j *draftJournal) Save() error {
 			return err
 		}
 		j.savedHeader, j.savedEntries, j.savedBytes = header, j.savedEntries+len(b.Utterances), j.savedBytes+int64(n)
+		j.savedClocks = clockChanges
 	}
 }
 

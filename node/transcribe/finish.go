@@ -1,13 +1,16 @@
 package transcribe
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
+	"maille/node/files"
 	"maille/node/transcribe/transcript"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
@@ -70,17 +73,19 @@ func (r *replica) finish() (obsolete bool, err error) {
 	s := r.service
 	job, _ := s.jobs.Get(r.id)
 	r.journal.Add(&transcribepb.Batch{Header: job.GetHeader()})
-	filesWritten := job.GetState() != transcribepb.Job_WRITING
-	if filesWritten {
+	if job.GetState() != transcribepb.Job_WRITING {
 		stored, err := s.readTranscript(job.Header)
 		switch {
-		case status.Code(err) == codes.NotFound:
-			deleted := time.Since(time.UnixMilli(job.ClaimedMs)) > indexTimeout // otherwise they are not indexed yet
-			return deleted, nil
+		case s.deleted(job.Header, filespb.Kind_TRANSCRIPT):
+			return true, nil
+		case status.Code(err) == codes.NotFound: // removed from the storage, or not indexed on this node yet
+			return s.claimAge(job) > indexTimeout && s.deps.Raft.Quorum(), nil
 		case err != nil:
 			return false, err
 		case stored.Contains(r.journal.Utterances()):
-			return true, nil
+			// If the job has changed, the file may be that of a claim which never completes.
+			current, _ := s.jobs.Get(r.id)
+			return current.GetState() != transcribepb.Job_WRITING && current.GetRevision() == job.Revision, nil
 		}
 	}
 	return false, r.writeRevision(job)
@@ -118,44 +123,85 @@ func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
 		if rewritten || summarising || !s.claimable(job) {
 			return errClaimed
 		}
-		job.Header, job.State, job.Node, job.ClaimedMs = r.journal.Header(), transcribepb.Job_WRITING, s.self, time.Now().UnixMilli()
+		s.take(job)
+		job.Header, job.State = r.journal.Header(), transcribepb.Job_WRITING
+		job.VersionNs = s.parts.Files.NextVersion(job.Header.Room, r.id, job.VersionNs)
+		if job.Clock == nil {
+			job.Clock = transcript.Reference(r.clocks())
+		}
 		return nil
 	})
 }
 
-// write merges the journal with any earlier revision of the files, and stores the result.
+// write stores the journal, merged with any earlier revision of the files.
 func (r *replica) write(claim *transcribepb.Job) error {
-	s, h := r.service, claim.Header
-	recordings, utterances := s.recordingsOf(h), r.journal.Utterances()
-	truncated := r.journal.Full()
-	if claim.Revision > 0 {
-		stored, err := s.readTranscript(h)
-		if status.Code(err) == codes.NotFound { // what the host has deleted stays deleted
-			return s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
-		} else if err != nil {
-			return err
-		}
-		utterances = stored.Merge(utterances) // the stored voices keep their numbers
-		truncated = truncated || stored.Truncated
-		if stored.Recording != "" { // it may no longer be listed
-			recordings = []transcript.Recording{{ID: stored.Recording, Start: stored.Started}}
-		}
+	s, h := r.service, proto.CloneOf(claim.Header)
+	stored, err := s.readTranscript(h)
+	switch {
+	case s.deleted(h, filespb.Kind_TRANSCRIPT), claim.Revision > 0 && status.Code(err) == codes.NotFound:
+		return s.advance(claim, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
+	case claim.Revision > 0 && err != nil: // before the first revision, no node has removed its journal
+		return err
 	}
-	doc := transcript.New(h, labelVoices(utterances), recordings)
-	doc.Truncated = truncated
-	// The JSON file comes last, because journals are removed once it contains them.
-	text := doc.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()
-	results, err := s.writeFiles(h, filespb.Kind_TRANSCRIPT, doc,
-		file{"vtt", doc.WebVTT()}, file{"md", text}, file{"json", doc.JSON()})
+	doc := r.compose(h, claim, stored)
+	results, err := s.writeTranscript(fenceOf(claim), h, doc)
 	if err != nil {
 		return err
 	}
+	if stored != nil {
+		if err := s.catchUpEdited(h, doc); err != nil {
+			return err
+		}
+	}
 	next := transcribepb.Job_DONE
-	if h.Minutes && len(linesOf(doc)) > 0 {
+	if h.Minutes && len(linesOf(doc)) > 0 && !s.deleted(h, filespb.Kind_MINUTES) {
 		next = transcribepb.Job_SUMMARISING
-		s.markMinutes(h, filespb.State_PENDING)
+		s.markMinutes(h, claim.VersionNs, filespb.State_PENDING)
 	}
 	s.publish(transcriptReady, h, int64(claim.Revision), results...)
 	s.deps.Log.Info("transcript written", "transcript", h.Id, "room", h.Room, "segments", len(doc.Segments))
-	return s.advance(claim, func(job *transcribepb.Job) { job.State, job.Revision = next, claim.Revision+1 })
+	return s.advance(claim, func(job *transcribepb.Job) {
+		job.Header, job.State, job.Revision = h, next, claim.Revision+1
+	})
+}
+
+// compose merges the journal with stored, which may be nil. It sets the start in h by the claim's clock.
+func (r *replica) compose(
+	h *transcribepb.Header, claim *transcribepb.Job, stored *transcript.Document,
+) *transcript.Document {
+	recordings, utterances := r.service.recordingsOf(h), r.journal.Utterances()
+	utterances, h.StartedMs = transcript.Align(utterances, r.clocks(), claim.Clock, h.StartedMs)
+	if stored != nil {
+		utterances = stored.Merge(utterances) // the stored voices keep their numbers
+		if stored.Recording != "" {           // it may no longer be listed
+			recordings = []transcript.Recording{{ID: stored.Recording, Start: stored.Started}}
+		} else {
+			h.StartedMs = min(h.StartedMs, stored.Started.UnixMilli())
+		}
+	}
+	doc := transcript.New(h, labelVoices(utterances), recordings)
+	doc.Truncated = r.journal.Full() || stored != nil && stored.Truncated
+	if stored != nil {
+		doc.Succeed(stored)
+	}
+	return doc
+}
+
+// catchUpEdited adds the late parts of a transcript to its host's corrections, if there are any.
+func (s *Service) catchUpEdited(h *transcribepb.Header, original *transcript.Document) error {
+	ctx, cancel := context.WithTimeout(s.ctx, storageTimeout)
+	defer cancel()
+	h = proto.CloneOf(h)
+	h.Id = files.Edited.Of(h.Id)
+	always := func() error { return nil } // the claim also stops a first edit that is based on the earlier revision
+	return s.parts.Files.Revise(ctx, draftOf(h, filespb.Kind_TRANSCRIPT, "json"), always, func(version int64) error {
+		edited, err := s.readTranscript(h)
+		if status.Code(err) == codes.NotFound {
+			return nil
+		}
+		if err == nil && edited.CatchUp(original) {
+			_, err = s.writeTranscript(fence{version: version}, h, edited)
+		}
+		return err
+	})
 }

@@ -109,7 +109,7 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 		}
 	}
 	for _, row := range s.jobs.Find(transcribepb.Job_MINUTES_FAILED.String()) {
-		if job := row.Value; job.Node == s.self && time.Since(time.UnixMilli(job.ClaimedMs)) < failureReportTime {
+		if job := row.Value; job.Node == s.self && s.claimAge(job) < failureReportTime {
 			report("minutes_failed", "check the chat server with maille doctor, then retry them", "the minutes of transcript %s failed on %s", row.ID, s.self)
 		}
 	}

@@ -46,16 +46,29 @@ func (s *Service) updateJob(ctx context.Context, id string, change func(*transcr
 
 // claimable reports whether no other node is working on a job.
 func (s *Service) claimable(job *transcribepb.Job) bool {
-	idle := job.State == transcribepb.Job_DONE || job.State == transcribepb.Job_MINUTES_FAILED
 	heldByOther := job.Node != "" && job.Node != s.self && s.deps.Cluster.Health(job.Node).Alive()
-	expired := time.Since(time.UnixMilli(job.ClaimedMs)) > claimTimeout
-	return idle || !heldByOther || expired
+	expired := s.claimAge(job) > claimTimeout
+	return idle(job) || !heldByOther || expired
+}
+
+func idle(job *transcribepb.Job) bool {
+	return job.State == transcribepb.Job_DONE || job.State == transcribepb.Job_MINUTES_FAILED
+}
+
+func (s *Service) claimAge(job *transcribepb.Job) time.Duration {
+	return s.now().Sub(time.UnixMilli(job.ClaimedMs))
+}
+
+// take assigns a claimable job to this node. A node from which it is taken may only be frozen, and write at any time.
+func (s *Service) take(job *transcribepb.Job) {
+	job.Contested = job.Contested || !idle(job) && job.Node != "" && job.Node != s.self
+	job.Node, job.ClaimedMs = s.self, s.now().UnixMilli()
 }
 
 // advance changes a job unless it has been claimed again since claim.
 func (s *Service) advance(claim *transcribepb.Job, change func(*transcribepb.Job)) error {
 	_, err := s.updateJob(s.ctx, claim.Header.Id, func(job *transcribepb.Job) error {
-		if job.Node != claim.Node || job.ClaimedMs != claim.ClaimedMs {
+		if job.Node != claim.Node || job.ClaimedMs != claim.ClaimedMs || job.VersionNs != claim.VersionNs {
 			return errClaimed
 		}
 		change(job)
@@ -80,10 +93,10 @@ func (s *Service) updateSummary(ctx context.Context, id string, change func(*tra
 // renewClaim renews this node's claim to minutes if that is due. It returns errClaimed if another node has taken over.
 func (s *Service) renewClaim(ctx context.Context, id string) error {
 	job, _ := s.jobs.Get(id)
-	if job.GetNode() == s.self && time.Since(time.UnixMilli(job.ClaimedMs)) < renewInterval {
+	if job.GetNode() == s.self && s.claimAge(job) < renewInterval {
 		return nil
 	}
-	return s.updateSummary(ctx, id, func(job *transcribepb.Job) { job.ClaimedMs = time.Now().UnixMilli() })
+	return s.updateSummary(ctx, id, func(job *transcribepb.Job) { job.ClaimedMs = s.now().UnixMilli() })
 }
 
 // Names of the webhook events.

@@ -27,8 +27,10 @@ type replica struct {
 	id       string
 	instance string
 	journal  *draftJournal
+	clock    *journalClock
 	wake     chan struct{} // capacity 1
 
+	dating     atomic.Bool           // this process has had a session for the transcript, so the journal needs its clock
 	writers    atomic.Int64          // sessions and utterances that may still add to the journal
 	replicated atomic.Int64          // entries that need no further copy
 	problem    atomic.Pointer[error] // why the last step failed
@@ -57,6 +59,7 @@ func (s *Service) openReplica(id string, h *transcribepb.Header) *replica {
 		return nil
 	}
 	r := &replica{service: s, id: id, instance: rand.Text(), journal: j, wake: make(chan struct{}, 1), peers: make(map[string]*peer)}
+	r.clock = newJournalClock(s.deps.Cluster)
 	s.replicas[id] = r
 	s.deps.Faults.Loop(s.ctx, &s.workers, "transcript", r.run)
 	return r
@@ -82,6 +85,16 @@ func (s *Service) acquireReplica(h *transcribepb.Header) *replica {
 	defer s.mu.Unlock()
 	r := s.openReplica(h.Id, h)
 	r.retain()
+	return r
+}
+
+// acquireForSession is like acquireReplica, for a caller that adds utterances.
+func (s *Service) acquireForSession(h *transcribepb.Header) *replica {
+	r := s.acquireReplica(h)
+	if r != nil {
+		r.dating.Store(true)
+		r.noteClock()
+	}
 	return r
 }
 
@@ -147,8 +160,9 @@ func (r *replica) run() {
 // step reports whether this node no longer needs its journal.
 func (r *replica) step() (obsolete bool, err error) {
 	s, active := r.service, r.active()
-	r.running.observe(active && s.deps.Raft.Quorum(), time.Now())
-	if !active && r.expired(time.Now()) {
+	r.noteClock()
+	r.running.observe(active && s.deps.Raft.Quorum(), s.now())
+	if !active && r.expired(s.now()) {
 		s.deps.Log.Warn("discarding a transcript that could not be finished in time", "transcript", r.id)
 		return true, nil
 	}
@@ -177,7 +191,9 @@ func (r *replica) step() (obsolete bool, err error) {
 func (r *replica) active() bool {
 	h := r.journal.Header()
 	if a, ok := r.service.assignmentOf(h.Room, h.RoomSid); ok && a.transcriptID() == r.id {
-		r.journal.Add(&transcribepb.Batch{Header: a.header(time.Now())})
+		current := a.header(r.service.now())
+		current.UpdatedMs = max(current.UpdatedMs, h.UpdatedMs+1) // the clock of h's node may be ahead
+		r.journal.Add(&transcribepb.Batch{Header: current})
 		return true
 	}
 	return r.writers.Load() > 0

@@ -35,17 +35,18 @@ func (s *Service) RewriteMinutes(ctx context.Context, f *filespb.File) error {
 
 // queueMinutes leaves minutes to any node in the room's regions, unless they are being written or check fails.
 func (s *Service) queueMinutes(ctx context.Context, id string, check func(*transcribepb.Job) error) error {
-	var marked *transcribepb.Header
-	_, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+	queued := false
+	job, err := s.updateJob(ctx, id, func(job *transcribepb.Job) error {
+		queued = false
 		if err := check(job); err != nil || job.State == transcribepb.Job_SUMMARISING {
 			return err
 		}
-		job.State, job.Node, marked = transcribepb.Job_SUMMARISING, "", job.Header
-		s.markMinutes(marked, filespb.State_PENDING) // after the commit, it could hide the finished file
+		job.State, job.Node, queued = transcribepb.Job_SUMMARISING, "", true
+		job.VersionNs = s.parts.Files.NextVersion(job.Header.Room, id, job.VersionNs)
 		return nil
 	})
-	if err != nil && marked != nil {
-		s.markMinutes(marked, filespb.State_FAILED)
+	if err == nil && queued { // its version is below that of the finished file, which it therefore cannot hide
+		s.markMinutes(job.Header, job.VersionNs, filespb.State_PENDING)
 	}
 	return err
 }

@@ -182,6 +182,9 @@ func (s *Service) Close() error {
 	return nil
 }
 
+// now is for the times that one node stores and another compares, except those of utterances (clock.go).
+func (s *Service) now() time.Time { return s.deps.Cluster.AgreedNow() }
+
 // wakeUp wakes the receiver of a channel with capacity 1.
 func wakeUp(c chan<- struct{}) {
 	select {

@@ -116,7 +116,7 @@ func (n *session) follow() bool {
 		n.cut() // an utterance is stored entirely or not at all
 		n.replica.release()
 		if n.replica = nil; a.Transcript {
-			n.replica = n.service.acquireReplica(a.header(time.Now()))
+			n.replica = n.service.acquireForSession(a.header(n.service.now()))
 		}
 	}
 	return true

@@ -2,6 +2,7 @@ package transcribe
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"maille/node/files"
@@ -27,14 +28,36 @@ type file struct {
 	data      []byte
 }
 
-// writeFiles stores the formats of a transcript, or of its minutes, in order.
-func (s *Service) writeFiles(h *transcribepb.Header, kind filespb.Kind, doc *transcript.Document, formats ...file) (results []*livekit.FileInfo, err error) {
+// fence ranks a write among those of other claims; see files.Draft.
+type fence struct {
+	version   int64
+	contested bool
+}
+
+func fenceOf(claim *transcribepb.Job) fence { return fence{claim.VersionNs, claim.Contested} }
+
+// writeTranscript writes the JSON file last, because journals are removed once it contains them.
+func (s *Service) writeTranscript(
+	at fence, h *transcribepb.Header, doc *transcript.Document,
+) ([]*livekit.FileInfo, error) {
+	text := doc.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()
+	return s.writeFiles(at, h, filespb.Kind_TRANSCRIPT, doc,
+		file{"vtt", doc.WebVTT()}, file{"md", text}, file{"json", doc.JSON()})
+}
+
+// writeFiles stores the formats of a transcript, or of its minutes, in order, and commits their index entries.
+func (s *Service) writeFiles(
+	at fence, h *transcribepb.Header, kind filespb.Kind, doc *transcript.Document, formats ...file,
+) (results []*livekit.FileInfo, err error) {
 	ctx, cancel := context.WithTimeout(s.ctx, storageTimeout)
 	defer cancel()
 	for _, f := range formats {
 		d := draftOf(h, kind, f.extension)
-		d.Started, d.Duration = doc.Started, doc.Duration()
+		d.Started, d.Duration, d.Version, d.Contested = doc.Started, doc.Duration(), at.version, at.contested
 		stored, location, err := s.parts.Files.Write(ctx, d, f.data)
+		if err == nil {
+			err = s.parts.Files.AwaitCommit(ctx, d)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -56,16 +79,27 @@ func (s *Service) readTranscript(h *transcribepb.Header) (*transcript.Document, 
 	return transcript.Parse(data)
 }
 
-func (s *Service) markMinutes(h *transcribepb.Header, state filespb.State) {
-	if err := s.parts.Files.Mark(draftOf(h, filespb.Kind_MINUTES, "md"), state); err != nil {
+// deleted reports whether a host has deleted the original of a transcript or of its minutes, or their meeting.
+func (s *Service) deleted(h *transcribepb.Header, kind filespb.Kind) bool {
+	d := draftOf(h, kind, "json")
+	d.Group = files.Original.Of(d.Group)
+	return s.parts.Files.Deleted(d)
+}
+
+func (s *Service) markMinutes(h *transcribepb.Header, version int64, state filespb.State) {
+	d := draftOf(h, filespb.Kind_MINUTES, "md")
+	d.Version = version
+	err := s.parts.Files.Mark(d, state)
+	if err != nil && !errors.Is(err, files.ErrSuperseded) && !errors.Is(err, files.ErrDeleted) {
 		s.deps.Log.Warn("failed to list the minutes of a transcript", "transcript", h.Id, "err", err)
 	}
 }
 
-// minutesListed reports whether the file index has the minutes, in any state.
-func (s *Service) minutesListed(h *transcribepb.Header) bool {
-	_, err := s.parts.Files.Get(h.Room, files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_MINUTES, Extension: "md"}))
-	return err == nil
+// listedMinutes returns the index entry of the minutes, in any state, or nil.
+func (s *Service) listedMinutes(h *transcribepb.Header) *filespb.File {
+	name := files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_MINUTES, Extension: "md"})
+	f, _ := s.parts.Files.Get(h.Room, name)
+	return f
 }
 
 // recordingsOf returns the files of the meeting's recordings.

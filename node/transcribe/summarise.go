@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"maille/node/files"
 	"maille/node/transcribe/endpoint"
 	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
@@ -29,8 +30,8 @@ const (
 )
 
 var (
-	errDeleted = errors.New("the host has deleted the pending minutes, or their meeting")
-	errTooSlow = errors.New("the minutes were not finished within a day; use a faster model or server")
+	errObsolete = errors.New("the pending minutes were deleted, or a later version is stored")
+	errTooSlow  = errors.New("the minutes were not finished within a day; use a faster model or server")
 )
 
 // startMinutes starts the minutes that are assigned to this node, or whose node has failed.
@@ -67,7 +68,8 @@ func (s *Service) summarise(id string) {
 		if job.State != transcribepb.Job_SUMMARISING || !s.claimable(job) {
 			return errClaimed
 		}
-		job.Node, job.ClaimedMs = s.self, time.Now().UnixMilli()
+		s.take(job)
+		job.VersionNs = s.minutesVersion(job)
 		return nil
 	})
 	if err != nil {
@@ -75,13 +77,13 @@ func (s *Service) summarise(id string) {
 	}
 	h := claim.Header
 	var results []*livekit.FileInfo
-	if panicked := s.unit.Do(func() { results, err = s.writeMinutes(h) }); panicked != nil {
+	if panicked := s.unit.Do(func() { results, err = s.writeMinutes(claim) }); panicked != nil {
 		err = panicked
 	}
 	if err == nil {
 		s.publish(minutesReady, h, int64(claim.Revision), results...)
 	}
-	if err == nil || errors.Is(err, errDeleted) {
+	if err == nil || errors.Is(err, errObsolete) {
 		_ = s.updateSummary(s.ctx, id, func(job *transcribepb.Job) { job.State = transcribepb.Job_DONE })
 		return
 	}
@@ -90,17 +92,31 @@ func (s *Service) summarise(id string) {
 	}
 	// The state changes first, so that whoever learns of the failure can retry. The problem is reported from ClaimedMs.
 	fail := func(job *transcribepb.Job) {
-		job.State, job.ClaimedMs = transcribepb.Job_MINUTES_FAILED, time.Now().UnixMilli()
+		job.State, job.ClaimedMs = transcribepb.Job_MINUTES_FAILED, s.now().UnixMilli()
 	}
 	if s.updateSummary(s.ctx, id, fail) != nil {
 		return
 	}
 	s.deps.Log.Warn("failed to write minutes; the transcript is stored", "transcript", id, "room", h.Room, "err", err)
-	s.markMinutes(h, filespb.State_FAILED)
+	s.markMinutes(h, claim.VersionNs, filespb.State_FAILED)
 	s.publish(minutesFailed, h, claim.ClaimedMs)
 }
 
-func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, error) {
+// minutesVersion returns the version for a claim to minutes. It stays close to the time at which they were queued, so
+// that they never replace what a host has edited since.
+func (s *Service) minutesVersion(job *transcribepb.Job) int64 {
+	version := job.VersionNs
+	if f := s.listedMinutes(job.Header); f != nil && f.Path == "" { // v1.3.0 queues them without a version
+		version = max(version, f.WrittenNs)
+	}
+	if version == 0 {
+		return s.parts.Files.NextVersion(job.Header.Room, job.Header.Id, 0)
+	}
+	return version + 1
+}
+
+func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, error) {
+	h := claim.Header
 	o := minutesOptions(s.deps.Config, s.cfg.Minutes.URLFor(s.region, h.Regions))
 	if o.URL == "" {
 		return nil, errNoServer("transcribe.minutes", h.Regions)
@@ -113,8 +129,13 @@ func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, err
 		return nil, err
 	}
 	defer client.Close()
-	listed := s.minutesListed(h)
-	deleted := func() bool { return listed && !s.minutesListed(h) }
+	listed := s.listedMinutes(h) != nil
+	deleted := func() bool { // v1.3.0 deletes pending minutes without a tombstone
+		return s.deleted(h, filespb.Kind_MINUTES) || listed && s.listedMinutes(h) == nil
+	}
+	if deleted() {
+		return nil, errObsolete
+	}
 
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
@@ -128,16 +149,21 @@ func (s *Service) writeMinutes(h *transcribepb.Header) ([]*livekit.FileInfo, err
 
 	doc, formats, err := s.draftMinutes(ctx, client, h)
 	var results []*livekit.FileInfo
+	refused := false
 	if err == nil {
 		err = endpoint.Retry(ctx, func() (err error) {
 			if !deleted() {
-				results, err = s.writeFiles(h, filespb.Kind_MINUTES, doc, formats...)
+				results, err = s.writeFiles(fenceOf(claim), h, filespb.Kind_MINUTES, doc, formats...)
+			}
+			refused = errors.Is(err, files.ErrSuperseded) || errors.Is(err, files.ErrDeleted)
+			if refused {
+				return nil
 			}
 			return err
 		})
 	}
-	if results == nil && deleted() {
-		return nil, errDeleted
+	if refused || results == nil && deleted() {
+		return nil, errObsolete
 	}
 	return results, err
 }

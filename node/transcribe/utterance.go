@@ -75,10 +75,11 @@ func (u *utterance) record(state transcribepb.Utterance_State, result asr.Result
 	if u.replica == nil {
 		return
 	}
-	at := func(offset time.Duration) int64 { return u.start.Add(offset).UnixMilli() }
+	clock := u.replica.clock
+	at := func(offset time.Duration) int64 { return clock.at(u.start).Add(offset).UnixMilli() }
 	entry := &transcribepb.Utterance{
 		Id: u.id, State: state, Identity: u.speaker.identity, Name: u.name, StartMs: at(0), EndMs: at(u.duration()),
-		Language: u.languageTag(result.Language),
+		Language: u.languageTag(result.Language), Clock: clock.id,
 	}
 	for _, s := range result.Segments {
 		turn := &transcribepb.Turn{StartMs: at(s.Start), EndMs: at(s.End), Voice: voiceByLabel[s.Speaker], Text: s.Text}

@@ -121,7 +121,7 @@ func (x Job_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Job_State.Descriptor instead.
 func (Job_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type Health_State int32
@@ -170,7 +170,7 @@ func (x Health_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Health_State.Descriptor instead.
 func (Health_State) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10, 0}
 }
 
 type Progress_Stage int32
@@ -219,7 +219,7 @@ func (x Progress_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_Stage.Descriptor instead.
 func (Progress_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10, 0}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11, 0}
 }
 
 // Describes a transcript. It contains nothing that was said.
@@ -334,6 +334,7 @@ type Utterance struct {
 	EndMs         int64                  `protobuf:"varint,6,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
 	Language      string                 `protobuf:"bytes,7,opt,name=language,proto3" json:"language,omitempty"`
 	Turns         []*Turn                `protobuf:"bytes,8,rep,name=turns,proto3" json:"turns,omitempty"` // empty if the server recognised no words
+	Clock         string                 `protobuf:"bytes,9,opt,name=clock,proto3" json:"clock,omitempty"` // the ID of the Clock of its times; empty if they need no conversion, or are from v1.3.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -424,6 +425,90 @@ func (x *Utterance) GetTurns() []*Turn {
 	return nil
 }
 
+func (x *Utterance) GetClock() string {
+	if x != nil {
+		return x.Clock
+	}
+	return ""
+}
+
+// The clock with which one process has dated the utterances of a transcript.
+type Clock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	OpenedMs      int64                  `protobuf:"varint,3,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                                                        // its first reading
+	Witnesses     uint32                 `protobuf:"varint,4,opt,name=witnesses,proto3" json:"witnesses,omitempty"`                                                                                      // how many nodes were linked at that time, including this one
+	AheadMs       map[string]int64       `protobuf:"bytes,5,rep,name=ahead_ms,json=aheadMs,proto3" json:"ahead_ms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // how far each node's own clock is ahead of this one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Clock) Reset() {
+	*x = Clock{}
+	mi := &file_transcribe_transcribe_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Clock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Clock) ProtoMessage() {}
+
+func (x *Clock) ProtoReflect() protoreflect.Message {
+	mi := &file_transcribe_transcribe_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Clock.ProtoReflect.Descriptor instead.
+func (*Clock) Descriptor() ([]byte, []int) {
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Clock) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Clock) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Clock) GetOpenedMs() int64 {
+	if x != nil {
+		return x.OpenedMs
+	}
+	return 0
+}
+
+func (x *Clock) GetWitnesses() uint32 {
+	if x != nil {
+		return x.Witnesses
+	}
+	return 0
+}
+
+func (x *Clock) GetAheadMs() map[string]int64 {
+	if x != nil {
+		return x.AheadMs
+	}
+	return nil
+}
+
 type Turn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartMs       int64                  `protobuf:"varint,1,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
@@ -439,7 +524,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[2]
+	mi := &file_transcribe_transcribe_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -451,7 +536,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[2]
+	mi := &file_transcribe_transcribe_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -464,7 +549,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{2}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Turn) GetStartMs() int64 {
@@ -528,7 +613,7 @@ type VoicePrint struct {
 
 func (x *VoicePrint) Reset() {
 	*x = VoicePrint{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	mi := &file_transcribe_transcribe_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -540,7 +625,7 @@ func (x *VoicePrint) String() string {
 func (*VoicePrint) ProtoMessage() {}
 
 func (x *VoicePrint) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[3]
+	mi := &file_transcribe_transcribe_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -553,7 +638,7 @@ func (x *VoicePrint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoicePrint.ProtoReflect.Descriptor instead.
 func (*VoicePrint) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{3}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *VoicePrint) GetEmbedding() []byte {
@@ -582,13 +667,14 @@ type Batch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Header        *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	Utterances    []*Utterance           `protobuf:"bytes,2,rep,name=utterances,proto3" json:"utterances,omitempty"`
+	Clocks        []*Clock               `protobuf:"bytes,3,rep,name=clocks,proto3" json:"clocks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[4]
+	mi := &file_transcribe_transcribe_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +686,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[4]
+	mi := &file_transcribe_transcribe_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +699,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{4}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Batch) GetHeader() *Header {
@@ -630,6 +716,13 @@ func (x *Batch) GetUtterances() []*Utterance {
 	return nil
 }
 
+func (x *Batch) GetClocks() []*Clock {
+	if x != nil {
+		return x.Clocks
+	}
+	return nil
+}
+
 type ReplicateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Changes when the node reopens the journal. The sender then starts again from the beginning.
@@ -640,7 +733,7 @@ type ReplicateResponse struct {
 
 func (x *ReplicateResponse) Reset() {
 	*x = ReplicateResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[5]
+	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -652,7 +745,7 @@ func (x *ReplicateResponse) String() string {
 func (*ReplicateResponse) ProtoMessage() {}
 
 func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[5]
+	mi := &file_transcribe_transcribe_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -665,7 +758,7 @@ func (x *ReplicateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateResponse.ProtoReflect.Descriptor instead.
 func (*ReplicateResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{5}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplicateResponse) GetInstance() string {
@@ -686,7 +779,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[6]
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -698,7 +791,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[6]
+	mi := &file_transcribe_transcribe_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -711,7 +804,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{6}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FetchRequest) GetId() string {
@@ -744,7 +837,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +849,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[7]
+	mi := &file_transcribe_transcribe_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +862,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{7}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FetchResponse) GetBatch() *Batch {
@@ -786,14 +879,17 @@ type Job struct {
 	State         Job_State              `protobuf:"varint,2,opt,name=state,proto3,enum=maille.transcribe.Job_State" json:"state,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // does the work; empty if any node may claim it
 	ClaimedMs     int64                  `protobuf:"varint,4,opt,name=claimed_ms,json=claimedMs,proto3" json:"claimed_ms,omitempty"`
-	Revision      uint32                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"` // how often the files have been written
+	Revision      uint32                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`                    // how often the files have been written
+	VersionNs     int64                  `protobuf:"varint,6,opt,name=version_ns,json=versionNs,proto3" json:"version_ns,omitempty"` // of the files that the latest claim writes; it increases with each claim
+	Contested     bool                   `protobuf:"varint,7,opt,name=contested,proto3" json:"contested,omitempty"`                  // the job was taken from a node that may still write
+	Clock         *Clock                 `protobuf:"bytes,8,opt,name=clock,proto3" json:"clock,omitempty"`                           // dates the files; it is chosen by the first claim
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +901,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[8]
+	mi := &file_transcribe_transcribe_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +914,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{8}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Job) GetHeader() *Header {
@@ -856,6 +952,27 @@ func (x *Job) GetRevision() uint32 {
 	return 0
 }
 
+func (x *Job) GetVersionNs() int64 {
+	if x != nil {
+		return x.VersionNs
+	}
+	return 0
+}
+
+func (x *Job) GetContested() bool {
+	if x != nil {
+		return x.Contested
+	}
+	return false
+}
+
+func (x *Job) GetClock() *Clock {
+	if x != nil {
+		return x.Clock
+	}
+	return nil
+}
+
 // One node's report that a room's subtitles are impaired.
 type Health struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -866,7 +983,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +995,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[9]
+	mi := &file_transcribe_transcribe_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1008,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{9}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Health) GetState() Health_State {
@@ -915,7 +1032,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +1044,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[10]
+	mi := &file_transcribe_transcribe_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1057,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{10}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Progress) GetStage() Progress_Stage {
@@ -989,7 +1106,7 @@ type RetryMinutesRequest struct {
 
 func (x *RetryMinutesRequest) Reset() {
 	*x = RetryMinutesRequest{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1118,7 @@ func (x *RetryMinutesRequest) String() string {
 func (*RetryMinutesRequest) ProtoMessage() {}
 
 func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[11]
+	mi := &file_transcribe_transcribe_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1131,7 @@ func (x *RetryMinutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesRequest.ProtoReflect.Descriptor instead.
 func (*RetryMinutesRequest) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{11}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RetryMinutesRequest) GetRoom() string {
@@ -1039,7 +1156,7 @@ type RetryMinutesResponse struct {
 
 func (x *RetryMinutesResponse) Reset() {
 	*x = RetryMinutesResponse{}
-	mi := &file_transcribe_transcribe_proto_msgTypes[12]
+	mi := &file_transcribe_transcribe_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1168,7 @@ func (x *RetryMinutesResponse) String() string {
 func (*RetryMinutesResponse) ProtoMessage() {}
 
 func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_transcribe_transcribe_proto_msgTypes[12]
+	mi := &file_transcribe_transcribe_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1181,7 @@ func (x *RetryMinutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryMinutesResponse.ProtoReflect.Descriptor instead.
 func (*RetryMinutesResponse) Descriptor() ([]byte, []int) {
-	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{12}
+	return file_transcribe_transcribe_proto_rawDescGZIP(), []int{13}
 }
 
 var File_transcribe_transcribe_proto protoreflect.FileDescriptor
@@ -1082,7 +1199,7 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\blanguage\x18\x06 \x01(\tR\blanguage\x12\x18\n" +
 	"\aminutes\x18\a \x01(\bR\aminutes\x12\x1d\n" +
 	"\n" +
-	"updated_ms\x18\b \x01(\x03R\tupdatedMs\"\xb4\x02\n" +
+	"updated_ms\x18\b \x01(\x03R\tupdatedMs\"\xca\x02\n" +
 	"\tUtterance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x128\n" +
 	"\x05state\x18\x02 \x01(\x0e2\".maille.transcribe.Utterance.StateR\x05state\x12\x1a\n" +
@@ -1091,11 +1208,21 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\bstart_ms\x18\x05 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x06 \x01(\x03R\x05endMs\x12\x1a\n" +
 	"\blanguage\x18\a \x01(\tR\blanguage\x12-\n" +
-	"\x05turns\x18\b \x03(\v2\x17.maille.transcribe.TurnR\x05turns\"0\n" +
+	"\x05turns\x18\b \x03(\v2\x17.maille.transcribe.TurnR\x05turns\x12\x14\n" +
+	"\x05clock\x18\t \x01(\tR\x05clock\"0\n" +
 	"\x05State\x12\v\n" +
 	"\aSTARTED\x10\x00\x12\t\n" +
 	"\x05ENDED\x10\x01\x12\x0f\n" +
-	"\vTRANSCRIBED\x10\x02\"\xcb\x01\n" +
+	"\vTRANSCRIBED\x10\x02\"\xe4\x01\n" +
+	"\x05Clock\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1b\n" +
+	"\topened_ms\x18\x03 \x01(\x03R\bopenedMs\x12\x1c\n" +
+	"\twitnesses\x18\x04 \x01(\rR\twitnesses\x12@\n" +
+	"\bahead_ms\x18\x05 \x03(\v2%.maille.transcribe.Clock.AheadMsEntryR\aaheadMs\x1a:\n" +
+	"\fAheadMsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xcb\x01\n" +
 	"\x04Turn\x12\x19\n" +
 	"\bstart_ms\x18\x01 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x02 \x01(\x03R\x05endMs\x12\x18\n" +
@@ -1109,12 +1236,13 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\tembedding\x18\x01 \x01(\fR\tembedding\x12\x1f\n" +
 	"\vduration_ms\x18\x02 \x01(\rR\n" +
 	"durationMs\x12\x18\n" +
-	"\aspeaker\x18\x03 \x01(\rR\aspeaker\"x\n" +
+	"\aspeaker\x18\x03 \x01(\rR\aspeaker\"\xaa\x01\n" +
 	"\x05Batch\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x12<\n" +
 	"\n" +
 	"utterances\x18\x02 \x03(\v2\x1c.maille.transcribe.UtteranceR\n" +
-	"utterances\"/\n" +
+	"utterances\x120\n" +
+	"\x06clocks\x18\x03 \x03(\v2\x18.maille.transcribe.ClockR\x06clocks\"/\n" +
 	"\x11ReplicateResponse\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\"N\n" +
 	"\fFetchRequest\x12\x0e\n" +
@@ -1122,14 +1250,18 @@ const file_transcribe_transcribe_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x16\n" +
 	"\x06region\x18\x03 \x01(\tR\x06region\"?\n" +
 	"\rFetchResponse\x12.\n" +
-	"\x05batch\x18\x01 \x01(\v2\x18.maille.transcribe.BatchR\x05batch\"\x80\x02\n" +
+	"\x05batch\x18\x01 \x01(\v2\x18.maille.transcribe.BatchR\x05batch\"\xed\x02\n" +
 	"\x03Job\x121\n" +
 	"\x06header\x18\x01 \x01(\v2\x19.maille.transcribe.HeaderR\x06header\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.maille.transcribe.Job.StateR\x05state\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x1d\n" +
 	"\n" +
 	"claimed_ms\x18\x04 \x01(\x03R\tclaimedMs\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\rR\brevision\"C\n" +
+	"\brevision\x18\x05 \x01(\rR\brevision\x12\x1d\n" +
+	"\n" +
+	"version_ns\x18\x06 \x01(\x03R\tversionNs\x12\x1c\n" +
+	"\tcontested\x18\a \x01(\bR\tcontested\x12.\n" +
+	"\x05clock\x18\b \x01(\v2\x18.maille.transcribe.ClockR\x05clock\"C\n" +
 	"\x05State\x12\v\n" +
 	"\aWRITING\x10\x00\x12\x0f\n" +
 	"\vSUMMARISING\x10\x01\x12\b\n" +
@@ -1169,7 +1301,7 @@ func file_transcribe_transcribe_proto_rawDescGZIP() []byte {
 }
 
 var file_transcribe_transcribe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_transcribe_transcribe_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_transcribe_transcribe_proto_goTypes = []any{
 	(Utterance_State)(0),         // 0: maille.transcribe.Utterance.State
 	(Job_State)(0),               // 1: maille.transcribe.Job.State
@@ -1177,34 +1309,39 @@ var file_transcribe_transcribe_proto_goTypes = []any{
 	(Progress_Stage)(0),          // 3: maille.transcribe.Progress.Stage
 	(*Header)(nil),               // 4: maille.transcribe.Header
 	(*Utterance)(nil),            // 5: maille.transcribe.Utterance
-	(*Turn)(nil),                 // 6: maille.transcribe.Turn
-	(*VoicePrint)(nil),           // 7: maille.transcribe.VoicePrint
-	(*Batch)(nil),                // 8: maille.transcribe.Batch
-	(*ReplicateResponse)(nil),    // 9: maille.transcribe.ReplicateResponse
-	(*FetchRequest)(nil),         // 10: maille.transcribe.FetchRequest
-	(*FetchResponse)(nil),        // 11: maille.transcribe.FetchResponse
-	(*Job)(nil),                  // 12: maille.transcribe.Job
-	(*Health)(nil),               // 13: maille.transcribe.Health
-	(*Progress)(nil),             // 14: maille.transcribe.Progress
-	(*RetryMinutesRequest)(nil),  // 15: maille.transcribe.RetryMinutesRequest
-	(*RetryMinutesResponse)(nil), // 16: maille.transcribe.RetryMinutesResponse
+	(*Clock)(nil),                // 6: maille.transcribe.Clock
+	(*Turn)(nil),                 // 7: maille.transcribe.Turn
+	(*VoicePrint)(nil),           // 8: maille.transcribe.VoicePrint
+	(*Batch)(nil),                // 9: maille.transcribe.Batch
+	(*ReplicateResponse)(nil),    // 10: maille.transcribe.ReplicateResponse
+	(*FetchRequest)(nil),         // 11: maille.transcribe.FetchRequest
+	(*FetchResponse)(nil),        // 12: maille.transcribe.FetchResponse
+	(*Job)(nil),                  // 13: maille.transcribe.Job
+	(*Health)(nil),               // 14: maille.transcribe.Health
+	(*Progress)(nil),             // 15: maille.transcribe.Progress
+	(*RetryMinutesRequest)(nil),  // 16: maille.transcribe.RetryMinutesRequest
+	(*RetryMinutesResponse)(nil), // 17: maille.transcribe.RetryMinutesResponse
+	nil,                          // 18: maille.transcribe.Clock.AheadMsEntry
 }
 var file_transcribe_transcribe_proto_depIdxs = []int32{
 	0,  // 0: maille.transcribe.Utterance.state:type_name -> maille.transcribe.Utterance.State
-	6,  // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
-	7,  // 2: maille.transcribe.Turn.print:type_name -> maille.transcribe.VoicePrint
-	4,  // 3: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
-	5,  // 4: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
-	8,  // 5: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
-	4,  // 6: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
-	1,  // 7: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
-	2,  // 8: maille.transcribe.Health.state:type_name -> maille.transcribe.Health.State
-	3,  // 9: maille.transcribe.Progress.stage:type_name -> maille.transcribe.Progress.Stage
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	7,  // 1: maille.transcribe.Utterance.turns:type_name -> maille.transcribe.Turn
+	18, // 2: maille.transcribe.Clock.ahead_ms:type_name -> maille.transcribe.Clock.AheadMsEntry
+	8,  // 3: maille.transcribe.Turn.print:type_name -> maille.transcribe.VoicePrint
+	4,  // 4: maille.transcribe.Batch.header:type_name -> maille.transcribe.Header
+	5,  // 5: maille.transcribe.Batch.utterances:type_name -> maille.transcribe.Utterance
+	6,  // 6: maille.transcribe.Batch.clocks:type_name -> maille.transcribe.Clock
+	9,  // 7: maille.transcribe.FetchResponse.batch:type_name -> maille.transcribe.Batch
+	4,  // 8: maille.transcribe.Job.header:type_name -> maille.transcribe.Header
+	1,  // 9: maille.transcribe.Job.state:type_name -> maille.transcribe.Job.State
+	6,  // 10: maille.transcribe.Job.clock:type_name -> maille.transcribe.Clock
+	2,  // 11: maille.transcribe.Health.state:type_name -> maille.transcribe.Health.State
+	3,  // 12: maille.transcribe.Progress.stage:type_name -> maille.transcribe.Progress.Stage
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_transcribe_transcribe_proto_init() }
@@ -1218,7 +1355,7 @@ func file_transcribe_transcribe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_transcribe_transcribe_proto_rawDesc), len(file_transcribe_transcribe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -26,6 +26,8 @@ type Document struct {
 	Recording string    `json:"recording,omitempty"`
 	// Truncated means that the end is missing, because the transcript reached its size limit.
 	Truncated bool `json:"truncated,omitempty"`
+	// Revision counts how often a node has added its part after the files were first written.
+	Revision int `json:"revision,omitempty"`
 	// Approved means that a host has read the transcript.
 	Approved bool      `json:"approved,omitempty"`
 	Segments []Segment `json:"segments"`
@@ -46,6 +48,7 @@ type Segment struct {
 	Language string  `json:"language,omitempty"`
 	Text     string  `json:"text"`
 	Missing  bool    `json:"missing,omitempty"`
+	Revision int     `json:"revision,omitempty"` // the Document.Revision that added it
 }
 
 // Seconds is a time since Document.Started. It is negative before the start of a recording.

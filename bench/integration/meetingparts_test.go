@@ -1,0 +1,122 @@
+package integration
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maille/bench/fasttest"
+	"maille/node"
+	"maille/node/egress/storage"
+	"maille/node/meet/recordings"
+	"maille/proto/livekit"
+)
+
+// splitRecording records a meeting whose recording node fails. It returns once the second part is listed.
+func splitRecording(t *testing.T) (c *Cluster, host *visitor, failed string) {
+	c = start(t, 41, 10*time.Millisecond, func(o *node.Options) {
+		enableMeetings(&o.Config)
+		o.SkipComposition = true
+	}, "paris", "lyon", "brest")
+	c.Single = true
+	c.Net.Resolution(5 * time.Millisecond)
+	m := c.createMeeting("paris", "link")
+	host = c.visit("paris", "Host", m.HostLink).enters("host")
+	speakers := map[string]*talker{
+		"paris": newTalker(host.Client, livekit.Encryption_NONE),
+		"lyon":  newTalker(c.visit("lyon", "Guest", m.GuestLink).enters("guest").Client, livekit.Encryption_NONE),
+	}
+	talk := func(d time.Duration) {
+		done := make(chan struct{})
+		for _, k := range speakers {
+			go func() { k.talk(d); done <- struct{}{} }()
+		}
+		for range speakers {
+			<-done
+		}
+	}
+	host.act("recording/start", nil)
+	talk(12 * time.Second)
+	for name := range c.Nodes {
+		if len(c.recordedFiles(name)) > 0 {
+			failed = name
+		}
+	}
+	c.Kill(failed)
+	c.Stop(c.Nodes[failed]) // a killed node would keep recording
+	delete(speakers, failed)
+	if failed == "paris" {
+		host.node = "lyon"
+	}
+	talk(30 * time.Second)
+	host.act("recording/stop", nil)
+	c.Part()
+	c.waitFor(time.Minute, "the second part", func() bool { return len(host.readyFiles()) == 1 })
+	return c, host, failed
+}
+
+// recordedFiles returns the recordings and chunks on a node's disk.
+func (c *Cluster) recordedFiles(node string) (paths []string) {
+	dir := storage.DefaultDir(c.Nodes[node].options.Config)
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() && strings.Contains(path, "/") {
+			paths = append(paths, filepath.Join(node, path))
+		}
+		return nil
+	})
+	return paths
+}
+
+func (c *Cluster) restartKilled(node string) {
+	m := c.Nodes[node]
+	m.killed.Store(false)
+	c.Net.Revive("node-" + node)
+	c.Restart(m)
+	c.ready(len(c.Nodes))
+}
+
+func (v *visitor) readyFiles() []recordings.Item {
+	return slices.DeleteFunc(v.listedFiles(), func(item recordings.Item) bool { return item.State != "ready" })
+}
+
+func TestHostSeesWhatIsMissingBetweenParts(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		c, host, failed := splitRecording(t)
+		c.restartKilled(failed)
+		c.waitFor(2*time.Minute, "the first part", func() bool { return len(host.readyFiles()) == 2 })
+		items := host.listedFiles()
+		first, second := items[1], items[0]
+		if len(items) != 2 || first.Part != 1 || second.Part != 2 || second.Parts != 2 || len(first.Missing) == 0 {
+			t.Fatalf("listed %+v", items)
+		}
+		gap, want := first.Missing[len(first.Missing)-1], second.Started.Sub(first.Started).Seconds()-first.DurationS
+		if gap.Where != "between" || gap.DurationS < want-0.01 || gap.DurationS > want+0.01 {
+			t.Errorf("%.1f s are missing between the parts, but the host sees %+v", want, first.Missing)
+		}
+	})
+}
+
+func TestLatePartOfADeletedRecordingIsDiscarded(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		c, host, failed := splitRecording(t)
+		host.expect("", "DELETE files/"+host.readyFiles()[0].ID, nil)
+		c.restartKilled(failed)
+		for range 60 {
+			if time.Sleep(time.Second); len(host.listedFiles()) > 0 {
+				t.Fatalf("listed %+v", host.listedFiles())
+			}
+		}
+		for name := range c.Nodes {
+			if left := c.recordedFiles(name); len(left) > 0 {
+				t.Errorf("still stored: %q", left)
+			}
+		}
+	})
+}

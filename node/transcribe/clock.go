@@ -1,0 +1,78 @@
+package transcribe
+
+import (
+	"crypto/rand"
+	"time"
+
+	"maille/node/cluster"
+	transcribepb "maille/proto/transcribe"
+)
+
+// clockPeerLimit is how many peers a journal's clock is compared with. A few outvote those whose clocks have been set.
+const clockPeerLimit = 8
+
+// journalClock dates this process's utterances in one transcript. It starts at Cluster.AgreedNow, but never jumps. That
+// start can be wrong, so the journal also says how the clock relates to those of other nodes; see transcript.Align.
+type journalClock struct {
+	cluster   *cluster.Cluster
+	id        string
+	opened    time.Time // with a monotonic reading
+	origin    time.Time // this clock's reading at opened
+	witnesses uint32
+}
+
+func newJournalClock(c *cluster.Cluster) *journalClock {
+	k := &journalClock{cluster: c, id: rand.Text()[:10], opened: time.Now(), origin: c.AgreedNow(), witnesses: 1}
+	for _, n := range c.Members().Nodes {
+		if _, known := c.ClockAhead(n.Name); known && n.Name != c.Self() && c.Health(n.Name).Linked() {
+			k.witnesses++
+		}
+	}
+	return k
+}
+
+// at converts a result of time.Now.
+func (k *journalClock) at(t time.Time) time.Time { return k.origin.Add(t.Sub(k.opened)) }
+
+// describe compares the clock with this node's, and with those of the given nodes that have been measured.
+func (k *journalClock) describe(nodes []string) *transcribepb.Clock {
+	c := k.cluster
+	own := c.Now().Round(0).Sub(k.at(time.Now())) // Round drops the monotonic reading
+	ahead := map[string]int64{c.Self(): own.Milliseconds()}
+	for _, node := range nodes {
+		if offset, known := c.ClockAhead(node); known {
+			ahead[node] = (own + offset).Milliseconds()
+		}
+	}
+	return &transcribepb.Clock{
+		Id: k.id, Node: c.Self(), OpenedMs: k.origin.UnixMilli(), Witnesses: k.witnesses, AheadMs: ahead,
+	}
+}
+
+// measuredPeers returns the first peers whose clocks are known, so that all nodes choose much the same ones.
+func (k *journalClock) measuredPeers() (nodes []string) {
+	for _, n := range k.cluster.Members().Nodes {
+		if _, known := k.cluster.ClockAhead(n.Name); known && n.Name != k.cluster.Self() {
+			nodes = append(nodes, n.Name)
+		}
+	}
+	return nodes[:min(len(nodes), clockPeerLimit)]
+}
+
+// noteClock adds this process's clock to the journal, with any peers that it has measured since.
+func (r *replica) noteClock() {
+	if r.dating.Load() {
+		r.journal.Add(&transcribepb.Batch{Clocks: []*transcribepb.Clock{r.clock.describe(r.clock.measuredPeers())}})
+	}
+}
+
+// clocks returns the journal's clocks, and one that relates the nodes that this node has measured, in case nothing else
+// does.
+func (r *replica) clocks() []*transcribepb.Clock {
+	clocks, bridge := r.journal.Clocks(), newJournalClock(r.service.deps.Cluster)
+	nodes := bridge.measuredPeers()
+	for _, c := range clocks {
+		nodes = append(nodes, c.Node)
+	}
+	return append(clocks, bridge.describe(nodes))
+}
