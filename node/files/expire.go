@@ -115,7 +115,7 @@ func (s *Service) sweepEntry(row store.Row[*filespb.File], named, atPath *filesp
 	f := row.Value
 	gone := s.gone(f)
 	if f.State == filespb.State_DELETED && !f.Protected && !s.buried(f) { // v1.3.0 writes no tombstone
-		s.buryItem(f)
+		s.buryItem(f, f.WrittenNs)
 	}
 	switch {
 	case f.Path == "":

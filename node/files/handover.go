@@ -78,6 +78,9 @@ func (s *Service) needsCopy(f *filespb.File) bool {
 	if f.Node != s.deps.Cluster.Self() || f.ExpiresMs == 0 || s.gone(f) {
 		return false
 	}
+	if f.Protected && s.hasPlainEntry(f) { // it follows the plain copy, since v1.3.0 would give it the wrong key
+		return false
+	}
 	recipients := s.recipients(f)
 	return !slices.ContainsFunc(s.index.List(markKey(f)), func(other store.Row[*filespb.File]) bool {
 		return compareVersions(other.Value, f) >= 0 && slices.Contains(recipients, other.Value.Node)
@@ -120,22 +123,34 @@ func (s *Service) answerCopy(ctx context.Context, _ cluster.Scope, q *filespb.Co
 	if !ok || source.Node == "" {
 		return nil, errNotFound
 	}
+	if protected, ok := s.index.Get(keyOf(s.protectedCopy(source))); ok && !source.Protected {
+		if err := s.keepCopy(ctx, protected); err != nil {
+			return nil, err
+		}
+	}
+	return new(filespb.CopyResponse), s.keepCopy(ctx, source)
+}
+
+// keepCopy stores and lists a copy of another node's file, unless this node has a later version.
+func (s *Service) keepCopy(ctx context.Context, source *filespb.File) error {
 	own := proto.CloneOf(source)
 	own.Node = s.deps.Cluster.Self()
-	if held, ok := s.index.Get(keyOf(own)); ok && compareVersions(held, own) > 0 { // the draining node is behind
-		return new(filespb.CopyResponse), nil
+	if s.holdsLater(own) {
+		return nil
 	}
 	own, err := s.fetch(ctx, source, own)
-	if err != nil {
-		return nil, err
+	if err != nil || s.holdsLater(own) {
+		return err
 	}
-	if held, ok := s.index.Get(keyOf(own)); ok && compareVersions(held, own) > 0 { // written during the transfer
-		return new(filespb.CopyResponse), nil
-	}
-	if source, ok = s.index.Get(q.Key); !ok || s.gone(source) {
+	if current, ok := s.index.Get(keyOf(source)); !ok || s.gone(current) {
 		own.State = filespb.State_DELETED
 	}
-	return new(filespb.CopyResponse), s.put(own)
+	return s.put(own)
+}
+
+func (s *Service) holdsLater(own *filespb.File) bool {
+	held, ok := s.index.Get(keyOf(own))
+	return ok && compareVersions(held, own) > 0
 }
 
 // fetch stores the content of source, unless the two nodes share their directory, and returns the entry of the result.

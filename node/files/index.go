@@ -204,7 +204,7 @@ func (s *Service) Delete(room, item string) error {
 	if len(rows) == 0 {
 		return errNotFound
 	}
-	s.buryItem(rows[0].Value)
+	s.buryItem(rows[0].Value, s.NextVersion(room, rows[0].Value.Group, 0))
 	return s.delete(rows)
 }
 

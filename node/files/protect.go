@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/util/pause"
 	filespb "maille/proto/files"
 )
 
@@ -34,6 +35,12 @@ func (s *Service) protectedCopy(f *filespb.File) *filespb.File {
 	return c
 }
 
+func plainCopy(f *filespb.File) *filespb.File {
+	c := proto.CloneOf(f)
+	c.Protected, c.Path = false, plainPath(f)
+	return c
+}
+
 func plainPath(f *filespb.File) string {
 	if !f.Protected {
 		return f.Path
@@ -52,8 +59,7 @@ func (s *Service) restore(f *filespb.File) {
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, restoreTimeout)
 	defer cancel()
-	plain := proto.CloneOf(f)
-	plain.Path = plainPath(f)
+	plain := plainCopy(f)
 	want, err := s.readVolume(ctx, f, 0, f.Size)
 	if err != nil {
 		return
@@ -65,6 +71,10 @@ func (s *Service) restore(f *filespb.File) {
 		return
 	}
 	if s.endsWith(ctx, plain, want) {
+		s.listPlain(f)
+		return
+	}
+	if !pause.For(ctx, indexingDelay) { // the other content may be a later version whose entry has yet to arrive
 		return
 	}
 	if listed, _ := s.Get(f.Room, Name(f)); listed.GetWrittenNs() != f.WrittenNs {
@@ -78,7 +88,21 @@ func (s *Service) restore(f *filespb.File) {
 		s.deps.Log.Warn("cannot restore a file that an outdated version has replaced", "path", plain.Path, "err", err)
 		return
 	}
+	s.listPlain(f)
 	s.deps.Log.Info("restored a file that an outdated version had replaced", "room", f.Room, "path", plain.Path)
+}
+
+// listPlain updates the entry of the plain name after a handover. v1.3.0 reads a node's files through that entry.
+func (s *Service) listPlain(f *filespb.File) {
+	if f.Node == s.deps.Cluster.Self() && !s.hasPlainEntry(f) && s.manager.Retention(f.Room) > 0 {
+		_ = s.put(plainCopy(f)) // the next sweep retries
+	}
+}
+
+// hasPlainEntry reports whether the plain name of a protected copy is listed with at least the same version.
+func (s *Service) hasPlainEntry(f *filespb.File) bool {
+	plain, ok := s.index.Get(keyOf(plainCopy(f)))
+	return ok && plain.WrittenNs >= f.WrittenNs
 }
 
 // endsWith reports whether the content at f's path has f's size and the given end.

@@ -35,7 +35,7 @@ func TestOutdatedWriterReplacesNothing(t *testing.T) {
 		if got := f.read("paris", current, codes.OK); got != "complete" {
 			f.Errorf("read %q", got)
 		}
-		time.Sleep(time.Second)
+		time.Sleep(2 * indexingDelay)
 		if !f.nodes["lyon"].endsWith(f.Context(), plain, []byte("complete")) {
 			f.Error("the plain name was not restored")
 		}
@@ -46,6 +46,38 @@ func TestOutdatedWriterReplacesNothing(t *testing.T) {
 		f.read("paris", current, codes.NotFound)
 		time.Sleep(time.Second)
 		f.stores(0)
+	})
+}
+
+// v1.3.0 writes an edit under the plain name only, and lists it a moment later.
+func TestRestoreSparesAWriteThatIsNotListedYet(t *testing.T) {
+	run(t, storages[1:3], func(f *fixture) {
+		d, s := draft("room", Edited.Of("a")), f.nodes["paris"]
+		f.write("lyon", d, []byte("first"))
+		later := s.describe(d)
+		later.Path, later.Size = "scope/meetings/room/"+Name(later), 5
+		f.must(s.withVolume(later, func(v volume) error {
+			_, err := v.Write(f.Context(), later.Path, []byte("later"))
+			return err
+		}))
+		f.write("nice", draft("room", Edited.Of("b")), []byte("causes a sweep"))
+		f.must(s.put(later))
+		time.Sleep(2 * indexingDelay)
+		if got := f.read("lyon", d, codes.OK); got != "later" {
+			f.Errorf("read %q", got)
+		}
+	})
+}
+
+func TestHandoverKeepsAFileProtected(t *testing.T) {
+	run(t, storages[:2], func(f *fixture) {
+		d := draft("room", Edited.Of("a"))
+		f.write("paris", d, []byte("text"))
+		f.nodes["paris"].Drain(f.Context(), 0)
+		f.kill["paris"]()
+		if listed := f.nodes["lyon"].List("room"); f.read("lyon", d, codes.OK) != "text" || !listed[0].Protected {
+			f.Errorf("listed %v", listed)
+		}
 	})
 }
 

@@ -80,10 +80,10 @@ func (s *Service) bury(room, key string, throughNs int64) {
 	}
 }
 
-func (s *Service) buryItem(f *filespb.File) {
-	var throughNs int64
-	if EditionOf(f.Group) != Original { // a host can edit the original again
-		throughNs = s.NextVersion(f.Room, f.Group, 0)
+// buryItem covers an edition only up to a version, because a host can edit the original again.
+func (s *Service) buryItem(f *filespb.File, throughNs int64) {
+	if EditionOf(f.Group) == Original {
+		throughNs = 0
 	}
 	s.bury(f.Room, itemKey(f), throughNs)
 }
