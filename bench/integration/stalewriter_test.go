@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -314,6 +315,29 @@ func TestLatePartAfterAHostsChanges(t *testing.T) {
 			"Odile: Corrected", "Guest (guest): main 2")
 		if item := host.listedItem(id + "-minutes"); item.ID != "" {
 			t.Errorf("the deleted minutes are back: %+v", item)
+		}
+	})
+}
+
+func TestLatePartIsListedWhileTheFilesNodeIsDown(t *testing.T) {
+	fasttest.OnlyIfFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := startSpeechCluster(t, 37, enableMeetings, "paris", "lyon", "brest")
+		host := splitMeeting(c, false)
+		host.act("transcription", object{"on": false})
+		location := c.nextEvent("transcript_ready").FileResults[0].Location
+		time.Sleep(10 * time.Second)
+		for _, name := range []string{"paris", "brest"} {
+			if strings.HasPrefix(location, c.Nodes[name].options.Config.DataDir+string(filepath.Separator)) {
+				c.Kill(name)
+			}
+		}
+		c.setLinks("lyon", c.Net.Heal)
+		time.Sleep(5 * time.Minute)
+		host.node = "lyon"
+		lines := linesIn(host.openFile(c.nextEvent("transcript_ready").EgressId + "-transcript.json"))
+		if !slices.Contains(lines, "Guest (guest): main 2") || len(host.listedFiles()) != 2 {
+			t.Errorf("the second transcript is %q, of %+v", lines, host.listedFiles())
 		}
 	})
 }

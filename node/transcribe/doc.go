@@ -34,6 +34,7 @@
 //     a takeover the job is contested, so package files protects the listed content from the earlier claim's writes.
 //   - Adding a late part to a host's corrections is conditional, like an edit.
 //   - Removing a journal is conditional: a completed revision, whose index entry is committed, must contain it.
+//   - A second transcript, for a journal that cannot be added to the first (aside.go), is idempotent.
 //   - Webhooks are idempotent: a node that repeats a revision repeats the event's ID.
 //   - Requests to speech and chat servers change nothing there, and can be repeated.
 //

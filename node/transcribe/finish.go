@@ -61,6 +61,9 @@ func (r *replica) tryFinish() (obsolete bool) {
 	if errors.Is(r.finishErr, errClaimed) || errors.Is(r.finishErr, errStillWriting) {
 		r.finishErr = nil
 	}
+	if status.Code(r.finishErr) == codes.Unavailable {
+		r.finishErr = errors.Join(r.finishErr, r.writeAside())
+	}
 	r.finishAt = time.Now().Add(min(time.Since(r.endedAt)/4, maxFinishDelay))
 	return obsolete
 }
@@ -143,7 +146,7 @@ func (r *replica) write(claim *transcribepb.Job) error {
 	case claim.Revision > 0 && err != nil: // before the first revision, no node has removed its journal
 		return err
 	}
-	doc := r.compose(h, claim, stored)
+	doc := r.compose(h, claim.Clock, stored)
 	results, err := s.writeTranscript(fenceOf(claim), h, doc)
 	if err != nil {
 		return err
@@ -165,12 +168,12 @@ func (r *replica) write(claim *transcribepb.Job) error {
 	})
 }
 
-// compose merges the journal with stored, which may be nil. It sets the start in h by the claim's clock.
+// compose merges the journal with stored, which may be nil. It sets the start in h by the given clock.
 func (r *replica) compose(
-	h *transcribepb.Header, claim *transcribepb.Job, stored *transcript.Document,
+	h *transcribepb.Header, clock *transcribepb.Clock, stored *transcript.Document,
 ) *transcript.Document {
 	recordings, utterances := r.service.recordingsOf(h), r.journal.Utterances()
-	utterances, h.StartedMs = transcript.Align(utterances, r.clocks(), claim.Clock, h.StartedMs)
+	utterances, h.StartedMs = transcript.Align(utterances, r.clocks(), clock, h.StartedMs)
 	if stored != nil {
 		utterances = stored.Merge(utterances) // the stored voices keep their numbers
 		if stored.Recording != "" {           // it may no longer be listed

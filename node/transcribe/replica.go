@@ -36,11 +36,12 @@ type replica struct {
 	problem    atomic.Pointer[error] // why the last step failed
 
 	// These fields are owned by the replica's goroutine.
-	peers     map[string]*peer
-	running   runningTime
-	endedAt   time.Time // when this node saw the transcript end
-	finishAt  time.Time // of the next attempt
-	finishErr error
+	peers        map[string]*peer
+	running      runningTime
+	endedAt      time.Time // when this node saw the transcript end
+	finishAt     time.Time // of the next attempt
+	finishErr    error
+	entriesAside int // see writeAside
 }
 
 // openReplica returns nil if the node is shutting down. h may be nil for a journal on disk. The caller must hold mu.

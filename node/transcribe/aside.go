@@ -1,0 +1,52 @@
+package transcribe
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"maille/node/files"
+	"maille/node/transcribe/transcript"
+	filespb "maille/proto/files"
+	transcribepb "maille/proto/transcribe"
+)
+
+// asideDelay is how long a journal waits for the node whose disk holds the files. It outlasts a reboot.
+const asideDelay = 10 * time.Minute
+
+// writeAside stores the journal as a transcript of its own while the files cannot be read, because their node may never
+// return. Only this node writes under that ID. The journal stays, so the files get it too if their node returns.
+func (r *replica) writeAside() error {
+	s, h, entries := r.service, proto.CloneOf(r.journal.Header()), r.journal.Len()
+	if time.Since(r.endedAt) < asideDelay || entries == r.entriesAside || !s.stranded(h) || !s.deps.Raft.Quorum() {
+		return nil
+	}
+	job, _ := s.jobs.Get(r.id)
+	clock := job.GetClock()
+	if clock == nil {
+		clock = transcript.Reference(r.clocks())
+	}
+	h.Id = fmt.Sprintf("%s-%08x", r.id, crc32.ChecksumIEEE([]byte(s.self)))
+	doc := r.compose(h, clock, nil)
+	version := s.parts.Files.NextVersion(h.Room, h.Id, 0)
+	results, err := s.writeTranscript(fence{version: version}, h, doc)
+	if err != nil && !errors.Is(err, files.ErrDeleted) {
+		return err
+	}
+	r.entriesAside = entries
+	if err == nil {
+		s.publish(transcriptReady, h, int64(entries), results...)
+		s.deps.Log.Warn("wrote a second transcript, because the node with the first is down", "transcript", h.Id)
+	}
+	return nil
+}
+
+// stranded reports whether a transcript is only listed on the disk of a node that is down.
+func (s *Service) stranded(h *transcribepb.Header) bool {
+	name := files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_TRANSCRIPT, Extension: "json"})
+	f, err := s.parts.Files.Get(h.Room, name)
+	return err == nil && f.Node != "" && !s.deps.Cluster.Health(f.Node).Alive()
+}
