@@ -8,8 +8,15 @@
 //   - stream.go: Service.begin starts a stream, which writes its state to the store and sends the webhooks.
 //   - state.go: Service.describe derives the state of an ingress from its streams, on any node.
 //   - orphans.go: Service.endOrphans ends the streams of failed nodes.
+//   - restore.go: stream.restore corrects that if the node was only cut off or paused.
 //
 // Nodes send each other no commands. Each stream watches the store, and stops when its ingress is updated or deleted,
 // or when a newer stream has started. The newest stream always wins, as in LiveKit, so an encoder whose node has failed
 // can reconnect elsewhere before that failure is detected. State needs no quorum, so neither do encoders.
+//
+// # After a takeover
+//
+// State and webhooks are reconciled. A node that sends ingress_ended notes that in the store. A running stream that
+// finds a new notice, or finds its ingress inactive, writes its state again and sends another ingress_started. Only a
+// newer active stream disconnects its encoder.
 package ingress

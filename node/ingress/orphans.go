@@ -14,27 +14,33 @@ const orphanInterval = 2 * time.Second
 // no ingress_ended.
 const orphanTimeout = 5 * time.Second
 
+// catchUpDelay is how long a node needs a quorum before it corrects the store. A node without one may be the one that is
+// cut off, and one that has just regained it may not have all links and entries yet.
+const catchUpDelay = 2 * orphanInterval
+
 var orphanTakeover = cluster.Takeover{Delay: orphanTimeout, Stagger: orphanTimeout}
 
-func (s *Service) watchOrphans() {
+// reconcile makes the stored streams match the running ones, until the node leaves.
+func (s *Service) reconcile() {
 	tick := time.NewTicker(orphanInterval)
 	defer tick.Stop()
-	for {
+	for lacked := time.Now(); ; {
 		select {
 		case <-s.ctx.Done():
 			return
 		case <-tick.C:
+		}
+		if !s.deps.Raft.Quorum() {
+			lacked = time.Now()
+		} else if time.Since(lacked) >= catchUpDelay {
 			s.endOrphans()
+			s.restoreStreams()
 		}
 	}
 }
 
-// endOrphans ends the streams that are stored as active although their node has failed or restarted. It needs a quorum,
-// because a node without one may be the one that is cut off.
+// endOrphans ends the streams that are stored as active although their node has failed or restarted.
 func (s *Service) endOrphans() {
-	if !s.deps.Raft.Quorum() {
-		return
-	}
 	for _, row := range s.streams.Find(activeLabel) {
 		if at, ok := s.orphaned(row.Value); ok {
 			s.endOrphan(row.ID, at)

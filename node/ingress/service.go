@@ -18,7 +18,7 @@ import (
 )
 
 // An encoder may connect connectRate times a second to one node, in bursts of up to connectBurst. Each stream costs
-// three writes to the store. OBS retries every 2 s.
+// four writes to the store. OBS retries every 2 s.
 const (
 	connectRate  = 1
 	connectBurst = 10
@@ -37,7 +37,7 @@ type Service struct {
 
 	ctx    context.Context // canceled by Leave
 	cancel context.CancelCauseFunc
-	wg     sync.WaitGroup // counts the streams and endOrphans
+	wg     sync.WaitGroup // counts the streams and reconcile
 
 	// writing orders the writes to streams and their webhooks. It is acquired before mu. It is separate because a write
 	// calls the watchers, which need mu.
@@ -101,7 +101,7 @@ func (s *Service) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.started = true
-	s.deps.Faults.Loop(s.ctx, &s.wg, "ingress streams", s.watchOrphans)
+	s.deps.Faults.Loop(s.ctx, &s.wg, "ingress streams", s.reconcile)
 }
 
 // Drain disconnects the encoders, so that they reconnect through another node. URL inputs cannot move, so Drain waits

@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -80,13 +81,15 @@ const (
 	eventEnded   = "ingress_ended"
 )
 
-// notify sends a webhook event about a stream. Its ID is the same on any node that sends it.
+// notify sends a webhook event about a stream. Its ID is the same on any node that sends it, and changes
+// when the stream is restored.
 func (s *Service) notify(event string, in *meshpb.Ingress, state *livekit.IngressState) {
 	info := s.describe(in, state)
 	if info.StreamKey != "" {
 		info.StreamKey = "{stream_key}"
 	}
-	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: events.ID(event, state.ResourceId), IngressInfo: info})
+	id := events.ID(event, fmt.Sprint(state.ResourceId, " ", state.StartedAt))
+	s.deps.Events.Publish(&livekit.WebhookEvent{Event: event, Id: id, IngressInfo: info})
 }
 
 // save writes the entry of a stream. The caller must hold writing.
@@ -102,13 +105,18 @@ func (s *Service) save(in *meshpb.Ingress, e *meshpb.IngressStream) error {
 // conclude that the ingress is offline. The caller must hold writing.
 func (s *Service) conclude(in *meshpb.Ingress, e *meshpb.IngressStream) {
 	replaced := newer(s.latest(e.IngressId), e)
-	if _, exists := s.ingresses.Get(e.IngressId); replaced || !exists {
+	_, exists := s.ingresses.Get(e.IngressId)
+	if replaced || !exists {
 		s.streams.Delete(streamID(e.IngressId, e.Node))
 	} else if err := s.save(in, e); err != nil {
 		s.deps.Log.Error("the end of an ingress stream was not stored", "ingress", e.IngressId, "err", err)
 		s.streams.Delete(streamID(e.IngressId, e.Node))
 	}
-	if !replaced {
-		s.notify(eventEnded, in, e.State)
+	if replaced {
+		return
+	}
+	s.notify(eventEnded, in, e.State)
+	if exists {
+		s.noteEnd(e)
 	}
 }

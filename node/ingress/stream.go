@@ -69,6 +69,7 @@ type stream struct {
 	// Service.writing guards these fields.
 	entry    *meshpb.IngressStream
 	measured time.Time // when bitrates were last stored
+	answered []string  // the end notices that precede the stream's last ingress_started
 }
 
 // begin starts a stream in the state BUFFERING, which stops the previous stream of its ingress on any node. The caller
@@ -80,7 +81,7 @@ func (s *Service) begin(in *meshpb.Ingress, p protocol, from netip.Addr) (*strea
 	attrs := []any{"ingress", e.IngressId, "room", in.Info.RoomName, "protocol", string(p)}
 	st := &stream{
 		s: s, ingress: in, protocol: p, resource: e.State.ResourceId, entry: e,
-		log: s.deps.Log.With(attrs...), done: make(chan struct{}),
+		log: s.deps.Log.With(attrs...), done: make(chan struct{}), answered: s.endNotices(e.IngressId),
 	}
 	if !s.serving() {
 		return nil, errNotServing
@@ -110,12 +111,13 @@ func (s *Service) begin(in *meshpb.Ingress, p protocol, from netip.Addr) (*strea
 	return st, nil
 }
 
-// stopIfOutdated stops the stream if its ingress was updated or deleted, or if the store no longer lists it as the
-// active stream.
+// stopIfOutdated stops the stream if its ingress was updated or deleted, or if another stream has replaced it. A
+// node that only reports its end is wrong, which restore corrects.
 func (st *stream) stopIfOutdated() {
 	id := st.ingress.Info.IngressId
 	in, _ := st.s.ingresses.Get(id)
-	if e := st.s.latest(id); in.GetRevision() != st.ingress.Revision || e.GetState().GetResourceId() != st.resource || !active(e.State) {
+	latest := st.s.latest(id).GetState()
+	if in.GetRevision() != st.ingress.Revision || active(latest) && latest.ResourceId != st.resource {
 		st.stop(errStopped)
 	}
 }
@@ -169,16 +171,19 @@ func (st *stream) finish(err error) {
 		delete(s.running, e.IngressId)
 	}
 	s.mu.Unlock()
-	if st.ownsEntry() {
+	if st.stored() != nil { // even if another node has ended it, because only this one knows the outcome
 		s.conclude(st.ingress, e)
 	}
 }
 
-// ownsEntry reports whether the store still has the stream's entry, and lists it as active. Otherwise a newer stream on
-// this node has overwritten it, or another node has ended the stream during a partition.
-func (st *stream) ownsEntry() bool {
-	stored, _ := st.s.streams.Get(streamID(st.entry.IngressId, st.s.self))
-	return stored.GetState().GetResourceId() == st.resource && active(stored.State)
+// stored returns the stream's state in the store. It is nil if a newer stream has replaced the entry, and not active if
+// another node has ended the stream during a partition.
+func (st *stream) stored() *livekit.IngressState {
+	e, _ := st.s.streams.Get(streamID(st.entry.IngressId, st.s.self))
+	if e.GetState().GetResourceId() != st.resource {
+		return nil
+	}
+	return e.State
 }
 
 // update calls change, and stores the state if change returns true.
@@ -187,7 +192,7 @@ func (st *stream) update(change func(*livekit.IngressState) bool) {
 	defer st.s.writing.Unlock()
 	state := st.entry.State
 	before := state.Status
-	if st.ctx.Err() != nil || !active(state) || !change(state) || !st.ownsEntry() {
+	if st.ctx.Err() != nil || !active(state) || !change(state) || !active(st.stored()) {
 		return
 	}
 	state.UpdatedAt = time.Now().UnixNano()
@@ -196,6 +201,7 @@ func (st *stream) update(change func(*livekit.IngressState) bool) {
 	}
 	if state.Status != before {
 		st.log.Info("ingress stream started", "identity", st.ingress.Info.ParticipantIdentity)
+		st.answered = st.s.endNotices(st.entry.IngressId)
 		st.s.notify(eventStarted, st.ingress, state)
 	}
 }

@@ -103,11 +103,56 @@ func TestNodeFailure(t *testing.T) {
 		f.net.Heal("a", "c")
 		f.net.Heal("b", "c")
 		time.Sleep(time.Minute)
-		if cutOff.connected() || !returned.connected() || len(c.Service.running) > 0 {
+		if !cutOff.connected() || !returned.connected() || len(c.Service.running) != 1 {
 			t.Errorf("after the partition: cut off %t, returned %t, %v", cutOff.connected(), returned.connected(), c.Stats())
 		}
-		f.wantEvents()
+		a.wantStatus(lost.IngressId, publishing)
+		f.wantEvents("started")
 	})
+}
+
+func TestRunningStreamCorrectsReportsOfItsEnd(t *testing.T) {
+	// Each case runs while c, which has the encoder, is cut off. It returns the encoder that must stay connected.
+	for name, during := range map[string]func(f *fixture, b *testNode, key string, e *encoder) *encoder{
+		"the cut-off node writes last": func(_ *fixture, _ *testNode, _ string, e *encoder) *encoder {
+			time.Sleep(2 * time.Minute)
+			e.measure(nil, &livekit.InputVideoState{AverageBitrate: 1})
+			return e
+		},
+		"a newer stream has ended": func(_ *fixture, b *testNode, key string, e *encoder) *encoder {
+			b.mustConnect(key).hangUp <- nil
+			return e
+		},
+		"the replaced stream ends last": func(_ *fixture, b *testNode, key string, e *encoder) *encoder {
+			next := b.mustConnect(key)
+			e.hangUp <- nil
+			return next
+		},
+	} {
+		inBubble(t, func(f *fixture) {
+			a, b, c := f.start("a"), f.start("b"), f.start("c")
+			in := a.mustCreate(studio())
+			e := c.mustConnect(in.StreamKey)
+			f.net.Cut("a", "c")
+			f.net.Cut("b", "c")
+			e = during(f, b, in.StreamKey, e)
+			time.Sleep(time.Minute)
+			f.mu.Lock()
+			last := f.events[len(f.events)-1].Event
+			f.events = nil
+			f.mu.Unlock()
+			f.net.Heal("a", "c")
+			f.net.Heal("b", "c")
+			time.Sleep(catchUpDelay + orphanInterval)
+			if last != eventEnded || !e.connected() || a.wantStatus(in.IngressId, publishing).ResourceId != e.resource {
+				t.Errorf("%s: %s during the partition, connected %t after it", name, last, e.connected())
+			}
+			f.wantEvents("started")
+			time.Sleep(time.Minute)
+			e.hangUp <- nil
+			f.wantEvents("ended INACTIVE")
+		})
+	}
 }
 
 func TestRestartEndsOwnStreams(t *testing.T) {
@@ -115,7 +160,7 @@ func TestRestartEndsOwnStreams(t *testing.T) {
 		a := f.start("a")
 		in, _ := a.ingresses.Get(a.mustCreate(studio()).IngressId)
 		f.check(a.save(in, a.newEntry(in, viaRTMP))) // as the previous process left it
-		time.Sleep(orphanInterval)
+		time.Sleep(catchUpDelay)
 		a.wantStatus(in.Info.IngressId, inactive)
 		f.wantEvents("ended INACTIVE")
 	})
