@@ -27,6 +27,8 @@ type Config struct {
 	// From is the offset in the recording at which the program starts. Clock converts an offset to wall-clock time.
 	From  time.Duration
 	Clock func(time.Duration) time.Time
+	// TookOver is set if another node ran the recording before this one, and may therefore still be running it.
+	TookOver bool
 	// Audio and Video say whether the program has audio and video.
 	Audio, Video bool
 	// Encoding must match the media. It is also announced to RTMP servers.
@@ -139,6 +141,9 @@ func New(cfg Config) *Cast {
 			defer c.mu.Unlock()
 			c.results.Images[n] = proto.CloneOf(info)
 		}})
+		if cfg.TookOver {
+			c.images[n].tag = takeoverTag()
+		}
 	}
 	c.Stream(cfg.Streams)
 	return c

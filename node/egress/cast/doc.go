@@ -7,4 +7,15 @@
 //
 // Streams are paced in real time (realtime.go), as servers expect from a live source, and run a few seconds behind the
 // room. Each stream has its own goroutine (stream.go), so that a slow server does not block the others.
+//
+// # After a takeover
+//
+// The previous node may be paused or cut off, and go on writing.
+//
+//   - Segments and images cannot collide: a successor adds a random tag to their names (names.go). An image output
+//     without a suffix has one name, which the next image corrects.
+//   - Playlists are conditional. They name their writer, and a node leaves those of its successor alone. They are also
+//     reconciled, for storage without conditional writes (repair.go). Both need permission to read the storage.
+//   - Streams are reconciled. The successor reconnects whenever the previous node displaces it, and waits up to
+//     takeoverTimeout for a server that admits only one of them.
 package cast

@@ -3,7 +3,6 @@ package cast
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"strings"
 	"time"
@@ -38,8 +37,6 @@ const (
 	maxOvershoot = 400 * time.Millisecond
 	// cutTolerance allows for frame times that are rounded down.
 	cutTolerance = time.Millisecond
-	// tagSize is the number of random characters in the names of segments after a takeover, which makes 30 bits.
-	tagSize = 6
 )
 
 // target returns the target duration of the playlists.
@@ -53,21 +50,22 @@ type hls struct {
 	encoding     Encoding
 	store        *fileQueue
 	index        *index // owned by the store goroutine
-	// tag ends the names of the segments. After a takeover it is random, because the previous node may have used more
-	// numbers than it reported, or may still be running.
-	tag         string
-	first       int // number of the first segment
-	count       int
-	previous    string // URI of the last segment that was cut
-	out         bytes.Buffer
-	to          *tsWriter // for all segments, because continuity counters must run on (RFC 8216 section 3)
-	start, last time.Duration
+	tag          string // ends the names of the segments; "" or a takeoverTag
+	first        int    // number of the first segment
+	count        int
+	previous     string // URI of the last segment that was cut
+	out          bytes.Buffer
+	to           *tsWriter // for all segments, because continuity counters must run on (RFC 8216 section 3)
+	start, last  time.Duration
 }
 
 func newHLS(cfg Config, store *fileQueue, onUpdate func(SegmentResults)) *hls {
-	h := &hls{Segments: *cfg.Segments, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, encoding: cfg.Encoding, store: store, index: newIndex(*cfg.Segments, onUpdate)}
+	h := &hls{
+		Segments: *cfg.Segments, clock: cfg.Clock, audio: cfg.Audio, video: cfg.Video, encoding: cfg.Encoding,
+		store: store, index: newIndex(*cfg.Segments, cfg.Log, onUpdate),
+	}
 	if h.Writer().Term > 0 {
-		h.tag = "_" + strings.ToLower(rand.Text()[:tagSize])
+		h.tag = takeoverTag()
 	}
 	for _, part := range h.Before {
 		h.first += int(part.SegmentCount)

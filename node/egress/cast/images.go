@@ -28,6 +28,7 @@ type images struct {
 	store *fileQueue
 	next  time.Duration
 	count int
+	tag   string // ends the names of the images; "" or a takeoverTag
 
 	// The fields below are owned by the store goroutine.
 	info     livekit.ImagesInfo
@@ -62,6 +63,17 @@ func (i *images) list(image StoredImage) {
 	}
 }
 
+func (i *images) nextName() string {
+	suffix := fmt.Sprintf("%05d", i.Before+i.count)
+	switch i.Suffix {
+	case livekit.ImageFileSuffix_IMAGE_SUFFIX_NONE_OVERWRITE:
+		return i.Prefix + ".jpeg"
+	case livekit.ImageFileSuffix_IMAGE_SUFFIX_TIMESTAMP:
+		suffix = strings.ReplaceAll(i.clock(i.next).UTC().Format("20060102150405.000"), ".", "")
+	}
+	return i.Prefix + "_" + suffix + i.tag + ".jpeg"
+}
+
 // capture extracts the images that are due during a clip, which has the given number of frames.
 func (i *images) capture(ctx context.Context, path string, from, length time.Duration, frames int) error {
 	for ; i.next < from+length; i.next += i.Interval {
@@ -70,18 +82,11 @@ func (i *images) capture(ctx context.Context, path string, from, length time.Dur
 		if err != nil {
 			return err
 		}
-		name := i.Prefix
-		switch i.Suffix {
-		case livekit.ImageFileSuffix_IMAGE_SUFFIX_TIMESTAMP:
-			name += "_" + strings.ReplaceAll(i.clock(i.next).UTC().Format("20060102150405.000"), ".", "")
-		case livekit.ImageFileSuffix_IMAGE_SUFFIX_NONE_OVERWRITE:
-		default:
-			name += fmt.Sprintf("_%05d", i.Before+i.count)
-		}
+		name := i.nextName()
 		i.count++
 		taken := i.clock(i.next).UnixNano()
-		if err := i.store.put(name+".jpeg", data, func(_ context.Context, location string) error {
-			i.list(StoredImage{name + ".jpeg", location, time.Unix(0, taken)})
+		if err := i.store.put(name, data, func(_ context.Context, location string) error {
+			i.list(StoredImage{name, location, time.Unix(0, taken)})
 			if i.info.FilenamePrefix, i.info.EndedAt = i.Prefix, taken; i.info.StartedAt == 0 {
 				i.info.StartedAt = taken
 			}

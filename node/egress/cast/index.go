@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -45,6 +47,7 @@ type newSegment struct {
 // continues the playlist of its predecessor and leaves that of its successor alone.
 type index struct {
 	Segments
+	log       *slog.Logger
 	onUpdate  func(SegmentResults)
 	earlier   []*livekit.SegmentsInfo // playlists that this node cannot read
 	info      *livekit.SegmentsInfo
@@ -52,6 +55,7 @@ type index struct {
 	list      *playlist    // as last written; nil before that
 	unlisted  []newSegment // stored, but not yet in list
 	stored    int
+	attempted bool // the current write may have reached the storage
 }
 
 var (
@@ -63,8 +67,11 @@ var (
 // every second, so there are more than a few only after a network partition.
 const maxUnreported = 1000
 
-func newIndex(s Segments, onUpdate func(SegmentResults)) *index {
-	x := &index{Segments: s, onUpdate: onUpdate, info: &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live}}
+func newIndex(s Segments, log *slog.Logger, onUpdate func(SegmentResults)) *index {
+	x := &index{
+		Segments: s, log: log, onUpdate: onUpdate,
+		info: &livekit.SegmentsInfo{PlaylistName: s.Playlist, LivePlaylistName: s.Live},
+	}
 	if n := len(s.Before); n > 0 {
 		x.earlier, x.info = slices.Clone(s.Before[:n-1]), proto.CloneOf(s.Before[n-1])
 		x.inherited = true
@@ -89,6 +96,9 @@ func (x *index) add(ctx context.Context, s newSegment) error {
 func (x *index) end(ctx context.Context, count int) error {
 	var problems []string
 	err := x.write(ctx, true)
+	if err == nil {
+		err = x.defendEnd(ctx)
+	}
 	switch {
 	case errors.Is(err, errSuperseded):
 		problems, err = append(problems, err.Error()), nil
@@ -113,9 +123,27 @@ func (x *index) end(ctx context.Context, count int) error {
 
 const sharingAdvice = "; use a record.dir that all nodes share, or S3 with the s3:GetObject permission"
 
-// write stores both playlists.
+// write stores the playlists.
 func (x *index) write(ctx context.Context, ended bool) error {
-	self := x.Writer()
+	self, start := x.Writer(), time.Now()
+	x.attempted = false
+	err := x.writeBoth(ctx, self, ended)
+	if x.attempted && time.Since(start) >= slowWriteLimit {
+		late := x.undoLateWrite(ctx, self)
+		if errors.Is(late, errSuperseded) {
+			return late
+		}
+		if late != nil {
+			x.log.Warn("cannot check whether a slow write has replaced another node's HLS playlist", "err", late)
+		}
+	}
+	if err != nil || !x.contested(self) {
+		return err
+	}
+	return x.restore(ctx, x.copyName(self.Term), *x.list, x.list.event(x.target()))
+}
+
+func (x *index) writeBoth(ctx context.Context, self Writer, ended bool) error {
 	err := x.writeFull(ctx, self, ended)
 	if errors.Is(err, errUnreadable) && len(x.unlisted) > 0 {
 		x.earlier, x.inherited = append(x.earlier, x.info), false
@@ -139,13 +167,23 @@ func (x *index) write(ctx context.Context, ended bool) error {
 
 // writeFull appends the unlisted segments to the full playlist.
 func (x *index) writeFull(ctx context.Context, self Writer, ended bool) error {
-	var next playlist
+	var next, copied playlist
+	if x.list == nil && x.contested(self) { // the predecessor may have failed before it could undo a late write
+		var err error
+		copied, err = x.latestCopy(ctx, self, self.Term-min(self.Term, termsSearched), self.Term-1)
+		if err != nil {
+			return err
+		}
+	}
 	location, err := x.Files.Update(ctx, x.info.PlaylistName, func(current []byte, exists bool) ([]byte, error) {
 		base, err := x.base(current, exists, self)
 		if err != nil {
 			return nil, err
 		}
-		next = extend(base, x.unlisted, self, ended)
+		if copied.writer != (Writer{}) && copied.newerThan(base) {
+			base = copied
+		}
+		next, x.attempted = extend(base, x.unlisted, self, ended), true
 		return next.event(x.target()), nil
 	})
 	if err != nil {

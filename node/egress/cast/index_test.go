@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,6 +30,7 @@ type disk struct {
 	dir       string
 	reject    func(name string) bool
 	writeOnly bool
+	stalls    sync.Map // see stall
 }
 
 func newDisk(t *testing.T) *disk {
@@ -52,6 +54,10 @@ func (d *disk) Write(ctx context.Context, name string, data []byte) (string, err
 }
 
 func (d *disk) Update(ctx context.Context, name string, change func([]byte, bool) ([]byte, error)) (string, error) {
+	wait, stalled := d.stalls.LoadAndDelete(name)
+	if stalled {
+		return d.updateLate(ctx, name, wait.(time.Duration), change)
+	}
 	location, err := d.Directory.Update(ctx, name, func(current []byte, exists bool) ([]byte, error) {
 		if d.writeOnly {
 			return change(nil, true)

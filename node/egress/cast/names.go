@@ -1,6 +1,17 @@
 package cast
 
-import "path"
+import (
+	"crypto/rand"
+	"path"
+	"strings"
+)
+
+// tagSize is the number of random characters in a takeoverTag, which makes 30 bits.
+const tagSize = 6
+
+// takeoverTag returns a suffix for the names of the segments or images of a node that has taken over. The previous node
+// may have used more numbers than it reported, or may still be running.
+func takeoverTag() string { return "_" + strings.ToLower(rand.Text()[:tagSize]) }
 
 // Names holds the file names of an HLS output.
 type Names struct{ Prefix, Playlist, Live string }

@@ -147,6 +147,15 @@ func parsePlaylist(data []byte) (p playlist, ok bool) {
 	return p, true
 }
 
+// newerThan reports whether p is a later version of the recording's playlist than other. Either may be a live playlist.
+func (p playlist) newerThan(other playlist) bool {
+	if p.writer != other.writer {
+		return p.writer.beats(other.writer)
+	}
+	more := p.sequence + len(p.segments) - other.sequence - len(other.segments)
+	return more > 0 || more == 0 && p.ended && !other.ended
+}
+
 // lists reports whether the playlist contains a segment.
 func (p playlist) lists(uri string) bool {
 	return slices.ContainsFunc(p.segments, func(s segment) bool { return s.uri == uri })

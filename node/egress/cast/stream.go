@@ -3,6 +3,7 @@ package cast
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,9 @@ const (
 	queueSize = 800
 	// giveUpTimeout is how long a stream may go without the server accepting any data before it fails.
 	giveUpTimeout = 2 * time.Minute
+	// takeoverTimeout replaces giveUpTimeout until a server first accepts a stream that this node has taken over. Most
+	// servers refuse a stream key that is in use, as it is while the previous node is paused or cut off from its peers.
+	takeoverTimeout = time.Hour
 	// openTimeout is how long a server may take to accept a stream, and writeTimeout how long it may take to accept a
 	// unit.
 	openTimeout, writeTimeout = 10 * time.Second, 10 * time.Second
@@ -121,7 +125,10 @@ func (s *stream) run(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	}
-	lastSent := time.Now()
+	lastSent, patience := time.Now(), giveUpTimeout
+	if s.cfg.TookOver && slices.Contains(s.cfg.Streams, s.url) {
+		patience = takeoverTimeout
+	}
 	for failures := 0; ; failures++ {
 		to, err := s.open(ctx, failures > 0)
 		if err == nil {
@@ -132,7 +139,7 @@ func (s *stream) run(ctx context.Context) error {
 			})
 			var sent bool
 			if sent, err = s.feed(ctx, to); sent {
-				lastSent, failures = time.Now(), 0
+				lastSent, patience, failures = time.Now(), giveUpTimeout, 0
 			}
 		}
 		if err == nil || ctx.Err() != nil {
@@ -148,7 +155,7 @@ func (s *stream) run(ctx context.Context) error {
 		s.update(func(i *livekit.StreamInfo) {
 			i.Error, i.LastRetryAt, i.Retries = err.Error(), time.Now().UnixNano(), i.Retries+1
 		})
-		if time.Since(lastSent) > giveUpTimeout {
+		if time.Since(lastSent) > patience {
 			return err
 		}
 		select {
