@@ -21,8 +21,20 @@ import (
 )
 
 // challengeMethod sets a node's answer to a challenge. The request is the host name, a space and the key authorization
-// (RFC 8555 section 8.1). An empty key authorization removes the answer.
-const challengeMethod cluster.Method[*wrapperspb.StringValue, *emptypb.Empty] = "https.Challenge"
+// (RFC 8555 section 8.1). v1.3.0 and earlier send an empty key authorization to remove the answer.
+const challengeMethod answerMethod = "https.Challenge"
+
+// endChallengeMethod takes the same request, and removes the answer unless another order has replaced it. v1.3.0 and
+// earlier do not have it, and keep the answer, which only ACME validation receives.
+const endChallengeMethod answerMethod = "https.EndChallenge"
+
+type answerMethod = cluster.Method[*wrapperspb.StringValue, *emptypb.Empty]
+
+// answer is the response to one challenge.
+type answer struct {
+	keyAuthorization string
+	certificate      *tls.Certificate
+}
 
 // challengeTimeout is how long an order waits for the other nodes to install an answer.
 const challengeTimeout = 5 * time.Second
@@ -32,37 +44,40 @@ const challengeTimeout = 5 * time.Second
 type challenges struct {
 	deps feature.Deps
 	// byName has an entry for each name that this node obtains by ACME. The map does not change after New.
-	byName map[string]*atomic.Pointer[tls.Certificate]
+	byName map[string]*atomic.Pointer[answer]
 }
 
 // accept lets the node answer challenges for a name.
-func (c *challenges) accept(name string) { c.byName[name] = new(atomic.Pointer[tls.Certificate]) }
+func (c *challenges) accept(name string) { c.byName[name] = new(atomic.Pointer[answer]) }
 
 func newChallenges(d feature.Deps) *challenges {
-	c := &challenges{deps: d, byName: make(map[string]*atomic.Pointer[tls.Certificate])}
+	c := &challenges{deps: d, byName: make(map[string]*atomic.Pointer[answer])}
 	challengeMethod.Serve(d.Cluster, c.install)
+	endChallengeMethod.Serve(d.Cluster, c.remove)
 	return c
 }
 
 func (c *challenges) Present(ctx context.Context, challenge acme.Challenge) error {
-	c.broadcast(ctx, challenge.Identifier.Value, challenge.KeyAuthorization)
+	c.broadcast(ctx, challengeMethod, challenge)
 	return nil
 }
 
 func (c *challenges) CleanUp(ctx context.Context, challenge acme.Challenge) error {
-	c.broadcast(ctx, challenge.Identifier.Value, "")
+	c.broadcast(ctx, endChallengeMethod, challenge)
 	return nil
 }
 
 // broadcast calls all nodes, including this one. A failure does not end the order, because the CA may choose another node.
-func (c *challenges) broadcast(ctx context.Context, name, keyAuthorization string) {
+func (c *challenges) broadcast(ctx context.Context, method answerMethod, challenge acme.Challenge) {
+	name := challenge.Identifier.Value
+	request := wrapperspb.String(name + " " + challenge.KeyAuthorization)
 	ctx, cancel := context.WithTimeout(ctx, challengeTimeout)
 	defer cancel()
 	var calls sync.WaitGroup
 	for _, node := range c.deps.Cluster.Nodes() {
 		c.deps.Faults.Unit(fault.Service, nil, "peer", node).Go(&calls, func() {
-			_, err := challengeMethod.Call(ctx, c.deps.Cluster, node, cluster.Scope{}, wrapperspb.String(name+" "+keyAuthorization))
-			if err != nil && !errors.Is(err, cluster.ErrAbsent) && keyAuthorization != "" {
+			_, err := method.Call(ctx, c.deps.Cluster, node, cluster.Scope{}, request)
+			if err != nil && !errors.Is(err, cluster.ErrAbsent) && method == challengeMethod {
 				c.deps.Log.Info("a node did not receive the ACME challenge", "domain", name, "peer", node, "err", err)
 			}
 		})
@@ -70,24 +85,42 @@ func (c *challenges) broadcast(ctx context.Context, name, keyAuthorization strin
 	calls.Wait()
 }
 
-func (c *challenges) install(_ context.Context, _ cluster.Scope, request *wrapperspb.StringValue) (_ *emptypb.Empty, err error) {
+func (c *challenges) install(_ context.Context, _ cluster.Scope, request *wrapperspb.StringValue) (*emptypb.Empty, error) {
 	name, keyAuthorization, _ := strings.Cut(request.Value, " ")
 	slot := c.byName[name]
 	if slot == nil {
 		return nil, cluster.ErrAbsent
 	}
-	var answer *tls.Certificate
-	if keyAuthorization != "" {
-		answer, err = acmez.TLSALPN01ChallengeCert(acme.Challenge{Identifier: acme.Identifier{Type: "dns", Value: name}, KeyAuthorization: keyAuthorization})
+	if keyAuthorization == "" {
+		slot.Store(nil)
+		return new(emptypb.Empty), nil
 	}
-	slot.Store(answer)
-	return new(emptypb.Empty), err
+	certificate, err := acmez.TLSALPN01ChallengeCert(acme.Challenge{
+		Identifier: acme.Identifier{Type: "dns", Value: name}, KeyAuthorization: keyAuthorization,
+	})
+	if err != nil {
+		return nil, err
+	}
+	slot.Store(&answer{keyAuthorization, certificate})
+	return new(emptypb.Empty), nil
+}
+
+func (c *challenges) remove(_ context.Context, _ cluster.Scope, q *wrapperspb.StringValue) (*emptypb.Empty, error) {
+	name, keyAuthorization, _ := strings.Cut(q.Value, " ")
+	slot := c.byName[name]
+	if slot == nil {
+		return nil, cluster.ErrAbsent
+	}
+	if current := slot.Load(); current != nil && current.keyAuthorization == keyAuthorization {
+		slot.CompareAndSwap(current, nil)
+	}
+	return new(emptypb.Empty), nil
 }
 
 func (c *challenges) get(name string) (*tls.Certificate, error) {
 	if slot := c.byName[name]; slot != nil {
 		if answer := slot.Load(); answer != nil {
-			return answer, nil
+			return answer.certificate, nil
 		}
 	}
 	return nil, fmt.Errorf("https: no pending challenge for %q", name)

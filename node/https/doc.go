@@ -12,4 +12,11 @@
 //
 // Nodes with the same name share its certificate through the store, and one of them orders it (shared.go). All of them
 // answer the challenge (challenge.go). entry.go reports a mesh whose nodes share no name.
+//
+// # After a takeover
+//
+// A node that resumes an order after another has taken its lease cannot renew or release that lease. Its removal of
+// a challenge's answer is conditional, so it leaves that of the other order. If it replaces that answer, the other
+// order fails and is retried, unless its own has succeeded. The shared certificate is reconciled: every node keeps the
+// one that was issued last, and publishes it again if the store has an older one.
 package https

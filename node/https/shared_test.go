@@ -210,3 +210,43 @@ func TestEntryProblem(t *testing.T) {
 		}
 	}
 }
+
+// A node resumes after a pause, and finishes an order that another node has repeated since.
+func TestLateOrderLeavesItsSuccessorAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &sharingMesh{Network: storetest.Network(t), t: t, nodes: map[string]*sharingNode{}}
+		older := certtest.PEM(t, testLifetime, domain)
+		time.Sleep(time.Minute)
+		newer := certtest.PEM(t, testLifetime, domain)
+		m.start(newer, "a", "b")
+		time.Sleep(2 * republishInterval)
+		late, successor := m.nodes["a"], m.nodes["b"]
+		first := acme.Challenge{Identifier: acme.Identifier{Value: domain}, KeyAuthorization: "first.thumbprint"}
+		second := first
+		second.KeyAuthorization = "second.thumbprint"
+		check(t, late.challenges.Present(t.Context(), first))
+		check(t, successor.challenges.Present(t.Context(), second))
+		check(t, late.challenges.CleanUp(t.Context(), first))
+		for name, n := range m.nodes {
+			if _, err := n.challenges.get(domain); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		check(t, successor.challenges.CleanUp(t.Context(), second))
+		if _, err := late.challenges.get(domain); err == nil {
+			t.Error("the answer outlasts its order")
+		}
+
+		id, leases := late.renewal.shared.id, late.renewal.shared.leases
+		check(t, successor.renewal.shared.leases.For(id).Renew(time.Hour))
+		time.Sleep(time.Second)
+		check(t, leases.For(id).Renew(time.Hour))
+		check(t, late.renewal.shared.publish(older, time.Hour))
+		m.expect(time.Second, 0)
+		shared, err := decode(domain, late.renewal.shared.certificate())
+		check(t, err)
+		if holder := leases.For(id).Holder(); holder != "b" || !shared.Leaf.Equal(successor.renewal.get().Leaf) {
+			t.Errorf("the lease is with %q, and the store has a certificate of %v", holder, shared.Leaf.NotBefore)
+		}
+	})
+}
