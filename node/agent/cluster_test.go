@@ -198,3 +198,24 @@ func TestEmptyWorkerListIsSent(t *testing.T) {
 		}
 	})
 }
+
+// A node that was paused writes a job's first run after the second has started.
+func TestLateWriteOfAnEarlierRun(t *testing.T) {
+	withFixture(t, func(t *testing.T, s *fixture, m *member) {
+		first := s.addWorker("scribe", 0)
+		d := m.dispatch("standup", "scribe")
+		time.Sleep(5 * passInterval)
+		key := m.Room("standup").Sid + "/" + d.Id + "/0/"
+		earlier := m.agents.run(key)
+		second := s.addWorker("scribe", 1)
+		first.kill()
+		time.Sleep(time.Minute)
+		later := m.agents.run(key)
+		m.agents.write(key, earlier)
+		time.Sleep(time.Minute)
+		got := m.agents.run(key)
+		if later.Number != 2 || got.Job.Id != later.Job.Id || second.assigned.Load() != 1 || len(second.agents()) != 1 {
+			t.Errorf("%d assignments, agents %v, and the run is %v", second.assigned.Load(), second.agents(), got)
+		}
+	})
+}

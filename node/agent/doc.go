@@ -34,4 +34,10 @@
 // If the node that assigns a room's jobs fails, its successor continues from the stored runs. Dispatches and runs are
 // provisional entries in node/store, so none of this needs a quorum. The assigner holds no store.Lease, because it
 // follows from the nodes in the room's record, and a lease would cost every room a write.
+//
+// # After a takeover
+//
+// Jobs are reconciled. A node that was paused or cut off can start a second run of a job, or write an earlier run over
+// a later one. The worker's node of the later run then restores its entry, and every other run is terminated. The
+// webhooks of a run have the same IDs on all nodes.
 package agent

@@ -105,7 +105,11 @@ func (s *Service) settleJobs(runs allRuns) map[string]*meshpb.AgentRun {
 	for _, w := range s.workers {
 		w.resendTerminations(s.lastSync, now)
 		for key, h := range w.held {
-			o := jobplan.Settle(*h, runs.get(key), now)
+			entry := runs.get(key)
+			if entry.GetJob().GetId() == h.Run.Job.Id {
+				h.Stored = entry
+			}
+			o := jobplan.Settle(*h, entry, now)
 			if o.Terminate {
 				w.terminate(h.Run.Job.Id)
 			}

@@ -20,6 +20,8 @@ type Held struct {
 	// Claimed is true if the worker started the job on an earlier connection and the stored entry does not refer to the
 	// new connection yet.
 	Claimed bool
+	// Stored is the last entry that described this run, or nil if none has replicated yet.
+	Stored *meshpb.AgentRun
 }
 
 // Outcome is the action that a worker's node must take for a run.
@@ -31,8 +33,11 @@ type Outcome struct {
 
 // Settle reconciles a held run with its stored entry. entry is nil if it has not replicated yet.
 func Settle(h Held, entry *meshpb.AgentRun, now time.Time) Outcome {
-	if entry == nil || entry.Number < h.Run.Number {
+	if entry == nil {
 		return Outcome{}
+	}
+	if entry.Number < h.Run.Number { // once this run was stored, only a node that was paused or cut off writes that
+		return Outcome{Write: h.Stored}
 	}
 	ended := h.Status == livekit.JobStatus_JS_SUCCESS || h.Status == livekit.JobStatus_JS_FAILED
 	if entry.Number > h.Run.Number || entry.Job.Id != h.Run.Job.Id || entry.Stopped {
