@@ -19,4 +19,10 @@
 //
 // Delivery needs neither Raft nor a quorum. During a partition each side has its own senders, so an event can arrive
 // twice.
+//
+// # After a takeover
+//
+// Delivery is idempotent for a backend that drops repeated IDs. A sender that was paused or cut off can post an event
+// that its successor has delivered, even after later events, but always with the same ID. What an event says is its
+// producer's concern: a node that was wrongly reported as failed corrects that with further events.
 package webhook

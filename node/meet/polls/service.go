@@ -13,6 +13,12 @@
 // Raft's log says who voted, when and on which node, so it must not say how. A secret ballot is therefore encrypted
 // with a key that never enters the store (keys.go). The count publishes the ballots in the order of their receipts, and
 // every node then deletes the key.
+//
+// # After a takeover
+//
+// A count is conditional. Both of its commits are part of one transaction, which Raft refuses if another node has
+// changed the meeting's polls since this one read them. A counter that resumes late therefore finds the vote closed,
+// and changes nothing. The lease only avoids duplicate work.
 package polls
 
 import (
