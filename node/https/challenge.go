@@ -85,8 +85,8 @@ func (c *challenges) broadcast(ctx context.Context, method answerMethod, challen
 	calls.Wait()
 }
 
-func (c *challenges) install(_ context.Context, _ cluster.Scope, request *wrapperspb.StringValue) (*emptypb.Empty, error) {
-	name, keyAuthorization, _ := strings.Cut(request.Value, " ")
+func (c *challenges) install(_ context.Context, _ cluster.Scope, q *wrapperspb.StringValue) (*emptypb.Empty, error) {
+	name, keyAuthorization, _ := strings.Cut(q.Value, " ")
 	slot := c.byName[name]
 	if slot == nil {
 		return nil, cluster.ErrAbsent

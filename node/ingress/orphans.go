@@ -14,8 +14,8 @@ const orphanInterval = 2 * time.Second
 // no ingress_ended.
 const orphanTimeout = 5 * time.Second
 
-// catchUpDelay is how long a node needs a quorum before it corrects the store. A node without one may be the one that is
-// cut off, and one that has just regained it may not have all links and entries yet.
+// catchUpDelay is how long a node needs a quorum before it corrects the store. A node without one may be the one that
+// is cut off, and one that has just regained it may not have all links and entries yet.
 const catchUpDelay = 2 * orphanInterval
 
 var orphanTakeover = cluster.Takeover{Delay: orphanTimeout, Stagger: orphanTimeout}

@@ -97,7 +97,8 @@ func TestImagesOfASuccessorHaveTheirOwnNames(t *testing.T) {
 		livekit.ImageFileSuffix_IMAGE_SUFFIX_TIMESTAMP:      `^still_20000101000000000_\w{6}\.jpeg$`,
 		livekit.ImageFileSuffix_IMAGE_SUFFIX_NONE_OVERWRITE: `^still\.jpeg$`,
 	} {
-		c := New(Config{TookOver: true, Clock: origin.Add, Images: []Images{{Prefix: "still", Suffix: suffix, Before: 3}}})
+		outputs := []Images{{Prefix: "still", Suffix: suffix, Before: 3}}
+		c := New(Config{TookOver: true, Clock: origin.Add, Images: outputs})
 		if name := c.images[0].nextName(); !regexp.MustCompile(want).MatchString(name) {
 			t.Errorf("the name is %s, want %s", name, want)
 		}
@@ -115,7 +116,8 @@ func TestSuccessorWaitsForItsStreamKey(t *testing.T) {
 		c.send(unit{key: true, aac: []byte{1}})
 		time.Sleep(takeoverTimeout / 2)
 		got := c.Results().Streams
-		if got[0].Status != livekit.StreamInfo_ACTIVE || got[0].Error == "" || got[1].Status != livekit.StreamInfo_FAILED {
+		waiting := got[0].Status == livekit.StreamInfo_ACTIVE && got[0].Error != ""
+		if !waiting || got[1].Status != livekit.StreamInfo_FAILED {
 			t.Errorf("while the previous node has the key: %v", got)
 		}
 		time.Sleep(takeoverTimeout)
