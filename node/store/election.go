@@ -21,7 +21,7 @@ const (
 // situation is what a node knows about a lease.
 type situation struct {
 	claim   claim
-	holder  string // the node with the claim; empty if there is none or it is not alive
+	holder  string // the node with the claim, even an expired one; empty if there is none or it is not alive
 	stopped claim  // names the last node that has stopped the job
 	willing bool   // whether this node is able to hold the lease
 	turn    int    // this node's position in the order of succession, from 0
@@ -45,10 +45,11 @@ type election struct {
 	renewInterval time.Duration
 	committed     bool // whether Raft has accepted the last claim; set by the caller
 
-	previous situation
-	polled   time.Time // when previous was observed
-	resumed  time.Time // when the process last resumed from a pause
-	learned  time.Time // when the claim arrived, if its node has not been seen alive since
+	previous  situation
+	polled    time.Time // when previous was observed
+	resumed   time.Time // when the process last resumed from a pause
+	learned   time.Time // when the claim arrived
+	confirmed bool      // whether the claim's node has been seen alive since
 	// These times are zero while the node is unwilling, or another is the holder.
 	vacantSince, heldSince, renewed time.Time
 }
@@ -57,11 +58,13 @@ func (e *election) decide(s situation, now time.Time) decision {
 	if !e.polled.IsZero() && now.Sub(e.polled) >= e.takeover.Stagger+pauseLimit {
 		e.resumed = now
 	}
-	switch {
-	case s.holder != "" || s.claim.node == "":
-		e.learned = time.Time{}
-	case s.claim != e.previous.claim:
-		e.learned = now
+	if s.claim.version != e.previous.claim.version {
+		e.learned, e.confirmed = now, false
+	}
+	e.confirmed = e.confirmed || s.holder != ""
+	// A wrong clock makes a fresh claim look expired, so it must also have gone without a renewal for its whole life.
+	if s.claim.expired && now.Sub(e.learned) >= renewalsPerLife*e.renewInterval {
+		s.holder = ""
 	}
 	relinked := !slices.Equal(s.peers, e.previous.peers)
 	if relinked { // a node that is now cut off may claim the lease, and only a later commit outweighs that
@@ -69,7 +72,8 @@ func (e *election) decide(s situation, now time.Time) decision {
 	}
 	d := e.compete(s, now)
 	isNew := func(peer string) bool { return !slices.Contains(e.previous.peers, peer) }
-	rivalStopped := s.stopped != e.previous.stopped && s.stopped.node != "" && s.stopped.node != e.self
+	rivalStopped := s.stopped.version != e.previous.stopped.version &&
+		s.stopped.node != "" && s.stopped.node != e.self
 	// A node that loses its peers and the quorum leaves the outside world to their side.
 	d.reconcile = rivalStopped || relinked && (s.quorum || slices.ContainsFunc(s.peers, isNew))
 	e.previous, e.polled = s, now
@@ -82,10 +86,10 @@ func (e *election) compete(s situation, now time.Time) decision {
 		e.vacantSince, e.heldSince, e.renewed = time.Time{}, time.Time{}, time.Time{}
 		return decision{release: s.holder == e.self}
 	case s.holder == "":
-		if e.vacantSince.IsZero() || e.relinking(now) {
+		if e.vacantSince.IsZero() || e.relinking(s, now) {
 			e.vacantSince, e.heldSince, e.renewed = now, time.Time{}, time.Time{}
 		}
-		if e.relinking(now) || now.Sub(e.vacantSince) < e.takeover.Wait(s.turn) {
+		if e.relinking(s, now) || now.Sub(e.vacantSince) < e.takeover.Wait(s.turn) {
 			return decision{}
 		}
 		e.heldSince, e.renewed = now, now
@@ -104,6 +108,7 @@ func (e *election) compete(s situation, now time.Time) decision {
 }
 
 // relinking reports whether the lease may only seem vacant, because this node has been away.
-func (e *election) relinking(now time.Time) bool {
-	return now.Sub(e.resumed) < relinkTimeout || now.Sub(e.learned) < relinkTimeout
+func (e *election) relinking(s situation, now time.Time) bool {
+	unconfirmed := s.claim.node != "" && !e.confirmed
+	return now.Sub(e.resumed) < relinkTimeout || unconfirmed && now.Sub(e.learned) < relinkTimeout
 }

@@ -70,3 +70,17 @@ func TestElection(t *testing.T) {
 		}
 	}
 }
+
+func TestClockAloneDoesNotExpireAClaim(t *testing.T) {
+	const life = time.Minute
+	e := election{self: "c", takeover: cluster.Takeover{Stagger: time.Second}, renewInterval: life / renewalsPerLife}
+	s := situation{claim: claim{node: "a", expired: true}, holder: "a", willing: true}
+	for at := time.Duration(0); at <= 3*life; at += time.Second {
+		if at <= 2*life && at%e.renewInterval == 0 {
+			s.claim.version++
+		}
+		if got := e.decide(s, time.Unix(1, 0).Add(at)); got.claim != (at == 3*life) {
+			t.Fatalf("after %v it decides %+v", at, got)
+		}
+	}
+}

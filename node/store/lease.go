@@ -70,7 +70,8 @@ func (ls *Leases) For(id string) *Lease {
 // claim is one version of a lease's entry.
 type claim struct {
 	version int64  // 0 if there is no entry
-	node    string // empty if the entry is deleted or has expired
+	node    string // empty if the entry is deleted
+	expired bool   // by this node's clock
 }
 
 func (l *Lease) read() claim {
@@ -78,21 +79,29 @@ func (l *Lease) read() claim {
 	s.mu.Lock()
 	e := s.current(l.kind.Prefix + l.id)
 	s.mu.Unlock()
-	if e == nil || e.Deleted || e.ExpiresMs <= l.cfg.Cluster.AgreedNow().UnixMilli() {
+	if e == nil || e.Deleted {
 		return claim{version: e.GetVersion()}
 	}
 	node, _ := decode[*wrapperspb.StringValue](e.Value)
-	return claim{version: e.Version, node: node.GetValue()}
+	expired := e.ExpiresMs <= l.cfg.Cluster.AgreedNow().UnixMilli()
+	return claim{version: e.Version, node: node.GetValue(), expired: expired}
 }
 
 // Holder returns the node that holds the lease, or "" if it is vacant.
 func (l *Lease) Holder() string { return l.holderOf(l.read()) }
 
 func (l *Lease) holderOf(c claim) string {
-	if c.node == "" || l.cfg.Cluster.Health(c.node).DownFor(l.kind.HolderTimeout, time.Now()) {
+	if c.expired {
 		return ""
 	}
-	return c.node
+	return l.ifAlive(c.node)
+}
+
+func (l *Lease) ifAlive(node string) string {
+	if node == "" || l.cfg.Cluster.Health(node).DownFor(l.kind.HolderTimeout, time.Now()) {
+		return ""
+	}
+	return node
 }
 
 func (l *Lease) heldElsewhere(c claim) bool { return c.node != l.self && l.holderOf(c) != "" }

@@ -85,8 +85,8 @@ func (l *Lease) observe(job Job) situation {
 		claim: l.read(), stopped: l.For(l.id + stoppedSuffix).read(), willing: job.Willing(),
 		quorum: l.cfg.Raft.Quorum(), peers: slices.Sorted(slices.Values(l.cfg.Cluster.Peers())),
 	}
-	s.holder = l.holderOf(s.claim)
-	if s.holder == "" {
+	s.holder = l.ifAlive(s.claim.node)
+	if s.holder == "" || s.claim.expired {
 		s.turn = l.turn()
 	}
 	return s
