@@ -1,11 +1,12 @@
 #!/bin/sh
 # Tests the rolling upgrade of three nodes from a released version to this tree:
 #   sh deploy/upgrade-test.sh [COMMIT]
-# 1. bench/upgrade checks that an upgrade and a rollback lose no data, call, recording or webhook. From a release with
-#    store format 1, such as 37e0fa4, it also checks the switch of the format. It needs Linux and ffmpeg.
+# 1. bench/upgrade checks that an upgrade and a rollback lose no data, call, recording or webhook, and that each
+#    release finishes the other's recordings. From a release with store format 1, such as 37e0fa4, it also checks the
+#    switch of the format. It needs Linux and ffmpeg.
 # 2. The scenario "upgrade" measures the media gaps of 30 participants during an upgrade and a rollback. It needs root
 #    or user namespaces, and writes a report to bench/out/upgrade.
-# Both together take 8 minutes.
+# Both together take 10 minutes.
 set -eu
 cd "$(dirname "$0")/.."
 released=${1:-cf556a85}

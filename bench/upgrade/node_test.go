@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -77,8 +78,12 @@ type node struct {
 	t             *testing.T
 	name, ip, dir string
 	release       release
+	cmd           *exec.Cmd
 	process       *integration.Process // nil while the node is stopped
 }
+
+// clusters gives each cluster of this process its own addresses.
+var clusters atomic.Int32
 
 // newNodes creates the certificates and configuration files of three nodes.
 func newNodes(t *testing.T, r release, webhookURL string) []*node {
@@ -87,9 +92,9 @@ func newNodes(t *testing.T, r release, webhookURL string) []*node {
 	run(t, r, "cert", "ca", "--cluster", "maille", "--dir", ca)
 	var nodes []*node
 	var seeds []string
+	network := fmt.Sprintf("127.%d.%d", 77+clusters.Add(1)%128, os.Getpid()%256) // the PID keeps concurrent runs apart
 	for i, name := range []string{"paris", "lyon", "brest"} {
-		// The process ID keeps concurrent runs apart.
-		n := &node{t: t, name: name, ip: fmt.Sprintf("127.77.%d.%d", os.Getpid()%256, i+1), dir: filepath.Join(dir, name)}
+		n := &node{t: t, name: name, ip: fmt.Sprintf("%s.%d", network, i+1), dir: filepath.Join(dir, name)}
 		nodes, seeds = append(nodes, n), append(seeds, n.ip+":19946")
 	}
 	for i, n := range nodes {
@@ -107,7 +112,14 @@ func (n *node) signalAddr() string { return net.JoinHostPort(n.ip, signalPort) }
 func (n *node) start(r release) {
 	n.t.Helper()
 	n.release = r
-	n.process = integration.StartProcess(n.t, r.command(context.Background(), "serve", "-c", n.configPath()))
+	n.cmd = r.command(context.Background(), "serve", "-c", n.configPath())
+	n.process = integration.StartProcess(n.t, n.cmd)
+}
+
+// kill does not wait for the process to exit.
+func (n *node) kill() {
+	must(n.t, n.cmd.Process.Kill())
+	n.process = nil
 }
 
 func stop(t *testing.T, nodes ...*node) {

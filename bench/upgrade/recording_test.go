@@ -2,9 +2,12 @@ package upgrade
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
+	"testing"
 	"time"
 
 	"maille/proto/livekit"
@@ -21,21 +24,26 @@ type recording struct {
 	restarts         int // of any node, while it was running
 }
 
+func startRecording(t *testing.T, via *node, output *livekit.EncodedFileOutput) *recording {
+	t.Helper()
+	info := new(livekit.EgressInfo)
+	must(t, via.call("Egress/StartParticipantEgress", &livekit.ParticipantEgressRequest{
+		RoomName: roomName, Identity: speakerName, FileOutputs: []*livekit.EncodedFileOutput{output},
+	}, info))
+	return &recording{id: info.EgressId, started: time.Now()}
+}
+
 func (s *scenario) startRecording(via *node) *recording {
 	s.t.Helper()
-	info := new(livekit.EgressInfo)
-	must(s.t, via.call("Egress/StartParticipantEgress", &livekit.ParticipantEgressRequest{
-		RoomName: roomName, Identity: speakerName, FileOutputs: []*livekit.EncodedFileOutput{{Filepath: fmt.Sprint(len(s.recordings))}},
-	}, info))
-	r := &recording{id: info.EgressId, started: time.Now()}
+	r := startRecording(s.t, via, &livekit.EncodedFileOutput{Filepath: fmt.Sprint(len(s.recordings))})
 	s.recordings = append(s.recordings, r)
 	s.webhooks.expect(r.id, "egress_started", "egress_ended")
 	return r
 }
 
-func (s *scenario) stopRecording(r *recording, via *node) {
-	s.t.Helper()
-	must(s.t, via.call("Egress/StopEgress", &livekit.StopEgressRequest{EgressId: r.id}, new(livekit.EgressInfo)))
+func (r *recording) stop(t *testing.T, via *node) {
+	t.Helper()
+	must(t, via.call("Egress/StopEgress", &livekit.StopEgressRequest{EgressId: r.id}, new(livekit.EgressInfo)))
 	r.stopped = time.Now()
 }
 
@@ -61,18 +69,8 @@ func (s *scenario) checkFiles() {
 		must(s.t, err)
 		var length, audio time.Duration // the recorder fills gaps with silence, which only counts as length
 		for _, f := range info.FileResults {
-			const sampleRate = 8000 // with one byte per sample
-			cmd := exec.CommandContext(s.t.Context(), "ffmpeg", "-v", "error", "-xerror", "-i", f.Location, "-ac", "1", "-ar", fmt.Sprint(sampleRate), "-f", "u8", "-")
-			var stderr bytes.Buffer
-			cmd.Stderr = &stderr
-			samples, err := cmd.Output()
-			if err != nil {
-				s.t.Errorf("%s is not playable: %v: %s", f.Location, err, &stderr)
-			}
-			length += time.Duration(len(samples)) * time.Second / sampleRate
-			file, err := os.ReadFile(f.Location)
-			must(s.t, err)
-			audio += time.Duration(bytes.Count(file, opusFrame)) * frameDuration
+			length += playingTime(s.t, f.Location)
+			audio += time.Duration(len(framesIn(s.t, f.Location))) * frameDuration
 		}
 		want, report := r.stopped.Sub(r.started), s.t.Logf
 		if slack := time.Duration(r.restarts+1) * maxRecordingGap; audio < max(want/2, want-slack) || length > want+slack {
@@ -81,4 +79,28 @@ func (s *scenario) checkFiles() {
 		report("recording %s ran for %.1f s across %d restarts: %.1f s long, %.1f s of audio, in %d files",
 			r.id, want.Seconds(), r.restarts, length.Seconds(), audio.Seconds(), len(info.FileResults))
 	}
+}
+
+// playingTime decodes a file's audio.
+func playingTime(t *testing.T, file string) time.Duration {
+	const sampleRate = 8000 // with one byte per sample
+	cmd := exec.CommandContext(t.Context(), "ffmpeg", "-v", "error", "-xerror", "-i", file,
+		"-ac", "1", "-ar", fmt.Sprint(sampleRate), "-f", "u8", "-")
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	samples, err := cmd.Output()
+	if err != nil {
+		t.Errorf("%s is not playable: %v: %s", file, err, &stderr)
+	}
+	return time.Duration(len(samples)) * time.Second / sampleRate
+}
+
+// framesIn returns the numbers of the speaker's frames in a file.
+func framesIn(t *testing.T, file string) (frames []uint32) {
+	content, err := os.ReadFile(file)
+	must(t, err)
+	for _, rest := range strings.Split(string(content), string(opusFrame))[1:] {
+		frames = append(frames, binary.BigEndian.Uint32([]byte(rest[:4])))
+	}
+	return frames
 }

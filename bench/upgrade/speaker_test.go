@@ -2,7 +2,9 @@ package upgrade
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,8 +28,11 @@ const (
 	resumeTimeout = 10 * time.Second
 )
 
-// opusFrame is a 20 ms CELT frame (RFC 6716, section 3.1), which is valid whatever follows its first byte.
+// opusFrame is a 20 ms CELT frame (RFC 6716, section 3.1), which is valid whatever follows its first byte. The
+// speaker appends the frame's number, in 4 bytes.
 var opusFrame = append([]byte{0xf8}, make([]byte, 40)...)
+
+const frameSamples = 960 // at 48 kHz
 
 func joinClaims(identity string) *auth.Claims {
 	return &auth.Claims{Identity: identity, Video: &auth.Grants{RoomJoin: true, Room: roomName}}
@@ -35,8 +40,9 @@ func joinClaims(identity string) *auth.Claims {
 
 // speaker is a participant that publishes audio and keeps one session while the nodes restart, as a browser does.
 type speaker struct {
-	client atomic.Pointer[client.Client]
-	leave  func()
+	client  atomic.Pointer[client.Client]
+	leave   func()
+	started time.Time // when frame 0 was due
 }
 
 func startSpeaker(t *testing.T, nodes []*node) *speaker {
@@ -52,7 +58,7 @@ func startSpeaker(t *testing.T, nodes []*node) *speaker {
 	must(t, err)
 
 	var wg sync.WaitGroup
-	s := new(speaker)
+	s := &speaker{started: time.Now()}
 	s.client.Store(c)
 	s.leave = sync.OnceFunc(func() {
 		cancel()
@@ -61,7 +67,10 @@ func startSpeaker(t *testing.T, nodes []*node) *speaker {
 	})
 	t.Cleanup(s.leave)
 	wg.Go(func() {
-		sendRTP(ctx, 0, 960, opusFrame, func(p *rtp.Packet) { _ = track.WriteRTP(p) })
+		sendRTP(ctx, 0, frameSamples, opusFrame, func(p *rtp.Packet) {
+			p.Payload = binary.BigEndian.AppendUint32(slices.Clip(p.Payload), p.Timestamp/frameSamples)
+			_ = track.WriteRTP(p)
+		})
 	})
 	wg.Go(func() {
 		if err := s.follow(ctx, nodes, []*client.Published{published}); err != nil {

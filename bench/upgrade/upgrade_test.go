@@ -132,7 +132,7 @@ func (s *scenario) roll(to release) {
 		s.recordings[0].restarts++
 		s.check()
 		s.t.Logf("%v is back after %.0f s", n, time.Since(began).Seconds())
-		s.stopRecording(short, n)
+		short.stop(s.t, n)
 		for _, via := range []*node{n, next} {
 			s.change(via)
 			s.check()
@@ -182,7 +182,7 @@ func (s *scenario) checkMeeting(packets int64) error {
 }
 
 func (s *scenario) endMeeting() {
-	s.stopRecording(s.recordings[0], s.nodes[0])
+	s.recordings[0].stop(s.t, s.nodes[0])
 	s.check()
 	s.phone.hangUp()
 	s.speaker.leave()
