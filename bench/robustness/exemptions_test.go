@@ -22,7 +22,7 @@ var (
 	// Each move ends a session, whose node may be lost later.
 	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 7, history.Sessions: 24}
 	// A frozen node dates the frames that have waited in its socket by its thaw.
-	exemptInRecordingSeeds = shares{history.Timeline: 1.5, history.Transcripts: 0.5}
+	exemptInRecordingSeeds = shares{history.Timeline: 1.5}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the accepted shares.

@@ -49,14 +49,7 @@ func (r *recordingRun) checkTranscript(report *history.Report) {
 		t.RecordingSkew[rec.id] = rec.skew
 	}
 	var locations []string
-	r.locked(func() {
-		locations = slices.Clone(r.transcripts)
-		for _, e := range r.events {
-			if e.Kind == history.Resumed && e.Identity == r.setting(Transcribe).Target {
-				t.Moves = append(t.Moves, e.At.Duration())
-			}
-		}
-	})
+	r.locked(func() { locations = slices.Clone(r.transcripts) })
 	for _, location := range locations {
 		if content, ok := r.readFile(location); ok { // a later revision on another disk deletes this one
 			t.Files[location] = content

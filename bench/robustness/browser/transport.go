@@ -97,7 +97,9 @@ func (t *transport) run(ctx context.Context) {
 		t.conn = conn
 		t.encrypt = must(srtp.CreateContext(config.Keys.LocalMasterKey, config.Keys.LocalMasterSalt, profile))
 		t.decrypt = must(srtp.CreateContext(config.Keys.RemoteMasterKey, config.Keys.RemoteMasterSalt, profile))
-		c.sendFrames()
+		if c.page.cfg.Sent == nil { // a frame between two ticks could overlap the next one in a recording
+			c.sendFrames()
+		}
 		if !c.page.attempting {
 			c.establish()
 		}

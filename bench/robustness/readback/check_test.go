@@ -184,15 +184,14 @@ func TestCheckTranscript(t *testing.T) {
 		{"on two clocks", onTime, word2 + "," + lateWord5, []int{2}, true},
 		{"a word is lost", onTime, word2, []int{1}, true},
 		{"a word is repeated", onTime, word2 + "," + word5 + "," + word5, []int{3}, true},
-		{"it is repeated during a move", onTime, word2 + "," + word2 + "," + word5, []int{3}, false},
 		{"replaced by less", onTime, word2 + "," + word5, []int{2, 1, 2}, true},
 	} {
 		report := history.Report{Counts: make(history.Counts)}
 		CheckTranscript(Transcript{
 			Start: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), Skew: 2 * time.Minute,
 			RecordingSkew: map[string]time.Duration{"EG_1": 0}, Stored: map[int]string{2: "journal", 5: "journal"},
-			Versions: map[string][]int{"a": tt.versions}, Moves: []time.Duration{4 * second},
-			Files: map[string][]byte{"a": []byte("{" + tt.header + `"segments":[` + tt.segments + "]}")},
+			Versions: map[string][]int{"a": tt.versions},
+			Files:    map[string][]byte{"a": []byte("{" + tt.header + `"segments":[` + tt.segments + "]}")},
 		}, &report)
 		if (len(report.Violations) > 0) != tt.fails {
 			t.Errorf("%s: got %v", tt.name, report.Violations)

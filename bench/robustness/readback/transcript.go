@@ -41,8 +41,6 @@ type Transcript struct {
 	Skew          time.Duration
 	RecordingSkew map[string]time.Duration
 	Delays        Delays
-	// Moves has the times at which the speaker has resumed. The old and the new node can both hear a word then.
-	Moves []time.Duration
 	// Stored has the words that any journal or file has ever held, each with the path of one.
 	Stored map[int]string
 	// Versions has the number of words in the successive contents of each JSON file, by path.
@@ -75,15 +73,12 @@ func CheckTranscript(t Transcript, report *history.Report) {
 		if err := json.Unmarshal(content, &doc); err != nil {
 			violated("%s is unreadable: %v", location, err)
 		}
-		seen := make(map[int]bool)
-		for _, word := range Words(content) {
-			if seen[word] && t.spokenDuringMove(word) {
-				report.Counts[string(history.Transcripts)+": exempt, repeated during a move"]++
-			} else if seen[word] {
-				violated("%s repeats word %d", location, word)
-			}
-			seen[word] = true
+		words := Words(content)
+		for _, word := range words {
 			delete(lost, word)
+		}
+		if slices.Sort(words); len(slices.Compact(words)) < len(words) {
+			violated("%s repeats words: %v", location, Words(content))
 		}
 		if misplaced := t.misplaced(doc); len(misplaced) > 0 {
 			violated("%s has the words %v at the wrong time", location, misplaced)
@@ -98,12 +93,6 @@ func CheckTranscript(t Transcript, report *history.Report) {
 			violated("%s was replaced by a file with fewer words: %v", path, sizes)
 		}
 	}
-}
-
-func (t Transcript) spokenDuringMove(word int) bool {
-	return slices.ContainsFunc(t.Moves, func(at time.Duration) bool {
-		return (at - time.Duration(word)*WordInterval).Abs() <= timeTolerance
-	})
 }
 
 // misplaced returns the words whose segment is at the wrong time. A document may follow any one node's clock, unless it
