@@ -79,7 +79,7 @@ func TestRecordToS3(t *testing.T) {
 		api := c.recorder("lyon")
 		id := api.record(b.output("recordings/1.ogg"))
 		time.Sleep(13 * time.Second)
-		if keys := b.keys(); len(keys) != 3 {
+		if keys := b.keys(); len(keys) != 4 { // three chunks and a marker
 			t.Errorf("after 13 s: %v", keys)
 		}
 		api.finish(1, id)

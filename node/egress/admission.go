@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -51,9 +50,13 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if !a.topology.mayServe(record, a.cluster.Self()) {
 		return nil, status.Errorf(codes.Unavailable, "room %q may not be served in region %s; retry", info.RoomName, a.deps.Config.Region)
 	}
-	j := a.runner.newJob(p, info, &meshpb.Recording{
-		Node: a.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(), AskedNs: time.Now().UnixNano(),
-	})
+	now := a.cluster.AgreedNow()
+	rec := &meshpb.Recording{
+		Node: a.cluster.Self(), RoomEpoch: record.Epoch, Regions: record.Settings.GetAllowedRegions(),
+		AskedNs: now.UnixNano(),
+	}
+	a.topology.stamp(rec, clockAt(now))
+	j := a.runner.newJob(p, info, rec)
 	if err := a.admit(j); err != nil {
 		return nil, err
 	}
@@ -64,7 +67,7 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if err := j.launch(ctx, record); err != nil {
 		return nil, err
 	}
-	info.UpdatedAt = time.Now().UnixNano()
+	info.UpdatedAt = j.clock.now().UnixNano()
 	if err := a.register(j); err != nil { // a recording that is not in the store could never be stopped
 		j.abort()
 		return nil, err
@@ -72,7 +75,7 @@ func (a *admission) begin(ctx context.Context, _ cluster.Scope, info *livekit.Eg
 	if changes := p.Adjustments(); len(changes) > 0 {
 		j.log.Warn("recording uses the nearest valid options", "changes", strings.Join(changes, "; "))
 	}
-	response := public(j.record, info)
+	response := a.registry.public(j.record, info)
 	if err := a.runner.add(j); err != nil {
 		j.abort()
 		a.registry.recordings.Delete(info.EgressId)

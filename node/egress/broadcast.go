@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"maille/node/egress/cast"
+	"maille/node/egress/footage"
 	"maille/node/egress/plan"
-	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
 	"maille/node/util/redact"
 	"maille/proto/livekit"
@@ -50,7 +50,7 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 		cfg.Encoding.AudioBitrate, cfg.Encoding.SampleRate = audio.LiveBitrate, audio.Rate
 	}
 	if j.record.AskedNs == 0 {
-		j.record.AskedNs = time.Now().UnixNano()
+		j.record.AskedNs = j.clock.now().UnixNano()
 	}
 	id, self := j.info.EgressId, j.env.cluster.Self()
 	for _, s := range j.plan.Live.Segments {
@@ -119,7 +119,8 @@ func (j *job) broadcast(ctx context.Context) error {
 	if b.shared = j.plan.File && j.plan.Composite() && j.term == 0; b.shared {
 		return nil
 	}
-	b.composition, err = j.encode(context.Background(), recorder.FromNow(j.store, j.log), encoding{live: j.recorder, to: b.Cast, from: j.resumed})
+	fromNow := footage.Empty(j.store, j.log).Whole(j.fromStart())
+	b.composition, err = j.encode(context.Background(), fromNow, encoding{live: j.recorder, to: b.Cast, from: j.resumed})
 	return err
 }
 

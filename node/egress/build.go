@@ -3,21 +3,23 @@ package egress
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
-	"maille/node/egress/compose"
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
+	"maille/node/egress/footage"
 	"maille/node/egress/statemachine"
+	"maille/node/egress/storage"
+	"maille/node/util/pause"
 	"maille/proto/livekit"
 )
 
 // build is the background work at the end of a recording: it stores the file and ends the live outputs.
 type build struct {
-	out          recorder.Result
+	finisher     *finisher
 	err, liveErr error
 	done         chan struct{} // closed when the fields above are set
 	// skipped is set if the job has nothing to make a file of.
@@ -28,36 +30,30 @@ type build struct {
 
 func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
 	started := j.record.OriginNs > 0
-	b := &build{done: make(chan struct{}), skipped: !started || j.roomState.onlyUnrecordable()}
-	ctx, cancel := context.WithTimeout(ctx, time.Until(ended.Add(chunkRetention)))
+	b := &build{finisher: j.newFinisher(), done: make(chan struct{}), skipped: !started || j.roomState.onlyUnrecordable()}
+	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.clock.now()))
 	if !started {
 		cancel() // the live outputs have nothing to flush
 	}
 	var wg sync.WaitGroup
-	b.stop = sync.OnceFunc(func() {
+	b.stop = func() {
 		cancel()
 		wg.Wait()
-		j.reportStored(b.out)
-	})
+	}
 	j.unit.Go(&wg, func() {
 		defer close(b.done)
 		var sending sync.WaitGroup
 		j.unit.Go(&sending, func() { b.liveErr = j.live.close(ctx) })
 		if j.plan.File && !b.skipped {
-			b.err = j.try(func() (err error) {
-				if err = j.composeLate(ctx); err == nil {
-					b.out, err = j.finalize(ctx)
-				}
-				return err
-			})
+			b.err = j.try(func() error { return b.finisher.finish(ctx) })
 		}
 		sending.Wait()
 	})
 	return b
 }
 
-// collect returns the result of a build that has ended, and adds its file to j.info.
-func (j *job) collect(b *build, ended time.Time) statemachine.Result {
+// collect returns the result of a build that has ended, and adds its files to the job's record.
+func (j *job) collect(b *build) statemachine.Result {
 	r := statemachine.Result{Err: b.err, WhyEmpty: j.roomState.whyEmpty(), Incomplete: j.live.incomplete()}
 	if !j.plan.File {
 		r.Err = b.liveErr
@@ -68,127 +64,121 @@ func (j *job) collect(b *build, ended time.Time) statemachine.Result {
 	case b.skipped || errors.Is(r.Err, file.ErrEmpty):
 		r.Empty, r.Err = true, nil
 	case r.Err == nil && j.plan.File:
-		j.describeFile(b.out, ended)
+		j.describeFiles(b.finisher)
+	case j.plan.File:
+		j.listSeparately(b.finisher)
 	}
 	return r
 }
 
-func (j *job) describeFile(out recorder.Result, ended time.Time) {
-	f := j.info.FileResults[len(j.info.FileResults)-1]
-	f.Filename, f.Location, f.Size = out.Filename, out.Location, out.Size
-	f.EndedAt, f.Duration = ended.UnixNano(), int64(out.End)
-	if !j.ended.IsZero() { // j.ended is only an upper bound; see lastAlive
-		f.EndedAt = min(f.EndedAt, f.StartedAt+f.Duration)
-		j.info.EndedAt = f.EndedAt
+// describeFiles adds the files that the job has stored to its record.
+func (j *job) describeFiles(from *finisher) {
+	j.record.ExpectedEndNs = from.rec.ExpectedEndNs
+	main := from.known().main(j.record.OriginNs)
+	if main != nil {
+		j.info.FileResults[len(j.info.FileResults)-1] = fileInfoOf(main)
 	}
-	if j.live == nil {
-		j.info.Result = &livekit.EgressInfo_File{File: f} // for legacy clients
+	if main != nil && j.live == nil {
+		j.info.Result = &livekit.EgressInfo_File{File: fileInfoOf(main)} // for legacy clients
+	}
+	var mediaEnd int64
+	for _, f := range from.stored {
+		mediaEnd = max(mediaEnd, f.StartedNs+f.DurationNs)
+		short := proto.CloneOf(f)
+		if f == main {
+			short.Filename, short.Location, short.Size = "", "", 0
+		}
+		j.record.Files = append(j.record.Files, short)
+	}
+	if mediaEnd > 0 && (!j.ended.IsZero() || mediaEnd > j.info.EndedAt+int64(time.Second)) {
+		j.info.EndedAt = mediaEnd // j.ended is only an estimate, and another node may have recorded for longer
 	}
 }
 
-// composeLate starts the composition if it could not start during the takeover because the chunks were unreadable.
-func (j *job) composeLate(ctx context.Context) error {
-	if !j.composes() || j.composition != nil {
-		return nil
+// listSeparately lists the files of a job that does not get to write them into the recording's record.
+func (j *job) listSeparately(f *finisher) {
+	if err := f.list(); err != nil {
+		j.log.Warn("failed to list the files of a recording", "err", err)
 	}
-	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	if err != nil {
+}
+
+const (
+	// rivalInterval is how often a build checks on another node. That node stores a draft every 2 s while it records.
+	rivalInterval = 5 * time.Second
+	// resultTimeout is how long a node with a quorum waits to hear of the file that another node has stored.
+	resultTimeout = 30 * time.Second
+)
+
+var errContested = errors.New("the file is waiting for another node, which has also run this recording and is not reachable")
+
+// finish stores the job's media. If another node has stored the file already, it stores only what that file lacks.
+func (f *finisher) finish(ctx context.Context) error {
+	origin := f.rec.OriginNs
+	if err := f.awaitRivals(ctx); err != nil {
 		return err
 	}
-	archive.Limit(j.term, j.resumed)
-	j.composition, err = j.compose(ctx, archive)
-	return err
+	err := f.storeWhole(ctx, origin)
+	if !errors.Is(err, storage.ErrTaken) {
+		return err
+	}
+	if err := f.awaitResult(ctx); err != nil {
+		return err
+	}
+	if f.known().main(origin) == nil { // with a quorum, a name that nothing has taken is free again
+		if err := f.storeWhole(ctx, origin); !errors.Is(err, storage.ErrTaken) {
+			return err
+		}
+	}
+	for _, w := range f.archive.Writers {
+		if _, tag := parseWriterID(w.ID); tag != nodeTag(f.env.cluster.Self()) {
+			continue
+		}
+		if err := f.storeRemainder(ctx, w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// finalize builds the recording's file and stores it.
-func (j *job) finalize(ctx context.Context) (r recorder.Result, err error) {
-	startedAt := j.nameTime()
-	if j.composition != nil {
-		return j.storeComposition(ctx, j.composition, startedAt)
+// awaitRivals lists the chunks. Without a quorum, it waits while another node adds more: this node is then cut off
+// from the meeting, and would report a part of the recording as all of it.
+func (f *finisher) awaitRivals(ctx context.Context) error {
+	var before []footage.Writer
+	for {
+		if err := f.open(ctx); err != nil {
+			return err
+		}
+		now := rivals(f.archive.Writers, f.rec.Term, f.env.cluster.Self())
+		idle := slices.EqualFunc(now, before, func(a, b footage.Writer) bool { return a.End == b.End })
+		if idle || f.env.deps.Raft.Quorum() {
+			return nil
+		}
+		if err := f.waitContested(ctx, rivalInterval); err != nil {
+			return err
+		}
+		before = now
 	}
-	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	if err != nil {
-		return r, err
-	}
-	archive.Limit(j.term, j.resumed)
-	archive.Until(j.length())
-	if keep, ok := j.plan.Converts(archive.Tracks, checkFFmpeg); ok && !j.workspace.skipComposition {
-		return j.convert(ctx, archive, keep, startedAt)
-	}
-	name := func(k file.Kind) string {
-		return j.storedName(j.plan.FileName(j.info, j.roomState.firstTrack(), startedAt, string(k)))
-	}
-	return archive.Finish(ctx, j.plan.Kind(), name, j.workspace.temp())
 }
 
-// maxConversions limits how many single-participant recordings are transcoded concurrently. Each transcode uses at most
-// one core, and only the CPU time that live meetings leave unused.
-const maxConversions = 2
-
-// convert waits for a free conversion slot, then transcodes the recording from the codecs that were published.
-func (j *job) convert(ctx context.Context, archive *recorder.Archive, keep compose.Keep, startedAt time.Time) (r recorder.Result, err error) {
-	select {
-	case j.workspace.converting <- struct{}{}:
-	case <-ctx.Done():
-		return r, ctx.Err()
+// awaitResult waits to hear of the file that another node has stored, and lists the chunks that are left.
+func (f *finisher) awaitResult(ctx context.Context) error {
+	for waited := time.Duration(0); waited < resultTimeout && f.known().main(f.rec.OriginNs) == nil; {
+		if f.env.deps.Raft.Quorum() || !f.output.Shared() {
+			waited += pollInterval
+		}
+		if err := f.waitContested(ctx, pollInterval); err != nil {
+			return err
+		}
 	}
-	free := sync.OnceFunc(func() { <-j.workspace.converting })
-	defer free()
-	if err := j.awaitEncoder(ctx); err != nil {
-		return r, err
-	}
-	defer j.releaseEncoder()
-	c, err := j.encode(ctx, archive, encoding{file: true, keep: keep})
-	if err != nil {
-		return r, err
-	}
-	defer c.close()
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-	}
-	free() // before the upload, which may block
-	return j.storeComposition(ctx, c, startedAt)
+	return f.open(ctx)
 }
 
-// storeComposition waits for ffmpeg to finish and stores the resulting file.
-func (j *job) storeComposition(ctx context.Context, c *composition, startedAt time.Time) (r recorder.Result, err error) {
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-		return r, ctx.Err()
+// waitContested returns an error if the build is canceled or the node shuts down during the wait.
+func (f *finisher) waitContested(ctx context.Context, d time.Duration) error {
+	f.storageErr.Store(&errContested)
+	defer f.storageErr.Store(nil)
+	if !pause.For(ctx, d) || f.env.watching.Err() != nil {
+		return errContested
 	}
-	if r.End = c.end; c.err != nil {
-		return r, c.err
-	}
-	return j.deliver(ctx, filepath.Join(c.dir, c.name), j.storedName(j.plan.FileName(j.info, j.roomState.firstTrack(), startedAt, j.plan.Format())), r)
-}
-
-// deliver stores a finished file.
-func (j *job) deliver(ctx context.Context, path, name string, r recorder.Result) (recorder.Result, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return r, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return r, err
-	}
-	r.Size = info.Size()
-	r.Filename, r.Location, err = j.store.Finish(ctx, name, f, r.Size)
-	return r, err
-}
-
-// reportStored must precede the deletion of the chunks, so that the file is built and reported again after a crash.
-func (j *job) reportStored(out recorder.Result) {
-	if j.workspace.onStored == nil || out.Filename == "" || j.plan.S3 != nil && j.plan.DefaultStorage == "" {
-		return
-	}
-	regions, _ := j.topology.regionsOf(j.record, j.info)
-	file := &livekit.FileInfo{Filename: out.Filename, Size: out.Size, StartedAt: j.record.OriginNs, Duration: int64(out.End)}
-	j.workspace.onStored(StoredFile{
-		Room: j.info.RoomName, EgressID: j.info.EgressId, Info: file, Started: time.Unix(0, j.info.StartedAt),
-		Regions: regions,
-	})
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -18,7 +19,21 @@ type jobStore interface {
 	Local(grace time.Duration) bool
 	Settle(ctx context.Context) bool
 	Forget(ctx context.Context) error
+	Discard(ctx context.Context) error
 	Close() error
+}
+
+// fileStore is the jobStore of a job that has a file output. storage.Copied documents its methods.
+type fileStore interface {
+	jobStore
+	Name(name string) string
+	Offer(ctx context.Context, name string, r io.ReaderAt, v storage.Version, mayCreate bool) (storage.Placed, error)
+	Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (storage.Placed, error)
+	StoredSize(ctx context.Context, filename string) (int64, error)
+	Shared() bool
+	Share(ctx context.Context) error
+	Versions(ctx context.Context, node string) ([]storage.Version, error)
+	Retire(ctx context.Context, chunks []string, known []storage.Version) error
 }
 
 const (
@@ -29,11 +44,11 @@ const (
 	// Some grace is needed because the newest chunk is always still being uploaded.
 	uploadGracePeriod = 5 * time.Second
 	// cleanupTimeout limits the time spent deleting chunks, or uploading them if they are kept. Chunks that are not
-	// deleted in time are left to the purger.
+	// deleted in time are left to the salvager.
 	cleanupTimeout = time.Minute
 )
 
-// keepChunks leaves the chunks of a recording that produced no file to the purger.
+// keepChunks leaves the chunks of a recording that produced no file to the salvager.
 func (j *job) keepChunks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
@@ -41,15 +56,24 @@ func (j *job) keepChunks(ctx context.Context) {
 	j.store.Settle(ctx) // the last chunk may not be in the bucket yet
 }
 
-// deleteChunks leaves any chunks that it cannot delete to the purger.
-func (j *job) deleteChunks(ctx context.Context) {
+// deleteChunks deletes the chunks that the stored files hold, and leaves any others to the salvager.
+func (j *job) deleteChunks(ctx context.Context, f *finisher) {
+	if !j.plan.File {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	err := j.store.Discard(ctx)
+	// A node that has lost the recording needs the credentials when it returns, and may have media on its disk.
+	lost := j.record.Crashes > 0 || int(j.record.Term) != j.term || missingFile(j.info)
+	if lost {
+		j.registry.saveLeftover(j.record, j.info)
+	}
+	f.rec.Term = j.record.Term
+	done, err := f.retire(ctx, false)
 	if err != nil {
 		j.log.Warn("failed to delete recording chunks; will retry later", "err", err)
 	}
-	if err != nil || missingFile(j.info) {
+	if !done && !lost {
 		j.registry.saveLeftover(j.record, j.info)
 	}
 }
@@ -97,7 +121,8 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 	name := chunkSetName(j.info.EgressId, j.file)
 	disk, err := storage.OpenDisk(j.workspace.dir, name)
 	if err != nil || j.plan.S3 == nil {
-		if j.store = disk; err == nil && recording {
+		j.store, j.output = disk, disk
+		if err == nil && recording {
 			disk.Announce()
 		}
 		return dirError(err)
@@ -109,8 +134,9 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 		}
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	if j.term > 0 {
-		j.store = storage.Continue(b, disk, recording)
+	if j.resumes {
+		j.output = storage.Continue(b, disk, recording)
+		j.store = j.output
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, bucketCheckTimeout)
@@ -119,6 +145,6 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 	if err != nil {
 		return destinationError(errors.Join(err, b.Close(), disk.Close()))
 	}
-	j.store = copied
+	j.store, j.output = copied, copied
 	return nil
 }

@@ -3,8 +3,11 @@ package egress
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
 	"maille/proto/livekit"
@@ -40,11 +43,43 @@ func (c claim) beats(other claim) bool {
 // arbiter restores the winning record of a recording that has no job on this node.
 type arbiter struct {
 	*env
+	topology *topology
 	registry *registry
 
-	mu sync.Mutex // guards finals
+	mu sync.Mutex // guards the fields below
 	// finals holds the final records of recordings that ended after a takeover, by egress ID.
 	finals map[string]*meshpb.Recording
+	// finished holds the files of the ended recordings that another node may still be running, by egress ID.
+	finished map[string]finishedFiles
+}
+
+type finishedFiles struct {
+	files results
+	seen  time.Time
+}
+
+// defendFiles lists the files of an ended recording again if another node's record, which lacks them, has replaced the
+// one that had them. The node that stored them watches for that. The others only do while a node is down, because a
+// takeover is then more likely, and that node may fail too.
+func (a *arbiter) defendFiles(rec *meshpb.Recording, info *livekit.EgressInfo) {
+	files := resultsOf(rec, info, nil)
+	watch := ended(info) && len(files) > 0 && (rec.Node == a.cluster.Self() || a.topology.anyDown())
+	a.mu.Lock()
+	before := a.finished[info.EgressId].files
+	delete(a.finished, info.EgressId)
+	if watch && len(a.finished) < maxRecordings {
+		a.finished[info.EgressId] = finishedFiles{files, time.Now()}
+	}
+	a.mu.Unlock()
+	dropped := slices.DeleteFunc(slices.Clone(before), func(f *meshpb.RecordingFile) bool {
+		return slices.ContainsFunc(files, func(kept *meshpb.RecordingFile) bool { return proto.Equal(f, kept) })
+	})
+	if len(dropped) == 0 {
+		return
+	}
+	if err := a.registry.addFiles(info.EgressId, dropped); err != nil {
+		a.log.Warn("failed to list the files of a recording", "egress", info.EgressId, "err", err)
+	}
 }
 
 // defendEnd restores the final record of a recording that ended after a takeover, if a late write from a previous owner
@@ -75,16 +110,21 @@ func (a *arbiter) expireFinals() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	maps.DeleteFunc(a.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
+	maps.DeleteFunc(a.finished, func(_ string, f finishedFiles) bool { return time.Since(f.seen) > endedTTL })
 }
 
 // getMethod fetches a node's record of a recording by egress ID. Releases before v0.3.0 return ErrAbsent.
 const getMethod cluster.Method[*livekit.EgressInfo, *meshpb.Recording] = "GetRecording"
 
 func (a *arbiter) answerGet(_ context.Context, _ cluster.Scope, q *livekit.EgressInfo) (*meshpb.Recording, error) {
-	if rec, ok := a.registry.recordings.Get(q.EgressId); ok {
-		return rec, nil
+	rec, ok := a.registry.recordings.Get(q.EgressId)
+	if !ok {
+		return nil, cluster.ErrAbsent
 	}
-	return nil, cluster.ErrAbsent
+	if _, known := a.cluster.ClockAhead(clockNode(rec)); known { // for topology.learnClock
+		a.topology.stamp(rec, a.topology.clockOf(rec))
+	}
+	return rec, nil
 }
 
 // adoptNewer asks the peers for their records of a recording. If one of them beats rec, adoptNewer stores it and
@@ -103,7 +143,8 @@ func (a *arbiter) adoptNewer(ctx context.Context, rec *meshpb.Recording, info *l
 	}
 	wg.Wait()
 	best, bestInfo := rec, info
-	for _, answer := range answers {
+	for i, answer := range answers {
+		a.topology.learnClock(rec, answer, peers[i])
 		if theirs := infoOf(answer); theirs.GetEgressId() == info.EgressId && claimOf(answer, theirs).beats(claimOf(best, bestInfo)) {
 			best, bestInfo = answer, theirs
 		}

@@ -55,8 +55,10 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 		if _, err := stopMethod.Call(ctx, c.cluster, rec.Node, cluster.Scope{}, &livekit.EgressInfo{EgressId: id}); err != nil {
 			return nil, status.Errorf(codes.Unavailable, "node %s, which runs egress %q, did not stop it; retry", rec.Node, id)
 		}
-		return public(rec, info), nil
+		return c.registry.public(rec, info), nil
 	}
+	rec.CutNs = c.topology.clockOf(rec).now().UnixNano()
+	rec.ExpectedEndNs = rec.CutNs
 	info.EndedAt, info.Details = c.topology.lastAlive(rec, time.Now()).UnixNano(), statemachine.ReasonStopped.Details()
 	var err error
 	if rec.Info, err = proto.Marshal(info); err == nil {
@@ -65,7 +67,7 @@ func (c *controller) stopDirectly(id string) (*livekit.EgressInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return public(rec, info), nil
+	return c.registry.public(rec, info), nil
 }
 
 func notFound(id string) error { return status.Errorf(codes.NotFound, "egress does not exist: %q", id) }
@@ -119,16 +121,19 @@ func (c *controller) sendCommand(id string, change func(*meshpb.RecordingOrder) 
 		if o == nil {
 			o = new(meshpb.RecordingOrder)
 		}
+		stopped := o.Stop
 		if err := change(o); err != nil {
 			return nil, err
 		}
-		o.AtNs = time.Now().UnixNano()
+		if !stopped { // a later command must not move the time of a stop
+			o.AtNs = c.topology.clockOf(rec).now().UnixNano()
+		}
 		if !o.Stop && proto.Size(o) > ordinaryCommandSize && c.quotas.reserveOnly(commandsPrefix) {
 			return nil, exhausted("the cluster's quota for recording commands is nearly used up; use fewer or shorter stream URLs, or retry later")
 		}
 		if err := c.registry.commands.PutIn(c.ctx, tx, id, o); err != nil {
 			return nil, err
 		}
-		return public(rec, info), nil
+		return c.registry.public(rec, info), nil
 	})
 }

@@ -39,7 +39,8 @@ func tooManyCrashes(rec *meshpb.Recording) bool {
 }
 
 func crashesError(rec *meshpb.Recording, info *livekit.EgressInfo) string {
-	return fmt.Sprintf("%d nodes died while they ran this recording, so it is not continued; any chunks stay in .unfinished/%s for %d days",
+	return fmt.Sprintf("%d nodes died while they ran this recording, so it is not continued; "+
+		"any chunks stay in .unfinished/%s until a node has built a file from them, or for %d days",
 		rec.Crashes, info.EgressId, chunkRetention/(24*time.Hour))
 }
 
@@ -88,6 +89,25 @@ func (j *job) forgetCrashes() {
 	}
 }
 
+// guard runs the part of a salvage that reads media. A recording that may have killed its nodes gets one attempt in the
+// whole cluster, because every node that has its chunks would otherwise try.
+func (f *finisher) guard(ctx context.Context, build func() error) error {
+	id, attempts := f.info.EgressId+"/.salvage", f.registry.attempts
+	if tooManyCrashes(f.rec) {
+		if _, tried := attempts.Get(id); tried {
+			return errPostponed
+		}
+		if err := attempts.PutFor(id, &meshpb.Recording{Node: f.env.cluster.Self()}, leftoverTTL); err != nil {
+			return err
+		}
+		defer attempts.Delete(id)
+		committing, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		attempts.AwaitCommit(committing, id)
+	}
+	return countAttempt(ctx, f.workspace.dir, chunkSetName(f.info.EgressId, f.file), func() error { return f.try(build) })
+}
+
 // attemptsFile is stored beside the chunks, and holds the number of salvage attempts that crashed or are in progress.
 // The leading dot hides it from the list of chunks.
 const attemptsFile = ".attempts"
@@ -115,7 +135,7 @@ func countAttempt(ctx context.Context, dir, chunks string, salvage func() error)
 	if err := disk.Put(ctx, attemptsFile, []byte(strconv.Itoa(crashed+1))); err != nil {
 		return err
 	}
-	if err = salvage(); err != nil && !errors.Is(err, fault.ErrPanic) { // success deletes the file along with the chunks
+	if err = salvage(); !errors.Is(err, fault.ErrPanic) {
 		err = errors.Join(err, disk.Put(ctx, attemptsFile, []byte(strconv.Itoa(crashed))))
 	}
 	return err

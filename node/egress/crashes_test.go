@@ -90,7 +90,7 @@ func TestDeathDuringTakeoverCounts(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
-// A single node that dies twice with a recording stops reading its chunks, however often it restarts.
+// A single node that dies twice with a recording stops recording, however often it restarts, and stores what it has.
 func TestRestartLoopEnds(t *testing.T) {
 	inMesh(t, func(m *virtual) {
 		id := m.record("paris", "ann", "1", nil)
@@ -100,8 +100,8 @@ func TestRestartLoopEnds(t *testing.T) {
 			time.Sleep(15 * time.Second)
 		}
 		m.wantGivenUp(id)
-		if f := m.get("paris", id).FileResults[0]; f.Filename != "" {
-			m.t.Errorf("the chunks were salvaged: %v", f)
+		if f := m.get("paris", id).FileResults[0]; time.Duration(f.Duration) < 24*time.Second {
+			m.t.Errorf("the chunks were not salvaged: %v", f)
 		}
 	}, "paris")
 }

@@ -10,6 +10,7 @@ import (
 	"maille/node/egress/cast"
 	"maille/node/egress/compose"
 	"maille/node/egress/file"
+	"maille/node/egress/footage"
 	"maille/node/egress/recorder"
 	"maille/relay/fault"
 )
@@ -18,6 +19,7 @@ import (
 // so that the file is ready soon after the recording ends.
 type composition struct {
 	dir, name string
+	media     *footage.Selection
 	end       time.Duration
 	err       error
 	done      chan struct{} // closed when the fields above are set
@@ -26,12 +28,12 @@ type composition struct {
 
 func (j *job) composes() bool { return j.plan.Composite() && !j.workspace.skipComposition }
 
-// compose starts encoding the file of a composite recording. It reads chunks from the archive and from the recorder.
-func (j *job) compose(ctx context.Context, archive *recorder.Archive) (*composition, error) {
+// compose starts encoding the file of a composite recording. It reads media, and then the recorder's chunks.
+func (j *job) compose(ctx context.Context, media *footage.Selection) (*composition, error) {
 	if j.live == nil || !j.live.shared {
-		return j.encode(ctx, archive, encoding{live: j.recorder, file: true})
+		return j.encode(ctx, media, encoding{live: j.recorder, file: true})
 	}
-	c, err := j.encode(ctx, archive, encoding{live: j.recorder, file: true, to: j.live.Cast})
+	c, err := j.encode(ctx, media, encoding{live: j.recorder, file: true, to: j.live.Cast})
 	j.live.composition = c
 	return c, err
 }
@@ -46,17 +48,22 @@ type encoding struct {
 }
 
 // encode starts an ffmpeg run in the background.
-func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding) (*composition, error) {
+func (j *job) encode(ctx context.Context, media *footage.Selection, e encoding) (*composition, error) {
 	dir, err := os.MkdirTemp(j.workspace.temp(), "compose-*")
 	if err != nil {
 		return nil, err
 	}
-	c := &composition{dir: dir, name: "composed." + j.plan.Format(), done: make(chan struct{})}
+	c := &composition{dir: dir, name: "composed." + j.plan.Format(), media: media, done: make(chan struct{})}
 	ctx, c.cancel = context.WithCancel(ctx)
-	o := compose.Options{Dir: dir, End: j.length, From: e.from, Unit: j.unit, Parser: j.parser, Skipped: func(sid string, err error) {
+	o := compose.Options{Dir: dir, From: e.from, Unit: j.unit, Parser: j.parser, Skipped: func(sid string, err error) {
 		j.log.Warn("leaving out a track that cannot be decoded", "track", sid, "err", err)
 	}}
 	o.MissingFont = func(err error) { j.log.Warn("cannot draw a name in the recording", "err", err) }
+	chunks := media.Chunks(ctx)
+	o.End = media.Duration
+	if e.live != nil {
+		chunks, o.End = media.Follow(ctx, e.live.Stored(ctx), !j.plan.File), j.length
+	}
 	if e.file {
 		o.Name = c.name
 	}
@@ -75,8 +82,8 @@ func (j *job) encode(ctx context.Context, archive *recorder.Archive, e encoding)
 		defer close(c.done)
 		defer release()
 		defer c.cancel() // kills ffmpeg after a panic
-		end, err := compose.Run(ctx, archive.Chunks(ctx, e.live), o)
-		if err = cmp.Or(archive.Err(), err); err != nil && ctx.Err() == nil && !errors.Is(err, file.ErrEmpty) {
+		end, err := compose.Run(ctx, chunks, o)
+		if err = cmp.Or(media.Err(), err); err != nil && ctx.Err() == nil && !errors.Is(err, file.ErrEmpty) {
 			j.log.Warn("failed to encode recording", "err", err)
 		}
 		c.end, c.err = end, err

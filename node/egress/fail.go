@@ -2,7 +2,6 @@ package egress
 
 import (
 	"context"
-	"time"
 
 	"maille/node/egress/statemachine"
 )
@@ -38,7 +37,7 @@ func (j *job) shutDown() {
 			if j.recorder != nil {
 				ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
 				defer cancel()
-				j.recorder.Stop(ctx, time.Now())
+				j.recorder.Stop(ctx, j.clock.now())
 			}
 		},
 		func() { j.composition.close() },

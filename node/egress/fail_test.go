@@ -63,9 +63,13 @@ func (l trippingLog) WithGroup(string) slog.Handler            { return l }
 // spoil overwrites the first chunk of a recording, which makes its reader log a warning.
 func spoil(t *testing.T, n *member, id string) {
 	disk, err := storage.OpenDisk(n.dir, id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer disk.Close()
+	names, err := disk.List(t.Context())
 	if err == nil {
-		defer disk.Close()
-		err = disk.Put(t.Context(), "000-000000.mkv", []byte("spoiled"))
+		err = disk.Put(t.Context(), names[0], []byte("spoiled"))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +117,7 @@ func TestPanicFailsOneRecording(t *testing.T) {
 		}},
 		{"join", func(m *virtual, b *bomb, id string) {
 			spoil(m.t, m.node("lyon"), id)
-			b.arm("(*job).finalize")
+			b.arm("(*finisher).finish")
 			m.stop("paris", id)
 		}},
 	} {

@@ -53,6 +53,7 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		only, own.OnlyOn[i] = former, former
 	}
 	separateFile := p.File && only != self && (only != "" || p.S3 == nil || otherDefault(p, rec))
+	s.topology.stamp(own, s.topology.clockOf(rec))
 	own.Node, own.Term = self, rec.Term+1
 	j := s.runner.newJob(p, info, own)
 	room := s.topology.room(info.RoomName)

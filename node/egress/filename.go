@@ -13,11 +13,20 @@ import (
 
 // nameTime returns the value of the time placeholders in the name of the job's file. For the first file it is the time of
 // the request, so that the name is known from the start.
-func (j *job) nameTime() time.Time {
-	if j.file == 0 && j.record.AskedNs > 0 {
-		return time.Unix(0, j.record.AskedNs)
+func (j *job) nameTime(rec *meshpb.Recording, originNs int64) time.Time {
+	if j.file == 0 && rec.AskedNs > 0 {
+		return time.Unix(0, rec.AskedNs)
 	}
-	return time.Unix(0, j.record.OriginNs)
+	return time.Unix(0, originNs)
+}
+
+// fileName returns the name to pass to the job's store for a file.
+func (j *job) fileName(info *livekit.EgressInfo, at time.Time, extension string) string {
+	name := j.plan.FileName(info, j.roomState.firstTrack(), at, extension)
+	if dir := j.plan.Subdirectory; dir != "" && j.plan.S3 == nil {
+		return dir + path.Clean("/"+name)
+	}
+	return name
 }
 
 // nameFile stores the expected name of the job's file in its record. The name follows the tracks that are published until
@@ -31,7 +40,7 @@ func (j *job) nameFile() {
 	if _, converted := j.plan.Converts(tracks, checkFFmpeg); !converted {
 		extension = string(file.KindFor(j.plan.Kind(), tracks))
 	}
-	j.record.FileName = j.store.Name(j.storedName(j.plan.FileName(j.info, j.roomState.firstTrack(), j.nameTime(), extension)))
+	j.record.FileName = j.output.Name(j.fileName(j.info, j.nameTime(j.record, j.record.OriginNs), extension))
 }
 
 // showFileName adds the expected name of the unfinished file to a copy of a recording's info. The stored info must not
@@ -52,11 +61,3 @@ func showFileName(rec *meshpb.Recording, info *livekit.EgressInfo) {
 
 // directory returns the local directory for the job's segments and images.
 func (j *job) directory() string { return filepath.Join(j.workspace.dir, j.plan.Subdirectory) }
-
-// storedName returns the name under which the job's store saves a file.
-func (j *job) storedName(name string) string {
-	if dir := j.plan.Subdirectory; dir != "" && j.plan.S3 == nil {
-		return dir + path.Clean("/"+name)
-	}
-	return name
-}

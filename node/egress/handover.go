@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"maille/node/egress/file"
-	"maille/node/egress/recorder"
-	"maille/proto/livekit"
 )
 
 const (
@@ -23,7 +21,10 @@ func (j *job) handOver(ctx context.Context, at time.Time) {
 	j.live.handOver()
 	shared := j.release(ctx)
 	j.closeLive(ctx, settleTimeout) // the next node reads the playlist only when its own first segment is ready
-	j.closePart(ctx, at, !shared)
+	if shared {
+		_ = j.store.Forget(ctx) // otherwise the salvager does it after a restart
+	}
+	j.closePart(ctx, !shared)
 }
 
 // suspend keeps the chunks, so that this node continues the same file after its restart, as it does after a crash.
@@ -42,18 +43,17 @@ func (j *job) yield(ctx context.Context, at time.Time) {
 	late, cancel := context.WithTimeout(ctx, lateSettleTimeout)
 	defer cancel()
 	j.store.Settle(late)
-	rec, _ := j.registry.get(j.info.EgressId)
-	j.closePart(ctx, at, onlyOn(rec, j.file) == j.env.cluster.Self())
+	rec, info := j.registry.get(j.info.EgressId)
+	own := fileStartedAt(info, j.record.OriginNs) != nil && onlyOn(rec, j.file) == j.env.cluster.Self()
+	j.closePart(ctx, own)
 }
 
-// closePart disposes of this node's chunks. They become a separate file if the next node cannot read them.
-func (j *job) closePart(ctx context.Context, at time.Time, separateFile bool) {
+// closePart builds a separate file of this node's chunks if the next node cannot read them. Otherwise they stay on the
+// disk until the salvager finds them in a file.
+func (j *job) closePart(ctx context.Context, separateFile bool) {
 	var err error
-	switch {
-	case !separateFile:
-		err = j.store.Forget(ctx)
-	case j.record.OriginNs > 0:
-		err = j.finishPart(ctx, at)
+	if separateFile && j.plan.File && j.record.OriginNs > 0 {
+		err = j.newFinisher().finishPart(ctx)
 	}
 	j.composition.close()
 	if err = errors.Join(err, j.store.Close()); err != nil {
@@ -87,21 +87,17 @@ func (j *job) release(ctx context.Context) bool {
 
 // finishPart builds a file from the chunks that only this node has, publishes the result to the cluster, and deletes
 // the chunks.
-func (j *job) finishPart(ctx context.Context, ended time.Time) error {
-	out, err := j.finalize(ctx)
-	if errors.Is(err, file.ErrEmpty) { // a part with an end but no name tells the others not to wait for it
-		out, err = recorder.Result{}, nil
-	}
-	if err != nil {
+func (f *finisher) finishPart(ctx context.Context) error {
+	if err := f.open(ctx); err != nil {
 		return err
 	}
-	j.reportStored(out)
-	f := &livekit.FileInfo{Filename: out.Filename, Location: out.Location, Size: out.Size, Duration: int64(out.End), StartedAt: j.record.OriginNs}
-	if f.EndedAt = f.StartedAt + f.Duration; !ended.IsZero() {
-		f.EndedAt = ended.UnixNano()
+	err := f.storeWhole(ctx, f.rec.OriginNs)
+	if errors.Is(err, file.ErrEmpty) {
+		err = f.concludePart()
 	}
-	if err := j.registry.lateFiles.Put(j.info.EgressId+"/"+j.env.cluster.Self()+chunkSetName("", j.file), f); err != nil {
+	if err = errors.Join(err, f.list()); err != nil {
 		return err
 	}
-	return j.store.Discard(ctx)
+	_, err = f.retire(ctx, false)
+	return err
 }

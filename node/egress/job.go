@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"maille/node/egress/cast"
+	"maille/node/egress/footage"
 	"maille/node/egress/plan"
 	"maille/node/egress/recorder"
 	"maille/node/egress/statemachine"
@@ -31,9 +33,14 @@ type job struct {
 	info   *livekit.EgressInfo
 	record *meshpb.Recording
 	file   int // index of this job's file in info.FileResults
-	term   int // initial record.Term; used in this job's chunk names
-	store  jobStore
-	log    *slog.Logger
+	term   int // initial record.Term
+	// resumes is set unless this job starts the recording.
+	resumes bool
+	writer  string // see newWriterID
+	clock   clock
+	store   jobStore
+	output  fileStore // the same as store, or nil if there is no file output
+	log     *slog.Logger
 	// unit ends the recording if it panics. parser runs the code that parses a publisher's media. In a composite it is a
 	// separate unit, whose panics affect only that publisher's track.
 	unit, parser *fault.Unit
@@ -106,31 +113,23 @@ func (j *job) launch(ctx context.Context, room *meshpb.Room) (err error) {
 func (j *job) start(room *meshpb.Room) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
-	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
+	before, err := j.resume(ctx)
 	unavailable := errors.Is(err, storage.ErrUnavailable) // if so, the build reads the chunks later
 	if err != nil && !unavailable {
 		return err
 	}
-	if unavailable {
-		archive = new(recorder.Archive)
-	}
 	err = nil
 	cfg := recorder.Config{
-		Store: j.store, Now: time.Now, Log: j.log, Loudest: j.plan.Composite(), Term: j.term, Tracks: archive.Tracks, Unit: j.unit, Parser: j.parser,
-		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at }, Failed: func(err error) { j.failed <- err }, Live: j.plan.Live.Any(),
-		Stage: stage(j.plan),
+		Store: j.store, Writer: j.writer, Takeover: j.resumes, Tracks: before.Tracks(), Now: j.clock.now, Log: j.log,
+		Loudest: j.plan.Composite(), Live: j.plan.Live.Any(), Stage: stage(j.plan), Unit: j.unit, Parser: j.parser,
+		OnStart: func(at time.Time) { j.origin.Store(at.UnixNano()); j.started <- at },
+		Failed:  func(err error) { j.failed <- err },
 	}
 	if j.plan.Live.Socket != "" {
 		cfg.OnAudio = j.onAudio
 	}
-	if j.record.OriginNs > 0 {
-		j.origin.Store(j.record.OriginNs)
-		origin := time.Unix(0, j.record.OriginNs)
-		j.resumed = time.Since(origin)
-		archive.Limit(cfg.Term, j.resumed)
-		if j.ended.IsZero() { // otherwise the recorder would add an empty chunk, and pad the file up to j.ended
-			cfg.Origin = origin
-		}
+	if j.record.OriginNs > 0 && j.ended.IsZero() { // otherwise an empty chunk would pad the file up to j.ended
+		cfg.Origin = time.Unix(0, j.record.OriginNs)
 	}
 	j.recorder = recorder.Start(cfg)
 	if room != nil {
@@ -148,10 +147,34 @@ func (j *job) start(room *meshpb.Room) (err error) {
 	if room == nil {
 		j.openPlaylists(ctx)
 	}
-	if err == nil && j.plan.File && j.composes() && !unavailable {
-		j.composition, err = j.compose(context.Background(), archive)
+	if err == nil && room != nil && j.plan.File && j.composes() && !unavailable {
+		j.composition, err = j.compose(context.Background(), before)
 	}
 	return err
+}
+
+// resume sets the offset at which the job continues its file, and returns the media up to there. The result is empty
+// for a new file, or if there is an error.
+func (j *job) resume(ctx context.Context) (*footage.Selection, error) {
+	originNs, stored := j.record.OriginNs, footage.Empty(j.store, j.log)
+	var err error
+	if originNs > 0 && j.ended.IsZero() {
+		var opened *footage.Archive
+		opened, err = footage.Open(ctx, j.store, originNs, j.log)
+		stored = cmp.Or(opened, stored)
+	}
+	if originNs > 0 {
+		origin := time.Unix(0, originNs)
+		j.origin.Store(originNs)
+		j.clock = j.clock.notBefore(origin.Add(stored.Latest(originNs)))
+		j.resumed = j.clock.now().Sub(origin)
+	}
+	return stored.Whole(j.fromStart()), err
+}
+
+// fromStart returns the options for media that is read while it is being recorded.
+func (j *job) fromStart() footage.Options {
+	return footage.Options{Composite: j.plan.Composite(), OriginNs: j.record.OriginNs, Cut: footage.NoLimit}
 }
 
 // abort undoes launch for a job that will not run.
@@ -159,7 +182,7 @@ func (j *job) abort() {
 	if j.shutDown(); j.store == nil {
 		return
 	}
-	if j.term == 0 {
+	if !j.resumes {
 		_ = j.unit.Do(func() { _ = j.store.Discard(context.Background()) })
 	}
 	_ = j.unit.Do(func() { _ = j.store.Close() })
@@ -167,9 +190,27 @@ func (j *job) abort() {
 
 // stopRecorder ends the media at the given time, and stores the last chunk.
 func (j *job) stopRecorder(ctx context.Context, at time.Time) {
-	j.duration.Store(at.UnixNano() - j.record.OriginNs)
+	end := at.UnixNano()
+	if cut := j.registry.cutTime(j.record, j.info.EgressId); cut > 0 {
+		end = min(end, cut)
+	}
+	j.duration.Store(end - j.record.OriginNs)
 	j.recorder.Stop(ctx, at)
 }
 
 // length returns the duration of the recording once it has ended.
 func (j *job) length() time.Duration { return time.Duration(j.duration.Load()) }
+
+// noteEnd records when the media had to end, and until when it was expected.
+func (j *job) noteEnd(why statemachine.Reason, at time.Time) {
+	stopped := j.registry.cutTime(j.record, j.info.EgressId)
+	switch {
+	case !j.ended.IsZero():
+		j.record.CutNs = stopped
+		j.record.ExpectedEndNs = cmp.Or(j.record.ExpectedEndNs, j.info.EndedAt, stopped)
+	case why == statemachine.ReasonLimit:
+		j.record.CutNs = at.UnixNano()
+	case why == statemachine.ReasonStopped: // at is earlier than the request if the room was already empty
+		j.record.CutNs = max(at.UnixNano(), cmp.Or(stopped, j.clock.now().UnixNano()))
+	}
+}

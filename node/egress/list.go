@@ -58,7 +58,7 @@ func (l *lister) find(q *livekit.ListEgressRequest) []store.Row[*meshpb.Recordin
 // the recording's node has failed, it also reports on that node's behalf that the recording was stopped and why the
 // file is delayed.
 func (l *lister) listed(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
-	out := public(rec, info)
+	out := l.registry.public(rec, info)
 	if ended(info) {
 		return out
 	}

@@ -20,7 +20,10 @@ func (j *job) publish() bool {
 	if ending {
 		grace = 0
 		j.info.Error = ""
-		if err := j.storageErr.Load(); err != nil {
+		switch err := j.storageErr.Load(); {
+		case err == &errContested:
+			j.info.Error = errContested.Error()
+		case err != nil:
 			j.info.Error = "the file is waiting for storage and will be retried: " + (*err).Error()
 		}
 	}
@@ -90,10 +93,11 @@ func (j *job) write() (owner bool, err error) {
 	if j.record.Info, err = (proto.MarshalOptions{Deterministic: true}).Marshal(info); err != nil {
 		return true, err
 	}
+	j.topology.stamp(j.record, j.clock)
 	if j.record.BeatNs = stored.GetBeatNs(); proto.Equal(j.record, stored) {
 		return true, nil
 	}
-	j.record.BeatNs = time.Now().UnixNano()
+	j.record.BeatNs = j.clock.now().UnixNano()
 	return true, j.registry.put(j.record, info)
 }
 
@@ -106,7 +110,7 @@ func (j *job) outlasts(theirs *livekit.EgressInfo) bool {
 
 // notify publishes the recording's state to the cluster and sends a webhook event, unless the job is superseded.
 func (j *job) notify(event string) {
-	j.info.UpdatedAt = time.Now().UnixNano()
+	j.info.UpdatedAt = j.clock.now().UnixNano()
 	if j.publish() {
 		j.registry.emit(event, j.record, j.info)
 	}

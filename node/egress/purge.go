@@ -23,10 +23,12 @@ const (
 // purger deletes what ended recordings have left behind, once it expires.
 type purger struct {
 	*env
+	topology  *topology
 	registry  *registry
 	workspace *workspace
 	runner    *runner
 	arbiter   *arbiter
+	salvager  *salvager
 }
 
 // run periodically deletes the chunks of failed recordings until ctx is done.
@@ -45,8 +47,8 @@ func (p *purger) run(ctx context.Context) {
 			p.log.Info("deleted chunks of failed recording", "egress", name)
 		}
 		for _, row := range p.registry.leftovers.List("") {
-			if info := p.registry.describe(row.Value); info != nil && p.shouldPurge(info) {
-				p.purgeBucket(ctx, row.Value, info)
+			if info := p.registry.describe(row.Value); info != nil {
+				p.resolve(ctx, row.Value, info)
 			}
 		}
 		p.arbiter.expireFinals()
@@ -60,13 +62,22 @@ func (p *purger) active(name string) bool {
 	return p.runner.job(id) != nil || info != nil && !ended(info)
 }
 
-// shouldPurge reports whether this node should now delete the chunks that an ended recording left in its bucket.
-func (p *purger) shouldPurge(info *livekit.EgressInfo) bool {
-	kept := time.Duration(0)
-	if missingFile(info) {
-		kept = chunkRetention
+// resolve has one node salvage the chunks that an ended recording left in its bucket, or delete them once they expire.
+func (p *purger) resolve(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo) {
+	nodes, self := p.cluster.Nodes(), p.cluster.Self()
+	if p.topology.clockOf(rec).now().Sub(time.Unix(0, info.EndedAt)) >= chunkRetention {
+		if p.cluster.Successor(nodes) == self {
+			p.purgeBucket(ctx, rec, info)
+		}
+		return
 	}
-	return time.Since(time.Unix(0, info.EndedAt)) >= kept && p.cluster.Successor(p.cluster.Nodes()) == p.cluster.Self()
+	planned, err := p.workspace.plan(info)
+	if err != nil || planned.S3 == nil || p.cluster.Successor(p.topology.inRegion(rec, info, nodes)) != self {
+		return
+	}
+	for file := range currentFile(rec, info) + 1 {
+		p.salvager.request(chunkSetName(info.EgressId, file))
+	}
 }
 
 // purgeBucket deletes a recording's leftover chunks from its bucket, if it has one.

@@ -1,8 +1,11 @@
 package egress
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -24,9 +27,13 @@ type registry struct {
 
 // emit sends a webhook event to backends.
 func (r *registry) emit(event string, rec *meshpb.Recording, info *livekit.EgressInfo) {
+	files := r.results(rec, info)
 	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
-	showFileName(rec, info)
+	files.show(rec, info)
 	state := info.Status.String()
+	if ended(info) && rec.Term > 0 { // or a backend would drop it as a duplicate of another node's, earlier result
+		state += fmt.Sprint(" ", rec.Term, " ", rec.Node)
+	}
 	for _, stream := range info.StreamResults {
 		state += fmt.Sprint(stream.Status, stream.StartedAt > 0, stream.Retries)
 	}
@@ -46,6 +53,45 @@ func (r *registry) endTime(rec *meshpb.Recording, info *livekit.EgressInfo) time
 		return failed
 	}
 	return time.Time{}
+}
+
+// cutTime returns the Unix time after which a recording's files must have no media, or 0 if there is none.
+func (r *registry) cutTime(rec *meshpb.Recording, id string) int64 {
+	current, _ := r.recordings.Get(id)
+	cut := cmp.Or(rec.CutNs, current.GetCutNs())
+	if o := r.lastCommand(id); cut == 0 && o.GetStop() {
+		return o.AtNs
+	}
+	return cut
+}
+
+// addFiles lists files whatever the recording's record says, and whichever node writes it next.
+func (r *registry) addFiles(id string, files results) error {
+	rec, info := r.getWithCredentials(id)
+	for _, f := range files {
+		sum := sha256.Sum256(fmt.Append(nil, f.Location, f.StartedNs, f.Size, f.Revision))
+		if err := r.separateFiles.Put(fmt.Sprintf("%s/%x", id, sum[:8]), f); err != nil {
+			return err
+		}
+		i := slices.Index(info.GetFileResults(), fileStartedAt(info, f.StartedNs))
+		if f.Extra || i < 0 || info.FileResults[i].Filename != "" {
+			continue
+		}
+		// An active recording's current file is not finished, unless this node has just handed it over.
+		if ended(info) || i < currentFile(rec, info) || onlyOn(rec, i) == r.cluster.Self() {
+			if err := r.lateFiles.Put(lateFileID(id, r.cluster.Self(), i), fileInfoOf(f)); err != nil {
+				return err
+			}
+		}
+	}
+	if _, listed := r.recordings.Get(id); listed || info == nil || len(files) == 0 {
+		return nil
+	}
+	var err error // the record has expired while the node with these files was down
+	if rec.Info, err = proto.Marshal(redacted(info)); err == nil {
+		err = r.put(rec, info)
+	}
+	return err
 }
 
 // checkOrphaned returns an error if a recording has ended or been taken over since rec was read. That can happen
@@ -70,18 +116,20 @@ func (r *registry) failOrphan(rec *meshpb.Recording, why statemachine.Reason, me
 	r.fail(rec, why, message)
 }
 
-// fail stores and announces the end of a recording that has no working job. Its chunks are kept for chunkRetention.
+// fail stores and announces the end of a recording that has no working job. Its chunks are left to the salvager.
 func (r *registry) fail(rec *meshpb.Recording, why statemachine.Reason, message string) {
-	info, now := r.describe(rec), time.Now().UnixNano()
+	info, now := r.describe(rec), r.topology.clockOf(rec).now().UnixNano()
 	info.Status, info.Error, info.Details, info.UpdatedAt = livekit.EgressStatus_EGRESS_FAILED, message, why.Details(), now
 	if info.EndedAt == 0 {
-		info.EndedAt = now
+		info.EndedAt = cmp.Or(r.cutTime(rec, info.EgressId), now)
 	}
 	for _, stream := range append(info.GetStream().GetInfo(), info.StreamResults...) {
 		if stream.Status == livekit.StreamInfo_ACTIVE {
 			stream.Status, stream.EndedAt = livekit.StreamInfo_FAILED, now
 		}
 	}
+	rec.CutNs = r.cutTime(rec, info.EgressId)
+	r.topology.stamp(rec, r.topology.clockOf(rec))
 	rec.Node, rec.Unannounced, rec.BeatNs = r.cluster.Self(), false, now
 	r.saveLeftover(rec, info)
 	var err error
@@ -97,7 +145,7 @@ func (r *registry) fail(rec *meshpb.Recording, why statemachine.Reason, message 
 }
 
 // saveLeftover saves an ended recording together with its storage credentials, so that its leftover chunks can be
-// deleted later.
+// salvaged and deleted later.
 func (r *registry) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	out := proto.CloneOf(rec)
 	var err error

@@ -117,7 +117,7 @@ func (r *roomState) update(tracks []media.Recordable, participants []*livekit.Pa
 	if r.first == nil && len(tracks) > 0 {
 		r.first = &plan.FirstTrack{Info: tracks[0].Info, Owner: tracks[0].Owner.Identity}
 	}
-	r.latest.Sources = append(r.sources(tracks), levelOnly...)
+	r.latest.Sources, r.latest.Present = append(r.sources(tracks), levelOnly...), present
 	if r.plan.Composite() {
 		r.latest.Participants = tiles(tracks, participants)
 	}

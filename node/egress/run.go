@@ -43,7 +43,7 @@ func (j *job) run(ctx context.Context) {
 		if l.state.Phase != statemachine.Recording {
 			l.step(ctx)
 		} else if j.unit.Do(func() { l.step(ctx) }) != nil { // the media so far can still become a file
-			l.queued = &statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonPanic}
+			l.queued = &statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonPanic}
 		}
 	}
 }
@@ -75,7 +75,7 @@ func (l *loop) next(ctx context.Context) statemachine.Event {
 		l.queued = nil
 		return *queued
 	case j.superseded:
-		return statemachine.Event{Kind: statemachine.Superseded, At: time.Now()}
+		return statemachine.Event{Kind: statemachine.Superseded, At: j.clock.now()}
 	case l.state.Phase.Waits():
 		return l.wait(ctx)
 	}
@@ -110,9 +110,9 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 	case <-j.recordChanged:
 		return statemachine.Event{Kind: statemachine.RecordChanged}
 	case <-l.ticks:
-		return statemachine.Event{Kind: statemachine.Tick, At: time.Now(), EmptySince: j.roomState.emptySince()}
+		return statemachine.Event{Kind: statemachine.Tick, At: j.clock.now(), EmptySince: j.emptySince()}
 	case why := <-j.stop:
-		stop := statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: why, EmptySince: j.roomState.emptySince()}
+		stop := statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: why, EmptySince: j.emptySince()}
 		if len(j.started) == 0 {
 			return stop
 		}
@@ -120,13 +120,15 @@ func (l *loop) wait(ctx context.Context) statemachine.Event {
 		return statemachine.Event{Kind: statemachine.MediaStarted, At: <-j.started}
 	case err := <-j.failed:
 		j.log.Warn("failed to store recording", "err", err)
-		return statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonStorage}
+		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonStorage}
 	case <-canceled:
-		return statemachine.Event{Kind: statemachine.Stop, At: time.Now(), Reason: statemachine.ReasonShutdown}
+		return statemachine.Event{Kind: statemachine.Stop, At: j.clock.now(), Reason: statemachine.ReasonShutdown}
 	case <-built:
 		return statemachine.Event{Kind: statemachine.BuildEnded}
 	}
 }
+
+func (j *job) emptySince() time.Time { return j.clock.at(j.roomState.emptySince()) }
 
 func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	switch j, s := l.job, l.state; a {
@@ -148,6 +150,7 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 		j.leave()
 		j.log.Info("stopping recording", "why", s.Reason)
 	case statemachine.ReportEnding:
+		j.noteEnd(s.Reason, s.End)
 		j.info.Status, j.info.EndedAt = livekit.EgressStatus_EGRESS_ENDING, s.End.UnixNano()
 		j.info.Details = cmp.Or(j.info.Details, s.Reason.Details()) // already set if it ended before a failover
 		j.notify("egress_updated")
@@ -156,7 +159,7 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	case statemachine.StartBuild:
 		l.build = j.startBuild(ctx, s.End)
 	case statemachine.CollectBuild:
-		l.result = j.collect(l.build, s.End)
+		l.result = j.collect(l.build)
 	case statemachine.CloseBuild:
 		l.build.stop()
 		j.composition.close()
@@ -169,7 +172,7 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	case statemachine.KeepChunks:
 		j.keepChunks(ctx)
 	case statemachine.DeleteChunks:
-		j.deleteChunks(ctx)
+		j.deleteChunks(ctx, l.build.finisher)
 	case statemachine.Release:
 		j.release(ctx)
 	case statemachine.HandOver:
@@ -179,6 +182,9 @@ func (l *loop) perform(ctx context.Context, a statemachine.Action) {
 	case statemachine.Yield:
 		j.yield(ctx, s.End)
 	case statemachine.Close:
+		if j.superseded {
+			j.listSeparately(l.build.finisher)
+		}
 		_ = j.store.Close()
 	}
 }

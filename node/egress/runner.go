@@ -36,7 +36,8 @@ func (r *runner) newJob(p *plan.Plan, info *livekit.EgressInfo, rec *meshpb.Reco
 		file: currentFile(rec, info), plan: p, info: info, record: rec, term: int(rec.Term),
 		log: r.log.With("room", info.RoomName, "egress", info.EgressId), recordChanged: make(chan struct{}, 1),
 		started: make(chan time.Time, 1), stop: make(chan statemachine.Reason, 1), failed: make(chan error, 1), leave: func() {},
-		healthySince: time.Now(),
+		healthySince: time.Now(), resumes: rec.Term > 0, writer: newWriterID(rec.Term, r.cluster.Self()),
+		clock: r.topology.clockOf(rec),
 	}
 	j.roomState.plan, j.roomState.log = p, j.log
 	rec.DefaultStorage = p.DefaultStorage

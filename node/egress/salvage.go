@@ -3,131 +3,162 @@ package egress
 import (
 	"cmp"
 	"context"
-	"strconv"
-	"strings"
+	"errors"
+	"slices"
 	"time"
 
-	"maille/node/egress/recorder"
+	"maille/node/egress/file"
+	"maille/node/egress/footage"
 	"maille/node/egress/storage"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
 
-// salvageInterval is how often the local disk is scanned for chunks that belong to no running job.
-const salvageInterval = 10 * time.Second
+// absenceTimeout is how long after a recording's end its chunks are left to the nodes that wrote them, which may have
+// more on their disks. After that, any node builds files from the chunks that it can read.
+const absenceTimeout = 10 * time.Minute
 
-// orphanAction is what to do with chunks on the local disk that belong to no running job.
-type orphanAction int
+// salvageAction is what to do with a set of chunks that belongs to no running job.
+type salvageAction int
 
 const (
-	keep   orphanAction = iota
-	finish              // only this node can build their file
-	forget              // their file already exists
+	keep   salvageAction = iota
+	share                // another node continues their file, from the bucket
+	settle               // no node will add to their file
 )
 
-// orphanActionFor decides what to do with the local chunks of one of a recording's files.
-func orphanActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int, self string) orphanAction {
-	named := file < len(info.FileResults) && info.FileResults[file].Filename != ""
-	switch {
-	case !ended(info) && file == currentFile(rec, info): // will be taken over, by this node or another
-		return keep
-	case named:
-		return forget
-	case onlyOn(rec, file) == self && !tooManyCrashes(rec):
-		return finish
+// salvageActionFor decides what to do with the chunks of one of a recording's files.
+func salvageActionFor(rec *meshpb.Recording, info *livekit.EgressInfo, file int) salvageAction {
+	switch current := currentFile(rec, info); {
+	case ended(info) || file < current:
+		return settle
+	case file == current && info.Status < livekit.EgressStatus_EGRESS_ENDING:
+		return share
 	}
 	return keep
 }
 
-// salvager resolves the chunks on the local disk that belong to no running job.
-type salvager struct {
-	*env
-	topology  *topology
-	registry  *registry
-	workspace *workspace
-	runner    *runner
-
-	// salvaging holds the chunk names that are being processed or have been given up on. Only run uses it.
-	salvaging map[string]bool
+// salvage stores the media in a set of chunks that no listed file holds, and then deletes them. It reports whether
+// nothing is left to do.
+func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
+	if deleted := f.workspace.deleted; deleted != nil && deleted(f.info.RoomName, f.info.EgressId) {
+		return true, f.output.Discard(ctx)
+	}
+	overdue := ended(f.info) && f.clock.now().Sub(time.Unix(0, f.info.EndedAt)) >= absenceTimeout
+	if err := f.open(ctx); err != nil {
+		return false, err
+	}
+	writers := slices.DeleteFunc(slices.Clone(f.archive.Writers), func(w footage.Writer) bool {
+		return !f.answersFor(w, overdue)
+	})
+	for _, w := range writers {
+		if err := f.salvageWriter(ctx, w, overdue); err != nil {
+			return false, err
+		}
+	}
+	if err := f.concludePart(); err != nil {
+		return false, err
+	}
+	if ended(f.info) && len(writers) > 0 {
+		f.updateManifest(ctx)
+	}
+	return f.retire(ctx, overdue)
 }
 
-// run finishes the files that this node was recording to its disk when it failed, and that another node has since
-// continued without those chunks. It runs until ctx is done.
-func (s *salvager) run(ctx context.Context) {
-	tick := time.NewTicker(salvageInterval)
-	defer tick.Stop()
-	for {
-		for _, name := range storage.Unfinished(s.workspace.dir) {
-			s.salvageOne(ctx, name)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+// answersFor reports whether this node stores a writer's media, instead of leaving that to the writer's node.
+func (f *finisher) answersFor(w footage.Writer, overdue bool) bool {
+	self, only := f.env.cluster.Self(), onlyOn(f.rec, f.file)
+	switch _, tag := parseWriterID(w.ID); {
+	case tag == nodeTag(self):
+		return true
+	case tag == "": // v1.3.0 and earlier do not name the node
+		return only == self || only == "" || overdue
+	default:
+		return overdue && (f.plan.S3 != nil || !f.topology.tagAlive(tag))
 	}
 }
 
-func (s *salvager) salvageOne(ctx context.Context, name string) {
-	id, number, _ := strings.Cut(name, ".")
-	file, _ := strconv.Atoi(number) // 0 for the first file, which has no suffix
-	rec, info := s.registry.getWithCredentials(id)
-	if info == nil || !s.topology.mayProcess(rec, info, s.cluster.Self()) {
-		return
+// errPostponed means that another node is expected to store the media.
+var errPostponed = errors.New("another node has more of the recording")
+
+func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue bool) error {
+	left, err := f.remainder(ctx, w)
+	if err != nil {
+		return err
 	}
-	action := orphanActionFor(rec, info, file, s.cluster.Self())
-	if j := s.runner.job(id); action == keep || s.salvaging[name] || j != nil && j.file == file {
-		return
+	damaged, err := f.damaged(ctx, w.OriginNs)
+	if err != nil || left == nil && !damaged {
+		return err
 	}
-	s.salvaging[name] = true
-	s.runner.spawn(func() {
-		if err := s.resolveOrphan(ctx, rec, info, file, action); err != nil {
-			s.log.Warn("cannot finish recording that was interrupted by a node failure", "egress", name, "err", err)
+	unbuilt, only := f.known().main(w.OriginNs) == nil, onlyOn(f.rec, f.file)
+	if unbuilt && w.OriginNs == f.rec.OriginNs && only != "" && only != f.env.cluster.Self() && f.plan.S3 != nil && !overdue {
+		return errPostponed
+	}
+	return f.guard(ctx, func() error {
+		var err error
+		if unbuilt || damaged {
+			err = f.storeWhole(ctx, w.OriginNs)
 		}
+		if err == nil || errors.Is(err, storage.ErrTaken) || errors.Is(err, file.ErrEmpty) {
+			err = f.storeRemainder(ctx, w)
+		}
+		return errors.Join(err, f.list())
 	})
 }
 
-// resolveOrphan builds a file from local chunks or deletes them, depending on action.
-func (s *salvager) resolveOrphan(ctx context.Context, rec *meshpb.Recording, info *livekit.EgressInfo, file int, action orphanAction) (err error) {
-	p, err := s.workspace.plan(info)
-	if err == nil {
-		err = s.workspace.checkCapable(p)
+// damaged reports whether a late upload has replaced the listed file, on a store without conditional writes.
+func (f *finisher) damaged(ctx context.Context, originNs int64) (bool, error) {
+	versions, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self()))
+	for _, v := range versions {
+		if v.OriginNs != originNs || err != nil {
+			continue
+		}
+		if replaced, err := f.replacedBy(ctx, v); replaced || err != nil {
+			return replaced, err
+		}
 	}
-	if err != nil {
-		return err
-	}
-	rec.Term = max(rec.Term, 1) // this is not a new recording
-	j := s.runner.newJob(p, info, rec)
-	if j.file = file; file < len(info.FileResults) {
-		rec.OriginNs = info.FileResults[file].StartedAt
-	}
-	if err := j.openStore(ctx, false); err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, j.store.Close()) }()
-	if action == forget {
-		return j.store.Forget(ctx)
-	}
-	return countAttempt(ctx, s.workspace.dir, chunkSetName(info.EgressId, file), func() error { return j.try(func() error { return j.salvage(ctx) }) })
+	return false, err
 }
 
-// salvage builds a file from the chunks that this node stored before it failed.
-func (j *job) salvage(ctx context.Context) error {
-	archive, err := recorder.OpenArchive(ctx, j.store, j.log)
-	if err != nil {
+// concludePart tells the other nodes not to wait for a file that only this node could have built, if it has no media.
+func (f *finisher) concludePart() error {
+	self := f.env.cluster.Self()
+	listed := fileStartedAt(f.info, f.rec.OriginNs)
+	pending := listed != nil && listed.Filename == "" && listed.EndedAt == 0
+	if !pending || onlyOn(f.rec, f.file) != self || f.known().main(f.rec.OriginNs) != nil {
+		return nil
+	}
+	empty := &livekit.FileInfo{StartedAt: listed.StartedAt, EndedAt: listed.StartedAt}
+	return f.registry.lateFiles.Put(lateFileID(f.info.EgressId, self, f.file), empty)
+}
+
+// salvageSet performs an action on the chunks of one of a recording's files.
+func (s *salvager) salvageSet(ctx context.Context, set chunkSet, action salvageAction) (done bool, err error) {
+	p, err := s.workspace.plan(set.info)
+	if err == nil && action == settle {
+		err = s.workspace.checkCapable(p)
+	}
+	if err != nil || !p.File || action == share && p.S3 == nil {
+		return true, err
+	}
+	j := s.runner.newJob(p, set.info, set.rec)
+	j.file, j.resumes = set.file, true
+	if set.file < len(set.info.FileResults) {
+		j.record.OriginNs = set.info.FileResults[set.file].StartedAt
+	}
+	if err := j.openStore(ctx, false); err != nil {
+		return false, err
+	}
+	defer func() { err = cmp.Or(err, j.store.Close()) }()
+	if action == share {
+		return true, j.output.Share(ctx)
+	}
+	err = j.try(func() (err error) {
+		done, err = j.newFinisher().salvage(ctx)
 		return err
+	})
+	if done && set.rec.Term == 0 { // no other node has run the recording
+		s.registry.leftovers.Delete(set.info.EgressId)
 	}
-	j.duration.Store(int64(archive.End))
-	j.resumed = archive.End // no other node continued this file, so none of its chunks is cut short
-	if j.composes() {
-		if err := j.awaitEncoder(ctx); err != nil {
-			return err
-		}
-		defer j.releaseEncoder()
-		if j.composition, err = j.compose(ctx, archive); err != nil {
-			return err
-		}
-		defer j.composition.close()
-	}
-	return j.finishPart(ctx, time.Time{})
+	return done, err
 }

@@ -7,30 +7,23 @@ import (
 	meshpb "maille/proto/mesh"
 )
 
-// A restarted node keeps, finishes or deletes the chunks on its disk, depending on the state of their recording.
-func TestOrphanedChunks(t *testing.T) {
-	const active, complete = livekit.EgressStatus_EGRESS_ACTIVE, livekit.EgressStatus_EGRESS_COMPLETE
+func TestSalvageAction(t *testing.T) {
+	const active, ending = livekit.EgressStatus_EGRESS_ACTIVE, livekit.EgressStatus_EGRESS_ENDING
 	for _, tc := range []struct {
-		name   string
-		status livekit.EgressStatus
-		files  []string // file names; "" for a missing file
-		only   []string
-		file   int
-		want   orphanAction
+		name        string
+		status      livekit.EgressStatus
+		files, file int
+		want        salvageAction
 	}{
-		{"this node continues", active, []string{""}, []string{"paris"}, 0, keep},
-		{"another node continues with the chunks in the bucket", active, []string{""}, []string{""}, 0, keep},
-		{"another node started a second file", active, []string{"", ""}, []string{"paris", "lyon"}, 0, finish},
-		{"another node finished a second file", complete, []string{"", "b"}, []string{"paris", "lyon"}, 0, finish},
-		{"the second file belongs to this node", complete, []string{"a", ""}, []string{"lyon", "paris"}, 1, finish},
-		{"the file is complete", complete, []string{"a"}, []string{"paris"}, 0, forget},
-		{"a file that another node lacks", complete, []string{"", "b"}, []string{"lyon", ""}, 0, keep},
+		{"another node continues the file", active, 1, 0, share},
+		{"another node is building the file", ending, 1, 0, keep},
+		{"another node started a second file", active, 2, 0, settle},
+		{"a second file that the record lacks", active, 1, 1, keep},
+		{"the same after the end", livekit.EgressStatus_EGRESS_COMPLETE, 1, 1, settle},
+		{"the recording has failed", livekit.EgressStatus_EGRESS_FAILED, 1, 0, settle},
 	} {
-		info := &livekit.EgressInfo{Status: tc.status}
-		for _, name := range tc.files {
-			info.FileResults = append(info.FileResults, &livekit.FileInfo{Filename: name})
-		}
-		if got := orphanActionFor(&meshpb.Recording{OnlyOn: tc.only, OriginNs: 1}, info, tc.file, "paris"); got != tc.want {
+		info := &livekit.EgressInfo{Status: tc.status, FileResults: make([]*livekit.FileInfo, tc.files)}
+		if got := salvageActionFor(&meshpb.Recording{OriginNs: 1}, info, tc.file); got != tc.want {
 			t.Errorf("%s: %d, want %d", tc.name, got, tc.want)
 		}
 	}

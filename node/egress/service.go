@@ -68,12 +68,13 @@ func New(d feature.Deps) (*Service, error) {
 	s := assemble(e, w)
 	s.registry.commands.Watch(s.runner.onCommand)
 	s.registry.recordings.Watch(s.onRecordingChanged)
-	for _, label := range []string{activeLabel, finalLabel} {
+	for _, label := range []string{activeLabel, finalLabel, finisherLabel(d.Cluster.Self())} {
 		for _, row := range s.registry.recordings.Find(label) {
 			s.onRecordingChanged(row.ID)
 		}
 	}
 	d.Cluster.OnChange(s.watcher.suspect)
+	d.Cluster.OnChange(s.salvager.onNodeChange)
 	beginMethod.Serve(d.Cluster, s.admission.begin)
 	getMethod.Serve(d.Cluster, s.arbiter.answerGet)
 	stopMethod.Serve(d.Cluster, s.runner.answerStop)
@@ -94,7 +95,10 @@ func assemble(e *env, w *workspace) *Service {
 		onExit: s.onRecordingChanged, jobs: make(map[string]*job),
 	}
 	s.quotas = &quotas{env: e, registry: s.registry}
-	s.arbiter = &arbiter{env: e, registry: s.registry, finals: make(map[string]*meshpb.Recording)}
+	s.arbiter = &arbiter{
+		env: e, topology: s.topology, registry: s.registry,
+		finals: make(map[string]*meshpb.Recording), finished: make(map[string]finishedFiles),
+	}
 	s.lister = &lister{env: e, topology: s.topology, registry: s.registry}
 	s.dispatcher = &dispatcher{env: e, topology: s.topology, registry: s.registry, quotas: s.quotas}
 	s.admission = &admission{env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, quotas: s.quotas}
@@ -106,10 +110,13 @@ func assemble(e *env, w *workspace) *Service {
 		recheck: make(chan struct{}, 1), suspects: make(map[string]bool),
 	}
 	s.salvager = &salvager{
-		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner,
-		salvaging: make(map[string]bool),
+		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter,
+		sets: make(map[string]*salvageState), requested: make(map[string]bool), changed: time.Now(),
 	}
-	s.purger = &purger{env: e, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter}
+	s.purger = &purger{
+		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter,
+		salvager: s.salvager,
+	}
 	return s
 }
 
@@ -143,6 +150,7 @@ func (s *Service) onRecordingChanged(id string) {
 	if info == nil {
 		return
 	}
+	s.arbiter.defendFiles(rec, info)
 	s.arbiter.defendEnd(rec, info)
 	if j := s.runner.job(id); j != nil {
 		signal(j.recordChanged)

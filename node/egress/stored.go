@@ -13,6 +13,8 @@ type StoredFile struct {
 	Info           *livekit.FileInfo
 	// Gaps is where the file lacks media, as offsets in the file.
 	Gaps timeline.Spans
+	// Samples counts the video frames and audio packets that the file was built from.
+	Samples int64
 	// Started and Ended are the times of the whole recording, by the same clock as Info. Ended is zero while the
 	// recording continues.
 	Started, Ended time.Time
@@ -22,7 +24,7 @@ type StoredFile struct {
 
 // OnStored sets the function to call after this node has written a file to record.s3 or record.dir. Unlike
 // egress_ended, that includes a file which the node finishes when it returns from a failure. Several nodes can report
-// the same name, which then holds the version with the most recorded time. fn must not block. Call OnStored before
+// the same name, which then holds the version with the most Samples. fn must not block. Call OnStored before
 // Start.
 func (s *Service) OnStored(fn func(StoredFile)) { s.workspace.onStored = fn }
 

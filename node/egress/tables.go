@@ -27,9 +27,12 @@ const (
 type tables struct {
 	recordings *store.Table[*meshpb.Recording]      // by egress ID
 	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
-	lateFiles  *store.Table[*livekit.FileInfo]      // files finished after a takeover, by egress ID and node
-	leftovers  *store.Table[*meshpb.Recording]      // ended recordings with leftover chunks, by egress ID
-	attempts   *store.Table[*meshpb.Recording]      // node and term of the takeovers that have been started, by egress ID and node
+	// separateFiles holds the files that the recording's record does not, by egress ID and version.
+	separateFiles *store.Table[*meshpb.RecordingFile]
+	// lateFiles completes the entries of a record's file_results, by lateFileID. v1.3.0 and earlier only read this table.
+	lateFiles *store.Table[*livekit.FileInfo]
+	leftovers *store.Table[*meshpb.Recording] // ended recordings with leftover chunks, by egress ID
+	attempts  *store.Table[*meshpb.Recording] // node and term of the takeovers that have been started, by egress ID and node
 }
 
 // The prefixes of the tables whose usage is checked against a reserve.
@@ -42,6 +45,10 @@ func openTables(s *store.Store, c config.Config) tables {
 		}, func(rec *meshpb.Recording) []string { return labels(rec, c.Current().Scopes) }),
 		commands: store.NewTable[*meshpb.RecordingOrder](s, store.Kind{
 			Name: "recording commands", Prefix: "egress.order/", MaxEntries: maxRecordings, MaxBytes: 16 << 20, Life: endedTTL,
+		}, nil),
+		separateFiles: store.NewTable[*meshpb.RecordingFile](s, store.Kind{
+			Name: "further recording files", Prefix: "egress.part/", MaxEntries: maxInterrupted, MaxBytes: 16 << 20,
+			Life: activeTTL,
 		}, nil),
 		lateFiles: store.NewTable[*livekit.FileInfo](s, store.Kind{
 			Name: "late recording files", Prefix: "egress.file/", MaxEntries: maxInterrupted, MaxBytes: 8 << 20, Life: activeTTL,
@@ -63,7 +70,8 @@ const (
 	finalLabel  = "final"  // the recording ended after a takeover
 )
 
-func ownerLabel(node string) string      { return "owner/" + node } // active recordings only
+func finisherLabel(node string) string   { return "finisher/" + node } // the node that ended a recording
+func ownerLabel(node string) string      { return "owner/" + node }    // active recordings only
 func roomLabel(room string) string       { return "room/" + room }
 func activeRoomLabel(room string) string { return "active/" + room }
 func scopeLabel(scope string) string     { return "scope/" + scope } // recordings that have not been stopped
@@ -80,9 +88,20 @@ func labels(rec *meshpb.Recording, scopes config.Scopes) []string {
 		}
 		return out
 	case rec.Term > 0:
-		return []string{roomLabel(info.RoomName), finalLabel}
+		return []string{roomLabel(info.RoomName), finisherLabel(rec.Node), finalLabel}
 	}
-	return []string{roomLabel(info.RoomName)}
+	return []string{roomLabel(info.RoomName), finisherLabel(rec.Node)}
+}
+
+func lateFileID(id, node string, file int) string { return id + "/" + node + chunkSetName("", file) }
+
+// results returns the finished files of a recording.
+func (t tables) results(rec *meshpb.Recording, info *livekit.EgressInfo) results {
+	var separate []*meshpb.RecordingFile
+	for _, row := range t.separateFiles.List(info.EgressId + "/") {
+		separate = append(separate, row.Value)
+	}
+	return resultsOf(rec, info, separate)
 }
 
 // describe is like infoOf, but also fills in the files that previous owners finished after a takeover.

@@ -135,7 +135,7 @@ func TestChunksAreDeletedAfterAWeek(t *testing.T) {
 		for _, tc := range []struct {
 			later time.Duration
 			want  int
-		}{{chunkRetention - 3*time.Hour, 3}, {chunkRetention, 0}} {
+		}{{chunkRetention - 3*time.Hour, 4}, {chunkRetention, 0}} { // three chunks and a marker
 			time.Sleep(time.Until(stopped.Add(tc.later + purgeInterval)))
 			if _, chunks := m.files(); len(chunks) != tc.want {
 				t.Errorf("after %v: %v", tc.later+purgeInterval, chunks)

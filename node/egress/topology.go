@@ -74,26 +74,32 @@ func (t *topology) overloadedLast(nodes []string) []string {
 	return append(free, overloaded...)
 }
 
+// anyDown reports whether any node of the cluster is not alive.
+func (t *topology) anyDown() bool {
+	nodes := t.cluster.Nodes()
+	return len(t.cluster.Succession(nodes)) < len(nodes)
+}
+
 // runsElsewhere reports whether node is another node that is alive.
 func (t *topology) runsElsewhere(node string) bool {
 	return node != t.cluster.Self() && t.cluster.Health(node).Alive()
 }
 
 // lastAlive returns the latest time at which a recording's node may still have been running it, or ifAlive if that node
-// is alive. The result is an upper bound: if this node has restarted since the failure, it knows only that the failure
-// happened before the restart.
+// is alive. ifAlive is by this node's clock, and the result by the recording's. It is an upper bound: if this node has
+// restarted since the failure, it knows only that the failure happened before the restart.
 func (t *topology) lastAlive(rec *meshpb.Recording, ifAlive time.Time) time.Time {
 	written := time.Unix(0, rec.BeatNs)
 	if rec.Node == "" { // the last write released the recording
 		return written
 	}
 	if h := t.cluster.Health(rec.Node); !h.Alive() {
-		return latest(h.DownSince, written)
+		ifAlive = h.DownSince
 	}
-	return latest(ifAlive, written)
+	return latest(t.clockOf(rec).at(ifAlive), written)
 }
 
 // lost reports whether a recording's node has been down for longer than the chunk retention period.
 func (t *topology) lost(rec *meshpb.Recording) bool {
-	return time.Since(t.lastAlive(rec, time.Now())) > chunkRetention
+	return t.clockOf(rec).now().Sub(t.lastAlive(rec, time.Now())) > chunkRetention
 }

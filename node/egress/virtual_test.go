@@ -71,7 +71,7 @@ func (m *virtual) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case writes && !chunk && m.full.Load():
 		http.Error(w, "<Error><Code>QuotaExceeded</Code></Error>", http.StatusForbidden)
-	case writes && chunk && m.busy.Load():
+	case writes && strings.HasSuffix(r.URL.Path, ".mkv") && m.busy.Load():
 		http.Error(w, "<Error><Code>SlowDown</Code></Error>", http.StatusServiceUnavailable)
 	default:
 		m.store.ServeHTTP(w, r)

@@ -38,6 +38,8 @@ type weed struct {
 	cmd    *exec.Cmd  // nil while the server is stopped
 	killAt func(r *http.Request) bool
 	killed chan struct{}
+	// before, if not nil, is called with each request, and can delay it.
+	before func(r *http.Request)
 }
 
 // identities defines one access key with full access and one that is write-only.
@@ -67,7 +69,7 @@ func startWeed(t *testing.T) *weed {
 	}, ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }}
 	s.proxy = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
-		now := s.killAt != nil && s.killAt(r)
+		now, before := s.killAt != nil && s.killAt(r), s.before
 		if now {
 			s.killAt = nil
 		}
@@ -75,6 +77,9 @@ func startWeed(t *testing.T) *weed {
 		if now {
 			s.stop()
 			close(s.killed)
+		}
+		if before != nil {
+			before(r)
 		}
 		to.ServeHTTP(w, r)
 	}))

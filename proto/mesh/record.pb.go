@@ -31,7 +31,7 @@ type Recording struct {
 	RoomEpoch   uint64                 `protobuf:"varint,3,opt,name=room_epoch,json=roomEpoch,proto3" json:"room_epoch,omitempty"`
 	Term        uint32                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`                         // number of takeovers; in a conflict, the higher term prevails
 	OriginNs    int64                  `protobuf:"varint,5,opt,name=origin_ns,json=originNs,proto3" json:"origin_ns,omitempty"` // Unix time of offset 0 in the current file; 0 until the recording starts
-	BeatNs      int64                  `protobuf:"varint,6,opt,name=beat_ns,json=beatNs,proto3" json:"beat_ns,omitempty"`       // Unix time of this write, by the writer's clock; older releases read it as a heartbeat
+	BeatNs      int64                  `protobuf:"varint,6,opt,name=beat_ns,json=beatNs,proto3" json:"beat_ns,omitempty"`       // Unix time of this write; older releases read it as a heartbeat
 	Unannounced bool                   `protobuf:"varint,7,opt,name=unannounced,proto3" json:"unannounced,omitempty"`           // media is being recorded, but backends have not been notified that the recording is active
 	// For each of info.file_results, the node whose disk has the only copy of some chunks, or empty if there is none.
 	OnlyOn     []string `protobuf:"bytes,8,rep,name=only_on,json=onlyOn,proto3" json:"only_on,omitempty"`
@@ -48,8 +48,17 @@ type Recording struct {
 	FileName string `protobuf:"bytes,15,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
 	// The URL of the directory in record.s3 that holds the current file's chunks, or empty if they are elsewhere.
 	DefaultStorage string `protobuf:"bytes,16,opt,name=default_storage,json=defaultStorage,proto3" json:"default_storage,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// All times of a recording are by its own clock, which was clock_ahead_ns behind that of clock_node at the last write.
+	// v1.3.0 and earlier use the clock of the node that runs the recording.
+	ClockNode    string `protobuf:"bytes,17,opt,name=clock_node,json=clockNode,proto3" json:"clock_node,omitempty"`
+	ClockAheadNs int64  `protobuf:"varint,18,opt,name=clock_ahead_ns,json=clockAheadNs,proto3" json:"clock_ahead_ns,omitempty"`
+	// Unix time of a stop request or of the maximum duration, after which no file may have media. 0 if there was none.
+	CutNs int64 `protobuf:"varint,19,opt,name=cut_ns,json=cutNs,proto3" json:"cut_ns,omitempty"`
+	// Unix time until which media was expected, if the recording's node failed before that. Otherwise 0.
+	ExpectedEndNs int64            `protobuf:"varint,20,opt,name=expected_end_ns,json=expectedEndNs,proto3" json:"expected_end_ns,omitempty"`
+	Files         []*RecordingFile `protobuf:"bytes,21,rep,name=files,proto3" json:"files,omitempty"` // those that were stored when the recording ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Recording) Reset() {
@@ -194,12 +203,175 @@ func (x *Recording) GetDefaultStorage() string {
 	return ""
 }
 
+func (x *Recording) GetClockNode() string {
+	if x != nil {
+		return x.ClockNode
+	}
+	return ""
+}
+
+func (x *Recording) GetClockAheadNs() int64 {
+	if x != nil {
+		return x.ClockAheadNs
+	}
+	return 0
+}
+
+func (x *Recording) GetCutNs() int64 {
+	if x != nil {
+		return x.CutNs
+	}
+	return 0
+}
+
+func (x *Recording) GetExpectedEndNs() int64 {
+	if x != nil {
+		return x.ExpectedEndNs
+	}
+	return 0
+}
+
+func (x *Recording) GetFiles() []*RecordingFile {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+// A finished file of a recording, and what it holds.
+type RecordingFile struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In Recording.files, these three fields are empty if info has a file with the same start.
+	Filename   string `protobuf:"bytes,1,opt,name=filename,proto3" json:"filename,omitempty"`
+	Location   string `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
+	Size       int64  `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	StartedNs  int64  `protobuf:"varint,4,opt,name=started_ns,json=startedNs,proto3" json:"started_ns,omitempty"` // Unix time
+	DurationNs int64  `protobuf:"varint,5,opt,name=duration_ns,json=durationNs,proto3" json:"duration_ns,omitempty"`
+	OriginNs   int64  `protobuf:"varint,6,opt,name=origin_ns,json=originNs,proto3" json:"origin_ns,omitempty"` // Unix time of offset 0 in the chunks that the file was built from
+	// By writer of chunks, the offset up to which this file, and those that were built with it, hold that writer's media.
+	HeldNs map[string]int64 `protobuf:"bytes,7,rep,name=held_ns,json=heldNs,proto3" json:"held_ns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	GapsNs []int64          `protobuf:"varint,8,rep,packed,name=gaps_ns,json=gapsNs,proto3" json:"gaps_ns,omitempty"` // the start and the end of each part of the file that lacks media, as offsets in the file
+	Extra  bool             `protobuf:"varint,9,opt,name=extra,proto3" json:"extra,omitempty"`                        // it holds only a part of its chunks' media, and does not have the requested name
+	// Of two versions of a file, the one with more video frames and audio packets counts, and then the later revision.
+	Samples       int64  `protobuf:"varint,10,opt,name=samples,proto3" json:"samples,omitempty"`
+	Revision      uint32 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"` // raised by a node that knowingly replaces the file
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordingFile) Reset() {
+	*x = RecordingFile{}
+	mi := &file_mesh_record_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordingFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordingFile) ProtoMessage() {}
+
+func (x *RecordingFile) ProtoReflect() protoreflect.Message {
+	mi := &file_mesh_record_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordingFile.ProtoReflect.Descriptor instead.
+func (*RecordingFile) Descriptor() ([]byte, []int) {
+	return file_mesh_record_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RecordingFile) GetFilename() string {
+	if x != nil {
+		return x.Filename
+	}
+	return ""
+}
+
+func (x *RecordingFile) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *RecordingFile) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *RecordingFile) GetStartedNs() int64 {
+	if x != nil {
+		return x.StartedNs
+	}
+	return 0
+}
+
+func (x *RecordingFile) GetDurationNs() int64 {
+	if x != nil {
+		return x.DurationNs
+	}
+	return 0
+}
+
+func (x *RecordingFile) GetOriginNs() int64 {
+	if x != nil {
+		return x.OriginNs
+	}
+	return 0
+}
+
+func (x *RecordingFile) GetHeldNs() map[string]int64 {
+	if x != nil {
+		return x.HeldNs
+	}
+	return nil
+}
+
+func (x *RecordingFile) GetGapsNs() []int64 {
+	if x != nil {
+		return x.GapsNs
+	}
+	return nil
+}
+
+func (x *RecordingFile) GetExtra() bool {
+	if x != nil {
+		return x.Extra
+	}
+	return false
+}
+
+func (x *RecordingFile) GetSamples() int64 {
+	if x != nil {
+		return x.Samples
+	}
+	return 0
+}
+
+func (x *RecordingFile) GetRevision() uint32 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 // The latest command for the node that runs a recording. Any node can write it.
 type RecordingOrder struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stop   bool                   `protobuf:"varint,1,opt,name=stop,proto3" json:"stop,omitempty"`
 	Layout string                 `protobuf:"bytes,2,opt,name=layout,proto3" json:"layout,omitempty"`
-	AtNs   int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"` // Unix time of the command
+	AtNs   int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"` // Unix time of the command, by the recording's clock
 	// The stream URLs, which replace those of the request if other_streams is set.
 	Streams       []string `protobuf:"bytes,4,rep,name=streams,proto3" json:"streams,omitempty"`
 	OtherStreams  bool     `protobuf:"varint,5,opt,name=other_streams,json=otherStreams,proto3" json:"other_streams,omitempty"`
@@ -209,7 +381,7 @@ type RecordingOrder struct {
 
 func (x *RecordingOrder) Reset() {
 	*x = RecordingOrder{}
-	mi := &file_mesh_record_proto_msgTypes[1]
+	mi := &file_mesh_record_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -221,7 +393,7 @@ func (x *RecordingOrder) String() string {
 func (*RecordingOrder) ProtoMessage() {}
 
 func (x *RecordingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_mesh_record_proto_msgTypes[1]
+	mi := &file_mesh_record_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -234,7 +406,7 @@ func (x *RecordingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordingOrder.ProtoReflect.Descriptor instead.
 func (*RecordingOrder) Descriptor() ([]byte, []int) {
-	return file_mesh_record_proto_rawDescGZIP(), []int{1}
+	return file_mesh_record_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RecordingOrder) GetStop() bool {
@@ -276,7 +448,7 @@ var File_mesh_record_proto protoreflect.FileDescriptor
 
 const file_mesh_record_proto_rawDesc = "" +
 	"\n" +
-	"\x11mesh/record.proto\x12\vmaille.mesh\"\xd5\x03\n" +
+	"\x11mesh/record.proto\x12\vmaille.mesh\"\x8b\x05\n" +
 	"\tRecording\x12\x12\n" +
 	"\x04info\x18\x01 \x01(\fR\x04info\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1d\n" +
@@ -297,7 +469,31 @@ const file_mesh_record_proto_rawDesc = "" +
 	"\x0erecent_crashes\x18\r \x01(\rR\rrecentCrashes\x12\x18\n" +
 	"\acrashes\x18\x0e \x01(\rR\acrashes\x12\x1b\n" +
 	"\tfile_name\x18\x0f \x01(\tR\bfileName\x12'\n" +
-	"\x0fdefault_storage\x18\x10 \x01(\tR\x0edefaultStorage\"\x90\x01\n" +
+	"\x0fdefault_storage\x18\x10 \x01(\tR\x0edefaultStorage\x12\x1d\n" +
+	"\n" +
+	"clock_node\x18\x11 \x01(\tR\tclockNode\x12$\n" +
+	"\x0eclock_ahead_ns\x18\x12 \x01(\x03R\fclockAheadNs\x12\x15\n" +
+	"\x06cut_ns\x18\x13 \x01(\x03R\x05cutNs\x12&\n" +
+	"\x0fexpected_end_ns\x18\x14 \x01(\x03R\rexpectedEndNs\x120\n" +
+	"\x05files\x18\x15 \x03(\v2\x1a.maille.mesh.RecordingFileR\x05files\"\x99\x03\n" +
+	"\rRecordingFile\x12\x1a\n" +
+	"\bfilename\x18\x01 \x01(\tR\bfilename\x12\x1a\n" +
+	"\blocation\x18\x02 \x01(\tR\blocation\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\x03R\x04size\x12\x1d\n" +
+	"\n" +
+	"started_ns\x18\x04 \x01(\x03R\tstartedNs\x12\x1f\n" +
+	"\vduration_ns\x18\x05 \x01(\x03R\n" +
+	"durationNs\x12\x1b\n" +
+	"\torigin_ns\x18\x06 \x01(\x03R\boriginNs\x12?\n" +
+	"\aheld_ns\x18\a \x03(\v2&.maille.mesh.RecordingFile.HeldNsEntryR\x06heldNs\x12\x17\n" +
+	"\agaps_ns\x18\b \x03(\x03R\x06gapsNs\x12\x14\n" +
+	"\x05extra\x18\t \x01(\bR\x05extra\x12\x18\n" +
+	"\asamples\x18\n" +
+	" \x01(\x03R\asamples\x12\x1a\n" +
+	"\brevision\x18\v \x01(\rR\brevision\x1a9\n" +
+	"\vHeldNsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x90\x01\n" +
 	"\x0eRecordingOrder\x12\x12\n" +
 	"\x04stop\x18\x01 \x01(\bR\x04stop\x12\x16\n" +
 	"\x06layout\x18\x02 \x01(\tR\x06layout\x12\x13\n" +
@@ -317,17 +513,21 @@ func file_mesh_record_proto_rawDescGZIP() []byte {
 	return file_mesh_record_proto_rawDescData
 }
 
-var file_mesh_record_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_mesh_record_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_mesh_record_proto_goTypes = []any{
 	(*Recording)(nil),      // 0: maille.mesh.Recording
-	(*RecordingOrder)(nil), // 1: maille.mesh.RecordingOrder
+	(*RecordingFile)(nil),  // 1: maille.mesh.RecordingFile
+	(*RecordingOrder)(nil), // 2: maille.mesh.RecordingOrder
+	nil,                    // 3: maille.mesh.RecordingFile.HeldNsEntry
 }
 var file_mesh_record_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	1, // 0: maille.mesh.Recording.files:type_name -> maille.mesh.RecordingFile
+	3, // 1: maille.mesh.RecordingFile.held_ns:type_name -> maille.mesh.RecordingFile.HeldNsEntry
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_mesh_record_proto_init() }
@@ -341,7 +541,7 @@ func file_mesh_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_mesh_record_proto_rawDesc), len(file_mesh_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

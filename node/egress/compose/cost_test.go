@@ -16,6 +16,7 @@ import (
 
 	"maille/bench/encoded"
 	"maille/node/egress/file"
+	"maille/node/egress/footage"
 	"maille/node/egress/recorder"
 	"maille/node/egress/storage"
 	"maille/relay"
@@ -91,11 +92,8 @@ func recordMeeting(t *testing.T, stage recorder.Stage, participants int, audio [
 	r.Record(scene)
 	wg.Wait()
 	r.Stop(context.Background(), time.Now())
-	archive, err := recorder.OpenArchive(t.Context(), s, log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return slices.Collect(archive.Chunks(t.Context(), nil))
+	none := footage.Empty(s, log).Whole(footage.Options{Composite: true})
+	return slices.Collect(none.Follow(t.Context(), r.Stored(t.Context()), false))
 }
 
 // TestCost prints the CPU time per hour of recording, for this process and ffmpeg together. Run it with:

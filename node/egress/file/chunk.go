@@ -2,14 +2,18 @@ package file
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/at-wat/ebml-go"
 	"github.com/at-wat/ebml-go/webm"
 
+	"maille/node/egress/timeline"
 	"maille/relay/codec"
 )
 
@@ -19,6 +23,37 @@ type Chunk struct {
 	Samples []Sample // sorted by time
 	// End is the time at which the recording ends or the next chunk starts.
 	End time.Duration
+	Context
+}
+
+// Context is what a chunk's samples do not reveal. It is zero in the chunks of v1.3.0 and earlier.
+type Context struct {
+	// OriginNs is the Unix time of offset 0.
+	OriginNs int64 `json:"origin"`
+	// Start is the time at which the previous chunk ends, or its writer started.
+	Start time.Duration `json:"start"`
+	// Idle is when the recorder expected no media, as from a muted track.
+	Idle timeline.Spans `json:"idle,omitempty"`
+}
+
+// ChunkName returns the name of a writer's nth chunk. writer must not contain "-".
+func ChunkName(writer string, n int) string { return fmt.Sprintf("%s-%06d.mkv", writer, n) }
+
+// WriterOf returns the writer in a chunk's name.
+func WriterOf(name string) string {
+	writer, _, _ := strings.Cut(name, "-")
+	return writer
+}
+
+// contextTag names the Matroska tag that holds a chunk's Context as JSON.
+const contextTag = "MAILLE_CHUNK"
+
+// tags is Matroska's Tags element, with a single tag for the whole file.
+type tags struct {
+	Tag struct {
+		Targets   struct{}
+		SimpleTag struct{ TagName, TagString string }
+	}
 }
 
 // matroska is a whole Matroska file.
@@ -27,6 +62,7 @@ type matroska struct {
 	Segment struct {
 		Info    webm.Info      `ebml:"Info"`
 		Tracks  webm.Tracks    `ebml:"Tracks"`
+		Tags    *tags          `ebml:"Tags,omitempty"`
 		Cluster []webm.Cluster `ebml:"Cluster"`
 	} `ebml:"Segment"`
 }
@@ -47,6 +83,14 @@ func (p *Chunk) Write(w io.Writer) error {
 	m := matroska{Header: header(p.Tracks)}
 	m.Segment.Info = info(p.End)
 	m.Segment.Tracks = entries(p.Tracks)
+	if p.OriginNs != 0 {
+		text, err := json.Marshal(p.Context)
+		if err != nil {
+			return err
+		}
+		m.Segment.Tags = new(tags)
+		m.Segment.Tags.Tag.SimpleTag.TagName, m.Segment.Tags.Tag.SimpleTag.TagString = contextTag, string(text)
+	}
 	var start time.Duration
 	for _, s := range p.Samples {
 		clusters := m.Segment.Cluster
@@ -114,7 +158,15 @@ func ReadChunk(r io.Reader) (*Chunk, error) {
 	if err := ebml.Unmarshal(r, &m); err != nil {
 		return nil, fmt.Errorf("read recording chunk: %w", err)
 	}
+	if m.Header.DocType == "" { // the parser accepts an empty file, which a power failure can leave
+		return nil, errors.New("read recording chunk: no header")
+	}
 	p := &Chunk{End: time.Duration(m.Segment.Info.Duration * float64(time.Millisecond))}
+	if t := m.Segment.Tags; t != nil && t.Tag.SimpleTag.TagName == contextTag {
+		if err := json.Unmarshal([]byte(t.Tag.SimpleTag.TagString), &p.Context); err != nil {
+			return nil, fmt.Errorf("read recording chunk: %w", err)
+		}
+	}
 	for _, e := range m.Segment.Tracks.TrackEntry {
 		t := Track{Number: int(e.TrackNumber), UID: e.TrackUID, Name: e.Name, Private: e.CodecPrivate}
 		for c, id := range codecIDs {

@@ -29,6 +29,16 @@ type Track struct {
 // Video reports whether t is a video track.
 func (t Track) Video() bool { return t.Codec != codec.Opus && t.Codec != Notes }
 
+// VideoTracks counts the video tracks in a list.
+func VideoTracks(tracks []Track) (n int) {
+	for _, t := range tracks {
+		if t.Video() {
+			n++
+		}
+	}
+	return n
+}
+
 // Notes is the codec of the metadata track, which players do not display. The track exists only in chunks.
 const Notes = codec.Unknown
 

@@ -44,7 +44,7 @@ func (p *Plan) MayChangeCodec(check func(compose.Outputs) error) bool {
 // re-encoding. check returns an error if the node's ffmpeg cannot produce the outputs.
 func (p *Plan) Converts(tracks []file.Track, check func(compose.Outputs) error) (keep compose.Keep, ok bool) {
 	switch {
-	case !p.WantsFFmpeg():
+	case !p.WantsFFmpeg() && file.VideoTracks(tracks) < 2: // players show only one video track
 	case !p.NeedsFFmpeg() && check(p.FFmpegOutputs(compose.KeepNone)) != nil:
 		return compose.KeepNone, false
 	case p.sized:

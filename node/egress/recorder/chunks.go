@@ -2,7 +2,8 @@ package recorder
 
 import (
 	"bytes"
-	"fmt"
+	"context"
+	"iter"
 	"maps"
 	"time"
 
@@ -13,9 +14,6 @@ import (
 func (r *Recorder) maybeCut(now int64) {
 	if !r.started {
 		return
-	}
-	if r.since == 0 { // this node is continuing another node's recording
-		r.since, r.drafted = now, now
 	}
 	if r.cfg.Live {
 		if time.Duration(now-r.keyframeAt) >= chunkDuration { // the compositor decodes from the last keyframe
@@ -71,8 +69,6 @@ func (p pending) time() int64 {
 	return p.participant.Time(p.stamp)
 }
 
-func chunkName(term, index int) string { return fmt.Sprintf("%03d-%06d.mkv", term, index) }
-
 func (r *Recorder) video(track int) bool { return r.tracks[track-1].Video() }
 
 // maxLead is how far after the end of its chunk a sample may be dated and still be kept for the next one. Clock
@@ -87,6 +83,8 @@ func (r *Recorder) cut(now int64, final bool) {
 		}
 	}
 	chunk := file.Chunk{Tracks: r.tracks, End: time.Duration(now - r.origin)}
+	chunk.OriginNs, chunk.Start = r.originNs, min(time.Duration(r.since-r.origin), chunk.End)
+	chunk.Idle = r.flow.idle.Shift(-time.Duration(r.origin))
 	latest := maps.Clone(r.latest)
 	var later []pending            // for the next chunk
 	deferred := make(map[int]bool) // tracks that have a sample in later
@@ -109,10 +107,21 @@ func (r *Recorder) cut(now int64, final bool) {
 	if err := chunk.Write(&b); err != nil {
 		r.cfg.Log.Error("failed to encode recording chunk", "err", err)
 	}
-	r.writer.put(chunkName(r.cfg.Term, r.index), b.Bytes(), final)
+	r.writer.put(file.ChunkName(r.cfg.Writer, r.index), b.Bytes(), final)
 	if final {
 		r.index++
-		r.latest = latest
+		r.latest, r.flow.idle = latest, nil
 		r.pending, r.since, r.drafted = later, now, now
+	}
+}
+
+// Stored yields the names of the Recorder's chunks as they are stored, until it has stopped or ctx is done.
+func (r *Recorder) Stored(ctx context.Context) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := 0; r.writer.await(ctx, i+1); i++ {
+			if !yield(file.ChunkName(r.cfg.Writer, i)) {
+				return
+			}
+		}
 	}
 }

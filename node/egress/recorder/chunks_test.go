@@ -25,7 +25,7 @@ func stored(t *testing.T, store storage.Store, n int) (out []string) {
 
 func storedSamples(t *testing.T, store storage.Store, n int) (out []file.Sample) {
 	for i := range n {
-		r, err := store.Get(t.Context(), chunkName(0, i))
+		r, err := store.Get(t.Context(), file.ChunkName("", i))
 		if err != nil {
 			t.Fatal(err)
 		}

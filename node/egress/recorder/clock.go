@@ -29,6 +29,9 @@ const (
 	// maxReportSkew limits the difference between the time in a sender report and its arrival time. A report for an
 	// older stream is off by hours.
 	maxReportSkew = 2 * second
+	// backlogGap is the arrival gap after which packets that arrive in one burst have waited somewhere, as in the socket
+	// of a frozen node.
+	backlogGap = 2 * second
 )
 
 // participantClock is the clock of one sender.
@@ -41,6 +44,7 @@ type trackClock struct {
 	participant *participantClock
 	rate        int64 // Hz
 	current     *span
+	attached    int64 // when the track was added
 }
 
 // span is a part of a track in which timestamps advance continuously.
@@ -57,6 +61,11 @@ type span struct {
 	known       bool
 	offset      int64 // recording time minus media time
 	set         bool
+
+	// started is the arrival time of the first frame. If that followed a backlogGap, resumes is the time that it has if
+	// it was only delayed. backlog is set once a burst has shown that.
+	started, resumes int64
+	backlog          bool
 }
 
 // packetTime is the provisional time of a frame.
@@ -65,9 +74,9 @@ type packetTime struct {
 	media int64
 }
 
-// trackClock adds a track with the given RTP clock rate in Hz.
-func (p *participantClock) Track(rate uint32) *trackClock {
-	t := &trackClock{participant: p, rate: int64(rate)}
+// Track adds a track with the given RTP clock rate in Hz.
+func (p *participantClock) Track(rate uint32, now int64) *trackClock {
+	t := &trackClock{participant: p, rate: int64(rate), attached: now}
 	p.tracks = append(p.tracks, t)
 	return t
 }
@@ -84,19 +93,28 @@ func (p *participantClock) Remove(t *trackClock) {
 
 // Add registers the next frame of a track and returns its stamp.
 func (t *trackClock) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) packetTime {
-	s := t.current
+	s, resumes := t.current, arrived
+	if s == nil && arrived-t.attached >= backlogGap {
+		resumes = t.attached
+	}
 	if s != nil && s.encoding == encoding && s.ssrc == ssrc {
 		ahead := int64(int32(timestamp - s.last))
 		passed, gap := t.nanoseconds(ahead), arrived-s.arrived
-		if gap < clockPause || passed > gap-clockPause && passed < gap+clockPause {
+		caughtUp := s.backlog && passed > 0 && gap > passed/2
+		if !caughtUp && (gap < clockPause || passed > gap-clockPause && passed < gap+clockPause) {
 			s.ticks, s.last = s.ticks+ahead, timestamp
 			s.note(arrived, t.nanoseconds(s.ticks))
 			return packetTime{s, t.nanoseconds(s.ticks)}
 		}
+		if gap >= backlogGap && passed >= 0 {
+			resumes = min(t.participant.Time(packetTime{s, t.nanoseconds(s.ticks + ahead)}), arrived)
+		}
 	}
-	s = &span{encoding: encoding, ssrc: ssrc, last: timestamp, arrived: arrived, windowStart: arrived, minDelay: [2]int64{arrived, arrived}}
-	t.current = s
-	return packetTime{s, 0}
+	t.current = &span{
+		encoding: encoding, ssrc: ssrc, last: timestamp, arrived: arrived, windowStart: arrived,
+		minDelay: [2]int64{arrived, arrived}, started: arrived, resumes: resumes,
+	}
+	return packetTime{t.current, 0}
 }
 
 func (t *trackClock) nanoseconds(ticks int64) int64 {
@@ -105,6 +123,9 @@ func (t *trackClock) nanoseconds(ticks int64) int64 {
 
 func (s *span) note(arrived, media int64) {
 	s.arrived = arrived
+	if waited := arrived - s.started; s.resumes < s.started && waited < clockPause && media-waited > clockPause {
+		s.backlog = true
+	}
 	if arrived-s.windowStart >= clockWindow {
 		s.minDelay[1], s.minDelay[0], s.windowStart = s.minDelay[0], arrived-media, arrived
 	}
@@ -175,6 +196,9 @@ func (s packetTime) MediaTime() time.Duration { return time.Duration(s.media) }
 
 // Time returns the best current estimate of when a frame was captured.
 func (p *participantClock) Time(s packetTime) int64 {
+	if s.s.backlog {
+		return s.media + min(s.s.resumes, s.s.delay())
+	}
 	if s.s.set {
 		return s.media + s.s.offset
 	}

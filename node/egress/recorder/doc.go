@@ -1,8 +1,8 @@
 // Package recorder records the tracks of a room on one node.
 //
 // A Recorder reads its tracks in one goroutine and cuts them into chunks of a few seconds; a second goroutine stores
-// the chunks. Archive.Finish joins them into one file, on any node that can reach the store. If the recording node
-// fails, at most the last chunk is lost, and another Recorder can continue the recording.
+// the chunks. Package footage reads them back, on any node that can reach the store. If the recording node fails, at
+// most the last chunk is lost, and another Recorder can continue the recording.
 package recorder
 
 import (
@@ -40,6 +40,8 @@ type Source struct {
 // Scene describes what to record at a given moment.
 type Scene struct {
 	Sources []Source
+	// Present is set while a participant who is being recorded is in the room, with or without tracks.
+	Present bool
 	// Participants and Layout are stored as metadata in a recording that will be composited. Participants may be nil.
 	Participants []Participant
 	Layout       string

@@ -16,6 +16,7 @@ import (
 	"maille/bench/encoded"
 	"maille/bench/fasttest"
 	"maille/node/egress/file"
+	"maille/node/egress/footage"
 	"maille/node/egress/storage"
 	"maille/relay"
 	"maille/relay/track"
@@ -103,21 +104,27 @@ func record(t *testing.T, dir string, wish file.Kind, length time.Duration, sour
 	r.Record(Scene{Sources: sources})
 	meeting()
 	r.Stop(context.Background(), time.Now())
-	archive, err := OpenArchive(context.Background(), s, log)
+	stored, err := footage.Open(t.Context(), s, 0, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := archive.Finish(context.Background(), wish, func(k file.Kind) string { return "a/b." + string(k) }, dir)
+	whole := footage.Options{OriginNs: stored.Writers[0].OriginNs, End: footage.NoLimit, Cut: footage.NoLimit}
+	out, err := stored.Whole(whole).Join(t.Context(), wish, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	placed, err := s.Finish(t.Context(), "a/b."+string(out.Kind), out, out.Size)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if off := out.End - length; off > 100*time.Millisecond || off < -100*time.Millisecond {
 		t.Errorf("the recording has %v, want %v", out.End, length)
 	}
-	if info, err := os.Stat(out.Location); err != nil || info.Size() != out.Size {
+	if info, err := os.Stat(placed.Location); err != nil || info.Size() != out.Size {
 		t.Errorf("the file has %v bytes, not %d: %v", info.Size(), out.Size, err)
 	}
-	return out.Location
+	return placed.Location
 }
 
 const length = 8 * time.Second

@@ -39,7 +39,7 @@ const notesUID = 2
 
 // describe adds a note for any changes in the scene.
 func (r *Recorder) describe(s Scene) {
-	n := Note{Takeover: r.cfg.Stage != nil && r.cfg.Term > 0 && !r.described}
+	n := Note{Takeover: r.cfg.Stage != nil && r.cfg.Takeover && !r.described}
 	r.described = true
 	if s.Participants != nil && !slices.Equal(s.Participants, r.scene.Participants) {
 		n.Participants = &s.Participants

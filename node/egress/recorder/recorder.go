@@ -19,9 +19,11 @@ import (
 // Config configures a Recorder. Store, Now and Log are required.
 type Config struct {
 	Store storage.Store
-	// Term is the number of nodes that ran the recording before this one. Tracks lists the tracks they recorded.
-	Term   int
-	Tracks []file.Track
+	// Writer starts the names of the chunks. No other Recorder may use the same one.
+	Writer string
+	// Takeover is set if another node ran the recording before this one. Tracks lists the tracks that it recorded.
+	Takeover bool
+	Tracks   []file.Track
 	// Origin is when the recording started. If it is zero, the recording starts with the first media, or with the
 	// first Scene that has participants, because their tiles need no media.
 	Origin time.Time
@@ -33,7 +35,7 @@ type Config struct {
 	Live bool
 	// OnAudio, if not nil, receives each audio packet as it arrives, along with its media time.
 	OnAudio func(at time.Duration, packet []byte)
-	// Now returns the wall-clock time.
+	// Now returns the time by the recording's clock.
 	Now func() time.Time
 	// OnStart is called with the origin when the recording starts. Failed is called if chunks cannot be stored.
 	// Neither may block on the Recorder.
@@ -60,6 +62,8 @@ type Recorder struct {
 	lines      map[string]int // number of entries in tracks, by identity
 	started    bool
 	origin     int64 // start of the recording, in relay.Now time
+	originNs   int64 // the same, in Unix time
+	flow       flow
 	pending    []pending
 	latest     map[int]time.Duration // time of each track's last sample in earlier chunks
 	since      int64                 // start of the current chunk
@@ -101,7 +105,9 @@ func Start(cfg Config) *Recorder {
 		lines: make(map[string]int), writer: newChunkWriter(cfg),
 	}
 	if !cfg.Origin.IsZero() {
-		r.started, r.origin = true, relay.Now()-int64(cfg.Now().Sub(cfg.Origin))
+		now := relay.Now()
+		r.started, r.origin, r.originNs = true, now-int64(cfg.Now().Sub(cfg.Origin)), cfg.Origin.UnixNano()
+		r.since, r.drafted = now, now
 	}
 	cfg.Unit.Go(nil, r.run)
 	return r
@@ -153,6 +159,9 @@ func (r *Recorder) run() {
 		}
 		now := relay.Now()
 		r.read(now)
+		if r.started {
+			r.flow.observe(time.Duration(now), r.expectsMedia(), r.scene.Present)
+		}
 		if who, changed := r.speakers.activeSpeaker(now); changed && r.cfg.Loudest {
 			r.note(Note{Speaker: &who})
 			r.setSources(r.visible(r.scene.Sources))
@@ -165,7 +174,9 @@ func (r *Recorder) run() {
 func (r *Recorder) start(at int64) {
 	if !r.started {
 		r.started, r.origin, r.since, r.drafted = true, at, at, at
-		r.cfg.OnStart(r.cfg.Now().Add(-time.Duration(relay.Now() - at)))
+		origin := r.cfg.Now().Add(-time.Duration(relay.Now() - at))
+		r.originNs = origin.UnixNano()
+		r.cfg.OnStart(origin)
 	}
 }
 
@@ -206,7 +217,7 @@ func (r *Recorder) setSources(sources []Source) {
 			Loudest: r.cfg.Loudest, Spatial: s.Spatial, ScreenShare: s.ScreenShare, Simulcast: s.Simulcast,
 			Unit: r.cfg.Unit,
 		}, relay.Now())
-		in.clock = participant.Track(in.reader.Codec().ClockRate())
+		in.clock = participant.Track(in.reader.Codec().ClockRate(), relay.Now())
 		r.inputs[s.Sid] = in
 	}
 	for sid, in := range r.inputs {
@@ -262,6 +273,7 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 		}
 	}
 	r.start(f.Arrived)
+	r.flow.received(time.Duration(f.Arrived))
 	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
 	in.clock.Report(in.reader.Clock(f.Encoding))
 	if r.cfg.OnAudio != nil && !r.video(in.number) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -21,15 +22,16 @@ type Copied struct {
 	done   chan struct{}      // closed when copying has stopped
 	wake   chan struct{}      // capacity 1
 
-	mu      sync.Mutex // guards the fields below
-	sharing sharing
-	partial bool          // the bucket has chunks that are not on disk
-	queue   []queued      // chunks to copy, oldest first
-	busy    queued        // the chunk being copied
-	idle    chan struct{} // closed when the queue drains; nil if there are no waiters
+	mu          sync.Mutex // guards the fields below
+	sharing     sharing
+	unannounced bool             // the recording is new, and the bucket does not have openMarker yet
+	remote      map[string]int64 // the sizes of the chunks in the bucket, as last listed
+	queue       []queued         // chunks to copy, oldest first
+	busy        queued           // the chunk being copied
+	idle        chan struct{}    // closed when the queue drains; nil if there are no waiters
 }
 
-// uploadTimeout is how long Discard waits for an upload in flight. A store that has just restarted can delay an upload.
+// uploadTimeout is how long a deletion waits for an upload in flight. A store that has just restarted can delay an upload.
 const uploadTimeout = 40 * time.Second
 
 // sharing records whether chunks can be stored in the bucket.
@@ -54,6 +56,7 @@ func Begin(ctx context.Context, s *S3, d *Disk) (*Copied, error) {
 		return nil, err
 	}
 	c := newCopied(s, d)
+	c.unannounced = true
 	switch {
 	case err != nil:
 	case canShare:
@@ -69,7 +72,7 @@ func Begin(ctx context.Context, s *S3, d *Disk) (*Copied, error) {
 // more chunks will follow, and chunks are copied to the bucket.
 func Continue(s *S3, d *Disk, recording bool) *Copied {
 	c := newCopied(s, d)
-	if c.partial = true; recording {
+	if recording {
 		c.copy()
 	}
 	return c
@@ -86,7 +89,6 @@ func (c *Copied) Put(ctx context.Context, name string, data []byte) error {
 	if err := c.disk.Put(ctx, name, data); err != nil {
 		c.mu.Lock()
 		canShare := c.sharing == shared
-		c.partial = true
 		c.mu.Unlock()
 		if !canShare {
 			return err
@@ -134,44 +136,95 @@ func (c *Copied) copy() {
 	})
 }
 
-// probe determines whether the bucket can hold chunks, and queues those that it is missing.
-func (c *Copied) probe(ctx context.Context) bool {
+// shares reports whether the bucket can hold chunks. It waits for the bucket if that is not known yet.
+func (c *Copied) shares(ctx context.Context) (bool, error) { return c.check(ctx, c.cfg.OnWait) }
+
+func (c *Copied) check(ctx context.Context, onWait func(error)) (canShare bool, err error) {
 	c.mu.Lock()
-	known, partial := c.sharing, c.partial
+	known := c.sharing
 	c.mu.Unlock()
-	if known == unshared {
-		return false
+	if known != unknown {
+		return known == shared, nil
 	}
-	if known == unknown {
-		canShare := false
-		err := c.retry(ctx, func(error) {}, func() (err error) {
-			canShare, err = c.Check(ctx)
-			return err
-		})
-		if err != nil || !canShare {
-			return false
-		}
-	}
-	var remote []string
-	if partial {
-		var err error
-		if remote, err = c.S3.List(ctx); err != nil {
-			return false
-		}
-	}
-	local, err := c.disk.List(ctx)
+	err = c.retry(ctx, onWait, func() (err error) {
+		canShare, err = c.Check(ctx)
+		return err
+	})
 	if err != nil {
-		return false
+		return false, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.sharing = shared
-	for i, name := range local {
-		if i == len(local)-1 || !slices.Contains(remote, name) { // the bucket may have only a draft of the last one
-			c.enqueue(name)
+	c.sharing = unshared
+	if canShare {
+		c.sharing = shared
+	}
+	return canShare, nil
+}
+
+// announce writes openMarker for a new recording, unless it has done so.
+func (c *Copied) announce(ctx context.Context) error {
+	c.mu.Lock()
+	due := c.unannounced
+	c.mu.Unlock()
+	if !due {
+		return nil
+	}
+	if err := c.mark(ctx, openMarker); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unannounced = false
+	return nil
+}
+
+// probe determines whether the bucket can hold chunks, and queues those that it is missing.
+func (c *Copied) probe(ctx context.Context) bool {
+	quiet := func(error) {} // the recording does not depend on the bucket yet
+	canShare, err := c.check(ctx, quiet)
+	if err != nil || !canShare || c.retry(ctx, quiet, func() error { return c.announce(ctx) }) != nil {
+		return false
+	}
+	missing, err := c.missing(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range missing {
+		c.enqueue(name)
+	}
+	return err == nil
+}
+
+// missing returns the local chunks that the bucket lacks, or of which it has a shorter draft.
+func (c *Copied) missing(ctx context.Context) ([]string, error) {
+	local, err := c.disk.List(ctx)
+	if err != nil || len(local) == 0 {
+		return nil, err
+	}
+	remote, err := c.sizes(ctx, func(error) {})
+	return slices.DeleteFunc(local, func(name string) bool { return c.disk.size(name) <= remote[name] }), err
+}
+
+// Share uploads the local chunks that the bucket lacks, so that the node that builds the file can use them.
+func (c *Copied) Share(ctx context.Context) error {
+	shares, err := c.shares(ctx)
+	if err != nil || !shares {
+		return err
+	}
+	missing, err := c.missing(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range missing {
+		data, err := c.disk.root.ReadFile(c.disk.at(name))
+		if err == nil {
+			err = c.S3.Put(ctx, name, data)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return true
+	return nil
 }
 
 // run copies chunks until ctx is done or the bucket rejects one. An upload in flight is canceled only by the requests
@@ -258,55 +311,88 @@ func (c *Copied) List(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	c.mu.Lock()
-	ask := c.partial && c.sharing != unshared
+	known := c.sharing
 	c.mu.Unlock()
-	if !ask {
+	if known == unshared {
 		return local, nil
 	}
-	remote, err := c.S3.List(ctx)
-	if err != nil && (errors.Is(err, ErrUnavailable) || len(local) == 0) {
+	remote, err := c.sizes(ctx, c.cfg.OnWait)
+	if isRefusal(err) && known == unknown {
+		if shares, checkErr := c.shares(ctx); checkErr == nil && !shares {
+			return local, nil
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(local, remote)
+	c.mu.Lock()
+	c.remote = remote
+	c.mu.Unlock()
+	all := slices.AppendSeq(local, maps.Keys(remote))
 	slices.Sort(all)
 	return slices.Compact(all), nil
 }
 
-// Get implements Store.
+// Get implements Store. It prefers the local copy unless that is shorter, as it can be after a power failure.
 func (c *Copied) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	if r, err := c.disk.Get(ctx, name); err == nil {
-		return r, nil
+	c.mu.Lock()
+	remote := c.remote[name]
+	c.mu.Unlock()
+	if c.disk.size(name) >= remote {
+		if r, err := c.disk.Get(ctx, name); err == nil {
+			return r, nil
+		}
 	}
 	return c.S3.Get(ctx, name)
 }
 
-// Discard implements Store. It first waits for the upload in flight: a store may complete a cancelled upload after the
-// chunks were listed, and nothing would ever delete that chunk.
-func (c *Copied) Discard(ctx context.Context) error {
+// finishCopying stops copying after the upload in flight. A store may complete a cancelled upload after the chunks were
+// listed for deletion, and nothing would ever delete that chunk.
+func (c *Copied) finishCopying(ctx context.Context) error {
+	defer c.stop()
 	c.cancel()
-	waiting, cancel := context.WithTimeout(ctx, uploadTimeout)
+	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
 	defer cancel()
-	var err error
 	select {
 	case <-c.done:
-	case <-waiting.Done():
-		err = errors.New("a chunk upload is still in progress")
+		return nil
+	case <-ctx.Done():
+		return errors.New("a chunk upload is still in progress")
 	}
-	c.stop()
+}
+
+// Discard deletes all chunks, whether or not a file holds them.
+func (c *Copied) Discard(ctx context.Context) error {
+	err := errors.Join(c.finishCopying(ctx), c.disk.Discard(ctx))
 	c.mu.Lock()
 	remote := c.sharing != unshared
 	c.mu.Unlock()
-	err = errors.Join(err, c.disk.Discard(ctx))
 	if remote {
 		err = errors.Join(err, c.S3.Discard(ctx))
 	}
 	return err
 }
 
-// Forget deletes the local copies of the chunks. It is used when another node takes over the recording.
+// Forget deletes the local copies of the chunks that the bucket has in full, before this node hands the recording over.
 func (c *Copied) Forget(ctx context.Context) error {
 	c.stop()
-	return c.disk.Discard(ctx)
+	local, err := c.disk.List(ctx)
+	if err != nil {
+		return err
+	}
+	remote, err := c.sizes(ctx, c.cfg.OnWait)
+	if err != nil {
+		return err
+	}
+	copied := slices.DeleteFunc(local, func(name string) bool { return c.disk.size(name) > remote[name] })
+	return c.disk.Retire(ctx, copied, nil)
+}
+
+// Shared reports whether the bucket is known to hold chunks and markers.
+func (c *Copied) Shared() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.sharing == shared
 }
 
 func (c *Copied) stop() {

@@ -139,7 +139,7 @@ func TestLongOutage(t *testing.T) {
 					busy = false
 				})
 				start := time.Now()
-				if _, _, err := c.Finish(t.Context(), "a.ogg", strings.NewReader("whole"), 5); err != nil {
+				if _, err := c.Finish(t.Context(), "a.ogg", strings.NewReader("whole"), 5); err != nil {
 					t.Fatal(err)
 				}
 				if took := time.Since(start); took > 12*time.Minute {
@@ -182,7 +182,7 @@ func TestWriteOnlyKey(t *testing.T) {
 	if names, err := c.List(t.Context()); err != nil || len(names) != 1 {
 		t.Errorf("pieces: %v %v", names, err)
 	}
-	if _, _, err := c.Finish(t.Context(), "a.ogg", strings.NewReader("whole"), 5); err != nil {
+	if _, err := c.Finish(t.Context(), "a.ogg", strings.NewReader("whole"), 5); err != nil {
 		t.Error(err)
 	}
 	if err := c.Discard(t.Context()); err != nil {
@@ -234,10 +234,10 @@ func TestAddresses(t *testing.T) {
 			continue
 		}
 		f.requests = nil
-		_, location, err := s.Finish(t.Context(), "réunion 1+1.ogg", strings.NewReader("whole"), 5)
+		placed, err := s.Finish(t.Context(), "réunion 1+1.ogg", strings.NewReader("whole"), 5)
 		const name = "r%C3%A9union%201%2B1.ogg"
-		if err != nil || len(f.requests) != 1 || f.requests[0] != "PUT "+tc.want+name || !strings.HasPrefix(location, "http://"+tc.want) {
-			t.Errorf("%s: %v at %s, %v", tc.endpoint, f.requests, location, err)
+		if err != nil || len(f.requests) != 1 || f.requests[0] != "PUT "+tc.want+name || !strings.HasPrefix(placed.Location, "http://"+tc.want) {
+			t.Errorf("%s: %v at %s, %v", tc.endpoint, f.requests, placed.Location, err)
 		}
 		_ = s.Close()
 	}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -83,6 +85,8 @@ func (d *Disk) Put(_ context.Context, name string, data []byte) error {
 	return d.root.Rename(next, d.at(name))
 }
 
+func isChunk(name string) bool { return !isMarker(name) && !strings.HasSuffix(name, ".next") }
+
 // List implements Store.
 func (d *Disk) List(context.Context) (names []string, err error) {
 	list, err := fs.ReadDir(d.root.FS(), d.at(""))
@@ -90,7 +94,7 @@ func (d *Disk) List(context.Context) (names []string, err error) {
 		return nil, nil
 	}
 	for _, e := range list {
-		if !strings.HasPrefix(e.Name(), ".") && !strings.HasSuffix(e.Name(), ".next") {
+		if isChunk(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}
@@ -102,7 +106,16 @@ func (d *Disk) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return d.root.Open(d.at(name))
 }
 
-// Name implements Store.
+// size returns the size of a chunk, or -1 if it does not exist.
+func (d *Disk) size(name string) int64 {
+	info, err := d.root.Stat(d.at(name))
+	if err != nil {
+		return -1
+	}
+	return info.Size()
+}
+
+// Name returns the name that Finish and Offer would now give to a file. It does not reserve that name.
 func (d *Disk) Name(name string) string {
 	name = cleanName(name)
 	for i := 1; i < maxDuplicates; i++ {
@@ -121,13 +134,26 @@ func numbered(name string, n int) string {
 	return fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, path.Ext(name)), n, path.Ext(name))
 }
 
-// Finish implements Store. If a file with that name exists, a number is appended to the new name. The write is atomic.
-// If the node fails before it deletes the chunks and later calls Finish again, no second file is created.
-func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
-	if name, err = d.reserve(name); err != nil {
-		return "", "", err
+// Finish writes a final file from size bytes of r. If a file with that name exists, a number is appended to the new
+// name. The write is atomic. Until the chunks are deleted, another call with the same name replaces the same file.
+func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64) (Placed, error) {
+	return d.finish(name, reservationOf(name), r, size)
+}
+
+// Offer is like Finish, but replaces only a file of the same node and origin, because nodes may share the directory.
+func (d *Disk) Offer(_ context.Context, name string, r io.ReaderAt, v Version, _ bool) (Placed, error) {
+	if d.size(legacyReservation) > 0 {
+		return d.finish(name, legacyReservation, r, v.Size)
 	}
-	next := d.at(".whole")
+	return d.finish(name, reservationOf(fmt.Sprint(v.Node, v.OriginNs, name)), r, v.Size)
+}
+
+func (d *Disk) finish(name, reservation string, r io.ReaderAt, size int64) (Placed, error) {
+	name, err := d.reserve(name, reservation)
+	if err != nil {
+		return Placed{}, err
+	}
+	next := d.at(reservation + ".whole")
 	_ = d.root.Remove(next) // exists after a crash
 	if !d.link(r, size, next) {
 		err = d.create(next, io.NewSectionReader(r, 0, size))
@@ -135,10 +161,14 @@ func (d *Disk) Finish(_ context.Context, name string, r io.ReaderAt, size int64)
 	if err == nil {
 		err = d.root.Rename(next, name)
 	}
-	if err != nil {
-		return "", "", errors.Join(err, d.root.Remove(next), d.root.Remove(name), d.root.Remove(d.at(reservedNameFile)))
+	if err == nil {
+		return Placed{name, filepath.Join(d.root.Name(), name)}, nil
 	}
-	return name, filepath.Join(d.root.Name(), name), nil
+	_ = d.root.Remove(next)
+	if info, statErr := d.root.Stat(name); statErr == nil && info.Size() == 0 { // not a file from an earlier call
+		err = errors.Join(err, d.root.Remove(name), d.root.Remove(d.at(reservation)))
+	}
+	return Placed{}, err
 }
 
 // link gives r a second name if it is a whole file on the same file system. That needs no space, so a recording that has
@@ -168,12 +198,18 @@ func (d *Disk) create(name string, content io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// reservedNameFile is the file, stored next to the chunks, that holds the name reserved for the final file.
-const reservedNameFile = ".name"
+// legacyReservation is the only reservation of v1.3.0 and earlier.
+const legacyReservation = ".name"
+
+// reservationOf returns the file, stored next to the chunks, that holds the name that is reserved for a key.
+func reservationOf(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return fmt.Sprintf(".name-%x", sum[:8])
+}
 
 // reserve creates an empty file so that no other recording can take its name, and returns that name.
-func (d *Disk) reserve(name string) (string, error) {
-	if before, err := d.root.ReadFile(d.at(reservedNameFile)); err == nil {
+func (d *Disk) reserve(name, reservation string) (string, error) {
+	if before, err := d.root.ReadFile(d.at(reservation)); err == nil {
 		return string(before), nil
 	}
 	name = cleanName(name)
@@ -187,24 +223,65 @@ func (d *Disk) reserve(name string) (string, error) {
 			continue
 		}
 		if err == nil {
-			err = errors.Join(f.Close(), d.root.WriteFile(d.at(reservedNameFile), []byte(at), 0o640))
+			err = errors.Join(f.Close(), d.root.WriteFile(d.at(reservation), []byte(at), 0o640))
 		}
 		return at, err
 	}
 	return "", fmt.Errorf("%s: %d files with this name already exist; choose another filepath", name, maxDuplicates)
 }
 
-// Local always returns true, because the chunks exist only on this node. Local, Settle and Forget mirror the methods of
-// Copied.
+// Local always returns true, because the chunks exist only on this node. It and the following methods mirror those
+// of Copied.
 func (*Disk) Local(time.Duration) bool { return true }
 
 // Settle returns false, because no other node can read the chunks.
 func (*Disk) Settle(context.Context) bool { return false }
 
-// Forget deletes the chunks.
-func (d *Disk) Forget(ctx context.Context) error { return d.Discard(ctx) }
+// Forget does nothing, because the chunks have no copy.
+func (*Disk) Forget(context.Context) error { return nil }
 
-// Discard implements Store.
+// Shared returns false.
+func (*Disk) Shared() bool { return false }
+
+// Share does nothing.
+func (*Disk) Share(context.Context) error { return nil }
+
+// Versions returns none, because nodes do not replace each other's files on a disk.
+func (*Disk) Versions(context.Context, string) ([]Version, error) { return nil, nil }
+
+// StoredSize returns the size of a finished file, or 0 if it does not exist.
+func (d *Disk) StoredSize(_ context.Context, filename string) (int64, error) {
+	info, err := d.root.Stat(cleanName(filename))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+// Retire deletes chunks that finished files hold, and their directory if it has no others.
+func (d *Disk) Retire(_ context.Context, chunks []string, _ []Version) error {
+	for _, name := range chunks {
+		if err := d.root.RemoveAll(d.at(name)); err != nil {
+			return err
+		}
+	}
+	left, _ := fs.ReadDir(d.root.FS(), d.at("")) // it may not exist
+	if slices.ContainsFunc(left, func(e fs.DirEntry) bool { return isChunk(e.Name()) }) {
+		return nil
+	}
+	for _, e := range left {
+		if err := d.root.RemoveAll(d.at(e.Name())); err != nil {
+			return err
+		}
+	}
+	_ = d.root.Remove(d.at("")) // fails if a node that shares the directory has just added a chunk
+	return nil
+}
+
+// Discard deletes all chunks, whether or not a file holds them.
 func (d *Disk) Discard(context.Context) error { return d.root.RemoveAll(d.at("")) }
 
 // Close closes the directory handle.

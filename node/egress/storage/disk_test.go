@@ -43,9 +43,10 @@ func TestDisk(t *testing.T) {
 			t.Errorf("piece: %q %v", b, err)
 		}
 		_ = r.Close()
-		name, location, err := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5)
-		again, _, _ := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5) // as after a node failure
-		if err := d.Discard(ctx); err != nil || again != name {
+		placed, err := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5)
+		name, location := placed.Filename, placed.Location
+		again, _ := d.Finish(ctx, "/a/b.webm", strings.NewReader("whole"), 5) // as after a node failure
+		if err := d.Discard(ctx); err != nil || again != placed {
 			t.Errorf("finished twice: %s and %s, %v", name, again, err)
 		}
 		if err != nil || name != want || location != filepath.Join(dir, want) {
@@ -96,7 +97,7 @@ func TestDiskConfinesPaths(t *testing.T) {
 	}
 	defer d.Close()
 	for _, name := range []string{"../x", "a/../../x", "link/x"} {
-		if _, at, err := d.Finish(t.Context(), name, strings.NewReader("x"), 1); err == nil {
+		if at, err := d.Finish(t.Context(), name, strings.NewReader("x"), 1); err == nil {
 			t.Errorf("%s was written to %s", name, at)
 		}
 	}

@@ -30,7 +30,7 @@ var retryableCodes = []string{
 
 // isPermanent reports whether an error is permanent. All other errors are worth retrying.
 func isPermanent(err error) bool {
-	if _, invalid := errors.AsType[invalidError](err); invalid || isFinal(err) {
+	if _, invalid := errors.AsType[invalidError](err); invalid || isFinal(err) || errors.Is(err, ErrTaken) {
 		return true
 	}
 	var resp minio.ErrorResponse

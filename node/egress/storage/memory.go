@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"io/fs"
 	"slices"
@@ -51,14 +50,6 @@ func (p *Memory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 		return nil, fs.ErrNotExist
 	}
 	return io.NopCloser(bytes.NewReader(data)), nil
-}
-
-// Name implements Store.
-func (*Memory) Name(name string) string { return name }
-
-// Finish always returns an error, because there is no file.
-func (*Memory) Finish(context.Context, string, io.ReaderAt, int64) (filename, location string, err error) {
-	return "", "", errors.New("this recording has no file output")
 }
 
 // Discard does nothing.

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"maps"
 	"mime"
 	"net/http"
 	"net/url"
@@ -202,19 +204,23 @@ func (s *S3) read(ctx context.Context, c *minio.Client, name string, limit int64
 }
 
 // chunk identifies one version of a chunk in the bucket.
-type chunk struct{ name, version string }
+type chunk struct {
+	name, version string
+	size          int64
+}
 
 // chunkName matches the names that recordings give their chunks. Errors quote these names, so a server must not be able
 // to put other text in them.
 var chunkName = regexp.MustCompile(`^[0-9A-Za-z._-]{1,64}$`)
 
-// chunks lists the recording's chunks, with or without their older versions.
-func (s *S3) chunks(ctx context.Context, c *minio.Client, versions bool) (all []chunk, err error) {
+// chunks lists the recording's chunks and markers whose names have a prefix, with or without their older versions.
+func (s *S3) chunks(ctx context.Context, c *minio.Client, prefix string, versions bool) (all []chunk, err error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	err = s.call(ctx, "list chunks in", func(ctx context.Context) error {
 		size := 0
-		for o := range c.ListObjectsIter(ctx, s.to.Bucket, minio.ListObjectsOptions{Prefix: s.prefix, WithVersions: versions, Recursive: true}) {
+		options := minio.ListObjectsOptions{Prefix: s.prefix + prefix, WithVersions: versions, Recursive: true}
+		for o := range c.ListObjectsIter(ctx, s.to.Bucket, options) {
 			if o.Err != nil {
 				return o.Err
 			}
@@ -222,7 +228,7 @@ func (s *S3) chunks(ctx context.Context, c *minio.Client, versions bool) (all []
 				return errListTooLong
 			}
 			if name, ok := strings.CutPrefix(o.Key, s.prefix); ok && chunkName.MatchString(name) {
-				all = append(all, chunk{name, o.VersionID})
+				all = append(all, chunk{name, o.VersionID, o.Size})
 			}
 		}
 		return ctx.Err() // the iterator ends without an error when ctx is done
@@ -248,7 +254,7 @@ func (s *S3) Check(ctx context.Context) (shared bool, err error) {
 	if _, err = s.read(ctx, s.once, name, 1); errorCode(err) == "NoSuchKey" {
 		err = nil // a concurrent check has deleted the object
 	}
-	_, listErr := s.chunks(ctx, s.once, false)
+	_, listErr := s.chunks(ctx, s.once, "", false)
 	err = errors.Join(err, listErr, s.remove(ctx, s.once, name, version))
 	var resp minio.ErrorResponse
 	unsupported := errors.As(err, &resp) && resp.StatusCode == http.StatusNotImplemented
@@ -269,17 +275,24 @@ func (s *S3) putChunk(ctx context.Context, name string, data []byte) error {
 }
 
 // List implements Store.
-func (s *S3) List(ctx context.Context) (names []string, err error) {
-	err = s.retry(ctx, s.cfg.OnWait, func() error {
-		all, err := s.chunks(ctx, s.client, false)
-		names = nil
+func (s *S3) List(ctx context.Context) ([]string, error) {
+	sizes, err := s.sizes(ctx, s.cfg.OnWait)
+	return slices.Sorted(maps.Keys(sizes)), err
+}
+
+// sizes returns the size of each chunk, by name.
+func (s *S3) sizes(ctx context.Context, onWait func(error)) (sizes map[string]int64, err error) {
+	err = s.retry(ctx, onWait, func() error {
+		all, err := s.chunks(ctx, s.client, "", false)
+		sizes = make(map[string]int64)
 		for _, c := range all {
-			names = append(names, c.name)
+			if !isMarker(c.name) {
+				sizes[c.name] = c.size
+			}
 		}
 		return err
 	})
-	slices.Sort(names)
-	return names, err
+	return sizes, err
 }
 
 // Get implements Store.
@@ -289,30 +302,39 @@ func (s *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 		data, err = s.read(ctx, s.client, s.prefix+name, maxChunkSize)
 		return err
 	})
+	if errorCode(err) == "NoSuchKey" {
+		return nil, fmt.Errorf("chunk %s: %w", name, fs.ErrNotExist)
+	}
 	return io.NopCloser(bytes.NewReader(data)), err
 }
 
-// Name implements Store.
+// Name returns the name that Finish and Offer give to a file.
 func (s *S3) Name(name string) string { return s.relative(s.withSuffix(name)) }
 
 func (s *S3) withSuffix(name string) string {
 	return strings.TrimSuffix(name, path.Ext(name)) + s.cfg.Suffix + path.Ext(name)
 }
 
-// Finish implements Store. It replaces any existing object with the same name, as LiveKit Egress does.
-func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error) {
-	filename, name = s.Name(name), s.key(s.withSuffix(name))
-	err = s.retry(ctx, s.cfg.OnWait, func() error {
-		_, err := s.write(ctx, s.client, name, io.NewSectionReader(r, 0, size), size)
+// Finish writes a final file from size bytes of r, which it may read more than once. It replaces any object with the
+// same name, as LiveKit Egress does.
+func (s *S3) Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (Placed, error) {
+	key := s.key(s.withSuffix(name))
+	err := s.retry(ctx, s.cfg.OnWait, func() error {
+		_, err := s.write(ctx, s.client, key, io.NewSectionReader(r, 0, size), size)
 		return err
 	})
 	if err != nil {
-		return "", "", err
+		return Placed{}, err
 	}
-	if size > partBytes { // remove parts left by a node that failed mid-upload
-		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, name)
+	s.removeParts(ctx, key, size)
+	return Placed{s.Name(name), s.location(key)}, nil
+}
+
+// removeParts removes what a node that failed during a multipart upload has left.
+func (s *S3) removeParts(ctx context.Context, key string, size int64) {
+	if size > partBytes {
+		_ = s.once.RemoveIncompleteUpload(ctx, s.to.Bucket, key)
 	}
-	return filename, s.location(name), nil
 }
 
 // location returns the URL of an object.
@@ -348,11 +370,16 @@ func contentType(extension string) string {
 	return mime.TypeByExtension(extension)
 }
 
-// Discard implements Store. It does not wait for an unavailable bucket. In a versioned bucket, it deletes all versions.
+// Discard deletes all chunks and markers.
 func (s *S3) Discard(ctx context.Context) error {
-	all, err := s.chunks(ctx, s.client, true)
+	return s.deleteIf(ctx, func(string) bool { return true })
+}
+
+// deleteIf deletes chunks and markers, with all of their versions. It does not wait for an unavailable bucket.
+func (s *S3) deleteIf(ctx context.Context, doomed func(name string) bool) error {
+	all, err := s.chunks(ctx, s.client, "", true)
 	if err != nil { // some servers and credentials cannot list versions
-		all, err = s.chunks(ctx, s.client, false)
+		all, err = s.chunks(ctx, s.client, "", false)
 	}
 	if isPermanent(err) {
 		return nil // credentials that cannot list were never used to store chunks; see Check
@@ -365,7 +392,9 @@ func (s *S3) Discard(ctx context.Context) error {
 		if c.version == "null" { // the bucket is not versioned
 			c.version = ""
 		}
-		failed = cmp.Or(failed, s.remove(ctx, s.client, s.prefix+c.name, c.version))
+		if doomed(c.name) {
+			failed = cmp.Or(failed, s.remove(ctx, s.client, s.prefix+c.name, c.version))
+		}
 	}
 	return failed
 }

@@ -62,7 +62,8 @@ func TestS3(t *testing.T) {
 	_ = r.Close()
 
 	const size = 20 << 20 // forces a multipart upload
-	name, location, err := s.Finish(ctx, "/recordings/1.mp4", zeros{}, size)
+	placed, err := s.Finish(ctx, "/recordings/1.mp4", zeros{}, size)
+	name, location := placed.Filename, placed.Location
 	if err != nil || name != "recordings/1.mp4" || location != server.URL+"/meetings/recordings/1.mp4" {
 		t.Errorf("%s at %s: %v", name, location, err)
 	}

@@ -39,9 +39,9 @@ func TestFinishingAnEncodedFileNeedsNoSpace(t *testing.T) {
 	}
 	defer encoded.Close()
 	size, _ := encoded.WriteString("media")
-	_, location, err := d.Finish(t.Context(), "a/b.mp4", encoded, int64(size))
+	placed, err := d.Finish(t.Context(), "a/b.mp4", encoded, int64(size))
 	source, _ := encoded.Stat()
-	if stored, _ := os.Stat(location); err != nil || !os.SameFile(source, stored) || stored.Mode().Perm() != 0o640 {
+	if stored, _ := os.Stat(placed.Location); err != nil || !os.SameFile(source, stored) || stored.Mode().Perm() != 0o640 {
 		t.Errorf("the file was copied, or is readable by all: %v, %v", stored, err)
 	}
 }

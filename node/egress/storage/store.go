@@ -1,28 +1,43 @@
 // Package storage stores recordings: the chunks while a recording is in progress, and the final file. Disk uses a local
 // directory, S3 uses a bucket that all nodes can reach, and Copied keeps the chunks in both.
+//
+// # After a takeover
+//
+// A node that has lost a recording may not know it, or may resume an upload after a freeze.
+//
+//   - Chunks are idempotent, because each job has its own names. So are files whose name depends on their content.
+//   - On a disk, a node only replaces a file whose name it has reserved itself.
+//   - In a bucket, the file with the requested name is conditional and reconciled (offer.go). Markers among the chunks
+//     say which versions nodes are writing or have written (versions.go). A version never replaces one that is known to
+//     hold more, and chunks stay while another node's upload is pending. If the store ignores If-Match and
+//     If-None-Match, such an upload can still land on a better version, and package egress then rebuilds that.
+//   - Deletion is conditional: Retire deletes the chunks that it is given, unless a new marker has appeared.
+//
+// The markers need a store that lists an object once it has acknowledged it.
 package storage
 
 import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 )
 
-// Store holds one file of a recording and its chunks.
+// Store holds chunks.
 type Store interface {
 	// Put writes or replaces a chunk.
 	Put(ctx context.Context, name string, data []byte) error
 	// List returns the names of all chunks, in order.
 	List(ctx context.Context) ([]string, error)
+	// Get returns fs.ErrNotExist for a chunk that does not exist.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// Name returns the name that Finish would now give to the file. It does not reserve that name.
-	Name(name string) string
-	// Finish writes the final file from size bytes of r, which it may read more than once. It does not delete the
-	// chunks. It returns the file's actual name and its location.
-	Finish(ctx context.Context, name string, r io.ReaderAt, size int64) (filename, location string, err error)
-	// Discard deletes the chunks.
-	Discard(ctx context.Context) error
 }
+
+// Placed says where a finished file is.
+type Placed struct{ Filename, Location string }
+
+// isMarker reports whether a name among the chunks is not that of a chunk.
+func isMarker(name string) bool { return strings.HasPrefix(name, ".") }
 
 // ErrUnavailable is returned when a store did not respond before the caller stopped waiting. The operation may succeed
 // later.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"time"
@@ -77,7 +78,35 @@ type limitedBody struct {
 	io.Closer
 }
 
+// conditionKey is the context key of the headers that make an upload conditional.
+type conditionKey struct{}
+
+// ifUnchanged returns a context in which an upload fails unless its object is still as given.
+func ifUnchanged(ctx context.Context, o object) context.Context {
+	condition := http.Header{"If-None-Match": {"*"}}
+	if o.exists {
+		condition = http.Header{"If-Match": {`"` + o.etag + `"`}}
+	}
+	return context.WithValue(ctx, conditionKey{}, condition)
+}
+
+// withCondition adds those headers to the request that completes an upload. minio-go can only send them at the start of
+// a multipart upload, where stores ignore them. They need no signature.
+func withCondition(r *http.Request) *http.Request {
+	condition, ok := r.Context().Value(conditionKey{}).(http.Header)
+	completing := http.MethodPut
+	if r.URL.Query().Has("uploadId") {
+		completing = http.MethodPost
+	}
+	if ok && r.Method == completing {
+		r = r.Clone(r.Context())
+		maps.Copy(r.Header, condition)
+	}
+	return r
+}
+
 func (t *transport) send(r *http.Request) (*http.Response, error) {
+	r = withCondition(r)
 	if t.cfg.Proxy == nil {
 		return t.direct.RoundTrip(r)
 	}

@@ -115,12 +115,11 @@ func (s *S3) Update(ctx context.Context, name string, change func(current []byte
 		if refused != nil && refused.etag == current.etag && refused.missing == current.missing {
 			s.updates.unconditional = true
 		}
-		o, conditional := s.putOptions(name, int64(len(data))), !s.updates.unconditional && (current.missing || current.etag != "")
-		if conditional && current.missing {
-			o.SetMatchETagExcept("*")
-		} else if conditional {
-			o.SetMatchETag(current.etag)
+		ctx, conditional := ctx, !s.updates.unconditional && (current.missing || current.etag != "")
+		if conditional {
+			ctx = ifUnchanged(ctx, object{exists: !current.missing, etag: current.etag})
 		}
+		o := s.putOptions(name, int64(len(data)))
 		// The client must not retry by itself: each attempt has to start with a read.
 		info, err := s.put(ctx, s.once, name, bytes.NewReader(data), int64(len(data)), o)
 		if conditional && isRefusal(err) {

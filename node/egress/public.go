@@ -8,12 +8,12 @@ import (
 
 // public returns a recording as backends see it. Its status remains EGRESS_STARTING until it has been announced as
 // active.
-func public(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
+func (t tables) public(rec *meshpb.Recording, info *livekit.EgressInfo) *livekit.EgressInfo {
 	out := redacted(info)
 	if rec.Unannounced {
 		out.Status, out.StartedAt, out.FileResults = livekit.EgressStatus_EGRESS_STARTING, 0, nil
 	}
-	showFileName(rec, out)
+	t.results(rec, info).show(rec, out)
 	return out
 }
 

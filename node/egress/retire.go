@@ -1,0 +1,85 @@
+package egress
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"maille/node/egress/footage"
+	"maille/node/egress/storage"
+	meshpb "maille/proto/mesh"
+)
+
+// retire deletes the chunks whose media is in listed files that no other node can replace any more. It reports whether
+// none is left. overdue is set once absent nodes no longer get the chance to continue the file.
+func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err error) {
+	if err := f.open(ctx); err != nil {
+		return false, err
+	}
+	versions, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self()))
+	if err != nil || f.contested(versions, overdue) {
+		return false, err
+	}
+	for _, v := range versions {
+		if replaced, err := f.replacedBy(ctx, v); replaced || err != nil {
+			return false, err
+		}
+	}
+	var chunks []string
+	done = true
+	for _, w := range f.archive.Writers {
+		left, err := f.remainder(ctx, w)
+		if err != nil {
+			return false, err
+		}
+		if left == nil && f.mayDelete(w) {
+			chunks = append(chunks, w.Chunks...)
+		} else {
+			done = false
+		}
+	}
+	if err = f.output.Retire(ctx, chunks, versions); errors.Is(err, storage.ErrTaken) {
+		return false, nil
+	}
+	return done && err == nil, err
+}
+
+// contested reports whether another node may still store a version of the file, or has stored one that this node has
+// not heard of.
+func (f *finisher) contested(versions []storage.Version, overdue bool) bool {
+	if slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Pending }) {
+		return true
+	}
+	if overdue {
+		return false
+	}
+	known, self, quorum := f.known(), f.env.cluster.Self(), f.env.deps.Raft.Quorum()
+	unheard := slices.ContainsFunc(versions, func(v storage.Version) bool {
+		listed := known.main(v.OriginNs)
+		return listed == nil || v.Samples > listed.Samples
+	})
+	absent := slices.ContainsFunc(rivals(f.archive.Writers, f.rec.Term, self), func(w footage.Writer) bool {
+		_, tag := parseWriterID(w.ID)
+		return !quorum || !f.topology.tagAlive(tag)
+	})
+	// Only a node that has stored a better version removes this node's marker.
+	offered := slices.ContainsFunc(f.stored, func(file *meshpb.RecordingFile) bool { return !file.Extra })
+	marked := slices.ContainsFunc(versions, func(v storage.Version) bool { return v.Node == nodeTag(self) })
+	return unheard || absent || offered && !marked && f.output.Shared()
+}
+
+// replacedBy reports whether the storage has the given version instead of the listed one.
+func (f *finisher) replacedBy(ctx context.Context, v storage.Version) (bool, error) {
+	listed := f.known().main(v.OriginNs)
+	if listed == nil || listed.Size == v.Size {
+		return false, nil
+	}
+	size, err := f.output.StoredSize(ctx, listed.Filename)
+	return size == v.Size, err
+}
+
+// mayDelete excludes other nodes' chunks in a shared directory. They have no copy, and may still grow.
+func (f *finisher) mayDelete(w footage.Writer) bool {
+	_, tag := parseWriterID(w.ID)
+	return f.plan.S3 != nil || tag == "" || tag == nodeTag(f.env.cluster.Self())
+}
