@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/files"
-	"maille/node/transcribe/transcript"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
 )
@@ -27,7 +26,7 @@ func (r *replica) writeAside() error {
 	job, _ := s.jobs.Get(r.id)
 	clock := job.GetClock()
 	if clock == nil {
-		clock = transcript.Reference(r.clocks())
+		clock = r.reference()
 	}
 	h.Id = fmt.Sprintf("%s-%08x", r.id, crc32.ChecksumIEEE([]byte(s.self)))
 	doc := r.compose(h, clock, nil)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maille/node/cluster"
+	"maille/node/transcribe/transcript"
 	transcribepb "maille/proto/transcribe"
 )
 
@@ -64,6 +65,11 @@ func (r *replica) noteClock() {
 	if r.dating.Load() {
 		r.journal.Add(&transcribepb.Batch{Clocks: []*transcribepb.Clock{r.clock.describe(r.clock.measuredPeers())}})
 	}
+}
+
+// reference chooses the clock that dates the files.
+func (r *replica) reference() *transcribepb.Clock {
+	return transcript.Reference(r.clocks(), len(r.service.recordingsOf(r.journal.Header())) > 0)
 }
 
 // clocks returns the journal's clocks, and one that relates the nodes that this node has measured, in case nothing else

@@ -120,7 +120,7 @@ func (r *replica) writeRevision(job *transcribepb.Job) error {
 
 // claim fails if the files have changed since the given revision.
 func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
-	s := r.service
+	s, reference := r.service, r.reference()
 	return s.updateJob(s.ctx, r.id, func(job *transcribepb.Job) error {
 		rewritten, summarising := job.Revision != revision, job.State == transcribepb.Job_SUMMARISING
 		if rewritten || summarising || !s.claimable(job) {
@@ -130,7 +130,7 @@ func (r *replica) claim(revision uint32) (*transcribepb.Job, error) {
 		job.Header, job.State = r.journal.Header(), transcribepb.Job_WRITING
 		job.VersionNs = s.parts.Files.NextVersion(job.Header.Room, r.id, job.VersionNs)
 		if job.Clock == nil {
-			job.Clock = transcript.Reference(r.clocks())
+			job.Clock = reference
 		}
 		return nil
 	})

@@ -13,14 +13,20 @@ import (
 // Each process dates its utterances with a clock of its own, which can be minutes off. Two clocks are related through
 // the nodes with which both were compared.
 
-// Reference returns the clock that is most likely to be right: the one that the most nodes agreed on, or else the one
-// that started first. clocks must not be empty.
-func Reference(clocks []*transcribepb.Clock) *transcribepb.Clock {
+// Reference returns the clock that is most likely to be right: the first of those that the most nodes agreed on. clocks
+// must not be empty.
+//
+// A recording is dated by the time that the nodes agreed on at its start, right or wrong. For a transcript with a
+// recording, the first clock that any two nodes agreed on is therefore better.
+func Reference(clocks []*transcribepb.Clock, recorded bool) *transcribepb.Clock {
 	best := slices.MinFunc(clocks, byTrust)
-	shifts := shiftsTo(best, clocks)
+	shifts, enough := shiftsTo(best, clocks), best.Witnesses
+	if recorded {
+		enough = min(enough, 2)
+	}
 	return slices.MinFunc(clocks, func(a, b *transcribepb.Clock) int {
 		earlier := cmp.Compare(a.OpenedMs+shifts[a.Id], b.OpenedMs+shifts[b.Id])
-		return cmp.Or(cmp.Compare(b.Witnesses, a.Witnesses), earlier, byTrust(a, b))
+		return cmp.Or(cmp.Compare(min(b.Witnesses, enough), min(a.Witnesses, enough)), earlier, byTrust(a, b))
 	})
 }
 

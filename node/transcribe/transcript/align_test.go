@@ -38,7 +38,7 @@ func TestAlign(t *testing.T) {
 		turns := []*transcribepb.Turn{{EndMs: spoken + wrong}}
 		u := &transcribepb.Utterance{Clock: "x", StartMs: spoken + wrong, Turns: turns}
 		for _, requested := range []int64{start, start + wrong, start - wrong} {
-			got, started := Align([]*transcribepb.Utterance{u}, clocks, Reference(clocks), requested)
+			got, started := Align([]*transcribepb.Utterance{u}, clocks, Reference(clocks, false), requested)
 			if got[0].StartMs != spoken || got[0].Turns[0].EndMs != spoken || started != start {
 				t.Errorf("%s: %v in a transcript from %d", name, got, started)
 			}
@@ -47,6 +47,18 @@ func TestAlign(t *testing.T) {
 	released := []*transcribepb.Utterance{{StartMs: 5}}
 	if got, started := Align(released, []*transcribepb.Clock{first}, first, 1); got[0].StartMs != 5 || started != 1 {
 		t.Errorf("an utterance of v1.3.0 became %v in a transcript from %d", got, started)
+	}
+}
+
+func TestReferenceFollowsARecordingThatTwoNodesStarted(t *testing.T) {
+	nodes := map[string]int64{"a": 0, "b": 2 * minuteMs}
+	clocks := []*transcribepb.Clock{
+		clockOf("alone", "a", 0, 0, 1, nodes),
+		clockOf("pair", "b", 2*minuteMs, 1000, 2, nodes),
+		clockOf("all", "a", 0, minuteMs, 3, nodes),
+	}
+	if with, without := Reference(clocks, true).Id, Reference(clocks, false).Id; with != "pair" || without != "all" {
+		t.Errorf("%q with a recording, and %q without", with, without)
 	}
 }
 
