@@ -43,7 +43,8 @@ func (j *job) newBroadcast(ctx context.Context) (cfg cast.Config, err error) {
 	cfg = cast.Config{
 		Unit: j.unit, Dir: b.dir, From: j.resumed, Clock: func(at time.Duration) time.Time { return time.Unix(0, j.origin.Load()).Add(at) },
 		Audio: !j.plan.VideoOnly, Video: !j.plan.AudioOnly, Dial: j.env.deps.Net.DialContext, Log: j.log,
-		Resolve: net.DefaultResolver.LookupHost, Destinations: j.env.deps.Destinations, Faults: j.env.deps.Faults,
+		TookOver: j.resumes,
+		Resolve:  net.DefaultResolver.LookupHost, Destinations: j.env.deps.Destinations, Faults: j.env.deps.Faults,
 		Encoding: cast.Encoding{Width: video.Width, Height: video.Height, FPS: video.FPS, VideoBitrate: video.Bitrate},
 	}
 	if audio := j.plan.AudioOptions(); audio != nil {

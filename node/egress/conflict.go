@@ -3,11 +3,8 @@ package egress
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"maille/node/cluster"
 	"maille/proto/livekit"
@@ -49,37 +46,8 @@ type arbiter struct {
 	mu sync.Mutex // guards the fields below
 	// finals holds the final records of recordings that ended after a takeover, by egress ID.
 	finals map[string]*meshpb.Recording
-	// finished holds the files of the ended recordings that another node may still be running, by egress ID.
-	finished map[string]finishedFiles
-}
-
-type finishedFiles struct {
-	files results
-	seen  time.Time
-}
-
-// defendFiles lists the files of an ended recording again if another node's record, which lacks them, has replaced the
-// one that had them. The node that stored them watches for that. The others only do while a node is down, because a
-// takeover is then more likely, and that node may fail too.
-func (a *arbiter) defendFiles(rec *meshpb.Recording, info *livekit.EgressInfo) {
-	files := resultsOf(rec, info, nil)
-	watch := ended(info) && len(files) > 0 && (rec.Node == a.cluster.Self() || a.topology.anyDown())
-	a.mu.Lock()
-	before := a.finished[info.EgressId].files
-	delete(a.finished, info.EgressId)
-	if watch && len(a.finished) < maxRecordings {
-		a.finished[info.EgressId] = finishedFiles{files, time.Now()}
-	}
-	a.mu.Unlock()
-	dropped := slices.DeleteFunc(slices.Clone(before), func(f *meshpb.RecordingFile) bool {
-		return slices.ContainsFunc(files, func(kept *meshpb.RecordingFile) bool { return proto.Equal(f, kept) })
-	})
-	if len(dropped) == 0 {
-		return
-	}
-	if err := a.registry.addFiles(info.EgressId, dropped); err != nil {
-		a.log.Warn("failed to list the files of a recording", "egress", info.EgressId, "err", err)
-	}
+	// watched holds the recordings that have ended here, but that another node may still be running, by egress ID.
+	watched map[string]watchedEnd
 }
 
 // defendEnd restores the final record of a recording that ended after a takeover, if a late write from a previous owner
@@ -110,7 +78,7 @@ func (a *arbiter) expireFinals() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	maps.DeleteFunc(a.finals, func(_ string, rec *meshpb.Recording) bool { return time.Since(time.Unix(0, rec.BeatNs)) > activeTTL })
-	maps.DeleteFunc(a.finished, func(_ string, f finishedFiles) bool { return time.Since(f.seen) > endedTTL })
+	maps.DeleteFunc(a.watched, func(_ string, w watchedEnd) bool { return time.Since(w.seen) > endedTTL })
 }
 
 // getMethod fetches a node's record of a recording by egress ID. Releases before v0.3.0 return ErrAbsent.

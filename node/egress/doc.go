@@ -9,21 +9,34 @@
 //  3. run.go: job.run is the job's event loop. Package statemachine defines its states and transitions.
 //  4. publish.go: job.publish writes the recording's record to the store, so that any node can answer ListEgress.
 //  5. control.go: controller.sendCommand stops or changes the recording from any node, also through the store.
-//  6. build.go: job.startBuild joins the chunks into one file, by remuxing (package recorder) or with ffmpeg (package
-//     compose), and waits until the storage accepts it. The job then writes the manifest and deletes the chunks.
-//  7. purge.go: purger.run deletes leftover chunks later.
+//  6. build.go: job.startBuild selects the media (package footage), remuxes or encodes it (render.go), and waits until
+//     the storage accepts the file (finish.go). The job then writes the manifest, and deletes the chunks (retire.go).
+//  7. salvager.go: the salvager does the same for chunks that no job has finished (salvage.go). purge.go deletes those
+//     that expire.
 //
 // # Failover
 //
 // When package cluster reports that a recording's node is down, the next node that serves the room takes over (watch.go,
 // failover.go). If all chunks are on S3, where the new node can read them, the result is a single file. Otherwise the
-// new node starts a second file, and the failed node finishes the first one when it comes back (salvage.go).
+// new node starts a second file, and the failed node finishes the first one when it comes back. A recording
+// has its own clock, which the new node continues (clock.go).
 //
 // None of this needs a quorum, so during a partition two nodes can run the same recording. Afterwards, the one that took
 // over last continues (conflict.go).
 //
 // Recordings use cluster.Takeover, but no store.Lease. The owner is a field of the record that v1.2.0 and earlier read,
 // and changes together with the list of files. The order also depends on where the chunks are, and on overload.
+//
+// # After a takeover
+//
+// Each job writes chunks under its own name (writers.go), and each file states up to where it holds each writer's media
+// (results.go). A chunk is deleted only when listed files hold it. Any other media becomes a further file.
+//
+//   - The file with the requested name is conditional and reconciled, as package storage describes. The salvager
+//     rebuilds it if a late upload has replaced it. Further files are idempotent.
+//   - The manifest is reconciled by the salvager of the node that returns.
+//   - The list of files and the webhooks are reconciled when one record replaces another (reconcile.go).
+//   - Package cast describes streams, playlists and images.
 //
 // # Containment
 //

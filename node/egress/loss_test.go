@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -129,6 +130,7 @@ func TestBothSidesOfAPartitionAreJoined(t *testing.T) {
 // A node is cut off from the bucket too, and returns after the file is finished. What it recorded before the stop
 // becomes a further file, unless the recording has been deleted.
 func TestLateMediaBecomesAFile(t *testing.T) {
+	tail := regexp.MustCompile(`Missing media: (10\.9|11)s at 9(\.1)?s$`) // the last draft falls on one of two polls
 	for _, deleted := range []bool{false, true} {
 		inMesh(t, func(m *virtual) {
 			m.node("lyon").service.DiscardIf(func(string, string) bool { return deleted })
@@ -139,7 +141,7 @@ func TestLateMediaBecomesAFile(t *testing.T) {
 			m.speakTo("lyon", "ann", words(10, 20))
 			m.stop("paris", id)
 			m.speakTo("lyon", "ann", words(20, 30))
-			if got := m.get("paris", id).Details; !strings.HasSuffix(got, "Missing media: 10.9s at 9s") {
+			if got := m.get("paris", id).Details; !tail.MatchString(got) {
 				t.Errorf("before the node's return: %s", got)
 			}
 			m.network.Rejoin("lyon")
@@ -222,6 +224,10 @@ func TestSuccessorDoesNotReplaceAFinishedFile(t *testing.T) {
 		m.network.Rejoin("brest")
 		heal()
 		m.speak("ann", words(20, 40))
+		sent := strings.Join(m.node("lyon").sent(), ", ")
+		if !strings.HasSuffix(sent, "egress_ended EGRESS_COMPLETE, egress_updated EGRESS_ACTIVE") {
+			t.Errorf("lyon has not corrected its last event: %s", sent)
+		}
 		m.stop("paris", id)
 		time.Sleep(2 * time.Minute)
 		m.wantHeard(id, "0-10", "13-40")

@@ -27,10 +27,29 @@ type registry struct {
 
 // emit sends a webhook event to backends.
 func (r *registry) emit(event string, rec *meshpb.Recording, info *livekit.EgressInfo) {
+	r.emitAs(event, "", rec, info)
+}
+
+// repeat sends the current state of a recording again, after this node has sent a state that turned out to be wrong.
+// Backends act on egress_ended, so they only get another one if the wrong event was one.
+func (r *registry) repeat(id string, sentEnd bool) {
+	rec, info := r.getWithCredentials(id)
+	if info == nil {
+		return
+	}
+	event := "egress_updated"
+	if ended(info) && sentEnd {
+		event = "egress_ended"
+	}
+	r.emitAs(event, fmt.Sprint(" repeated by ", r.cluster.Self(), " in term ", rec.Term), rec, info)
+}
+
+// emitAs is like emit. Backends drop an event as a duplicate unless its state or its variant differs.
+func (r *registry) emitAs(event, variant string, rec *meshpb.Recording, info *livekit.EgressInfo) {
 	files := r.results(rec, info)
 	info = redact.ExceptWebhooks(info) // package webhook redacts these in the body
 	files.show(rec, info)
-	state := info.Status.String()
+	state := info.Status.String() + variant
 	if ended(info) && rec.Term > 0 { // or a backend would drop it as a duplicate of another node's, earlier result
 		state += fmt.Sprint(" ", rec.Term, " ", rec.Node)
 	}

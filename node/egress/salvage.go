@@ -91,7 +91,8 @@ func (f *finisher) salvageWriter(ctx context.Context, w footage.Writer, overdue 
 		return err
 	}
 	unbuilt, only := f.known().main(w.OriginNs) == nil, onlyOn(f.rec, f.file)
-	if unbuilt && w.OriginNs == f.rec.OriginNs && only != "" && only != f.env.cluster.Self() && f.plan.S3 != nil && !overdue {
+	holderDown := w.OriginNs == f.rec.OriginNs && only != "" && !f.env.cluster.Health(only).Alive()
+	if unbuilt && holderDown && f.plan.S3 != nil && !overdue {
 		return errPostponed
 	}
 	return f.guard(ctx, func() error {

@@ -97,7 +97,7 @@ func assemble(e *env, w *workspace) *Service {
 	s.quotas = &quotas{env: e, registry: s.registry}
 	s.arbiter = &arbiter{
 		env: e, topology: s.topology, registry: s.registry,
-		finals: make(map[string]*meshpb.Recording), finished: make(map[string]finishedFiles),
+		finals: make(map[string]*meshpb.Recording), watched: make(map[string]watchedEnd),
 	}
 	s.lister = &lister{env: e, topology: s.topology, registry: s.registry}
 	s.dispatcher = &dispatcher{env: e, topology: s.topology, registry: s.registry, quotas: s.quotas}
@@ -150,7 +150,7 @@ func (s *Service) onRecordingChanged(id string) {
 	if info == nil {
 		return
 	}
-	s.arbiter.defendFiles(rec, info)
+	s.arbiter.reconcile(rec, info)
 	s.arbiter.defendEnd(rec, info)
 	if j := s.runner.job(id); j != nil {
 		signal(j.recordChanged)
