@@ -21,8 +21,8 @@ var (
 	}
 	// Each move ends a session, whose node may be lost later.
 	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 7, history.Sessions: 24}
-	// A frozen node dates the frames that have waited in its socket by its thaw.
-	exemptInRecordingSeeds = shares{history.Timeline: 1.5}
+	// A thawed node can only estimate the times of the frames that have waited in its socket.
+	exemptInRecordingSeeds = shares{history.Timeline: 0.4, history.Preserved: 0.05}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the accepted shares.

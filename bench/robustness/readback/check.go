@@ -114,7 +114,12 @@ func (c *checker) checkStored() {
 		if frame.Kind != Audio {
 			decoded = frame
 		}
-		if c.checked(history.Preserved, 1); !c.held[frame] {
+		switch {
+		case c.held[frame]:
+			c.checked(history.Preserved, 1)
+		case c.Delays.frozen(frame.Sent) && c.heldNear(frame):
+			c.report.Counts[string(history.Preserved)+": exempt, overlapped after a freeze"]++
+		default:
 			lost = append(lost, frame)
 		}
 	}
@@ -122,6 +127,18 @@ func (c *checker) checkStored() {
 		c.violated(history.Preserved, "lost %d stored frames, sent at %s; the first is %q of %s",
 			len(lost), describe(lost), lost[0], stored[lost[0]])
 	}
+}
+
+// heldNear reports whether the files continue a frame's track within timeTolerance. A thawed node can only estimate the
+// time of a frame, which may then coincide with a later one from another node.
+func (c *checker) heldNear(frame Counter) bool {
+	for other := range c.held {
+		sameTrack := (other.Kind == Audio) == (frame.Kind == Audio)
+		if sameTrack && other.Sent > frame.Sent && other.Sent-frame.Sent <= timeTolerance {
+			return true
+		}
+	}
+	return false
 }
 
 // checkVersions checks that no finished file was replaced by one that holds less.

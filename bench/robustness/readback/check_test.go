@@ -76,6 +76,12 @@ func TestCheck(t *testing.T) {
 		}
 	}
 	store := func(c Counter) func(*Recording) { return func(r *Recording) { r.Chunks[c] = "chunk" } }
+	storeFrozen := func(sent time.Duration) func(*Recording) {
+		return func(r *Recording) {
+			r.Delays.Add(history.Event{At: 10 * history.Second, Until: 25 * history.Second}, true)
+			r.Chunks[Counter{0, "ann", Audio, sent}] = "chunk"
+		}
+	}
 	details := func(text string) func(*Recording) { return func(r *Recording) { r.Info.Details = text } }
 	replace := func(unconditional bool, versions ...string) func(*Recording) {
 		return func(r *Recording) {
@@ -96,6 +102,9 @@ func TestCheck(t *testing.T) {
 		{"the next video frame is lost", store(Counter{20, "ann", Delta, 10 * second}), history.Preserved},
 		{"an undecodable frame is lost", store(Counter{24, "ann", Delta, 12 * second}), ""},
 		{"a frame at the stop is lost", store(Counter{60, "ann", Audio, 29900 * time.Millisecond}), ""},
+		{"a frame just before the next file is lost", store(Counter{39, "ann", Audio, 19 * second}), history.Preserved},
+		{"a frozen node had that frame", storeFrozen(19 * second), ""},
+		{"it had an earlier frame", storeFrozen(18 * second), history.Preserved},
 		{"an unlisted file has more", func(r *Recording) {
 			r.Versions["c"] = []Media{media(0, 20*second, frames(12*second, 13*second))}
 		}, history.Preserved},

@@ -10,7 +10,7 @@ import (
 // rerouteDelay is how long a packet can wait between nodes while a link fails or recovers.
 const rerouteDelay = time.Second
 
-// Delays are the faults that hold up packets. A node dates media by its arrival, so it dates those packets too late.
+// Delays are the faults that hold up packets. A node dates media by its arrival, so it can date those too late.
 type Delays []delay
 
 type delay struct {
@@ -33,4 +33,9 @@ func (d Delays) explain(sent, dated time.Duration) bool {
 		}
 		return fault.contains(sent, FrameInterval) && arrival.contains(dated, timeTolerance)
 	})
+}
+
+// frozen reports whether a node was frozen at a time.
+func (d Delays) frozen(at time.Duration) bool {
+	return slices.ContainsFunc(d, func(fault delay) bool { return fault.frozen && fault.contains(at, 0) })
 }
