@@ -120,3 +120,31 @@ func TestLatePartOfADeletedRecordingIsDiscarded(t *testing.T) {
 		}
 	})
 }
+
+// With a bucket, another node continues the same file.
+func TestHostSeesWhatIsMissingWithinAFile(t *testing.T) {
+	fasttest.SkipShortUnlessFull(t)
+	synctest.Test(t, func(t *testing.T) {
+		c, b := startBucketCluster(t, 42)
+		host := c.visit("paris", "Host", c.createMeeting("paris", "").HostLink).enters("host")
+		speaker := newTalker(host.Client, livekit.Encryption_NONE)
+		host.act("recording/start", nil)
+		speaker.talk(12 * time.Second)
+		c.Kill("paris")
+		c.Stop(c.Nodes["paris"]) // a killed node would keep recording
+		time.Sleep(5 * time.Second)
+		speaker.resumeVia("lyon")
+		speaker.talk(25 * time.Second)
+		host.node = "lyon"
+		host.act("recording/stop", nil)
+		c.Part()
+		c.waitFor(time.Minute, "the file", func() bool { return len(host.readyFiles()) > 0 })
+		items := host.listedFiles()
+		if len(items) != 1 || len(items[0].Missing) != 1 {
+			t.Fatalf("listed %+v of %q", items, b.keys())
+		}
+		if gap := items[0].Missing[0]; gap.Where != "within" || gap.AtS > 13 || gap.AtS+gap.DurationS < 17 {
+			t.Errorf("the node failed after 12 s, but the host sees %+v", gap)
+		}
+	})
+}

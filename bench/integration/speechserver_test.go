@@ -19,6 +19,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"maille/bench/load/client"
+	"maille/node"
 	"maille/node/config"
 	"maille/node/transcribe/segment/segmenttest"
 	document "maille/node/transcribe/transcript"
@@ -132,7 +133,9 @@ type speechCluster struct {
 }
 
 func startSpeechCluster(t *testing.T, seed uint64, change func(*config.Config), names ...string) *speechCluster {
-	c := StartWith(t, seed, 10*time.Millisecond, func(cfg *config.Config) {
+	c := start(t, seed, 10*time.Millisecond, func(o *node.Options) {
+		cfg := &o.Config
+		o.SkipComposition = true
 		cfg.Transcribe.URL, cfg.Transcribe.Minutes.URL = speechURL("main"), speechURL("main")
 		cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}, Events: []string{"transcript_ready", "minutes_ready", "minutes_failed"}}
 		if change != nil {
