@@ -120,6 +120,7 @@ func (r *recordingRun) checkRecording(rec *recording, report *history.Report) {
 		Delays: r.delays(), Unconditional: r.unconditional(), Files: make(map[string]readback.Media),
 	}
 	r.locked(func() {
+		observed.Takeovers = slices.Clone(rec.takeovers)
 		for _, frame := range r.sent {
 			if frame.Publisher == rec.publisher && (rec.track == "" || frame.track == rec.track) {
 				observed.Sent = append(observed.Sent, frame.Counter)

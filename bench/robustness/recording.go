@@ -2,7 +2,6 @@ package robustness
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +29,8 @@ type recording struct {
 	op             Op
 	id, publisher  string
 	track          string // empty if all tracks of the publisher are recorded
+	via            string // the node that was asked
+	takeovers      []readback.Takeover
 	asked, stopped time.Duration
 	skew           time.Duration // of its times; see recordingRun.skewOf
 }
@@ -44,7 +45,6 @@ type recordingRun struct {
 
 	// run.mu guards the fields below.
 	recordings  []*recording
-	recorders   []string // the nodes that have run the first recording, in order
 	sent        []sentFrame
 	transcripts []string // the location of each announced JSON file
 	// uploadFault waits for the Uploader.
@@ -102,7 +102,7 @@ func (r *recordingRun) startRecording(s Step) {
 	if !open || via == nil {
 		return
 	}
-	rec := &recording{op: s.Op, publisher: s.Target, asked: r.now().Duration()}
+	rec := &recording{op: s.Op, publisher: s.Target, via: via.Name(), asked: r.now().Duration()}
 	file := &livekit.EncodedFileOutput{Filepath: string(s.Op) + "/file"}
 	direct := &livekit.DirectFileOutput{Filepath: file.Filepath}
 	if c := bucketConfig; r.setting(Storage).Target == RequestBucket {
@@ -134,11 +134,7 @@ func (r *recordingRun) startRecording(s Step) {
 	r.logf("%s on %s: %s %v", method, via.Name(), info.EgressId, err)
 	if err == nil {
 		rec.id = info.EgressId
-		r.locked(func() {
-			if r.recordings = append(r.recordings, rec); len(r.recordings) == 1 {
-				r.recorders = []string{via.Name()} // of the nodes without a recording, the one that is asked wins
-			}
-		})
+		r.locked(func() { r.recordings = append(r.recordings, rec) })
 		r.count("recordings: " + string(s.Op))
 	}
 }
@@ -185,8 +181,10 @@ func (r *recordingRun) noteTakeover(node, line string) {
 	}
 	r.count("recordings: taken over")
 	r.locked(func() {
-		if len(r.recordings) > 0 && strings.Contains(line, r.recordings[0].id) {
-			r.recorders = append(r.recorders, node)
+		for _, rec := range r.recordings {
+			if strings.Contains(line, rec.id) {
+				rec.takeovers = append(rec.takeovers, readback.Takeover{Node: node, At: r.now().Duration()})
+			}
 		}
 	})
 }
@@ -195,7 +193,14 @@ func (r *recordingRun) noteTakeover(node, line string) {
 func (r *recordingRun) firstRecorders() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.recorders)
+	if len(r.recordings) == 0 {
+		return nil
+	}
+	nodes := []string{r.recordings[0].via} // of the nodes without a recording, the one that is asked starts it
+	for _, t := range r.recordings[0].takeovers {
+		nodes = append(nodes, t.Node)
+	}
+	return nodes
 }
 
 func (r *recordingRun) failSuccessor(s Step) {

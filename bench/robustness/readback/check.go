@@ -32,8 +32,9 @@ type Recording struct {
 	// Stop is the time of the first stop request.
 	Stop time.Duration
 	// Sent has the unmuted frames of the recorded tracks, in order.
-	Sent   []Counter
-	Delays Delays
+	Sent      []Counter
+	Delays    Delays
+	Takeovers []Takeover
 	// Chunks has the frames that any chunk has ever held, each with the path of one such chunk.
 	Chunks map[Counter]string
 	// Versions has the successive contents of each finished file, by path.
@@ -119,6 +120,8 @@ func (c *checker) checkStored() {
 			c.checked(history.Preserved, 1)
 		case c.Delays.frozen(frame.Sent) && c.heldNear(frame):
 			c.report.Counts[string(history.Preserved)+": exempt, overlapped after a freeze"]++
+		case c.Delays.beforeFrozenTakeover(frame.Sent, c.Takeovers):
+			c.report.Counts[string(history.Preserved)+": exempt, taken over by a frozen node"]++
 		default:
 			lost = append(lost, frame)
 		}

@@ -78,8 +78,14 @@ func TestCheck(t *testing.T) {
 	store := func(c Counter) func(*Recording) { return func(r *Recording) { r.Chunks[c] = "chunk" } }
 	storeFrozen := func(sent time.Duration) func(*Recording) {
 		return func(r *Recording) {
-			r.Delays.Add(history.Event{At: 10 * history.Second, Until: 25 * history.Second}, true)
+			r.Delays.Add(history.Event{Node: "n1", At: 10 * history.Second, Until: 25 * history.Second}, true)
 			r.Chunks[Counter{0, "ann", Audio, sent}] = "chunk"
+		}
+	}
+	takeOver := func(node string, at time.Duration) func(*Recording) {
+		return func(r *Recording) {
+			storeFrozen(18 * second)(r)
+			r.Takeovers = []Takeover{{node, at}}
 		}
 	}
 	details := func(text string) func(*Recording) { return func(r *Recording) { r.Info.Details = text } }
@@ -105,6 +111,9 @@ func TestCheck(t *testing.T) {
 		{"a frame just before the next file is lost", store(Counter{39, "ann", Audio, 19 * second}), history.Preserved},
 		{"a frozen node had that frame", storeFrozen(19 * second), ""},
 		{"it had an earlier frame", storeFrozen(18 * second), history.Preserved},
+		{"it took over later, while frozen", takeOver("n1", 19*second), ""},
+		{"it took over earlier", takeOver("n1", 17*second), history.Preserved},
+		{"another node took over", takeOver("n2", 19*second), history.Preserved},
 		{"an unlisted file has more", func(r *Recording) {
 			r.Versions["c"] = []Media{media(0, 20*second, frames(12*second, 13*second))}
 		}, history.Preserved},

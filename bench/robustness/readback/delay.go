@@ -15,13 +15,14 @@ type Delays []delay
 
 type delay struct {
 	span
+	node string
 	// frozen is set if the packets wait in a socket until the end of the fault.
 	frozen bool
 }
 
 // Add adds a node fault.
 func (d *Delays) Add(fault history.Event, frozen bool) {
-	*d = append(*d, delay{span{fault.At.Duration(), fault.Until.Duration()}, frozen})
+	*d = append(*d, delay{span{fault.At.Duration(), fault.Until.Duration()}, fault.Node, frozen})
 }
 
 // explain reports whether a fault accounts for the time at which media is dated.
@@ -38,4 +39,20 @@ func (d Delays) explain(sent, dated time.Duration) bool {
 // frozen reports whether a node was frozen at a time.
 func (d Delays) frozen(at time.Duration) bool {
 	return slices.ContainsFunc(d, func(fault delay) bool { return fault.frozen && fault.contains(at, 0) })
+}
+
+// Takeover is a node's takeover of a recording.
+type Takeover struct {
+	Node string
+	At   time.Duration
+}
+
+// beforeFrozenTakeover reports whether a frame was sent while a node was frozen, and before that node took over. Only
+// a simulated node can do that, because its timers keep running. It then dates older frames from its takeover.
+func (d Delays) beforeFrozenTakeover(sent time.Duration, takeovers []Takeover) bool {
+	return slices.ContainsFunc(d, func(fault delay) bool {
+		return fault.frozen && slices.ContainsFunc(takeovers, func(t Takeover) bool {
+			return t.Node == fault.node && fault.contains(t.At, 0) && span{fault.from, t.At}.contains(sent, 0)
+		})
+	})
 }
