@@ -37,6 +37,7 @@
 //
 // Some of these seeds also transcribe a speaker whose words are tones (speech.go), register a SIP line (registrar.go),
 // or crash the node of a room that has just become empty. history/outside.go checks the line and the rooms.
+// The time and the loss of a few frames around a freeze are exempt; see readback/delay.go.
 //
 // # Exemptions
 //

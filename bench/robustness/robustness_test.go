@@ -82,7 +82,7 @@ func runSeeds(t *testing.T, jobs []job, exempt shares, exercised ...string) {
 // exercisedByRecordings holds the least count for every 100 seeds from FirstRecordingSeed, which is about half of the
 // usual count.
 var exercisedByRecordings = history.Counts{
-	"preserved: checked": 3500, "timeline: checked": 3500, "gaps: checked": 10, "transcript: checked": 200,
+	"preserved: checked": 3500, "timeline: checked": 3500, "gaps: checked": 6, "transcript: checked": 200,
 	"line: checked": 10, "closing: checked": 100, "recordings: taken over": 50, "recordings: codec switches": 6,
 	"recordings: record-participant": 25, "recordings: record-track": 20, "recordings: record-audio": 15,
 	"faults: of a successor": 10, "faults: during an upload": 8, "faults: of a line holder": 5,

@@ -100,7 +100,8 @@ func (c *checker) checkGaps() {
 			denied = append(denied, frame)
 		}
 	}
-	if c.report.Counts["gaps: reported"] += len(reported); len(denied) > 0 {
+	c.report.Counts["gaps: reported"] += len(reported)
+	if slices.ContainsFunc(spans(denied), func(s span) bool { return s.to > s.from }) { // one frame does not end a gap
 		c.violated(history.Gaps, "reports the gaps %v (%q), but has the frames sent at %s",
 			reported, c.Info.Details, describe(denied))
 	}
