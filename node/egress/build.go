@@ -118,6 +118,9 @@ func (f *finisher) finish(ctx context.Context) error {
 		return err
 	}
 	err := f.storeWhole(ctx, origin)
+	if errors.Is(err, file.ErrEmpty) && f.known().main(origin) != nil { // a handover has built it
+		return nil
+	}
 	if !errors.Is(err, storage.ErrTaken) {
 		return err
 	}

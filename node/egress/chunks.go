@@ -120,11 +120,11 @@ func (j *job) openStore(ctx context.Context, recording bool) error {
 	}
 	name := chunkSetName(j.info.EgressId, j.file)
 	disk, err := storage.OpenDisk(j.workspace.dir, name)
+	if err == nil && recording && (j.resumes || j.plan.S3 == nil) {
+		disk.Announce()
+	}
 	if err != nil || j.plan.S3 == nil {
 		j.store, j.output = disk, disk
-		if err == nil && recording {
-			disk.Announce()
-		}
 		return dirError(err)
 	}
 	b, err := storage.OpenS3(j.workspace.bucket(j.plan, name, j.file, j.unit, j.setStorageErr))

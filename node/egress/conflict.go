@@ -6,7 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"maille/node/cluster"
+	"maille/node/egress/statemachine"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
 )
@@ -57,6 +60,10 @@ func (a *arbiter) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	a.mu.Lock()
 	final := a.finals[info.EgressId]
 	revived := final != nil && claim{term: final.Term, ended: true}.beats(claimOf(rec, info))
+	if final != nil && misjudged(final, info) {
+		final, revived = proto.CloneOf(final), true
+		final.Term = rec.Term + 1
+	}
 	switch {
 	case revived:
 	case ended(info) && rec.Term > 0 && (final != nil || len(a.finals) < maxInterrupted):
@@ -71,6 +78,12 @@ func (a *arbiter) defendEnd(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	if err := a.registry.put(final, infoOf(final)); err != nil {
 		a.log.Warn("failed to restore the state of an ended recording", "egress", info.EgressId, "err", err)
 	}
+}
+
+// misjudged reports whether a node that was cut off has failed a recording, which had in fact completed.
+func misjudged(final *meshpb.Recording, later *livekit.EgressInfo) bool {
+	completed := infoOf(final).GetStatus() == livekit.EgressStatus_EGRESS_COMPLETE
+	return completed && later.Details == statemachine.ReasonCrashes.Details()
 }
 
 // expireFinals drops the saved final record of a recording once all of its earlier records must have expired.

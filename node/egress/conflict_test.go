@@ -185,3 +185,26 @@ func TestCutOffNodeDoesNotEndRecording(t *testing.T) {
 		}
 	}, "brest", "lyon", "paris")
 }
+
+// A node that is cut off takes the recording's second node for dead too, and fails a recording that then completes.
+func TestCutOffNodeDoesNotFailCompletedRecording(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", speech(6*time.Second))
+		m.fail("lyon")
+		m.speak("ann", speech(4*time.Second))
+		heal := m.isolate("paris")
+		m.speak("ann", speech(4*time.Second))
+		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_FAILED {
+			t.Fatalf("on the node that is cut off: %v", got)
+		}
+		m.stop("brest", id)
+		time.Sleep(5 * time.Second)
+		heal()
+		time.Sleep(5 * time.Second)
+		sent := m.node("paris").sent()
+		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE || sent[len(sent)-1] != "egress_ended EGRESS_COMPLETE" {
+			t.Errorf("%v after %v", got, sent)
+		}
+	}, "brest", "caen", "dijon", "lyon", "paris")
+}

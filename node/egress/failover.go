@@ -53,6 +53,8 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		only, own.OnlyOn[i] = former, former
 	}
 	separateFile := p.File && only != self && (only != "" || p.S3 == nil || otherDefault(p, rec))
+	finished := fileStartedAt(info, rec.OriginNs).GetFilename() != "" // by this node, when it handed the recording over
+	unstarted := rec.OriginNs == 0 && len(info.FileResults) > 0
 	s.topology.stamp(own, s.topology.clockOf(rec))
 	own.Node, own.Term = self, rec.Term+1
 	j := s.runner.newJob(p, info, own)
@@ -61,6 +63,11 @@ func (s *successor) takeOver(ctx context.Context, rec *meshpb.Recording) {
 		room = nil
 	} else {
 		j.roomState.latest.Layout = s.registry.lastCommand(info.EgressId).GetLayout()
+	}
+	if room != nil {
+		separateFile = separateFile || finished
+	} else if finished || unstarted { // the other node has nothing to add
+		separateFile = false
 	}
 	if separateFile && room == nil {
 		if s.topology.lost(rec) {

@@ -149,3 +149,18 @@ func TestFileEndsWithItsMedia(t *testing.T) {
 		}
 	}, "paris")
 }
+
+// The node that was to start a second file fails before it has any media, and the recording is stopped.
+func TestStopBeforeTheSecondFile(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", nil)
+		m.speak("ann", speech(6*time.Second))
+		_ = m.node("lyon").service.Close()
+		time.Sleep(5 * time.Second)
+		m.node("lyon").close()
+		m.fail("brest")
+		m.stop("paris", id)
+		time.Sleep(10 * time.Second)
+		m.complete(id, 6*time.Second)
+	}, "brest", "lyon", "paris")
+}

@@ -178,9 +178,15 @@ func (r *registry) saveLeftover(rec *meshpb.Recording, info *livekit.EgressInfo)
 
 // getWithCredentials returns an active or ended recording, including its storage credentials if they are still needed.
 func (r *registry) getWithCredentials(id string) (*meshpb.Recording, *livekit.EgressInfo) {
-	current, info := r.get(id)
-	if rec, ok := r.leftovers.Get(id); ok && rec.Term >= current.GetTerm() { // see job.outlasts
-		return rec, r.describe(rec)
+	rec, info := r.get(id)
+	left, ok := r.leftovers.Get(id)
+	saved := r.describe(left)
+	switch {
+	case !ok || saved == nil:
+	case info == nil: // the record has expired
+		return left, saved
+	case ended(info):
+		info.Request = saved.Request
 	}
-	return current, info
+	return rec, info
 }

@@ -38,7 +38,11 @@ func (f *finisher) retire(ctx context.Context, overdue bool) (done bool, err err
 			done = false
 		}
 	}
-	if err = f.output.Retire(ctx, chunks, versions); errors.Is(err, storage.ErrTaken) {
+	if !done && f.pending() { // the markers must stay for the node that builds the file
+		return false, nil
+	}
+	err = f.output.Retire(ctx, chunks, versions)
+	if errors.Is(err, storage.ErrTaken) {
 		return false, nil
 	}
 	return done && err == nil, err

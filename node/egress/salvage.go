@@ -51,6 +51,9 @@ func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
 	writers := slices.DeleteFunc(slices.Clone(f.archive.Writers), func(w footage.Writer) bool {
 		return !f.answersFor(w, overdue)
 	})
+	if only := onlyOn(f.rec, f.file); len(writers) == 0 && f.pending() && only != "" && only != f.env.cluster.Self() && !overdue {
+		return false, nil // in a shared directory, that node must still find its part
+	}
 	for _, w := range writers {
 		if err := f.salvageWriter(ctx, w, overdue); err != nil {
 			return false, err
@@ -121,15 +124,20 @@ func (f *finisher) damaged(ctx context.Context, originNs int64) (bool, error) {
 	return false, err
 }
 
+// pending reports whether backends see an entry for the file, but no node has stored it or found it empty.
+func (f *finisher) pending() bool {
+	listed := fileStartedAt(f.info, f.rec.OriginNs)
+	return listed != nil && listed.Filename == "" && listed.EndedAt == 0 && f.known().main(f.rec.OriginNs) == nil
+}
+
 // concludePart tells the other nodes not to wait for a file that only this node could have built, if it has no media.
 func (f *finisher) concludePart() error {
 	self := f.env.cluster.Self()
-	listed := fileStartedAt(f.info, f.rec.OriginNs)
-	pending := listed != nil && listed.Filename == "" && listed.EndedAt == 0
-	if !pending || onlyOn(f.rec, f.file) != self || f.known().main(f.rec.OriginNs) != nil {
+	others := slices.ContainsFunc(f.archive.Writers, func(w footage.Writer) bool { return !f.answersFor(w, false) })
+	if !f.pending() || onlyOn(f.rec, f.file) != self || others {
 		return nil
 	}
-	empty := &livekit.FileInfo{StartedAt: listed.StartedAt, EndedAt: listed.StartedAt}
+	empty := &livekit.FileInfo{StartedAt: f.rec.OriginNs, EndedAt: f.rec.OriginNs}
 	return f.registry.lateFiles.Put(lateFileID(f.info.EgressId, self, f.file), empty)
 }
 

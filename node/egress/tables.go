@@ -121,7 +121,7 @@ func (t tables) withLateFiles(info *livekit.EgressInfo) []*livekit.FileInfo {
 			continue
 		}
 		for _, late := range t.lateFiles.List(info.EgressId + "/") {
-			if late.Value.StartedAt == f.StartedAt {
+			if late.Value.StartedAt == f.StartedAt && files[i].Filename == "" {
 				files[i] = late.Value
 			}
 		}

@@ -2,7 +2,9 @@ package file
 
 import (
 	"bytes"
+	"io"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -125,6 +127,33 @@ func TestDescribesLayeredAV1(t *testing.T) {
 	for _, broken := range [][]byte{frame, sequenceHeader[:1], sequenceHeader[:5], frame[:1], nil} {
 		if err := (&Track{Codec: codec.AV1}).Describe(broken); err == nil {
 			t.Errorf("%x is described", broken)
+		}
+	}
+}
+
+// The silence that stands in for a muted microphone is in time order with the video, however long it lasts.
+func TestLongMuteIsInterleaved(t *testing.T) {
+	tracks := []Track{{Number: 1, UID: 1, Codec: codec.Opus}, {Number: 2, UID: 3, Codec: codec.VP8, Width: 2, Height: 2}}
+	var samples []Sample
+	for at := time.Duration(0); at <= time.Minute; at += time.Second {
+		samples = append(samples, Sample{Track: 2, Time: at, Key: true, Data: []byte{0}})
+		if at%time.Minute == 0 {
+			samples = append(samples, Sample{Track: 1, Time: at, Key: true, Data: []byte{0xf8, 0}})
+		}
+	}
+	var body bytes.Buffer
+	joined, err := Join(slices.Values(samples), tracks, WebM, time.Minute, &body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read, err := ReadChunk(io.MultiReader(bytes.NewReader(joined.Head), &body))
+	if err != nil || len(read.Samples) != 61+3001 {
+		t.Fatalf("%d samples: %v", len(read.Samples), err)
+	}
+	var latest time.Duration
+	for _, s := range read.Samples {
+		if latest = max(latest, s.Time); latest-s.Time > 3*Late || latest > time.Minute {
+			t.Fatalf("a sample at %v follows one at %v", s.Time, latest)
 		}
 	}
 }

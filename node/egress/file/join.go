@@ -93,6 +93,14 @@ func Join(samples iter.Seq[Sample], tracks []Track, preferred Kind, end time.Dur
 		if !known[s.Track] {
 			continue
 		}
+		for _, t := range tracks { // so that the silence of a muted track is interleaved with the video
+			if v := audio[t.Number]; v != nil && err == nil && s.Time-v.at > 2*Late {
+				err = v.finish(v.at + (s.Time - Late - v.at).Truncate(longestSilence))
+			}
+		}
+		if err != nil {
+			return j, fmt.Errorf("write recording: %w", err)
+		}
 		if v := audio[s.Track]; v != nil {
 			err = v.add(s)
 		} else {

@@ -37,6 +37,9 @@ type gapFiller struct {
 
 const tolerance = 10 * time.Millisecond
 
+// longestSilence is the duration of the last packet in silence.
+const longestSilence = 20 * time.Millisecond
+
 // silence holds silent packets of 2.5, 5, 10 and 20 ms, as libopus encodes them.
 var silence = [...][]byte{{0xe0, 0xff, 0xfe}, {0xe8, 0xff, 0xfe}, {0xf0, 0xff, 0xfe}, {0xf8, 0xff, 0xfe}}
 

@@ -38,7 +38,8 @@ func newWebM(w io.Writer, tracks []Track) *webmWriter {
 
 func (m *webmWriter) add(s Sample) error {
 	indexed := s.Track == m.index && s.Key
-	if full := s.Time - m.clusterStart; len(m.cluster.SimpleBlock) > 0 && (full >= clusterTime || indexed && m.video()) {
+	full := (s.Time - m.clusterStart).Abs() // a late sample must also be within reach of a 16-bit offset
+	if len(m.cluster.SimpleBlock) > 0 && (full >= clusterTime || indexed && m.video()) {
 		if err := m.flush(); err != nil {
 			return err
 		}

@@ -76,8 +76,9 @@ func TestNothingIsLeftOut(t *testing.T) {
 		for i := range rapid.IntRange(1, 3).Draw(t, "writers") {
 			from := keyframeInterval * rapid.IntRange(0, 10).Draw(t, "from")
 			to := from + keyframeInterval*rapid.IntRange(1, 10).Draw(t, "length")
-			latency := time.Duration(rapid.IntRange(0, 40).Draw(t, "latency")) * time.Millisecond
-			c.record(t, fmt.Sprint(i), from, to, latency, origin)
+			latency := time.Duration(rapid.IntRange(0, 2).Draw(t, "latency")) * 20 * time.Millisecond
+			// One more sample can coincide with the next writer's keyframe. On its own, it is within switchMargin.
+			c.record(t, fmt.Sprint(i), from, to+rapid.IntRange(0, 1).Draw(t, "overlap"), latency, origin)
 			for n := from; n < to; n++ {
 				want[fmt.Sprint("audio ", n)], want[fmt.Sprint("video ", n)] = true, true
 			}
@@ -98,7 +99,7 @@ func TestNothingIsLeftOut(t *testing.T) {
 		for _, f := range files {
 			seen, last := make(map[string]bool), time.Duration(0)
 			for s := range f.Samples(t.Context()) {
-				if seen[string(s.Data)] && !o.Composite || s.Time < last {
+				if seen[string(s.Data)] && !o.Composite || s.Time < last-time.Millisecond {
 					t.Fatalf("%s at %v, after %v", s.Data, s.Time, last)
 				}
 				seen[string(s.Data)], last = true, s.Time

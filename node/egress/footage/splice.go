@@ -43,6 +43,9 @@ func splice(writers []iter.Seq[file.Sample], track func(number int) file.Track) 
 			if t.Codec == file.Notes || !lines[t.Video()].accepts(q, s, t.Video()) {
 				continue
 			}
+			if l := lines[true]; t.Video() && l.writer != nil && l.writer != q && s.Time == l.last {
+				s.Time += time.Millisecond // muxers reject video frames with equal times
+			}
 			fresh := lines[t.Video()].add(q, s)
 			if fresh && !yield(s) {
 				return
@@ -78,7 +81,7 @@ func (l *line) accepts(q *queue, s file.Sample, video bool) bool {
 	switch {
 	case l.writer == nil || l.writer == q:
 		return true
-	case video && !s.Key || s.Time <= l.last:
+	case video && !s.Key || s.Time < l.last:
 		return false
 	}
 	current := l.writer.reach(l.last, s.Time+lookahead, video)

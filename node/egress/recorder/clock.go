@@ -44,7 +44,8 @@ type trackClock struct {
 	participant *participantClock
 	rate        int64 // Hz
 	current     *span
-	attached    int64 // when the track was added
+	// muted is set from a mute until the next frame. Some senders stop their timestamps meanwhile.
+	muted bool
 }
 
 // span is a part of a track in which timestamps advance continuously.
@@ -75,8 +76,8 @@ type packetTime struct {
 }
 
 // Track adds a track with the given RTP clock rate in Hz.
-func (p *participantClock) Track(rate uint32, now int64) *trackClock {
-	t := &trackClock{participant: p, rate: int64(rate), attached: now}
+func (p *participantClock) Track(rate uint32) *trackClock {
+	t := &trackClock{participant: p, rate: int64(rate)}
 	p.tracks = append(p.tracks, t)
 	return t
 }
@@ -93,10 +94,8 @@ func (p *participantClock) Remove(t *trackClock) {
 
 // Add registers the next frame of a track and returns its stamp.
 func (t *trackClock) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) packetTime {
-	s, resumes := t.current, arrived
-	if s == nil && arrived-t.attached >= backlogGap {
-		resumes = t.attached
-	}
+	s, resumes, muted := t.current, arrived, t.muted
+	t.muted = false
 	if s != nil && s.encoding == encoding && s.ssrc == ssrc {
 		ahead := int64(int32(timestamp - s.last))
 		passed, gap := t.nanoseconds(ahead), arrived-s.arrived
@@ -106,7 +105,7 @@ func (t *trackClock) Add(encoding uint8, ssrc, timestamp uint32, arrived int64) 
 			s.note(arrived, t.nanoseconds(s.ticks))
 			return packetTime{s, t.nanoseconds(s.ticks)}
 		}
-		if gap >= backlogGap && passed >= 0 {
+		if gap >= backlogGap && passed >= 0 && !muted {
 			resumes = min(t.participant.Time(packetTime{s, t.nanoseconds(s.ticks + ahead)}), arrived)
 		}
 	}

@@ -29,7 +29,7 @@ func (s *sender) rtp(at int64, rate int64) uint32 {
 // ms.
 func TestAudioVideoSync(t *testing.T) {
 	s := &sender{clock: new(participantClock), start: 5e9, drift: 50e-6}
-	audio, video := s.clock.Track(48000, 0), s.clock.Track(90000, 0)
+	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	worst, last := int64(0), int64(0)
 	type frame struct {
 		stamp packetTime
@@ -60,7 +60,7 @@ func TestAudioVideoSync(t *testing.T) {
 // Without sender reports, frames are placed at their arrival time with jitter removed.
 func TestWithoutReports(t *testing.T) {
 	p := new(participantClock)
-	track := p.Track(48000, 0)
+	track := p.Track(48000)
 	var stamps []packetTime
 	for i := range int64(100) {
 		stamps = append(stamps, track.Add(0, 1, uint32(i*960), 1e12+i*20*ms+i%5*10*ms))
@@ -86,7 +86,7 @@ func TestPauses(t *testing.T) {
 		{name: "network", stall: second},
 	} {
 		p := new(participantClock)
-		track := p.Track(48000, 0)
+		track := p.Track(48000)
 		timestamp, at := uint32(7), int64(1e12)
 		var last packetTime
 		var want int64
@@ -114,7 +114,7 @@ func TestPauses(t *testing.T) {
 // A sender report for an older stream of a track is ignored and does not shift other tracks.
 func TestOldReport(t *testing.T) {
 	p := new(participantClock)
-	video, audio := p.Track(90000, 0), p.Track(48000, 0)
+	video, audio := p.Track(90000), p.Track(48000)
 	first, other := video.Add(0, 1, 1000, 1e12), audio.Add(0, 2, 500, 1e12)
 	video.Report(relay.Clock{NTP: 1 << 40, RTP: 3e9, Arrived: 1e12 - second})
 	audio.Report(relay.Clock{NTP: 9 << 40, RTP: 500, Arrived: 1e12})
@@ -131,7 +131,7 @@ func TestOldReport(t *testing.T) {
 // sent.
 func TestSenderLosesSamples(t *testing.T) {
 	s := &sender{clock: new(participantClock), start: 5e9}
-	audio, video := s.clock.Track(48000, 0), s.clock.Track(90000, 0)
+	audio, video := s.clock.Track(48000), s.clock.Track(90000)
 	lost := int64(0)
 	for at := s.start; at < s.start+50*second; at += 20 * ms {
 		if at%(5*second) == second {
@@ -160,24 +160,25 @@ func TestBacklogKeepsItsTime(t *testing.T) {
 	const ms = int64(time.Millisecond)
 	for _, tc := range []struct {
 		name             string
-		before           int64 // packets before the gap
+		muted            bool
 		interval, wantAt int64 // between the arrivals after the gap, and the time of the first of those packets
 	}{
-		{"burst", 50, ms / 10, 1000 * ms},
-		{"burst before any packet", 0, ms / 10, 0},
-		{"paused sender", 50, 20 * ms, 30_000 * ms},
+		{"burst", false, ms / 10, 1000 * ms},
+		{"burst after a mute", true, 0, 28_020 * ms},
+		{"paused sender", false, 20 * ms, 30_000 * ms},
 	} {
 		p := new(participantClock)
-		track := p.Track(48000, 0)
-		for i := range tc.before {
+		track := p.Track(48000)
+		for i := range int64(50) {
 			track.Add(0, 1, uint32(i*960), i*20*ms)
 		}
 		p.Settle()
+		track.muted = tc.muted
 		var stamps []packetTime
 		for i := range int64(100) {
-			stamps = append(stamps, track.Add(0, 1, uint32((tc.before+i)*960), 30_000*ms+i*tc.interval))
+			stamps = append(stamps, track.Add(0, 1, uint32((50+i)*960), 30_000*ms+i*tc.interval))
 		}
-		live := track.Add(0, 1, uint32((tc.before+2000)*960), 40_000*ms)
+		live := track.Add(0, 1, uint32((50+2000)*960), 40_000*ms)
 		p.Settle()
 		if first, last := p.Time(stamps[0]), p.Time(stamps[99]); first != tc.wantAt || last != tc.wantAt+1980*ms {
 			t.Errorf("%s: dated from %d to %d ms", tc.name, first/ms, last/ms)

@@ -200,7 +200,7 @@ func (r *Recorder) setSources(sources []Source) {
 		keep[s.Sid] = true
 		in := r.inputs[s.Sid]
 		if in != nil && in.Track == s.Track {
-			in.Muted = s.Muted
+			in.Muted, in.clock.muted = s.Muted, in.clock.muted || s.Muted
 			in.reader.Limit(s.Spatial, relay.Now())
 			continue
 		}
@@ -217,7 +217,7 @@ func (r *Recorder) setSources(sources []Source) {
 			Loudest: r.cfg.Loudest, Spatial: s.Spatial, ScreenShare: s.ScreenShare, Simulcast: s.Simulcast,
 			Unit: r.cfg.Unit,
 		}, relay.Now())
-		in.clock = participant.Track(in.reader.Codec().ClockRate(), relay.Now())
+		in.clock = participant.Track(in.reader.Codec().ClockRate())
 		r.inputs[s.Sid] = in
 	}
 	for sid, in := range r.inputs {
@@ -240,7 +240,22 @@ func (r *Recorder) read(now int64) {
 	for _, sid := range slices.Sorted(maps.Keys(r.inputs)) {
 		r.readInput(r.inputs[sid], now)
 	}
+	if r.started {
+		return
+	}
+	first, found := now, false
+	for _, p := range r.pending {
+		if p.participant != nil {
+			first, found = min(first, p.time()), true
+		}
+	}
+	if found {
+		r.start(max(first, now-int64(maxBacklog)))
+	}
 }
+
+// maxBacklog limits how long before their arrival the first frames of a file are dated, if they arrive in one burst.
+const maxBacklog = time.Minute
 
 // readInput adds an input's complete frames to the current chunk.
 func (r *Recorder) readInput(in *input, now int64) {
@@ -272,7 +287,6 @@ func (r *Recorder) addFrame(in *input, f stream.Frame) {
 			return
 		}
 	}
-	r.start(f.Arrived)
 	r.flow.received(time.Duration(f.Arrived))
 	stamp := in.clock.Add(f.Encoding, f.SSRC, f.Timestamp, f.Arrived)
 	in.clock.Report(in.reader.Clock(f.Encoding))

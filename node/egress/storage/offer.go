@@ -24,6 +24,7 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 	}
 	key, conditional := c.key(c.withSuffix(name)), true
 	v.Pending = true
+	c.disk.Announce() // so that this node concludes its marker if it crashes
 	err = c.retry(ctx, c.cfg.OnWait, func() error {
 		if err := c.announce(ctx); err != nil {
 			return err
