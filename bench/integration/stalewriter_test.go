@@ -273,6 +273,26 @@ func TestFrozenWriterKeepsAHostsEdit(t *testing.T) {
 	}
 }
 
+func TestEditAndApprovalWithoutAQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := startBucketCluster(t, 38)
+		host, id := finishedMeeting(c)
+		route, edited := "files/"+id+"-minutes", id+"_edited-minutes"
+		c.setLinks("paris", c.Net.Cut)
+		time.Sleep(10 * time.Second)
+		host.act(route+"/edit", object{"version": host.listedItem(id + "-minutes").Version, "summary": "Draft"})
+		host.act(route+"/edit", object{"version": host.listedItem(edited).Version, "summary": "Final"})
+		host.act(route+"/approve", object{"version": host.listedItem(edited).Version})
+		c.setLinks("paris", c.Net.Heal)
+		time.Sleep(30 * time.Second)
+		host.node = "lyon"
+		text := host.openFile(id + "_approved-minutes.json")
+		if items := host.listedFiles(); !strings.Contains(text, "Final") || len(items) != 4 {
+			t.Errorf("the approved minutes are %q, of %+v", text, items)
+		}
+	})
+}
+
 // The node that is cut off still lists the version before the first edit.
 func TestEditThroughACutOffNodeReplacesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -282,12 +302,23 @@ func TestEditThroughACutOffNodeReplacesNothing(t *testing.T) {
 		c.setLinks("lyon", c.Net.Cut)
 		time.Sleep(10 * time.Second)
 		host.act(route, object{"version": version, "summary": "First"})
+		first := id + "-" + host.listedItem(id+"_edited-minutes").Version + "-minutes"
+		time.Sleep(time.Second)
 		host.node = "lyon"
-		host.expect("unavailable", "POST "+route, object{"version": version, "summary": "Second"})
+		host.act(route, object{"version": version, "summary": "Second"})
 		c.setLinks("lyon", c.Net.Heal)
 		time.Sleep(30 * time.Second)
-		if text := host.openFile(id + "_edited-minutes.json"); !strings.Contains(text, "First") {
-			t.Errorf("the minutes are %q", text)
+		for host.node = range c.Nodes {
+			for item, want := range map[string]string{id + "_edited-minutes": "Second", first: "First"} {
+				if formats := host.listedItem(item).Formats; len(formats) != 2 {
+					t.Fatalf("%s lists %s with %+v", host.node, item, formats)
+				}
+				for _, name := range []string{item + ".json", item + ".md"} {
+					if text := host.openFile(name); !strings.Contains(text, want) {
+						t.Errorf("through %s, %s is %q", host.node, name, text)
+					}
+				}
+			}
 		}
 	})
 }

@@ -123,6 +123,10 @@ func (s *Service) sweepEntry(row store.Row[*filespb.File], named, atPath *filesp
 		if f.Protected {
 			s.restore(f)
 		}
+	case !gone && s.conflicts(f, named):
+		if s.stores(f) {
+			return s.listConflictCopy(row)
+		}
 	case atPath != nil && f.State != filespb.State_DELETED && !s.buried(f): // the path has a later version's content
 		if f.Node == "" && s.stores(f) && s.replaced(f, atPath) {
 			s.index.Delete(row.ID)

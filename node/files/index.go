@@ -210,7 +210,7 @@ func (s *Service) Delete(room, item string) error {
 
 // DeleteAll is like Delete, for all files of a room, including those that are stored later.
 func (s *Service) DeleteAll(room string) error {
-	s.bury(room, roomKey(room), 0)
+	s.bury(room, roomKey(room), new(filespb.Tombstone))
 	return s.delete(s.index.List(roomKey(room)))
 }
 

@@ -126,30 +126,6 @@ func TestHandoverComparesTheContent(t *testing.T) {
 	})
 }
 
-func TestRevisionThatWasOvertakenFails(t *testing.T) {
-	run(t, storages[2:3], func(f *fixture) {
-		revise := func(node, text string, beforeWrite func()) error {
-			d := draft("room", Edited.Of("a"))
-			return f.nodes[node].Revise(f.Context(), d, func() error { return nil }, func(version int64) error {
-				beforeWrite()
-				d.Version = version
-				_, _, err := f.nodes[node].Write(f.Context(), d, []byte(text))
-				return err
-			})
-		}
-		// The second claim comes while the first writer is at work, and its own write comes last.
-		second, proceed := make(chan error), make(chan struct{})
-		err := revise("paris", "first", func() {
-			go func() { second <- revise("lyon", "second", func() { <-proceed }) }()
-			time.Sleep(time.Second)
-		})
-		close(proceed)
-		if other := <-second; !errors.Is(err, ErrContended) || other != nil {
-			f.Errorf("the revisions return %v and %v", err, other)
-		}
-	})
-}
-
 func TestMarkOfAnOutdatedWriterHidesNothing(t *testing.T) {
 	run(t, storages[:1], func(f *fixture) {
 		d := draft("room", "a")

@@ -4,7 +4,7 @@
 // that produced it. A replicated index (index.go) says where, so any node in a file's regions can read it (read.go). An
 // entry stays in the index until its content has been removed (expire.go), so a deletion also reaches a node that was
 // down at the time. A draining node copies its files to other nodes (handover.go). Files that the index lacks, as after
-// a restore, are added to it (adopt.go). Only that, and revising a document (revise.go), needs a quorum.
+// a restore, are added to it (adopt.go). Only that needs a quorum.
 //
 // # Outside effects
 //
@@ -13,7 +13,7 @@
 //   - Writing a document is fenced by its version, which the writer commits first. If another writer may be active, the
 //     listed content is a protected copy, whose path no other version uses (protect.go). The file with the plain name
 //     is reconciled with that copy.
-//   - A host's edit is conditional: it succeeds only if no other revision was claimed in the meantime (revise.go).
+//   - A host's edit is reconciled: of two concurrent edits, the earlier becomes a document of its own (revise.go).
 //   - Listing a recording is idempotent, and the report with the most recorded time applies (recording.go).
 //   - A handover and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
 //   - Removal is idempotent and reconciled: a tombstone hides whatever is stored later, and has it removed
@@ -43,7 +43,6 @@ type Service struct {
 	deps       feature.Deps
 	index      *store.Table[*filespb.File]
 	tombstones *store.Table[*filespb.Tombstone]
-	claims     *store.Table[*filespb.Claim]
 	manager    Manager
 	retry      func(ctx context.Context, room, group string) error
 	// bucket is nil without record.s3. It opens the bucket on first use, because that needs a DNS lookup.
@@ -69,7 +68,6 @@ func New(d feature.Deps) (*Service, error) {
 	}
 	s := &Service{deps: d, index: openIndex(d.Store), changed: changedRooms{wake: make(chan struct{}, 1)}}
 	s.tombstones = store.NewTable[*filespb.Tombstone](d.Store, tombstoneKind, nil)
-	s.claims = store.NewTable[*filespb.Claim](d.Store, claimKind, nil)
 	s.manager = Manager{Retention: func(string) time.Duration { return 0 }, CatchUp: func(context.Context) bool { return false }}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if bucket != nil {

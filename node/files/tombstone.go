@@ -56,9 +56,15 @@ func (s *Service) buried(f *filespb.File) bool {
 		return false
 	}
 	keys := append(recordingKeys(f), roomKey(f.Room), itemKey(f), originalKey(f))
+	if f.ConflictOf != "" {
+		edition := &filespb.File{Room: f.Room, Group: f.ConflictOf, Kind: f.Kind}
+		keys = append(keys, itemKey(edition), originalKey(edition))
+	}
+	// An edit of a deleted version is deleted with it, however late it was saved.
+	oldest := slices.Min(append([]int64{f.WrittenNs}, f.Lineage.GetVersionsNs()...))
 	return slices.ContainsFunc(keys, func(key string) bool {
 		t, ok := s.tombstones.Get(key)
-		return ok && (t.ThroughNs == 0 || f.WrittenNs <= t.ThroughNs)
+		return ok && (t.ThroughNs == 0 || oldest <= t.ThroughNs) && !slices.Contains(t.Spared, f.Group)
 	})
 }
 
@@ -73,9 +79,9 @@ func (s *Service) Discarded(room, egressID string) bool {
 }
 
 // bury never fails the deletion of the files that exist.
-func (s *Service) bury(room, key string, throughNs int64) {
+func (s *Service) bury(room, key string, t *filespb.Tombstone) {
 	life := tombstoneKind.Life + s.manager.Retention(room)
-	if err := s.tombstones.PutFor(key, &filespb.Tombstone{ThroughNs: throughNs}, life); err != nil {
+	if err := s.tombstones.PutFor(key, t, life); err != nil {
 		s.deps.Log.Error("cannot remember a deletion, so a node that is behind can undo it", "room", room, "err", err)
 	}
 }
@@ -85,7 +91,8 @@ func (s *Service) buryItem(f *filespb.File, throughNs int64) {
 	if EditionOf(f.Group) == Original {
 		throughNs = 0
 	}
-	s.bury(f.Room, itemKey(f), throughNs)
+	spared := slices.DeleteFunc(s.conflictCopies(f), func(group string) bool { return group == f.Group })
+	s.bury(f.Room, itemKey(f), &filespb.Tombstone{ThroughNs: throughNs, Spared: spared})
 }
 
 // DiscardRest is for a file of an ended recording, after Delete. Unless another of its files is still listed, the whole
@@ -98,7 +105,7 @@ func (s *Service) DiscardRest(f *filespb.File) {
 		}
 	}
 	for _, key := range keys {
-		s.bury(f.Room, key, 0)
+		s.bury(f.Room, key, new(filespb.Tombstone))
 	}
 }
 

@@ -27,6 +27,8 @@ type Draft struct {
 	Version int64
 	// Contested means that the writer of an earlier version may still be active.
 	Contested bool
+	// Lineage is what an edition replaces; see Revise. If it is nil, that is the version which is listed at the write.
+	Lineage *filespb.Lineage
 }
 
 // file returns an entry with the fields that identify it.
@@ -82,6 +84,7 @@ func (s *Service) describe(d Draft) *filespb.File {
 	}
 	f := d.file()
 	f.Regions, f.StartedNs, f.DurationNs = d.Regions, d.Started.UnixNano(), int64(d.Duration)
+	f.Lineage = d.Lineage
 	if s.bucket == nil {
 		f.Node = s.deps.Cluster.Self()
 	}
@@ -110,12 +113,16 @@ func (s *Service) Write(ctx context.Context, d Draft, data []byte) (f *filespb.F
 	if !s.InRegion(f) {
 		return nil, "", regionError(f)
 	}
+	edition := EditionOf(d.Group) != Original
+	if edition && f.Lineage == nil {
+		f.Lineage = s.lineage(f)
+	}
 	if err := s.checkWanted(f); err != nil {
 		return nil, "", err
 	}
 	f.Path, f.Size = path.Join(s.scopedDir(d.Room), Name(f)), int64(len(data))
 	copies := []*filespb.File{f}
-	if d.Contested || EditionOf(d.Group) != Original { // any node can be writing a host's earlier edit
+	if d.Contested || edition { // any node can be writing a host's earlier edit
 		copies = []*filespb.File{s.protectedCopy(f), f}
 	}
 	err = s.withVolume(f, func(v volume) (err error) {

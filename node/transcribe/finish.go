@@ -196,14 +196,13 @@ func (s *Service) catchUpEdited(h *transcribepb.Header, original *transcript.Doc
 	defer cancel()
 	h = proto.CloneOf(h)
 	h.Id = files.Edited.Of(h.Id)
-	always := func() error { return nil } // the claim also stops a first edit that is based on the earlier revision
-	return s.parts.Files.Revise(ctx, draftOf(h, filespb.Kind_TRANSCRIPT, "json"), always, func(version int64) error {
+	return s.parts.Files.Revise(ctx, draftOf(h, filespb.Kind_TRANSCRIPT, "json"), func(d files.Draft) error {
 		edited, err := s.readTranscript(h)
 		if status.Code(err) == codes.NotFound {
 			return nil
 		}
 		if err == nil && edited.CatchUp(original) {
-			_, err = s.writeTranscript(fence{version: version}, h, edited)
+			_, err = s.writeTranscript(fence{version: d.Version, lineage: d.Lineage}, h, edited)
 		}
 		return err
 	})

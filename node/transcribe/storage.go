@@ -32,9 +32,12 @@ type file struct {
 type fence struct {
 	version   int64
 	contested bool
+	lineage   *filespb.Lineage
 }
 
-func fenceOf(claim *transcribepb.Job) fence { return fence{claim.VersionNs, claim.Contested} }
+func fenceOf(claim *transcribepb.Job) fence {
+	return fence{version: claim.VersionNs, contested: claim.Contested}
+}
 
 // writeTranscript writes the JSON file last, because journals are removed once it contains them.
 func (s *Service) writeTranscript(
@@ -53,7 +56,8 @@ func (s *Service) writeFiles(
 	defer cancel()
 	for _, f := range formats {
 		d := draftOf(h, kind, f.extension)
-		d.Started, d.Duration, d.Version, d.Contested = doc.Started, doc.Duration(), at.version, at.contested
+		d.Started, d.Duration = doc.Started, doc.Duration()
+		d.Version, d.Contested, d.Lineage = at.version, at.contested, at.lineage
 		stored, location, err := s.parts.Files.Write(ctx, d, f.data)
 		if err == nil {
 			err = s.parts.Files.AwaitCommit(ctx, d)

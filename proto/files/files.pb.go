@@ -137,12 +137,14 @@ type File struct {
 	Size          int64                  `protobuf:"varint,8,opt,name=size,proto3" json:"size,omitempty"` // bytes
 	StartedNs     int64                  `protobuf:"varint,9,opt,name=started_ns,json=startedNs,proto3" json:"started_ns,omitempty"`
 	DurationNs    int64                  `protobuf:"varint,10,opt,name=duration_ns,json=durationNs,proto3" json:"duration_ns,omitempty"`
-	Regions       []string               `protobuf:"bytes,11,rep,name=regions,proto3" json:"regions,omitempty"`                       // where the content may be read; empty means everywhere
-	WrittenNs     int64                  `protobuf:"varint,12,opt,name=written_ns,json=writtenNs,proto3" json:"written_ns,omitempty"` // orders the versions of a file
-	ExpiresMs     int64                  `protobuf:"varint,13,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"` // 0 if the content is never deleted
-	Protected     bool                   `protobuf:"varint,14,opt,name=protected,proto3" json:"protected,omitempty"`                  // the path is unique to this version, so no other writer can replace the content
-	Adopted       bool                   `protobuf:"varint,15,opt,name=adopted,proto3" json:"adopted,omitempty"`                      // found in the storage, and not reported by its writer
-	Part          *Part                  `protobuf:"bytes,16,opt,name=part,proto3" json:"part,omitempty"`                             // absent for documents, and for the recordings that v1.3.0 has stored
+	Regions       []string               `protobuf:"bytes,11,rep,name=regions,proto3" json:"regions,omitempty"`                         // where the content may be read; empty means everywhere
+	WrittenNs     int64                  `protobuf:"varint,12,opt,name=written_ns,json=writtenNs,proto3" json:"written_ns,omitempty"`   // orders the versions of a file
+	ExpiresMs     int64                  `protobuf:"varint,13,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`   // 0 if the content is never deleted
+	Protected     bool                   `protobuf:"varint,14,opt,name=protected,proto3" json:"protected,omitempty"`                    // the path is unique to this version, so no other writer can replace the content
+	Adopted       bool                   `protobuf:"varint,15,opt,name=adopted,proto3" json:"adopted,omitempty"`                        // found in the storage, and not reported by its writer
+	Part          *Part                  `protobuf:"bytes,16,opt,name=part,proto3" json:"part,omitempty"`                               // absent for documents, and for the recordings that v1.3.0 has stored
+	Lineage       *Lineage               `protobuf:"bytes,17,opt,name=lineage,proto3" json:"lineage,omitempty"`                         // absent for originals, and for the editions that v1.3.0 has stored
+	ConflictOf    string                 `protobuf:"bytes,18,opt,name=conflict_of,json=conflictOf,proto3" json:"conflict_of,omitempty"` // for a conflict copy, the group of the edition as which it was saved
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -289,6 +291,65 @@ func (x *File) GetPart() *Part {
 	return nil
 }
 
+func (x *File) GetLineage() *Lineage {
+	if x != nil {
+		return x.Lineage
+	}
+	return nil
+}
+
+func (x *File) GetConflictOf() string {
+	if x != nil {
+		return x.ConflictOf
+	}
+	return ""
+}
+
+// The earlier versions of an edition that the writer of a version knew.
+type Lineage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	VersionsNs    []int64                `protobuf:"varint,1,rep,packed,name=versions_ns,json=versionsNs,proto3" json:"versions_ns,omitempty"` // their File.written_ns; the latest ones, in order
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Lineage) Reset() {
+	*x = Lineage{}
+	mi := &file_files_files_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Lineage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Lineage) ProtoMessage() {}
+
+func (x *Lineage) ProtoReflect() protoreflect.Message {
+	mi := &file_files_files_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Lineage.ProtoReflect.Descriptor instead.
+func (*Lineage) Descriptor() ([]byte, []int) {
+	return file_files_files_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Lineage) GetVersionsNs() []int64 {
+	if x != nil {
+		return x.VersionsNs
+	}
+	return nil
+}
+
 // The place of a file in its recording.
 type Part struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -302,7 +363,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_files_files_proto_msgTypes[1]
+	mi := &file_files_files_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +375,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[1]
+	mi := &file_files_files_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +388,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{1}
+	return file_files_files_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Part) GetRecordingStartedNs() int64 {
@@ -369,7 +430,7 @@ type Gap struct {
 
 func (x *Gap) Reset() {
 	*x = Gap{}
-	mi := &file_files_files_proto_msgTypes[2]
+	mi := &file_files_files_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +442,7 @@ func (x *Gap) String() string {
 func (*Gap) ProtoMessage() {}
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[2]
+	mi := &file_files_files_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +455,7 @@ func (x *Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gap.ProtoReflect.Descriptor instead.
 func (*Gap) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{2}
+	return file_files_files_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Gap) GetFromNs() int64 {
@@ -415,13 +476,14 @@ func (x *Gap) GetToNs() int64 {
 type Tombstone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ThroughNs     int64                  `protobuf:"varint,1,opt,name=through_ns,json=throughNs,proto3" json:"through_ns,omitempty"` // the latest File.written_ns that it covers; 0 covers all
+	Spared        []string               `protobuf:"bytes,2,rep,name=spared,proto3" json:"spared,omitempty"`                         // the groups of the conflict copies that were already listed as documents of their own
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_files_files_proto_msgTypes[3]
+	mi := &file_files_files_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +495,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[3]
+	mi := &file_files_files_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +508,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{3}
+	return file_files_files_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Tombstone) GetThroughNs() int64 {
@@ -456,49 +518,11 @@ func (x *Tombstone) GetThroughNs() int64 {
 	return 0
 }
 
-// The latest attempt to revise a document.
-type Claim struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	VersionNs     int64                  `protobuf:"varint,1,opt,name=version_ns,json=versionNs,proto3" json:"version_ns,omitempty"` // File.written_ns of the result
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Claim) Reset() {
-	*x = Claim{}
-	mi := &file_files_files_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Claim) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Claim) ProtoMessage() {}
-
-func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_files_files_proto_msgTypes[4]
+func (x *Tombstone) GetSpared() []string {
 	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
+		return x.Spared
 	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Claim.ProtoReflect.Descriptor instead.
-func (*Claim) Descriptor() ([]byte, []int) {
-	return file_files_files_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *Claim) GetVersionNs() int64 {
-	if x != nil {
-		return x.VersionNs
-	}
-	return 0
+	return nil
 }
 
 // Asks a node for part of a file on its disk.
@@ -691,7 +715,7 @@ var File_files_files_proto protoreflect.FileDescriptor
 
 const file_files_files_proto_rawDesc = "" +
 	"\n" +
-	"\x11files/files.proto\x12\fmaille.files\"\xd5\x03\n" +
+	"\x11files/files.proto\x12\fmaille.files\"\xa7\x04\n" +
 	"\x04File\x12\x12\n" +
 	"\x04room\x18\x01 \x01(\tR\x04room\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12&\n" +
@@ -713,7 +737,13 @@ const file_files_files_proto_rawDesc = "" +
 	"expires_ms\x18\r \x01(\x03R\texpiresMs\x12\x1c\n" +
 	"\tprotected\x18\x0e \x01(\bR\tprotected\x12\x18\n" +
 	"\aadopted\x18\x0f \x01(\bR\aadopted\x12&\n" +
-	"\x04part\x18\x10 \x01(\v2\x12.maille.files.PartR\x04part\"\xac\x01\n" +
+	"\x04part\x18\x10 \x01(\v2\x12.maille.files.PartR\x04part\x12/\n" +
+	"\alineage\x18\x11 \x01(\v2\x15.maille.files.LineageR\alineage\x12\x1f\n" +
+	"\vconflict_of\x18\x12 \x01(\tR\n" +
+	"conflictOf\"*\n" +
+	"\aLineage\x12\x1f\n" +
+	"\vversions_ns\x18\x01 \x03(\x03R\n" +
+	"versionsNs\"\xac\x01\n" +
 	"\x04Part\x120\n" +
 	"\x14recording_started_ns\x18\x01 \x01(\x03R\x12recordingStartedNs\x12,\n" +
 	"\x12recording_ended_ns\x18\x02 \x01(\x03R\x10recordingEndedNs\x12%\n" +
@@ -722,13 +752,11 @@ const file_files_files_proto_rawDesc = "" +
 	"missing_ns\x18\x04 \x01(\x03R\tmissingNs\"3\n" +
 	"\x03Gap\x12\x17\n" +
 	"\afrom_ns\x18\x01 \x01(\x03R\x06fromNs\x12\x13\n" +
-	"\x05to_ns\x18\x02 \x01(\x03R\x04toNs\"*\n" +
+	"\x05to_ns\x18\x02 \x01(\x03R\x04toNs\"B\n" +
 	"\tTombstone\x12\x1d\n" +
 	"\n" +
-	"through_ns\x18\x01 \x01(\x03R\tthroughNs\"&\n" +
-	"\x05Claim\x12\x1d\n" +
-	"\n" +
-	"version_ns\x18\x01 \x01(\x03R\tversionNs\"O\n" +
+	"through_ns\x18\x01 \x01(\x03R\tthroughNs\x12\x16\n" +
+	"\x06spared\x18\x02 \x03(\tR\x06spared\"O\n" +
 	"\vReadRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -768,10 +796,10 @@ var file_files_files_proto_goTypes = []any{
 	(Kind)(0),            // 0: maille.files.Kind
 	(State)(0),           // 1: maille.files.State
 	(*File)(nil),         // 2: maille.files.File
-	(*Part)(nil),         // 3: maille.files.Part
-	(*Gap)(nil),          // 4: maille.files.Gap
-	(*Tombstone)(nil),    // 5: maille.files.Tombstone
-	(*Claim)(nil),        // 6: maille.files.Claim
+	(*Lineage)(nil),      // 3: maille.files.Lineage
+	(*Part)(nil),         // 4: maille.files.Part
+	(*Gap)(nil),          // 5: maille.files.Gap
+	(*Tombstone)(nil),    // 6: maille.files.Tombstone
 	(*ReadRequest)(nil),  // 7: maille.files.ReadRequest
 	(*ReadResponse)(nil), // 8: maille.files.ReadResponse
 	(*CopyRequest)(nil),  // 9: maille.files.CopyRequest
@@ -780,13 +808,14 @@ var file_files_files_proto_goTypes = []any{
 var file_files_files_proto_depIdxs = []int32{
 	0, // 0: maille.files.File.kind:type_name -> maille.files.Kind
 	1, // 1: maille.files.File.state:type_name -> maille.files.State
-	3, // 2: maille.files.File.part:type_name -> maille.files.Part
-	4, // 3: maille.files.Part.gaps:type_name -> maille.files.Gap
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 2: maille.files.File.part:type_name -> maille.files.Part
+	3, // 3: maille.files.File.lineage:type_name -> maille.files.Lineage
+	5, // 4: maille.files.Part.gaps:type_name -> maille.files.Gap
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_files_files_proto_init() }

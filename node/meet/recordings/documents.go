@@ -33,9 +33,10 @@ type text struct {
 	minutes    *minutes.Minutes
 }
 
-func draftOf(f *filespb.File, e files.Edition, extension string) files.Draft {
+// draftOf describes the JSON file of an edition.
+func draftOf(f *filespb.File, e files.Edition) files.Draft {
 	return files.Draft{
-		Room: f.Room, Group: e.Of(f.Group), Kind: f.Kind, Extension: extension, Regions: f.Regions,
+		Room: f.Room, Group: e.Of(f.Group), Kind: f.Kind, Extension: "json", Regions: f.Regions,
 		Started: time.Unix(0, f.StartedNs), Duration: time.Duration(f.DurationNs),
 	}
 }
@@ -76,10 +77,9 @@ func (t text) layout(m document.Meeting) *document.Document {
 }
 
 // store writes an edition. The JSON file comes last, because it marks the edition's version.
-func (s *Routes) store(ctx context.Context, t text, e files.Edition, version int64) error {
+func (s *Routes) store(ctx context.Context, t text, d files.Draft) error {
 	write := func(extension string, data []byte) error {
-		d := draftOf(t.file, e, extension)
-		d.Version = version
+		d.Extension = extension
 		_, _, err := s.Files.Write(ctx, d, data)
 		return err
 	}

@@ -2,8 +2,8 @@
 // its own: egress knows the recordings in progress, and package files the finished ones. Callers must check that the
 // user may read the room's files. Errors are gRPC status errors unless they are declared here.
 //
-// A host's edit of a document is conditional on the version that the host has seen (files.Service.Revise). A deletion
-// is idempotent, and also covers what nodes store later.
+// A host's edit of a document is conditional on the version that its node lists. If two nodes each accept one, both are
+// kept (files.Service.Revise). A deletion is idempotent, and also covers what nodes store later.
 package recordings
 
 import (

@@ -49,24 +49,19 @@ func (s *Routes) revise(c *webapi.Call, version string, e files.Edition, change 
 	if err != nil {
 		return err
 	}
-	check := func() (err error) {
-		if f, err = s.current(c); err != nil {
+	err = s.Files.Revise(c.Ctx, draftOf(f, e), func(d files.Draft) error {
+		f, err := s.current(c)
+		if err != nil {
 			return err
 		}
 		if files.Version(f) != version || s.edition(f, files.Edited, "md").GetState() == filespb.State_PENDING {
 			return errChanged
 		}
-		return nil
-	}
-	err = s.Files.Revise(c.Ctx, draftOf(f, e, "json"), check, func(next int64) error {
-		if err := check(); err != nil {
-			return err
-		}
 		return s.withText(c.Ctx, f, Hosts, func(ctx context.Context, t text) error {
 			if err := change(t); err != nil {
 				return err
 			}
-			return s.store(ctx, t, e, next)
+			return s.store(ctx, t, d)
 		})
 	})
 	if status.Code(err) == codes.Aborted {
