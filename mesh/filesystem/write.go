@@ -44,8 +44,14 @@ func replace(path string, data []byte, setAccess func(*os.File) error) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	// A write-only directory cannot be opened, and some network file systems cannot flush one.
-	if err = SyncDir(dir); errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+	return SyncDirIfSupported(dir)
+}
+
+// SyncDirIfSupported is like SyncDir, but accepts a write-only directory, which cannot be opened, and a network file
+// system that cannot flush one.
+func SyncDirIfSupported(dir string) error {
+	err := SyncDir(dir)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
 	return err

@@ -148,7 +148,7 @@ func compareVersions(a, b *filespb.File) int {
 	if a.Adopted != b.Adopted && a.Path == b.Path { // the storage's time says nothing about the version
 		return compareBools(b.Adopted, a.Adopted)
 	}
-	return cmp.Or(cmp.Compare(recorded(a), recorded(b)), cmp.Compare(a.WrittenNs, b.WrittenNs))
+	return cmp.Or(compareSamples(a, b), cmp.Compare(a.WrittenNs, b.WrittenNs))
 }
 
 func compareBools(a, b bool) int {

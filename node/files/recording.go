@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"path"
@@ -39,16 +40,17 @@ func Timeline(f *filespb.File) timeline.File {
 	return t
 }
 
-// recorded returns the duration of a file's media, in nanoseconds. It is 0 for a document.
-func recorded(f *filespb.File) int64 {
-	if f.Kind != filespb.Kind_RECORDING {
+// compareSamples ranks two reports of a file as the storage does. It returns 0 for documents, and for a report of
+// v1.3.0, which replaces whatever is stored.
+func compareSamples(a, b *filespb.File) int {
+	if a.Part == nil || b.Part == nil {
 		return 0
 	}
-	return f.DurationNs - f.Part.GetMissingNs()
+	return cmp.Compare(a.Part.Samples, b.Part.Samples)
 }
 
 func partOf(file egress.StoredFile) *filespb.Part {
-	p := &filespb.Part{MissingNs: int64(file.Gaps.Total())}
+	p := &filespb.Part{MissingNs: int64(file.Gaps.Total()), Samples: file.Samples}
 	if !file.Started.IsZero() {
 		p.RecordingStartedNs = file.Started.UnixNano()
 	}
@@ -76,7 +78,7 @@ func (s *Service) AddRecording(file egress.StoredFile) {
 	f.Path, f.Size, f.Part = info.Filename, info.Size, partOf(file)
 	if s.buried(f) {
 		f.State = filespb.State_DELETED
-	} else if held, ok := s.index.Get(keyOf(f)); ok && recorded(held) > recorded(f) {
+	} else if held, ok := s.index.Get(keyOf(f)); ok && compareSamples(held, f) > 0 {
 		return
 	}
 	if err := s.put(f); err != nil {

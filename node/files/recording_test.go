@@ -4,32 +4,31 @@ import (
 	"path"
 	"testing"
 	"time"
-
-	"maille/node/egress/timeline"
 )
 
 const secondFile = "2026-03-02T093000-abcdef23.mp4"
 
 // record stores and reports a file of the recording EG_1, which has just ended.
-func (f *fixture) record(node, name, content string, duration time.Duration, gaps ...timeline.Span) {
+func (f *fixture) record(node, name, content string, duration time.Duration, samples int64) {
 	s, file := f.nodes[node], stored("room", "EG_1", "scope/meetings/room/"+name, int64(len(content)))
 	f.must(s.withVolume(s.describe(Draft{}), func(v volume) error {
 		_, err := v.Write(f.Context(), file.Info.Filename, []byte(content))
 		return err
 	}))
-	file.Started, file.Ended, file.Gaps = time.Now().Truncate(time.Hour), time.Now(), gaps
+	file.Started, file.Ended, file.Samples = time.Now().Truncate(time.Hour), time.Now(), samples
 	file.Info.StartedAt, file.Info.Duration = file.Started.UnixNano(), int64(duration)
 	s.AddRecording(file)
 	time.Sleep(time.Second)
 }
 
-func TestReportWithTheMostRecordedTimeApplies(t *testing.T) {
+func TestReportWithTheMostSamplesApplies(t *testing.T) {
 	run(t, storages[:3], func(f *fixture) {
-		f.record("paris", recordingFile, "a", 20*time.Second)
-		f.record("lyon", recordingFile, "b", time.Minute, timeline.Span{From: 10 * time.Second, To: 15 * time.Second})
-		f.record("nice", recordingFile, "b", 70*time.Second, timeline.Span{To: 30 * time.Second})
-		f.record("lyon", recordingFile, "b", 30*time.Second)
-		f.record("nice", secondFile, "c", 10*time.Second) // the other side of a partition has the same start
+		f.record("paris", recordingFile, "a", 20*time.Second, 1000)
+		f.record("lyon", recordingFile, "b", time.Minute, 3000)
+		f.record("nice", recordingFile, "b", 55*time.Second, 3000) // the later of two equal ones
+		f.record("lyon", recordingFile, "b", 70*time.Second, 2000)
+		f.record("nice", recordingFile, "b", 80*time.Second, 2000)
+		f.record("nice", secondFile, "c", 10*time.Second, 500) // the other side of a partition has the same start
 		for _, node := range names {
 			var durations time.Duration
 			listed := f.nodes[node].List("room")
@@ -43,23 +42,42 @@ func TestReportWithTheMostRecordedTimeApplies(t *testing.T) {
 	})
 }
 
+// v1.3.0 replaces a file whatever it holds, and reports no samples.
+func TestLaterReportOfTheLastReleaseApplies(t *testing.T) {
+	run(t, storages[1:3], func(f *fixture) {
+		s := f.nodes["lyon"]
+		f.record("paris", recordingFile, "a", time.Minute, 3000)
+		old := s.describe(Draft{Room: "room", Group: "EG_1_start", Extension: "mp4"})
+		old.Path = s.List("room")[0].Path
+		f.must(s.put(old))
+		time.Sleep(time.Second)
+		if listed := s.List("room"); len(listed) != 1 || listed[0].Group != old.Group {
+			f.Errorf("listed %v", listed)
+		}
+		f.record("nice", recordingFile, "b", time.Second, 50)
+		if listed := s.List("room"); len(listed) != 1 || listed[0].Part == nil {
+			f.Errorf("listed %v", listed)
+		}
+	})
+}
+
 func TestDeletedRecordingDoesNotReturn(t *testing.T) {
 	run(t, storages[:3], func(f *fixture) {
 		s := f.nodes["lyon"]
-		f.record("paris", recordingFile, "a", time.Minute)
-		f.record("nice", secondFile, "b", time.Minute)
+		f.record("paris", recordingFile, "a", time.Minute, 1)
+		f.record("nice", secondFile, "b", time.Minute, 1)
 		for i, file := range s.List("room") {
 			f.must(s.Delete("room", Item(file)))
 			if s.DiscardRest(file); s.Discarded("room", "EG_1") != (i == 1) {
 				f.Errorf("after %d of 2 parts, the recording counts as deleted: %t", i+1, i != 1)
 			}
 			time.Sleep(time.Second)
-			f.record("paris", path.Base(file.Path), "again", time.Hour)
+			f.record("paris", path.Base(file.Path), "again", time.Hour, 2)
 			if f.stores(1 - i); len(s.List("room")) != 1-i {
 				f.Errorf("listed %v", s.List("room"))
 			}
 		}
-		f.record("paris", "2026-03-02T094500-abcdef23.mp4", "late", time.Minute)
+		f.record("paris", "2026-03-02T094500-abcdef23.mp4", "late", time.Minute, 1)
 		f.plant("room/2026-03-02T100000-abcdef23-2.mp4")
 		for range sweepInterval / time.Minute {
 			if time.Sleep(time.Minute); len(s.List("room")) > 0 {
@@ -76,7 +94,7 @@ func TestDeletedRecordingDoesNotReturn(t *testing.T) {
 func TestExpiryAndAMeetingsDeletionDiscardRecordings(t *testing.T) {
 	run(t, storages[:1], func(f *fixture) {
 		s := f.nodes["lyon"]
-		f.record("paris", recordingFile, "a", time.Second)
+		f.record("paris", recordingFile, "a", time.Second, 1)
 		f.must(s.DeleteAll("other"))
 		if s.Discarded("room", "EG_1") || !s.Discarded("other", "EG_2") {
 			f.Error("the deletion applies to the wrong room")

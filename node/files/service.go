@@ -14,7 +14,7 @@
 //     listed content is a protected copy, whose path no other version uses (protect.go). The file with the plain name
 //     is reconciled with that copy.
 //   - A host's edit is reconciled: of two concurrent edits, the earlier becomes a document of its own (revise.go).
-//   - Listing a recording is idempotent, and the report with the most recorded time applies (recording.go).
+//   - Listing a recording is idempotent, and the report with the most samples applies (recording.go).
 //   - A handover and an adoption are idempotent. Neither replaces content, or outranks the entry of a file's writer.
 //   - Removal is idempotent and reconciled: a tombstone hides whatever is stored later, and has it removed
 //     (tombstone.go).
@@ -136,7 +136,7 @@ func (s *Service) withVolume(f *filespb.File, fn func(volume) error) error {
 			return err
 		}
 		defer dir.Close()
-		return fn(dir)
+		return fn(storage.DurableDirectory{Directory: dir}) // a transcript's journals are removed once it is written
 	}
 	if s.bucket == nil {
 		return errors.New("the file is in a bucket, but this node has no record.s3")

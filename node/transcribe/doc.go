@@ -32,7 +32,7 @@
 //
 //   - Files are fenced, and then reconciled. Each claim commits a higher version, and only the highest is listed. After
 //     a takeover the job is contested, so package files protects the listed content from the earlier claim's writes.
-//   - Adding a late part to a host's corrections is conditional, like an edit.
+//   - Adding a late part to a host's corrections is reconciled, like an edit (files.Service.Revise).
 //   - Removing a journal is conditional: a completed revision, whose index entry is committed, must contain it.
 //   - A second transcript, for a journal that cannot be added to the first (aside.go), is idempotent.
 //   - Webhooks are idempotent: a node that repeats a revision repeats the event's ID.

@@ -357,6 +357,7 @@ type Part struct {
 	RecordingEndedNs   int64                  `protobuf:"varint,2,opt,name=recording_ended_ns,json=recordingEndedNs,proto3" json:"recording_ended_ns,omitempty"` // 0 if the recording continued
 	Gaps               []*Gap                 `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`                                                    // the longest ones, in order
 	MissingNs          int64                  `protobuf:"varint,4,opt,name=missing_ns,json=missingNs,proto3" json:"missing_ns,omitempty"`                        // the length of all gaps
+	Samples            int64                  `protobuf:"varint,5,opt,name=samples,proto3" json:"samples,omitempty"`                                             // the video frames and audio packets that the file was built from
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -415,6 +416,13 @@ func (x *Part) GetGaps() []*Gap {
 func (x *Part) GetMissingNs() int64 {
 	if x != nil {
 		return x.MissingNs
+	}
+	return 0
+}
+
+func (x *Part) GetSamples() int64 {
+	if x != nil {
+		return x.Samples
 	}
 	return 0
 }
@@ -743,13 +751,14 @@ const file_files_files_proto_rawDesc = "" +
 	"conflictOf\"*\n" +
 	"\aLineage\x12\x1f\n" +
 	"\vversions_ns\x18\x01 \x03(\x03R\n" +
-	"versionsNs\"\xac\x01\n" +
+	"versionsNs\"\xc6\x01\n" +
 	"\x04Part\x120\n" +
 	"\x14recording_started_ns\x18\x01 \x01(\x03R\x12recordingStartedNs\x12,\n" +
 	"\x12recording_ended_ns\x18\x02 \x01(\x03R\x10recordingEndedNs\x12%\n" +
 	"\x04gaps\x18\x03 \x03(\v2\x11.maille.files.GapR\x04gaps\x12\x1d\n" +
 	"\n" +
-	"missing_ns\x18\x04 \x01(\x03R\tmissingNs\"3\n" +
+	"missing_ns\x18\x04 \x01(\x03R\tmissingNs\x12\x18\n" +
+	"\asamples\x18\x05 \x01(\x03R\asamples\"3\n" +
 	"\x03Gap\x12\x17\n" +
 	"\afrom_ns\x18\x01 \x01(\x03R\x06fromNs\x12\x13\n" +
 	"\x05to_ns\x18\x02 \x01(\x03R\x04toNs\"B\n" +

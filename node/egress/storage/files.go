@@ -7,6 +7,8 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
+
+	"maille/mesh/filesystem"
 )
 
 // Directory stores files under a directory. No name can escape that directory, even through a symlink.
@@ -23,8 +25,31 @@ func (f Directory) Write(_ context.Context, name string, data []byte) (location 
 	return f.replace(name, data, func() error { return nil })
 }
 
+// DurableDirectory is a Directory whose writes survive a power failure. They are too slow for a live stream.
+type DurableDirectory struct{ Directory }
+
+// Write is like Directory.Write, but syncs the file, and each directory that leads to it.
+func (f DurableDirectory) Write(_ context.Context, name string, data []byte) (location string, err error) {
+	location, err = f.install(name, func(next string) error { return f.create(next, bytes.NewReader(data)) })
+	for dir := cleanName(name); err == nil && dir != path.Dir(dir); {
+		dir = path.Dir(dir)
+		err = filesystem.SyncDirIfSupported(filepath.Join(f.root.Name(), dir))
+	}
+	return location, err
+}
+
 // replace writes a temporary file, and renames it unless check returns an error.
 func (f Directory) replace(name string, data []byte, check func() error) (location string, err error) {
+	return f.install(name, func(next string) error {
+		if err := f.root.WriteFile(next, data, 0o640); err != nil {
+			return err
+		}
+		return check()
+	})
+}
+
+// install has write create a temporary file, and renames that.
+func (f Directory) install(name string, write func(next string) error) (location string, err error) {
 	if err := CheckSpace(f.root.Name()); err != nil {
 		return "", err
 	}
@@ -33,10 +58,7 @@ func (f Directory) replace(name string, data []byte, check func() error) (locati
 		return "", err
 	}
 	next := path.Join(path.Dir(name), "."+rand.Text()+".next") // unique, because nodes may share the directory
-	err = f.root.WriteFile(next, data, 0o640)
-	if err == nil {
-		err = check()
-	}
+	err = write(next)
 	if err == nil {
 		err = f.root.Rename(next, name)
 	}
