@@ -54,7 +54,7 @@ func TestLaterReportOfTheLastReleaseApplies(t *testing.T) {
 		if listed := s.List("room"); len(listed) != 1 || listed[0].Group != old.Group {
 			f.Errorf("listed %v", listed)
 		}
-		f.record("nice", recordingFile, "b", time.Second, 50)
+		f.record("nice", recordingFile, "b", time.Second, 4000)
 		if listed := s.List("room"); len(listed) != 1 || listed[0].Part == nil {
 			f.Errorf("listed %v", listed)
 		}
