@@ -73,7 +73,6 @@ func (j *job) collect(b *build) statemachine.Result {
 
 // describeFiles adds the files that the job has stored to its record.
 func (j *job) describeFiles(from *finisher) {
-	j.record.ExpectedEndNs = from.rec.ExpectedEndNs
 	main := from.known().main(j.record.OriginNs)
 	if main != nil {
 		j.info.FileResults[len(j.info.FileResults)-1] = fileInfoOf(main)
@@ -116,6 +115,11 @@ func (f *finisher) finish(ctx context.Context) error {
 	origin := f.rec.OriginNs
 	if err := f.awaitRivals(ctx); err != nil {
 		return err
+	}
+	if f.resumes { // this node may have crashed during an earlier upload
+		if _, err := f.output.Versions(ctx, nodeTag(f.env.cluster.Self())); err != nil {
+			return err
+		}
 	}
 	err := f.storeWhole(ctx, origin)
 	if errors.Is(err, file.ErrEmpty) && f.known().main(origin) != nil { // a handover has built it

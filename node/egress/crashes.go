@@ -89,14 +89,15 @@ func (j *job) forgetCrashes() {
 	}
 }
 
-// guard runs the part of a salvage that reads media. A recording that may have killed its nodes gets one attempt in the
-// whole cluster, because every node that has its chunks would otherwise try.
+// guard runs the part of a salvage that reads media. For a recording that may have killed its nodes, the whole cluster
+// gets maxRecentCrashes attempts, because every node that has its chunks would otherwise try.
 func (f *finisher) guard(ctx context.Context, build func() error) error {
-	id, attempts := f.info.EgressId+"/.salvage", f.registry.attempts
 	if tooManyCrashes(f.rec) {
-		if _, tried := attempts.Get(id); tried {
+		prefix, attempts := f.info.EgressId+"/salvage/", f.registry.attempts
+		if attempts.CountUnder(prefix) >= maxRecentCrashes {
 			return errPostponed
 		}
+		id := prefix + f.writer
 		if err := attempts.PutFor(id, &meshpb.Recording{Node: f.env.cluster.Self()}, leftoverTTL); err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@
 //  5. control.go: controller.sendCommand stops or changes the recording from any node, also through the store.
 //  6. build.go: job.startBuild selects the media (package footage), remuxes or encodes it (render.go), and waits until
 //     the storage accepts the file (finish.go). The job then writes the manifest, and deletes the chunks (retire.go).
-//  7. salvager.go: the salvager does the same for chunks that no job has finished (salvage.go). purge.go deletes those
+//  7. salvager.go: salvager.run does the same for chunks that no job has finished (salvage.go). purge.go deletes those
 //     that expire.
 //
 // # Failover

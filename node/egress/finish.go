@@ -196,22 +196,17 @@ func (f *finisher) storeExtra(ctx context.Context, r rendering, held map[string]
 func (f *finisher) add(file *meshpb.RecordingFile, placed storage.Placed) {
 	file.Filename, file.Location = placed.Filename, placed.Location
 	f.stored = f.stored.with(file)
-	place := placeOf(file)
-	if n := len(place.Gaps); n > 0 && place.Gaps[n-1].To == place.Duration && !file.Extra {
-		// The participants did not leave but were lost, so the recording ended earlier than its stop request.
-		f.rec.ExpectedEndNs = max(f.rec.ExpectedEndNs, f.rec.CutNs)
-	}
 	if f.workspace.onStored == nil || f.plan.S3 != nil && f.plan.DefaultStorage == "" {
 		return
 	}
 	out := StoredFile{
-		Room: f.info.RoomName, EgressID: f.info.EgressId, Info: fileInfoOf(file), Gaps: place.Gaps,
+		Room: f.info.RoomName, EgressID: f.info.EgressId, Info: fileInfoOf(file), Gaps: placeOf(file).Gaps,
 		Samples: file.Samples,
 		Started: time.Unix(0, cmp.Or(f.info.StartedAt, file.OriginNs)),
 	}
 	out.Regions, _ = f.topology.regionsOf(f.rec, f.info)
 	if f.info.EndedAt > 0 {
-		out.Ended = time.Unix(0, expectedEnd(f.rec, f.info))
+		out.Ended = time.Unix(0, f.known().expectedEnd(f.rec, f.info))
 	}
 	if !f.ended.IsZero() { // only an upper bound
 		out.Ended = time.Unix(0, max(f.rec.ExpectedEndNs, out.Info.EndedAt))

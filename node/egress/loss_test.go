@@ -234,6 +234,34 @@ func TestSuccessorDoesNotReplaceAFinishedFile(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
+// A node that was cut off builds a file of the same size as the finished one, whose chunks are gone.
+func TestStaleNodeLeavesAnEqualFileAlone(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		var uploads atomic.Int32
+		bucket := m.store
+		m.store = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPut && r.URL.Path == "/meetings/1.webm" {
+				uploads.Add(1)
+			}
+			bucket.ServeHTTP(w, r)
+		})
+		id := m.record("lyon", "cleo", "1", m.upload)
+		m.speak("cleo", videoPackets()[:96])
+		time.Sleep(6 * time.Second)
+		heal := m.isolate("lyon")
+		m.stop("paris", id)
+		time.Sleep(20 * time.Second)
+		m.node("lyon").recorder.Load().Ended()
+		time.Sleep(20 * time.Second)
+		heal()
+		time.Sleep(time.Minute)
+		m.wantHeard(id, "")
+		if uploads.Load() != 1 {
+			t.Errorf("%d uploads", uploads.Load())
+		}
+	}, "brest", "lyon", "paris")
+}
+
 // The chunks of a recording whose nodes never return become a file.
 func TestChunksOfLostNodesBecomeAFile(t *testing.T) {
 	inMesh(t, func(m *virtual) {

@@ -117,9 +117,21 @@ func fileInfoOf(f *meshpb.RecordingFile) *livekit.FileInfo {
 	}
 }
 
-// expectedEnd returns the Unix time until which an ended recording should have media.
-func expectedEnd(rec *meshpb.Recording, info *livekit.EgressInfo) int64 {
-	return max(rec.ExpectedEndNs, info.EndedAt)
+// expectedEnd returns the Unix time until which an ended recording should have media. If it ends in a gap, its
+// participants did not leave but were lost, and their media is missing up to the stop request.
+func (r results) expectedEnd(rec *meshpb.Recording, info *livekit.EgressInfo) int64 {
+	end := max(rec.ExpectedEndNs, info.EndedAt)
+	if last := time.Unix(0, end); len(timeline.Missing(r.places(), last.Add(-timeline.MinGap), last)) > 0 {
+		return max(end, rec.CutNs)
+	}
+	return end
+}
+
+func (r results) places() (out []timeline.File) {
+	for _, f := range r {
+		out = append(out, placeOf(f))
+	}
+	return out
 }
 
 // missing returns the parts of an ended recording that no file holds, as offsets from its start.
@@ -128,11 +140,7 @@ func (r results) missing(rec *meshpb.Recording, info *livekit.EgressInfo) timeli
 	if liveOnly || info.StartedAt == 0 || info.EndedAt == 0 {
 		return nil
 	}
-	var places []timeline.File
-	for _, f := range r {
-		places = append(places, placeOf(f))
-	}
-	return timeline.Missing(places, time.Unix(0, info.StartedAt), time.Unix(0, expectedEnd(rec, info)))
+	return timeline.Missing(r.places(), time.Unix(0, info.StartedAt), time.Unix(0, r.expectedEnd(rec, info)))
 }
 
 // maxGapsInDetails keeps EgressInfo.details readable. The manifest lists all gaps.
@@ -165,7 +173,7 @@ func (r results) show(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	}
 	info.FileResults = slices.DeleteFunc(info.FileResults, func(listed *livekit.FileInfo) bool {
 		replaced := func(f *meshpb.RecordingFile) bool { return f.OriginNs == listed.StartedAt }
-		empty := listed.EndedAt > 0 // see finisher.concludePart
+		empty := listed.EndedAt > 0 && len(r) > 0 // see finisher.concludePart
 		return listed.Filename == "" && (empty || slices.ContainsFunc(rest, replaced))
 	})
 	for _, f := range rest {

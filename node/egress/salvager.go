@@ -3,6 +3,7 @@ package egress
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"strconv"
 	"strings"
@@ -157,7 +158,9 @@ func (s *salvager) conclude(name string, state *salvageState, action salvageActi
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state.running = false
-	switch retriable := errors.Is(err, errPostponed) || errors.Is(err, storage.ErrUnavailable); {
+	// Chunks vanish while another node deletes those that it has stored.
+	retriable := errors.Is(err, errPostponed) || errors.Is(err, storage.ErrUnavailable) || errors.Is(err, fs.ErrNotExist)
+	switch {
 	case action == share: // whatever the bucket lacks at the end becomes a further file
 		state.shared = true
 	case err != nil && !retriable:

@@ -120,7 +120,7 @@ func (c *checker) checkStored() {
 			c.checked(history.Preserved, 1)
 		case c.Delays.frozen(frame.Sent) && c.heldNear(frame):
 			c.report.Counts[string(history.Preserved)+": exempt, overlapped after a freeze"]++
-		case c.Delays.beforeFrozenTakeover(frame.Sent, c.Takeovers):
+		case c.Delays.frozenSinceTakeover(frame.Sent, c.Takeovers):
 			c.report.Counts[string(history.Preserved)+": exempt, taken over by a frozen node"]++
 		default:
 			lost = append(lost, frame)

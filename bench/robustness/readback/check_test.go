@@ -111,8 +111,8 @@ func TestCheck(t *testing.T) {
 		{"a frame just before the next file is lost", store(Counter{39, "ann", Audio, 19 * second}), history.Preserved},
 		{"a frozen node had that frame", storeFrozen(19 * second), ""},
 		{"it had an earlier frame", storeFrozen(18 * second), history.Preserved},
-		{"it took over later, while frozen", takeOver("n1", 19*second), ""},
-		{"it took over earlier", takeOver("n1", 17*second), history.Preserved},
+		{"it took over while frozen", takeOver("n1", 19*second), ""},
+		{"it took over before it froze", takeOver("n1", 5*second), history.Preserved},
 		{"another node took over", takeOver("n2", 19*second), history.Preserved},
 		{"an unlisted file has more", func(r *Recording) {
 			r.Versions["c"] = []Media{media(0, 20*second, frames(12*second, 13*second))}

@@ -47,12 +47,12 @@ type Takeover struct {
 	At   time.Duration
 }
 
-// beforeFrozenTakeover reports whether a frame was sent while a node was frozen, and before that node took over. Only
-// a simulated node can do that, because its timers keep running. It then dates older frames from its takeover.
-func (d Delays) beforeFrozenTakeover(sent time.Duration, takeovers []Takeover) bool {
+// frozenSinceTakeover reports whether a frame was sent during the freeze of a node that had taken over, but had not
+// recorded a frame yet. That node has nothing to date the waiting packets by, so they can displace others.
+func (d Delays) frozenSinceTakeover(sent time.Duration, takeovers []Takeover) bool {
 	return slices.ContainsFunc(d, func(fault delay) bool {
-		return fault.frozen && slices.ContainsFunc(takeovers, func(t Takeover) bool {
-			return t.Node == fault.node && fault.contains(t.At, 0) && span{fault.from, t.At}.contains(sent, 0)
+		return fault.frozen && fault.contains(sent, FrameInterval) && slices.ContainsFunc(takeovers, func(t Takeover) bool {
+			return t.Node == fault.node && fault.contains(t.At, FrameInterval)
 		})
 	})
 }

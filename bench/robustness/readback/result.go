@@ -21,6 +21,9 @@ const (
 
 // checkFile compares a listed file with its entry, and adds its frames to c.held.
 func (c *checker) checkFile(f *livekit.FileInfo) {
+	if f.Filename == "" && len(c.Info.FileResults) == 1 && c.Info.Status > livekit.EgressStatus_EGRESS_COMPLETE {
+		return // it failed without media, which checkStored verifies
+	}
 	m, exists := c.Files[f.Location]
 	if c.checked(history.Result, 1); !exists {
 		c.violated(history.Result, "lists a file that does not exist: %v", f)

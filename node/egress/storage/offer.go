@@ -22,64 +22,80 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 	if !shares { // no other node can continue these chunks
 		return c.Finish(ctx, name, r, v.Size)
 	}
-	key, conditional := c.key(c.withSuffix(name)), true
 	v.Pending = true
+	o := &offer{S3: c.S3, key: c.key(c.withSuffix(name)), content: r, version: v, mayCreate: mayCreate, conditional: true}
 	c.disk.Announce() // so that this node concludes its marker if it crashes
 	err = c.retry(ctx, c.cfg.OnWait, func() error {
 		if err := c.announce(ctx); err != nil {
 			return err
 		}
-		return c.offerOnce(ctx, key, r, v, mayCreate, &conditional)
+		return o.attempt(ctx)
 	})
 	switch {
 	case err == nil:
-		c.removeParts(ctx, key, v.Size)
+		c.removeParts(ctx, o.key, v.Size)
 		_ = c.conclude(ctx, v) // otherwise Versions does it later
-		return Placed{c.Name(name), c.location(key)}, nil
+		return Placed{c.Name(name), c.location(o.key)}, nil
 	case !errors.Is(err, ErrUnavailable):
 		_ = c.remove(ctx, c.once, c.prefix+v.marker(), "")
 	}
 	return Placed{}, err
 }
 
-// offerOnce writes the marker before it reads the others, and a node that deletes chunks removes the markers before it
-// looks for new ones. So at least one of the two sees the other. It clears conditional if the store rejects conditions.
-func (s *S3) offerOnce(ctx context.Context, key string, r io.ReaderAt, v Version, mayCreate bool, conditional *bool) error {
-	current, err := s.stat(ctx, key)
+// offer is the state of a call of Offer.
+type offer struct {
+	*S3
+	key       string
+	content   io.ReaderAt
+	version   Version
+	mayCreate bool
+	// conditional is cleared if the store rejects conditions. uploaded is set once an attempt may have written the file.
+	conditional, uploaded bool
+}
+
+// attempt writes the marker before it reads the others, and a node that deletes chunks removes the markers before it
+// looks for new ones. So at least one of the two sees the other.
+func (o *offer) attempt(ctx context.Context) error {
+	current, err := o.stat(ctx, o.key)
 	if err != nil {
 		return err
 	}
 	// The marker shows whether the store accepts conditions, before a large upload depends on that.
-	err = conditionally(ctx, object{}, conditional, func(ctx context.Context) error { return s.mark(ctx, v.marker()) })
+	err = o.conditionally(ctx, object{}, func(ctx context.Context) error { return o.mark(ctx, o.version.marker()) })
 	if err != nil && !errors.Is(err, errChanged) { // which means that an earlier attempt has written it
 		return err
 	}
-	m, err := s.markers(ctx)
+	m, err := o.markers(ctx)
 	if err != nil {
 		return err
 	}
-	if !m.allow(v, current, mayCreate) {
+	if !o.uploaded { // or the marker would claim any object that has the same size
+		m.versions = slices.DeleteFunc(m.versions, func(v Version) bool { return v == o.version })
+	}
+	if !m.allow(o.version, current, o.mayCreate) {
 		return ErrTaken
 	}
-	client := s.once // so that each attempt starts with the checks above
-	if v.Size > partBytes {
-		client = s.client
+	client, size := o.once, o.version.Size // without retries, so that each attempt starts with the checks above
+	if size > partBytes {
+		client = o.client
 	}
-	err = conditionally(ctx, current, conditional, func(ctx context.Context) error {
-		_, err := s.write(ctx, client, key, io.NewSectionReader(r, 0, v.Size), v.Size)
+	err = o.conditionally(ctx, current, func(ctx context.Context) error {
+		_, err := o.write(ctx, client, o.key, io.NewSectionReader(o.content, 0, size), size)
 		return err
 	})
-	if errors.Is(err, errChanged) {
-		now, statErr := s.stat(ctx, key)
-		*conditional = statErr != nil || now != current // some stores fail conditions that hold
+	if !errors.Is(err, errChanged) {
+		o.uploaded = true
+		return err
 	}
+	now, statErr := o.stat(ctx, o.key)
+	o.conditional = statErr != nil || now != current // some stores fail conditions that hold
 	return err
 }
 
-// conditionally calls write on the condition that the object is unchanged, and returns errChanged if it is not. If the
-// store rejects the request for another reason, it clears supported and calls write again without the condition.
-func conditionally(ctx context.Context, current object, supported *bool, write func(context.Context) error) error {
-	if *supported {
+// conditionally calls write on the condition that the object is unchanged, and returns errChanged if it is not. Stores
+// report that as 412, 409 or 404. If the store rejects the request otherwise, write is called without the condition.
+func (o *offer) conditionally(ctx context.Context, current object, write func(context.Context) error) error {
+	if o.conditional {
 		err := write(ifUnchanged(ctx, current))
 		switch status := statusCode(err); {
 		case status == http.StatusPreconditionFailed, status == http.StatusConflict, errors.Is(err, errNotAStore):
@@ -87,7 +103,7 @@ func conditionally(ctx context.Context, current object, supported *bool, write f
 		case !isRefusal(err):
 			return err
 		}
-		*supported = false
+		o.conditional = false
 	}
 	return write(ctx)
 }
@@ -150,12 +166,16 @@ func (c *Copied) Versions(ctx context.Context, node string) ([]Version, error) {
 	if err != nil || !shares {
 		return nil, err
 	}
-	m, err := c.markers(ctx)
-	for i, v := range m.versions {
-		if v.Pending && v.Node == node && err == nil {
-			err, m.versions[i].Pending = c.conclude(ctx, v), false
+	var m markers
+	err = c.retry(ctx, c.cfg.OnWait, func() (err error) {
+		m, err = c.markers(ctx)
+		for i, v := range m.versions {
+			if v.Pending && v.Node == node && err == nil {
+				err, m.versions[i].Pending = c.conclude(ctx, v), false
+			}
 		}
-	}
+		return err
+	})
 	return m.versions, err
 }
 
