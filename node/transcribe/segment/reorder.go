@@ -21,6 +21,7 @@ const (
 type packet struct {
 	Packet
 	arrival  time.Time
+	date     time.Time // see backlog
 	duration time.Duration
 	// gap is the missing audio before the packet, up to pauseDuration. It is DTX unless afterLoss is true.
 	gap       time.Duration

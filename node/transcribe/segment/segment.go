@@ -3,7 +3,7 @@
 //
 // A packet passes through these stages:
 //
-//  1. reorder.go: reorderBuffer.pop restores the order, and finds losses and DTX gaps.
+//  1. reorder.go: reorderBuffer.pop restores the order, and finds losses and DTX gaps. backlog.go dates it.
 //  2. gate.go: gate.loud decides, without decoding, whether it may contain speech.
 //  3. decode.go: decoder.decode conceals losses, and produces 20 ms frames.
 //  4. detect.go: detector.classify rules out steady noise and clicks.
@@ -49,6 +49,7 @@ type Chunk struct {
 // Segmenter processes one track. It is not safe for concurrent use.
 type Segmenter struct {
 	order    reorderBuffer
+	backlog  backlog
 	gate     gate
 	decoder  decoder
 	detector detector
@@ -108,6 +109,7 @@ func (s *Segmenter) release(now time.Time, timeout time.Duration) {
 		if !ok {
 			return
 		}
+		p.date = s.backlog.date(p)
 		if s.admit(p) {
 			s.process(p)
 		}
@@ -139,7 +141,7 @@ func (s *Segmenter) process(p packet) {
 	for _, p := range append(held, p) {
 		s.decoder.decode(p, func(frame []int16) {
 			kind, faded := s.detector.classify(frame)
-			if s.cutter.add(frame, kind, faded, p.arrival); s.cutter.state == silent {
+			if s.cutter.add(frame, kind, faded, p.date); s.cutter.state == silent {
 				s.detector.syllable = 0
 			}
 		})
