@@ -139,7 +139,7 @@ func (s *Service) sweepEntry(row store.Row[*filespb.File], named, atPath *filesp
 		s.buryExpired(f)
 		s.index.Delete(row.ID)
 		s.deps.Log.Info("removed a meeting's file", "room", f.Room, "path", f.Path, "expired", s.expired(f))
-	case s.stranded(f): // the entry stays, because the directory may not be shared
+	case s.Stranded(f): // the entry stays, because the directory may not be shared
 		_ = s.remove(f)
 		return s.hide(row)
 	}
@@ -157,7 +157,7 @@ func (s *Service) hide(row store.Row[*filespb.File]) error {
 // replaced reports whether a later version has been stored for so long that no download of f is still in progress.
 // later may be nil.
 func (s *Service) replaced(f, later *filespb.File) bool {
-	return later.GetPath() != "" && compareVersions(later, f) > 0 && !s.stranded(later) &&
+	return later.GetPath() != "" && compareVersions(later, f) > 0 && !s.Stranded(later) &&
 		s.now().Sub(time.Unix(0, later.WrittenNs)) >= sweepInterval
 }
 

@@ -143,6 +143,12 @@ func (s *Service) Get(room, name string) (*filespb.File, error) {
 	return found[0], nil
 }
 
+// Listed is like Get for the file that d identifies. It returns nil if there is none.
+func (s *Service) Listed(d Draft) *filespb.File {
+	f, _ := s.Get(d.Room, Name(d.file()))
+	return f
+}
+
 // compareVersions returns a positive number if a supersedes b, and 0 if they have the same content.
 func compareVersions(a, b *filespb.File) int {
 	if a.Adopted != b.Adopted && a.Path == b.Path { // the storage's time says nothing about the version
@@ -165,7 +171,7 @@ func compareBools(a, b bool) int {
 func (s *Service) preferred(a, b *filespb.File) bool {
 	order := compareVersions(a, b)
 	if order == 0 {
-		order = cmp.Or(compareBools(s.stranded(b), s.stranded(a)), compareBools(a.Protected, b.Protected))
+		order = cmp.Or(compareBools(s.Stranded(b), s.Stranded(a)), compareBools(a.Protected, b.Protected))
 	}
 	return order > 0
 }

@@ -23,7 +23,7 @@ type trouble struct {
 func (s *Service) soleCopies(rows []store.Row[*filespb.File]) map[string]int {
 	counts := make(map[string]int)
 	for _, f := range s.latest(rows) {
-		if f.ExpiresMs != 0 && s.stranded(f) && s.Probe(s.ctx, f) != nil {
+		if f.ExpiresMs != 0 && s.Stranded(f) && s.Probe(s.ctx, f) != nil {
 			counts[f.Node]++
 		}
 	}

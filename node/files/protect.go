@@ -54,7 +54,7 @@ func (s *Service) restore(f *filespb.File) {
 	unmanaged := s.manager.Retention(f.Room) == 0
 	due := unmanaged || s.now().Sub(time.Unix(0, f.WrittenNs)) < restoreWindow
 	document := f.Kind != filespb.Kind_RECORDING && f.Size > 0 && f.Size <= readLimit
-	if !due || !document || !s.InRegion(f) || !s.stores(f) && !s.stranded(f) {
+	if !due || !document || !s.InRegion(f) || !s.stores(f) && !s.Stranded(f) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, restoreTimeout)

@@ -37,9 +37,9 @@ func regionError(f *filespb.File) error {
 	return status.Errorf(codes.PermissionDenied, "the file is only available through nodes in these regions: %s", strings.Join(f.Regions, ", "))
 }
 
-// stranded reports whether the node that stored a file on its disk is down. This node then looks in its own directory,
+// Stranded reports whether the node that stored a file on its disk is down. This node then looks in its own directory,
 // which the nodes may share.
-func (s *Service) stranded(f *filespb.File) bool {
+func (s *Service) Stranded(f *filespb.File) bool {
 	return f.Node != "" && !s.deps.Cluster.Health(f.Node).Alive()
 }
 
@@ -118,7 +118,7 @@ func (s *Service) readBlock(ctx context.Context, f *filespb.File, offset, length
 	if f.Node == "" || f.Node == s.deps.Cluster.Self() {
 		return s.readVolume(ctx, f, offset, length)
 	}
-	if s.stranded(f) {
+	if s.Stranded(f) {
 		if data, err := s.readVolume(ctx, f, offset, length); err == nil {
 			return data, nil
 		}

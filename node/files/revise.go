@@ -68,9 +68,8 @@ func replaces(a, b *filespb.File) bool {
 
 // documentRows returns the entries of all editions and conflict copies of f's document.
 func (s *Service) documentRows(f *filespb.File) []store.Row[*filespb.File] {
-	return slices.DeleteFunc(s.index.List(roomKey(f.Room)+Original.Of(f.Group)), func(row store.Row[*filespb.File]) bool {
-		return row.Value.Kind != f.Kind
-	})
+	rows := s.index.List(roomKey(f.Room) + Original.Of(f.Group))
+	return slices.DeleteFunc(rows, func(row store.Row[*filespb.File]) bool { return row.Value.Kind != f.Kind })
 }
 
 // conflicts reports whether f has lost to a version whose writer did not know it. listed may be nil.

@@ -10,7 +10,6 @@ import (
 
 	"maille/node/files"
 	filespb "maille/proto/files"
-	transcribepb "maille/proto/transcribe"
 )
 
 // asideDelay is how long a journal waits for the node whose disk holds the files. It outlasts a reboot.
@@ -20,7 +19,9 @@ const asideDelay = 10 * time.Minute
 // return. Only this node writes under that ID. The journal stays, so the files get it too if their node returns.
 func (r *replica) writeAside() error {
 	s, h, entries := r.service, proto.CloneOf(r.journal.Header()), r.journal.Len()
-	if time.Since(r.endedAt) < asideDelay || entries == r.entriesAside || !s.stranded(h) || !s.deps.Raft.Quorum() {
+	first := s.parts.Files.Listed(draftOf(h, filespb.Kind_TRANSCRIPT, "json"))
+	stranded := first != nil && s.parts.Files.Stranded(first)
+	if time.Since(r.endedAt) < asideDelay || entries == r.entriesAside || !stranded || !s.deps.Raft.Quorum() {
 		return nil
 	}
 	job, _ := s.jobs.Get(r.id)
@@ -41,11 +42,4 @@ func (r *replica) writeAside() error {
 		s.deps.Log.Warn("wrote a second transcript, because the node with the first is down", "transcript", h.Id)
 	}
 	return nil
-}
-
-// stranded reports whether a transcript is only listed on the disk of a node that is down.
-func (s *Service) stranded(h *transcribepb.Header) bool {
-	name := files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_TRANSCRIPT, Extension: "json"})
-	f, err := s.parts.Files.Get(h.Room, name)
-	return err == nil && f.Node != "" && !s.deps.Cluster.Health(f.Node).Alive()
 }

@@ -19,8 +19,10 @@ func (s *Service) RewriteMinutes(ctx context.Context, f *filespb.File) error {
 	if !s.cfg.Enabled() || s.cfg.Minutes.URLFor(s.region, f.Regions) == "" {
 		return errNoServer("transcribe.minutes", f.Regions)
 	}
-	source := &filespb.File{Group: files.Original.Of(f.Group), Kind: filespb.Kind_TRANSCRIPT, Extension: "json"}
-	if _, err := s.parts.Files.Get(f.Room, files.Name(source)); err != nil {
+	source := files.Draft{
+		Room: f.Room, Group: files.Original.Of(f.Group), Kind: filespb.Kind_TRANSCRIPT, Extension: "json",
+	}
+	if s.parts.Files.Listed(source) == nil {
 		return status.Error(codes.FailedPrecondition, "the transcript was deleted")
 	}
 	h := &transcribepb.Header{

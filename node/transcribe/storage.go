@@ -101,9 +101,7 @@ func (s *Service) markMinutes(h *transcribepb.Header, version int64, state files
 
 // listedMinutes returns the index entry of the minutes, in any state, or nil.
 func (s *Service) listedMinutes(h *transcribepb.Header) *filespb.File {
-	name := files.Name(&filespb.File{Group: h.Id, Kind: filespb.Kind_MINUTES, Extension: "md"})
-	f, _ := s.parts.Files.Get(h.Room, name)
-	return f
+	return s.parts.Files.Listed(draftOf(h, filespb.Kind_MINUTES, "md"))
 }
 
 // recordingsOf returns the files of the meeting's recordings.

@@ -26,8 +26,7 @@ var errChanged = webapi.Fail(http.StatusConflict, "document_changed",
 
 // edition returns the file of another edition, or nil.
 func (s *Routes) edition(f *filespb.File, e files.Edition, extension string) *filespb.File {
-	found, _ := s.Files.Get(f.Room, files.Name(&filespb.File{Group: e.Of(f.Group), Kind: f.Kind, Extension: extension}))
-	return found
+	return s.Files.Listed(files.Draft{Room: f.Room, Group: e.Of(f.Group), Kind: f.Kind, Extension: extension})
 }
 
 // current returns the JSON file of the request's item, with its corrections.

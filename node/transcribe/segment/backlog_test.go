@@ -12,14 +12,14 @@ func TestUtteranceAfterAStall(t *testing.T) {
 		arrival func(sent time.Duration) time.Duration // of the packets from the stall on
 		want    time.Duration
 	}{
-		"frozen node":           {func(sent time.Duration) time.Duration { return max(sent, to+sent/1000) }, 5 * time.Second},
-		"sender's clock paused": {func(sent time.Duration) time.Duration { return sent + to - from }, 10 * time.Second},
+		"frozen node":  {func(sent time.Duration) time.Duration { return max(sent, to+sent/1000) }, 5 * time.Second},
+		"paused clock": {func(sent time.Duration) time.Duration { return sent + to - from }, 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, word := New(testRate), voice(time.Second)
 			var starts []time.Duration
-			parts := [][]Packet{silence(time.Second), word, silence(3 * time.Second), word, silence(4 * time.Second), word}
-			for i, p := range stream(parts...) {
+			packets := stream(silence(time.Second), word, silence(3*time.Second), word, silence(4*time.Second), word)
+			for i, p := range packets {
 				at := time.Duration(i+1) * frameDuration
 				if at > from {
 					at = c.arrival(at)
