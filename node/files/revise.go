@@ -107,11 +107,11 @@ func (s *Service) listConflictCopy(row store.Row[*filespb.File]) error {
 	return s.delete(ancestors) // they would conflict too, once a host has deleted the copy
 }
 
-// conflictCopies returns the groups of the listed conflict copies of f's document.
-func (s *Service) conflictCopies(f *filespb.File) (groups []string) {
-	for _, listed := range s.latest(s.documentRows(f)) {
-		if listed.ConflictOf != "" {
-			groups = append(groups, listed.Group)
+// conflictCopies returns the groups of the conflict copies among the listed files, other than f's own.
+func conflictCopies(listed []*filespb.File, f *filespb.File) (groups []string) {
+	for _, other := range listed {
+		if other.ConflictOf != "" && other.Group != f.Group {
+			groups = append(groups, other.Group)
 		}
 	}
 	return slices.Compact(groups)

@@ -91,7 +91,7 @@ func (s *Service) buryItem(f *filespb.File, throughNs int64) {
 	if EditionOf(f.Group) == Original {
 		throughNs = 0
 	}
-	spared := slices.DeleteFunc(s.conflictCopies(f), func(group string) bool { return group == f.Group })
+	spared := conflictCopies(s.latest(s.documentRows(f)), f)
 	s.bury(f.Room, itemKey(f), &filespb.Tombstone{ThroughNs: throughNs, Spared: spared})
 }
 
