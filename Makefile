@@ -126,7 +126,7 @@ minutes-test: build
 steady: ## find flaky tests by running each Go test 500 times, or for 4 s; ARGS='--seconds 60 ./node/room' runs fewer tests for longer
 	FULL_TESTS=1 .ci/steady.py $(ARGS)
 
-SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400,45001-46000,50001-50500
+SEEDS ?= 1-2000,10001-10150,20001-20100,30001-30100,40001-40400,45001-46000,50001-50500,60001-61000
 robustness: ## simulate meetings under overlapping faults, one for each of SEEDS, and check the guarantees; ARGS='-shrink 0' skips shrinking
 	go test ./bench/robustness -count=1 -v -timeout 0 -run '^TestSeeds$$' -seeds $(SEEDS) -out $(CURDIR)/bench/out/robustness $(ARGS)
 

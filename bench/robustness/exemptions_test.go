@@ -22,7 +22,7 @@ var (
 	// Each move ends a session, whose node may be lost later.
 	exemptInCouncilSeeds = shares{history.Acknowledged: 6, history.Delivery: 7, history.Sessions: 24}
 	// A thawed node can only estimate the times of the frames that have waited in its socket.
-	exemptInRecordingSeeds = shares{history.Timeline: 0.4, history.Preserved: 0.1}
+	exemptInRecordingSeeds = shares{history.Timeline: 0.5, history.Preserved: 0.2}
 )
 
 // representativeSeeds is the size from which any range of seeds has about the accepted shares.

@@ -51,7 +51,8 @@ type Takeover struct {
 // recorded a frame yet. That node has nothing to date the waiting packets by, so they can displace others.
 func (d Delays) frozenSinceTakeover(sent time.Duration, takeovers []Takeover) bool {
 	return slices.ContainsFunc(d, func(fault delay) bool {
-		return fault.frozen && fault.contains(sent, FrameInterval) && slices.ContainsFunc(takeovers, func(t Takeover) bool {
+		during := fault.frozen && fault.contains(sent, FrameInterval)
+		return during && slices.ContainsFunc(takeovers, func(t Takeover) bool {
 			return t.Node == fault.node && fault.contains(t.At, FrameInterval)
 		})
 	})

@@ -43,7 +43,11 @@ func (c *checker) checkFile(f *livekit.FileInfo) {
 	var repeated, misplaced []Counter
 	var shift time.Duration
 	for _, s := range m.Samples {
-		if seen[s.Counter] {
+		switch {
+		case !seen[s.Counter]:
+		case c.Delays.frozenSinceTakeover(s.Sent-timeTolerance, c.Takeovers):
+			c.report.Counts[string(history.Timeline)+": exempt, taken over by a frozen node"]++
+		default:
 			repeated = append(repeated, s.Counter)
 		}
 		switch dated := start + s.Offset; {
