@@ -121,7 +121,8 @@ func (j *job) broadcast(ctx context.Context) error {
 		return nil
 	}
 	fromNow := footage.Empty(j.store, j.log).Whole(j.fromStart())
-	b.composition, err = j.encode(context.Background(), fromNow, encoding{live: j.recorder, to: b.Cast, from: j.resumed})
+	output := encoding{live: j.recorder, to: b.Cast, from: j.resumed}
+	b.composition, err = j.encode(context.Background(), fromNow, output)
 	return err
 }
 

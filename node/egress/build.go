@@ -30,7 +30,8 @@ type build struct {
 
 func (j *job) startBuild(ctx context.Context, ended time.Time) *build {
 	started := j.record.OriginNs > 0
-	b := &build{finisher: j.newFinisher(), done: make(chan struct{}), skipped: !started || j.roomState.onlyUnrecordable()}
+	b := &build{finisher: j.newFinisher(), done: make(chan struct{})}
+	b.skipped = !started || j.roomState.onlyUnrecordable()
 	ctx, cancel := context.WithTimeout(ctx, ended.Add(chunkRetention).Sub(j.clock.now()))
 	if !started {
 		cancel() // the live outputs have nothing to flush
@@ -63,6 +64,9 @@ func (j *job) collect(b *build) statemachine.Result {
 	switch {
 	case b.skipped || errors.Is(r.Err, file.ErrEmpty):
 		r.Empty, r.Err = true, nil
+		if f := fileStartedAt(j.info, j.record.OriginNs); f != nil && j.file > 0 {
+			f.EndedAt = f.StartedAt // see concludePart
+		}
 	case r.Err == nil && j.plan.File:
 		j.describeFiles(b.finisher)
 	case j.plan.File:
@@ -108,7 +112,7 @@ const (
 	resultTimeout = 30 * time.Second
 )
 
-var errContested = errors.New("the file is waiting for another node, which has also run this recording and is not reachable")
+var errContested = errors.New("the file is waiting for an unreachable node that has also run this recording")
 
 // finish stores the job's media. If another node has stored the file already, it stores only what that file lacks.
 func (f *finisher) finish(ctx context.Context) error {

@@ -37,7 +37,8 @@ func TestCodecChange(t *testing.T) {
 				sent := track.New(relay.TrackID(mime), relay.Video, mime)
 				defer sent.Close()
 				info := &livekit.TrackInfo{Sid: mime, Type: livekit.TrackType_VIDEO}
-				n.recorder.Load().Changed([]media.Recordable{{Owner: owner, Info: info, Track: sent}}, []*livekit.ParticipantInfo{owner})
+				tracks := []media.Recordable{{Owner: owner, Info: info, Track: sent}}
+				n.recorder.Load().Changed(tracks, []*livekit.ParticipantInfo{owner})
 				n.players["cleo"] = encoded.NewPlayer(t, sent, 0)
 				time.Sleep(100 * time.Millisecond)
 				m.speak("cleo", [][]encoded.Packet{first, second}[i])
@@ -54,7 +55,8 @@ func TestCodecChange(t *testing.T) {
 		for i, f := range files {
 			streams, err := exec.CommandContext(t.Context(), "ffprobe", "-v", "error", "-of", "csv=p=0",
 				"-show_entries", "stream=codec_type", f.Location).Output()
-			if got := encoded.Flashes(t, f.Location); len(got) != want[i] || strings.Count(string(streams), "video") != 1 {
+			got := encoded.Flashes(t, f.Location)
+			if len(got) != want[i] || strings.Count(string(streams), "video") != 1 {
 				t.Errorf("%s has flashes at %v, and the streams %q, %v", f.Filename, got, streams, err)
 			}
 			if off := encoded.Length(t, f.Location) - time.Duration(f.Duration); off.Abs() > 100*time.Millisecond {

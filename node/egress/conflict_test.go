@@ -202,8 +202,8 @@ func TestCutOffNodeDoesNotFailCompletedRecording(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		heal()
 		time.Sleep(5 * time.Second)
-		sent := m.node("paris").sent()
-		if got := m.get("paris", id); got.Status != livekit.EgressStatus_EGRESS_COMPLETE || sent[len(sent)-1] != "egress_ended EGRESS_COMPLETE" {
+		got, sent := m.get("paris", id), m.node("paris").sent()
+		if got.Status != livekit.EgressStatus_EGRESS_COMPLETE || sent[len(sent)-1] != "egress_ended EGRESS_COMPLETE" {
 			t.Errorf("%v after %v", got, sent)
 		}
 	}, "brest", "caen", "dijon", "lyon", "paris")

@@ -106,7 +106,8 @@ func (f *finisher) guard(ctx context.Context, build func() error) error {
 		defer cancel()
 		attempts.AwaitCommit(committing, id)
 	}
-	return countAttempt(ctx, f.workspace.dir, chunkSetName(f.info.EgressId, f.file), func() error { return f.try(build) })
+	set := chunkSetName(f.info.EgressId, f.file)
+	return countAttempt(ctx, f.workspace.dir, set, func() error { return f.try(build) })
 }
 
 // attemptsFile is stored beside the chunks, and holds the number of salvage attempts that crashed or are in progress.

@@ -184,7 +184,8 @@ func (f *finisher) storeExtra(ctx context.Context, r rendering, held map[string]
 	sum := sha256.Sum256(fmt.Append(nil, out.StartedNs, out.Size, r.media.Held()))
 	offset := time.Duration(max(out.StartedNs-cmp.Or(f.info.StartedAt, out.OriginNs), 0))
 	extension := fmt.Sprintf("from-%ds-%x.%s", offset/time.Second, sum[:3], r.extension)
-	placed, err := f.output.Finish(ctx, f.fileName(f.info, f.nameTime(f.rec, out.OriginNs), extension), r.content, r.size)
+	name := f.fileName(f.info, f.nameTime(f.rec, out.OriginNs), extension)
+	placed, err := f.output.Finish(ctx, name, r.content, r.size)
 	if err == nil {
 		f.add(out, placed)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"maille/bench/encoded"
 	"maille/node/egress/statemachine"
+	"maille/node/egress/storage"
 	"maille/proto/livekit"
 	"maille/relay"
 )
@@ -84,7 +85,8 @@ func (m *virtual) wantHeard(id string, want ...string) *livekit.EgressInfo {
 	if info.ManifestLocation != "" {
 		var written manifest
 		err := json.Unmarshal(m.read(id+".json"), &written)
-		if gaps := strings.Contains(info.Details, "Missing"); len(written.Files) != len(listed) || len(written.Missing) > 0 != gaps {
+		gaps := strings.Contains(info.Details, "Missing")
+		if len(written.Files) != len(listed) || len(written.Missing) > 0 != gaps {
 			m.t.Errorf("the manifest is %+v, %v", written, err)
 		}
 	}
@@ -170,9 +172,10 @@ func TestLateUploadDoesNotReplaceTheFile(t *testing.T) {
 						<-thaw
 					}
 					ifAbsent := r.Header.Get("If-None-Match") != ""
+					conditional := r.Method == http.MethodPut && (ifAbsent || r.Header.Get("If-Match") != "")
 					_, err := m.backend.HeadObject("meetings", "1.ogg")
 					switch {
-					case conditions == "refused" && r.Method == http.MethodPut && (ifAbsent || r.Header.Get("If-Match") != ""):
+					case conditions == "refused" && conditional:
 						http.Error(w, "<Error><Code>NotImplemented</Code></Error>", http.StatusNotImplemented)
 					case conditions == "honoured" && final && ifAbsent && err == nil:
 						http.Error(w, "<Error><Code>PreconditionFailed</Code></Error>", http.StatusPreconditionFailed)
@@ -262,6 +265,23 @@ func TestStaleNodeLeavesAnEqualFileAlone(t *testing.T) {
 	}, "brest", "lyon", "paris")
 }
 
+// A node that returns after v1.3.0 has finished its recording gets no credentials, and deletes only its own copies.
+func TestCopiesAreDeletedWithoutCredentials(t *testing.T) {
+	inMesh(t, func(m *virtual) {
+		id := m.record("lyon", "ann", "1", m.upload)
+		m.speak("ann", words(0, 10))
+		restart := m.fail("lyon")
+		m.stop("paris", id)
+		time.Sleep(time.Minute)
+		m.node("paris").service.registry.leftovers.Delete(id)
+		restart()
+		time.Sleep(time.Minute)
+		if left := storage.Unfinished(m.node("lyon").dir); len(left) > 0 {
+			t.Errorf("left on the disk: %v", left)
+		}
+	}, "brest", "lyon", "paris")
+}
+
 // The chunks of a recording whose nodes never return become a file.
 func TestChunksOfLostNodesBecomeAFile(t *testing.T) {
 	inMesh(t, func(m *virtual) {
@@ -300,7 +320,8 @@ func TestTakeoverWithAWrongClock(t *testing.T) {
 			time.Sleep(time.Minute)
 			info := m.get("paris", id)
 			got, content := time.Duration(info.FileResults[0].Duration), heard(m.read("1.ogg"))
-			if (got-tc.want).Abs() > time.Second || !strings.HasPrefix(content, "0-9 ") || !strings.HasSuffix(content, "-20") {
+			whole := strings.HasPrefix(content, "0-9 ") && strings.HasSuffix(content, "-20")
+			if (got-tc.want).Abs() > time.Second || !whole {
 				t.Errorf("%+v: the file lasts %v, and holds %s", tc, got, content)
 			}
 		}, "brest", "lyon", "paris")

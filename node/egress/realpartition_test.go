@@ -27,7 +27,8 @@ func (s *weed) download() (dir string) {
 	})
 	dir = s.t.TempDir()
 	for key := range files {
-		if err := s.admin.FGetObject(s.t.Context(), "meetings", key, filepath.Join(dir, key), minio.GetObjectOptions{}); err != nil {
+		err := s.admin.FGetObject(s.t.Context(), "meetings", key, filepath.Join(dir, key), minio.GetObjectOptions{})
+		if err != nil {
 			s.t.Fatal(err)
 		}
 	}
@@ -81,7 +82,9 @@ func TestRealStoreCompositePartition(t *testing.T) {
 			Options: &livekit.RoomCompositeEgressRequest_Advanced{
 				Advanced: &livekit.EncodingOptions{Width: 320, Height: 180, Framerate: 15},
 			},
-			FileOutputs: []*livekit.EncodedFileOutput{{Filepath: "room.mp4", Output: &livekit.EncodedFileOutput_S3{S3: m.upload}}},
+			FileOutputs: []*livekit.EncodedFileOutput{
+				{Filepath: "room.mp4", Output: &livekit.EncodedFileOutput_S3{S3: m.upload}},
+			},
 			SegmentOutputs: []*livekit.SegmentedFileOutput{
 				{FilenamePrefix: "tv", SegmentDuration: 2, Output: &livekit.SegmentedFileOutput_S3{S3: m.upload}},
 			},

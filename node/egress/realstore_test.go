@@ -173,7 +173,8 @@ func TestRealStoreAccess(t *testing.T) {
 	chunks, failed := b.List(t.Context())
 	placed, late := b.Finish(t.Context(), "host.ogg", strings.NewReader("whole"), 5)
 	err = errors.Join(err, failed, late, b.Discard(t.Context()))
-	if !able || err != nil || !slices.Equal(chunks, []string{"1.mkv"}) || placed.Location != "http://meetings.s3.test:"+port+"/host.ogg" {
+	if !able || err != nil || !slices.Equal(chunks, []string{"1.mkv"}) ||
+		placed.Location != "http://meetings.s3.test:"+port+"/host.ogg" {
 		t.Errorf("by name: able is %v, pieces %v, the file at %s: %v", able, chunks, placed.Location, err)
 	}
 	if files, left := s.objects("meetings"); files["host.ogg"] != 5 || len(left) > 0 {

@@ -35,7 +35,8 @@ func resultsOf(rec *meshpb.Recording, info *livekit.EgressInfo, separate []*mesh
 	for _, f := range info.FileResults {
 		if f.Filename != "" && out.index(f.Location, f.StartedAt) < 0 { // v1.3.0 or earlier has built it
 			out = append(out, &meshpb.RecordingFile{
-				Filename: f.Filename, Location: f.Location, Size: f.Size, StartedNs: f.StartedAt, DurationNs: f.Duration,
+				Filename: f.Filename, Location: f.Location, Size: f.Size,
+				StartedNs: f.StartedAt, DurationNs: f.Duration,
 			})
 		}
 	}

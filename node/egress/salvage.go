@@ -51,7 +51,8 @@ func (f *finisher) salvage(ctx context.Context) (done bool, err error) {
 	writers := slices.DeleteFunc(slices.Clone(f.archive.Writers), func(w footage.Writer) bool {
 		return !f.answersFor(w, overdue)
 	})
-	if only := onlyOn(f.rec, f.file); len(writers) == 0 && f.pending() && only != "" && only != f.env.cluster.Self() && !overdue {
+	only := onlyOn(f.rec, f.file)
+	if len(writers) == 0 && f.pending() && only != "" && only != f.env.cluster.Self() && !overdue {
 		return false, nil // in a shared directory, that node must still find its part
 	}
 	for _, w := range writers {
@@ -155,6 +156,10 @@ func (s *salvager) salvageSet(ctx context.Context, set chunkSet, action salvageA
 	if set.file < len(set.info.FileResults) {
 		j.record.OriginNs = set.info.FileResults[set.file].StartedAt
 	}
+	_, hasCredentials := s.registry.leftovers.Get(set.info.EgressId)
+	if !hasCredentials && ended(set.info) && p.S3 != nil && p.DefaultStorage == "" {
+		return j.dropCopies(ctx)
+	}
 	if err := j.openStore(ctx, false); err != nil {
 		return false, err
 	}
@@ -170,4 +175,15 @@ func (s *salvager) salvageSet(ctx context.Context, set chunkSet, action salvageA
 		s.registry.leftovers.Delete(set.info.EgressId)
 	}
 	return done, err
+}
+
+// dropCopies deletes the local chunks that listed files hold, for a recording whose bucket's credentials are gone.
+func (j *job) dropCopies(ctx context.Context) (done bool, err error) {
+	disk, err := storage.OpenDisk(j.workspace.dir, chunkSetName(j.info.EgressId, j.file))
+	if err != nil {
+		return false, err
+	}
+	defer disk.Close()
+	j.store, j.output = disk, disk
+	return j.newFinisher().retire(ctx, true)
 }

@@ -142,7 +142,9 @@ func (s *salvager) examine(name string) (set chunkSet, _ salvageAction) {
 }
 
 // attempt salvages a set, unless this node's record of its recording may be stale.
-func (s *salvager) attempt(ctx context.Context, name string, set chunkSet, action salvageAction, delay time.Duration) (bool, error) {
+func (s *salvager) attempt(
+	ctx context.Context, name string, set chunkSet, action salvageAction, delay time.Duration,
+) (bool, error) {
 	if action == settle {
 		pause.For(ctx, max(delay, 0))
 		stale := s.arbiter.adoptNewer(ctx, set.rec, set.info)
@@ -159,7 +161,8 @@ func (s *salvager) conclude(name string, state *salvageState, action salvageActi
 	defer s.mu.Unlock()
 	state.running = false
 	// Chunks vanish while another node deletes those that it has stored.
-	retriable := errors.Is(err, errPostponed) || errors.Is(err, storage.ErrUnavailable) || errors.Is(err, fs.ErrNotExist)
+	retriable := errors.Is(err, errPostponed) || errors.Is(err, storage.ErrUnavailable) ||
+		errors.Is(err, fs.ErrNotExist)
 	switch {
 	case action == share: // whatever the bucket lacks at the end becomes a further file
 		state.shared = true

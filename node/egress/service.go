@@ -110,12 +110,13 @@ func assemble(e *env, w *workspace) *Service {
 		recheck: make(chan struct{}, 1), suspects: make(map[string]bool),
 	}
 	s.salvager = &salvager{
-		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter,
-		sets: make(map[string]*salvageState), requested: make(map[string]bool), changed: time.Now(),
+		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner,
+		arbiter: s.arbiter, changed: time.Now(),
+		sets: make(map[string]*salvageState), requested: make(map[string]bool),
 	}
 	s.purger = &purger{
-		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner, arbiter: s.arbiter,
-		salvager: s.salvager,
+		env: e, topology: s.topology, registry: s.registry, workspace: s.workspace, runner: s.runner,
+		arbiter: s.arbiter, salvager: s.salvager,
 	}
 	return s
 }

@@ -29,10 +29,11 @@ type tables struct {
 	commands   *store.Table[*meshpb.RecordingOrder] // by egress ID
 	// separateFiles holds the files that the recording's record does not, by egress ID and version.
 	separateFiles *store.Table[*meshpb.RecordingFile]
-	// lateFiles completes the entries of a record's file_results, by lateFileID. v1.3.0 and earlier only read this table.
+	// lateFiles completes the entries of a record's file_results, by lateFileID. v1.3.0 and earlier only read this
+	// table.
 	lateFiles *store.Table[*livekit.FileInfo]
 	leftovers *store.Table[*meshpb.Recording] // ended recordings with leftover chunks, by egress ID
-	attempts  *store.Table[*meshpb.Recording] // node and term of the takeovers that have been started, by egress ID and node
+	attempts  *store.Table[*meshpb.Recording] // takeovers and salvages in progress, by egress ID and node
 }
 
 // The prefixes of the tables whose usage is checked against a reserve.

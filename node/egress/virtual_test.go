@@ -69,6 +69,8 @@ func inConfiguredMesh(t *testing.T, configure func(name string, d *feature.Deps)
 func (m *virtual) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	writes, chunk := r.Method != http.MethodGet, strings.Contains(r.URL.Path, ".unfinished/")
 	switch {
+	case strings.Contains(r.Header.Get("Authorization"), "{"):
+		m.t.Errorf("%s %s has redacted credentials", r.Method, r.URL)
 	case writes && !chunk && m.full.Load():
 		http.Error(w, "<Error><Code>QuotaExceeded</Code></Error>", http.StatusForbidden)
 	case writes && strings.HasSuffix(r.URL.Path, ".mkv") && m.busy.Load():

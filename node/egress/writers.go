@@ -18,8 +18,8 @@ func nodeTag(node string) string {
 	return fmt.Sprintf("%x", sum[:4])
 }
 
-// newWriterID returns the start of the names of a job's chunks. It is unique, because both sides of a partition can reach
-// the same term. It starts with the term, by which v1.3.0 and earlier order the chunks.
+// newWriterID returns the start of the names of a job's chunks. It is unique, because both sides of a partition can
+// reach the same term. It starts with the term, by which v1.3.0 and earlier order the chunks.
 func newWriterID(term uint32, node string) string {
 	return fmt.Sprintf("%03d.%s.%s", term, nodeTag(node), rand.Text()[:4])
 }

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// endNoticeSuffix ends the ID of the entry in which a node notes its last ingress_ended for an ingress. The stream's
-	// own entry cannot say so, because another node's write may replace it. A notice has the number 0, so no release
-	// takes it for the latest stream.
+	// endNoticeSuffix ends the ID of the entry in which a node notes its last ingress_ended for an ingress. The
+	// stream's own entry cannot say so, because another node's write may replace it. A notice has the number 0, so no
+	// release takes it for the latest stream.
 	endNoticeSuffix = "/ended"
 	// endNoticeLife must outlast a partition.
 	endNoticeLife = 24 * time.Hour

@@ -30,7 +30,7 @@ type replica struct {
 	clock    *journalClock
 	wake     chan struct{} // capacity 1
 
-	dating     atomic.Bool           // this process has had a session for the transcript, so the journal needs its clock
+	dating     atomic.Bool           // this process has had a session, so the journal needs its clock
 	writers    atomic.Int64          // sessions and utterances that may still add to the journal
 	replicated atomic.Int64          // entries that need no further copy
 	problem    atomic.Pointer[error] // why the last step failed

@@ -133,7 +133,9 @@ func TestDescribesLayeredAV1(t *testing.T) {
 
 // The silence that stands in for a muted microphone is in time order with the video, however long it lasts.
 func TestLongMuteIsInterleaved(t *testing.T) {
-	tracks := []Track{{Number: 1, UID: 1, Codec: codec.Opus}, {Number: 2, UID: 3, Codec: codec.VP8, Width: 2, Height: 2}}
+	tracks := []Track{
+		{Number: 1, UID: 1, Codec: codec.Opus}, {Number: 2, UID: 3, Codec: codec.VP8, Width: 2, Height: 2},
+	}
 	var samples []Sample
 	for at := time.Duration(0); at <= time.Minute; at += time.Second {
 		samples = append(samples, Sample{Track: 2, Time: at, Key: true, Data: []byte{0}})

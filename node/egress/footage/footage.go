@@ -108,8 +108,8 @@ func startOf(c *file.Chunk) time.Duration {
 	return c.End
 }
 
-// read returns a chunk, or nil if it is damaged. It returns an error if the source does not deliver the chunk, because a
-// file without it would lack media that may still exist.
+// read returns a chunk, or nil if it is damaged. It returns an error if the source does not deliver the chunk, because
+// a file without it would lack media that may still exist.
 func (a *Archive) read(ctx context.Context, name string) (*file.Chunk, error) {
 	r, err := a.source.Get(ctx, name)
 	if err != nil {

@@ -41,7 +41,9 @@ func (c chunks) Get(_ context.Context, name string) (io.ReadCloser, error) {
 
 // record adds a writer that has an audio and a video sample for each time in a range. It dates them late by latency.
 func (c chunks) record(t rapid.TB, writer string, from, to int, latency time.Duration, originNs int64) {
-	tracks := []file.Track{{Number: 1, UID: 1, Codec: codec.Opus}, {Number: 2, UID: 3, Codec: codec.VP8, Width: 2, Height: 2}}
+	tracks := []file.Track{
+		{Number: 1, UID: 1, Codec: codec.Opus}, {Number: 2, UID: 3, Codec: codec.VP8, Width: 2, Height: 2},
+	}
 	for start := from; start < to; start += chunkLength {
 		end := min(start+chunkLength, to)
 		chunk := file.Chunk{Tracks: tracks, End: time.Duration(end-1)*interval + latency}

@@ -18,8 +18,8 @@ const (
 	minCompositeSize = time.Second
 )
 
-// Remainder selects the media of a writer that is later than held, from the keyframes that it depends on. It returns nil
-// if there is none. It ignores o.OriginNs and o.End.
+// Remainder selects the media of a writer that is later than held, from the keyframes that it depends on. It returns
+// nil if there is none. It ignores o.OriginNs and o.End.
 func (a *Archive) Remainder(ctx context.Context, w Writer, held time.Duration, o Options) (*Selection, error) {
 	if held >= min(w.End, o.Cut) {
 		return nil, nil

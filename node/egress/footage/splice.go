@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// lookahead is how far ahead writers are compared. It exceeds the interval between keyframes, so that video can move
-	// to another writer before the current one ends.
+	// lookahead is how far ahead writers are compared. It exceeds the interval between keyframes, so that video can
+	// move to another writer before the current one ends.
 	lookahead = 10 * time.Second
 	// holeSize is the distance between two samples from which a writer has missed some. A silent microphone sends one
 	// every 400 ms.
@@ -58,7 +58,8 @@ func splice(writers []iter.Seq[file.Sample], track func(number int) file.Track) 
 type line struct {
 	writer *queue        // nil before the first sample
 	last   time.Duration // time of the last sample
-	// recent holds the output of the last holeSize. switched is set until a new writer has had a sample that is not in it.
+	// recent holds the output of the last holeSize. switched is set until a new writer has had a sample that is not in
+	// it.
 	recent   []file.Sample
 	switched bool
 }

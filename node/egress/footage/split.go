@@ -9,8 +9,8 @@ import (
 	"maille/node/egress/file"
 )
 
-// maxSplits limits the files that a publisher can cause by changing its codec. Beyond it, each codec gets one file, from
-// its first use to its last.
+// maxSplits limits the files that a publisher can cause by changing its codec. Beyond it, each codec gets one file,
+// from its first use to its last.
 const maxSplits = 8
 
 // window is a part of a selection that has one video track.

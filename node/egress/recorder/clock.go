@@ -29,8 +29,8 @@ const (
 	// maxReportSkew limits the difference between the time in a sender report and its arrival time. A report for an
 	// older stream is off by hours.
 	maxReportSkew = 2 * second
-	// backlogGap is the arrival gap after which packets that arrive in one burst have waited somewhere, as in the socket
-	// of a frozen node.
+	// backlogGap is the arrival gap after which packets that arrive in one burst have waited somewhere, as in the
+	// socket of a frozen node.
 	backlogGap = 2 * second
 )
 

@@ -58,6 +58,7 @@ type Recorder struct {
 	// The fields below are owned by the run goroutine.
 	inputs     map[string]*input // by sid
 	clocks     map[string]*participantClock
+	closed     map[string]*span // by sid, where the timestamps of a closed input stood
 	tracks     []file.Track
 	lines      map[string]int // number of entries in tracks, by identity
 	started    bool
@@ -102,7 +103,7 @@ func Start(cfg Config) *Recorder {
 		cfg: cfg, scenes: make(chan Scene, 1), stop: make(chan time.Time, 1), done: make(chan struct{}),
 		inputs: make(map[string]*input), clocks: make(map[string]*participantClock),
 		latest: make(map[int]time.Duration), tracks: slices.Clone(cfg.Tracks),
-		lines: make(map[string]int), writer: newChunkWriter(cfg),
+		lines: make(map[string]int), closed: make(map[string]*span), writer: newChunkWriter(cfg),
 	}
 	if !cfg.Origin.IsZero() {
 		now := relay.Now()
@@ -218,6 +219,7 @@ func (r *Recorder) setSources(sources []Source) {
 			Unit: r.cfg.Unit,
 		}, relay.Now())
 		in.clock = participant.Track(in.reader.Codec().ClockRate())
+		in.clock.current = r.closed[s.Sid] // a track keeps its timestamps when it moves
 		r.inputs[s.Sid] = in
 	}
 	for sid, in := range r.inputs {
@@ -234,6 +236,9 @@ func (r *Recorder) closeInput(in *input) {
 	in.reader.Close()
 	in.participant.Settle()
 	in.participant.Remove(in.clock)
+	if in.number != 0 && !in.clock.muted {
+		r.closed[in.Sid] = in.clock.current
+	}
 }
 
 func (r *Recorder) read(now int64) {

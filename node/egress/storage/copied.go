@@ -31,7 +31,8 @@ type Copied struct {
 	idle        chan struct{}    // closed when the queue drains; nil if there are no waiters
 }
 
-// uploadTimeout is how long a deletion waits for an upload in flight. A store that has just restarted can delay an upload.
+// uploadTimeout is how long a deletion waits for an upload in flight. A store that has just restarted can delay an
+// upload.
 const uploadTimeout = 40 * time.Second
 
 // sharing records whether chunks can be stored in the bucket.

@@ -236,7 +236,8 @@ func TestAddresses(t *testing.T) {
 		f.requests = nil
 		placed, err := s.Finish(t.Context(), "réunion 1+1.ogg", strings.NewReader("whole"), 5)
 		const name = "r%C3%A9union%201%2B1.ogg"
-		if err != nil || len(f.requests) != 1 || f.requests[0] != "PUT "+tc.want+name || !strings.HasPrefix(placed.Location, "http://"+tc.want) {
+		if err != nil || len(f.requests) != 1 || f.requests[0] != "PUT "+tc.want+name ||
+			!strings.HasPrefix(placed.Location, "http://"+tc.want) {
 			t.Errorf("%s: %v at %s, %v", tc.endpoint, f.requests, placed.Location, err)
 		}
 		_ = s.Close()

@@ -23,7 +23,9 @@ func (c *Copied) Offer(ctx context.Context, name string, r io.ReaderAt, v Versio
 		return c.Finish(ctx, name, r, v.Size)
 	}
 	v.Pending = true
-	o := &offer{S3: c.S3, key: c.key(c.withSuffix(name)), content: r, version: v, mayCreate: mayCreate, conditional: true}
+	o := &offer{
+		S3: c.S3, key: c.key(c.withSuffix(name)), content: r, version: v, mayCreate: mayCreate, conditional: true,
+	}
 	c.disk.Announce() // so that this node concludes its marker if it crashes
 	err = c.retry(ctx, c.cfg.OnWait, func() error {
 		if err := c.announce(ctx); err != nil {
@@ -49,7 +51,8 @@ type offer struct {
 	content   io.ReaderAt
 	version   Version
 	mayCreate bool
-	// conditional is cleared if the store rejects conditions. uploaded is set once an attempt may have written the file.
+	// conditional is cleared if the store rejects conditions. uploaded is set once an attempt may have written the
+	// file.
 	conditional, uploaded bool
 }
 

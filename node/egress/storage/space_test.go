@@ -41,7 +41,8 @@ func TestFinishingAnEncodedFileNeedsNoSpace(t *testing.T) {
 	size, _ := encoded.WriteString("media")
 	placed, err := d.Finish(t.Context(), "a/b.mp4", encoded, int64(size))
 	source, _ := encoded.Stat()
-	if stored, _ := os.Stat(placed.Location); err != nil || !os.SameFile(source, stored) || stored.Mode().Perm() != 0o640 {
+	stored, _ := os.Stat(placed.Location)
+	if err != nil || !os.SameFile(source, stored) || stored.Mode().Perm() != 0o640 {
 		t.Errorf("the file was copied, or is readable by all: %v, %v", stored, err)
 	}
 }

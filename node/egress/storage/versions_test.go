@@ -47,7 +47,10 @@ func TestWhoMayTakeTheName(t *testing.T) {
 func TestConditionIsOnTheCompletingRequest(t *testing.T) {
 	ctx := ifUnchanged(t.Context(), object{exists: true, etag: "e"})
 	for _, tc := range []struct{ method, query, want string }{
-		{"PUT", "", `"e"`}, {"POST", "uploads=", ""}, {"PUT", "partNumber=1&uploadId=u", ""}, {"POST", "uploadId=u", `"e"`},
+		{"PUT", "", `"e"`},
+		{"POST", "uploads=", ""},
+		{"PUT", "partNumber=1&uploadId=u", ""},
+		{"POST", "uploadId=u", `"e"`},
 	} {
 		r := withCondition(httptest.NewRequestWithContext(ctx, tc.method, "/bucket/key?"+tc.query, nil))
 		if got := r.Header.Get("If-Match"); got != tc.want {

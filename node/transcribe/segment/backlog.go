@@ -3,8 +3,8 @@ package segment
 import "time"
 
 const (
-	// stallDuration is the delay after which packets that arrive in one burst have waited somewhere, as in the socket of
-	// a frozen node. Packets at their usual pace come from a sender whose RTP clock has paused.
+	// stallDuration is the delay after which packets that arrive in one burst have waited somewhere, as in the socket
+	// of a frozen node. Packets at their usual pace come from a sender whose RTP clock has paused.
 	stallDuration = 2 * time.Second
 	// A burst is at least burstDuration of audio that arrives burstSpeed times faster than real time.
 	burstDuration = 100 * time.Millisecond

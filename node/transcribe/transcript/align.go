@@ -87,7 +87,8 @@ const startTolerance = 2000
 // Align converts utterances to the reference clock, without modifying its arguments. It also returns the start of the
 // transcript by that clock. That is requestedMs, unless the clock of the node that took the request was wrong.
 func Align(
-	utterances []*transcribepb.Utterance, clocks []*transcribepb.Clock, reference *transcribepb.Clock, requestedMs int64,
+	utterances []*transcribepb.Utterance, clocks []*transcribepb.Clock,
+	reference *transcribepb.Clock, requestedMs int64,
 ) (aligned []*transcribepb.Utterance, startedMs int64) {
 	shifts := shiftsTo(reference, clocks)
 	opened, undated := reference.OpenedMs, false
