@@ -31,7 +31,7 @@ const (
 // Only files with the names that the meeting service gives are adopted, because adopted files expire.
 var (
 	documentName  = regexp.MustCompile(`^([\w-]+)-(transcript|minutes)(?:\.([0-9a-z]{12}))?\.[a-z]+$`)
-	recordingName = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d{6}-([a-z2-7]{8})(?:-\w+)*\.mp4$`)
+	recordingName = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d{6}-([a-z2-7]{8})(?:-\w+|\.from)*\.mp4$`)
 )
 
 // scan indexes the files in this node's storage that the index lacks. It returns nil unless that fails.
@@ -90,7 +90,8 @@ func (s *Service) adopt(ctx context.Context, room string, file storage.Stored) e
 	if !ok || file.Size == 0 || time.Since(file.Modified).Abs() < indexingDelay || s.manager.Retention(room) == 0 || path.Dir(file.Name) != s.scopedDir(room) {
 		return nil
 	}
-	if d.Regions = s.deps.Config.Current().AllowedRegions(room); file.Modified.Before(s.now()) {
+	d.Regions = s.deps.Config.Current().AllowedRegions(room)
+	if file.Modified.Before(s.now()) {
 		d.Started = file.Modified
 	}
 	protected := d.Version != 0

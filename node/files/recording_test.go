@@ -68,19 +68,22 @@ func TestDeletedRecordingDoesNotReturn(t *testing.T) {
 		f.record("nice", secondFile, "b", time.Minute, 1)
 		for i, file := range s.List("room") {
 			f.must(s.Delete("room", Item(file)))
-			if s.DiscardRest(file); s.Discarded("room", "EG_1") != (i == 1) {
+			s.DiscardRest(file)
+			if s.Discarded("room", "EG_1") != (i == 1) {
 				f.Errorf("after %d of 2 parts, the recording counts as deleted: %t", i+1, i != 1)
 			}
 			time.Sleep(time.Second)
 			f.record("paris", path.Base(file.Path), "again", time.Hour, 2)
-			if f.stores(1 - i); len(s.List("room")) != 1-i {
+			f.stores(1 - i)
+			if len(s.List("room")) != 1-i {
 				f.Errorf("listed %v", s.List("room"))
 			}
 		}
 		f.record("paris", "2026-03-02T094500-abcdef23.mp4", "late", time.Minute, 1)
-		f.plant("room/2026-03-02T100000-abcdef23-2.mp4")
-		for range sweepInterval / time.Minute {
-			if time.Sleep(time.Minute); len(s.List("room")) > 0 {
+		f.plant("room/2026-03-02T100000-abcdef23-2.mp4", "room/2026-03-02T100000-abcdef23.from-65s-3fa2bc.mp4")
+		for range sweepInterval/time.Minute + 1 { // the next sweep begins and ends
+			time.Sleep(time.Minute)
+			if len(s.List("room")) > 0 {
 				f.Fatalf("listed %v", s.List("room"))
 			}
 		}
