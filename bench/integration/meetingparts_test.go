@@ -109,7 +109,8 @@ func TestLatePartOfADeletedRecordingIsDiscarded(t *testing.T) {
 		host.expect("", "DELETE files/"+host.readyFiles()[0].ID, nil)
 		c.restartKilled(failed)
 		for range 60 {
-			if time.Sleep(time.Second); len(host.listedFiles()) > 0 {
+			time.Sleep(time.Second)
+			if len(host.listedFiles()) > 0 {
 				t.Fatalf("listed %+v", host.listedFiles())
 			}
 		}

@@ -160,7 +160,8 @@ func splitMeeting(c *speechCluster, minutes bool) (host *visitor) {
 func TestFrozenFinisherReplacesNothing(t *testing.T) {
 	for _, frozenFor := range []time.Duration{0, 3 * time.Minute} {
 		t.Run(frozenFor.String(), func(t *testing.T) {
-			if fasttest.SkipShortUnlessFull(t); frozenFor > 0 { // it waits for a sweep
+			fasttest.SkipShortUnlessFull(t)
+			if frozenFor > 0 { // it waits for a sweep
 				fasttest.OnlyIfFull(t)
 			}
 			synctest.Test(t, func(t *testing.T) {
@@ -205,7 +206,8 @@ func TestFrozenFinisherDoesNotUndoADeletion(t *testing.T) {
 		c.setLinks(frozen, c.Net.Heal)
 		c.awaitNoJournals()
 		for node := range c.Nodes {
-			if host.node = node; len(host.listedFiles()) > 0 {
+			host.node = node
+			if len(host.listedFiles()) > 0 {
 				t.Errorf("%s lists %+v", node, host.listedFiles())
 			}
 		}
@@ -245,7 +247,8 @@ func TestFrozenWriterKeepsAHostsEdit(t *testing.T) {
 	}
 	for name, cause := range causes {
 		t.Run(name, func(t *testing.T) {
-			if fasttest.SkipShortUnlessFull(t); name == "edit" { // it waits for a sweep
+			fasttest.SkipShortUnlessFull(t)
+			if name == "edit" { // it waits for a sweep
 				fasttest.OnlyIfFull(t)
 			}
 			synctest.Test(t, func(t *testing.T) {

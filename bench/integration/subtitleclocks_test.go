@@ -70,7 +70,8 @@ func TestTranscriptWithAWrongClock(t *testing.T) {
 	for name, fault := range faults {
 		for _, offset := range []time.Duration{2 * time.Minute, -2 * time.Minute} {
 			t.Run(fmt.Sprint(name, " ", offset), func(t *testing.T) {
-				if fasttest.SkipShortUnlessFull(t); offset < 0 {
+				fasttest.SkipShortUnlessFull(t)
+				if offset < 0 {
 					fasttest.OnlyIfFull(t)
 				}
 				synctest.Test(t, func(t *testing.T) {
@@ -89,7 +90,8 @@ func TestTranscriptWithAWrongClock(t *testing.T) {
 					m.stopTranscribing("paris", dispatch)
 
 					doc := m.nextTranscript()
-					if checkSentences(t, doc, m.sentences); doc.Started.Sub(started).Abs() > time.Second {
+					checkSentences(t, doc, m.sentences)
+					if doc.Started.Sub(started).Abs() > time.Second {
 						t.Errorf("the transcript starts at %v, want %v", doc.Started, started)
 					}
 				})

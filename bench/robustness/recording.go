@@ -221,7 +221,8 @@ func (r *recordingRun) failSuccessor(s Step) {
 func (r *recordingRun) interruptUpload(node string) time.Duration {
 	var s *Step
 	r.locked(func() {
-		if s, r.uploadFault = r.uploadFault, nil; s != nil {
+		s, r.uploadFault = r.uploadFault, nil
+		if s != nil {
 			r.steps.Add(1)
 		}
 	})
@@ -232,7 +233,8 @@ func (r *recordingRun) interruptUpload(node string) time.Duration {
 	time.Sleep(quietDelay)
 	s.Target = node
 	r.count("faults: during an upload")
-	if r.inject(*s); s.Op == Freeze {
+	r.inject(*s)
+	if s.Op == Freeze {
 		return s.For
 	}
 	return 0

@@ -164,7 +164,8 @@ func (g *generator) recordingFaults(at time.Duration) (stop time.Duration) {
 		fault.Target = g.users[0]
 	}
 	g.add(fault)
-	if stop = at + fault.For + g.between(1000, 9000); g.oneIn(3) {
+	stop = at + fault.For + g.between(1000, 9000)
+	if g.oneIn(3) {
 		stop = at + g.between(0, int(fault.For.Milliseconds()))
 	}
 	if g.usesBucket() && g.oneIn(5) { // the node fails with chunks that only its disk has

@@ -136,7 +136,8 @@ func (r *recording) awaitFiles(t *testing.T, via *node, want int) (files []*live
 				stored++
 			}
 		}
-		if files = info.FileResults; stored != want || len(files) != want {
+		files = info.FileResults
+		if stored != want || len(files) != want {
 			return fmt.Errorf("recording %s has the files %v, want %d", r.id, files, want)
 		}
 		return nil

@@ -88,12 +88,14 @@ func TestSupersededCopiesAreRemoved(t *testing.T) {
 			f.write(node, d, []byte(node))
 		}
 		time.Sleep(2 * sweepInterval)
-		if f.stores(2); f.read("lyon", d, codes.OK) != "paris" {
+		f.stores(2)
+		if f.read("lyon", d, codes.OK) != "paris" {
 			f.Error("the last edit is lost")
 		}
 		f.must(f.nodes["nice"].Delete("room", Item(d.file())))
 		time.Sleep(time.Second)
-		if f.write("nice", d, []byte("again")); f.read("lyon", d, codes.OK) != "again" {
+		f.write("nice", d, []byte("again"))
+		if f.read("lyon", d, codes.OK) != "again" {
 			f.Error("the original cannot be edited again")
 		}
 	})

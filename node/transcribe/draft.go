@@ -189,7 +189,8 @@ func (j *draftJournal) Save() error {
 			b.Clocks = clocks
 		}
 		if header == j.savedHeader {
-			if b.Header = nil; len(b.Utterances)+len(b.Clocks) == 0 {
+			b.Header = nil
+			if len(b.Utterances)+len(b.Clocks) == 0 {
 				return nil
 			}
 		}

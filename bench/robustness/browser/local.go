@@ -89,7 +89,8 @@ func (p *Page) ToggleCamera() {
 // SwitchCodec publishes the camera again with another codec. It returns false if the page has no camera or connection.
 func (p *Page) SwitchCodec() (switched bool) {
 	p.call(func() {
-		if switched = p.local[video].sid() != "" && p.socket != nil && !p.attempting; switched {
+		switched = p.local[video].sid() != "" && p.socket != nil && !p.attempting
+		if switched {
 			p.unpublish(video)
 			p.sendsVP9 = !p.sendsVP9
 			p.publish(video, false)
@@ -105,7 +106,8 @@ func (p *Page) mayPublish(kind livekit.TrackType) bool {
 func (p *Page) publish(kind livekit.TrackType, muted bool) {
 	ssrc := p.cfg.Rand.Uint32()
 	t := &localTrack{kind: kind, cid: fmt.Sprint(kind, "-", ssrc), ssrc: ssrc, seq: 1<<16 - 10, muted: muted, keyframeDue: true}
-	if t.format = &formats[kind]; kind == video && p.sendsVP9 {
+	t.format = &formats[kind]
+	if kind == video && p.sendsVP9 {
 		t.format = &vp9
 	}
 	p.local[kind] = t

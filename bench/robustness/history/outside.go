@@ -37,7 +37,8 @@ func Healed(events []Event) (at Time) {
 
 func (c *checker) checkLine() {
 	for _, e := range c.events[Registration] {
-		if c.checked(Line); len(e.Claimants) != 1 || !slices.Contains(e.Contacts, e.Claimants[0]) {
+		c.checked(Line)
+		if len(e.Claimants) != 1 || !slices.Contains(e.Contacts, e.Claimants[0]) {
 			c.violated(Line, "at %d a call would reach %v, and maille_phone_registered is 1 on %v",
 				e.At, e.Contacts, e.Claimants)
 		}
@@ -58,7 +59,8 @@ func (c *checker) checkClosing() {
 			return e.Name == "room_finished" && e.Room == room && e.At > entered[room]
 		})
 		deadline := max(left[room], Healed(c.events[Fault])) + departureTimeout + closingMargin
-		if c.checked(Closing); finished.At == Forever {
+		c.checked(Closing)
+		if finished.At == Forever {
 			c.violated(Closing, "room %s was left at %d, and has no room_finished", room, left[room])
 		} else if finished.At > deadline {
 			c.violated(Closing, "room %s was left at %d, and finished at %d, after %d",

@@ -73,7 +73,8 @@ func Check(r Recording, report *history.Report) {
 	c.checkStored()
 	c.checkVersions()
 	c.checkGaps()
-	if c.checked(history.Cleanup, 1); len(r.Unfinished) > 0 {
+	c.checked(history.Cleanup, 1)
+	if len(r.Unfinished) > 0 {
 		c.violated(history.Cleanup, "left %d entries, such as %s", len(r.Unfinished), r.Unfinished[0])
 	}
 }
@@ -157,7 +158,8 @@ func (c *checker) checkVersions() {
 				}
 			}
 			repairable := c.Unconditional && i < len(versions)-1
-			if c.checked(history.Replacement, 1); frames < most && !repairable {
+			c.checked(history.Replacement, 1)
+			if frames < most && !repairable {
 				c.violated(history.Replacement, "replaced %s, which had %d frames, with a file of %d",
 					path, most, frames)
 			}

@@ -25,11 +25,13 @@ func (c *checker) checkFile(f *livekit.FileInfo) {
 		return // it failed without media, which checkStored verifies
 	}
 	m, exists := c.Files[f.Location]
-	if c.checked(history.Result, 1); !exists {
+	c.checked(history.Result, 1)
+	if !exists {
 		c.violated(history.Result, "lists a file that does not exist: %v", f)
 		return
 	}
-	if c.checked(history.Playable, 1); m.Err != nil {
+	c.checked(history.Playable, 1)
+	if m.Err != nil {
 		c.violated(history.Playable, "has an unreadable file %s: %v", f.Filename, m.Err)
 	}
 	if m.VideoTracks > 1 {

@@ -77,7 +77,8 @@ func CheckTranscript(t Transcript, report *history.Report) {
 		for _, word := range words {
 			delete(lost, word)
 		}
-		if slices.Sort(words); len(slices.Compact(words)) < len(words) {
+		slices.Sort(words)
+		if len(slices.Compact(words)) < len(words) {
 			violated("%s repeats words: %v", location, Words(content))
 		}
 		if misplaced := t.misplaced(doc); len(misplaced) > 0 {

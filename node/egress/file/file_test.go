@@ -154,7 +154,8 @@ func TestLongMuteIsInterleaved(t *testing.T) {
 	}
 	var latest time.Duration
 	for _, s := range read.Samples {
-		if latest = max(latest, s.Time); latest-s.Time > 3*Late || latest > time.Minute {
+		latest = max(latest, s.Time)
+		if latest-s.Time > 3*Late || latest > time.Minute {
 			t.Fatalf("a sample at %v follows one at %v", s.Time, latest)
 		}
 	}

@@ -39,7 +39,8 @@ func (s *Selection) Join(ctx context.Context, preferred file.Kind, temp string) 
 // ReadAt implements io.ReaderAt.
 func (j *Joined) ReadAt(b []byte, at int64) (n int, err error) {
 	if at < int64(len(j.Head)) {
-		if n = copy(b, j.Head[at:]); n == len(b) {
+		n = copy(b, j.Head[at:])
+		if n == len(b) {
 			return n, nil
 		}
 	}

@@ -141,7 +141,8 @@ func (s *Segmenter) process(p packet) {
 	for _, p := range append(held, p) {
 		s.decoder.decode(p, func(frame []int16) {
 			kind, faded := s.detector.classify(frame)
-			if s.cutter.add(frame, kind, faded, p.date); s.cutter.state == silent {
+			s.cutter.add(frame, kind, faded, p.date)
+			if s.cutter.state == silent {
 				s.detector.syllable = 0
 			}
 		})
