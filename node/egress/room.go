@@ -33,6 +33,7 @@ func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
 			_ = j.unit.Do(func() { want = j.roomState.want(owner, t) })
 			return want
 		},
+		Lost: j.roomState.lose,
 		Changed: func(tracks []media.Recordable, participants []*livekit.ParticipantInfo) {
 			_ = j.unit.Do(func() { j.changed(tracks, participants) })
 		},

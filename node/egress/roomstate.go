@@ -28,6 +28,7 @@ type roomState struct {
 	present bool
 	seen    bool // present was true at some point
 	left    time.Time
+	lost    bool // a recorded participant has disappeared without leaving, and nobody has been present since
 	// skipping collects the publishers of the tracks that want rejects, until the room calls changed.
 	skipping map[string]statemachine.Reason
 	// skipped is why a requested track was last left out. unrecordable is set while that leaves nothing to record.
@@ -62,6 +63,14 @@ func (r *roomState) skip(owner *livekit.ParticipantInfo, why statemachine.Reason
 		r.log.Warn("skipping a track", "participant", owner.Identity, "why", why)
 	}
 	r.skipping[owner.Identity], r.skipped = why, why
+}
+
+// lose notes that a participant has disappeared without leaving. The room then calls update.
+func (r *roomState) lose(identity string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	recorded := identity == r.plan.Identity || r.first != nil && identity == r.first.Owner
+	r.lost = r.lost || recorded || r.plan.Composite() && r.present
 }
 
 // whyUnrecordable returns why nothing that the request selects can be recorded, or "".
@@ -113,11 +122,11 @@ func (r *roomState) update(tracks []media.Recordable, participants []*livekit.Pa
 	if r.present && !present {
 		r.left = time.Now()
 	}
-	r.present, r.seen = present, r.seen || present
+	r.present, r.seen, r.lost = present, r.seen || present, r.lost && !present
 	if r.first == nil && len(tracks) > 0 {
 		r.first = &plan.FirstTrack{Info: tracks[0].Info, Owner: tracks[0].Owner.Identity}
 	}
-	r.latest.Sources, r.latest.Present = append(r.sources(tracks), levelOnly...), present
+	r.latest.Sources, r.latest.Present, r.latest.Lost = append(r.sources(tracks), levelOnly...), present, r.lost
 	if r.plan.Composite() {
 		r.latest.Participants = tiles(tracks, participants)
 	}

@@ -25,7 +25,7 @@ func (r *Room) apply(changes []roster.Change) {
 	r.updates.sendChanges(all, own)
 	r.tracks.Follow(changes)
 	r.data.Follow(changes)
-	r.recorders.notify()
+	r.recorders.notify(changes)
 	r.notifyCallers()
 	r.updates.sendRoomUpdate(false)
 	r.faults.applying--

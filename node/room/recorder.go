@@ -26,6 +26,9 @@ type Recorder struct {
 	// arguments.
 	Changed func(tracks []media.Recordable, participants []*livekit.ParticipantInfo)
 	Ended   func()
+	// Lost, if set, precedes Changed when a participant disappears without having left. They may go on at a node that
+	// this one cannot reach.
+	Lost func(identity string)
 
 	member *roster.Member
 	unit   *fault.Unit // runs the callbacks
@@ -64,14 +67,29 @@ func (rs *recorders) remove(rec *Recorder) {
 	}
 }
 
-func (rs *recorders) notify() {
+func (rs *recorders) notify(changes []roster.Change) {
 	for _, rec := range rs.byIdentity {
+		for _, c := range changes {
+			if rec.Lost != nil && rs.lost(c) {
+				_ = rec.unit.Do(func() { rec.Lost(c.Identity()) })
+			}
+		}
 		to := disclosure.Recipient{Info: rec.member.Info, Capture: true}
 		people := slices.DeleteFunc(rs.presentFor(to), func(p *livekit.ParticipantInfo) bool {
 			return p.Kind != livekit.ParticipantInfo_STANDARD && p.Kind != livekit.ParticipantInfo_SIP
 		})
 		_ = rec.unit.Do(func() { rec.Changed(rs.room.tracks.Record(to, rec.Want, rec.AvoidAV1), people) })
 	}
+}
+
+// lost reports whether a change removes a session that may continue on another node. A client that resumes elsewhere
+// closes its transport, which ends the session here with STATE_MISMATCH unless that node's report arrives first.
+func (rs *recorders) lost(c roster.Change) bool {
+	if c.New != nil {
+		return false
+	}
+	t := rs.room.roster.Tombstone(c.Old.Info.Sid)
+	return !t.GetEnded() || t.Reason == livekit.DisconnectReason_STATE_MISMATCH
 }
 
 // presentFor returns the participants that a recipient may know of.

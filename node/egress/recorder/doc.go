@@ -42,6 +42,8 @@ type Scene struct {
 	Sources []Source
 	// Present is set while a participant who is being recorded is in the room, with or without tracks.
 	Present bool
+	// Lost is set while nobody is present because the last participant has disappeared without leaving.
+	Lost bool
 	// Participants and Layout are stored as metadata in a recording that will be composited. Participants may be nil.
 	Participants []Participant
 	Layout       string

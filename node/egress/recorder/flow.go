@@ -38,7 +38,7 @@ func (f *flow) observe(now time.Duration, expectsMedia, present bool) {
 }
 
 // expectsMedia reports whether any source must send without interruption. A screen can be still, and the audio of a
-// composite arrives only while it is among the loudest.
+// composite arrives only while it is among the loudest. A participant who was lost may be sending to another node.
 func (r *Recorder) expectsMedia() bool {
 	for _, in := range r.inputs {
 		intermittent := in.ScreenShare || in.LevelOnly || r.cfg.Loudest && in.Track.Kind() == relay.Audio
@@ -46,5 +46,5 @@ func (r *Recorder) expectsMedia() bool {
 			return true
 		}
 	}
-	return false
+	return r.scene.Lost
 }
