@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"maille/mesh/filesystem"
 )
 
 // unfinishedDir is the subdirectory of the recording directory that holds the chunks of unfinished recordings.
@@ -162,6 +164,9 @@ func (d *Disk) finish(name, reservation string, r io.ReaderAt, size int64) (Plac
 		err = d.root.Rename(next, name)
 	}
 	if err == nil {
+		err = d.syncParents(name)
+	}
+	if err == nil {
 		return Placed{name, filepath.Join(d.root.Name(), name)}, nil
 	}
 	_ = d.root.Remove(next)
@@ -196,6 +201,15 @@ func (d *Disk) create(name string, content io.Reader) error {
 		err = f.Sync()
 	}
 	return errors.Join(err, f.Close())
+}
+
+// syncParents makes a file's name survive a power failure, so that the source of its content may be deleted.
+func (d *Disk) syncParents(name string) (err error) {
+	for dir := name; err == nil && dir != path.Dir(dir); {
+		dir = path.Dir(dir)
+		err = filesystem.SyncDirIfSupported(filepath.Join(d.root.Name(), dir))
+	}
+	return err
 }
 
 // legacyReservation is the only reservation of v1.3.0 and earlier.

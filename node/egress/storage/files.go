@@ -7,8 +7,6 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
-
-	"maille/mesh/filesystem"
 )
 
 // Directory stores files under a directory. No name can escape that directory, even through a symlink.
@@ -31,11 +29,10 @@ type DurableDirectory struct{ Directory }
 // Write is like Directory.Write, but syncs the file, and each directory that leads to it.
 func (f DurableDirectory) Write(_ context.Context, name string, data []byte) (location string, err error) {
 	location, err = f.install(name, func(next string) error { return f.create(next, bytes.NewReader(data)) })
-	for dir := cleanName(name); err == nil && dir != path.Dir(dir); {
-		dir = path.Dir(dir)
-		err = filesystem.SyncDirIfSupported(filepath.Join(f.root.Name(), dir))
+	if err != nil {
+		return location, err
 	}
-	return location, err
+	return location, f.syncParents(cleanName(name))
 }
 
 // replace writes a temporary file, and renames it unless check returns an error.

@@ -69,7 +69,7 @@ func (f Directory) Import(file Stored, content io.Reader) error {
 	if err := f.root.Rename(next, name); err != nil {
 		return err
 	}
-	return f.root.Chtimes(name, file.Modified, file.Modified)
+	return errors.Join(f.root.Chtimes(name, file.Modified, file.Modified), f.syncParents(name))
 }
 
 // ReadAt fills p from a file, starting at offset.
