@@ -43,7 +43,10 @@ type Writer struct {
 	OriginNs int64
 	// Start and End are offsets. Both are 0 if no chunk can be decoded.
 	Start, End time.Duration
-	tracks     []file.Track
+	// lastMedia is the offset of the latest sample, or negative. Media that has waited in a socket can still be stored
+	// with offsets between that and End.
+	lastMedia time.Duration
+	tracks    []file.Track
 }
 
 // Empty returns an Archive that ignores the chunks that s has now.
@@ -75,6 +78,7 @@ func Open(ctx context.Context, s Source, originNs int64, log *slog.Logger) (*Arc
 func (a *Archive) measure(ctx context.Context, w *Writer) error {
 	var first, last *file.Chunk
 	var err error
+	w.lastMedia = -1
 	for i := 0; first == nil && i < len(w.Chunks); i++ {
 		if first, err = a.read(ctx, w.Chunks[i]); err != nil {
 			return err
@@ -83,10 +87,9 @@ func (a *Archive) measure(ctx context.Context, w *Writer) error {
 	if first == nil {
 		return nil
 	}
-	for i := len(w.Chunks) - 1; last == nil && i >= 0; i-- {
-		if last, err = a.read(ctx, w.Chunks[i]); err != nil {
-			return err
-		}
+	last, w.lastMedia, err = a.measureEnd(ctx, w.Chunks)
+	if err != nil {
+		return err
 	}
 	last = cmp.Or(last, first)
 	w.OriginNs, w.Start, w.End = cmp.Or(first.OriginNs, w.OriginNs), startOf(first), last.End
@@ -95,6 +98,45 @@ func (a *Archive) measure(ctx context.Context, w *Writer) error {
 	}
 	w.tracks = slices.Clone(last.Tracks) // each chunk lists all tracks so far
 	return nil
+}
+
+// maxSilenceSearch is how many of a writer's last chunks are searched for its latest sample. That is a minute, after
+// which clients have given up their connection.
+const maxSilenceSearch = 12
+
+// measureEnd returns the last chunk that can be decoded, and the offset after which no chunk has media.
+func (a *Archive) measureEnd(ctx context.Context, names []string) (last *file.Chunk, media time.Duration, err error) {
+	media = -1
+	searched := 0
+	for _, name := range slices.Backward(names) {
+		c, err := a.read(ctx, name)
+		if err != nil {
+			return nil, 0, err
+		}
+		if c == nil {
+			continue
+		}
+		last, media, searched = cmp.Or(last, c), max(media, lastMediaOf(c)), searched+1
+		if media >= startOf(c) || searched == maxSilenceSearch {
+			return last, max(media, startOf(c)), nil
+		}
+	}
+	return last, media, nil
+}
+
+// lastMediaOf returns the offset of a chunk's latest sample that is not a note, or a negative value.
+func lastMediaOf(c *file.Chunk) time.Duration {
+	notes := make(map[int]bool)
+	for _, t := range c.Tracks {
+		notes[t.Number] = t.Codec == file.Notes
+	}
+	latest := time.Duration(-1)
+	for _, s := range c.Samples {
+		if !notes[s.Track] {
+			latest = max(latest, s.Time)
+		}
+	}
+	return latest
 }
 
 // startOf estimates the start of a chunk if it comes from v1.3.0 or earlier.

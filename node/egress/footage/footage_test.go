@@ -155,3 +155,31 @@ func TestVanishedChunkIsAnError(t *testing.T) {
 		t.Errorf("joined %d bytes", joined.Size)
 	}
 }
+
+// Media that has waited in a socket is stored after the empty chunks of that wait, but dated within them.
+func TestMediaThatArrivesAfterEmptyChunksIsNotHeld(t *testing.T) {
+	c, o := make(chunks), Options{OriginNs: origin, End: NoLimit, Cut: NoLimit}
+	add := func(index int, samples ...file.Sample) {
+		chunk := file.Chunk{Tracks: []file.Track{{Number: 1, UID: 1, Codec: codec.Opus}}, Samples: samples}
+		chunk.OriginNs, chunk.Start = origin, time.Duration(index)*chunkLength*interval
+		chunk.End = chunk.Start + chunkLength*interval
+		var b bytes.Buffer
+		if err := chunk.Write(&b); err != nil {
+			t.Fatal(err)
+		}
+		c[file.ChunkName("a", index)] = b.Bytes()
+	}
+	add(0, file.Sample{Track: 1, Time: 40 * interval, Key: true, Data: []byte("on time")})
+	add(1)
+	add(2)
+	held := open(t, c).Whole(o).Held()["a"]
+	add(3, file.Sample{Track: 1, Time: 60 * interval, Key: true, Data: []byte("late")})
+	a := open(t, c)
+	left, err := a.Remainder(t.Context(), a.Writers[0], held, o)
+	if err != nil || left == nil || left.Start() != 60*interval {
+		t.Fatalf("the remainder after %v is %v, %v", held, left, err)
+	}
+	if again, err := a.Remainder(t.Context(), a.Writers[0], left.Held()["a"], o); err != nil || again != nil {
+		t.Errorf("a second remainder: %v, %v", again, err)
+	}
+}

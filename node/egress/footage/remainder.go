@@ -21,7 +21,7 @@ const (
 // Remainder selects the media of a writer that is later than held, from the keyframes that it depends on. It returns
 // nil if there is none. It ignores o.OriginNs and o.End.
 func (a *Archive) Remainder(ctx context.Context, w Writer, held time.Duration, o Options) (*Selection, error) {
-	if held >= min(w.End, o.Cut) {
+	if held >= min(w.lastMedia, o.Cut) {
 		return nil, nil
 	}
 	scan := remainderScan{held: held, until: min(w.End, o.Cut), from: NoLimit, tracks: make(map[uint64]bool)}

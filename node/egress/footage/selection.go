@@ -38,6 +38,8 @@ type part struct {
 	writer string
 	chunks []string
 	until  time.Duration
+	// lastMedia is that of the Writer.
+	lastMedia time.Duration
 }
 
 func (a *Archive) newSelection(o Options) *Selection {
@@ -46,7 +48,7 @@ func (a *Archive) newSelection(o Options) *Selection {
 
 // add takes a writer's chunks as they were when the archive was opened, although the last one may still grow.
 func (s *Selection) add(w Writer, chunks []string) {
-	s.parts = append(s.parts, part{w.ID, chunks, min(w.End, s.opts.Cut)})
+	s.parts = append(s.parts, part{w.ID, chunks, min(w.End, s.opts.Cut), w.lastMedia})
 	s.renumber(&file.Chunk{Tracks: slices.Clone(w.tracks)})
 }
 
@@ -73,7 +75,7 @@ func (s *Selection) Start() time.Duration { return s.from }
 func (s *Selection) Held() map[string]time.Duration {
 	out := make(map[string]time.Duration)
 	for _, p := range s.parts {
-		out[p.writer] = p.until
+		out[p.writer] = min(p.until, p.lastMedia)
 	}
 	return out
 }
