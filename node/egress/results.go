@@ -174,7 +174,8 @@ func (r results) show(rec *meshpb.Recording, info *livekit.EgressInfo) {
 	}
 	info.FileResults = slices.DeleteFunc(info.FileResults, func(listed *livekit.FileInfo) bool {
 		replaced := func(f *meshpb.RecordingFile) bool { return f.OriginNs == listed.StartedAt }
-		empty := listed.EndedAt > 0 && len(r) > 0 // see finisher.concludePart
+		concluded := listed.EndedAt > 0 || info.Status == livekit.EgressStatus_EGRESS_FAILED // see concludePart
+		empty := concluded && len(r) > 0
 		return listed.Filename == "" && (empty || slices.ContainsFunc(rest, replaced))
 	})
 	for _, f := range rest {
