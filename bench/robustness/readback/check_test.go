@@ -88,6 +88,16 @@ func TestCheck(t *testing.T) {
 			r.Takeovers = []Takeover{{node, at}}
 		}
 	}
+	replay := func(from int, interval time.Duration) func(*Recording) {
+		return edit(func(m *Media) {
+			var again []Sample
+			for i := from; i <= 3; i += 2 { // the first two video frames
+				offset := m.Samples[3].Offset + time.Duration(len(again)+1)*interval
+				again = append(again, Sample{m.Samples[i].Counter, offset})
+			}
+			m.Samples = slices.Insert(m.Samples, 4, again...)
+		})
+	}
 	details := func(text string) func(*Recording) { return func(r *Recording) { r.Info.Details = text } }
 	replace := func(unconditional bool, versions ...string) func(*Recording) {
 		return func(r *Recording) {
@@ -124,6 +134,9 @@ func TestCheck(t *testing.T) {
 		{"it dates the frame after its thaw", delay(true, 10*second), history.Timeline},
 		{"another fault does not delay a frame so long", delay(false, 8*second), history.Timeline},
 		{"a frame is repeated", edit(func(m *Media) { m.Samples = append(m.Samples, m.Samples[0]) }), history.Timeline},
+		{"the video since a keyframe is replayed at once", replay(1, time.Millisecond), ""},
+		{"it is replayed at its own speed", replay(1, FrameInterval), history.Timeline},
+		{"the replay has no keyframe", replay(3, time.Millisecond), history.Timeline},
 		{"replaced by more", replace(false, "a", "b"), ""},
 		{"replaced by less for a while", replace(false, "b", "a", "b"), history.Replacement},
 		{"the same without conditional writes", replace(true, "b", "a", "b"), ""},

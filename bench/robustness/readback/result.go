@@ -44,9 +44,14 @@ func (c *checker) checkFile(f *livekit.FileInfo) {
 	start, seen := c.trueTime(f.StartedAt), make(map[Counter]bool)
 	var repeated, misplaced []Counter
 	var shift time.Duration
+	var video replay
 	for _, s := range m.Samples {
+		replayed := video.next(s, seen[s.Counter])
 		switch {
 		case !seen[s.Counter]:
+		case replayed:
+			c.report.Counts[string(history.Timeline)+": exempt, replayed for the decoder"]++
+			continue
 		case c.Delays.frozenSinceTakeover(s.Sent-timeTolerance, c.Takeovers):
 			c.report.Counts[string(history.Timeline)+": exempt, taken over by a frozen node"]++
 		default:
@@ -72,6 +77,23 @@ func (c *checker) checkFile(f *livekit.FileInfo) {
 	if slices.ContainsFunc(m.Samples, func(s Sample) bool { return s.Offset > m.Duration+durationTolerance }) {
 		c.violated(history.Playable, "has frames after the end of %s, which lasts %v", f.Filename, m.Duration)
 	}
+}
+
+// replay recognises video that is repeated from a keyframe in no playing time. A recorder gets it from the keyframe
+// cache when it subscribes again, and the frames that follow depend on it.
+type replay struct {
+	last   time.Duration // offset of the previous video frame
+	active bool
+}
+
+// next takes a file's samples in order, and reports whether one is part of a replay.
+func (r *replay) next(s Sample, repeated bool) bool {
+	if s.Kind == Audio {
+		return false
+	}
+	r.active = repeated && (r.active || s.Kind == Keyframe) && s.Offset-r.last <= time.Millisecond
+	r.last = s.Offset
+	return r.active
 }
 
 // checkGaps compares the gaps in the result with those in the files. An instant must be reported if the files hold none
