@@ -51,7 +51,9 @@ func TestRealStoreDies(t *testing.T) {
 		ending bool // the request is made after the recording has stopped
 		at     func(r *http.Request) bool
 	}{
-		{"first chunk", false, func(r *http.Request) bool { return r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/EG_") }},
+		{"first chunk", false, func(r *http.Request) bool {
+			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "-000000.mkv")
+		}},
 		{"later chunk", false, func(r *http.Request) bool {
 			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "-000001.mkv")
 		}},
