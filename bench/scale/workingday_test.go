@@ -121,7 +121,7 @@ func workingDay(t *testing.T, nodes, rooms int) {
 		limit int
 	}{
 		{"the idle cluster", idle, 0},
-		{"the rush", opening, rushJoins},           // one for each region of a room
+		{"the rush", opening, 2 * rushJoins},       // for each region of a room, its placement and a mark as visited
 		{"the failover", failover, victimRooms},    // one for each room of the dead node
 		{"leaving", leaving, maxMembershipChanges}, // none for the participants
 		{"closing", closing, rooms + maxMembershipChanges},
