@@ -46,6 +46,8 @@ type mesh struct {
 	net     *clustertest.Network
 	// configure, if not nil, changes the dependencies of each node before it starts.
 	configure func(name string, d *feature.Deps)
+	// settle, if not nil, waits until the nodes have nothing left to do at this instant.
+	settle func()
 
 	mu     sync.Mutex         // guards the fields below and each member's events
 	behind string             // the node to which Raft has not replicated the room yet
@@ -274,6 +276,9 @@ func (m *mesh) begin(node string, info *livekit.EgressInfo) (id string) {
 	info, err := m.node(node).service.StartRecording(m.t.Context(), info)
 	if err != nil {
 		m.t.Fatal(err)
+	}
+	if m.settle != nil { // the recorder attaches in the background, and these publishers never repeat a keyframe
+		m.settle()
 	}
 	return info.EgressId
 }

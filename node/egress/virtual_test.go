@@ -53,7 +53,7 @@ func inConfiguredMesh(t *testing.T, configure func(name string, d *feature.Deps)
 			_ = server.Close()
 			<-done
 		}()
-		m.t, m.dir, m.configure = t, dir, configure
+		m.t, m.dir, m.configure, m.settle = t, dir, configure, synctest.Wait
 		m.upload = &livekit.S3Upload{Endpoint: "http://10.0.0.1:9000", Bucket: "meetings", AccessKey: "key", Secret: "secret", Region: "eu"}
 		m.connect = func(node string) (dialFunc, func()) {
 			host := m.network.Host(node, "eu", "10.0.1."+string(rune('1'+len(m.all))))
