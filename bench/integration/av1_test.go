@@ -2,6 +2,7 @@ package integration
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,4 +41,32 @@ func TestAV1LayersFollowTheNegotiation(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Safari accepts AV1 but cannot show it. It gets the backup codec, or a subscription error if there is none.
+func TestWebKitNeverReceivesAV1(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, 26, 20*time.Millisecond, "paris", "lyon")
+		ann := c.Join("paris", "standup", "ann")
+		backed, alone := ann.PublishLayered("video/AV1", "video/VP8", 5, 200), ann.PublishLayered("video/AV1", "", 5, 200)
+		var refused atomic.Value
+		bob := c.JoinWith("lyon", "standup", "bob", client.Options{
+			SDK: livekit.ClientInfo_JS, Browser: "safari", Single: true, DependencyDescriptor: true,
+			OnSignal: func(m *livekit.SignalResponse) {
+				if r := m.GetSubscriptionResponse(); r.GetErr() == livekit.SubscriptionError_SE_CODEC_UNSUPPORTED {
+					refused.Store(r.TrackSid)
+				}
+			},
+		})
+		sid := backed.Info.Sid
+		ann.Wait("a request for VP8", func() bool { return slices.Contains(ann.Subscribed(sid, "vp8"), true) })
+		ann.PublishBackup(backed)
+		bob.WaitPackets(sid, 10)
+		if got := bob.Track(sid).Mime; got != "video/VP8" {
+			t.Errorf("Safari receives %s", got)
+		}
+		if got := refused.Load(); got != alone.Info.Sid || bob.Track(alone.Info.Sid) != nil {
+			t.Errorf("the refused track is %v, want %s, which has only AV1", got, alone.Info.Sid)
+		}
+	})
 }

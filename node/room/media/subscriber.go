@@ -44,7 +44,7 @@ type Subscriber struct {
 	slots    slots
 	hearing  hearing
 	missing  map[string]time.Time // requested tracks that are not published, with the request time
-	refused  map[string]bool      // codecs that the client rejected, in lower case
+	refused  map[string]bool      // codecs that the client rejected or must not get, in lower case
 	open     bool                 // true between Open and Close
 	held     bool                 // new subscriptions are suspended; see Hold
 	// lacksDescriptor is true once a client with quirks.AV1NeedsDescriptor has negotiated AV1 without the extension.
@@ -61,6 +61,9 @@ func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *client
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
 		hearing: hearing{excluded: make(map[string]int)},
+	}
+	if p.Quirks().Has(quirks.NoAV1) {
+		s.refused["video/av1"] = true
 	}
 	if p.Quirks().Has(quirks.PageExtensions) {
 		s.shared = peer.ShareAudio(t.shared, &s.hearing.ranking)

@@ -68,6 +68,9 @@ const (
 	// FreshSections: with encoded transforms (used for E2EE), Safari sometimes loses a track whose m-line carried another
 	// track before (livekit/livekit#4474). Each track therefore gets an unused m-line.
 	FreshSections
+	// NoAV1: WebKit accepts AV1 on devices with a hardware decoder, but that decoder refuses a stream with more than one
+	// operating point, such as one with temporal layers (RTCVideoDecoderVTBAV1.mm). It therefore never receives AV1.
+	NoAV1
 	// ShortResend: after a resume, livekit-client resends only its last one or two reliable packets and those that it held
 	// back while resuming, and none at all if last_message_seq is 0. The node therefore answers 1 instead of 0, and
 	// takes a gap in the sequence numbers as a sign that the client is resuming.
@@ -122,6 +125,7 @@ var table = []struct {
 		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
 	}},
 	{FreshSections, func(c *livekit.ClientInfo, _ bool) bool { return isWebKit(c) && c.GetOtherSdks() != ViaHTTP }},
+	{NoAV1, func(c *livekit.ClientInfo, _ bool) bool { return isWebKit(c) }},
 	{StreamIsTrack, before(10)},
 	{KnowsSids, before(12)},
 	{AnswersAreFailures, before(15)},

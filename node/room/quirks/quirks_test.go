@@ -9,6 +9,7 @@ import (
 
 func TestQuirks(t *testing.T) {
 	web := QuietAfterRejoin | ShortResend | DepartureBySid | IgnoresFirstLeave
+	webKit := FreshSections | NoAV1
 	old := StreamIsTrack | KnowsSids | AnswersAreFailures
 	for _, tt := range []struct {
 		name   string
@@ -23,8 +24,12 @@ func TestQuirks(t *testing.T) {
 		{"Chromium on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, true, AV1NeedsDescriptor | web},
 		{"Firefox", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, false, FixedCertificate | AnswerBeforeMedia | SmallBundle | web},
 		{"Firefox on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, true, FixedCertificate | AnswerBeforeMedia | SmallBundle | NoInactiveSections | AV1NeedsDescriptor | web},
-		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, web | FreshSections},
-		{"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false, web | FreshSections},
+		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, web | webKit},
+		{"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false, web | webKit},
+		{
+			"WHEP in Safari", &livekit.ClientInfo{OtherSdks: ViaHTTP, Browser: "safari", Protocol: 17}, true,
+			FixedCertificate | AV1NeedsDescriptor | OneOffer | NoAV1,
+		},
 		{"Swift SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Os: "ios", Protocol: 16}, false, SyncAfterConnect},
 		{"Swift SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_SWIFT, Os: "ios", Protocol: 16}, true, 0},
 		{"Android SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_ANDROID, Protocol: 13}, false, IgnoresCloseFrame | AnswersAreFailures},
