@@ -9,12 +9,12 @@ ip link set lo up
 
 listening() { timeout 30 bash -c "until (exec 3<>/dev/tcp/127.0.0.1/$1) 2>/dev/null; do sleep 0.1; done"; }
 
-# A meeting is office, or cameras:microphones:viewers, optionally followed by :--no-simulcast.
+# A meeting is office, roll-call, or cameras:microphones:viewers, optionally followed by :--no-simulcast.
 usual=(office 5:0:20 10:0:60:--no-simulcast 0:10:80)
-scenario_of() { [ "$1" = office ] && echo office || echo cost; }
+scenario_of() { [[ $1 = *:* ]] && echo cost || echo "$1"; }
 flags_of() {
 	local cameras microphones people more
-	[ "$1" != office ] || return 0
+	[[ $1 = *:* ]] || return 0
 	IFS=: read -r cameras microphones people more <<< "$1"
 	echo "--video-publishers $cameras --audio-publishers $microphones --subscribers $people $more"
 }

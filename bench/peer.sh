@@ -13,7 +13,7 @@ start_servers() {
 }
 meetings=() flags=()
 for arg in "$@"; do
-	case $arg in office | [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
+	case $arg in office | roll-call | [0-9]*:*:*) meetings+=("$arg") ;; *) flags+=("$arg") ;; esac
 done
 [ ${#meetings[@]} != 0 ] || meetings=("${usual[@]}")
 for meeting in "${meetings[@]}"; do

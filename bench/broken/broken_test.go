@@ -39,6 +39,11 @@ func delaying(which func(packet) bool, d time.Duration) fault {
 const bridgedScenario = `{ramp: 1s, settle: 3s, duration: 10s, chat: 200ms, goals: [participants>=0%], regions: [
   {name: paris, people: 1}, {name: lyon, people: 1}]}`
 
+// In rollCallScenario, half of the microphones are published at their first turn.
+const rollCallScenario = `{ramp: 1s, settle: 3s, duration: 12s, layout: audio, roll_call: true, turn: 1s,
+  goals: [first_word.subscriber>=95%, turn_latency.p95<1s], regions: [
+  {name: paris, people: 2, microphones: 2}, {name: lyon, people: 2, microphones: 2, muted_microphones: 2}]}`
+
 func TestBrokenDeployments(t *testing.T) {
 	if *binary == "" {
 		t.Skip("needs -maille; run make broken-test")
@@ -136,6 +141,26 @@ func TestBrokenDeployments(t *testing.T) {
 		"chat arrives out of order": {
 			bridge: func(n int) []time.Duration { return []time.Duration{time.Duration(n%2) * time.Second} },
 			missed: "ordered_chat", named: `twice or out of order`,
+		},
+		"a healthy roll call": {scenario: rollCallScenario, named: `first_word +36 of 36 `},
+		"a listener never subscribes": {
+			scenario: rollCallScenario,
+			fault: fault{response: func(identity string, m *livekit.SignalResponse) {
+				if answer := m.GetAnswer(); answer != nil && identity == "paris-1" { // the packets still arrive
+					answer.Sdp = strings.ReplaceAll(answer.Sdp, "a=ssrc:", "a=unknown:")
+				}
+			}},
+			missed: "first_word", named: `Missing first words: 27 of 36.* Worst subscribers: paris-1 \(0.00%\)`,
+		},
+		"first words 2 s late": {
+			scenario: rollCallScenario,
+			fault: fault{delay: func(p packet) time.Duration {
+				if !p.upstream && p.audio() {
+					return 2 * time.Second
+				}
+				return 0
+			}},
+			missed: "turn_latency audio timely_audio", named: `(?s)first_word +36 of 36 .*First words arrived late`,
 		},
 		"one room of four": {
 			scenario: `{ramp: 2s, settle: 3s, duration: 10s, rooms: 4,

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"maille/bench/load/ledger"
+	"maille/bench/load/receive"
 	"maille/bench/load/result"
 	"maille/bench/load/script"
 )
@@ -50,10 +51,16 @@ func (p *participant) Playing(v script.Video) (out ledger.Playback) {
 	return out
 }
 
-// auditSpeech takes a speech packet, with collector.mu held. at is in Unix ns.
-func (p *participant) auditSpeech(track uint32, at int64, transit time.Duration) {
-	if speaker, scripted := p.room.speakers[track]; scripted {
-		p.room.ledger.Hear(p.account, speaker, time.Duration(at-p.room.start.UnixNano()), transit)
+// auditSpeech takes a speech packet, with collector.mu held.
+func (p *participant) auditSpeech(packet receive.Packet) {
+	speaker, scripted := p.room.speakers[packet.Stamp.Track]
+	if !scripted {
+		return
+	}
+	at := time.Duration(packet.At - p.room.start.UnixNano())
+	p.room.ledger.Hear(p.account, speaker, at, time.Duration(packet.At)-packet.Stamp.Sent)
+	if p.receiver.format.Load().Named[packet.SSRC] {
+		p.room.ledger.HearSlot(p.account, speaker, packet.Stamp.Base, at)
 	}
 }
 

@@ -24,6 +24,8 @@ import (
 const (
 	// joinTimeout limits one join attempt.
 	joinTimeout = 30 * time.Second
+	// publishTimeout limits a publication during the meeting, as in livekit-client.
+	publishTimeout = 10 * time.Second
 	// stableSession is how long a session must last for the reconnect backoff to be reset.
 	stableSession = 5 * time.Second
 	// mediaTimeout is how long media must be absent before the node is assumed to have failed. A healthy node sends
@@ -156,9 +158,7 @@ func (p *participant) stay(ctx context.Context) {
 			c = next
 			p.attend(ctx, c)
 		}
-		for _, s := range p.sources {
-			s.detach()
-		}
+		p.detach()
 		if ctx.Err() != nil {
 			_ = c.Close()
 		} else {
@@ -189,7 +189,6 @@ func wait(ctx context.Context, d time.Duration) bool {
 func (p *participant) join(ctx context.Context, attempt int) (*client.Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	plan := &p.run.plan
 	token, err := p.newToken(ctx)
 	if err != nil {
 		return nil, err
@@ -200,12 +199,42 @@ func (p *participant) join(ctx context.Context, attempt int) (*client.Client, er
 		return nil, err
 	}
 	p.stage.Store(&stagePublishing)
-	for _, s := range p.sources {
-		if err := s.publish(ctx, c, plan.Codec); err != nil {
-			return nil, errors.Join(fmt.Errorf("publish: %w", err), c.Drop())
-		}
+	if err := p.publish(ctx, c); err != nil {
+		p.detach()
+		return nil, errors.Join(err, c.Drop())
 	}
 	return c, nil
+}
+
+// publish publishes the sources that need it.
+func (p *participant) publish(ctx context.Context, c *client.Client) error {
+	for _, s := range p.sources {
+		if !s.needsPublishing() {
+			continue
+		}
+		if err := s.publish(ctx, c, p.run.plan.Codec); err != nil {
+			return fmt.Errorf("publish: %w", err)
+		}
+	}
+	return nil
+}
+
+// detach stops all sources, so that the next session publishes them again.
+func (p *participant) detach() {
+	for _, s := range p.sources {
+		s.detach()
+	}
+}
+
+// toggle notifies the server of the sources that the script has switched on or off.
+func (p *participant) toggle(ctx context.Context, c *client.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, publishTimeout)
+	defer cancel()
+	err := p.publish(ctx, c)
+	for _, s := range p.sources {
+		s.reportMute(c)
+	}
+	return err
 }
 
 // connect joins the meeting. If after is not nil, it resumes that client's session instead.
@@ -285,8 +314,9 @@ func (p *participant) attend(ctx context.Context, c *client.Client) {
 			p.run.collector.mu.Unlock()
 			page = p.afterRandom(p.run.plan.Page)
 		case <-p.toggled:
-			for _, s := range p.sources {
-				s.reportMute(c)
+			if err := p.toggle(ctx, c); err != nil {
+				p.dropReason = reason(err)
+				return
 			}
 		case id := <-p.outbox:
 			sendData(ctx, c, chatPrefix(p.identity)+strconv.Itoa(id))

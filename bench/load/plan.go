@@ -74,6 +74,9 @@ type Plan struct {
 	Applause time.Duration `json:"applause,omitempty"`
 	// Turn is the length of every speaking turn, or 0 for random ones.
 	Turn time.Duration `json:"turn,omitempty"`
+	// RollCall makes each turn one word, from the end of the ramp. The speaker switches its microphone on, speaks 300 ms
+	// later, and mutes. Microphones that do not start muted are published at their first turn.
+	RollCall bool `json:"roll_call,omitempty"`
 	// Lines are shared out among the participants of all processes. Probes has the line of each probe of this one.
 	Lines  []access.Line `json:"lines,omitempty"`
 	Probes []access.Line `json:"probes,omitempty"`
@@ -181,6 +184,9 @@ func (p *Plan) check() error {
 	}
 	if p.Turn != 0 && p.Turn < MinTurn {
 		return fmt.Errorf("a turn of %v is shorter than %v", p.Turn, MinTurn)
+	}
+	if p.RollCall && p.Steady {
+		return errors.New("a roll call cannot be steady")
 	}
 	if err := access.Check(p.Lines); err != nil {
 		return err

@@ -54,6 +54,7 @@ type source struct {
 	muted       atomic.Bool            // follows the script
 	toggled     chan<- struct{}        // signalled when muted changes
 	out         atomic.Pointer[output] // nil while not connected
+	late        latePublication
 	sent        atomic.Int64
 	requests    atomic.Int64 // keyframe requests received on earlier connections
 }
@@ -78,7 +79,9 @@ func newSources(r *room, member int, p *Plan, toggled chan<- struct{}) (sources 
 	m, ids := &r.script.Members[member], r.tracks[member]
 	add := func(kind livekit.TrackSource, interval time.Duration, device script.Device) *source {
 		s := &source{kind: kind, interval: interval, room: r, member: member, toggled: toggled}
-		s.muted.Store(device == script.Muted)
+		s.muted.Store(device != script.On)
+		s.late.pending = device == script.Late
+		s.late.withheld.Store(s.late.pending)
 		sources = append(sources, s)
 		return s
 	}
@@ -279,7 +282,7 @@ func (s *source) tick(now time.Time, r *rand.Rand, buf []byte) {
 		return // subscribers must not count a gap
 	}
 	if !s.isVideo() {
-		s.speak(now, int64(at/script.SlotLength), buf)
+		s.speak(now, s.scriptSlot(int64(at/script.SlotLength)), buf)
 		return
 	}
 	s.setMuted(s.kind == livekit.TrackSource_CAMERA && !s.room.script.CameraOn(s.member, at))

@@ -94,7 +94,10 @@ func (p *Plan) rooms() (rooms []*room) {
 
 // linger returns how long the participants stay after the measurement, so that what is in flight can arrive.
 func (p *Plan) linger() time.Duration {
-	if p.Chat > 0 {
+	switch {
+	case p.RollCall:
+		return ledger.TurnStartDeadline
+	case p.Chat > 0:
 		return ledger.ChatDeadline
 	}
 	return ledger.AudioDeadline
@@ -107,7 +110,10 @@ func (p *Plan) newRoom(
 	r := &room{name: name, seats: seats, length: length, members: make(map[string]int), speakers: make(map[uint32]int)}
 	spec := script.Spec{
 		Seed: p.Seed, Number: uint64(number), Return: p.Return, Mute: p.Mute, Chat: p.Chat, Steady: p.Steady,
-		Turn: p.Turn, End: p.meeting(number).End,
+		Turn: p.Turn, End: p.meeting(number).End, RollCall: p.RollCall,
+	}
+	if p.RollCall {
+		spec.FirstTurn = p.Ramp
 	}
 	if length > 0 {
 		spec.Length = length + p.linger()
@@ -140,6 +146,9 @@ func (p *Plan) member(s seat) script.Member {
 		Identity: fmt.Sprintf("%s-%d", g.Region, s.number), Region: slices.Index(p.Regions, g.Region),
 		Camera: p.device(n, g.Cameras, g.MutedCameras), Microphone: p.device(n, g.Microphones, g.MutedMicrophones),
 		Screen: n < g.Screens,
+	}
+	if p.RollCall && m.Microphone == script.On {
+		m.Microphone = script.Late
 	}
 	publishes := m.Screen || m.Camera != script.None || m.Microphone != script.None
 	m.Subscribes = p.Layout != "none" && (!p.Steady || !publishes)

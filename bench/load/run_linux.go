@@ -261,6 +261,7 @@ func (r *run) second(now time.Time) (s result.Snapshot, err error) {
 	defer r.mu.Unlock()
 	r.collector.mu.Lock()
 	s.Unix = now.Add(r.phase + time.Since(start)).Unix() // the counts include the wait for an overloaded collector
+	s.Turns = r.collector.lines.Turns()
 	t := r.collector.totals
 	sum := r.collector.sum()
 	sum.generator = generator

@@ -69,6 +69,7 @@ func printResult(w io.Writer, r *result.Result) error {
 			{"picture", "first frame"},
 			{"e2e", "latency"},
 			{"added", "added latency"},
+			{"turn_latency", "turn latency"},
 			{"sync_offset", "lip sync offset"},
 			{"chat_latency", "chat latency"},
 			{"sound_gap", "longest audio gap"},

@@ -64,6 +64,8 @@ type Ledger struct {
 	from, until time.Duration // the measurement
 	audited     time.Duration // the time of the last call of Audit
 	nextSlot    int64         // the first audio slot that has not been audited
+	turnStarts  []turnStart   // oldest first
+	turnsOpened time.Duration // the time up to which turns have been added to turnStarts
 	videos      []script.Video
 	scratch     []script.Video
 	publishers  []result.Tally // by member
@@ -81,6 +83,7 @@ type Subscriber struct {
 	Impaired bool
 
 	member   int
+	index    int // in Ledger.subscribers
 	receiver Receiver
 	changed  func()
 	tally    result.Tally
@@ -100,9 +103,10 @@ func New(s *script.Script, o Options) *Ledger {
 	}
 }
 
-// Add opens the account of a member, which also counts in line. Audit calls changed when its tiles have changed.
+// Add opens the account of a member, which also counts in line. Audit calls changed when its tiles have changed. All
+// accounts must be opened before the first call of Audit.
 func (l *Ledger) Add(member int, r Receiver, line *result.Line, changed func()) *Subscriber {
-	s := &Subscriber{member: member, receiver: r, line: line, changed: changed}
+	s := &Subscriber{member: member, index: len(l.subscribers), receiver: r, line: line, changed: changed}
 	l.subscribers = append(l.subscribers, s)
 	return s
 }
@@ -134,6 +138,7 @@ func (l *Ledger) Audit(now time.Duration) {
 		l.auditVideo(now, elapsed)
 	}
 	l.auditAudio(now - AudioDeadline)
+	l.auditTurnStarts(now)
 	l.auditChat(l.audited-AudioDeadline, now-AudioDeadline)
 	if l.options.End > 0 && l.audited < l.until && l.until <= now {
 		l.AuditRosters(now)

@@ -100,7 +100,7 @@ func (f server) run(spec script.Spec) *result.Result {
 			subscribers = append(subscribers, l.Add(member, receiver{f, s, member, &now}, line, func() {}))
 		}
 		l.Measure(ramp, ramp+length)
-		for now = step; now <= ramp+length+ChatDeadline; now += step {
+		for now = step; now <= ramp+length+TurnStartDeadline; now += step {
 			for _, to := range subscribers {
 				f.deliver(l, to, now)
 			}
@@ -135,6 +135,7 @@ func (f server) deliver(l *Ledger, to *Subscriber, now time.Duration) {
 		for _, from := range l.script.Speakers(nil, at-f.audioDelay) {
 			if passes(f.audio, from, to.member, at) {
 				l.Hear(to, from, at, f.transit(from, to.member, f.audioDelay))
+				l.HearSlot(to, from, uint16((at-f.audioDelay)/script.SlotLength), at)
 			}
 		}
 	}
@@ -144,7 +145,7 @@ func missedKinds(v result.Verdict) string {
 	var kinds []string
 	for _, c := range v.Checks {
 		if !c.Met {
-			kinds = append(kinds, c.Goal[:strings.IndexAny(c.Goal, ".>")])
+			kinds = append(kinds, c.Goal[:strings.IndexAny(c.Goal, ".<>")])
 		}
 	}
 	return strings.Join(slices.Compact(kinds), " ")

@@ -94,7 +94,7 @@ func TestAgentWaitsForTheStart(t *testing.T) {
 		"groups": [{"region": "lyon", "url": "ws://127.0.0.1:1", "people": 1}]}`
 	var out strings.Builder
 	err := Agent(t.Context(), strings.NewReader(in), &out)
-	const want = `{"ready":true,"version":1}` + "\n" + `{"error":"waiting for the start: EOF"}` + "\n"
+	const want = `{"ready":true,"version":2}` + "\n" + `{"error":"waiting for the start: EOF"}` + "\n"
 	if err != nil || out.String() != want {
 		t.Errorf("%v, and it wrote %s", err, &out)
 	}

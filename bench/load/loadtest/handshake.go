@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// agentVersion 1 knows pings, lines, stages, probes and fixed turns, and judges frame rate, latency and order.
-	agentVersion = 1
+	// agentVersion 1 (v1.3.0) knows pings, lines, stages, probes and fixed turns, and judges frame rate, latency and
+	// order. Version 2 knows roll calls, and judges the start of a turn.
+	agentVersion = 2
 	clockPings   = 8
 )
 
@@ -59,6 +60,13 @@ var errNoFixedTurns = errors.New("an agent of v1.2.0 or earlier cannot follow fi
 func (r *run) checkVersions(agents []*agent) error {
 	for _, a := range agents {
 		if a.version >= agentVersion {
+			continue
+		}
+		if r.s.RollCall {
+			return fmt.Errorf("the agent for %s is too old for a roll call; upgrade it", a.name)
+		}
+		if a.version == 1 {
+			r.logf("agents   the one for %s is too old to judge the start of a turn; upgrade it", a.name)
 			continue
 		}
 		if len(r.s.Lines)+len(r.s.Stages)+len(r.s.Probes) > 0 {

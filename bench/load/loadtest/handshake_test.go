@@ -34,6 +34,16 @@ func TestARemoteAgentLearnsItsClockOffset(t *testing.T) {
 
 func anyVersion([]*agent) error { return nil }
 
+func TestOlderAgentIsRefusedForARollCall(t *testing.T) {
+	for rollCall, refused := range map[bool]bool{true: true, false: false} {
+		r := &run{s: &Scenario{Turn: time.Second, RollCall: rollCall}}
+		err := r.checkVersions([]*agent{{name: "lyon", version: 1}})
+		if (err != nil) != refused || errors.Is(err, errNoFixedTurns) {
+			t.Errorf("with roll_call %t: %v", rollCall, err)
+		}
+	}
+}
+
 func TestOlderAgentDoesNotStartWithFixedTurns(t *testing.T) {
 	in, r := new(input), &run{s: &Scenario{Turn: time.Second}}
 	older := &agent{name: "lyon", in: in, out: newOutput(strings.NewReader(`{"ready":true}`))}

@@ -294,7 +294,7 @@ func (s *Scenario) planOf(r Region, to Target) load.Plan {
 		Chromium: s.Chromium && !s.BuiltInPage, BuiltInPage: s.BuiltInPage, Link: s.Link, Independent: s.Independent,
 		Return: participants * s.Return, Page: s.Page, Mute: participants * s.Mute, Chat: participants * s.Chat, MutedLast: s.MutedLast,
 		Applause: s.Applause, Turn: s.Turn, Lines: s.Lines, Probes: s.probesIn(r.Name), Meetings: s.meetings(),
-		PageRates: s.BuiltInPage && s.Codec == "",
+		PageRates: s.BuiltInPage && s.Codec == "", RollCall: s.RollCall,
 	}
 	for _, other := range s.Regions {
 		g := load.Group{

@@ -67,10 +67,11 @@ type Scenario struct {
 	Applause time.Duration `yaml:"applause"`
 	Faults   []Fault       `yaml:"faults"`
 	// Stages change the number of rooms after the ramp, and replace Duration.
-	Stages []Stage       `yaml:"stages"`
-	Lines  []access.Line `yaml:"lines"`
-	Probes []Probe       `yaml:"probes"`
-	Turn   time.Duration `yaml:"turn"` // see load.Plan
+	Stages   []Stage       `yaml:"stages"`
+	Lines    []access.Line `yaml:"lines"`
+	Probes   []Probe       `yaml:"probes"`
+	Turn     time.Duration `yaml:"turn"`      // see load.Plan
+	RollCall bool          `yaml:"roll_call"` // see load.Plan
 	// Cores is the approximate number of cores that the nodes and participants need, or 0 if unknown.
 	Cores int `yaml:"cores"`
 	// Goals determine whether the run passes.
@@ -264,6 +265,8 @@ func (s *Scenario) Check() error {
 		return fmt.Errorf("frame_rate: %d is not between %d and %d", s.FrameRate, load.MinFrameRate, load.MaxFrameRate)
 	case s.Turn != 0 && (s.Turn < load.MinTurn || s.Turn > maxInterval):
 		return fmt.Errorf("turn: %v is not between %v and %v", s.Turn, load.MinTurn, maxInterval)
+	case s.RollCall && s.Steady:
+		return errors.New("roll_call: steady microphones take no turns; remove one of the two fields")
 	case s.Cores < 0:
 		return fmt.Errorf("cores: %d is negative", s.Cores)
 	case s.Rooms < 1 || s.Rooms > maxParticipants:

@@ -51,11 +51,13 @@ type Format struct {
 	REMB      bool  // the server accepts REMB
 	// Repaired maps each RTX SSRC to its media SSRC.
 	Repaired map[uint32]uint32
+	// Named holds the SSRCs that the SDP names.
+	Named map[uint32]bool
 }
 
 // ParseFormat parses an SDP. It assumes that IDs are the same in all m-lines, which is how servers assign them.
 func ParseFormat(text string) *Format {
-	f := &Format{Repaired: make(map[uint32]uint32)}
+	f := &Format{Repaired: make(map[uint32]uint32), Named: make(map[uint32]bool)}
 	for line := range strings.Lines(text) {
 		name, rest, _ := strings.Cut(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"), ":")
 		switch name {
@@ -73,6 +75,11 @@ func ParseFormat(text string) *Format {
 			}
 		case "a=rtcp-fb":
 			f.REMB = f.REMB || strings.HasSuffix(rest, " goog-remb")
+		case "a=ssrc":
+			number, _, _ := strings.Cut(rest, " ")
+			if ssrc, err := strconv.ParseUint(number, 10, 32); err == nil {
+				f.Named[uint32(ssrc)] = true
+			}
 		case "a=ssrc-group":
 			pair, ok := strings.CutPrefix(rest, "FID ")
 			first, second, _ := strings.Cut(pair, " ")

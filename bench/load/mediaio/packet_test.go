@@ -35,6 +35,10 @@ func TestFormatIsReadFromOffer(t *testing.T) {
 	if f.RTX[96] || !f.RTX[97] || f.Transport != 3 || !f.REMB || len(f.Repaired) != 1 || f.Repaired[8] != 7 || !f.Audio[63] || f.Audio[96] {
 		t.Errorf("%+v", f)
 	}
+	f = ParseFormat("a=ssrc:4000000000 cname:a\r\na=ssrc:4000000000 msid:a b\r\na=ssrc:x cname:a\r\n")
+	if len(f.Named) != 1 || !f.Named[4000000000] {
+		t.Errorf("the SDP names %v", f.Named)
+	}
 	if f = ParseFormat("a=rtcp-fb:96 nack pli\n"); f.REMB || f.Transport != 0 {
 		t.Errorf("%+v", f)
 	}

@@ -27,8 +27,8 @@ type Subscriber struct {
 	FirstPicture int64
 	// FrameInterval is the cameras' frame interval, 1/30 s by default. Set it before the first packet.
 	FrameInterval time.Duration
-	// OnSpeech, if set, is called for each speech packet, with the time that it took.
-	OnSpeech func(track uint32, at int64, transit time.Duration)
+	// OnSpeech, if set, is called for each speech packet. It must not retain the stamp.
+	OnSpeech func(p Packet)
 
 	region          int
 	totals          *Totals
@@ -137,6 +137,9 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 		from.updateJitter(int64(transit))
 	}
 	s.play(t, p.Stamp, p.Marked, p.At)
+	if p.Stamp.Voice && s.OnSpeech != nil {
+		s.OnSpeech(p)
+	}
 }
 
 // SenderReport records the server's sender report for an SSRC. sent is the middle 32 bits of its NTP timestamp.
@@ -152,9 +155,6 @@ func (s *Subscriber) play(t *track, m *stamp.Stamp, marked bool, at int64) {
 		if m.Voice {
 			t.hear(m.Base)
 			t.show(m, at)
-			if s.OnSpeech != nil {
-				s.OnSpeech(t.id, at, time.Duration(at)-m.Sent)
-			}
 		}
 		if t.stream != nil {
 			t.stream.cancelRetries()

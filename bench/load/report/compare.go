@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -33,6 +34,8 @@ var compared = []struct {
 	{"added_p99_ms", func(s *Summary) float64 { return s.AddedMS.P99 }},
 	{"sound_gap_p95_ms", func(s *Summary) float64 { return s.GapMS.Sound.P95 }},
 	{"picture_gap_p95_ms", func(s *Summary) float64 { return s.GapMS.Picture.P95 }},
+	{"turn_latency_p95_ms", func(s *Summary) float64 { return s.TurnLatencyMS.P95 }},
+	{"first_word", func(s *Summary) float64 { return cmp.Or(s.Delivery, new(Delivery)).Total.FirstWord.Share() }},
 	{"sound_loss", func(s *Summary) float64 { return s.Loss.Sound }},
 	{"video_loss", func(s *Summary) float64 { return s.Loss.Video }},
 	{"packets", func(s *Summary) float64 { return float64(s.Sound.Received + s.Video.Received) }},

@@ -121,6 +121,7 @@ func page(w io.Writer, r *result.Result, s *Summary) error {
 			{"Added latency within a region", "added by one node", s.AddedWithinMS},
 			{"Added latency between regions", "added by two nodes and their link, excluding the latency of the idle network", s.AddedBetweenMS},
 			{"Lip sync", "between the latencies of a speaker's audio and video", times(&lines.SyncOffset)},
+			{"Turn latency", "from when a turn's speech is due until its first packet arrives", s.TurnLatencyMS},
 			{"Chat latency", "per message", times(&lines.ChatLatency)},
 			{"Jitter", "per stream, sampled once a second", s.JitterMS},
 			{"Audio gap", "each participant's longest audio dropout", s.GapMS.Sound},

@@ -38,6 +38,15 @@ func LiveMetrics(read func() map[string]Live) scrape.Func {
 			count("bench_received_bytes_total", l.bytes, "Media bytes that have arrived.")
 			count("bench_watched_seconds_total", int64(l.watched), "Time for which videos were displayed.")
 			count("bench_frozen_seconds_total", int64(l.frozen), "The part of it in which they were frozen.")
+			turns := &s.Turns
+			r.FloatCounter("bench_turn_start_expected_seconds_total", float64(turns.Start.Expected)/1000,
+				"The first 400 ms of each speaking turn, for each listener.", region...)
+			r.FloatCounter("bench_turn_start_received_seconds_total", float64(turns.Start.Received)/1000,
+				"The part of it that arrived within 5 s.", region...)
+			count("bench_first_words_expected_total", turns.FirstWord.Expected, "Speaking turns, for each listener.")
+			count("bench_first_words_heard_total", turns.FirstWord.Received, "Those with 80% of their first 400 ms.")
+			r.Gauge("bench_turn_latency_p95_seconds", turns.LatencyP95.Seconds(),
+				"How late the start of a turn arrived, in the run so far.", region...)
 		}
 	}
 }

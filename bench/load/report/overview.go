@@ -101,6 +101,7 @@ type Line struct {
 	VideoLatencyMS Times   `json:"video_latency_ms"`
 	ChatLatencyMS  Times   `json:"chat_latency_ms"`
 	SyncOffsetMS   Times   `json:"sync_offset_ms"`
+	TurnLatencyMS  Times   `json:"turn_latency_ms"`
 }
 
 func summarizeLine(name string, l *result.Line) Line {
@@ -108,6 +109,7 @@ func summarizeLine(name string, l *result.Line) Line {
 		Name: name, People: l.People, Tally: l.Tally, FPS: l.FPS(), Height: l.Height(), JoinMS: times(&l.Join),
 		AudioLatencyMS: times(&l.AudioLatency), VideoLatencyMS: times(&l.VideoLatency),
 		ChatLatencyMS: times(&l.ChatLatency), SyncOffsetMS: times(&l.SyncOffset),
+		TurnLatencyMS: times(&l.TurnLatency),
 	}
 }
 

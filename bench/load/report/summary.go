@@ -38,6 +38,8 @@ type Summary struct {
 	Paths          []Path `json:"paths"` // latency between regions
 	Loss           Loss   `json:"loss"`
 	GapMS          Gaps   `json:"gap_ms"`
+	// TurnLatencyMS is the time from when a turn's speech is due until its first packet arrives.
+	TurnLatencyMS Times `json:"turn_latency_ms"`
 
 	Sound    result.Count     `json:"sound"` // packets
 	Video    result.Count     `json:"video"`
@@ -150,6 +152,7 @@ func Summarize(r *result.Result, goals []result.Goal) *Summary {
 		Links:  []Link{}, Servers: []Server{}, Machines: append([]result.Machine{}, r.Machines...), Marks: append([]result.Mark{}, r.Marks...),
 		Tainted: append([]string{}, r.Tainted...), Verdict: r.Verdict(goals),
 		Lines: SummarizeLines(r.Lines), Probes: r.Probes, AcceptedTaints: r.Accepted,
+		TurnLatencyMS: times(&r.Lines.Total().TurnLatency),
 	}
 	for i := range r.Paths {
 		s.Paths = append(s.Paths, Path{r.Paths[i].From, r.Paths[i].To, times(&r.Paths[i].Delay)})

@@ -23,16 +23,19 @@ const (
 	LipSync      Kind = "lip_sync"
 	TimelyChat   Kind = "timely_chat"
 	OrderedChat  Kind = "ordered_chat"
+	TurnStart    Kind = "turn_start"
+	FirstWord    Kind = "first_word"
 )
 
 // Kinds lists all kinds in the order of reports.
 var Kinds = []Kind{
 	Participants, Audio, Video, Resolution, Chat, FrameRate, TimelyAudio, TimelyVideo, LipSync, TimelyChat, OrderedChat,
+	TurnStart, FirstWord,
 }
 
 // timed reports whether amounts of this kind are milliseconds rather than counts.
 func (k Kind) timed() bool {
-	return k != Participants && k != Chat && k != TimelyChat && k != OrderedChat
+	return k != Participants && k != Chat && k != TimelyChat && k != OrderedChat && k != FirstWord
 }
 
 // Amount compares what arrived with what the scenario says should have.
@@ -72,6 +75,10 @@ type Tally struct {
 	// Resolution is the part of the received video that had at least the resolution of its tile.
 	Resolution Amount `json:"resolution_ms"`
 	Chat       Amount `json:"chat"` // messages
+	// TurnStart is the first 400 ms of speech in each turn, even if it arrived late. FirstWord counts the turns in which
+	// 80% of that arrived.
+	TurnStart Amount `json:"turn_start_ms"`
+	FirstWord Amount `json:"first_word"`
 
 	// The rest judges only what has arrived.
 	FrameRate   Amount `json:"frame_rate_ms"` // the time that the frames covered, at the rate that was asked for
@@ -105,6 +112,10 @@ func (t *Tally) Of(k Kind) *Amount {
 		return &t.TimelyChat
 	case OrderedChat:
 		return &t.OrderedChat
+	case TurnStart:
+		return &t.TurnStart
+	case FirstWord:
+		return &t.FirstWord
 	}
 	return &t.Chat
 }

@@ -19,7 +19,7 @@ func (r *Result) Times() map[string]Hist {
 	_, _, _, firstFrames := r.probeMetrics()
 	all := map[string]Hist{
 		"audio_latency": lines.AudioLatency, "video_latency": lines.VideoLatency, "chat_latency": lines.ChatLatency,
-		"sync_offset": lines.SyncOffset, "probe_picture": firstFrames,
+		"sync_offset": lines.SyncOffset, "turn_latency": lines.TurnLatency, "probe_picture": firstFrames,
 		"join": r.Join, "picture": r.Picture, "e2e": r.Delay(), "added": added, "jitter": r.Jitter,
 		"gap": gaps, "sound_gap": r.SoundGaps, "picture_gap": r.PictureGaps, "recovery": r.Recovery(),
 	}
@@ -253,7 +253,8 @@ func (g *Goal) measure(r *Result) (metric, string) {
 // Measurable reports whether the goal can have anything to measure in a run that has or lacks audio and video.
 func (g *Goal) Measurable(audio, video bool) bool {
 	switch name, _, _ := strings.Cut(g.name, "@"); name {
-	case "sound_gap", "sound_loss", string(Audio), string(TimelyAudio), "audio_latency", "probe_concealed":
+	case "sound_gap", "sound_loss", string(Audio), string(TimelyAudio), "audio_latency", "probe_concealed",
+		string(TurnStart), string(FirstWord), "turn_latency":
 		return audio
 	case "picture", "picture_gap", "video_loss", "frozen", "freezes", string(Video), string(Resolution),
 		string(FrameRate), string(TimelyVideo), "video_latency", "probe_picture", "probe_frozen":

@@ -17,6 +17,8 @@ type Line struct {
 	VideoLatency Hist `json:"video_latency"`
 	ChatLatency  Hist `json:"chat_latency"`
 	SyncOffset   Hist `json:"sync_offset"`
+	// TurnLatency is how late the first packet of a turn's start arrived. A start that was lost entirely has no sample.
+	TurnLatency Hist `json:"turn_latency"`
 }
 
 // Viewing sums the displayed videos, including the time in which they were stalled.
@@ -49,6 +51,7 @@ func (l *Line) merge(o *Line) {
 	l.VideoLatency.Merge(&o.VideoLatency)
 	l.ChatLatency.Merge(&o.ChatLatency)
 	l.SyncOffset.Merge(&o.SyncOffset)
+	l.TurnLatency.Merge(&o.TurnLatency)
 }
 
 // Lines holds lines by name.
@@ -79,6 +82,16 @@ func (all Lines) Total() *Line {
 		sum.merge(l)
 	}
 	return sum
+}
+
+// Turns returns the starts of the speaking turns on all lines.
+func (all Lines) Turns() Turns {
+	var sum Line
+	for _, l := range all {
+		sum.Tally.merge(&l.Tally)
+		sum.TurnLatency.Merge(&l.TurnLatency)
+	}
+	return Turns{Start: sum.TurnStart, FirstWord: sum.FirstWord, LatencyP95: sum.TurnLatency.At(95)}
 }
 
 // Probe is what a real Chromium among the simulated participants has measured.

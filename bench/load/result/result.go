@@ -199,4 +199,13 @@ type Snapshot struct {
 	Errors  int      `json:"errors"`
 	Waiting int      `json:"waiting,omitempty"` // participants in the waiting room
 	Tainted []string `json:"tainted"`
+	// Turns covers the whole measurement so far.
+	Turns Turns `json:"turns,omitzero"`
+}
+
+// Turns summarises the starts of the speaking turns. See Tally and Line.
+type Turns struct {
+	Start      Amount        `json:"start_ms"`
+	FirstWord  Amount        `json:"first_word"`
+	LatencyP95 time.Duration `json:"latency_p95"`
 }

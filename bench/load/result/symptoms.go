@@ -29,6 +29,8 @@ var wordings = map[Kind]wording{
 		"Chat in order", "Repeated or reordered chat: %s arrived once and in order.",
 		"Chat messages arrived twice or out of order",
 	},
+	TurnStart: {"Turn start", "Clipped turns: %s of their starts arrived.", "The start of a turn was cut off"},
+	FirstWord: {"First word", "Missing first words: %s were heard.", "First words were not heard"},
 }
 
 // Title returns the kind's name for readers.
@@ -45,6 +47,8 @@ func symptomOf(metric string) string {
 		return "Participants were disconnected"
 	case "e2e", "added", "jitter", "audio_latency", "video_latency", "chat_latency", "sync_offset":
 		return "The latency was above its goal"
+	case "turn_latency":
+		return "First words arrived late"
 	case "frozen", "freezes", "picture_gap", "probe_frozen":
 		return wordings[Video].symptom
 	case "gap", "sound_gap", "probe_concealed":

@@ -5,8 +5,8 @@
 # A one-line description, as shown by maille bench list.
 about: twelve participants in two regions, with a node failure
 
-# The emulated network between the regions: lan, france, europe, world, bad or awful. maille bench list shows their
-# latency and packet loss.
+# The emulated network between the regions: lan, france, europe, world, distant, bad or awful. maille bench list shows
+# their latency and packet loss.
 wan: france
 
 # The random seed. The same seed reproduces the packet loss, the speaking turns and the join order.
@@ -80,6 +80,10 @@ mute: 0s
 chat: 0s
 # The length of each speaking turn, in an order that reaches every microphone once per round. 0s means 2 to 6 s.
 turn: 0s
+# Makes each turn one word of 400 ms, from the end of the ramp. The speaker switches its microphone on, speaks 300 ms
+# later without waiting for subscribers, and mutes. Microphones other than muted_microphones are published only then,
+# and with a fixed turn they are called first.
+roll_call: false
 
 # The faults to inject, at times relative to the end of the ramp. The other available actions are:
 #   nodes:    drain node lyon, add node lyon, kill leader, restart node lyon, start node lyon (after a kill),
@@ -101,6 +105,7 @@ faults:
 # participants, audio, video, resolution and chat are shares of what should have arrived, in total or for the worst
 # .subscriber or .publisher. Each has default goals, which any goal of yours on the same one replaces. So do frame_rate,
 # timely_audio, timely_video, lip_sync, timely_chat and ordered_chat. video@home covers the participants on one line.
+# turn_start, first_word and turn_latency judge the first 400 ms of each turn, and have no default goals.
 goals:
   - audio.subscriber>=80%
   - join.p95<3s

@@ -25,11 +25,13 @@ const (
 // Device is the state in which a participant publishes its camera or microphone.
 type Device uint8
 
-// The states of a device. A microphone that starts muted is unmuted during its owner's speaking turns.
+// The states of a device. A microphone that starts muted is unmuted during its owner's speaking turns. A late one is
+// treated alike, but is not published before its first turn.
 const (
 	None Device = iota
 	On
 	Muted
+	Late
 )
 
 // Member is a participant of a room.
@@ -58,6 +60,10 @@ type Spec struct {
 	Return, Mute, Chat time.Duration
 	// Steady makes all open microphones send speech continuously, instead of in turns.
 	Steady bool
+	// RollCall makes each turn a single word, for which the speaker switches its microphone on. Mute then affects only
+	// cameras.
+	RollCall  bool
+	FirstTurn time.Duration // when the first speaking turn starts
 }
 
 // Script is the course of one meeting. It does not change, so it is safe for concurrent use. Members are identified by
@@ -66,6 +72,7 @@ type Script struct {
 	Members []Member
 
 	steady      bool
+	rollCall    bool
 	end         time.Duration
 	microphones []int   // members that have one
 	videos      []Video // in display order
@@ -81,7 +88,7 @@ func New(spec Spec) *Script {
 	if spec.Length > 0 {
 		period = min(spec.Length, maxPeriod)
 	}
-	s := &Script{Members: spec.Members, steady: spec.Steady, end: cmp.Or(spec.End, never)}
+	s := &Script{Members: spec.Members, steady: spec.Steady, rollCall: spec.RollCall, end: cmp.Or(spec.End, never)}
 	s.videos = s.listVideos()
 	for i, m := range s.Members {
 		if m.Microphone != None {
@@ -89,7 +96,7 @@ func New(spec Spec) *Script {
 		}
 	}
 	r := rand.New(rand.NewPCG(spec.Seed, spec.Number))
-	s.turns = s.drawTurns(r, period, spec.Turn)
+	s.turns = s.drawTurns(r, spec.FirstTurn, period, spec.Turn)
 	s.leaves = s.byMember(s.drawEvents(r, spec.Return, period))
 	s.toggles = s.byMember(s.drawEvents(r, spec.Mute, period))
 	s.chat = s.drawEvents(r, spec.Chat, period)

@@ -26,8 +26,9 @@ type turn struct {
 
 // drawTurns passes the floor from region to region, and within a region to every microphone before any gets it again.
 // Every path between regions thus carries speech within a few turns. With a fixed length, larger regions get more
-// turns, so that one round tests every microphone once.
-func (s *Script) drawTurns(r *rand.Rand, period, fixed time.Duration) timeline[turn] {
+// turns, so that one round tests every microphone once. Late microphones come first in it, because publications in a
+// row are the hardest case for a server that batches its negotiations.
+func (s *Script) drawTurns(r *rand.Rand, first, period, fixed time.Duration) timeline[turn] {
 	turns := timeline[turn]{period: period}
 	var regions [][]int
 	for _, member := range s.microphones {
@@ -42,18 +43,27 @@ func (s *Script) drawTurns(r *rand.Rand, period, fixed time.Duration) timeline[t
 		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
 	}
 	if round := s.interleave(slices.Concat(regions...)); fixed > 0 && len(round) > 0 {
-		for at := time.Duration(0); at < period; at += fixed {
-			turns.add(at, turn{speaker: round[int(at/fixed)%len(round)], length: fixed})
+		slices.SortStableFunc(round, func(a, b int) int { return s.publishedEarly(a) - s.publishedEarly(b) })
+		for at := first; at < period; at += fixed {
+			turns.add(at, turn{speaker: round[int((at-first)/fixed)%len(round)], length: fixed})
 		}
 		return turns
 	}
-	for n, at := 0, time.Duration(0); at < period && len(regions) > 0; n++ {
+	for n, at := 0, first; at < period && len(regions) > 0; n++ {
 		members := regions[n%len(regions)]
 		length := minTurn + time.Duration(r.Int64N(int64(maxTurn-minTurn)))
 		turns.add(at, turn{speaker: members[n/len(regions)%len(members)], length: length})
 		at += length + time.Duration(r.ExpFloat64()*float64(meanPause))
 	}
 	return turns
+}
+
+// publishedEarly returns 0 for a member with a late microphone, and 1 for the others.
+func (s *Script) publishedEarly(member int) int {
+	if s.Members[member].Microphone == Late {
+		return 0
+	}
+	return 1
 }
 
 // floor returns whose turn it is and when it started. ok is false during a pause.
@@ -65,6 +75,10 @@ func (s *Script) floor(at time.Duration) (speaker int, since time.Duration, ok b
 // MicrophoneOpen reports whether a member's microphone is unmuted, and since when.
 func (s *Script) MicrophoneOpen(member int, at time.Duration) (since time.Duration, open bool) {
 	microphone := s.Members[member].Microphone
+	if s.rollCall {
+		speaker, turnStart, ok := s.floor(at)
+		return turnStart, ok && speaker == member && at-turnStart < rollCallLead+WordLength+rollCallHold
+	}
 	since, toggled := s.toggled(member, at)
 	if microphone != Muted || toggled {
 		return since, microphone != None && (microphone == On) != toggled
@@ -80,7 +94,16 @@ func (s *Script) Speaks(member int, at time.Duration) bool {
 	}
 	since, open := s.MicrophoneOpen(member, at)
 	_, present := s.Present(member, at)
-	return present && open && at-since >= unmuteLead
+	spoken := at - since - s.lead()
+	return present && open && spoken >= 0 && (!s.rollCall || spoken < WordLength)
+}
+
+// lead returns the time from an unmute to the first speech.
+func (s *Script) lead() time.Duration {
+	if s.rollCall {
+		return rollCallLead
+	}
+	return unmuteLead
 }
 
 // Speakers appends the members that send speech to out.

@@ -39,6 +39,7 @@ var Profiles = []Profile{
 		delays: [3]time.Duration{43800 * us, 80500 * us, 115000 * us},
 		base:   netpath.Path{Jitter: 2000 * us, Loss: 0.001},
 	},
+	{Name: "distant", About: "100 ms RTT, no loss", delays: [3]time.Duration{50000 * us, 50000 * us, 50000 * us}},
 	{
 		Name: "bad", About: "100 ms RTT, 5% loss in bursts of 5 packets",
 		delays: [3]time.Duration{50000 * us, 50000 * us, 50000 * us},
