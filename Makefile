@@ -154,6 +154,9 @@ explore: ## run each property test on CASES new cases; a failure prints the seed
 		awk '/^func/ { sub(/\(.*/, ""); name = $$2; next } { print name }' | sort -u | paste -sd '|'))$$" \
 		$$(git grep -l 'rapid\.Check(' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
+rollcall: build $(NODE_MODULES) ## check that Chromium and Firefox hear the first word of each turn among 150 participants (7 min, requires root and an idle machine); ARGS='--only firefox-sdk' selects cases
+	node bench/e2e/run.mjs rollcall $(ARGS)
+
 soak: build $(NODE_MODULES) ## hold a 60-minute meeting in three regions with Chromium, Firefox and packet loss (requires root and an idle machine); ARGS='--minutes 10' shortens it
 	node bench/e2e/run.mjs soak $(ARGS)
 

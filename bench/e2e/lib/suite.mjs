@@ -35,6 +35,7 @@ const SUITES = {
   page: "large/builtin.mjs",
   pictures: "pictures.mjs",
   quality: "quality/suite.mjs",
+  rollcall: "rollcall/suite.mjs",
   scaling: "scaling/suite.mjs",
   soak: "soak/suite.mjs",
   verdicts: "verdicts/suite.mjs",
