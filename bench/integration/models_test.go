@@ -19,7 +19,10 @@ import (
 	"maille/proto/livekit"
 )
 
-var models = map[string]client.Model{"Swift": client.Swift, "Android": client.Android, "Flutter": client.Flutter, "Safari": client.Safari}
+var models = map[string]client.Model{
+	"Swift": client.Swift, "Android": client.Android, "Flutter": client.Flutter, "Safari": client.Safari,
+	"Rust": client.Rust,
+}
 
 // modelCall is a call between ann, a modelled SDK served by paris at an RTT of 40 ms, and bob on lyon. Both publish
 // audio and video.
@@ -128,11 +131,11 @@ func forEachModel(t *testing.T, sample string, f func(c *modelCall, name string)
 }
 
 func TestModelResumesOnSameNode(t *testing.T) {
-	forEachModel(t, "Swift", func(c *modelCall, _ string) { c.resumeThrough("paris") })
+	forEachModel(t, "Safari", func(c *modelCall, _ string) { c.resumeThrough("paris") })
 }
 
 func TestModelLeavesDrainingNode(t *testing.T) {
-	forEachModel(t, "Safari", func(c *modelCall, _ string) {
+	forEachModel(t, "Rust", func(c *modelCall, _ string) {
 		drained := make(chan struct{})
 		defer func() { <-drained }()
 		c.recovers(2500*time.Millisecond, true, func() {
@@ -163,7 +166,10 @@ func TestModelSurvivesHostFailureBehindEntryNode(t *testing.T) {
 // Nothing notifies ann, so her SDK's timeouts dominate. Swift sends no pings after its first resume, and therefore
 // arrives at the new node with a disconnected transport.
 func TestModelSurvivesHostFailure(t *testing.T) {
-	limits := map[string]time.Duration{"Swift": 9 * time.Second, "Android": 19 * time.Second, "Flutter": 6 * time.Second, "Safari": 6 * time.Second}
+	limits := map[string]time.Duration{
+		"Swift": 9 * time.Second, "Android": 19 * time.Second, "Flutter": 6 * time.Second, "Safari": 6 * time.Second,
+		"Rust": 6 * time.Second,
+	}
 	forEachModel(t, "Flutter", func(c *modelCall, name string) {
 		c.resumeThrough("paris")
 		c.entry.Store(c.Nodes["brest"])

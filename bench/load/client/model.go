@@ -43,6 +43,7 @@ type leaveReaction uint8
 const (
 	resumeNow leaveReaction = iota
 	resumeOnClose
+	// rejoinInstead also stands for a resume that makes the SDK rejoin at its next failure.
 	rejoinInstead
 )
 
@@ -68,6 +69,13 @@ var (
 		sdk: livekit.ClientInfo_FLUTTER, protocol: 16,
 		resumeSteps:   []resumeStep{sendRestartOffer, sendSyncState, awaitTransport},
 		onLeaveResume: rejoinInstead,
+	}
+	// Rust models the core of the Rust, Python, Node.js, C++ and Unity SDKs: livekit-ffi 0.12.74 (rtc_engine,
+	// signal_client). Its data channels are covered by bench/e2e/bursts, which runs the Python SDK.
+	Rust = Model{
+		sdk: livekit.ClientInfo_RUST, protocol: 17,
+		resumeSteps:   []resumeStep{sendSyncState, sendRestartOffer, awaitTransport},
+		onLeaveResume: rejoinInstead, disconnectTimeout: iceFailedTimeout,
 	}
 	// Safari models livekit-client 2.25.0 (RTCEngine.ts) in Safari.
 	Safari = Model{

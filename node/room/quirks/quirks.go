@@ -59,9 +59,13 @@ const (
 	// stops reading at a close frame and waits for the SDK to close its side, which it does only at its ping timeout. The
 	// node therefore closes the connection without a close frame, which OkHttp reports immediately.
 	IgnoresCloseFrame
-	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. It resumes if the node
-	// only closes the socket.
+	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. The Rust core takes the
+	// closing of the socket that follows for a second failure, even if it closes the socket itself, and then rejoins
+	// immediately or at its next failure. Both resume if the node only closes the socket.
 	RejoinsOnLeave
+	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps using
+	// it. The node derives its stream ID from that of the lossy channel.
+	OmitsDataTrackChannel
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
 	SyncAfterConnect
@@ -121,6 +125,7 @@ var table = []struct {
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},
+	{RejoinsOnLeave | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool { return UsesRustCore(c) }},
 	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {
 		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
 	}},
@@ -176,11 +181,20 @@ func AcceptsPadding(c *livekit.ClientInfo) bool { return UsesLibwebrtc(c) }
 func UsesLibwebrtc(c *livekit.ClientInfo) bool {
 	switch c.GetSdk() {
 	case livekit.ClientInfo_JS, livekit.ClientInfo_UNITY_WEB,
-		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER, livekit.ClientInfo_REACT_NATIVE,
-		livekit.ClientInfo_RUST, livekit.ClientInfo_PYTHON, livekit.ClientInfo_NODE, livekit.ClientInfo_CPP, livekit.ClientInfo_UNITY:
+		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER, livekit.ClientInfo_REACT_NATIVE:
 		return true
 	}
-	return isPage(c)
+	return isPage(c) || UsesRustCore(c)
+}
+
+// UsesRustCore reports whether a client is LiveKit's Rust SDK, or one of the SDKs that wrap it.
+func UsesRustCore(c *livekit.ClientInfo) bool {
+	switch c.GetSdk() {
+	case livekit.ClientInfo_RUST, livekit.ClientInfo_PYTHON, livekit.ClientInfo_NODE, livekit.ClientInfo_CPP,
+		livekit.ClientInfo_UNITY:
+		return true
+	}
+	return false
 }
 
 // firstEagerChrome is a version from which Chrome has AES-GCM for SRTP, and takes a new DTLS role with a new certificate.

@@ -11,6 +11,7 @@ func TestQuirks(t *testing.T) {
 	web := QuietAfterRejoin | ShortResend | DepartureBySid | IgnoresFirstLeave
 	webKit := FreshSections | NoAV1
 	old := StreamIsTrack | KnowsSids | AnswersAreFailures
+	const rust = RejoinsOnLeave | OmitsDataTrackChannel
 	for _, tt := range []struct {
 		name   string
 		client *livekit.ClientInfo
@@ -35,8 +36,9 @@ func TestQuirks(t *testing.T) {
 		{"Android SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_ANDROID, Protocol: 13}, false, IgnoresCloseFrame | AnswersAreFailures},
 		{"Flutter SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_FLUTTER, Protocol: 16}, false, RejoinsOnLeave},
 		{"a browser without an SDK", &livekit.ClientInfo{Browser: "chrome", Protocol: 17}, false, FixedCertificate},
-		{"Rust SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, false, 0},
-		{"Rust SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, true, 0},
+		{"Rust SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, false, rust},
+		{"Rust SDK on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_RUST, Protocol: 17}, true, rust},
+		{"Python SDK", &livekit.ClientInfo{Sdk: livekit.ClientInfo_PYTHON, Protocol: 17}, false, rust},
 		{"WHIP", &livekit.ClientInfo{OtherSdks: ViaHTTP, Protocol: 17}, true, FixedCertificate | TrackByPacket | AV1NeedsDescriptor | OneOffer},
 		{"protocol 9", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 9}, false, old | web},
 		{"protocol 10", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Protocol: 10}, false, KnowsSids | AnswersAreFailures | web},
