@@ -138,8 +138,31 @@ func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 		}
 		dc, err := datachannel.Server(stream, &datachannel.Config{LoggerFactory: p.engine.pionLog})
 		if err != nil {
-			return err
+			p.log.Debug("discarding the messages of an unknown SCTP stream", "stream", stream.StreamIdentifier(), "err", err)
+			t.discard(stream)
+			continue
 		}
 		p.data.clientChannel(dc)
 	}
+}
+
+// discard drops the messages of a stream that did not start with DATA_CHANNEL_OPEN, such as a channel that a client
+// opened on its previous node and did not report. Unread, they would fill the receive window of all channels.
+func (t *transport) discard(stream *sctp.Stream) {
+	p := t.peer
+	p.refuse(rejection.Data)
+	if n := int(p.data.opened.Add(1)); n > maxClientChannels {
+		p.startClose(limit("data channels", n, maxClientChannels))
+		return
+	}
+	p.run(func() {
+		for b := make([]byte, maxRead); ; {
+			n, err := stream.Read(b)
+			if err != nil {
+				return
+			}
+			t.budget.read(n)
+			p.refuse(rejection.Data)
+		}
+	})
 }
