@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coder/websocket"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"maille/bench/fasttest"
@@ -255,6 +256,48 @@ func TestWebhookBacklogSurvivesRestart(t *testing.T) {
 			if events := got[fmt.Sprint("room", i)]; !slices.Equal(events, []string{"room_started", "room_finished"}) {
 				t.Errorf("room%d: %q", i, events)
 			}
+		}
+	})
+}
+
+// A client that hangs up before its first request was never in the roster. The backend still learns of it, once.
+func TestHangUpBeforeFirstRequestIsAborted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := StartWith(t, 96, 20*time.Millisecond, func(cfg *config.Config) {
+			cfg.Webhook = config.Webhook{URLs: []string{webhooksURL}}
+		}, "paris", "lyon", "brest")
+		meet := c.startReceiver(t, func(*livekit.WebhookEvent) int { return http.StatusOK })
+		c.Join("lyon", "standup", "bob")
+		for _, identity := range []string{"leaves", "vanishes"} {
+			address := fmt.Sprintf("ws://%s:7880/rtc?protocol=17&access_token=%s",
+				c.Nodes["paris"].Host.IP(), c.Token(defaultClaims(identity, "standup")))
+			ws, _, err := websocket.Dial(t.Context(), address,
+				&websocket.DialOptions{HTTPClient: &http.Client{Transport: c.httpTransport("paris")}})
+			check(t, err)
+			_, _, err = ws.Read(t.Context())
+			check(t, err)
+			if identity == "leaves" {
+				check(t, ws.Write(t.Context(), websocket.MessageText, []byte(`{"leave": {}}`)))
+				time.Sleep(time.Second)
+			}
+			_ = ws.CloseNow() // the node may have closed it
+		}
+		time.Sleep(2 * time.Minute) // longer than any node waits for a missing session
+
+		meet.mu.Lock()
+		defer meet.mu.Unlock()
+		var got []string
+		for _, e := range meet.accepted {
+			if p := e.Participant; p != nil && p.Identity != "bob" {
+				got = append(got, fmt.Sprint(p.Identity, " ", e.Event, " ", p.DisconnectReason, " ", e.Room.Name))
+			}
+		}
+		want := []string{
+			"leaves participant_connection_aborted CLIENT_INITIATED standup",
+			"vanishes participant_connection_aborted SIGNAL_CLOSE standup",
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the backend got %q, want %q", got, want)
 		}
 	})
 }

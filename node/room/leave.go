@@ -25,6 +25,9 @@ func (r *Room) remove(p *Participant, reason livekit.DisconnectReason, action li
 	if len(last) > 0 && changelog.Expelled(last[0]) {
 		r.Sessions.share(last[0])
 	}
+	if !p.reported && p.takeover == nil {
+		r.activity.Aborted(p.member(), reason, r.info())
+	}
 	r.env.Left(p.info)
 	r.Sessions.departed.add(p.identity, departure{claims: p.claims.ForRevoke(), at: r.env.Now()})
 	if reason != livekit.DisconnectReason_CLIENT_INITIATED {

@@ -94,6 +94,8 @@ type Participant struct {
 	moveDeferred bool
 	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
+	// reported is true once this node has added the session to the roster.
+	reported bool
 	// newcomer is true if the client's identity was not already in the room. announcedAt is when a newcomer was first
 	// announced.
 	newcomer    bool
@@ -235,6 +237,7 @@ func (r *Room) announce(p *Participant) {
 	p.nextVersion()
 	now := p.member()
 	p.forwards.update(now)
+	p.reported = true
 	r.reportMember(now, p.replaced()...)
 }
 

@@ -194,6 +194,17 @@ func (s *session) updateTracks(emit func(*livekit.WebhookEvent)) {
 	}
 }
 
+// Aborted reports the end of a local session that was never in the roster. It is no Departure, because no other
+// participant could see that the client was there.
+func (r *Room) Aborted(m *roster.Member, reason livekit.DisconnectReason, info *livekit.Room) {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	r.departed[m.Info.Sid] = true
+	s := &session{Member: m, roomInfo: info}
+	r.log.remember(s, meshpb.SessionAnswer_ABORTED)
+	s.emitLeave(End{Reason: reason}.reason(), r.log.node.Publish)
+}
+
 // Dropped adds a track that a session had on a failed node and has not brought along, so that Check reports its end.
 func (r *Room) Dropped(sid string, track *livekit.TrackInfo) {
 	r.log.mu.Lock()
