@@ -207,3 +207,22 @@ func TestDataTrackRefusals(t *testing.T) {
 		}
 	})
 }
+
+// No SDK repeats its data track subscriptions when it resumes. A follower keeps them, and their frame rate, on a node
+// that has never served the room.
+func TestDataTrackSurvivesFailoverOfFollower(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
+		s := newDataTrackFixture(start(44, 20*time.Millisecond, "paris", "lyon", "brest"))
+		bob := s.joinMigratable("lyon", "bob")
+		s.subscribe(bob, 10)
+		s.Kill("lyon")
+		time.Sleep(2 * time.Second) // until a client gives up on its node
+		bob = s.resumeVia("brest", bob)
+		bob.Wait("a handle", func() bool { return bob.DataHandle(s.info.Sid) != 0 })
+		time.Sleep(500 * time.Millisecond) // let the data channel open
+		s.send(100)
+		if n := len(frames(t, bob, bob.DataHandle(s.info.Sid))); n < 19 || n > 21 {
+			t.Errorf("bob got %d frames, want 20", n)
+		}
+	})
+}

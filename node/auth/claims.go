@@ -72,6 +72,11 @@ type Session struct {
 	// Codecs describes how the client encodes those tracks, because the client does not resend this when it resumes. It
 	// is a protobuf-encoded livekit.ParticipantInfo that contains only the SID and codecs of each track.
 	Codecs []byte `json:"codecs,omitempty"`
+	// DataTracks lists the SIDs of the participant's data tracks.
+	DataTracks []string `json:"dataTracks,omitempty"`
+	// DataChoices holds its data track subscriptions (see data.Client.Choices). It is nil only in the tokens of v1.3.0
+	// and earlier.
+	DataChoices map[string]int64 `json:"dataChoices,omitzero"`
 	// Layout describes the node's latest offer (see rtc.Peer.Layout), for clients that may need an offer from their next
 	// node before they send their state.
 	Layout string `json:"layout,omitempty"`

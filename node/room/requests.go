@@ -135,6 +135,7 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 		p.data.UnpublishTrack(m.UnpublishDataTrackRequest)
 	case *livekit.SignalRequest_UpdateDataSubscription:
 		p.data.Choose(m.UpdateDataSubscription)
+		p.token.check() // only the token takes the subscription to another node
 	case *livekit.SignalRequest_StoreDataBlobRequest:
 		p.data.StoreBlob(m.StoreDataBlobRequest)
 	case *livekit.SignalRequest_GetDataBlobRequest:

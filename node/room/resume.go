@@ -141,7 +141,11 @@ func (p *Participant) restore(s *livekit.SyncState) {
 	p.restoreSubscriptions()
 	p.subscriber.Set(&livekit.UpdateTrackSettings{TrackSids: s.GetTrackSidsDisabled(), Disabled: true})
 	p.data.Replay(s.GetDatachannelReceiveStates())
-	p.data.Republish(s.GetPublishDataTracks())
+	if a := p.takeover; a != nil {
+		p.data.Republish(s.GetPublishDataTracks(), a.dataTracks) // finishTakeover announces them
+	} else if changed := p.data.Republish(s.GetPublishDataTracks(), nil); changed {
+		p.Changed()
+	}
 	p.data.Choose(s.GetDataSubscription())
 }
 

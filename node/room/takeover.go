@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/data"
 	"maille/node/room/quirks"
 	"maille/node/room/sid"
 	"maille/node/rtc"
@@ -43,6 +44,8 @@ type takeoverState struct {
 	deadline time.Time
 	synced   bool // the client sent its sync_state
 	offered  bool // the node sent an offer without waiting for the sync_state
+	// dataTracks holds the sids of the participant's data tracks.
+	dataTracks []string
 }
 
 // priorSession returns the record of the session to resume, and its tracks in the form of takeoverState.tracks.
@@ -140,12 +143,33 @@ func (ss *Sessions) continueSession(p *Participant, c signal.Conn) bool {
 	}
 	p.Do(func() { p.holdsOffers = true })
 	ss.room.enter(p, c)
+	p.restoreDataTracks()
 	p.resendState()
 	if p.join.SyncState != nil {
 		p.rebuild(p.join.SyncState)
 	}
 	ss.log.Info("taking over participant from another node", "identity", p.identity, "sid", p.info.Sid, "reason", p.join.ReconnectReason)
 	return true
+}
+
+// restoreDataTracks restores what a sync_state lacks: the client's data track subscriptions, which no SDK repeats, and
+// the proof that it owns the sids of its data tracks.
+func (p *Participant) restoreDataTracks() {
+	a, choices := p.takeover, map[string]int64(nil)
+	if s := p.claims.Session; s != nil && s.Sid == p.info.Sid {
+		a.dataTracks, choices = slices.Clone(s.DataTracks), s.DataChoices
+	}
+	for _, t := range a.prior.Info.DataTracks {
+		a.dataTracks = append(a.dataTracks, t.Sid)
+	}
+	slices.Sort(a.dataTracks)
+	a.dataTracks = slices.Compact(a.dataTracks)
+	// The tokens of v1.3.0 and earlier have no choices. A program can afford tracks that it does not read, but a browser
+	// on a slow line cannot.
+	if choices == nil && quirks.UsesRustCore(p.join.Client) {
+		choices = map[string]int64{data.AllTracks: 0}
+	}
+	p.data.RestoreChoices(choices)
 }
 
 func (p *Participant) rebuild(s *livekit.SyncState) {
@@ -224,10 +248,10 @@ func (p *Participant) finishTakeover() {
 
 // resumePeers sets up the peer connections of a client that is migrating from another node.
 func (p *Participant) resumePeers(s *livekit.SyncState) {
-	up := rtc.Former{Channels: channelsOf(s, livekit.SignalTarget_PUBLISHER)}
+	up := rtc.Former{Channels: channelsOf(s, livekit.SignalTarget_PUBLISHER, p.quirks)}
 	down := rtc.Former{
 		Ours: s.GetOffer().GetSdp(), Theirs: s.GetAnswer().GetSdp(),
-		Channels: channelsOf(s, livekit.SignalTarget_SUBSCRIBER),
+		Channels: channelsOf(s, livekit.SignalTarget_SUBSCRIBER, p.quirks),
 	}
 	if p.single() {
 		up.Ours = s.GetAnswer().GetSdp()
@@ -255,7 +279,8 @@ func (p *Participant) resumePeers(s *livekit.SyncState) {
 // maxChannelID is the highest stream ID of an SCTP association (RFC 8831, 6.6).
 const maxChannelID = 65534
 
-func channelsOf(s *livekit.SyncState, target livekit.SignalTarget) map[rtc.Channel]uint16 {
+// channelsOf returns the stream IDs of the data channels on one of a client's peer connections.
+func channelsOf(s *livekit.SyncState, target livekit.SignalTarget, q quirks.Quirk) map[rtc.Channel]uint16 {
 	out := make(map[rtc.Channel]uint16)
 	for _, c := range s.GetDataChannels() {
 		for _, ch := range []rtc.Channel{rtc.Reliable, rtc.Lossy, rtc.DataTrack} {
@@ -263,6 +288,13 @@ func channelsOf(s *livekit.SyncState, target livekit.SignalTarget) map[rtc.Chann
 				out[ch] = uint16(c.Id)
 			}
 		}
+	}
+	// The client and the node both open the data track channel right after the lossy one, and each side uses every
+	// second ID (RFC 8832 section 6).
+	lossy, hasLossy := out[rtc.Lossy]
+	_, listed := out[rtc.DataTrack]
+	if q.Has(quirks.OmitsDataTrackChannel) && hasLossy && !listed && lossy <= maxChannelID-2 {
+		out[rtc.DataTrack] = lossy + 2
 	}
 	return out
 }

@@ -17,6 +17,9 @@ type sessionToken struct {
 	tracks []string // track sids in the latest token
 	codecs []byte   // track codecs in the latest token
 	layout string   // see auth.Session.Layout
+	// dataTracks and dataChoices are those of the latest token.
+	dataTracks  []string
+	dataChoices map[string]int64
 	// unchecked is true if a request, an event or an update may have changed the tracks since check ran.
 	unchecked bool
 }
@@ -44,10 +47,25 @@ func (st *sessionToken) sessionTracks() (sids []string, codecs []byte) {
 	return p.publisher.Sids(), p.publisher.SessionCodecs()
 }
 
-// check sends a new token if the client's tracks have changed since its latest one was issued.
+// sessionDataTracks is like sessionTracks for auth.Session.DataTracks.
+func (st *sessionToken) sessionDataTracks() (sids []string) {
+	p := st.participant
+	if a := p.takeover; a != nil && !a.synced {
+		return a.dataTracks
+	}
+	for _, t := range p.data.Tracks() {
+		sids = append(sids, t.Sid)
+	}
+	return sids
+}
+
+// check sends a new token if the client's tracks or data track subscriptions have changed since its latest one was
+// issued.
 func (st *sessionToken) check() {
 	st.unchecked = false
-	if sids, codecs := st.sessionTracks(); !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) {
+	sids, codecs := st.sessionTracks()
+	if !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) ||
+		!slices.Equal(st.sessionDataTracks(), st.dataTracks) || !maps.Equal(st.participant.data.Choices(), st.dataChoices) {
 		st.refresh()
 	}
 }
@@ -56,5 +74,6 @@ func (st *sessionToken) refresh() {
 	p := st.participant
 	c := p.Current()
 	st.tracks, st.codecs = c.Session.Tracks, c.Session.Codecs
+	st.dataTracks, st.dataChoices = c.Session.DataTracks, c.Session.DataChoices
 	p.write(&livekit.SignalResponse{Message: &livekit.SignalResponse_RefreshToken{RefreshToken: p.room.env.Token(c)}})
 }

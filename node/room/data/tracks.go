@@ -25,10 +25,12 @@ func (c *Client) PublishTrack(req *livekit.PublishDataTrackRequest) {
 		c.p.Answer(req, why, text)
 		return
 	}
-	c.add(&livekit.DataTrackInfo{
+	info := &livekit.DataTrackInfo{
 		PubHandle: req.PubHandle, Sid: sid.New(sid.DataTrack), Name: req.Name, Encryption: req.Encryption,
 		FrameEncoding: req.FrameEncoding, Schema: req.Schema,
-	})
+	}
+	c.add(info)
+	c.p.Tell(&livekit.PublishDataTrackResponse{Info: info})
 	c.p.Changed()
 }
 
@@ -60,7 +62,6 @@ func (c *Client) mayPublish(req *livekit.PublishDataTrackRequest) (livekit.Reque
 func (c *Client) add(info *livekit.DataTrackInfo) {
 	c.published[uint16(info.PubHandle)] = &dataTrack{hub: c.hub, info: info}
 	c.expose()
-	c.p.Tell(&livekit.PublishDataTrackResponse{Info: info})
 }
 
 func (c *Client) UnpublishTrack(req *livekit.UnpublishDataTrackRequest) {
@@ -87,15 +88,11 @@ func (c *Client) Withdraw() {
 	}
 }
 
-// Republish restores a resumed client's data tracks. Tracks that are in the roster keep their sids.
-func (c *Client) Republish(list []*livekit.PublishDataTrackResponse) {
-	changed, info := false, c.p.Info()
-	known := make(map[string]uint32) // handles by sid
-	if m := c.hub.roster.Get(info.Identity); m != nil && m.Info.Sid == info.Sid {
-		for _, t := range m.Info.DataTracks {
-			known[t.Sid] = t.PubHandle
-		}
-	}
+// Republish restores a resumed client's data tracks. Those with a sid in owned keep it. The client gets no
+// PublishDataTrackResponse, because the SDKs drop a track for which they receive a second one. The caller must
+// report a change to the room.
+func (c *Client) Republish(list []*livekit.PublishDataTrackResponse, owned []string) (changed bool) {
+	unused := slices.Clone(owned)
 	for _, l := range list {
 		claimed := l.GetInfo()
 		if why, _ := c.mayPublish(&livekit.PublishDataTrackRequest{
@@ -105,15 +102,15 @@ func (c *Client) Republish(list []*livekit.PublishDataTrackResponse) {
 			continue
 		}
 		own := proto.Clone(claimed).(*livekit.DataTrackInfo)
-		if known[own.Sid] != own.PubHandle {
+		if i := slices.Index(unused, own.Sid); i >= 0 {
+			unused = slices.Delete(unused, i, i+1)
+		} else {
 			own.Sid = sid.New(sid.DataTrack)
 		}
 		c.add(own)
 		changed = true
 	}
-	if changed {
-		c.p.Changed()
-	}
+	return changed
 }
 
 func (c *Client) Tracks() (out []*livekit.DataTrackInfo) {

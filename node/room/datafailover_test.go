@@ -1,0 +1,140 @@
+package room
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+	"testing/synctest"
+
+	"maille/node/auth"
+	"maille/node/room/data"
+	"maille/node/room/quirks"
+	"maille/node/rtc"
+	"maille/node/signal"
+	"maille/proto/livekit"
+)
+
+// arrive resumes ann's session from another node, with nothing but her token.
+func (s *testRoom) arrive(sdk livekit.ClientInfo_SDK, token auth.Session, state *livekit.SyncState) *clientSocket {
+	token.Room, token.Sid, token.Version = "RM_1", "PA_ann", 1
+	d := s.join("ann", func(j *signal.Join) {
+		j.Reconnect, j.ParticipantSid, j.Claims.Session = true, "PA_ann", &token
+		j.Client = &livekit.ClientInfo{Sdk: sdk, Protocol: 17}
+	})
+	d.requests <- &livekit.SignalRequest{Message: &livekit.SignalRequest_SyncState{SyncState: state}}
+	synctest.Wait()
+	return d
+}
+
+func (s *testRoom) sessionOf(identity string) (session *auth.Session) {
+	synctest.Wait()
+	_ = s.room.call(func() { session = s.room.local[identity].Current().Session })
+	return session
+}
+
+// publishData adds a participant with n data tracks, and returns their sids.
+func (s *testRoom) publishData(identity string, n int) []string {
+	d := s.join(identity)
+	for i := range n {
+		d.requests <- publishRequest(uint32(i+1), fmt.Sprint("track ", i))
+	}
+	return s.sessionOf(identity).DataTracks
+}
+
+func TestMovedPublisherKeepsDataTracks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimulatedRoom(t)
+		bobs := s.publishData("bob", 1)[0]
+		ann := s.arrive(livekit.ClientInfo_PYTHON, auth.Session{DataTracks: []string{"DTR_own"}}, &livekit.SyncState{
+			PublishDataTracks: []*livekit.PublishDataTrackResponse{
+				{Info: &livekit.DataTrackInfo{PubHandle: 1, Name: "pose", Sid: "DTR_own"}},
+				{Info: &livekit.DataTrackInfo{PubHandle: 2, Name: "copy", Sid: "DTR_own"}},
+				{Info: &livekit.DataTrackInfo{PubHandle: 3, Name: "foreign", Sid: bobs}},
+			},
+		})
+		sids := s.sessionOf("ann").DataTracks
+		if len(sids) != 3 || sids[0] != "DTR_own" || sids[1] == "DTR_own" || sids[2] == bobs {
+			t.Errorf("the sids are %q, want DTR_own and two new ones", sids)
+		}
+		if ann.count(isPublished) > 0 {
+			t.Error("the node confirmed a track again, which makes the SDK drop it")
+		}
+	})
+}
+
+func TestMovedFollowerKeepsSubscriptions(t *testing.T) {
+	for name, tt := range map[string]struct {
+		sdk     livekit.ClientInfo_SDK
+		choices func(sids []string) map[string]int64
+		want    int
+	}{
+		"one":                {livekit.ClientInfo_JS, func(s []string) map[string]int64 { return map[string]int64{s[0]: 5} }, 1},
+		"none":               {livekit.ClientInfo_PYTHON, func([]string) map[string]int64 { return map[string]int64{} }, 0},
+		"too many":           {livekit.ClientInfo_JS, func([]string) map[string]int64 { return map[string]int64{data.AllTracks: 0} }, 2},
+		"program from 1.3.0": {livekit.ClientInfo_PYTHON, func([]string) map[string]int64 { return nil }, 2},
+		"browser from 1.3.0": {livekit.ClientInfo_JS, func([]string) map[string]int64 { return nil }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSimulatedRoom(t)
+				choices := tt.choices(s.publishData("bob", 2))
+				ann := s.arrive(tt.sdk, auth.Session{DataChoices: choices}, new(livekit.SyncState))
+				next := s.sessionOf("ann").DataChoices
+				if next == nil || len(next) != tt.want || name == "one" && !maps.Equal(next, choices) {
+					t.Errorf("the next token has %v, want %d subscriptions", next, tt.want)
+				}
+				if tt.want > 0 && ann.count(isHandles(tt.want)) == 0 {
+					t.Errorf("the client did not get %d handles", tt.want)
+				}
+			})
+		})
+	}
+}
+
+// Subscriptions to tracks that have ended make room for current ones, and too many of those are summarised.
+func TestTokenLimitsDataSubscriptions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimulatedRoom(t)
+		ann := s.join("ann")
+		subscribe := func(sids ...string) map[string]int64 {
+			u := new(livekit.UpdateDataSubscription)
+			for _, sid := range sids {
+				u.Updates = append(u.Updates, &livekit.UpdateDataSubscription_Update{TrackSid: sid, Subscribe: true})
+			}
+			ann.requests <- &livekit.SignalRequest{
+				Message: &livekit.SignalRequest_UpdateDataSubscription{UpdateDataSubscription: u},
+			}
+			return s.sessionOf("ann").DataChoices
+		}
+		subscribe("DTR_ended")
+		subscribe(s.publishData("bob", 32)...)
+		if got := subscribe(s.publishData("cam", 32)...); len(got) != 64 {
+			t.Errorf("the token has %d subscriptions, want 64", len(got))
+		}
+		if got := subscribe(s.publishData("dan", 1)...); !maps.Equal(got, map[string]int64{data.AllTracks: 0}) {
+			t.Errorf("the token has %v, want all tracks", got)
+		}
+	})
+}
+
+func TestOmittedDataTrackChannel(t *testing.T) {
+	state := &livekit.SyncState{DataChannels: []*livekit.DataChannelInfo{
+		{Label: "_lossy", Id: 2},
+		{Label: "_reliable", Id: 0},
+		{Label: "_lossy", Id: 3, Target: livekit.SignalTarget_SUBSCRIBER},
+		{Label: "_data_track", Id: 9, Target: livekit.SignalTarget_SUBSCRIBER},
+	}}
+	for _, tt := range []struct {
+		sdk    livekit.ClientInfo_SDK
+		target livekit.SignalTarget
+		want   map[rtc.Channel]uint16
+	}{
+		{livekit.ClientInfo_PYTHON, livekit.SignalTarget_PUBLISHER, map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2, rtc.DataTrack: 4}},
+		{livekit.ClientInfo_PYTHON, livekit.SignalTarget_SUBSCRIBER, map[rtc.Channel]uint16{rtc.Lossy: 3, rtc.DataTrack: 9}},
+		{livekit.ClientInfo_SWIFT, livekit.SignalTarget_PUBLISHER, map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2}},
+	} {
+		if got := channelsOf(state, tt.target, quirks.Of(&livekit.ClientInfo{Sdk: tt.sdk}, false)); !maps.Equal(got, tt.want) {
+			t.Errorf("%s, %s: got %v, want %v", tt.sdk, tt.target, got, tt.want)
+		}
+	}
+}
