@@ -226,3 +226,40 @@ func TestDataTrackSurvivesFailoverOfFollower(t *testing.T) {
 		}
 	})
 }
+
+// A forwarded participant's data tracks reach the second room on every node, under the publisher's permissions.
+func TestDataTrackIsForwarded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newDataTrackFixture(Start(t, 45, 20*time.Millisecond, "paris", "lyon", "brest"))
+		bob, cam, dan := s.join("paris", "bob"), s.Join("paris", "overflow", "cam"), s.Join("lyon", "overflow", "dan")
+		s.backend("brest", &auth.Grants{RoomAdmin: true, Room: "standup", DestinationRoom: "overflow"}).do(
+			"RoomService/ForwardParticipant",
+			&livekit.ForwardParticipantRequest{Room: "standup", Identity: "ann", DestinationRoom: "overflow"},
+			new(livekit.ForwardParticipantResponse))
+		handles := [3]uint32{s.subscribe(bob, 0), s.subscribe(cam, 0), s.subscribe(dan, 0)}
+		sendAndExpect := func(want [3]int) {
+			t.Helper()
+			time.Sleep(200 * time.Millisecond)
+			s.send(10)
+			got := [3]int{len(frames(t, bob, handles[0])), len(frames(t, cam, handles[1])), len(frames(t, dan, handles[2]))}
+			if got != want {
+				t.Errorf("bob, cam and dan have %v frames, want %v", got, want)
+			}
+		}
+		sendAndExpect([3]int{10, 10, 10})
+
+		_, err := s.ann.PublishDataTrack(t.Context(), 8, "gaze")
+		check(t, err)
+		dan.Wait("the second track", func() bool { return len(dan.Participants()["ann"].GetDataTracks()) == 2 })
+		s.ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{
+			SubscriptionPermission: &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{
+				{ParticipantIdentity: "bob", AllTracks: true}, {ParticipantIdentity: "dan", TrackSids: []string{s.info.Sid}},
+			}},
+		}})
+		sendAndExpect([3]int{20, 10, 20})
+
+		s.adminOf("lyon", "overflow").do("RoomService/RemoveParticipant",
+			&livekit.RoomParticipantIdentity{Room: "overflow", Identity: "ann"}, new(livekit.RemoveParticipantResponse))
+		sendAndExpect([3]int{30, 10, 20})
+	})
+}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/changelog"
+	"maille/node/room/data"
 	"maille/node/room/media"
 	"maille/node/room/quirks"
 	"maille/node/room/roster"
@@ -33,11 +34,12 @@ type forwarding struct {
 	source *Room   // nil for a caller
 	caller *Caller // nil if the source is a participant of another room
 
-	mu        sync.Mutex // guards the fields below
-	member    *roster.Member
-	tracks    []media.Forwardable
-	ended     bool // set by either room
-	endReason livekit.DisconnectReason
+	mu         sync.Mutex // guards the fields below
+	member     *roster.Member
+	tracks     []media.Forwardable
+	dataTracks []data.Forwardable
+	ended      bool // set by either room
+	endReason  livekit.DisconnectReason
 }
 
 func (f *forwarding) update(change func()) {
@@ -53,6 +55,12 @@ func (f *forwarding) state() (m *roster.Member, tracks []media.Forwardable, over
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.member, f.tracks, f.ended
+}
+
+func (f *forwarding) data() []data.Forwardable {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.dataTracks
 }
 
 func (f *forwarding) reason() livekit.DisconnectReason {
@@ -97,7 +105,7 @@ func (r *Room) Forward(ctx context.Context, identity string, into *Room, restore
 			_, _, over := old.state()
 			there = !over
 		}
-		f.member, f.tracks = p.member(), p.publisher.Forwardable()
+		f.member, f.tracks, f.dataTracks = p.member(), p.publisher.Forwardable(), p.data.Forwardable()
 		return nil
 	})
 	if err == nil && !there {
@@ -178,9 +186,10 @@ func (fs *forwards) restore(to []string) {
 }
 
 func (fs *forwards) update(m *roster.Member) {
+	p := fs.participant
 	for _, f := range fs.byRoom {
 		if f != nil {
-			f.update(func() { f.member, f.tracks = m, fs.participant.publisher.Forwardable() })
+			f.update(func() { f.member, f.tracks, f.dataTracks = m, p.publisher.Forwardable(), p.data.Forwardable() })
 		}
 	}
 }
@@ -267,7 +276,7 @@ func (f *forwarded) sync() {
 	}
 	info := proto.CloneOf(m.Info)
 	info.Sid, info.JoinedAt, info.JoinedAtMs = f.info.Sid, f.info.JoinedAt, f.info.JoinedAtMs
-	info.Tracks, info.DataTracks = nil, nil
+	info.Tracks, info.DataTracks = nil, f.room.data.Forward(info.Identity, f.from.data())
 	if f.from.caller == nil {
 		info.KindDetails = append(info.KindDetails, livekit.ParticipantInfo_FORWARDED)
 	} else {
@@ -296,6 +305,7 @@ func (r *Room) endForwarded(f *forwarded, why livekit.DisconnectReason) {
 		source.notify(func(e *pendingEvents) { e.forwards = true })
 	}
 	f.publisher.Forward(nil, nil)
+	r.data.Forward(identity, nil)
 	r.reportGone(identity, why)
 	r.noteEmpty()
 }

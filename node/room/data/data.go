@@ -56,6 +56,9 @@ type Hub struct {
 	remote             atomic.Pointer[map[string]*dataTrack] // other nodes' tracks with local subscribers, by sid
 	requestedByPeers   map[string]map[string]bool            // local data tracks that other nodes requested, by node
 	requestedFromPeers map[string][]string                   // data tracks requested from other nodes, by node
+
+	// forwarded holds the data tracks of forwarded participants, by identity and by the track in the source room.
+	forwarded map[string]map[*dataTrack]*dataTrack
 }
 
 // Client holds the data channel state of one local participant.
@@ -88,6 +91,7 @@ func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, cr
 	}
 	h.crowded = crowdState{opened: node.Now(), reactions: make(map[string]int)}
 	h.remote.Store(new(map[string]*dataTrack))
+	h.forwarded = make(map[string]map[*dataTrack]*dataTrack)
 	return h
 }
 

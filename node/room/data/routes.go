@@ -18,6 +18,8 @@ type dataTrack struct {
 	hub  *Hub
 	info *livekit.DataTrackInfo
 	to   atomic.Pointer[destinations]
+	// copies holds the track in each room into which its publisher is forwarded.
+	copies atomic.Pointer[[]*dataTrack]
 }
 
 // destinations lists the receivers of a data track's packets. It is immutable and is replaced as a whole.
@@ -46,9 +48,14 @@ type choice struct {
 }
 
 func (t *dataTrack) push(head trackHeader, b []byte) (receivers int) {
+	if copies := t.copies.Load(); copies != nil {
+		for _, c := range *copies {
+			receivers += c.push(head, b)
+		}
+	}
 	to := t.to.Load()
 	if to == nil {
-		return 0
+		return receivers
 	}
 	for _, n := range to.nodes {
 		t.hub.exchange.Offer(n.to, n.via, &roompb.TrackData{Sid: t.info.Sid, Packet: b})
@@ -63,7 +70,7 @@ func (t *dataTrack) push(head trackHeader, b []byte) (receivers int) {
 			t.hub.exchange.Drops.Unreachable.Add(1)
 		}
 	}
-	return len(to.nodes) + len(to.clients)
+	return receivers + len(to.nodes) + len(to.clients)
 }
 
 // maxSubs limits a client's data track subscriptions. It leaves most handles unused, so that a handle is not reused for
@@ -194,10 +201,17 @@ func (h *Hub) reroute() {
 		t.to.Store(&destinations{clients: receivers[sid]})
 	}
 	h.remote.Store(&remote)
+	routeLocal := func(identity string, t *dataTrack) {
+		t.to.Store(&destinations{clients: receivers[t.info.Sid], nodes: h.hops(h.roster.Get(identity), t.info.Sid)})
+	}
 	for identity, c := range h.clients {
-		m := h.roster.Get(identity)
 		for _, t := range c.published {
-			t.to.Store(&destinations{clients: receivers[t.info.Sid], nodes: h.hops(m, t.info.Sid)})
+			routeLocal(identity, t)
+		}
+	}
+	for identity, tracks := range h.forwarded {
+		for _, t := range tracks {
+			routeLocal(identity, t)
 		}
 	}
 	for node := range h.exchange.Nodes() {

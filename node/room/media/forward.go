@@ -1,6 +1,8 @@
 package media
 
 import (
+	"strings"
+
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/room/sid"
@@ -120,7 +122,7 @@ func (p *Publisher) endForwarded(pub *publication) {
 }
 
 // translateSids maps the track sids in s to their sids in this room. Participant sids are left as they are, and refer
-// to the source room.
+// to the source room. Data tracks have the same sid in both rooms.
 func translateSids(s *livekit.SubscriptionPermission, tracks map[string]*publication) *livekit.SubscriptionPermission {
 	s = proto.CloneOf(s)
 	for _, t := range s.GetTrackPermissions() {
@@ -128,6 +130,8 @@ func translateSids(s *livekit.SubscriptionPermission, tracks map[string]*publica
 		for _, old := range t.TrackSids {
 			if pub := tracks[old]; pub != nil {
 				sids = append(sids, pub.info.Sid)
+			} else if strings.HasPrefix(old, sid.DataTrack) {
+				sids = append(sids, old)
 			}
 		}
 		t.TrackSids = sids
