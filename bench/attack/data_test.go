@@ -6,9 +6,6 @@ import (
 	"time"
 
 	"github.com/pion/webrtc/v4"
-
-	"maille/bench/integration"
-	"maille/proto/livekit"
 )
 
 // maxLatency is the maximum allowed latency of a victim's data message.
@@ -91,8 +88,8 @@ func TestDataFlood(t *testing.T) {
 	})
 }
 
-// A client does not read its data channel while another sends at the maximum allowed rate. The node queues a limited
-// number of messages for it and then closes its session.
+// A client does not read its data channel while another sends at the maximum allowed rate. The others are not delayed,
+// and its own session continues.
 func TestUnreadData(t *testing.T) {
 	runAttack(t, func(s *fixture) {
 		probe := s.newDataProbe()
@@ -113,20 +110,6 @@ func TestUnreadData(t *testing.T) {
 		time.Sleep(time.Second)
 		probe.receive()
 		probe.verify()
-		s.wantLeaveReason(stalled, livekit.DisconnectReason_STATE_MISMATCH, livekit.LeaveRequest_RECONNECT)
-		s.wantRefused("reader", 1)
+		stalled.Stays()
 	})
-}
-
-// wantLeaveReason checks that a client's session ended with the given reason and action.
-func (s *fixture) wantLeaveReason(c *integration.Client, why livekit.DisconnectReason, then livekit.LeaveRequest_Action) {
-	s.t.Helper()
-	select {
-	case <-c.Left():
-	default:
-		s.t.Fatal("the session is still open")
-	}
-	if err, want := c.Err(), "leave: "+why.String()+" "+then.String(); err == nil || err.Error() != want {
-		s.t.Errorf("left with %v, want %q", err, want)
-	}
 }

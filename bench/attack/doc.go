@@ -39,7 +39,7 @@
 //   - A constant maximum audio level. Defence: audio.steadyPackets. Tests: attack.TestLevelAbuse.
 //   - Data floods and expensive SCTP chunks. Defence: rtc.dataRate, budget.SCTP. Tests: attack.TestDataFlood,
 //     attack.TestDataFloodAcrossNodes, attack.TestChunks.
-//   - Never reading data. Defence: rtc.maxReliableBacklog. Tests: attack.TestUnreadData.
+//   - Never reading data. Defence: delivery.roomBacklogSize. Tests: attack.TestUnreadData.
 //
 // A publisher that fakes speech-like audio levels is still treated as a speaker. It keeps at most two loudest-speaker
 // slots while another speaker has none.

@@ -24,6 +24,7 @@ var (
 // askedElsewhere names the function that asks for an output, or is empty if nothing leaves the room there.
 var askedElsewhere = map[string]string{
 	"media.source": "media.review", "media.subscribe": "media.review",
+	"data.write":      "data.send",
 	"data.push":       "data.wants",
 	"data.BlobAnswer": "data.GetBlob", "data.expireRequests": "data.GetBlob",
 	"clientview.Everything": "clientview.onStage", // through Lists

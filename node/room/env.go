@@ -8,6 +8,7 @@ import (
 	"maille/node/limits/overload"
 	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/node/room/media"
 	"maille/node/rtc"
@@ -36,6 +37,8 @@ type Host interface {
 	// Observe publishes an event about a client's connection. It must not block.
 	Observe(connevent.Event)
 	Overload() *overload.Gate
+	// DataBudget limits the reliable data that all rooms keep for slow readers.
+	DataBudget() *delivery.Budget
 	// CPU returns the node's CPU utilisation, from 0 to 1.
 	CPU() float64
 	// Faults recovers the room's panics.

@@ -123,7 +123,7 @@ func start(node Env, record *meshpb.Room, standby bool, log *slog.Logger) *Room 
 	r.Sessions = newSessions(r)
 	r.tracks = media.NewTracks(env, record, r.roster, r.exchange, r.post, r.log)
 	r.tracks.Unit = r.unit
-	r.data = data.NewHub(env, r.roster, r.exchange, crowd{r}, r.log)
+	r.data = data.NewHub(env, r.roster, r.exchange, crowd{r}, r.post, r.log)
 	r.data.OnChat = func(c events.Chat) {
 		c.Room = r.name
 		env.Events().Carried(c)
@@ -147,6 +147,7 @@ func (r *Room) Done() <-chan struct{} { return r.done }
 
 func (r *Room) run() {
 	defer close(r.done)
+	defer r.data.Close()
 	if r.unit.Do(r.loop); r.faults.crashed() {
 		if r.closing == nil {
 			r.closing = &liveness.End{Reason: livekit.DisconnectReason_STATE_MISMATCH, Action: livekit.LeaveRequest_RECONNECT}

@@ -17,6 +17,7 @@ import (
 	"maille/node/limits/rejection"
 	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/signal"
@@ -98,6 +99,7 @@ func (a *loneNode) Now() time.Time {
 
 func (a *loneNode) Isolated() bool                                   { return false }
 func (a *loneNode) Observe(connevent.Event)                          {}
+func (a *loneNode) DataBudget() *delivery.Budget                     { return new(delivery.Budget) }
 func (a *loneNode) Overload() *overload.Gate                         { return nil }
 func (a *loneNode) CPU() float64                                     { return 0 }
 func (a *loneNode) LinkRTT(string) time.Duration                     { return 0 }

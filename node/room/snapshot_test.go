@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/rtc"
+	"maille/node/signal"
 	"maille/proto/livekit"
 )
 
@@ -42,7 +44,9 @@ func TestDataSentBeforeTheOtherNodeOpenedTheRoom(t *testing.T) {
 	l.settle()
 	if err := l.rooms["paris"].call(func() {
 		paris := l.rooms["paris"]
-		sender := paris.data.NewClient(&Participant{localMember: localMember{info: paris.roster.Get("observer-lyon").Info}}, nil, nil)
+		p := &Participant{localMember: localMember{info: paris.roster.Get("observer-lyon").Info}}
+		p.join = new(signal.Join)
+		sender := paris.data.NewClient(p, nil, new(rtc.Peer))
 		sender.Open(true)
 		defer sender.Close()
 		if got := sender.LastSequence(); got != 2 {

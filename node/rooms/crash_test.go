@@ -11,6 +11,7 @@ import (
 	"maille/node/limits/rejection"
 	"maille/node/limits/sizelimit"
 	"maille/node/room"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -24,7 +25,9 @@ type crashingEnv struct {
 	monitor *fault.Monitor
 }
 
-func (e *crashingEnv) Self() string            { return "paris" }
+func (e *crashingEnv) Self() string                 { return "paris" }
+func (e *crashingEnv) DataBudget() *delivery.Budget { return new(delivery.Budget) }
+
 func (e *crashingEnv) Region() string          { return "paris" }
 func (e *crashingEnv) Limits() sizelimit.Set   { return sizelimit.Set{} }
 func (e *crashingEnv) Audio() config.Audio     { return config.Audio{} }

@@ -11,6 +11,7 @@ import (
 	"maille/node/limits/sizelimit"
 	"maille/node/quality/connevent"
 	"maille/node/room"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/placement/policy"
@@ -41,6 +42,7 @@ func (e env) Faults() *fault.Monitor           { return e.s.cfg.Faults }
 func (e env) Crashed(r *room.Room)             { e.s.open.crashed(r) }
 func (e env) Left(p *livekit.ParticipantInfo)  { e.s.shareOmitted(p) }
 func (e env) Overload() *overload.Gate         { return e.s.cfg.Overload }
+func (e env) DataBudget() *delivery.Budget     { return &e.s.backlogs }
 func (e env) Observe(event connevent.Event)    { e.s.cfg.Observe(event) }
 
 func (e env) AgreedNow() time.Time { return e.s.mesh.Cluster().AgreedNow() }

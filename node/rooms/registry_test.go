@@ -9,6 +9,7 @@ import (
 	"maille/node/config"
 	"maille/node/limits/sizelimit"
 	"maille/node/room"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
@@ -21,6 +22,8 @@ type blockingEnv struct {
 	gate chan struct{}
 	on   atomic.Bool
 }
+
+func (s *blockingEnv) DataBudget() *delivery.Budget { return new(delivery.Budget) }
 
 func (s *blockingEnv) Region() string         { return "paris" }
 func (s *blockingEnv) Limits() sizelimit.Set  { return sizelimit.Set{} }

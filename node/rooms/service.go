@@ -19,6 +19,7 @@ import (
 	"maille/node/limits/rejection"
 	"maille/node/quality/connevent"
 	"maille/node/room"
+	"maille/node/room/delivery"
 	"maille/node/room/events"
 	"maille/node/rtc"
 	"maille/node/store"
@@ -63,6 +64,7 @@ type Service struct {
 	updates  leaky.Keyed                   // bytes of metadata updates, by room name
 	opening  *openings
 	searches leaky.Keyed // by room name
+	backlogs delivery.Budget
 	unwatch  func()
 	ctx      context.Context // canceled by Leave
 	cancel   context.CancelFunc

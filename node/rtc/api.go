@@ -172,8 +172,8 @@ var (
 	ErrRefused = sdp.ErrRefused
 	ErrRole    = errors.New("rtc: wrong role")
 	ErrCodec   = errors.New("rtc: codec not supported by the client")
-	// ErrSlowReader means that the client left more than maxReliableBacklog bytes unread.
-	ErrSlowReader = errors.New("rtc: reliable data channel backlog exceeds its limit")
+	// ErrCongested means that a reliable message was not accepted. It can be retried after the call from OnWritable.
+	ErrCongested = errors.New("rtc: the reliable data channel is congested")
 	// ErrBusy means that a new client waited too long for other clients to finish connecting.
 	ErrBusy = errors.New("rtc: too many clients are connecting to this node; retry in a few seconds")
 	ErrLost = errors.New("rtc: transport lost")

@@ -22,9 +22,8 @@ import (
 const (
 	// maxMessage is the size of the largest message that LiveKit clients send, in bytes.
 	maxMessage = 64000
-	// maxReliableBacklog is how many bytes a client may leave unread before its session is closed. It limits the memory
-	// that a slow reader costs the room.
-	maxReliableBacklog = 2 << 20
+	// reliableWaitingSize limits the bytes of reliable messages that wait for their batch or for the channel to open.
+	reliableWaitingSize = 32 << 10
 	// lossyInFlight limits the bytes of lossy messages handed to the transport, where they can no longer be dropped. It
 	// allows 5 Mbit/s at an RTT of 100 ms.
 	lossyInFlight = 64 << 10
@@ -65,6 +64,10 @@ type dataChannels struct {
 	out     [numChannels]*datachannel.DataChannel // nil until the channel is open
 	waiting [numChannels]messages                 // until the channel opens, a batch is due or there is room
 	written uint64                                // bytes of reliable messages handed to the transport
+
+	window     sendWindow
+	congested  bool // a reliable message was refused, and onWritable has not been called since
+	onWritable func()
 
 	sent, dropped, slowed, refused atomic.Uint64 // see DataStats
 }
@@ -148,8 +151,8 @@ func (d *dataChannels) clientChannel(dc *datachannel.DataChannel) {
 // useChannel reads from an open channel. The first channel with each label also carries the node's outgoing
 // messages. A client that opens a channel in-band does not listen on a negotiated one, which is therefore replaced.
 func (d *dataChannels) useChannel(ch Channel, dc *datachannel.DataChannel) {
-	if d.peer.role.sends() && ch != Reliable {
-		dc.SetBufferedAmountLowThreshold(lossyInFlight / 2)
+	if d.peer.role.sends() {
+		dc.SetBufferedAmountLowThreshold(lossyInFlight / 2) // see acceptsReliable for the reliable channel
 		dc.OnBufferedAmountLow(d.ready)
 	}
 	locked(&d.mu, func() {
@@ -162,8 +165,8 @@ func (d *dataChannels) useChannel(ch Channel, dc *datachannel.DataChannel) {
 }
 
 // SendData sends a message without blocking. It retains b for a reliable message, so the caller must not modify it
-// afterwards. A congested channel drops its oldest lossy messages. Reliable messages are queued, and the peer is closed
-// if the queue exceeds maxReliableBacklog.
+// afterwards. A congested channel drops its oldest lossy messages. It refuses reliable ones with ErrCongested, so
+// that the caller decides which of them goes next.
 func (p *Peer) SendData(ch Channel, b []byte) (err error) {
 	if failed := p.unit.Do(func() { err = p.data.sendData(ch, b, false) }); failed != nil {
 		return failed
@@ -180,6 +183,9 @@ func (p *Peer) SendBatched(b []byte) (err error) {
 	return err
 }
 
+// OnWritable sets the function that is called, like the handler, when the congestion behind an ErrCongested has ended.
+func (p *Peer) OnWritable(f func()) { locked(&p.data.mu, func() { p.data.onWritable = f }) }
+
 func (d *dataChannels) sendData(ch Channel, b []byte, batched bool) error {
 	p := d.peer
 	switch {
@@ -193,11 +199,12 @@ func (d *dataChannels) sendData(ch Channel, b []byte, batched bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	w := &d.waiting[ch]
+	if ch == Reliable {
+		if d.congested = !d.acceptsReliable(); d.congested {
+			return ErrCongested
+		}
+	}
 	switch {
-	case ch == Reliable && w.bytes+len(b)+d.buffered(ch) > maxReliableBacklog:
-		p.refuse(rejection.Reader)
-		p.startClose(ErrSlowReader)
-		return ErrSlowReader
 	case batched:
 		w.push(b)
 		now := p.engine.now()
@@ -214,6 +221,26 @@ func (d *dataChannels) sendData(ch Channel, b []byte, batched bool) error {
 		w.push(bytes.Clone(b))
 	}
 	return nil
+}
+
+// acceptsReliable reports whether there is room for a reliable message. If not, flush runs once there is.
+func (d *dataChannels) acceptsReliable() bool {
+	w, limit := &d.waiting[Reliable], d.window.limit()
+	if !d.isOpen(Reliable) {
+		return w.bytes < reliableWaitingSize
+	}
+	if w.bytes >= reliableWaitingSize {
+		d.sendWaiting(Reliable)
+	}
+	if d.buffered(Reliable) < limit {
+		return true
+	}
+	d.out[Reliable].SetBufferedAmountLowThreshold(uint64(limit - limit/8))
+	return d.buffered(Reliable) < limit // the transport may have passed the threshold before it was set
+}
+
+func (d *dataChannels) acknowledged() uint64 {
+	return d.written - min(d.written, uint64(d.buffered(Reliable)))
 }
 
 func (d *dataChannels) isOpen(ch Channel) bool { return d.out[ch] != nil }
@@ -253,7 +280,7 @@ func (p *Peer) ReliableProgress() (accepted, acknowledged uint64) {
 	if p.closing() {
 		return accepted + 1, 0
 	}
-	return accepted, d.written - min(d.written, uint64(d.buffered(Reliable)))
+	return accepted, d.acknowledged()
 }
 
 // flush sends the queued messages. It runs as a scheduled job, because the transport holds its own lock while it
@@ -263,6 +290,12 @@ func (d *dataChannels) flush(int64) (next int64) {
 	defer d.mu.Unlock()
 	for ch := range numChannels {
 		d.sendWaiting(ch)
+	}
+	if d.congested {
+		d.window.measure(d.peer.engine.now(), d.acknowledged(), d.peer.Path().MinRTT)
+		if d.congested = !d.acceptsReliable(); !d.congested && d.onWritable != nil {
+			d.peer.post(d.onWritable)
+		}
 	}
 	return rtpio.Never
 }

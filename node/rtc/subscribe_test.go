@@ -353,33 +353,6 @@ func TestData(t *testing.T) {
 	})
 }
 
-func TestSlowReaderIsClosed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newTestEnv(t)
-		defer w.close()
-		d := w.downlink()
-		defer d.pc.GracefulClose()
-		w.check(d.peer.Negotiate())
-		w.wait("connected", func() bool { return d.last() == Connected })
-		w.check(w.router.Stop()) // cut off the client
-		var err error
-		n := 0
-		for ; err == nil && n < 1000; n++ {
-			err = d.peer.SendData(Reliable, make([]byte, 16<<10))
-		}
-		if !errors.Is(err, ErrSlowReader) || n < 100 {
-			t.Fatalf("after %d messages: %v", n, err)
-		}
-		w.wait("closed", func() bool { return d.last() == Closed })
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if !errors.Is(d.why, ErrSlowReader) {
-			t.Errorf("closed for %v", d.why)
-		}
-		w.check(w.router.Start())
-	})
-}
-
 // When a track ends, it closes only its own subscriber. It must not close the replacement subscriber that is created
 // concurrently when the publisher migrates to this node.
 func TestEndOfReplacedTrack(t *testing.T) {

@@ -107,10 +107,9 @@ func (h *Hub) sendReactionTotals(now time.Time) {
 	})
 	clear(state.reactions)
 	state.sentAt = now
-	d := &roompb.Data{Packet: packet, Reliable: true} // not retained for a resume
 	for _, c := range h.clients {
 		if c.getsTotals() {
-			c.receive(d)
+			c.receive(packet) // not retained for a resume
 		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	mathrand "math/rand/v2"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -30,13 +29,20 @@ import (
 	roompb "maille/proto/room"
 )
 
+// Node is what a Hub uses of its node.
+type Node interface {
+	exchange.Node
+	DataBudget() *delivery.Budget
+}
+
 // Hub routes the data packets, blobs and data tracks of one room on this node.
 type Hub struct {
 	Limits Limits
 	// OnChat must be set before a client joins. It gets no Room.
 	OnChat func(events.Chat)
 
-	node     exchange.Node
+	node     Node
+	post     func(func()) bool // runs a function on the room's loop
 	log      *slog.Logger
 	roster   *roster.Roster
 	exchange *exchange.Exchange
@@ -46,6 +52,7 @@ type Hub struct {
 	clients   map[string]*Client   // by identity
 	listeners map[string]*listener // local participants without a client, by identity
 	packets   *delivery.Log
+	backlog   *delivery.Backlog
 
 	answers map[string]func(*livekit.RpcResponse) // response handlers for server RPCs, by request ID
 
@@ -68,6 +75,7 @@ type Client struct {
 	up, down *rtc.Peer
 
 	recipient
+	reader     *delivery.Reader
 	checkpoint checkpoint
 	receipt    receipt
 	reorder    delivery.Reorder
@@ -82,9 +90,12 @@ type Client struct {
 }
 
 // NewHub returns a Hub for an empty room.
-func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, crowd Crowd, log *slog.Logger) *Hub {
+func NewHub(
+	node Node, members *roster.Roster, x *exchange.Exchange, crowd Crowd, post func(func()) bool, log *slog.Logger,
+) *Hub {
 	h := &Hub{
-		node: node, log: log, roster: members, exchange: x, crowd: crowd,
+		node: node, log: log, roster: members, exchange: x, crowd: crowd, post: post,
+		backlog: delivery.NewBacklog(node.DataBudget(), func() { node.Refuse(rejection.Reader) }),
 		packets: delivery.NewLog(mathrand.Uint64() | 1),
 		clients: make(map[string]*Client), listeners: make(map[string]*listener), requests: make(map[uint64]blobRequest), answers: make(map[string]func(*livekit.RpcResponse)),
 		requestedByPeers: make(map[string]map[string]bool), requestedFromPeers: make(map[string][]string),
@@ -95,16 +106,22 @@ func NewHub(node exchange.Node, members *roster.Roster, x *exchange.Exchange, cr
 	return h
 }
 
+// Close returns the room's share of the node's budget. It must be the last call.
+func (h *Hub) Close() { h.backlog.Close() }
+
 func (h *Hub) NewClient(p media.Participant, up, down *rtc.Peer) *Client {
 	c := &Client{
 		hub: h, p: p, up: up, down: down, published: make(map[uint16]*dataTrack),
 		subs: make(map[string]*subscription), choices: make(map[string]choice),
 	}
+	c.reader = h.backlog.NewReader(c.write)
+	down.OnWritable(func() { h.post(c.reader.Drain) })
 	c.expose()
 	return c
 }
 
 func (c *Client) Close() {
+	c.reader.Close()
 	c.Withdraw()
 	if id := c.p.Info().Identity; c.hub.clients[id] == c {
 		delete(c.hub.clients, id)
@@ -119,6 +136,7 @@ func (h *Hub) Drops() map[string]uint64 {
 	return map[string]uint64{
 		"resent": h.packets.Duplicates.Load(), "unreachable": d.Unreachable.Load(),
 		"unknown_sender": d.UnknownSender.Load(), "expired": d.Expired.Load() + h.packets.Skipped.Load(),
+		"stream_aborted": h.backlog.Aborted.Load(), "slow_reader": h.backlog.Overflowed.Load(),
 	}
 }
 
@@ -263,14 +281,14 @@ func (h *Hub) routeLossy(d *roompb.Data) {
 	h.Deliver(d)
 	if len(d.Destinations) == 0 {
 		for node := range h.exchange.Nodes() {
-			h.exchange.Send(node, d)
+			h.exchange.SendLossy(node, d)
 		}
 	}
 	nodes := make(map[string]bool)
 	for _, id := range d.Destinations {
 		if m := h.roster.Get(id); m != nil && m.Node != h.node.Self() && !nodes[m.Node] {
 			nodes[m.Node] = true
-			h.exchange.Send(m.Node, d)
+			h.exchange.SendLossy(m.Node, d)
 		}
 	}
 }
@@ -280,11 +298,12 @@ func (h *Hub) Deliver(d *roompb.Data) {
 	if d.Reliable {
 		h.deliverEntries(h.packets.Add(d, h.node.Now()))
 	} else {
-		h.fanOut(d, time.Time{}, func(*recipient) bool { return true })
+		h.fanOut(delivery.Local(d), func(*recipient) bool { return true })
 	}
 }
 
-func (h *Hub) fanOut(d *roompb.Data, made time.Time, needs func(*recipient) bool) {
+func (h *Hub) fanOut(e *delivery.Entry, needs func(*recipient) bool) {
+	d := e.Data
 	counted := h.countReaction(d)
 	if !counted {
 		h.crowd.Introduce(d.Sender, len(d.Destinations) == 0 && !d.Aside && !d.OnStage && !d.Subtitle)
@@ -293,17 +312,17 @@ func (h *Hub) fanOut(d *roompb.Data, made time.Time, needs func(*recipient) bool
 		mayWait := h.mayWait(d)
 		for _, c := range h.clients {
 			if needs(&c.recipient) && !(counted && c.getsTotals()) {
-				c.send(d, made, mayWait && c.getsTotals())
+				c.send(e, mayWait && c.getsTotals())
 			}
 		}
 	}
 	for _, id := range d.Destinations {
 		if c := h.clients[id]; c != nil && needs(&c.recipient) {
-			c.send(d, made, false)
+			c.send(e, false)
 		}
 	}
 	for id, l := range h.listeners {
-		if m := h.roster.Get(id); m != nil && needs(&l.recipient) && l.mayReceive(m.Info, d, made) {
+		if m := h.roster.Get(id); m != nil && needs(&l.recipient) && l.mayReceive(m.Info, d, e.At()) {
 			l.receive(d)
 		}
 	}
@@ -324,23 +343,38 @@ func (h *Hub) Listen(identity string, receive func(*roompb.Data)) {
 }
 
 // receive sends the client a packet that this node has just made.
-func (c *Client) receive(d *roompb.Data) { c.send(d, time.Time{}, false) }
+func (c *Client) receive(packet []byte) {
+	// The sid keeps the packet from waiting behind those of the server API.
+	c.send(delivery.Local(&roompb.Data{Packet: packet, Reliable: true, SenderSid: serverIdentity}), false)
+}
 
-// send sends a packet to the client. The peer connection queues reliable packets until the data channel opens, and
-// counts the packets dropped for a slow client.
-func (c *Client) send(d *roompb.Data, made time.Time, batched bool) {
-	if !c.mayReceive(c.p.Info(), d, made) {
-		return
+// send sends a packet to the client. A reliable one waits in the backlog while the client's channel is congested.
+func (c *Client) send(e *delivery.Entry, batched bool) {
+	switch {
+	case !c.mayReceive(c.p.Info(), e.Data, e.At()):
+	case !e.Reliable:
+		c.write(e, false)
+	default:
+		if c.session.Interrupts(e, c.receipts) {
+			c.reader.Abort(e)
+		}
+		c.reader.Push(e, batched)
 	}
+}
+
+// write hands a packet to the peer connection. It returns false if the packet must be offered again.
+func (c *Client) write(e *delivery.Entry, batched bool) bool {
 	var err error
 	if batched {
-		err = c.down.SendBatched(d.Packet)
+		err = c.down.SendBatched(e.Packet)
 	} else {
-		err = c.down.SendData(channelOf(d), d.Packet)
+		err = c.down.SendData(channelOf(e.Data), e.Packet)
 	}
-	if err != nil {
+	congested := errors.Is(err, rtc.ErrCongested)
+	if err != nil && !congested {
 		c.hub.exchange.Drops.Unreachable.Add(1)
 	}
+	return !congested
 }
 
 // serverIdentity is the sender identity of the server's own RPC requests. Clients address their responses to it.
@@ -358,7 +392,7 @@ func (h *Hub) Request(to string, q *livekit.RpcRequest, answer func(*livekit.Rpc
 	}
 	h.answers[q.Id] = answer
 	if c := h.clients[to]; c != nil { // not retained, because the response must reach this node
-		c.receive(&roompb.Data{Packet: b, Reliable: true})
+		c.receive(b)
 	}
 	return func() { delete(h.answers, q.Id) }, nil
 }

@@ -19,7 +19,7 @@ const (
 	// newer packet.
 	arriving
 	// leaving: the client has been asked to move. Its next node could not know about later packets, and would repeat
-	// them.
+	// them, so they wait in the backlog.
 	leaving
 )
 
@@ -32,7 +32,7 @@ type recipient struct {
 
 // checkpoint relates a position in the log to the bytes that had been written to a client by then.
 type checkpoint struct {
-	serial   uint64
+	serial   uint64          // 0 if packets before the position were still in the backlog
 	position delivery.Cursor // nil once the client has acknowledged the bytes
 	written  uint64
 }
@@ -41,6 +41,7 @@ type checkpoint struct {
 func (c *Client) Open(moved bool) {
 	h, info, now := c.hub, c.p.Info(), c.hub.node.Now()
 	h.clients[info.Identity] = c
+	c.reader.RaisesAbort = quirks.RaisesStreamAbort(c.p.Join().Client)
 	if moved {
 		c.session, c.flow = h.packets.Session(info.Sid, now), arriving
 		return
@@ -66,6 +67,7 @@ func (c *Client) LastSequence() uint32 {
 }
 
 // Replay sends a client that has moved here the reliable packets that it missed, according to its sync_state.
+// It aborts the streams that this node cannot complete.
 func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	if c.flow != arriving {
 		return
@@ -74,7 +76,17 @@ func (c *Client) Replay(states []*livekit.DataChannelReceiveState) {
 	for _, s := range states {
 		c.receipts.Last[s.PublisherSid] = s.LastSeq
 	}
-	c.catchUp()
+	c.flow = flowing
+	for _, e := range c.hub.backlog.Interrupted(c.session, c.receipts) {
+		if c.mayReceive(c.p.Info(), e.Data, e.At()) {
+			c.reader.Abort(e)
+		}
+	}
+	for e := range c.hub.backlog.History() {
+		if c.session.Needs(e, c.receipts) {
+			c.send(e, false)
+		}
+	}
 }
 
 // ResendDue reports whether a client that has just resumed is about to resend its reliable packets. A migration must wait
@@ -90,17 +102,8 @@ func (c *Client) Pause() {
 	}
 	c.checkpoint = checkpoint{}
 	c.checkAcknowledged(c.hub.packets.Position())
-	c.flow = leaving
+	c.flow, c.reader.Paused = leaving, true
 	c.hub.report()
-}
-
-func (c *Client) catchUp() {
-	c.flow = flowing
-	for e := range c.hub.packets.Since(c.checkpoint.serial) {
-		if c.session.Needs(e, c.receipts) {
-			c.send(e.Data, e.At(), false)
-		}
-	}
 }
 
 // checkAcknowledged advances the session's cursor as the client's SCTP stack acknowledges packets. position is the log's
@@ -119,7 +122,10 @@ func (c *Client) checkAcknowledged(position delivery.Cursor) {
 	}
 	confirm()
 	if c.flow == flowing && c.checkpoint.position == nil {
-		c.checkpoint = checkpoint{serial, position, written}
+		c.checkpoint = checkpoint{serial, c.reader.Position(position), written}
+		if c.reader.Behind() {
+			c.checkpoint.serial = 0
+		}
 		confirm()
 	}
 }
@@ -129,7 +135,8 @@ func (c *Client) Resumed() {
 	c.reorder.Resumed(c.hub.node.Now())
 	c.Greet()
 	if c.flow == leaving {
-		c.catchUp()
+		c.flow, c.reader.Paused = flowing, false
+		c.reader.Drain()
 	}
 	if len(c.subs) > 0 {
 		c.sendHandles()

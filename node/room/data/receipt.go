@@ -45,10 +45,10 @@ func (c *Client) advanceReceipt() {
 	}
 	r, x := &c.receipt, c.hub.exchange
 	if last := c.session.Sequence(); r.sent == r.next && last > r.sent {
-		r.next, r.mark = last, x.Mark()
+		r.next, r.mark = last, x.Mark(c.session.Lane())
 	}
 	if r.sent != r.next && x.Replicated(r.mark) {
-		r.sent, r.mark = r.next, nil
+		r.sent, r.mark = r.next, exchange.Mark{}
 		c.sendReceipt()
 	}
 }

@@ -15,7 +15,7 @@ func (h *Hub) routeReliable(d *roompb.Data) {
 		label(d)
 	}
 	for node := range h.exchange.Nodes() {
-		h.exchange.Send(node, d)
+		h.exchange.SendReliable(node, d, h.packets.LaneOf(d.Origin))
 	}
 	h.Deliver(d)
 }
@@ -35,7 +35,8 @@ func label(d *roompb.Data) {
 
 func (h *Hub) deliverEntries(entries []*delivery.Entry) {
 	for _, e := range entries {
-		h.fanOut(e.Data, e.At(), func(r *recipient) bool { return r.flow == flowing && r.session.Needs(e, r.receipts) })
+		h.backlog.Add(e)
+		h.fanOut(e, func(r *recipient) bool { return r.flow != arriving && r.session.Needs(e, r.receipts) })
 		h.reportChat(e)
 	}
 }
@@ -53,7 +54,7 @@ func (h *Hub) Sync(node string, m *roompb.DataSync) {
 	h.packets.Merge(node, m, now)
 	if m.Fetch != nil && !h.exchange.Backlogged(node) { // the node repeats its request
 		for _, d := range h.packets.Supply(m.Fetch.Numbers, now) {
-			h.exchange.Send(node, d)
+			h.exchange.SendReliable(node, d, h.packets.LaneOf(d.Origin))
 		}
 	}
 	if m.Offer != nil {
@@ -85,6 +86,7 @@ func (h *Hub) Tick() {
 		c.advanceReceipt()
 	}
 	h.deliverEntries(h.packets.Tick(now, func(sid string) bool { return h.roster.BySid(sid) != nil }))
+	h.backlog.Tick(now, h.packets.Knows)
 	h.sendReactionTotals(now)
 	h.report()
 	h.fetch()

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/room/delivery"
 	"maille/proto/livekit"
 )
 
@@ -62,7 +63,8 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 		s.Metrics = true
 	case *livekit.DataPacket_User: // older clients keep the sender and recipients in the user packet
 		u := v.User
-		if from.Hidden && u.GetTopic() == NoticeTopic { // without a sender, it would pass for the node's
+		// Without a sender, it would pass for the node's.
+		if from.Hidden && (u.GetTopic() == NoticeTopic || u.GetTopic() == delivery.LossTopic) {
 			return nil, errForbidden
 		}
 		s.Identities, s.Sids = append(s.Identities, u.DestinationIdentities...), u.DestinationSids

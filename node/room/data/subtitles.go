@@ -27,6 +27,6 @@ func (h *Hub) SendSubtitle(speaker string, age time.Duration, packets []*livekit
 // Notify sends a packet from this node to the client. Another node does not replay it.
 func (c *Client) Notify(u *livekit.UserPacket) {
 	if b, err := proto.Marshal(&livekit.DataPacket{Value: &livekit.DataPacket_User{User: u}}); err == nil {
-		c.receive(&roompb.Data{Packet: b, Reliable: true})
+		c.receive(b)
 	}
 }

@@ -6,6 +6,13 @@
 // others. A Session says which of them a participant still needs. All types use bounded memory, and none of them
 // performs I/O, blocks or reads the clock. Nodes exchange durations, never times, so their clocks need not agree.
 //
+// # Slow readers
+//
+// A released packet goes to the room's Backlog, which stores it once. Each client has a Reader, which passes packets to
+// the transport as the client acknowledges earlier ones, and lets senders take turns. Senders never wait for a reader.
+// When the backlog exceeds its limits, the longest queue of one sender for one reader loses its largest stream or its
+// messages, and the client is told (shed.go). Between nodes, bulk senders have their own lanes (lanes.go).
+//
 // # Without a copy of the session
 //
 // After several failures or across a partition, a client can resume on a node that reaches no copy of its session. That

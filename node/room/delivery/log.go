@@ -17,7 +17,7 @@ import (
 const (
 	// retention is how long packets are kept. livekit-client gives up resuming after about 45 s.
 	retention = time.Minute
-	// logBytes is half of what a client may leave unread, so that a replay alone cannot disconnect it.
+	// logBytes and logPackets limit what a node that opens the room late fetches before it can deliver anything new.
 	logBytes   = 1 << 20
 	logPackets = 4096
 	// idleTimeout is how long origins without packets and sessions outside the roster are remembered. By then no other
@@ -31,7 +31,7 @@ const (
 	expiredGapTimeout = 2 * time.Second
 )
 
-// Log puts the reliable packets of a room in order, and retains them for other nodes and for clients that resume.
+// Log puts the reliable packets of a room in order, and retains them for other nodes.
 //
 // The node that accepts a packet is its origin, and numbers it. Every node releases the packets of one origin in that
 // order. When a sender changes nodes, its next packet names its previous one, and waits for it.
@@ -40,6 +40,7 @@ type Log struct {
 	Duplicates, Skipped atomic.Uint64
 
 	self     uint64
+	laneUsed [lanes]time.Time
 	entries  []*Entry // in the order of their release
 	bytes    int
 	serial   uint64 // of the newest entry
@@ -58,8 +59,31 @@ type Entry struct {
 	at         time.Time
 	serial     uint64
 	size       int
-	superseded bool // its sender's sequence had already passed it
+	superseded bool   // its sender's sequence had already passed it
+	gaps       uint64 // Session.gaps of its sender at its release
+
+	// The remaining fields belong to the Backlog.
+
+	holders  int32   // the history and the readers that have queued it
+	stream   *stream // nil unless it is part of one
+	identity string  // the sender as the packet names it
+	part     part
+	headless bool // the first packet of its stream that this node has seen, but not the header
+	broken   bool // a packet of its stream before it never arrived
+	marker   bool // tells one reader of a loss
+	local    bool // see Local
 }
+
+// part is the place of a packet in its stream.
+type part uint8
+
+const (
+	firstPart part = iota + 1
+	lastPart
+)
+
+// Local returns an entry for a packet that is in no log, because it is lossy or concerns only this node's clients.
+func Local(d *roompb.Data) *Entry { return &Entry{Data: d, size: len(d.Packet), local: true} }
 
 // At returns when the packet was made, on this node's clock.
 func (e *Entry) At() time.Time { return e.at }
@@ -73,7 +97,7 @@ type origin struct {
 	blockedAt, advancedAt, fetchedAt, usedAt time.Time
 }
 
-// NewLog returns an empty Log. self is its origin, which must be unique and not 0.
+// NewLog returns an empty Log. self is its first origin, which must be random and odd; see Lane.
 func NewLog(self uint64) *Log {
 	return &Log{self: self, origins: make(map[uint64]*origin), sessions: make(map[string]*Session), offers: make(map[string]*offer)}
 }
@@ -88,9 +112,11 @@ func (l *Log) origin(id uint64, now time.Time) *origin {
 
 // Number assigns the next number to a packet that this node has accepted. The caller must pass it to Add.
 func (l *Log) Number(d *roompb.Data, now time.Time) {
-	own := l.origin(l.self, now)
-	d.Origin, d.Number, d.First = l.self, own.released+1, own.retained == 0
-	if previous := l.session(d.SenderSid, now).newest; previous != nil && previous.Origin != l.self {
+	sender := l.session(d.SenderSid, now)
+	id := l.originOf(l.assignLane(sender, len(d.Packet), now))
+	own := l.origin(id, now)
+	d.Origin, d.Number, d.First = id, own.released+1, own.retained == 0
+	if previous := sender.newest; previous != nil && previous.Origin != id {
 		d.AfterOrigin, d.AfterNumber = previous.Origin, previous.Number
 	}
 }
@@ -177,7 +203,11 @@ func (l *Log) retain(out []*Entry, e *Entry, now time.Time) []*Entry {
 	if e.superseded = e.Sequence != 0 && e.Sequence <= s.sequence; e.superseded {
 		l.Duplicates.Add(1)
 	} else {
-		s.sequence, s.newest = max(s.sequence, e.Sequence), e
+		s.rate.Add(float64(len(e.Packet)), now.UnixNano(), bulkRate)
+		if e.Sequence > s.sequence+1 {
+			s.gaps++
+		}
+		s.sequence, s.newest, e.gaps = max(s.sequence, e.Sequence), e, s.gaps
 		out = append(out, e)
 	}
 	l.serial++
@@ -212,7 +242,7 @@ func (l *Log) Tick(now time.Time, present func(sid string) bool) []*Entry {
 		l.discardOldest(now)
 	}
 	for id, o := range l.origins {
-		if id != l.self && o.retained+len(o.waiting) == 0 && now.Sub(o.usedAt) > idleTimeout {
+		if l.originOf(l.LaneOf(id)) != id && o.retained+len(o.waiting) == 0 && now.Sub(o.usedAt) > idleTimeout {
 			delete(l.origins, id)
 			l.position = nil
 			for _, s := range l.sessions {
@@ -227,17 +257,6 @@ func (l *Log) Tick(now time.Time, present func(sid string) bool) []*Entry {
 
 // Serial counts the packets that have been released.
 func (l *Log) Serial() uint64 { return l.serial }
-
-// Since returns the retained packets that were released after Serial returned serial.
-func (l *Log) Since(serial uint64) iter.Seq[*Entry] {
-	return func(yield func(*Entry) bool) {
-		for _, e := range l.entries {
-			if e.serial > serial && !e.superseded && !yield(e) {
-				return
-			}
-		}
-	}
-}
 
 // SentUpTo returns a packet and the earlier ones of its sender that are retained, newest first.
 func (l *Log) SentUpTo(last *Entry) iter.Seq[*Entry] {

@@ -31,6 +31,10 @@ func sequences(entries []*Entry) (out []uint32) {
 	return out
 }
 
+func released(l *Log) []*Entry {
+	return slices.DeleteFunc(slices.Clone(l.entries), func(e *Entry) bool { return e.superseded })
+}
+
 // repair lets one node fetch from another. Each has its own clock.
 func repair(from *Log, fromNow time.Time, to *Log, toNow time.Time) (released []*Entry) {
 	name := strconv.FormatUint(from.self, 10)
@@ -70,7 +74,7 @@ func TestLogsConverge(t *testing.T) {
 			if to != owner {
 				repair(owner, now.Add(time.Second), to, now.Add(time.Second))
 			}
-			if got := sequences(slices.Collect(to.Since(0))); !slices.Equal(got, want) {
+			if got := sequences(released(to)); !slices.Equal(got, want) {
 				t.Fatalf("node %d released %v, want %v", to.self, got, want)
 			}
 		}
@@ -140,7 +144,7 @@ func TestExpectedSessionGetsLaterPackets(t *testing.T) {
 	}
 	accept(next, "ann", 2, 1, now)
 	now = now.Add(time.Second)
-	for e := range next.Since(0) {
+	for _, e := range released(next) {
 		if needs := isReplayed(next.Session("bob", now), e, Receipts{At: now}); needs != (e.Sequence == 2) {
 			t.Errorf("packet %d: needed is %t", e.Sequence, needs)
 		}

@@ -53,7 +53,7 @@ func TestParcelsArriveInOrder(t *testing.T) {
 			switch rapid.IntRange(0, 5).Draw(t, "what") {
 			case 0, 1:
 				for range rapid.IntRange(1, 40).Draw(t, "packets") {
-					out.Push(numbered(pushed, rapid.SampledFrom([]int{0, 1000, 60000}).Draw(t, "size")), now)
+					out.Push(numbered(pushed, rapid.SampledFrom([]int{0, 1000, 60000}).Draw(t, "size")), 0, now)
 					pushed++
 				}
 				send()
@@ -64,7 +64,7 @@ func TestParcelsArriveInOrder(t *testing.T) {
 				}
 			case 3:
 				if a := in.Ack(); a != nil && rapid.Bool().Draw(t, "the ack comes") {
-					out.Ack(a)
+					out.Ack(a, now)
 					send()
 				}
 			case 4: // route change; parcels on the old route may still arrive late
@@ -82,13 +82,13 @@ func TestParcelsArriveInOrder(t *testing.T) {
 				out.Expire(now)
 				send()
 			}
-			if out.bytes > maxQueuedBytes || len(out.queue) > maxQueuedParcels || out.sent > parcelsInFlight {
-				t.Fatalf("%d bytes, %d parcels, %d in flight", out.bytes, len(out.queue), out.sent)
+			if out.bytes > maxQueuedBytes || out.count > maxQueuedParcels || out.sent > parcelsInFlight {
+				t.Fatalf("%d bytes, %d parcels, %d in flight", out.bytes, out.count, out.sent)
 			}
 		}
 		out.Rewind()
 		inFlight = nil
-		for len(out.queue) > 0 {
+		for out.count > 0 {
 			send()
 			for _, p := range inFlight {
 				receive(p)
@@ -96,9 +96,9 @@ func TestParcelsArriveInOrder(t *testing.T) {
 			inFlight = nil
 			a := in.Ack()
 			if a == nil {
-				t.Fatalf("%d parcels are queued but none were received", len(out.queue))
+				t.Fatalf("%d parcels are queued but none were received", out.count)
 			}
-			out.Ack(a)
+			out.Ack(a, now)
 		}
 		missed += uint64(pushed - 1 - last)
 		if missed > dropped.Load() {

@@ -3,6 +3,8 @@ package delivery
 import (
 	"slices"
 	"time"
+
+	"maille/relay/leaky"
 )
 
 const (
@@ -21,8 +23,12 @@ const (
 type Session struct {
 	sequence uint32 // highest sequence number released here
 	expired  uint32 // highest sequence number that has left some node's log
+	gaps     uint64 // how often the sequence has skipped numbers
 	newest   *Entry // the last packet that it sent, while that is retained
 	tracked  bool   // the state goes back to the join
+
+	lane Lane         // of its next packet, if this node accepts it
+	rate leaky.Bucket // the bytes that it has sent through any node
 
 	joinedAt time.Time // on this node's clock, and never early; zero if unknown
 	cursor   Cursor    // the client needs no packet up to here
@@ -45,6 +51,9 @@ func (l *Log) Session(sid string, now time.Time) *Session {
 	s.joinedBy(now)
 	return s
 }
+
+// Knows reports whether a session is in the room, or has been recently.
+func (l *Log) Knows(sid string) bool { return l.sessions[sid] != nil }
 
 // Expect records that a session has joined by now. If it was unknown, the next report includes it.
 func (l *Log) Expect(sid string, now time.Time) {
@@ -92,6 +101,9 @@ func (l *Log) expireSessions(now time.Time, present func(sid string) bool) {
 // Sequence returns the highest sequence number that is known to have arrived from the client.
 func (s *Session) Sequence() uint32 { return max(s.sequence, s.expired) }
 
+// Lane returns the lane of the last packet that this node has accepted from the client.
+func (s *Session) Lane() Lane { return s.lane }
+
 // Tracked reports whether a Sequence of 0 means that nothing has arrived, rather than that nothing is known.
 func (s *Session) Tracked() bool { return s.tracked }
 
@@ -111,9 +123,6 @@ func (s *Session) JoinedAt() time.Time { return s.joinedAt }
 func (s *Session) Needs(e *Entry, r Receipts) bool {
 	if !r.At.IsZero() {
 		sid, sequence := Label(e.Data)
-		if last, listed := r.Last[sid]; listed && sequence != 0 {
-			return sequence > last
-		}
 		window := replayWindow
 		switch {
 		case e.Origin == 0 && sequence == 0:
@@ -121,8 +130,19 @@ func (s *Session) Needs(e *Entry, r Receipts) bool {
 		case e.Origin == 0 || !s.tracked:
 			window = blindReplayWindow
 		}
-		if r.At.Sub(e.at) > window {
+		if _, listed := r.Last[sid]; (!listed || sequence == 0) && r.At.Sub(e.at) > window {
 			return false
+		}
+	}
+	return s.lacks(e, r)
+}
+
+// lacks reports whether nothing shows that the client has received a packet.
+func (s *Session) lacks(e *Entry, r Receipts) bool {
+	if len(r.Last) > 0 {
+		sid, sequence := Label(e.Data)
+		if last, listed := r.Last[sid]; listed && sequence != 0 {
+			return sequence > last
 		}
 	}
 	return e.Origin == 0 || e.Number > s.cursor[e.Origin]

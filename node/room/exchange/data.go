@@ -40,23 +40,28 @@ func (e *Exchange) NextHop(node string) string {
 	return best
 }
 
-// Send sends a data packet to a node. Reliable packets are queued until there is a route.
-func (e *Exchange) Send(node string, d *roompb.Data) {
+// SendReliable queues a packet for a node, until there is a route and its lane has its turn.
+func (e *Exchange) SendReliable(node string, d *roompb.Data, lane delivery.Lane) {
 	p := e.peers[node]
-	switch {
-	case p == nil:
-	case d.Reliable:
-		if p.out == nil {
-			p.out = delivery.NewOutbox(uint64(e.node.Now().UnixNano()), &e.Drops.Expired)
-		}
-		p.out.Push(d, e.node.Now())
-		e.flush(p)
-	case !p.standby:
-		if via := e.NextHop(node); via != "" {
-			e.Offer(node, via, d)
-		} else {
-			e.Drops.Unreachable.Add(1)
-		}
+	if p == nil {
+		return
+	}
+	if p.out == nil {
+		p.out = delivery.NewOutbox(uint64(e.node.Now().UnixNano()), &e.Drops.Expired)
+	}
+	p.out.Push(d, lane, e.node.Now())
+	e.flush(p)
+}
+
+// SendLossy sends a packet to a node that is not a standby.
+func (e *Exchange) SendLossy(node string, d *roompb.Data) {
+	if p := e.peers[node]; p == nil || p.standby {
+		return
+	}
+	if via := e.NextHop(node); via != "" {
+		e.Offer(node, via, d)
+	} else {
+		e.Drops.Unreachable.Add(1)
 	}
 }
 
@@ -66,15 +71,18 @@ func (e *Exchange) Backlogged(node string) bool {
 	return p != nil && p.out != nil && p.out.Unsent() > 0
 }
 
-// Mark is a position in the reliable packets for each peer.
-type Mark map[*delivery.Outbox]uint64
+// Mark is a position in one lane of the reliable packets, for each peer.
+type Mark struct {
+	lane   delivery.Lane
+	pushed map[*delivery.Outbox]uint64
+}
 
-// Mark returns the position after the packets sent so far.
-func (e *Exchange) Mark() Mark {
-	m := make(Mark)
+// Mark returns the position after the packets sent in a lane so far.
+func (e *Exchange) Mark(lane delivery.Lane) Mark {
+	m := Mark{lane, make(map[*delivery.Outbox]uint64)}
 	for _, p := range e.peers {
 		if p.out != nil {
-			m[p.out], _ = p.out.Progress()
+			m.pushed[p.out], _ = p.out.Progress(lane)
 		}
 	}
 	return m
@@ -84,8 +92,8 @@ func (e *Exchange) Mark() Mark {
 func (e *Exchange) Replicated(m Mark) bool {
 	awaited := false
 	for node, p := range e.peers {
-		if number, ok := m[p.out]; ok {
-			if _, acked := p.out.Progress(); acked >= number {
+		if number := m.pushed[p.out]; number > 0 {
+			if _, acked := p.out.Progress(m.lane); acked >= number {
 				return true
 			}
 			awaited = awaited || e.node.Linked(node) || e.roster.Count(node) > 0
@@ -161,7 +169,7 @@ func (e *Exchange) receive(p *peer, m *roompb.RoomMessage) {
 		}
 	case *roompb.RoomMessage_ParcelAck:
 		if p.out != nil {
-			p.out.Ack(b.ParcelAck)
+			p.out.Ack(b.ParcelAck, e.node.Now())
 			p.lastProgress = e.node.Now()
 			e.flush(p)
 		}

@@ -73,7 +73,7 @@ func (s *side) join(identity string) {
 func (s *side) sendData(to string, n int) (sent []string) {
 	for i := range n {
 		sent = append(sent, strconv.Itoa(i))
-		s.Exchange.Send(to, &roompb.Data{Reliable: true, Packet: []byte(sent[i])})
+		s.SendReliable(to, &roompb.Data{Reliable: true, Packet: []byte(sent[i])}, 0)
 	}
 	return sent
 }
@@ -245,13 +245,13 @@ func TestDataIsReplicatedOnceAcknowledged(t *testing.T) {
 	n := newTwoNodes(t)
 	n.a.space = 0
 	n.a.sendData("b", 1)
-	mark := n.a.Mark()
+	mark := n.a.Mark(0)
 	if n.run(time.Minute); n.a.Replicated(mark) {
 		t.Error("a packet that expired in the outbox counts as replicated")
 	}
 	n.a.space = -1
 	n.a.sendData("b", 1)
-	mark = n.a.Mark()
+	mark = n.a.Mark(0)
 	if n.run(time.Minute); !n.a.Replicated(mark) {
 		t.Error("an acknowledged packet does not count as replicated")
 	}
