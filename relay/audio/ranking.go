@@ -1,6 +1,7 @@
 package audio
 
 import (
+	"slices"
 	"sync"
 	"unique"
 )
@@ -152,7 +153,7 @@ func (r *Ranking) offer(v *Voice, now, loud int64) bool {
 		*s = slot{}
 	}
 	if loud > 0 {
-		if s := r.contest(v, now); s != nil && r.dismiss(s, now) {
+		if s := r.contest(v, now); s != nil && r.dismiss(s, v, loud, now) {
 			// Treat this single packet as the voice's peak loudness until the next one arrives.
 			*s = slot{voice: v, since: now, heard: now, spoke: v.spoke.Load(), fadesAt: max(v.fadesAt.Load(), now+loud*dB)}
 			r.endTail(v)
@@ -245,18 +246,30 @@ func (r *Ranking) markExcess() {
 	}
 }
 
-// dismiss prepares s for another voice. It returns false if Overlap voices are already being forwarded without a slot.
-func (r *Ranking) dismiss(s *slot, now int64) bool {
+// dismiss prepares s for the voice v. It returns false if Overlap voices are already being forwarded without a slot. The
+// last of those places is kept for a voice that stands out, because noises that take turns would otherwise fill it and
+// make a speaker wait.
+func (r *Ranking) dismiss(s *slot, v *Voice, loud, now int64) bool {
 	if s.free(now) {
 		return true
 	}
+	vacant, last := 0, 0
 	for i, l := range r.leaving {
 		if l.voice == nil || l.until <= now {
-			r.leaving[i] = displaced{s.voice, max(now+tail, s.since+minPass)}
-			return true
+			vacant, last = vacant+1, i
 		}
 	}
-	return false
+	if vacant == 0 || vacant == 1 && !r.standsOut(v, loud) {
+		return false
+	}
+	r.leaving[last] = displaced{s.voice, max(now+tail, s.since+minPass)}
+	return true
+}
+
+// standsOut reports whether v is as loud as an active speaker, or clearly louder than every voice that has a slot.
+func (r *Ranking) standsOut(v *Voice, loud int64) bool {
+	rivals := func(s slot) bool { return v.bid.Load() < s.fadesAt+margin*dB }
+	return loud >= floor-ThresholdDBov || !slices.ContainsFunc(r.slots, rivals)
 }
 
 func (r *Ranking) endTail(v *Voice) {
