@@ -230,6 +230,7 @@ func (p *Participant) tick() {
 		p.room.Sessions.migrate(p)
 	}
 	p.subscriber.StartDeferred()
+	p.sendDueMutes()
 	p.subscriber.AdmitWaiting()
 	p.subscriber.SelectAudio()
 	if p.conn != nil {

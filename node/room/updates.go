@@ -63,7 +63,7 @@ func (us *updates) write(list []clientview.Update, write func(*livekit.SignalRes
 	for _, p := range us.room.local {
 		switch {
 		case p.conn == nil:
-		case !p.list.quietUntil.IsZero() || !clientview.Shared(list, p.list.viewer()):
+		case !p.list.quietUntil.IsZero() || p.subscriber.DelaysMutes() || !clientview.Shared(list, p.list.viewer()):
 			p.sendUpdates(list)
 		default:
 			groups[p.list.group()] = append(groups[p.list.group()], p.conn)
@@ -149,7 +149,17 @@ func (p *Participant) sendUpdates(list []clientview.Update) {
 			return u.Identity() != p.identity
 		})
 	}
+	if p.subscriber.DelaysMutes() {
+		list = clientview.WithoutMutes(list, p.subscriber.DelayMute)
+	}
 	for _, m := range clientview.Messages(list, p.list.viewer()) {
 		p.write(m)
+	}
+}
+
+// sendDueMutes sends the mutes that had to wait until the client has heard the end of a turn.
+func (p *Participant) sendDueMutes() {
+	if identities := p.subscriber.DueMutes(); len(identities) > 0 {
+		p.sendUpdates(p.room.participantView.Current(identities))
 	}
 }

@@ -152,6 +152,7 @@ type Down struct {
 	Paused                  bool // start paused; see Subscriber.Pause
 	// Muted lets the track wait longer for its negotiation in a large meeting, until Peer.Unmuted is called.
 	Muted bool
+	Turn  Turn
 	// Stereo marks the audio as stereo in the node's offers. On a Duplex the client makes the offers instead.
 	Stereo bool
 	// Simulcast is set if the publisher has declared one encoding for each spatial layer.

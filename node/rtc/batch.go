@@ -77,16 +77,6 @@ func (d *downlink) addsOnlyMuted() bool {
 	return d.onlyMuted && n > 0 && n <= maxMutedBatch && len(d.ended) == 0
 }
 
-// Unmuted ends the longer wait of a track that was subscribed with Down.Muted.
-func (p *Peer) Unmuted(sid relay.TrackID) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if slices.Contains(p.down.unassigned, p.down.subs[sid]) {
-		p.down.onlyMuted = false
-		p.down.schedule()
-	}
-}
-
 // videoInBatch returns how many of the missing video m-lines the next negotiation adds. missing is indexed by
 // relay.Kind. A participant who joins a meeting with 150 cameras gets the audio and the first page of video in half the
 // time if most of the video is left to a second negotiation.

@@ -34,7 +34,7 @@ func TestMutedTracksWaitLongerInALargeMeeting(t *testing.T) {
 
 		subscribe("TR_unmuted", true)
 		after(2*maxPause, 302)
-		c.peer.Unmuted("TR_unmuted")
+		c.peer.Unmuted("TR_unmuted", NoTurn)
 		after(600*time.Millisecond, 303)
 
 		subscribe("TR_first", true)
@@ -58,5 +58,30 @@ func TestOnlyALargeBatchSkipsThePause(t *testing.T) {
 				t.Errorf("%d joins wait for %v, want about %v", joins, got, want)
 			}
 		})
+	}
+}
+
+func TestOnlyAnUrgentTurnSkipsThePause(t *testing.T) {
+	for turn, want := range map[Turn]int{BatchedTurn: 300, UrgentTurn: 301} {
+		for _, muted := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				w := newTestEnv(t)
+				defer w.close()
+				c := newSlowClient(w, 50*time.Millisecond)
+				subscribeToParticipants(t, c.peer, 0, 150)
+				c.run(time.Second)
+				down := Down{Sid: "TR_turn", Stream: "PA_a|TR_turn", Kind: relay.Audio, Mime: MimeRED, Muted: muted}
+				if !muted {
+					down.Turn = turn
+				}
+				_, err := c.peer.Subscribe(down, track.New(down.Sid, relay.Audio, MimeRED))
+				w.check(err)
+				if muted {
+					c.peer.Unmuted(down.Sid, turn)
+				}
+				c.run(200 * time.Millisecond)
+				c.wantTracks(want)
+			})
+		}
 	}
 }

@@ -12,16 +12,18 @@ func (s *Subscriber) joinRanking() {
 	s.filter = audio.NewFilter(s.down.Loudest, gate)
 }
 
-// suppressed reports whether p is withheld because the client hears louder tracks, or hears p on a shared stream. The
-// caller holds mu.
-func (s *Subscriber) suppressed(p *relay.Packet) bool {
-	if s.peer.shared.carries(s.down.Sid, p) {
+// withholds reports whether p is not sent now, because the client hears louder tracks, hears p on a shared stream, or
+// gets it from the backlog. The caller holds mu.
+func (s *Subscriber) withholds(p *relay.Packet) bool {
+	if s.started && s.peer.shared.carries(s.down.Sid, p) {
 		return true
 	}
 	pass, resumed := s.filter.Pass(p)
 	switch {
 	case !pass:
 		s.drops.Add(relay.DropSilent)
+	case s.delays(p, resumed):
+		return true
 	case resumed:
 		s.out.numbers.Switch(p.Encoding)
 	}

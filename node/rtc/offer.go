@@ -237,6 +237,7 @@ func (p *Peer) SetAnswer(text string, id uint32) error {
 	p.transport.apply(remote, false)
 	locked(&p.mu, func() {
 		p.candidates, o.pending, p.down.answeredAt = 0, "", time.Now()
+		p.down.expectPlayable(0)
 		lists, ids := memo[*sdp.Section, []sdp.Codec]{}, memo[*sdp.Section, map[string]uint8]{}
 		for i, s := range in.Sections {
 			if s.Kind != "application" {

@@ -3,6 +3,7 @@ package rtc
 import (
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"maille/node/limits/rejection"
 	"maille/node/rtc/icelite"
@@ -41,6 +42,7 @@ type Peer struct {
 	traffic   [2]trafficCounters // by relay.Kind
 	readings  readings
 	shared    *SharedAudio // nil without ShareAudio
+	backlogs  atomic.Int32 // subscriptions with an audio.Backlog
 
 	exchange sync.Mutex // held during each offer/answer exchange; taken before mu
 
@@ -175,7 +177,7 @@ func (p *Peer) finish(why error) {
 	for _, s := range p.down.subscribers() {
 		p.Unsubscribe(s.down.Sid)
 	}
-	for _, j := range []*rtpio.Job{p.jobs.nack, p.jobs.report, p.jobs.pace, p.jobs.copies, p.jobs.wait, p.jobs.data, p.jobs.consent, p.jobs.repeat} {
+	for _, j := range p.jobs.all() {
 		j.End()
 	}
 	p.do(p.path.pacer.close)
@@ -246,6 +248,11 @@ type jobs struct {
 	data    *rtpio.Job // sends queued data channel messages
 	consent *rtpio.Job // applies the ICE timeouts
 	repeat  *rtpio.Job // see repeater
+	backlog *rtpio.Job // sends the start of a turn
+}
+
+func (j *jobs) all() []*rtpio.Job {
+	return []*rtpio.Job{j.nack, j.report, j.pace, j.copies, j.wait, j.data, j.consent, j.repeat, j.backlog}
 }
 
 func (p *Peer) initJobs() {
@@ -259,6 +266,7 @@ func (p *Peer) initJobs() {
 		j.report, j.pace = c.NewJob(rtpio.Regular, p.sendReports), c.NewJob(rtpio.Soon, p.path.sendPaced)
 		j.data = c.NewJob(rtpio.Soon, p.data.flush)
 		j.copies = c.NewJob(rtpio.Soon, p.path.sendCopies)
+		j.backlog = c.NewJob(rtpio.Soon, p.sendBacklogs)
 		p.path.pacer.wake = func() { j.pace.RunAt(p.engine.now() + int64(paceTick)) }
 		p.data.ready = func() { j.data.RunAt(p.engine.now()) }
 	}

@@ -293,6 +293,9 @@ func (s *Subscriber) appendSenderReport(dst []byte, now int64) []byte {
 	if b == nil || s.ended || a == nil || a.reported != 0 && now-a.reported < reportInterval || s.sent.Load() == 0 {
 		return dst
 	}
+	if s.turn.hasBacklog() { // the timestamps are still being shifted
+		return dst
+	}
 	encoding, sending := s.out.encoding()
 	c, ok := s.track.LastClock(encoding)
 	if !sending || !ok || now-c.Arrived > clockStale || now < c.Arrived {

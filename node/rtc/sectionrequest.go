@@ -38,12 +38,19 @@ type sectionRequests struct {
 	exchanges uint64 // offers that were answered
 	requested int    // sections requested so far
 	resumed   bool   // the last offer restarted ICE
+	// sentAt is when the client was asked for the offer that is outstanding, or zero.
+	sentAt time.Time
 }
 
 // finishExchange records that a client's offer has been answered. The caller holds mu.
 func (d *downlink) finishExchange() {
 	d.requests.exchanges++
 	d.answeredAt = time.Now()
+	var offerTime time.Duration
+	if !d.requests.sentAt.IsZero() {
+		offerTime, d.requests.sentAt = d.answeredAt.Sub(d.requests.sentAt), time.Time{}
+	}
+	d.expectPlayable(answerDelay(offerTime, len(d.peer.sections)))
 	if len(d.unassigned) > 0 || d.awaitsOffer() {
 		d.schedule()
 	}
@@ -98,7 +105,7 @@ func (d *downlink) missingSections() (more [2]int, ok bool) {
 
 // requestSections asks the client for offers, one at a time.
 func (d *downlink) requestSections() {
-	for await(d.peer, d.changed) && d.collectMuted() && await(d.peer, time.After(d.batchDelay(requestDelay))) {
+	for await(d.peer, d.changed) && d.collectMuted() && d.collectChanges(d.batchDelay(requestDelay)) {
 		d.request()
 	}
 }
@@ -121,7 +128,7 @@ func (d *downlink) request() {
 		added := more[relay.Audio] + more[relay.Video]
 		d.requests.requested += added
 		initial = min(requestTimeout+time.Duration(len(p.sections)+added)*timeoutPerSection, maxRequestTimeout)
-		before = d.requests.exchanges
+		before, d.requests.sentAt = d.requests.exchanges, time.Now()
 	})
 	if !needed {
 		return

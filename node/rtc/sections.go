@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"maille/node/rtc/sdp"
@@ -55,6 +56,7 @@ type downlink struct {
 	changed    chan struct{} // signalled when renegotiation is needed
 	answered   chan struct{} // signalled when an offer/answer exchange completes
 	answeredAt time.Time     // when the last exchange completed
+	playableAt atomic.Int64  // when the client can play the tracks of that exchange; not guarded
 
 	former   map[string]relay.TrackID // tracks by mid on the previous node; nil after the first exchange
 	dropped  map[relay.TrackID]bool   // see Peer.Dropped; nil after the first exchange
@@ -77,6 +79,14 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 	case p.closing():
 		return nil, ErrClosed
 	}
+	s, err := p.addSubscriber(d, t)
+	if err == nil && d.Turn != NoTurn {
+		p.do(func() { s.startTurn(d.Turn) })
+	}
+	return s, err
+}
+
+func (p *Peer) addSubscriber(d Down, t *track.Track) (*Subscriber, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.down.subs[d.Sid] != nil {
@@ -94,6 +104,7 @@ func (p *Peer) Subscribe(d Down, t *track.Track) (*Subscriber, error) {
 		p.down.onlyMuted = d.Muted && (p.down.onlyMuted || len(p.down.unassigned) == 0)
 		p.down.unassigned = append(p.down.unassigned, s)
 		p.down.schedule()
+		p.down.hurry(d.Turn)
 	}
 	p.down.subs[d.Sid] = s
 	p.down.count[d.Kind]++
@@ -152,7 +163,8 @@ func (p *Peer) Recode(sid relay.TrackID, mime string, t *track.Track) error {
 			return
 		}
 		tap = s.tap
-		s.tap, s.started, s.track = nil, false, t
+		s.closeBacklog()
+		s.tap, s.started, s.attached, s.track = nil, false, false, t
 		s.out.recode(mime, p.engine.now())
 		s.active = nil
 		s.bound.Store(&b)

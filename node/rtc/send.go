@@ -75,16 +75,19 @@ func alignment(size int) int {
 
 // Push is called by the track for each packet of the requested layers.
 func (s *Subscriber) Push(p *relay.Packet) {
-	b := s.bound.Load()
-	if b == nil {
-		s.drops.Add(relay.DropSend)
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended || s.filter != nil && s.suppressed(p) {
-		return
+	switch b := s.bound.Load(); {
+	case s.ended || s.filter != nil && s.withholds(p):
+	case b == nil:
+		s.drops.Add(relay.DropSend)
+	default:
+		s.forward(b, p)
 	}
+}
+
+// forward sends p if it belongs to the selected layers. The caller holds mu.
+func (s *Subscriber) forward(b *binding, p *relay.Packet) {
 	s.wake(p.Arrived)
 	if s.peer.ShedLevel() > s.out.shed { // layers return with the next tick, which spreads their keyframes
 		s.followShedding(p.Arrived)

@@ -30,7 +30,8 @@ type Subscriber struct {
 
 	mu         sync.Mutex // guards all below
 	track      *track.Track
-	tap        *track.Tap // nil until started
+	tap        *track.Tap // nil until attached
+	turn       *turnStart // nil without Down.Loudest
 	out        forwarder
 	filter     *audio.Filter  // nil without Down.Loudest
 	active     *activeState   // nil while idle; access it through the state method
@@ -39,15 +40,16 @@ type Subscriber struct {
 	rtxSeq     uint16         // next RTX sequence number
 	initialSeq uint16         // sequence number of the first media packet sent
 	started    bool
+	attached   bool // set when the subscription starts, or earlier for a Turn
 	ended      bool
 	awake      bool  // listed in Peer.awake
 	delay      bool  // the playout-delay extension must still be sent
+	silents    uint8 // silent packets sent, see Options.SilentPackets
 	newest     int64 // highest extended sequence number sent
 	key        int64 // extended sequence number at which the latest keyframe starts; 0 if there is none
 	wokenAt    int64 // time of the latest packet or request
 	report     ReceiverReport
 
-	silents    uint8 // silent packets sent, see Options.SilentPackets
 	silentAt   int64 // when the next silent packet is due; 0 until the track can send
 	allocation allocation
 
@@ -71,6 +73,7 @@ func newSubscriber(p *Peer, d Down, t *track.Track) *Subscriber {
 	s.rtxSeq = firstSeq()
 	_, s.delay = p.options.Playout.value(d.Kind)
 	s.allocation.class = d.Class
+	s.turn = newTurnStart(d)
 	s.trafficCounters = &p.traffic[d.Kind]
 	return s
 }
@@ -91,8 +94,8 @@ func (s *Subscriber) start() {
 	}
 }
 
-// prepare marks the subscriber as started, and returns its track and layers. The track is nil if it has already started
-// or ended.
+// prepare marks the subscriber as started, and returns its track and layers. The track is nil if it is already attached
+// or has ended.
 func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.LayerSet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,9 +103,17 @@ func (s *Subscriber) prepare(now int64) (t *track.Track, demand, watched relay.L
 		return nil, 0, 0
 	}
 	s.started = true
+	if s.turn != nil {
+		s.turn.playableAt = s.peer.down.playableAt.Load()
+	}
 	s.wake(now)
-	s.joinRanking()
 	s.peer.shared.started(s, now)
+	if s.attached {
+		s.sendBacklog(now)
+		return nil, 0, 0
+	}
+	s.attached = true
+	s.joinRanking()
 	t = s.track
 	if e := t.Stats().Encodings; s.out.svc && e[1].Packets+e[2].Packets > 0 {
 		s.out.simulcast(now)
@@ -220,6 +231,7 @@ func (s *Subscriber) tick(now int64) {
 	s.followShedding(now)
 	s.out.live(relay.NoLayers, now)
 	s.releaseIfIdle(now)
+	s.sendBacklog(now)
 	s.sendSilent(now)
 	s.updateTrack(now)
 }
@@ -230,6 +242,7 @@ func (s *Subscriber) end() {
 	tap := s.tap
 	s.ended = true
 	s.filter.Leave()
+	s.closeBacklog()
 	s.peer.shared.ended(s)
 	s.sleep()
 	s.mu.Unlock()
@@ -245,8 +258,10 @@ func (s *Subscriber) end() {
 // subscription has not started or has ended.
 func (s *Subscriber) Detach() bool {
 	s.mu.Lock()
-	tap := s.tap
-	s.tap = nil
+	var tap *track.Tap
+	if s.started {
+		tap, s.tap = s.tap, nil
+	}
 	s.mu.Unlock()
 	return tap != nil && tap.Detach()
 }
@@ -277,6 +292,7 @@ func (s *Subscriber) change(f func(requested *layer.Want)) {
 			s.out.apply(now)
 			if s.out.requested.Paused {
 				s.filter.Leave()
+				s.closeBacklog()
 			}
 		})
 		s.refresh()

@@ -13,4 +13,7 @@
 // Beyond 16 audio tracks, the built-in page receives five shared streams, onto which its node switches the speakers
 // without negotiation. A speaker on screen then moves to their own track, for lip sync. Stereo, encrypted and
 // restricted tracks always need their own, as do all tracks unless room.loudest is 1 to 3.
+//
+// The first word of a turn can arrive before a subscriber can play it, or before the message that unmutes it. A Backlog
+// keeps it in the first case, and a Gate in the second.
 package audio

@@ -38,6 +38,8 @@ type Gate struct {
 	position position
 	silent   bool   // whether the newest packet was classified as Silent
 	lastLoud uint16 // sequence number of the newest Loud packet
+
+	early *earlyAudio // nil without ExpectSilence
 }
 
 // NewGate returns a gate for one track. If v is nil, all packets are Loud. If m is not nil, the gate feeds it the

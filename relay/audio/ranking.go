@@ -246,9 +246,9 @@ func (r *Ranking) markExcess() {
 	}
 }
 
-// dismiss prepares s for the voice v. It returns false if Overlap voices are already being forwarded without a slot. The
-// last of those places is kept for a voice that stands out, because noises that take turns would otherwise fill it and
-// make a speaker wait.
+// dismiss prepares s for the voice v. It returns false if Overlap voices are already being forwarded without a slot.
+// The last of those places is kept for a voice that stands out, because noises that take turns would otherwise fill it
+// and make a speaker wait.
 func (r *Ranking) dismiss(s *slot, v *Voice, loud, now int64) bool {
 	if s.free(now) {
 		return true

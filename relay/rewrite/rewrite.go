@@ -79,6 +79,13 @@ func (r *Rewriter) Switch(encoding uint8) {
 	r.encoding, r.switching = encoding, true
 }
 
+// Shift is like Switch, but also moves the timestamps of the new epoch by some clock ticks, for packets that are sent
+// later or sooner than their predecessors. Timestamps still never decrease.
+func (r *Rewriter) Shift(encoding uint8, ticks int32) {
+	r.Switch(encoding)
+	r.time.shift += ticks
+}
+
 // Recode switches to another track. Sequence numbers and timestamps continue from the last packet sent, as do the picture
 // IDs of an unchanged codec. Earlier packets can no longer be retransmitted.
 func (r *Rewriter) Recode(c codec.Codec) {

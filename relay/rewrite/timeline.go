@@ -25,6 +25,7 @@ type timeline struct {
 	encoding uint8 // encoding of the current epoch
 	epoch    uint8
 	shifts   [epochs]uint32 // timestamp offset of each epoch
+	shift    int32          // added when the next epoch starts; see Rewriter.Shift
 
 	latest  uint32 // highest timestamp sent
 	arrived int64  // when that packet arrived
@@ -66,7 +67,7 @@ func (t *timeline) startEpoch(p *relay.Packet, same bool) {
 	} else {
 		t.latest, t.arrived = out, p.Arrived
 	}
-	t.started = true
+	t.started, t.shift = true, 0
 	t.epoch++
 	t.shifts[t.epoch%epochs] = out - p.Timestamp
 	t.encoding = p.Encoding
@@ -100,6 +101,7 @@ func (t *timeline) next(p *relay.Packet, same bool) uint32 {
 	if off := int32(exact - out); ok && off > -limit && off < limit {
 		out = exact
 	}
+	out += uint32(t.shift)
 	if int32(out-t.latest) <= 0 {
 		out = t.latest + 1
 	}

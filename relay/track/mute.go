@@ -16,7 +16,11 @@ func (t *Track) Mute(muted bool) {
 	if muted {
 		t.mutedAt.Store(t.now())
 	}
-	if t.muted.Swap(muted) == muted || muted || t.kind == relay.Audio {
+	changed := t.muted.Swap(muted) != muted
+	if muted {
+		t.discardHeld()
+	}
+	if !changed || muted || t.kind == relay.Audio {
 		return
 	}
 	demand := t.Demand()

@@ -69,11 +69,11 @@ func (t *Track) regroup(q Queue) {
 func layerOf(p *relay.Packet) uint32 { return uint32(relay.Layer(p.Spatial, p.Temporal)) }
 
 // fanOut passes p to the sinks that receive its layer, and reports whether there are any.
-func (t *Track) fanOut(p *relay.Packet) (wanted bool) {
+func (t *Track) fanOut(p *relay.Packet, since int64) (wanted bool) {
 	for _, g := range *t.groups.Load() {
 		if g.gets.Load()&layerOf(p) != 0 {
 			wanted = true
-			t.dispatch(g.queue, g.taps, p, p.Arrived)
+			t.dispatch(g.queue, g.taps, p, since)
 		}
 	}
 	return wanted

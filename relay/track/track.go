@@ -35,7 +35,7 @@ type Track struct {
 
 	taps      atomic.Pointer[[]*Tap]      // copy-on-write; writers hold mu
 	groups    atomic.Pointer[[]*tapGroup] // the taps by queue; copy-on-write like taps
-	classify  atomic.Pointer[Classifier]
+	classify  atomic.Pointer[classifier]
 	isolation atomic.Pointer[isolation] // never nil
 	encodings [relay.MaxSpatial]encoding
 	seen      [relay.MaxSpatial * relay.MaxTemporal]atomic.Int64 // last arrival time per layer; 0 if never
@@ -71,12 +71,15 @@ type Classifier interface {
 }
 
 // SetClassifier sets the track's classifier. Packets pushed earlier keep their layer.
-func (t *Track) SetClassifier(c Classifier) { t.classify.Store(&c) }
+func (t *Track) SetClassifier(c Classifier) {
+	holder, _ := c.(Holder)
+	t.classify.Store(&classifier{c, holder})
+}
 
 // Classifier returns the track's classifier, or nil.
 func (t *Track) Classifier() Classifier {
 	if c := t.classify.Load(); c != nil {
-		return *c
+		return c.Classifier
 	}
 	return nil
 }
@@ -141,7 +144,7 @@ func (t *Track) Push(p *relay.Packet) {
 	}
 }
 
-// accept classifies and delivers a packet, unless the track is muted. fresh is false if the packet was dropped.
+// accept classifies and delivers a packet, unless the track is muted. fresh is false if it was dropped or held.
 func (t *Track) accept(p *relay.Packet) (fresh, muted bool) {
 	e := &t.encodings[p.Encoding]
 	e.deliverMu.Lock()
@@ -150,14 +153,20 @@ func (t *Track) accept(p *relay.Packet) (fresh, muted bool) {
 		return false, true
 	}
 	if c := t.classify.Load(); c != nil {
-		(*c).Classify(p)
+		if h := c.holder; h != nil && p.Encoding == 0 {
+			if h.Hold(p) {
+				return false, false
+			}
+			t.deliverHeld(e, h, p.Arrived)
+		}
+		c.Classify(p)
 	}
-	return t.deliver(e, p), false
+	return t.deliver(e, p, p.Arrived), false
 }
 
-// deliver stores a packet and delivers it to the sinks. It returns false if the packet was dropped. The caller must
-// hold e.deliverMu.
-func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
+// deliver stores a packet and delivers it to the sinks. It returns false if the packet was dropped. since is for
+// Delivery.Since. The caller must hold e.deliverMu.
+func (t *Track) deliver(e *encoding, p *relay.Packet, since int64) bool {
 	switch e.put(p, t.ringSize()) {
 	case putDuplicate:
 		e.duplicates.Add(1)
@@ -176,7 +185,7 @@ func (t *Track) deliver(e *encoding, p *relay.Packet) bool {
 	}
 
 	switch {
-	case t.fanOut(p):
+	case t.fanOut(p, since):
 		if t.forwards(p) {
 			e.keep(p.Arrived)
 		}

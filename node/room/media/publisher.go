@@ -180,6 +180,9 @@ func (p *Publisher) publish(pub *publication) {
 		pub.meter, pub.voice = audio.NewMeter(p.tracks.Speech), p.tracks.voiceOf(pub.info, p.p.Info().Identity, false)
 		v := pub.variants[0]
 		v.gate = audio.NewGate(pub.voice, pub.meter)
+		if v.bridge == nil && quirks.UsesLibwebrtc(p.p.Join().Client) {
+			v.gate.ExpectSilence()
+		}
 		v.track.SetClassifier(v.gate)
 	}
 	pub.silence(pub.info.Muted)

@@ -23,6 +23,9 @@ const (
 	// maxReported limits how many waiting tracks are reported to a client, so that the reports cannot overflow its
 	// signalling queue.
 	maxReported = 64
+	// spareAudioSlots is how many of Firefox's audio slots muted tracks leave free. A slot that another track has just
+	// vacated needs a second negotiation.
+	spareAudioSlots = 4
 )
 
 type priority uint8
@@ -100,19 +103,34 @@ func (s *Subscriber) deferred(info *livekit.TrackInfo) bool {
 		!s.choices[info.Sid] && !receivesAllAudio(s.p.Info())
 }
 
-// makeRoom reports whether a slot is available. If necessary, it frees one by evicting the lowest-priority track whose
-// priority is below wanted.
+// makeRoom reports whether a slot is available. It evicts a track of lower priority if there is none, and a muted one
+// to keep the spare slots free.
 func (s *Subscriber) makeRoom(kind relay.Kind, wanted priority) bool {
-	if s.slots.used[kind] < s.limit(kind) {
+	limit, spare := s.limit(kind), 0
+	if kind == relay.Audio && limit > fewTracks && s.p.Quirks().Has(quirks.SmallBundle) {
+		spare = spareAudioSlots
+	}
+	switch used := s.slots.used[kind]; {
+	case used < limit-spare:
+		return true
+	case wanted == priorityMuted:
+		return false
+	case used < limit:
+		s.evict(kind, priorityActive)
 		return true
 	}
-	if wanted == priorityMuted {
-		return false
-	}
+	return s.evict(kind, wanted)
+}
+
+// evict frees the slot of the track with the lowest priority, if that is below wanted.
+func (s *Subscriber) evict(kind relay.Kind, wanted priority) bool {
 	var lowest *subscription
 	least := wanted
-	for _, sub := range s.subs {
+	for sid, sub := range s.subs {
 		p := s.tracks.priority(sub.publisher, sub.info)
+		if s.lateMutes[sid] {
+			p = priorityActive
+		}
 		if kindOf(sub.info) == kind && (p < least || p == least && lowest != nil && sub.info.Sid < lowest.info.Sid) {
 			lowest, least = sub, p
 		}

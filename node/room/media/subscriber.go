@@ -45,8 +45,10 @@ type Subscriber struct {
 	hearing  hearing
 	missing  map[string]time.Time // requested tracks that are not published, with the request time
 	refused  map[string]bool      // codecs that the client rejected or must not get, in lower case
-	open     bool                 // true between Open and Close
-	held     bool                 // new subscriptions are suspended; see Hold
+	// lateMutes holds the muted tracks that the client still knows as unmuted; see DelayMute.
+	lateMutes map[relay.TrackID]bool
+	open      bool // true between Open and Close
+	held      bool // new subscriptions are suspended; see Hold
 	// lacksDescriptor is true once a client with quirks.AV1NeedsDescriptor has negotiated AV1 without the extension.
 	lacksDescriptor bool
 	// tracksChanged is true if a track may have been unpublished since the last Check.
@@ -60,7 +62,7 @@ func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *client
 		tracks: t, p: p, peer: peer, clientView: clientView, choices: make(map[string]bool), refused: make(map[string]bool),
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
-		hearing: hearing{excluded: make(map[string]int)},
+		hearing: hearing{excluded: make(map[string]int)}, lateMutes: make(map[relay.TrackID]bool),
 	}
 	if p.Quirks().Has(quirks.NoAV1) {
 		s.refused["video/av1"] = true

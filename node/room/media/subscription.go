@@ -21,14 +21,15 @@ type subscription struct {
 	codec      *livekit.SimulcastCodecInfo // nil if the client cannot decode any of the codecs
 	sub        *rtc.Subscriber             // nil until added to the peer connection
 	paused     bool                        // paused for lack of bandwidth
-	audioLayer uint8                       // the highest audio layer requested from sub
+	mute       muteState
+	audioLayer uint8 // the highest audio layer requested from sub
 }
 
 func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 	s.p.Introduce(m.Info.Identity) // SDKs drop a track whose publisher they do not know
 	sid := relay.TrackID(info.Sid)
 	t, codec := s.source(m, info)
-	sub := &subscription{publisher: m.Info.Identity, node: m.Node, info: info, codec: codec}
+	sub := &subscription{publisher: m.Info.Identity, node: m.Node, info: info, codec: codec, mute: muteOf(m, info)}
 	if codec == nil {
 		s.add(sub)
 		s.cannotDecode(info.Sid)
@@ -58,7 +59,7 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 	down.MaxSpatial, down.MaxTemporal = s.layers(info, codec, settings)
 	sub.audioLayer = down.MaxTemporal
 	if ranked(info) && !receivesAllAudio(s.p.Info()) {
-		down.Loudest = &s.hearing.ranking
+		down.Loudest, down.Turn = &s.hearing.ranking, s.turnOf(m, info)
 	}
 	s.p.Do(func() {
 		got, err := s.peer.Subscribe(down, t)
@@ -126,9 +127,7 @@ func (s *Subscriber) refresh(sub *subscription, m *roster.Member, info *livekit.
 		return // only a faulty node reports this; an m-line cannot change its kind
 	}
 	s.slots.changed = s.slots.changed || info.Muted != sub.info.Muted
-	if sub.info.Muted && !info.Muted {
-		s.p.Do(func() { s.peer.Unmuted(relay.TrackID(info.Sid)) })
-	}
+	s.followMute(sub, m, info)
 	sub.info = info
 	if sub.codec == nil {
 		return

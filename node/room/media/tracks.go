@@ -97,6 +97,7 @@ type Tracks struct {
 	voices      *audio.Ranking   // the shortlist
 	remote      map[relay.TrackID]*remote
 	speaking    map[string]bool // identities of the most recent active speakers
+	turns       []turn          // oldest first
 	subscribers map[*Subscriber]bool
 	interests   interests
 	shared      *rtc.Voices
@@ -220,6 +221,7 @@ func (t *Tracks) Follow(changes []roster.Change) {
 			continue
 		}
 		c.New = t.roster.Get(c.Identity()) // handling an earlier change may have updated the roster again
+		t.noteTurns(c)
 		for s := range t.concerned(c) {
 			s.follow(c)
 		}
