@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "maille/bench/fixedseed"
 	"maille/relay"
 )
 
