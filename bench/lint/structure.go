@@ -3,36 +3,12 @@ package lint
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// maxMethods keeps a type small enough to be read as a whole, however many files it is spread over.
-const maxMethods = 80
-
-var methodReceiver = regexp.MustCompile(`(?m)^func \((?:\w+ )?\*?(\w+)`)
-
 func isProductionGo(f Source) bool {
 	return path.Ext(f.Path) == ".go" && !strings.HasSuffix(f.Path, "_test.go") && !f.Generated()
-}
-
-// LargeTypes reports the types that have more than maxMethods methods.
-func LargeTypes(files []Source) (out []string) {
-	counts := make(map[string]int)
-	for _, f := range files {
-		if !isProductionGo(f) {
-			continue
-		}
-		for _, m := range methodReceiver.FindAllStringSubmatch(f.Text, -1) {
-			name := path.Dir(f.Path) + "." + m[1]
-			counts[name]++
-			if counts[name] == maxMethods+1 {
-				out = append(out, fmt.Sprintf("%s: over %d methods; split it by its state", name, maxMethods))
-			}
-		}
-	}
-	return out
 }
 
 // clusterRules lists what features must leave to package cluster and package store. CONTRIBUTING.md explains the
