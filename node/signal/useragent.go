@@ -16,11 +16,13 @@ var browsers = []struct{ token, name string }{
 	{"CriOS/", "chrome"},
 	{"Chrome/", "chrome"},
 	{"Version/", "safari"},
+	{"AppleWebKit/", "safari"}, // a web view in an app, which has Safari's engine but not its version
 }
 
 var systems = []struct{ token, name string }{
 	{"iPhone", "ios"},
 	{"iPad", "ios"},
+	{"iOS/", "ios"}, // CriOS, FxiOS or EdgiOS on an iPad, which claims to be a Mac
 	{"Android", "android"},
 	{"Windows", "windows"},
 	{"CrOS", "chrome os"},
@@ -35,11 +37,11 @@ func fillFromUserAgent(c *livekit.ClientInfo, ua string) {
 	if c.Browser == "" {
 		for _, b := range browsers {
 			_, rest, found := strings.Cut(ua, b.token)
-			if !found || b.name == "safari" && !strings.Contains(rest, "Safari/") {
+			if !found || b.token == "Version/" && !strings.Contains(rest, "Safari/") {
 				continue
 			}
 			c.Browser = b.name
-			if c.BrowserVersion == "" {
+			if c.BrowserVersion == "" && b.token != "AppleWebKit/" {
 				c.BrowserVersion = leadingVersion(rest)
 			}
 			break
