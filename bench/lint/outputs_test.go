@@ -23,7 +23,7 @@ var (
 
 // askedElsewhere names the function that asks for an output, or is empty if nothing leaves the room there.
 var askedElsewhere = map[string]string{
-	"media.source": "media.review", "media.subscribe": "media.review",
+	"media.source": "media.review", "media.subscribe": "media.review", "media.recordableBackup": "media.Record",
 	"data.write":      "data.send",
 	"data.push":       "data.wants",
 	"data.BlobAnswer": "data.GetBlob", "data.expireRequests": "data.GetBlob",

@@ -25,19 +25,33 @@ func refused(why statemachine.Reason) error {
 
 // enter joins the room as a recorder. The room calls back on its own loop, which a panic in the job must not reach.
 func (j *job) enter(record *meshpb.Room) (leave func(), err error) {
-	mayAvoid := !j.workspace.skipComposition && j.plan.MayChangeCodec(checkFFmpeg)
+	mayChange := !j.workspace.skipComposition && j.plan.MayChangeCodec(checkFFmpeg)
 	return j.env.deps.Rooms.AddRecorder(record, room.Recorder{
 		Identity: j.info.EgressId, Ended: func() { j.end(statemachine.ReasonRoom) },
-		AvoidAV1: mayAvoid && compose.CheckAV1(context.Background()) != nil,
+		AvoidAV1: mayChange && compose.CheckAV1(context.Background()) != nil,
 		Want: func(owner *livekit.ParticipantInfo, t *livekit.TrackInfo) (want bool) {
 			_ = j.unit.Do(func() { want = j.roomState.want(owner, t) })
 			return want
 		},
 		Lost: j.roomState.lose,
 		Changed: func(tracks []media.Recordable, participants []*livekit.ParticipantInfo) {
+			if mayChange {
+				tracks = withBackups(tracks)
+			}
 			_ = j.unit.Do(func() { j.changed(tracks, participants) })
 		},
 	})
+}
+
+// withBackups returns the tracks in the codecs that their subscribers receive.
+func withBackups(tracks []media.Recordable) []media.Recordable {
+	tracks = slices.Clone(tracks)
+	for i, t := range tracks {
+		if t.Backup != nil {
+			tracks[i] = *t.Backup
+		}
+	}
+	return tracks
 }
 
 // changed passes the current set of tracks to the recorder. Tracks that cannot be recorded are left out. They end the

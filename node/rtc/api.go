@@ -134,6 +134,9 @@ type Down struct {
 	// Accepted, if not nil, is called when the client accepts Mime. descriptor reports whether the section negotiated
 	// the dependency descriptor header extension.
 	Accepted func(descriptor bool)
+	// Undecodable, if not nil, is called when the client's feedback shows that it receives a video codec but cannot
+	// decode it; see package decoding. The video continues.
+	Undecodable func(mime string)
 	// Trailer is appended to frames that the node generates for an encrypted track, so that clients can recognize them.
 	Trailer []byte
 	// Declared is the publisher's declared bitrate up to each spatial layer, in payload bytes per second, or 0 for a

@@ -105,6 +105,7 @@ func (s *Subscriber) sleep() {
 		return
 	}
 	s.awake = false
+	s.out.abandonHandover()
 	s.countTraffic()
 	s.peer.awake.remove(s)
 	if s.out.video {
@@ -115,7 +116,7 @@ func (s *Subscriber) sleep() {
 // timerPending reports whether tick or the allocator has anything left to do. The caller holds mu.
 func (s *Subscriber) timerPending(now int64) bool {
 	switch {
-	case s.active != nil || s.turn.hasBacklog() || !s.out.idle(now) || s.needsSilent():
+	case s.active != nil || s.turn.hasBacklog() || !s.out.idle(now) || s.needsSilent() || s.out.next != nil:
 		return true
 	case !s.out.video || s.out.requested.Paused:
 		return false

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"maille/node/limits/overload"
+	"maille/node/rtc/decoding"
 	"maille/relay"
 	"maille/relay/allocate"
 	"maille/relay/audio"
@@ -41,6 +42,10 @@ type forwarder struct {
 	shed      overload.Shed   // the level that ceiling was derived from
 	want      layer.Want      // requested, limited by granted and ceiling
 	last      int64           // arrival time of the last forwarded packet; set to never initially and while audio is paused
+
+	next   *handover       // the codec that the subscription is changing to, if any
+	check  *decoding.Check // nil unless the client's decoding of this codec is being judged
+	judged bool            // that check has ended
 }
 
 func newForwarder(d Down, now int64) forwarder {
@@ -172,8 +177,9 @@ func (f *forwarder) pass(p *relay.Packet) (o rewrite.Out, why relay.Drop, ok, pa
 
 // recode switches to another track. It resets layer selection and continues the outgoing sequence numbers.
 func (f *forwarder) recode(mime string, now int64) {
+	f.abandonHandover()
 	if c := codec.Of(mime); c != f.codec {
-		f.codec, f.frames, f.separate = c, frames{}, false
+		f.codec, f.separate, f.check, f.judged = c, false, nil, false
 	}
 	if f.video {
 		f.selectLayers(now)
@@ -297,7 +303,7 @@ func (f *frames) pass(p *relay.Packet, seq uint16) {
 	now := &f.shifts[f.n%frameShifts]
 	since := int16(seq - now.from)
 	switch {
-	case since < 0:
+	case since < 0 && !switching:
 		return // a late packet from the previous encoding
 	case switching || p.Encoding != f.encoding:
 		f.n++

@@ -119,6 +119,7 @@ func (s *Subscriber) countSent(b *binding, payload int, probe bool) {
 	}
 	if sender := c.sender.Load(); numbered && sender != nil {
 		s.peer.media.Number(&sender.History, s.state().writer.header.TransportCC, size, probe)
+		s.checkDecoding(b, &s.state().writer.header)
 	}
 }
 

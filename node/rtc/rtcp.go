@@ -209,6 +209,7 @@ func (s *Subscriber) feedback(f *streamFeedback) {
 	}
 	if f.keyframe {
 		s.keyframes.Add(1)
+		s.judgeRequest(now)
 		s.requestKeyframe()
 	}
 	if len(f.nacks) > 0 {
@@ -266,11 +267,13 @@ func (p *Peer) sendReports(now int64) (next int64) {
 	if len(awake.subs) == 0 {
 		return rtpio.Never // Subscriber.wake schedules it again
 	}
-	reports := awake.reports[:0]
+	reports, silent := awake.reports[:0], p.path.silent()
 	next = now + int64(reportTick)
 	for _, s := range awake.subs {
 		locked(&s.mu, func() {
 			s.tick(now)
+			s.out.next.tick(now)
+			s.judgeSilence(silent, now)
 			next = min(next, s.out.deadline())
 			reports = s.appendSenderReport(reports, now)
 			if !s.timerPending(now) {

@@ -9,6 +9,10 @@ const (
 	FullRoster = "TR_full_roster"
 )
 
+// UndecodablePrefix precedes the sid of a video whose primary codec the page receives but cannot decode. The page
+// unsubscribes from that name, which has no effect on a node of v1.3.0.
+const UndecodablePrefix = "TR_undecodable:"
+
 // WebinarAttribute is set on the participants of a webinar, to Audience or to Presenter. A participant who may update
 // their own attributes can leave the audience.
 const (

@@ -101,6 +101,10 @@ func (h *History) Missing(seq uint16, now int64) (Packet, bool) {
 	return unpack(e, now), true
 }
 
+// Unacknowledged reports whether a packet is stored and has not been reported as received. Like Sent, it may be called
+// from any goroutine.
+func (h *History) Unacknowledged(seq uint16) bool { return matches(h.entry(seq).Load(), seq) }
+
 func generation(e uint64) uint16 { return uint16(e >> genShift & (1<<genBits - 1)) }
 
 func matches(e uint64, seq uint16) bool { return e&setBit != 0 && generation(e) == seq/smallSize }

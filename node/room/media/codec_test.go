@@ -97,6 +97,7 @@ func TestCodecForSubscriber(t *testing.T) {
 		refused []string
 		lacks   bool // the dependency descriptor
 		mode    livekit.VideoLayer_Mode
+		browser string
 		alone   bool // the track has no backup codec
 		want    relay.TrackID
 		spatial uint8
@@ -105,10 +106,16 @@ func TestCodecForSubscriber(t *testing.T) {
 		{name: "refused", refused: []string{"video/av1"}, want: "TR_1:vp8", spatial: 2},
 		{name: "both refused", refused: []string{"video/av1", "video/vp8"}},
 		{name: "browser cannot decode upper AV1 layers", lacks: true, want: "TR_1:vp8", spatial: 2},
+		{name: "SVC for Firefox", lacks: true, browser: "firefox", want: "TR_1:vp8", spatial: 2},
+		{
+			name: "simulcast for Firefox", lacks: true, browser: "firefox",
+			mode: livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM, want: "TR_1", spatial: 2,
+		},
 		{name: "lowest layer without a backup", lacks: true, alone: true, want: "TR_1"},
 		{name: "simulcast without a backup", lacks: true, alone: true, mode: livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM, want: "TR_1", spatial: 2},
 	} {
-		s := &Subscriber{p: &fakeParticipant{join: new(signal.Join)}, refused: make(map[string]bool), lacksDescriptor: tt.lacks}
+		join := &signal.Join{Client: &livekit.ClientInfo{Browser: tt.browser}, SinglePC: true}
+		s := &Subscriber{p: &fakeParticipant{join: join}, refused: make(map[string]bool), lacksDescriptor: tt.lacks}
 		info.Codecs[0].VideoLayerMode = tt.mode
 		for _, mime := range tt.refused {
 			s.refused[mime] = true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"maille/node/limits/rejection"
@@ -49,6 +50,9 @@ type Subscriber struct {
 	lateMutes map[relay.TrackID]bool
 	open      bool // true between Open and Close
 	held      bool // new subscriptions are suspended; see Hold
+	// undecodable lists, for each subscription, the codecs that the client received and did not decode. They say nothing
+	// about other tracks, because the publisher may be at fault.
+	undecodable map[relay.TrackID][]string
 	// lacksDescriptor is true once a client with quirks.AV1NeedsDescriptor has negotiated AV1 without the extension.
 	lacksDescriptor bool
 	// tracksChanged is true if a track may have been unpublished since the last Check.
@@ -63,6 +67,7 @@ func (t *Tracks) NewSubscriber(p Participant, peer *rtc.Peer, clientView *client
 		settings: make(map[string]*livekit.UpdateTrackSettings), subs: make(map[relay.TrackID]*subscription),
 		missing: make(map[string]time.Time), slots: slots{waiting: make(map[relay.TrackID]candidate)},
 		hearing: hearing{excluded: make(map[string]int)}, lateMutes: make(map[relay.TrackID]bool),
+		undecodable: make(map[relay.TrackID][]string),
 	}
 	if p.Quirks().Has(quirks.NoAV1) {
 		s.refused["video/av1"] = true
@@ -111,6 +116,10 @@ func (s *Subscriber) Choose(u *livekit.UpdateSubscription) {
 		sids = append(sids, t.GetTrackSids()...)
 	}
 	for _, sid := range sids {
+		if video, ok := strings.CutPrefix(sid, livekit.UndecodablePrefix); ok {
+			s.reportedUndecodable(relay.TrackID(video))
+			continue
+		}
 		if !MayChoose(s.tracks.node, s.choices, sid) {
 			continue
 		}

@@ -52,6 +52,9 @@ func (s *Subscriber) subscribe(m *roster.Member, info *livekit.TrackInfo) {
 	if isAV1(codec) || len(info.Codecs) > 1 {
 		down.Accepted = func(descriptor bool) { s.tracks.post(func() { s.codecAccepted(sid, sub, descriptor) }) }
 	}
+	if mayFallBack(info) && quirks.RequestsKeyframesUntilDecoded(s.p.Join().Client) {
+		down.Undecodable = func(mime string) { s.tracks.post(func() { s.codecUndecodable(sid, sub, mime) }) }
+	}
 	down.CutTrailer = len(info.PacketTrailerFeatures) > 0 && !slices.Contains(s.p.Join().Client.GetCapabilities(), livekit.ClientInfo_CAP_PACKET_TRAILER)
 	if info.Encryption != livekit.Encryption_NONE {
 		down.Trailer = s.tracks.trailer
@@ -104,6 +107,7 @@ func (s *Subscriber) unsubscribe(sid relay.TrackID) {
 		return
 	}
 	delete(s.subs, sid)
+	delete(s.undecodable, sid)
 	if !s.choices[string(sid)] {
 		s.tracks.interests.remove(string(sid), s)
 	}
@@ -159,22 +163,22 @@ func (s *Subscriber) source(m *roster.Member, info *livekit.TrackInfo) (t *track
 	return s.tracks.acquire(m, info, id).track, codec
 }
 
-// codecFor returns the first codec that the client has not rejected and can fully decode, and its relay track ID. With
-// the backup policies REGRESSION and PREFER_REGRESSION (the client default), once any subscriber needs the backup
-// codec, all subscribers that support it switch too, so that the publisher only has to encode one codec. With SIMULCAST
-// the publisher sends both.
+// codecFor returns the first codec that the client has not rejected and can fully decode, and its relay track ID.
+// Without such a codec, it returns the first that the client has not rejected.
 func (s *Subscriber) codecFor(m *roster.Member, info *livekit.TrackInfo) (id relay.TrackID, codec *livekit.SimulcastCodecInfo) {
-	for i, c := range info.Codecs {
-		if info.BackupCodecPolicy != livekit.BackupCodecPolicy_SIMULCAST && i > 0 && c.Mid != "" && !s.refused[strings.ToLower(c.MimeType)] {
-			return idOf(info, i), c
-		}
+	undecodable := s.undecodable[relay.TrackID(info.Sid)]
+	decodes := func(c *livekit.SimulcastCodecInfo) bool {
+		return !s.refused[strings.ToLower(c.MimeType)] && !s.impaired(c) && !slices.Contains(undecodable, c.MimeType)
+	}
+	if i := regression(info, decodes); i > 0 {
+		return idOf(info, i), info.Codecs[i]
 	}
 	for i, c := range info.Codecs {
 		at := idOf(info, i)
 		if mime := m.Mime(string(at)); mime == "" || s.refused[strings.ToLower(mime)] {
 			continue
 		}
-		if !s.impaired(c) {
+		if decodes(c) {
 			return at, c
 		}
 		if codec == nil {
@@ -184,13 +188,31 @@ func (s *Subscriber) codecFor(m *roster.Member, info *livekit.TrackInfo) (id rel
 	return id, codec
 }
 
+// regression returns the index of a usable backup codec that replaces the primary one, or 0. With the backup policies
+// REGRESSION and PREFER_REGRESSION (the client default), once any subscriber needs the backup codec, the others switch
+// too, so that the publisher only has to encode one codec. With SIMULCAST the publisher sends both.
+func regression(info *livekit.TrackInfo, usable func(*livekit.SimulcastCodecInfo) bool) int {
+	for i, c := range info.Codecs {
+		if info.BackupCodecPolicy != livekit.BackupCodecPolicy_SIMULCAST && i > 0 && c.Mid != "" && usable(c) {
+			return i
+		}
+	}
+	return 0
+}
+
+// mayFallBack reports whether another codec may help a client that decodes none of a track. With end-to-end
+// encryption, the likely cause is a missing key.
+func mayFallBack(info *livekit.TrackInfo) bool {
+	return info.Type == livekit.TrackType_VIDEO && len(info.Codecs) > 1 && info.Encryption == livekit.Encryption_NONE
+}
+
 func isAV1(c *livekit.SimulcastCodecInfo) bool {
 	return strings.EqualFold(c.GetMimeType(), "video/AV1")
 }
 
 // impaired reports whether the client decodes at most the lowest spatial layer of a stream in this codec.
 func (s *Subscriber) impaired(c *livekit.SimulcastCodecInfo) bool {
-	return s.lacksDescriptor && isAV1(c)
+	return s.lacksDescriptor && isAV1(c) && (isSVC(c) || !s.p.Quirks().Has(quirks.AV1OneLayerWithoutDescriptor))
 }
 
 // layers returns the highest layers to send. set holds the client's display settings for the track, or nil if there are
@@ -210,7 +232,7 @@ func (s *Subscriber) layers(info *livekit.TrackInfo, codec *livekit.SimulcastCod
 	default:
 		spatial, temporal = relay.MaxSpatial-1, relay.MaxTemporal-1
 	}
-	if s.impaired(codec) && len(codec.Layers) > 1 && !isSimulcast(codec) {
+	if s.impaired(codec) && isSVC(codec) {
 		spatial = 0
 	}
 	return spatial, temporal
@@ -262,6 +284,25 @@ func (s *Subscriber) codecRefused(sid relay.TrackID, sub *subscription) {
 	}
 }
 
+// reportedUndecodable handles the built-in page's report that it decodes none of a video's primary codec.
+func (s *Subscriber) reportedUndecodable(sid relay.TrackID) {
+	if sub := s.subs[sid]; sub != nil && mayFallBack(sub.info) {
+		s.codecUndecodable(sid, sub, sub.info.Codecs[0].MimeType)
+	}
+}
+
+// codecUndecodable switches a subscription to a codec that the client may be able to decode, if the track has one.
+func (s *Subscriber) codecUndecodable(sid relay.TrackID, sub *subscription, mime string) {
+	m, info := s.tracks.roster.Track(string(sid))
+	if s.subs[sid] != sub || m == nil || slices.Contains(s.undecodable[sid], mime) {
+		return
+	}
+	s.undecodable[sid] = append(s.undecodable[sid], mime)
+	s.tracks.log.Info("client does not decode the video that it receives",
+		"identity", s.p.Info().Identity, "track", sid, "mime", mime)
+	s.refresh(sub, m, info)
+}
+
 func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.TrackInfo) {
 	sid := relay.TrackID(info.Sid)
 	t, codec := s.source(m, info)
@@ -276,10 +317,14 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 		return
 	}
 	s.tracks.log.Info("switching subscription to another codec", "identity", s.p.Info().Identity, "track", sid, "mime", codec.MimeType)
+	to := rtc.Variant{Track: t, Declared: declaredRates(info, codec), Simulcast: isSimulcast(codec)}
 	s.p.Do(func() {
-		err := s.peer.Recode(sid, t.Mime(), t)
+		err := s.peer.ChangeCodec(sid, to)
 		s.tracks.post(func() {
 			switch {
+			case s.subs[sid] != sub:
+			case errors.Is(err, rtc.ErrNotOffered):
+				s.resubscribe(sid)
 			case errors.Is(err, rtc.ErrCodec):
 				s.codecRefused(sid, sub)
 			case err != nil:
@@ -289,6 +334,17 @@ func (s *Subscriber) recode(sub *subscription, m *roster.Member, info *livekit.T
 			}
 		})
 	})
+}
+
+// resubscribe moves a subscription to a new m-line, which offers the codec that it needs now.
+func (s *Subscriber) resubscribe(sid relay.TrackID) {
+	undecodable := s.undecodable[sid]
+	s.unsubscribe(sid)
+	s.undecodable[sid] = undecodable
+	s.Update()
+	if s.subs[sid] == nil {
+		delete(s.undecodable, sid)
+	}
 }
 
 func (s *Subscriber) cannotDecode(sid string) {

@@ -139,6 +139,8 @@ func isSimulcast(c *livekit.SimulcastCodecInfo) bool {
 	return len(c.GetLayers()) > 1 && c.VideoLayerMode == livekit.VideoLayer_ONE_SPATIAL_LAYER_PER_STREAM
 }
 
+func isSVC(c *livekit.SimulcastCodecInfo) bool { return len(c.GetLayers()) > 1 && !isSimulcast(c) }
+
 func sortedLayers(kind livekit.TrackType, layers []*livekit.VideoLayer) []*livekit.VideoLayer {
 	out := slices.Clone(layers)
 	slices.SortStableFunc(out, func(a, b *livekit.VideoLayer) int { return int(a.Quality) - int(b.Quality) })

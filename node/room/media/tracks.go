@@ -319,6 +319,9 @@ type Recordable struct {
 	Track *track.Track
 	// Simulcast is set if the publisher has declared one encoding for each spatial layer.
 	Simulcast bool
+	// Backup is the codec that the subscribers of a video have changed to, if any. A recorder that takes it spares the
+	// publisher a second encoder. It has its own sid, because its timestamps are unrelated.
+	Backup *Recordable
 	// Loudest is the ranking that the track competes in, and Layer is the highest audio layer to receive. Only
 	// Tracks.Hear sets them.
 	Loudest *audio.Ranking
@@ -342,11 +345,29 @@ func (t *Tracks) Record(
 			}
 			if source := t.codecTrack(m, info, index); source != nil {
 				simulcast := isSimulcast(codecOf(info, source.Mime()))
-				out = append(out, Recordable{Owner: m.Info, Info: info, Track: source, Simulcast: simulcast})
+				out = append(out, Recordable{
+					Owner: m.Info, Info: info, Track: source, Simulcast: simulcast,
+					Backup: t.recordableBackup(m, info, index),
+				})
 			}
 		}
 	}
 	return out
+}
+
+// recordableBackup returns Recordable.Backup for a track that is recorded in an entry of info.Codecs.
+func (t *Tracks) recordableBackup(m *roster.Member, info *livekit.TrackInfo, recorded int) *Recordable {
+	i := regression(info, func(c *livekit.SimulcastCodecInfo) bool { return !isAV1(c) }) // not every ffmpeg decodes AV1
+	if i <= recorded || info.Type != livekit.TrackType_VIDEO {
+		return nil
+	}
+	source := t.codecTrack(m, info, i)
+	if source == nil {
+		return nil
+	}
+	own := proto.CloneOf(info)
+	own.Sid = string(source.ID())
+	return &Recordable{Owner: m.Info, Info: own, Track: source, Simulcast: isSimulcast(info.Codecs[i])}
 }
 
 // codecTrack returns the relay track of an entry of info.Codecs.

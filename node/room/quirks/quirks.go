@@ -35,6 +35,9 @@ const (
 	// and from version 152 it decodes no AV1 at all. The quirk applies only if the extension was not negotiated.
 	// With two peer connections the node offers it, and Chromium accepts. The native SDKs decode all layers without it.
 	AV1NeedsDescriptor
+	// AV1OneLayerWithoutDescriptor: Firefox does not offer the descriptor, but needs it only for upper spatial layers. It
+	// decodes simulcast without it.
+	AV1OneLayerWithoutDescriptor
 	// StreamIsTrack: clients older than protocol 10 identify a track by its stream ID, which must therefore be unique.
 	StreamIsTrack
 	// KnowsSids: clients older than protocol 12 identify participants by sid, so they must be notified when an
@@ -112,6 +115,7 @@ var table = []struct {
 	{AV1NeedsDescriptor, func(c *livekit.ClientInfo, single bool) bool {
 		return single && (c.GetSdk() == livekit.ClientInfo_JS || c.GetOtherSdks() == ViaHTTP)
 	}},
+	{AV1OneLayerWithoutDescriptor, func(c *livekit.ClientInfo, single bool) bool { return single && isFirefox(c) }},
 	{OneOffer, func(c *livekit.ClientInfo, single bool) bool { return single && c.GetOtherSdks() == ViaHTTP }},
 	{QuietAfterRejoin, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_JS && !isPage(c) }},
 	{SyncStreams | DataReceipts | OffersOnRequest, func(c *livekit.ClientInfo, _ bool) bool { return isPage(c) }},
@@ -195,6 +199,12 @@ func UsesRustCore(c *livekit.ClientInfo) bool {
 		return true
 	}
 	return false
+}
+
+// RequestsKeyframesUntilDecoded reports whether a client's keyframe requests show that it has decoded none, as package
+// decoding assumes. Other clients may send them periodically. A WHEP player qualifies if it runs in a browser.
+func RequestsKeyframesUntilDecoded(c *livekit.ClientInfo) bool {
+	return UsesLibwebrtc(c) || c.GetOtherSdks() == ViaHTTP && c.GetBrowser() != ""
 }
 
 // firstEagerChrome is a version from which Chrome has AES-GCM for SRTP, and takes a new DTLS role with a new certificate.
