@@ -36,7 +36,7 @@ type Plan struct {
 	// (no video) or none (no subscriptions).
 	Layout string `json:"layout"`
 	Codec  string `json:"codec"` // vp8, vp9 or h264
-	// PageRates gives the simulcast encodings the bitrates of the built-in page's AV1.
+	// PageRates gives the simulcast encodings the bitrates of the built-in page's VP9.
 	PageRates bool `json:"page_rates,omitempty"`
 	// FrameRate is the frame rate of cameras and screen shares. The default and maximum is 30 fps. At lower rates, VP8
 	// and H264 keep their bitrate. The VP9 recording plays more slowly, so its bitrate falls in proportion.

@@ -32,8 +32,8 @@ const (
 // bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
 var bitrates = [...]int{150_000, 500_000, 1_500_000}
 
-// pageBitrates are those of the built-in page in AV1 (node/web/page/browser/codecs.js). Plan.PageRates selects them.
-var pageBitrates = [...]int{100_800, 283_500, 1_020_000}
+// pageBitrates are those of the built-in page in VP9 (node/web/page/browser/codecs.js). Plan.PageRates selects them.
+var pageBitrates = [...]int{120_000, 337_500, 935_000}
 
 var encodingNames = [...]string{"q", "h", "f"}
 

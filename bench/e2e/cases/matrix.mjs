@@ -42,7 +42,10 @@ async function noisyCamera(ctx, height) {
 /** Starts the nodes and browsers of a cell, and joins the publisher and the subscribers. */
 async function meet(ctx, { codec, oneNode, from, to }) {
   const height = frameHeight(codec);
-  const deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, chromiumFlags: [await noisyCamera(ctx, height)] });
+  // The page sends AV1 only if the room does not allow VP9.
+  const room = codec === "av1" ? { enabled_codecs: ["video/VP8", "video/AV1", "audio/opus", "audio/red"] } : {};
+  const chromiumFlags = [await noisyCamera(ctx, height)], settings = () => ({ room });
+  const deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, chromiumFlags, settings });
   const enter = (name, kind, region, room) => {
     const [browser, client] = kind.split("-");
     return deployment.enter({ name, browser, client, region, entry: ENTRY, room });
@@ -171,7 +174,6 @@ const cells = [
   { codec: "vp8", from: "firefox-1pc", to: ["firefox-1pc", "chromium-2pc"] },
   { codec: "vp8", from: "firefox-2pc", to: ["chromium-page", "chromium-1pc"], oneNode: true },
   { codec: "av1", from: "chromium-page", to: ["firefox-page", "firefox-2pc"] },
-  // With one peer connection, Firefox lacks the dependency descriptor, so the page falls back.
   { codec: "vp9", from: "chromium-page", to: ["firefox-1pc", "chromium-page"] },
   { codec: "vp8", from: "firefox-page", to: ["chromium-2pc", "chromium-page"] },
   { codec: "h264", from: "chromium-1pc", to: ["chromium-1pc", "chromium-2pc"], oneNode: true },

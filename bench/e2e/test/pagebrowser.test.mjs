@@ -263,18 +263,51 @@ test("only the room's codecs are candidates", (t) => {
   start(t);
   const choice = (...names) => candidates(Source.CAMERA, names.map((name) => `video/${name}`)).join();
   assert.deepEqual([choice("VP8"), choice("H264", "VP9"), choice("VP9")], ["vp8", "vp9,h264", "vp9"]);
+  assert.deepEqual([choice("VP8", "VP9", "AV1"), choice("VP8", "AV1")], ["vp9,vp8", "av1,vp8"]);
 });
 
-test("a subscriber's need for a fallback replaces the video, and outlasts a rejoin", async (t) => {
-  const { browser } = await joinCall(t);
-  for (const needed of ["av1", "vp9"]) {
-    const subscribedCodecs = ["av1", "vp9", "vp8"].map((c) => ({ codec: c, qualities: [{ enabled: c === needed }] }));
-    await settle(browser.socket.say({ subscribedQualityUpdate: { trackSid: "TR_camera", subscribedCodecs } }));
-  }
-  assert.deepEqual(sentVideo(browser), ["av1,vp9,vp8 283500", "vp9,vp8 337500"]);
-  assert.deepEqual(browser.publisher.getTransceivers().slice(1).map((t) => t.direction), ["stopped", undefined]);
-  await settle(browser.socket.say(rejoin));
+/** Lets the node report which codecs have subscribers. */
+function demand(browser, ...needed) {
+  const qualities = (codec) => [0, 1].map((quality) => ({ quality, enabled: needed.includes(codec) }));
+  const subscribedCodecs = ["vp9", "vp8"].map((codec) => ({ codec, qualities: qualities(codec) }));
+  return settle(browser.socket.say({ subscribedQualityUpdate: { trackSid: "TR_camera", subscribedCodecs } }));
+}
+
+const cameraSenders = (browser) => browser.publisher.getTransceivers().slice(1).map(({ direction, sender }) =>
+  direction ?? (sender.parameters.encodings.some(({ active }) => active) ? "on" : "off"));
+
+test("the backup codec starts beside the first one, replaces it, and outlasts a rejoin", async (t) => {
+  const { browser, session } = await joinCall(t);
+  await demand(browser, "vp9");
   assert.deepEqual(sentVideo(browser), ["vp9,vp8 337500"]);
+  await demand(browser, "vp9", "vp8");
+  assert.deepEqual(sentVideo(browser), ["vp9,vp8 337500", "vp8 450000"]);
+  assert.equal(browser.socket.sent("addTrack").at(-1).sid, "TR_camera");
+  assert.deepEqual([cameraSenders(browser), session.publications.pending], [["on", "on"], false]);
+  await demand(browser, "vp8");
+  assert.deepEqual(cameraSenders(browser), ["off", "on"]);
+  await settle(browser.socket.say(rejoin));
+  assert.deepEqual(sentVideo(browser), ["vp8 450000"]);
+});
+
+test("a backup codec follows the camera off and on", async (t) => {
+  const { browser, want } = await joinCall(t);
+  const tracks = () => browser.publisher.getTransceivers().slice(1).map(({ sender }) => sender.track);
+  await want("camera", false);
+  await demand(browser, "vp8");
+  await want("camera", true);
+  assert.deepEqual(tracks(), [...browser.live("video"), ...browser.live("video")]);
+  await want("camera", false);
+  assert.deepEqual(tracks(), [null, null]);
+});
+
+test("a refused backup codec leaves the camera on", async (t) => {
+  const { browser } = await joinCall(t);
+  await demand(browser, "vp9", "vp8");
+  const addTrack = browser.socket.sent("addTrack").at(-1);
+  await settle(browser.socket.say({ requestResponse: { reason: 3, addTrack } }));
+  await demand(browser, "vp9", "vp8");
+  assert.deepEqual([cameraSenders(browser), browser.live("video").length], [["on", "stopped"], 1]);
 });
 
 test("an encoder is overloaded only if it stays busy and slow", () => {

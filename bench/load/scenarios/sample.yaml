@@ -22,7 +22,7 @@ duration: 30s
 # size) or none (no subscriptions).
 layout: speaker
 # The video codec: vp8, vp9 or h264. With no_simulcast, cameras send one encoding instead of three. VP9 always has three
-# spatial layers in one stream. Without a codec, they send VP8, with built_in_page at the bitrates of the page's AV1.
+# spatial layers in one stream. Without a codec, they send VP8, with built_in_page at the bitrates of the page's VP9.
 codec: ""
 no_simulcast: false
 # Frames per second, 15 to 30. VP9 is a recording that plays more slowly at lower rates, so its bitrate falls in

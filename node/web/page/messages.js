@@ -16,7 +16,7 @@ message("SignalResponse", `1 join ?JoinResponse; 2 answer ?SessionDescription; 3
 message("SessionDescription", "1 type string; 2 sdp string; 3 id int; 4 midToTrackId map");
 message("TrickleRequest", "1 candidateInit string; 2 target int; 3 final bool");
 message("AddTrackRequest", `1 cid string; 2 name string; 3 type int; 4 width int; 5 height int; 6 muted bool; 7 disableDtx bool; 8 source int;
-  9 layers []VideoLayer; 10 simulcastCodecs []SimulcastCodec; 12 stereo bool; 15 stream string`);
+  9 layers []VideoLayer; 10 simulcastCodecs []SimulcastCodec; 11 sid string; 12 stereo bool; 15 stream string`);
 message("VideoLayer", "1 quality int; 2 width int; 3 height int; 4 bitrate int; 6 spatialLayer int; 7 rid string");
 message("SimulcastCodec", "1 codec string; 2 cid string; 5 videoLayerMode int");
 message("Codec", "1 mime string");
@@ -81,7 +81,9 @@ message("DataStream.Chunk", "1 streamId string; 2 chunkIndex int; 3 content byte
 message("DataStream.Trailer", "1 streamId string; 2 reason string; 3 attributes map");
 
 // See proto/livekit/page.go.
-export const Extension = { SHARED_AUDIO: "TR_shared_audio", FULL_ROSTER: "TR_full_roster" };
+export const Extension = {
+  SHARED_AUDIO: "TR_shared_audio", FULL_ROSTER: "TR_full_roster", UNDECODABLE: "TR_undecodable:",
+};
 export const Target = { PUBLISHER: 0, SUBSCRIBER: 1 };
 export const TrackType = { AUDIO: 0, VIDEO: 1 };
 export const Source = { CAMERA: 1, MICROPHONE: 2, SCREEN_SHARE: 3, SCREEN_SHARE_AUDIO: 4 };

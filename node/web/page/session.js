@@ -4,6 +4,7 @@ import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
+import { DecoderWatch } from "./browser/decoders.js";
 import { isLost } from "./browser/disconnection.js";
 import { Publications } from "./browser/publications.js";
 import { NODE_FAILURES } from "./model/connection.js";
@@ -45,6 +46,7 @@ export class Session {
     this.publications = new Publications((r) => this.send(r), on.event);
     this.tempo = new Tempo();
     this.stats = new Stats(() => this, () => this.media, () => on.measured());
+    this.decoders = new DecoderWatch(this);
     this.begun = false; // the first join has worked
     this.recovering = false;
     this.moving = false; // the node has sent the user to another room, where they have not arrived yet
@@ -429,6 +431,7 @@ export class Session {
     this.ended = true;
     this.grace = null;
     this.stats.stop();
+    this.decoders.stop();
     this.watchdog?.stop();
     this.waiter?.(new Refused("left", "1"));
     this.dropLine();

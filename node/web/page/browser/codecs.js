@@ -1,15 +1,15 @@
 // @ts-check
-// Chooses the video codec: the most efficient one that the room allows, that its participants decode, and that this
-// computer encodes in time. bench/e2e/quality measures the choice.
+// Chooses the video codec: an efficient one that the room allows, and a backup for participants who cannot decode it
+// and for a computer that encodes it too slowly. bench/e2e/quality measures the choice.
 import { Source } from "../messages.js";
 import { platform } from "./platform.js";
 
 /**
- * The codecs that need fewer bits than VP8, the most efficient first. Each has the share of VP8's bitrate that gives
- * a camera about the same quality, up to SMALL_LINES and above.
+ * The codecs that need fewer bits than VP8, the preferred one first. Each has the share of VP8's bitrate that gives a
+ * camera about the same quality, up to SMALL_LINES and above. AV1 comes second, because WebKit cannot receive it.
  * @type {Record<string, {small: number, large: number}>}
  */
-const EFFICIENT = { av1: { small: 0.63, large: 0.6 }, vp9: { small: 0.75, large: 0.55 } };
+const EFFICIENT = { vp9: { small: 0.75, large: 0.55 }, av1: { small: 0.63, large: 0.6 } };
 const SMALL_LINES = 360;
 /** The first version that encodes them in simulcast, and lets a page choose its RTP header extensions. */
 const FIRST_CHROMIUM = 117;
@@ -36,7 +36,7 @@ function usableFormats() {
 }
 
 /**
- * Returns the codec to send, followed by those to fall back to.
+ * Returns the codec to send, followed by its backup codec if it has one.
  * @param {number} source
  * @param {string[]} enabled the MIME types that the room allows, in the node's order, which starts with VP8
  * @returns {string[]} names such as "vp8"
@@ -48,7 +48,7 @@ export function candidates(source, enabled) {
   if (source !== Source.CAMERA) return [cheapest];
   // A phone would pay for the saved bits with its battery.
   if (platform.chromium < FIRST_CHROMIUM || platform.mobile) return [cheapest];
-  return [...new Set([...Object.keys(EFFICIENT).filter((name) => allowed.includes(name)), cheapest])];
+  return [...new Set([Object.keys(EFFICIENT).find((name) => allowed.includes(name)) ?? cheapest, cheapest])];
 }
 
 /**

@@ -9,17 +9,24 @@ import { demanded, describe } from "./encodings.js";
 /** @import { Capture } from "./capture.js" */
 
 /**
- * @typedef {object} Publication
+ * @typedef {object} Stream one codec of a publication
  * @property {RTCRtpTransceiver} transceiver
  * @property {RTCRtpEncodingParameters[]} encodings
  * @property {string} cid
- * @property {string[]} codecs the one that is sent, and its fallbacks; empty for audio
+ * @property {string} [codec] of a video
+ * @property {Promise<unknown>} configured a sender rejects new parameters until it has applied the previous ones
+ */
+
+/**
+ * @typedef {object} Publication
+ * @property {Stream[]} streams the primary codec, and the backup codec once it has started
+ * @property {string} [backup] a codec that has not started yet
  * @property {EncoderLoad} load
- * @property {number} pixels the size for which its layers were chosen
+ * @property {{width: number, height: number}} size for which its layers were chosen
  * @property {MediaStreamTrack | null} track
  * @property {boolean} muted
  * @property {{sid: string, muted: boolean}} [info] the node's confirmation
- * @property {Promise<unknown>} configured a sender rejects new parameters until it has applied the previous ones
+ * @property {boolean} confirmed the node has answered every AddTrack request
  */
 
 /** @type {Record<InputName, number>} */
@@ -101,10 +108,11 @@ export class Publications {
     for (const [source, { capture, muted, keep }] of this.#wanted) {
       const publication = this.#published.get(source);
       if (publication) {
-        const fits = capture ? capture.width * capture.height === publication.pixels : keep;
-        const mustFallBack = publication.codecs.length > 1 && this.#abandoned.has(publication.codecs[0]);
-        if ((fits && !mustFallBack) || this.#held) {
+        const { width, height } = publication.size;
+        const fits = capture ? capture.width * capture.height === width * height : keep;
+        if (fits || this.#held) {
           this.#update(publication, (fits && capture?.track) || null, muted);
+          changed = this.#addBackup(pc, source, publication) || changed;
           continue;
         }
         this.#remove(source);
@@ -127,31 +135,41 @@ export class Publications {
   #add(pc, source, capture, muted) {
     const { track } = capture, possible = track.kind === "video" ? candidates(source, this.#enabled) : [];
     const codecs = possible.filter((codec) => !this.#abandoned.has(codec) || codec === possible.at(-1));
-    // A track's second sender gets a random ID in the SDP. The node then matches it by kind, if its cid is a new one.
-    const cid = codecs.length < possible.length ? `${track.id}-${codecs[0]}` : track.id;
-    const { request, encodings } = describe(source, cid, capture, codecs);
-    let transceiver;
-    try {
-      const streams = [new MediaStream([track])];
-      transceiver = pc.addTransceiver(track, { direction: "sendonly", streams, sendEncodings: encodings });
-    } catch (err) {
-      console.warn("the browser refused a track", err);
+    const { request, encodings } = describe(source, track.id, capture, codecs);
+    const stream = open(pc, source, track, { cid: track.id, codec: codecs[0], encodings });
+    if (!stream) {
       this.#rejected.add(track);
       const input = inputOf(source);
       if (input) this.#dispatch({ type: "unpublished", input, refused: true });
       return false;
     }
-    const publication = {
-      transceiver, encodings, codecs, load: new EncoderLoad(), cid, pixels: capture.width * capture.height,
-      track, muted, configured: Promise.resolve(),
-    };
-    this.#published.set(source, publication);
-    this.#send({ addTrack: { ...request, muted } });
-    if (track.kind !== "video") return true;
-    prefer(transceiver, codecs[0]);
-    configure(publication, (parameters) => {
-      parameters.degradationPreference = source === Source.CAMERA ? "maintain-framerate" : "maintain-resolution";
+    this.#published.set(source, {
+      streams: [stream], backup: codecs[1], load: new EncoderLoad(), track, muted, confirmed: false,
+      size: { width: capture.width, height: capture.height },
     });
+    this.#send({ addTrack: { ...request, muted } });
+    return true;
+  }
+
+  /**
+   * Starts the backup codec beside an abandoned one. The node moves each subscriber at a keyframe, and then switches
+   * the layers of the old codec off.
+   * @param {RTCPeerConnection} pc
+   * @param {number} source
+   * @param {Publication} publication
+   * @returns {boolean} whether it has started
+   */
+  #addBackup(pc, source, publication) {
+    const { streams: [primary], backup: codec, track, info } = publication;
+    if (!codec || !this.#abandoned.has(primary.codec ?? "") || !track || !info || this.#held) return false;
+    publication.backup = undefined;
+    // A track's second sender gets a random ID in the SDP. The node then matches it by kind, if its cid is a new one.
+    const cid = `${primary.cid}-${codec}`, { request, encodings } = describe(source, cid, publication.size, [codec]);
+    const stream = open(pc, source, track, { cid, codec, encodings });
+    if (!stream) return false;
+    publication.streams.push(stream);
+    publication.confirmed = false;
+    this.#send({ addTrack: { ...request, sid: info.sid } });
     return true;
   }
 
@@ -163,7 +181,7 @@ export class Publications {
   #update(publication, track, muted) {
     if (publication.track !== track) {
       publication.track = track;
-      publication.transceiver.sender.replaceTrack(track).catch(() => {
+      Promise.all(publication.streams.map(({ transceiver }) => transceiver.sender.replaceTrack(track))).catch(() => {
         if ([...this.#published.values()].includes(publication)) this.#dispatch({ type: "lost", rejoin: true });
       });
     }
@@ -174,11 +192,12 @@ export class Publications {
 
   /** @param {number} source the node learns of its end from the next offer */
   #remove(source) {
-    const transceiver = this.#published.get(source)?.transceiver;
+    for (const { transceiver } of this.#published.get(source)?.streams ?? []) {
+      // Rejecting the first m-line would replace the transport that all the others share (RFC 8843).
+      if (transceiver === this.#publisher?.pc.getTransceivers()[0]) transceiver.direction = "inactive";
+      else transceiver.stop();
+    }
     this.#published.delete(source);
-    // Rejecting the first m-line would replace the transport that all the others share (RFC 8843).
-    if (transceiver && transceiver === this.#publisher?.pc.getTransceivers()[0]) transceiver.direction = "inactive";
-    else transceiver?.stop();
   }
 
   /** @param {Publication} publication */
@@ -194,9 +213,10 @@ export class Publications {
 
   /** @param {{cid: string, track: {sid: string, muted: boolean}}} response to an AddTrack request */
   confirmed({ cid, track }) {
-    const publication = [...this.#published.values()].find((p) => p.cid === cid);
+    const publication = [...this.#published.values()].find((p) => p.streams.some((stream) => stream.cid === cid));
     if (!publication) return;
     publication.info = track;
+    publication.confirmed = true;
     if (publication.muted !== track.muted) this.#reportMute(publication);
   }
 
@@ -220,7 +240,15 @@ export class Publications {
 
   /** @param {string} cid a track that the node has not accepted */
   refused(cid) {
-    this.#withdraw([...this.#published].find(([, p]) => p.cid === cid)?.[0] ?? 0, true);
+    for (const [source, publication] of this.#published) {
+      const [primary, backup] = publication.streams;
+      if (primary.cid === cid) this.#withdraw(source, true);
+      if (backup?.cid !== cid) continue;
+      publication.streams = [primary];
+      publication.confirmed = true;
+      backup.transceiver.stop();
+      this.#publisher?.negotiate();
+    }
   }
 
   /**
@@ -238,57 +266,79 @@ export class Publications {
 
   /** @param {{trackSid: string, subscribedCodecs: {codec: string, qualities: {quality: number, enabled: boolean}[]}[]}} update */
   demand({ trackSid, subscribedCodecs }) {
-    const { publication } = this.#find(trackSid), [sent, ...fallbacks] = subscribedCodecs;
-    if (!publication || !sent) return;
-    // The node only asks for a fallback on behalf of a subscriber who cannot decode the codecs before it.
-    const needed = fallbacks.findLast(({ qualities }) => qualities.some(({ enabled }) => enabled));
-    if (needed) {
-      this.#abandon(publication.codecs.slice(0, publication.codecs.indexOf(needed.codec)));
-      return;
+    const { publication } = this.#find(trackSid);
+    if (!publication) return;
+    // The node only asks for the backup codec on behalf of a subscriber who cannot decode the primary one.
+    const needed = subscribedCodecs[1]?.qualities.some(({ enabled }) => enabled);
+    if (needed && publication.backup) this.#abandon(publication);
+    for (const [i, stream] of publication.streams.entries()) {
+      const wanted = demanded(stream.encodings, subscribedCodecs[i]?.qualities ?? []);
+      configure(stream, ({ encodings }) => encodings.forEach((encoding, j) => Object.assign(encoding, wanted[j])));
     }
-    const wanted = demanded(publication.encodings, sent.qualities);
-    configure(publication, ({ encodings }) => encodings.forEach((encoding, i) => Object.assign(encoding, wanted[i])));
   }
 
   /** @param {Publication} publication */
-  async #sample({ transceiver, codecs, load }) {
-    if (codecs.length < 2) return;
+  async #sample(publication) {
+    const { streams: [{ transceiver }], backup, load } = publication;
+    if (!backup) return;
     try {
       load.sample([...(await transceiver.sender.getStats()).values()].filter(({ type }) => type === "outbound-rtp"));
     } catch { // the connection has closed
       return;
     }
-    if (load.overloaded) this.#abandon(codecs.slice(0, 1));
+    if (load.overloaded) this.#abandon(publication);
   }
 
-  /**
-   * Publishes the videos again without these codecs. A backup codec beside the first would double the encoding work
-   * during a recording.
-   * @param {string[]} codecs
-   */
-  #abandon(codecs) {
-    for (const codec of codecs) this.#abandoned.add(codec);
+  /** @param {Publication} publication whose primary codec gives way to the backup for the rest of the call */
+  #abandon({ streams: [{ codec }] }) {
+    if (codec) this.#abandoned.add(codec);
     const changed = this.#reconcile();
     if (changed) this.#publisher?.negotiate();
   }
 
   /** Whether the node has not confirmed a track, which a resume would then lose. */
-  get pending() { return [...this.#published.values()].some(({ info }) => !info); }
+  get pending() { return [...this.#published.values()].some(({ confirmed }) => !confirmed); }
 
   /** The publishTracks field of a SyncState. */
-  get state() { return [...this.#published.values()].map(({ cid, info }) => ({ cid, track: info })); }
+  get state() { return [...this.#published.values()].map(({ streams: [{ cid }], info }) => ({ cid, track: info })); }
 
   /** Repeats the requests that may have been lost with the connection. */
   resumed() { this.#published.forEach((publication) => this.#reportMute(publication)); }
 }
 
 /**
- * @param {Publication} publication
+ * Adds a sender to the connection.
+ * @param {RTCPeerConnection} pc
+ * @param {number} source
+ * @param {MediaStreamTrack} track
+ * @param {Pick<Stream, "cid" | "codec" | "encodings">} description
+ * @returns {Stream | null} null if the browser refuses the track
+ */
+function open(pc, source, track, description) {
+  let transceiver;
+  try {
+    const streams = [new MediaStream([track])];
+    transceiver = pc.addTransceiver(track, { direction: "sendonly", streams, sendEncodings: description.encodings });
+  } catch (err) {
+    console.warn("the browser refused a track", err);
+    return null;
+  }
+  const stream = { ...description, transceiver, configured: Promise.resolve() };
+  if (!stream.codec) return stream;
+  prefer(transceiver, stream.codec);
+  configure(stream, (parameters) => {
+    parameters.degradationPreference = source === Source.CAMERA ? "maintain-framerate" : "maintain-resolution";
+  });
+  return stream;
+}
+
+/**
+ * @param {Stream} stream
  * @param {(parameters: RTCRtpSendParameters) => void} change
  */
-function configure(publication, change) {
-  const { sender } = publication.transceiver;
-  publication.configured = publication.configured.then(() => {
+function configure(stream, change) {
+  const { sender } = stream.transceiver;
+  stream.configured = stream.configured.then(() => {
     const parameters = sender.getParameters();
     change(parameters);
     return sender.setParameters(parameters);
