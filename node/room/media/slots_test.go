@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -31,12 +32,13 @@ type meeting struct {
 	tracks  *Tracks
 	members map[string]*roompb.Member
 	version uint64
+	joined  time.Time // of the next publishers
 	client  *fakeParticipant
 	*Subscriber
 }
 
 func newMeeting(t *testing.T) *meeting {
-	m := &meeting{t: t, members: make(map[string]*roompb.Member), client: &fakeParticipant{
+	m := &meeting{t: t, joined: time.Unix(1, 0), members: make(map[string]*roompb.Member), client: &fakeParticipant{
 		info: &livekit.ParticipantInfo{Identity: "viewer", Permission: &livekit.ParticipantPermission{CanSubscribe: true}},
 		join: &signal.Join{AutoSubscribe: true},
 	}}
@@ -55,7 +57,7 @@ func (m *meeting) publish(source livekit.TrackSource, muted bool, sids ...string
 		m.tracks.setLocal(relay.TrackID(sid), local{track: track.New(relay.TrackID(sid), kindOf(info), mime)})
 		m.members[sid] = &roompb.Member{
 			Info:   &livekit.ParticipantInfo{Identity: sid, Sid: "PA_" + sid, Tracks: []*livekit.TrackInfo{info}},
-			Tracks: []*roompb.TrackFacts{{Sid: sid, Mime: mime}}, Version: m.version + 1,
+			Tracks: []*roompb.TrackFacts{{Sid: sid, Mime: mime}}, Version: m.version + 1, JoinedNs: m.joined.UnixNano(),
 		}
 	}
 	m.report()
