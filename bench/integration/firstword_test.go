@@ -3,6 +3,7 @@ package integration
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maille/bench/load/client"
@@ -137,12 +138,36 @@ func TestWordBeforeItsUnmuteMessage(t *testing.T) {
 				}
 			}
 			voice.Mute(sid, false)
+			time.Sleep(wordTime / 2)
+			for _, l := range listeners {
+				if n := l.Packets(sid); n >= wordPackets {
+					t.Errorf("%v: %d packets came in one burst", sdk, n)
+				}
+			}
 			time.Sleep(2 * time.Second)
 			for _, l := range listeners {
 				if n := l.Packets(sid); heard && n < wordPackets || !heard && n > 0 {
 					t.Errorf("%v: %d packets came for a word of %d", sdk, n, wordPackets)
 				}
 			}
+		}
+	})
+}
+
+func TestSubtitlesOfSpeechBeforeItsUnmuteMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startSpeechCluster(t, 78, nil, "paris")
+		browser := c.JoinWith("paris", "standup", "ann", client.Options{SDK: livekit.ClientInfo_JS})
+		ann := newTalker(browser, livekit.Encryption_NONE)
+		c.transcribe("paris", "")
+		ann.Mute(ann.microphone.Info.Sid, true)
+		ann.breathe()
+		ann.talk(time.Second)
+		ann.Mute(ann.microphone.Info.Sid, false)
+		ann.say()
+		ann.say()
+		if heard, _, _ := c.server.received(); len(heard) != 2 || heard[0] < heard[1]+time.Second/2 {
+			t.Errorf("the server heard %v, want the first utterance to be longer by the second before the message", heard)
 		}
 	})
 }

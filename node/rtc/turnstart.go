@@ -24,14 +24,17 @@ const (
 	// muteOvertakeTime is how long packets from before a mute may arrive after it. They travel separately between
 	// nodes.
 	muteOvertakeTime = int64(250 * time.Millisecond)
+	// unmuteTime is how long packets wait after an unmute. Speech that has overtaken the message follows it in one
+	// burst, which the backlog then paces.
+	unmuteTime = int64(20 * time.Millisecond)
 )
 
 // turnStart is the state of a subscription to a microphone. It is guarded by Subscriber.mu.
 type turnStart struct {
 	backlog    *audio.Backlog // nil while packets are sent as they arrive
-	playableAt int64          // when the client has presumably attached the track; set when the subscription starts
+	playableAt int64          // when the client has presumably attached or unmuted the track
 	mutedFrom  int64          // from when packets wait for an unmute; 0 while the client has the track unmuted
-	awaited    bool           // packets wait for the negotiation
+	awaited    bool           // packets wait until the subscription has started, and for playableAt
 }
 
 // newTurnStart returns nil for video, and for audio that must arrive at its true time, such as an agent's.
@@ -116,8 +119,10 @@ func (s *Subscriber) startTurn(turn Turn) {
 		return
 	}
 	keeps := turn != NoTurn && !s.peer.options.OneOffer && s.peer.State() == Connected
+	now := s.peer.engine.now()
 	s.mu.Lock()
 	s.turn.mutedFrom, s.turn.awaited = 0, s.turn.awaited || keeps
+	s.turn.playableAt = max(s.turn.playableAt, now+unmuteTime)
 	attaches := keeps && !s.attached && !s.ended
 	if attaches {
 		s.attached = true
@@ -125,7 +130,7 @@ func (s *Subscriber) startTurn(turn Turn) {
 		s.demanded, s.watched = s.out.demand()
 	}
 	t, demand, watched := s.track, s.demanded, s.watched
-	s.sendBacklog(s.peer.engine.now())
+	s.sendBacklog(now)
 	s.mu.Unlock()
 	if attaches {
 		s.attach(t, demand, watched)

@@ -15,13 +15,16 @@ const (
 	// mutedSilence is how long a client must have sent no sound for that to show a working mute. It is longer than the
 	// 400 ms between the packets of discontinuous transmission.
 	mutedSilence = 500 * second / 1000
+	// maxStragglers is how many packets with sound may follow a mute message, which can overtake them.
+	maxStragglers = 10
 )
 
 // earlyAudio is the audio of a muted track that is expected to be unmuted.
 type earlyAudio struct {
-	held      fifo.Queue[*relay.Packet]
-	audibleAt int64 // arrival of the last packet that was not digital silence; 0 if there was none
-	// disproved is set once the client has sent sound for backlogLength without unmuting.
+	held       fifo.Queue[*relay.Packet]
+	audibleAt  int64 // arrival of the last packet that was not digital silence; 0 if there was none
+	stragglers int   // packets with sound since the mute that are not held
+	// disproved is set once the client has sent sound that no unmute explains.
 	disproved bool
 }
 
@@ -33,7 +36,15 @@ func (e *earlyAudio) hold(p *relay.Packet, muted bool) bool {
 	}
 	e.expire(p.Arrived)
 	starts := audible && p.HasLevel && (previous == 0 || p.Arrived-previous >= mutedSilence)
-	if !muted || e.disproved || e.held.Len() == 0 && !starts {
+	switch {
+	case !muted || e.disproved:
+		e.stragglers = 0
+		return false
+	case e.held.Len() == 0 && !starts:
+		if audible {
+			e.stragglers++
+			e.disproved = e.stragglers > maxStragglers
+		}
 		return false
 	}
 	p.Retain()
@@ -47,8 +58,7 @@ func (e *earlyAudio) expire(now int64) {
 	if n == 0 || n < backlogPackets && now-(*e.held.At(0)).Arrived <= backlogLength {
 		return
 	}
-	// A short burst is what was in flight, or a mute that followed the unmute before either message arrived.
-	e.disproved = e.audibleAt-(*e.held.At(0)).Arrived >= backlogLength-mutedSilence
+	e.disproved = true
 	e.discard()
 }
 

@@ -75,6 +75,9 @@ func (p *Publisher) Mute(sid string, muted bool) bool {
 		if pub.info.Muted != muted {
 			p.setMuted(pub, muted, false)
 			p.p.Changed()
+			for _, v := range pub.variants { // after the change, which attaches the transcriber
+				v.track.DeliverHeld()
+			}
 		}
 	case c.On && !muted && !c.Confirmed && (!pub.known || p.tracks.node.Now().Sub(pub.mutedAt) < muteRevertWindow):
 		p.p.Tell(&livekit.MuteTrackRequest{Sid: sid, Muted: true})

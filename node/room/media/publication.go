@@ -111,7 +111,6 @@ func (pub *publication) silence(muted bool) {
 		v.silence(muted)
 		if v.gate != nil {
 			v.track.Mute(muted && pub.blocked)
-			v.track.DeliverHeld()
 		}
 	}
 }
