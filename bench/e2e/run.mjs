@@ -26,6 +26,7 @@ import alerts from "./cases/alerts.mjs";
 import backend from "./cases/backend.mjs";
 import background from "./cases/background.mjs";
 import broadcast from "./cases/broadcast.mjs";
+import codecChange from "./cases/codecchange.mjs";
 import codecs from "./cases/codecs.mjs";
 import components from "./cases/components.mjs";
 import consent from "./cases/consent.mjs";
@@ -115,6 +116,7 @@ const after = [
   { name: "idle", cases: idle },
   { name: "settings", cases: settings },
   ...screens,
+  ...codecChange,
   { name: "firefox", cases: firefox },
   { name: "old-client", cases: oldClient },
   { name: "narrow", cases: narrow },

@@ -10,7 +10,7 @@ export const groups = {
   gate: ["meeting", "demo", "firefox", "hung-node", "service-failover"],
   timings: Object.keys(limits),
   clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
-  codecs: ["codecs", "matrix-"],
+  codecs: ["codecs", "codecs-", "matrix-"],
   service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
   page: ["page-"],
   organisation: ["organisation-"],
