@@ -152,3 +152,32 @@ func TestEnabledMime(t *testing.T) {
 		}
 	}
 }
+
+func TestRecorderIsOfferedTheSubscribersCodec(t *testing.T) {
+	tracks := &Tracks{node: new(fakeNode)}
+	tracks.setLocal("TR_1:vp8", local{track: track.New("TR_1:vp8", relay.Video, "video/VP8")})
+	m := &roster.Member{Node: tracks.node.Self(), Member: new(roompb.Member)}
+	for name, tt := range map[string]struct {
+		mid      string
+		policy   livekit.BackupCodecPolicy
+		recorded int
+		want     string
+	}{
+		"backup not sent":         {},
+		"regression":              {mid: "2", want: "TR_1:vp8"},
+		"both codecs are sent":    {mid: "2", policy: livekit.BackupCodecPolicy_SIMULCAST},
+		"backup already recorded": {mid: "2", recorded: 1},
+	} {
+		info := &livekit.TrackInfo{
+			Sid: "TR_1", Type: livekit.TrackType_VIDEO, BackupCodecPolicy: tt.policy,
+			Codecs: []*livekit.SimulcastCodecInfo{{MimeType: "video/VP9", Mid: "1"}, {MimeType: "video/VP8", Mid: tt.mid}},
+		}
+		got := ""
+		if backup := tracks.recordableBackup(m, info, tt.recorded); backup != nil {
+			got = backup.Info.Sid
+		}
+		if got != tt.want || info.Sid != "TR_1" {
+			t.Errorf("%s: the backup of %s is %q, want %q", name, info.Sid, got, tt.want)
+		}
+	}
+}
