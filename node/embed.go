@@ -43,6 +43,8 @@ func (n *Node) Remove(room, identity string) bool { return n.rooms.Remove(room, 
 func (n *Node) Drain(ctx context.Context) {
 	select {
 	case <-n.drain.Start():
+		// A client resumes through this node if its load balancer has not noticed the drain yet.
+		n.joins.AwaitResumes(ctx)
 	case <-ctx.Done():
 	}
 }

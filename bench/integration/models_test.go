@@ -147,6 +147,38 @@ func TestModelLeavesDrainingNode(t *testing.T) {
 	})
 }
 
+// ann's load balancer is slow to notice the drain, so she resumes through paris, which then closes her socket again.
+func TestModelLeavesStoppingNode(t *testing.T) {
+	forEachModel(t, "Rust", func(c *modelCall, _ string) {
+		paris, sid := c.Nodes["paris"].Node, c.ann.Client().Join().Participant.Sid
+		paris.Drain(c.t.Context())
+		c.entry.Store(c.Nodes["brest"])
+		check(c.t, paris.Close())
+		c.keptSession(sid, 2)
+	})
+}
+
+// The drain starts while ann is resuming.
+func TestModelIsDrainedWhileResuming(t *testing.T) {
+	forEachModel(t, "Rust", func(c *modelCall, _ string) {
+		sid := c.ann.Client().Join().Participant.Sid
+		_ = (*c.socket.Load()).Close()
+		c.Nodes["paris"].Node.Drain(c.t.Context())
+		c.keptSession(sid, 2)
+	})
+}
+
+// keptSession checks that ann has left paris with her session and her media, after the given number of resumes.
+func (c *modelCall) keptSession(sid string, resumes int32) {
+	c.t.Helper()
+	time.Sleep(time.Second)
+	c.awaitMedia(3 * time.Second)
+	info := c.bob.Participants()["ann"]
+	if n := c.ann.Resumes.Load(); info.GetSid() != sid || livekit.NodeOf(info) == "paris" || n != resumes {
+		c.t.Errorf("ann is %s on %s after %d resumes, want %s elsewhere after %d", info.GetSid(), livekit.NodeOf(info), n, sid, resumes)
+	}
+}
+
 // The host resets the signalling connection, so ann resumes before the other nodes have noticed the crash.
 func TestModelSurvivesNodeCrash(t *testing.T) {
 	forEachModel(t, "Android", func(c *modelCall, _ string) {

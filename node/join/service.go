@@ -89,6 +89,9 @@ func New(cfg Config) *Service {
 // Sessions returns the number of open signalling connections.
 func (s *Service) Sessions() int { return s.sockets.Sessions() }
 
+// AwaitResumes calls signal.Handler.AwaitResumes.
+func (s *Service) AwaitResumes(ctx context.Context) { s.sockets.AwaitResumes(ctx) }
+
 // Close closes all signalling connections, including those that are proxied to other nodes.
 func (s *Service) Close() error {
 	defer s.cancel()

@@ -98,7 +98,9 @@ func (ss *Sessions) migrate(p *Participant) {
 		ss.room.remove(p, livekit.DisconnectReason_MIGRATION, livekit.LeaveRequest_RECONNECT)
 		return
 	}
-	if p.moveDeferred = p.data.ResendDue(); p.moveDeferred {
+	settling := p.quirks.Has(quirks.FragileResume) && ss.env.Now().Sub(p.resumedAt) < quirks.ResumeSettleTime
+	p.moveDeferred = settling || p.data.ResendDue()
+	if p.moveDeferred {
 		return
 	}
 	p.session.State = liveness.Moving

@@ -90,8 +90,9 @@ type Participant struct {
 	silence   liveness.Silence
 	takeover  *takeoverState // non-nil during a takeover from another node
 	moveRound int64          // the last MoveSome round in which the client was asked to migrate
-	// moveDeferred is true while a migration waits for the client to resend its messages.
+	// moveDeferred is true while a migration waits for the client to finish the resume that started at resumedAt.
 	moveDeferred bool
+	resumedAt    time.Time
 	// present is true once the client may be announced to other participants; see markPresent.
 	present bool
 	// reported is true once this node has added the session to the roster.

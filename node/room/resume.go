@@ -94,7 +94,7 @@ func (p *Participant) resendState() {
 	if p.takeover != nil && !p.room.updates.resumed[p] {
 		p.list.choose()
 	}
-	p.room.updates.resumed[p] = true
+	p.room.updates.resumed[p], p.resumedAt = true, p.room.env.Now()
 	p.Tell(&livekit.ReconnectResponse{
 		IceServers: p.simulation.iceServers(), ClientConfiguration: p.simulation.configuration(),
 		ServerInfo: p.serverInfo(), LastMessageSeq: p.data.LastSequence(),

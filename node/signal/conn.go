@@ -39,6 +39,8 @@ type socket struct {
 	now      func() time.Time
 	answered func(*livekit.SignalResponse) // passes the session's first response to Config.Answered
 	passPing atomic.Bool                   // see AskForPing
+	// settledAt is when a client with quirks.FragileResume has finished its resume, and zero for other clients.
+	settledAt time.Time
 }
 
 // pingWanted is the timestamp that marks the result of AskForPing.

@@ -17,6 +17,7 @@ import (
 	"maille/node/limits/machinesize"
 	"maille/node/room/quirks"
 	"maille/node/telemetry/traces"
+	"maille/node/util/pause"
 	"maille/proto/livekit"
 	"maille/relay/fault"
 )
@@ -73,6 +74,17 @@ func (h *Handler) Sessions() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.sockets)
+}
+
+// AwaitResumes waits until the clients that are resuming now can survive Close, or until ctx is done.
+func (h *Handler) AwaitResumes(ctx context.Context) {
+	now, wait := h.cfg.Now(), time.Duration(0)
+	h.mu.Lock()
+	for s := range h.sockets {
+		wait = max(wait, s.settledAt.Sub(now))
+	}
+	h.mu.Unlock()
+	pause.For(ctx, wait)
 }
 
 // Close rejects new clients, closes every socket with CloseGoingAway and waits for the sessions to end.
@@ -260,7 +272,11 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, j *Join) {
 	s := &socket{Socket: ws, now: h.cfg.Now}
 	s.answered = func(m *livekit.SignalResponse) { _ = ws.unit.Do(func() { answered(m) }) }
 	ws.heartbeat = func() proto.Message { return s.plainPong() }
-	ws.noCloseFrame.Store(quirks.Of(j.Client, j.SinglePC).Has(quirks.IgnoresCloseFrame))
+	q := quirks.Of(j.Client, j.SinglePC)
+	ws.noCloseFrame.Store(q.Has(quirks.IgnoresCloseFrame))
+	if j.Reconnect && q.Has(quirks.FragileResume) {
+		s.settledAt = h.cfg.Now().Add(quirks.ResumeSettleTime)
+	}
 	h.track(s)
 	defer h.untrack(s)
 	err = run(s.ctx, unit, session, s)

@@ -118,9 +118,15 @@ func (a *App) Close() error {
 }
 
 func (a *App) run(ctx context.Context) {
+	var settledAt time.Time
 	for a.awaitFailure(ctx) {
+		if time.Now().Before(settledAt) {
+			a.fail(errors.New("client: the SDK rejoins after a failure during its resume"))
+			return
+		}
 		a.Resumes.Add(1)
 		a.fail(a.resume(ctx))
+		settledAt = time.Now().Add(a.model.settleTime)
 	}
 }
 

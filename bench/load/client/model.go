@@ -18,6 +18,8 @@ type Model struct {
 	// resumeSteps is what the SDK does after the ReconnectResponse.
 	resumeSteps   []resumeStep
 	onLeaveResume leaveReaction
+	// settleTime is how long the resume lasts after its last step. The SDK rejoins after a failure in that time.
+	settleTime time.Duration
 	// disconnectTimeout is how long the receiving transport may be disconnected before the SDK resumes.
 	disconnectTimeout time.Duration
 	// timeoutFromPing starts the ping timeout at the first unanswered ping instead of the last pong.
@@ -75,7 +77,7 @@ var (
 	Rust = Model{
 		sdk: livekit.ClientInfo_RUST, protocol: 17,
 		resumeSteps:   []resumeStep{sendSyncState, sendRestartOffer, awaitTransport},
-		onLeaveResume: rejoinInstead, disconnectTimeout: iceFailedTimeout,
+		onLeaveResume: rejoinInstead, settleTime: time.Second, disconnectTimeout: iceFailedTimeout,
 	}
 	// Safari models livekit-client 2.25.0 (RTCEngine.ts) in Safari.
 	Safari = Model{

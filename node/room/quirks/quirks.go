@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"maille/proto/livekit"
 )
@@ -66,6 +67,9 @@ const (
 	// closing of the socket that follows for a second failure, even if it closes the socket itself, and then rejoins
 	// immediately or at its next failure. Both resume if the node only closes the socket.
 	RejoinsOnLeave
+	// FragileResume: the Rust core rejoins if its socket closes while it resumes. A migration or a shutdown therefore
+	// waits for ResumeSettleTime after a resume.
+	FragileResume
 	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps using
 	// it. The node derives its stream ID from that of the lossy channel.
 	OmitsDataTrackChannel
@@ -94,6 +98,10 @@ const (
 	// PageExtensions: the built-in page knows livekit.SharedAudio and livekit.FullRoster.
 	PageExtensions
 )
+
+// ResumeSettleTime is how long a client with FragileResume takes to resume: it waits for 1 s after its offer, and the
+// rest allows for a long round trip or a busy client.
+const ResumeSettleTime = 2 * time.Second
 
 // ViaHTTP is the value of ClientInfo.other_sdks for clients that connect through package whip.
 const ViaHTTP = "whip"
@@ -129,7 +137,9 @@ var table = []struct {
 	{BrokenH264, func(c *livekit.ClientInfo, _ bool) bool { return hasBrokenH264(c) }},
 	{IgnoresCloseFrame, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_ANDROID }},
 	{RejoinsOnLeave, func(c *livekit.ClientInfo, _ bool) bool { return c.GetSdk() == livekit.ClientInfo_FLUTTER }},
-	{RejoinsOnLeave | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool { return UsesRustCore(c) }},
+	{RejoinsOnLeave | FragileResume | OmitsDataTrackChannel, func(c *livekit.ClientInfo, _ bool) bool {
+		return UsesRustCore(c)
+	}},
 	{SyncAfterConnect, func(c *livekit.ClientInfo, single bool) bool {
 		return !single && c.GetSdk() == livekit.ClientInfo_SWIFT
 	}},
