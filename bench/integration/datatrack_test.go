@@ -227,6 +227,28 @@ func TestDataTrackSurvivesFailoverOfFollower(t *testing.T) {
 	})
 }
 
+// A participant who publishes nothing but a data track keeps its sid on another node, and so its followers.
+func TestDataTrackSurvivesFailoverOfPublisher(t *testing.T) {
+	inBothModes(t, func(t *testing.T, start starter) {
+		s := &dataTrackFixture{Cluster: start(46, 20*time.Millisecond, "paris", "lyon", "brest")}
+		s.ann = s.joinMigratable("paris", "ann")
+		var err error
+		s.info, err = s.ann.PublishDataTrack(t.Context(), 7, "pose")
+		check(t, err)
+		bob := s.join("lyon", "bob")
+		s.subscribe(bob, 0)
+		s.Kill("paris")
+		time.Sleep(2 * time.Second) // until a client gives up on its node
+		s.ann = s.resumeVia("brest", s.ann)
+		s.ann.OpenData()
+		time.Sleep(500 * time.Millisecond) // let the subscription reach her new node
+		s.send(50)
+		if n := len(frames(t, bob, bob.DataHandle(s.info.Sid))); n != 50 {
+			t.Errorf("bob got %d of 50 frames", n)
+		}
+	})
+}
+
 // A forwarded participant's data tracks reach the second room on every node, under the publisher's permissions.
 func TestDataTrackIsForwarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -50,10 +50,13 @@ func (c *Client) resumeSession() error {
 		}
 		state.PublishTracks = append(state.PublishTracks, &livekit.TrackPublishedResponse{Cid: cid, Track: info})
 	}
-	join, announced := after.join, maps.Clone(after.announced)
+	for _, info := range after.tracks.published {
+		state.PublishDataTracks = append(state.PublishDataTracks, &livekit.PublishDataTrackResponse{Info: info})
+	}
+	join, announced, dataTracks := after.join, maps.Clone(after.announced), maps.Clone(after.tracks.published)
 	after.mu.Unlock()
 	c.mu.Lock()
-	c.join, c.announced = join, announced // needed for the next migration
+	c.join, c.announced, c.tracks.published = join, announced, dataTracks // needed for the next migration
 	c.notify()
 	c.mu.Unlock()
 	close(c.joined)
