@@ -362,3 +362,24 @@ func TestExpiredStreamIsInterrupted(t *testing.T) {
 		t.Error("a stream is aborted although nothing is known about the client")
 	}
 }
+
+// A node cannot abort an encrypted stream. Its header, last chunk and trailer arrive, so that the SDK notices the gap.
+func TestEncryptedStreamKeepsItsEnds(t *testing.T) {
+	room := newTestRoom(t, new(Budget))
+	room.inflation = 1 << 18
+	c := room.join(0, true)
+	room.send("eve", encrypted(100))
+	const chunks = 130
+	for range chunks {
+		room.send("eve", encrypted(15_000))
+	}
+	room.send("eve", encrypted(100))
+	c.read(-1)
+	var got []uint32
+	for _, e := range c.received {
+		got = append(got, e.Sequence)
+	}
+	if n := len(got); n < 3 || n > chunks || got[0] != 1 || got[n-2] != chunks+1 || !c.warned["eve"] {
+		t.Errorf("packets %v arrived; reported: %v", got, c.warned)
+	}
+}
