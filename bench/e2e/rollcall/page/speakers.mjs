@@ -23,7 +23,7 @@ export function installSpeakers(_client, { wordMs, leadMs, holdMs, amplitude }) 
     },
     /** Gives everyone a new microphone, which is either published muted or not published. */
     async reset(published) {
-      for (const speaker of all) {
+      await Promise.all(all.map(async (speaker) => {
         if (speaker.track?.sender) await speaker.room.localParticipant.unpublishTrack(speaker.track);
         speaker.silence?.stop();
         speaker.input = new MediaStreamAudioDestinationNode(context, { channelCount: 1 });
@@ -31,11 +31,11 @@ export function installSpeakers(_client, { wordMs, leadMs, holdMs, amplitude }) 
         speaker.silence.connect(speaker.input);
         speaker.silence.start();
         speaker.track = new LocalAudioTrack(speaker.input.stream.getAudioTracks()[0]);
-        if (!published) continue;
+        if (!published) return;
         await speaker.track.mute();
         await publish(speaker);
         await idle(speaker);
-      }
+      }));
     },
     async wake(index) {
       const track = all[index]?.track;
