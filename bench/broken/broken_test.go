@@ -152,15 +152,15 @@ func TestBrokenDeployments(t *testing.T) {
 			}},
 			missed: "first_word", named: `Missing first words: 27 of 36.* Worst subscribers: paris-1 \(0.00%\)`,
 		},
-		"first words 2 s late": {
+		"first words arrive after the mute": {
 			scenario: rollCallScenario,
 			fault: fault{delay: func(p packet) time.Duration {
 				if !p.upstream && p.audio() {
-					return 2 * time.Second
+					return 1500 * time.Millisecond
 				}
 				return 0
 			}},
-			missed: "turn_latency audio timely_audio", named: `(?s)first_word +36 of 36 .*First words arrived late`,
+			missed: "first_word turn_latency audio timely_audio", named: `Missing first words: 0 of 36`,
 		},
 		"one room of four": {
 			scenario: `{ramp: 2s, settle: 3s, duration: 10s, rooms: 4,

@@ -90,6 +90,7 @@ type participant struct {
 	roster      roster
 	videos      map[string][]remoteVideo      // by identity
 	microphones map[string]*livekit.TrackInfo // by identity
+	unmuted     map[int]bool                  // the members whose microphone the server has announced as unmuted
 
 	// The remaining fields are owned by the goroutine that calls simulate.
 	requested  map[string]request // last sent to the server, by sid
@@ -254,6 +255,7 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	if after == nil {
 		p.videos, p.microphones = make(map[string][]remoteVideo), make(map[string]*livekit.TrackInfo)
 		clear(p.roster)
+		p.unmuted = make(map[int]bool)
 		p.reliable = new(client.ReliableData)
 	}
 	p.mu.Unlock()

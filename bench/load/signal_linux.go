@@ -42,6 +42,29 @@ func sendsVideo(p *livekit.ParticipantInfo) bool {
 	return slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool { return t.Type == livekit.TrackType_VIDEO && !t.Muted })
 }
 
+func sendsAudio(p *livekit.ParticipantInfo) bool {
+	return slices.ContainsFunc(p.Tracks, func(t *livekit.TrackInfo) bool {
+		return t.Type == livekit.TrackType_AUDIO && !t.Muted
+	})
+}
+
+// noteMute must be called with mu held.
+func (p *participant) noteMute(member int, info *livekit.ParticipantInfo) {
+	if sendsAudio(info) {
+		p.unmuted[member] = true
+	} else {
+		delete(p.unmuted, member)
+	}
+}
+
+// plays reports whether a browser would play a member's audio packet. It needs the stream's SSRC from an SDP, and
+// livekit-client silences a track while it is announced as muted.
+func (p *participant) plays(member int, ssrc uint32) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.receiver.format.Load().Named[ssrc] && (p.unmuted[member] || p.run.plan.BuiltInPage)
+}
+
 // detectMigration marks the session as moved if the SDP's fingerprint shows that it comes from a different node than
 // before.
 func (p *participant) detectMigration(known *string, sdp string) {
@@ -84,6 +107,9 @@ func (p *participant) updateRoster(all []*livekit.ParticipantInfo) {
 		name, latest := nameOf(other), true
 		if member, scripted := p.room.members[name]; scripted {
 			latest = p.roster.update(member, other)
+			if latest {
+				p.noteMute(member, other)
+			}
 		}
 		if !latest || name == p.identity || !p.subscribes() {
 			continue

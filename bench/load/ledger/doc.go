@@ -18,9 +18,10 @@
 // tiles, and are not counted. A single participant is judged only on at least a second of audio or video.
 //
 // The start of a turn is its first 400 ms of speech. A packet of it counts if it arrives within 5 s of that start, on a
-// stream that the server's latest SDP names, because a browser plays no other. Its latency runs from the time in the
-// script, so it includes the speaker's wait for a publication. Outside a roll call, a run does not wait for the
-// deadlines of its last turns, and leaves them out.
+// stream that the server's latest SDP names, because a browser plays no other. Like livekit-client, a participant also
+// ignores it while the track is announced as muted, unless it behaves like the built-in page. The latency runs from the
+// time in the script, so it includes the speaker's wait for a publication. Outside a roll call, a run does not wait for
+// the deadlines of its last turns, and leaves them out.
 //
 // Speech that never arrives adds up to one gap across speakers and pauses. A lost connection counts as an audio gap
 // even if nobody speaks, provided that a video is displayed.

@@ -32,8 +32,8 @@ type reception struct {
 	latency time.Duration // of the first packet that arrived, from its time in the script
 }
 
-// HearSlot records that a subscriber has received a speech packet on a negotiated stream. slot holds the low bits of
-// the packet's slot.
+// HearSlot records that a subscriber has received a speech packet that a browser would play. slot holds the low bits
+// of the packet's slot.
 func (l *Ledger) HearSlot(s *Subscriber, speaker int, slot uint16, at time.Duration) {
 	for _, t := range l.turnStarts {
 		offset := slot - uint16(t.Slot)
