@@ -117,6 +117,24 @@ func TestTokenLimitsDataSubscriptions(t *testing.T) {
 	})
 }
 
+// The Rust core keeps its table of handles when it rejoins, and loses a track if the new handles overlap with it.
+func TestSessionsStartWithDifferentHandles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimulatedRoom(t)
+		s.publishData("bob", 1)
+		first := make(map[uint32]bool)
+		for range 4 { // enough to rule out a coincidence
+			ann := s.join("ann", func(j *signal.Join) { j.AutoSubscribeData = true })
+			for handle := range ann.await(t, "handles", isHandles(1)).GetDataTrackSubscriberHandles().SubHandles {
+				first[handle] = true
+			}
+		}
+		if len(first) == 1 {
+			t.Errorf("every session got the handle %v", first)
+		}
+	})
+}
+
 func TestOmittedDataTrackChannel(t *testing.T) {
 	state := &livekit.SyncState{DataChannels: []*livekit.DataChannelInfo{
 		{Label: "_lossy", Id: 2},

@@ -2,6 +2,7 @@ package data
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 
@@ -138,8 +139,12 @@ func (c *Client) Update() (changed bool) {
 	return changed
 }
 
-// nextHandle returns the least recently allocated free handle.
+// nextHandle returns the least recently allocated free handle. The first one is random, because after a takeover or a
+// rejoin the Rust core loses a track whose new handle is the old handle of another one.
 func (c *Client) nextHandle() uint16 {
+	if c.lastHandle == 0 {
+		c.lastHandle = uint16(rand.Uint32())
+	}
 	used := map[uint16]bool{0: true} // 0 is reserved
 	for _, s := range c.subs {
 		used[s.handle] = true

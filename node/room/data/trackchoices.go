@@ -2,7 +2,6 @@ package data
 
 import (
 	"maps"
-	"math/rand/v2"
 
 	"maille/node/room/media"
 )
@@ -42,8 +41,6 @@ func (c *Client) Choices() map[string]int64 {
 
 // RestoreChoices applies the Choices of the client's previous node. They take effect with the next Update.
 func (c *Client) RestoreChoices(choices map[string]int64) {
-	// The Rust core loses a track whose new handle is the old handle of another one.
-	c.lastHandle = uint16(rand.Uint32())
 	if _, all := choices[AllTracks]; all {
 		choices = make(map[string]int64)
 		for sid := range c.hub.trackSids() {
