@@ -97,7 +97,10 @@ race-nodes: ## run bench/integration with the race detector (10 min); ARGS='-run
 bench-timings: build $(NODE_MODULES) ## check the timings of the browser tests against bench/e2e/lib/timings.mjs (11 min, requires root and an idle machine); ARGS='--only drain' selects acts
 	node bench/e2e/run.mjs --out bench/out/timings --group timings --timings $(ARGS)
 
-bursts: build $(NODE_MODULES) ## check the guarantees in Chromium through 40 random bursts of faults (12 min, requires root); ARGS='--seed 7 --bursts 1' replays one
+bin/maille-released: deploy/build-released.sh
+	sh $< $@
+
+bursts: build bin/maille-released python-sdks $(NODE_MODULES) ## check the guarantees with Chromium and the Python SDK through a rolling upgrade and 43 bursts of faults (20 min, requires root); ARGS='--seed 7 --bursts 1' replays one
 	node bench/e2e/run.mjs bursts $(ARGS)
 
 upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)

@@ -9,13 +9,11 @@
 # Both together take 10 minutes.
 set -eu
 cd "$(dirname "$0")/.."
-released=${1:-cf556a85}
 
 old=$(mktemp -d)
 trap 'rm -rf "$old"' EXIT
 trap 'exit 1' INT TERM
-git archive "$released" | tar -x -C "$old"
-(cd "$old" && go build -o maille ./cmd/maille)
+sh deploy/build-released.sh "$old/maille" "$@"
 make --no-print-directory build
 
 go test ./bench/upgrade -count=1 -timeout=20m -v -older "$old/maille" -newer "$PWD/bin/maille"

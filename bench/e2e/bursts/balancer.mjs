@@ -28,6 +28,18 @@ export class Balancer {
     return this.#nodes.toSorted((a, b) => score(b) - score(a))[0];
   }
 
+  /**
+   * Like pick, but skips a node whose process is gone, without waiting for its next health check.
+   * @param {string} region
+   * @returns {Promise<{region: string, http: string}>}
+   */
+  async redispatch(region) {
+    const node = this.pick(region);
+    await fetch(`${node.http}/readyz`, { signal: AbortSignal.timeout(CHECK_TIMEOUT_MS) })
+      .then((response) => response.text()).catch(() => this.#status.set(node.region, 0));
+    return this.pick(region);
+  }
+
   close() {
     this.#closed = true;
   }
@@ -52,12 +64,15 @@ export class Frontend {
   /**
    * Listens until the process exits.
    * @param {Balancer} balancer
+   * @param {boolean} [redispatch] for a client that makes only one attempt to resume
    * @returns {Promise<number>} the loopback port
    */
-  async listen(balancer) {
-    const server = createServer({ noDelay: true }, (client) => {
-      if (this.#cuts > 0) return void client.destroy();
-      const { hostname: host, port } = new URL(balancer.pick(this.entry).http);
+  async listen(balancer, redispatch) {
+    const server = createServer({ noDelay: true }, async (client) => {
+      client.on("error", () => {}); // while a node is being chosen
+      const { http } = redispatch ? await balancer.redispatch(this.entry) : balancer.pick(this.entry);
+      if (this.#cuts > 0 || client.destroyed) return void client.destroy();
+      const { hostname: host, port } = new URL(http);
       const node = connect({ host, port, noDelay: true });
       for (const [from, to] of [[client, node], [node, client]]) {
         this.#sockets.add(from);

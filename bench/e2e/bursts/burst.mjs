@@ -8,6 +8,7 @@ import { all } from "../network/deployment.mjs";
 import { actions } from "./actions.mjs";
 import { faults } from "./faults.mjs";
 import { rosterEntry } from "./page/roster.mjs";
+import { Programs } from "./programs.mjs";
 import { IDENTITIES, REGIONS } from "./schedule.mjs";
 
 // Rosters converge within 20 s of a session's timeout. The report of a client that vanished can take 75 s.
@@ -26,7 +27,7 @@ export class Burst {
    * @param {import("./schedule.mjs").Schedule} schedule
    */
   constructor(rig, schedule) {
-    Object.assign(this, { rig, schedule, main: `main-${schedule.seed}`, side: `side-${schedule.seed}` });
+    Object.assign(this, { rig, schedule, main: `main-${schedule.seed}`, side: `side-${schedule.seed}`, programs: new Programs(rig, schedule) });
   }
 
   /**
@@ -59,16 +60,21 @@ export class Burst {
    */
   async run() {
     try {
-      await all(IDENTITIES.map((identity) => this.join(identity)));
+      await all([this.programs.join(), ...IDENTITIES.map((identity) => this.join(identity))]);
       await this.#connected();
-      await all(this.schedule.steps.map((step) => sleep(step.at).then(() => (faults[step.op] ?? actions[step.op])(this, step))));
+      await this.#play();
       await this.#connected();
       await this.#askAll("stopChat");
-      return await this.#converge("history", Date.now() + SETTLE_TIMEOUT_MS, () => this.#observe());
+      const [report, ofPrograms] = await all([
+        this.#converge("history", Date.now() + SETTLE_TIMEOUT_MS, () => this.#observe()),
+        this.programs.check(this.#events.filter(({ kind, name }) => kind === "fault" && name === "down").map(({ at }) => at)),
+      ]);
+      return { ...report, violations: [...report.violations, ...ofPrograms] };
     } finally {
+      await this.programs.stop();
       await all(IDENTITIES.map((identity) => this.rig.users[identity].reload()));
       await this.rig.healthy();
-      await Promise.allSettled([this.main, this.side].map((room) => this.rig.api(REGIONS[0], "DeleteRoom", { room }))); // they need not exist
+      await Promise.allSettled([this.main, this.side, this.programs.room].map((room) => this.rig.api(REGIONS[0], "DeleteRoom", { room }))); // they need not exist
       this.#finished = Date.now();
     }
   }
@@ -80,6 +86,15 @@ export class Burst {
   async checkDepartures() {
     const events = () => this.#events.filter(({ kind }) => ["webhook", "joined", "ended", "call", "fault"].includes(kind));
     return (await this.#converge("webhooks", this.#finished + WEBHOOK_TIMEOUT_MS, events)).violations;
+  }
+
+  async #play() {
+    const { steps, rolling } = this.schedule;
+    if (!rolling) return void await all(steps.map((step) => sleep(step.at).then(() => (faults[step.op] ?? actions[step.op])(this, step))));
+    for (const step of steps) {
+      await faults[step.op](this, step);
+      await all([this.rig.healthy(), this.#connected(), this.programs.flowing()]);
+    }
   }
 
   #askAll(method) {

@@ -37,6 +37,15 @@ async function cut({ network, cuts }, from, to, duration) {
 export const faults = {
   kill: ofProcess("down", restartAfter("SIGKILL")),
   stop: ofProcess("stopping", restartAfter("SIGTERM")),
+  // The nodes' drain_s is too short to move everyone.
+  restart: ofProcess("stopping", async (rig, step) => {
+    await rig.cli(step.node, "node", "drain", "--wait");
+    await restartAfter("SIGTERM")(rig, step);
+  }),
+  upgrade: ofProcess("stopping", (rig, step) => {
+    rig.served.binary = rig.binary;
+    return restartAfter("SIGTERM")(rig, step);
+  }),
   freeze: ofProcess("unreachable", async ({ served }, { node, duration }) => {
     served.child(node).kill("SIGSTOP");
     await sleep(duration);

@@ -1,5 +1,5 @@
 // What all bursts share: three node processes on the emulated network, a load balancer, a webhook receiver, the
-// browser tabs and the history checker.
+// browser tabs, an agent worker and the history checker.
 import { execFile } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { createServer } from "node:http";
@@ -13,7 +13,8 @@ import { file } from "../lib/site.mjs";
 import { token } from "../lib/token.mjs";
 import { Deployment } from "../network/deployment.mjs";
 import { Balancer, Frontend } from "./balancer.mjs";
-import { IDENTITIES, REGIONS } from "./schedule.mjs";
+import { startPython } from "./programs.mjs";
+import { AGENT, IDENTITIES, PROGRAMS, REGIONS } from "./schedule.mjs";
 import { User } from "./user.mjs";
 
 const run = promisify(execFile);
@@ -22,10 +23,12 @@ const CALL_TIMEOUT_MS = 10_000;
 // Clients lose no packets: the checker expects a message to reach two nodes within 250 ms, less than SCTP's RTO.
 const pathOf = (_region, other) => (REGIONS.includes(other) ? { rtt: 10, jitter: 2, loss: 0.005, burst: 2 } : { rtt: 20, jitter: 2 });
 
-/** Emits "page" and "webhook" with an event of the history. */
+/** Emits "page" and "webhook" with an event of the history, and "program" with one of a Python participant. */
 export class Rig extends EventEmitter {
   /** @type {Record<string, User>} */
   users = {};
+  /** @type {Record<string, {frontend: Frontend, url: string}>} */
+  programs = {};
   /** The nodes whose process a fault affects. */
   faulty = new Set();
   /** The number of faults that cut each direction. */
@@ -33,10 +36,11 @@ export class Rig extends EventEmitter {
 
   /**
    * @param {object} ctx an act's context
+   * @param {string} firstBinary runs the nodes until they are upgraded to ctx.binary
    * @returns {Promise<void>}
    */
-  async start(ctx) {
-    Object.assign(this, { binary: ctx.binary, out: ctx.out, checker: path.join(ctx.out, "checkhistory") });
+  async start(ctx, firstBinary) {
+    Object.assign(this, { ctx, binary: ctx.binary, out: ctx.out, checker: path.join(ctx.out, "checkhistory") });
     await run("go", ["build", "-o", this.checker, "."], { cwd: file("../robustness/checkhistory") });
     const receiver = createServer((request, response) => this.#receiveWebhook(request).then(() => response.end(), () => response.destroy()));
     await once(receiver.listen(0, "127.0.0.1").unref(), "listening");
@@ -46,17 +50,26 @@ export class Rig extends EventEmitter {
       room: { loudest: 0 },
       drain_s: 2,
     });
-    const deployment = await Deployment.start(ctx, { regions: REGIONS, pathOf, settings });
+    const deployment = await Deployment.start({ ...ctx, binary: firstBinary }, { regions: REGIONS, pathOf, settings });
     const { network, served } = deployment;
     Object.assign(this, { network, served, balancer: new Balancer(REGIONS.map((region) => served.nodes[region])) });
     ctx.undo.push(() => this.balancer.close());
     for (const identity of IDENTITIES) {
       const { page } = await open(await deployment.chromium(), identity, deployment.testPage, deployment.out, { watch: false });
-      const frontend = new Frontend();
-      // Any site can lend its address to the balancer, because no fault cuts a client's path.
-      const port = await network.serve(REGIONS[0], await frontend.listen(this.balancer));
-      this.users[identity] = new User(page, frontend, `ws://${network.sites[REGIONS[0]].ipv4}:${port}`, (event) => this.emit("page", event));
+      const { frontend, url } = await this.#addFrontend();
+      this.users[identity] = new User(page, frontend, url, (event) => this.emit("page", event));
     }
+    for (const identity of Object.keys(PROGRAMS)) this.programs[identity] = await this.#addFrontend({ redispatch: true });
+    const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: served.key.name, LIVEKIT_API_SECRET: served.key.secret };
+    const worker = startPython(this, "worker", "worker.py", "start", env);
+    await until("the agent worker has registered", 20, () => worker.printed.includes("registered worker") || worker.printed);
+  }
+
+  async #addFrontend({ redispatch = false } = {}) {
+    const frontend = new Frontend();
+    // Any site can lend its address to the balancer, because no fault cuts a client's path.
+    const port = await this.network.serve(REGIONS[0], await frontend.listen(this.balancer, redispatch));
+    return { frontend, url: `ws://${this.network.sites[REGIONS[0]].ipv4}:${port}` };
   }
 
   async #receiveWebhook(request) {
@@ -85,7 +98,8 @@ export class Rig extends EventEmitter {
   async api(node, method, request) {
     const grants = { roomAdmin: true, roomCreate: true, roomList: true, destinationRoom: request.destination_room };
     const credential = token(request.room, "backend", { grants, sip: { admin: true } }, this.served.key);
-    const response = await fetch(`${this.served.nodes[node].http}/twirp/livekit.${method.includes("SIP") ? "SIP" : "RoomService"}/${method}`, {
+    const service = method.includes("SIP") ? "SIP" : method.includes("Dispatch") ? "AgentDispatchService" : "RoomService";
+    const response = await fetch(`${this.served.nodes[node].http}/twirp/livekit.${service}/${method}`, {
       method: "POST",
       headers: { "content-type": "application/json", authorization: `Bearer ${credential}` },
       body: JSON.stringify(request),

@@ -1,13 +1,15 @@
 // Random bursts of faults and actions with five Chromium participants and three node processes, checked against the
-// invariants of bench/robustness/history.
+// invariants of bench/robustness/history. Three participants with LiveKit's Python SDK go through the same faults.
+// Seeds 1 to 4 are a rolling upgrade from the binary --older, and a drain, a kill and a restart of each node in turn.
 //
-//   node bench/e2e/run.mjs bursts [--seed 1] [--bursts 40]
+//   node bench/e2e/run.mjs bursts [--seed 1] [--bursts 44] [--older bin/maille-released]
+import path from "node:path";
 import { assert } from "../lib/check.mjs";
 import { file } from "../lib/site.mjs";
 import { standing } from "../lib/standing.mjs";
 import { Burst } from "./burst.mjs";
 import { Rig } from "./rig.mjs";
-import { generate } from "./schedule.mjs";
+import { generate, UPGRADE_SEED } from "./schedule.mjs";
 
 async function run(ctx, options) {
   const [first, count] = [Number(options.seed), Number(options.bursts)];
@@ -15,6 +17,7 @@ async function run(ctx, options) {
   const [rig, bursts, failed, totals] = [new Rig(), [], new Set(), {}];
   rig.on("page", (event) => bursts.at(-1).record(event));
   rig.on("webhook", (event) => bursts.find(({ main, side }) => [main, side].includes(event.room))?.record(event));
+  rig.on("program", (event) => bursts.find(({ programs }) => programs.room === event.room)?.programs.events.push(event));
 
   async function play(seed) {
     const burst = new Burst(rig, generate(seed));
@@ -29,7 +32,7 @@ async function run(ctx, options) {
   }
 
   ctx.room = "logs";
-  await rig.start(ctx);
+  await rig.start(ctx, first === UPGRADE_SEED ? path.resolve(options.older) : ctx.binary);
   await rig.healthy();
   for (let seed = first; seed < first + count; seed++) await play(seed);
   for (const burst of bursts) {
@@ -47,7 +50,11 @@ async function run(ctx, options) {
 
 /** @type {import("../lib/suite.mjs").Suite} */
 export default {
-  options: { seed: { type: "string", default: "1" }, bursts: { type: "string", default: "40" } },
+  options: {
+    seed: { type: "string", default: "1" },
+    bursts: { type: "string", default: "44" },
+    older: { type: "string", default: "bin/maille-released" },
+  },
   routes: {
     "/": file("bursts/page/index.html"),
     "/participant.mjs": file("bursts/page/participant.mjs"),
