@@ -36,8 +36,8 @@ const (
 	// and from version 152 it decodes no AV1 at all. The quirk applies only if the extension was not negotiated.
 	// With two peer connections the node offers it, and Chromium accepts. The native SDKs decode all layers without it.
 	AV1NeedsDescriptor
-	// AV1OneLayerWithoutDescriptor: Firefox does not offer the descriptor, but needs it only for upper spatial layers. It
-	// decodes simulcast without it.
+	// AV1OneLayerWithoutDescriptor: Firefox may not offer the descriptor, but decodes simulcast without it. Only SVC
+	// makes it fall back.
 	AV1OneLayerWithoutDescriptor
 	// StreamIsTrack: clients older than protocol 10 identify a track by its stream ID, which must therefore be unique.
 	StreamIsTrack
