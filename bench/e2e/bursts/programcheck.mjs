@@ -51,12 +51,17 @@ export function stalled(events, since) {
 export function violations(events, period, severity) {
   const during = events.filter(({ at }) => at >= period.since);
   const ended = severity === "overlapping" ? [] : ofKind(during, "departure").map((e) => `${e.identity} saw ${e.peer} leave`);
-  return [...new Set(ended), ...disordered(events), ...lost(during, period, severity)];
+  return [...new Set(ended), ...disordered(events, severity), ...lost(during, period, severity)];
 }
 
-function disordered(events) {
-  const last = new Map();
-  return ofKind(events, "received").filter(({ type }) => type === "message").flatMap(({ identity, item }) => {
+function disordered(events, severity) {
+  const [last, seen] = [new Map(), new Set()];
+  // A node that is cut off from the client's next one keeps sending after the sync_state, and the SDK drops no duplicates.
+  const mayRepeat = (identity, at) => severity === "overlapping" &&
+    ofKind(events, "reconnecting").some((event) => event.identity === identity && event.at < at);
+  return ofKind(events, "received").filter(({ type }) => type === "message").flatMap(({ identity, item, at }) => {
+    if (seen.has(key(identity, item)) && mayRepeat(identity, at)) return [];
+    seen.add(key(identity, item));
     const [from, run, n] = item.split(" ");
     const before = last.get(key(identity, from, run)) ?? -1;
     last.set(key(identity, from, run), Math.max(before, Number(n)));

@@ -35,7 +35,7 @@ test("only a sender whose node crashes may lose what was in flight", () => {
   assert.deepEqual(check(2, "pia", "crash"), ["quin missed text 2 of pia"]);
 });
 
-test("overlapping faults excuse no duplicate, and no loss between participants who stayed connected", () => {
+test("overlapping faults excuse no duplicate and no loss between participants who stayed connected", () => {
   const duplicate = { at: 2000, identity: "quin", kind: "received", type: "message", item: "pia run 0", peer: "pia" };
   assert.deepEqual(violations([...traffic(1000), duplicate], period, "overlapping"), ["quin received message 0 of pia after 0"]);
   assert.deepEqual(violations([...lose(traffic(1000), "message", "pia run 0"), reconnecting("agent")], period, "overlapping"), ["quin missed message 0 of pia"]);
@@ -44,4 +44,10 @@ test("overlapping faults excuse no duplicate, and no loss between participants w
 test("a single fault ends no session", () => {
   const events = [{ at: 6000, identity: "quin", kind: "departure", peer: "pia" }];
   assert.deepEqual(violations(events, period, "crash"), ["quin saw pia leave"]);
+});
+
+test("only overlapping faults excuse a duplicate after a resume", () => {
+  const events = [...traffic(1000), reconnecting("quin"), { at: 6000, identity: "quin", kind: "received", type: "message", item: "pia run 0", peer: "pia" }];
+  assert.deepEqual(violations(events, period, "overlapping"), []);
+  assert.deepEqual(violations(events, period, "crash"), ["quin received message 0 of pia after 0"]);
 });
