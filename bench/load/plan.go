@@ -74,8 +74,8 @@ type Plan struct {
 	Applause time.Duration `json:"applause,omitempty"`
 	// Turn is the length of every speaking turn, or 0 for random ones.
 	Turn time.Duration `json:"turn,omitempty"`
-	// RollCall makes each turn one word, from the end of the ramp. The speaker switches its microphone on, speaks 300 ms
-	// later, and mutes. Microphones that do not start muted are published at their first turn.
+	// RollCall makes each turn one word, from the end of the ramp. The speaker switches its microphone on, speaks 300
+	// ms later, and mutes. Microphones that do not start muted are published at their first turn.
 	RollCall bool `json:"roll_call,omitempty"`
 	// Lines are shared out among the participants of all processes. Probes has the line of each probe of this one.
 	Lines  []access.Line `json:"lines,omitempty"`

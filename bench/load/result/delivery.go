@@ -75,8 +75,8 @@ type Tally struct {
 	// Resolution is the part of the received video that had at least the resolution of its tile.
 	Resolution Amount `json:"resolution_ms"`
 	Chat       Amount `json:"chat"` // messages
-	// TurnStart is the first 400 ms of speech in each turn, even if it arrived late. FirstWord counts the turns in which
-	// 80% of that arrived.
+	// TurnStart is the first 400 ms of speech in each turn, even if it arrived late. FirstWord counts the turns in
+	// which 80% of that arrived.
 	TurnStart Amount `json:"turn_start_ms"`
 	FirstWord Amount `json:"first_word"`
 

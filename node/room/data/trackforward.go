@@ -7,7 +7,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// Forwardable is a data track that another room on this node can publish too. It may be passed between the rooms' loops.
+// Forwardable is a data track that another room on this node can publish too. It may be passed between the rooms'
+// loops.
 type Forwardable struct{ track *dataTrack }
 
 // Forwardable returns the client's data tracks.

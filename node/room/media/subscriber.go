@@ -50,8 +50,8 @@ type Subscriber struct {
 	lateMutes map[relay.TrackID]bool
 	open      bool // true between Open and Close
 	held      bool // new subscriptions are suspended; see Hold
-	// undecodable lists, for each subscription, the codecs that the client received and did not decode. They say nothing
-	// about other tracks, because the publisher may be at fault.
+	// undecodable lists, for each subscription, the codecs that the client received and did not decode. They say
+	// nothing about other tracks, because the publisher may be at fault.
 	undecodable map[relay.TrackID][]string
 	// lacksDescriptor is true once a client with quirks.AV1NeedsDescriptor has negotiated AV1 without the extension.
 	lacksDescriptor bool

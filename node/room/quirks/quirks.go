@@ -63,15 +63,15 @@ const (
 	// stops reading at a close frame and waits for the SDK to close its side, which it does only at its ping timeout. The
 	// node therefore closes the connection without a close frame, which OkHttp reports immediately.
 	IgnoresCloseFrame
-	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. The Rust core takes the
-	// closing of the socket that follows for a second failure, even if it closes the socket itself, and then rejoins
-	// immediately or at its next failure. Both resume if the node only closes the socket.
+	// RejoinsOnLeave: the Flutter SDK rejoins after a LeaveRequest even if its action is RESUME. The Rust core takes
+	// the closing of the socket that follows for a second failure, even if it closes the socket itself, and then
+	// rejoins immediately or at its next failure. Both resume if the node only closes the socket.
 	RejoinsOnLeave
 	// FragileResume: the Rust core rejoins if its socket closes while it resumes. A migration or a shutdown therefore
 	// waits for ResumeSettleTime after a resume.
 	FragileResume
-	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps using
-	// it. The node derives its stream ID from that of the lossy channel.
+	// OmitsDataTrackChannel: the sync_state of the Rust core lists no data track channel, although the client keeps
+	// using it. The node derives its stream ID from that of the lossy channel.
 	OmitsDataTrackChannel
 	// SyncAfterConnect: the Swift SDK sends its sync_state only while its subscriber transport is connected. After a node
 	// failure it may therefore need an offer first, so its token describes the m-lines that this offer must contain.
@@ -79,8 +79,9 @@ const (
 	// FreshSections: with encoded transforms (used for E2EE), Safari sometimes loses a track whose m-line carried another
 	// track before (livekit/livekit#4474). Each track therefore gets an unused m-line.
 	FreshSections
-	// NoAV1: WebKit accepts AV1 on devices with a hardware decoder, but that decoder refuses a stream with more than one
-	// operating point, such as one with temporal layers (RTCVideoDecoderVTBAV1.mm). It therefore never receives AV1.
+	// NoAV1: WebKit accepts AV1 on devices with a hardware decoder, but that decoder refuses a stream with more than
+	// one operating point, such as one with temporal layers (RTCVideoDecoderVTBAV1.mm). It therefore never receives
+	// AV1.
 	NoAV1
 	// ShortResend: after a resume, livekit-client resends only its last one or two reliable packets and those that it held
 	// back while resuming, and none at all if last_message_seq is 0. The node therefore answers 1 instead of 0, and

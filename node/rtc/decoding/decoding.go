@@ -15,8 +15,8 @@ const (
 	// failureLimit is how many whole keyframes must be in vain. A client may discard one that arrives before it has
 	// applied the SDP.
 	failureLimit = 2
-	// failureDuration is how long the requests must continue after the first failure. It leaves 1.5 s of a 3 s budget to
-	// start another codec.
+	// failureDuration is how long the requests must continue after the first failure. It leaves 1.5 s of a 3 s budget
+	// to start another codec.
 	failureDuration = int64(time.Second)
 	// quietDuration without a request shows that the client has decoded a keyframe. It is ten times the request
 	// interval, and less than the 3 s after which a working decoder reacts to loss.
