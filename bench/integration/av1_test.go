@@ -48,7 +48,8 @@ func TestWebKitNeverReceivesAV1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Start(t, 26, 20*time.Millisecond, "paris", "lyon")
 		ann := c.Join("paris", "standup", "ann")
-		backed, alone := ann.PublishLayered("video/AV1", "video/VP8", 5, 200), ann.PublishLayered("video/AV1", "", 5, 200)
+		backed, alone := ann.PublishLayered("video/AV1", "video/VP8", 5, 200),
+			ann.PublishLayered("video/AV1", "", 5, 200)
 		var refused atomic.Value
 		bob := c.JoinWith("lyon", "standup", "bob", client.Options{
 			SDK: livekit.ClientInfo_JS, Browser: "safari", Single: true, DependencyDescriptor: true,

@@ -263,7 +263,10 @@ func TestDataTrackIsForwarded(t *testing.T) {
 			t.Helper()
 			time.Sleep(200 * time.Millisecond)
 			s.send(10)
-			got := [3]int{len(frames(t, bob, handles[0])), len(frames(t, cam, handles[1])), len(frames(t, dan, handles[2]))}
+			got := [3]int{
+				len(frames(t, bob, handles[0])), len(frames(t, cam, handles[1])),
+				len(frames(t, dan, handles[2])),
+			}
 			if got != want {
 				t.Errorf("bob, cam and dan have %v frames, want %v", got, want)
 			}
@@ -275,7 +278,8 @@ func TestDataTrackIsForwarded(t *testing.T) {
 		dan.Wait("the second track", func() bool { return len(dan.Participants()["ann"].GetDataTracks()) == 2 })
 		s.ann.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_SubscriptionPermission{
 			SubscriptionPermission: &livekit.SubscriptionPermission{TrackPermissions: []*livekit.TrackPermission{
-				{ParticipantIdentity: "bob", AllTracks: true}, {ParticipantIdentity: "dan", TrackSids: []string{s.info.Sid}},
+				{ParticipantIdentity: "bob", AllTracks: true},
+				{ParticipantIdentity: "dan", TrackSids: []string{s.info.Sid}},
 			}},
 		}})
 		sendAndExpect([3]int{20, 10, 20})

@@ -167,7 +167,8 @@ func TestSubtitlesOfSpeechBeforeItsUnmuteMessage(t *testing.T) {
 		ann.say()
 		ann.say()
 		if heard, _, _ := c.server.received(); len(heard) != 2 || heard[0] < heard[1]+time.Second/2 {
-			t.Errorf("the server heard %v, want the first utterance to be longer by the second before the message", heard)
+			t.Errorf("the server heard %v, want the first utterance to be longer by the second before the message",
+				heard)
 		}
 	})
 }

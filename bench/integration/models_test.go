@@ -175,7 +175,8 @@ func (c *modelCall) keptSession(sid string, resumes int32) {
 	c.awaitMedia(3 * time.Second)
 	info := c.bob.Participants()["ann"]
 	if n := c.ann.Resumes.Load(); info.GetSid() != sid || livekit.NodeOf(info) == "paris" || n != resumes {
-		c.t.Errorf("ann is %s on %s after %d resumes, want %s elsewhere after %d", info.GetSid(), livekit.NodeOf(info), n, sid, resumes)
+		c.t.Errorf("ann is %s on %s after %d resumes, want %s elsewhere after %d", info.GetSid(),
+			livekit.NodeOf(info), n, sid, resumes)
 	}
 }
 

@@ -58,7 +58,8 @@ func (r *fileReader) receive(p *livekit.DataPacket) {
 		r.latency = max(r.latency, time.Since(time.Unix(0, int64(binary.BigEndian.Uint64(p.GetUser().Payload)))))
 	case !r.endedAt.IsZero():
 	case chunk != nil:
-		r.corrupt = r.corrupt || chunk.ChunkIndex != uint64(r.chunks) || !bytes.Equal(chunk.Content, fileChunk(r.chunks))
+		r.corrupt = r.corrupt || chunk.ChunkIndex != uint64(r.chunks) ||
+			!bytes.Equal(chunk.Content, fileChunk(r.chunks))
 		r.chunks++
 	case p.GetStreamTrailer() != nil:
 		r.endedAt, r.reason = time.Now(), p.GetStreamTrailer().Reason

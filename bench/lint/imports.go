@@ -150,8 +150,11 @@ var rules = []rule{
 	{
 		from:   []string{"maille/node/room/..."},
 		except: []string{"maille/node/room", "maille/node/room/exchange", "maille/node/room/media", "maille/node/room/data"},
-		only:   []string{"maille/proto/...", "maille/relay", "maille/relay/fifo", "maille/relay/leaky", "maille/node/room/..."},
-		why:    "these room packages are pure logic and must be testable without an event loop, a connection or a link",
+		only: []string{
+			"maille/proto/...", "maille/relay", "maille/relay/fifo", "maille/relay/leaky",
+			"maille/node/room/...",
+		},
+		why: "these room packages are pure logic and must be testable without an event loop, a connection or a link",
 	},
 	{
 		from:   []string{"maille/node/rtc/..."},

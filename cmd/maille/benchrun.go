@@ -45,7 +45,8 @@ type benchFlags struct {
 
 func (f *benchFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.wan, "wan", "", "WAN profile between the nodes that a run starts: lan, france, europe, world, distant, bad or awful")
+	fs.StringVar(&f.wan, "wan", "",
+		"WAN profile between the nodes that a run starts: lan, france, europe, world, distant, bad or awful")
 	fs.StringVar(&f.layout, "layout", "", layoutHelp)
 	fs.StringVar(&f.codec, "video-codec", "", "video codec: vp8, vp9 or h264")
 	fs.StringVar(&f.room, "room", "", "room name, or the prefix of several")

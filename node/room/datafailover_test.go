@@ -68,9 +68,18 @@ func TestMovedFollowerKeepsSubscriptions(t *testing.T) {
 		choices func(sids []string) map[string]int64
 		want    int
 	}{
-		"one":                {livekit.ClientInfo_JS, func(s []string) map[string]int64 { return map[string]int64{s[0]: 5} }, 1},
-		"none":               {livekit.ClientInfo_PYTHON, func([]string) map[string]int64 { return map[string]int64{} }, 0},
-		"too many":           {livekit.ClientInfo_JS, func([]string) map[string]int64 { return map[string]int64{data.AllTracks: 0} }, 2},
+		"one": {
+			livekit.ClientInfo_JS,
+			func(s []string) map[string]int64 { return map[string]int64{s[0]: 5} }, 1,
+		},
+		"none": {
+			livekit.ClientInfo_PYTHON,
+			func([]string) map[string]int64 { return map[string]int64{} }, 0,
+		},
+		"too many": {
+			livekit.ClientInfo_JS,
+			func([]string) map[string]int64 { return map[string]int64{data.AllTracks: 0} }, 2,
+		},
 		"program from 1.3.0": {livekit.ClientInfo_PYTHON, func([]string) map[string]int64 { return nil }, 2},
 		"browser from 1.3.0": {livekit.ClientInfo_JS, func([]string) map[string]int64 { return nil }, 0},
 	} {
@@ -147,11 +156,21 @@ func TestOmittedDataTrackChannel(t *testing.T) {
 		target livekit.SignalTarget
 		want   map[rtc.Channel]uint16
 	}{
-		{livekit.ClientInfo_PYTHON, livekit.SignalTarget_PUBLISHER, map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2, rtc.DataTrack: 4}},
-		{livekit.ClientInfo_PYTHON, livekit.SignalTarget_SUBSCRIBER, map[rtc.Channel]uint16{rtc.Lossy: 3, rtc.DataTrack: 9}},
-		{livekit.ClientInfo_SWIFT, livekit.SignalTarget_PUBLISHER, map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2}},
+		{
+			livekit.ClientInfo_PYTHON, livekit.SignalTarget_PUBLISHER,
+			map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2, rtc.DataTrack: 4},
+		},
+		{
+			livekit.ClientInfo_PYTHON, livekit.SignalTarget_SUBSCRIBER,
+			map[rtc.Channel]uint16{rtc.Lossy: 3, rtc.DataTrack: 9},
+		},
+		{
+			livekit.ClientInfo_SWIFT, livekit.SignalTarget_PUBLISHER,
+			map[rtc.Channel]uint16{rtc.Reliable: 0, rtc.Lossy: 2},
+		},
 	} {
-		if got := channelsOf(state, tt.target, quirks.Of(&livekit.ClientInfo{Sdk: tt.sdk}, false)); !maps.Equal(got, tt.want) {
+		if got := channelsOf(state, tt.target, quirks.Of(&livekit.ClientInfo{Sdk: tt.sdk}, false)); !maps.Equal(got,
+			tt.want) {
 			t.Errorf("%s, %s: got %v, want %v", tt.sdk, tt.target, got, tt.want)
 		}
 	}

@@ -65,7 +65,8 @@ func (st *sessionToken) check() {
 	st.unchecked = false
 	sids, codecs := st.sessionTracks()
 	if !slices.Equal(sids, st.tracks) || !bytes.Equal(codecs, st.codecs) ||
-		!slices.Equal(st.sessionDataTracks(), st.dataTracks) || !maps.Equal(st.participant.data.Choices(), st.dataChoices) {
+		!slices.Equal(st.sessionDataTracks(), st.dataTracks) ||
+		!maps.Equal(st.participant.data.Choices(), st.dataChoices) {
 		st.refresh()
 	}
 }

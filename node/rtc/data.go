@@ -200,7 +200,8 @@ func (d *dataChannels) sendData(ch Channel, b []byte, batched bool) error {
 	defer d.mu.Unlock()
 	w := &d.waiting[ch]
 	if ch == Reliable {
-		if d.congested = !d.acceptsReliable(); d.congested {
+		d.congested = !d.acceptsReliable()
+		if d.congested {
 			return ErrCongested
 		}
 	}
@@ -293,7 +294,8 @@ func (d *dataChannels) flush(int64) (next int64) {
 	}
 	if d.congested {
 		d.window.measure(d.peer.engine.now(), d.acknowledged(), d.peer.Path().MinRTT)
-		if d.congested = !d.acceptsReliable(); !d.congested && d.onWritable != nil {
+		d.congested = !d.acceptsReliable()
+		if !d.congested && d.onWritable != nil {
 			d.peer.post(d.onWritable)
 		}
 	}

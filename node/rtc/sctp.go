@@ -138,7 +138,8 @@ func (t *transport) serveSCTP(conn net.Conn, dtlsClient bool) error {
 		}
 		dc, err := datachannel.Server(stream, &datachannel.Config{LoggerFactory: p.engine.pionLog})
 		if err != nil {
-			p.log.Debug("discarding the messages of an unknown SCTP stream", "stream", stream.StreamIdentifier(), "err", err)
+			p.log.Debug("discarding the messages of an unknown SCTP stream", "stream", stream.StreamIdentifier(),
+				"err", err)
 			t.discard(stream)
 			continue
 		}

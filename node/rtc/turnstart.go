@@ -94,7 +94,8 @@ func (p *Peer) Muted(sid relay.TrackID) {
 func (p *Peer) Unmuted(sid relay.TrackID, turn Turn) {
 	var s *Subscriber
 	locked(&p.mu, func() {
-		if s = p.down.subs[sid]; s != nil && s.section == nil {
+		s = p.down.subs[sid]
+		if s != nil && s.section == nil {
 			p.down.onlyMuted = false
 			p.down.schedule()
 			p.down.hurry(turn)

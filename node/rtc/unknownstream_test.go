@@ -23,7 +23,8 @@ func TestUnknownStreamIsDiscarded(t *testing.T) {
 				open := func(dc *webrtc.DataChannel) {
 					w.wait("open", func() bool { return dc.ReadyState() == webrtc.DataChannelStateOpen })
 				}
-				unknown, err := u.pc.CreateDataChannel("unknown", &webrtc.DataChannelInit{Negotiated: new(true), ID: new(uint16(40))})
+				unknown, err := u.pc.CreateDataChannel("unknown",
+					&webrtc.DataChannelInit{Negotiated: new(true), ID: new(uint16(40))})
 				w.check(err)
 				u.negotiate()
 				open(unknown)

@@ -145,7 +145,8 @@ func TestBacklogPacesABurst(t *testing.T) {
 			t.Fatalf("got %+v, want packet %d", l, n)
 		}
 		l.Release()
-		if l, now = b.Next(now); n < 4 && (l.Packet != nil || now != turnStart+int64(n)*frame) {
+		l, now = b.Next(now)
+		if n < 4 && (l.Packet != nil || now != turnStart+int64(n)*frame) {
 			t.Fatalf("after packet %d, the next is due at %d ms", n, (now-turnStart)/1e6)
 		}
 	}

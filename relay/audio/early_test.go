@@ -27,16 +27,19 @@ func TestSpeechBeforeTheUnmuteMessage(t *testing.T) {
 		unknown, byHost bool
 		want            int // packets of speech that a subscriber gets
 	}{
-		"after digital silence":          {muted: slices.Concat(silent, word), want: len(word)},
-		"after no packets":               {muted: slices.Concat(levelsFor(nothing, 1000), word), want: len(word)},
-		"2 s late":                       {muted: slices.Concat(silent, word, silent, silent), want: len(word)},
-		"over 3 s late":                  {muted: slices.Concat(silent, word, levelsFor(nothing, 3000))},
-		"never silenced":                 {muted: slices.Concat(levelsFor(roomTone, 1000), word)},
-		"once sent while muted":          {muted: slices.Concat(silent, word, silent, silent, silent, word)},
-		"sent on after the mute":         {muted: slices.Concat(word, silent, word)},
-		"the mute overtook a word's end": {muted: slices.Concat(levelsFor(roomTone, 100), silent, word), want: len(word)},
-		"an unknown client":              {muted: slices.Concat(silent, word), unknown: true},
-		"muted by a host":                {muted: slices.Concat(silent, word), byHost: true},
+		"after digital silence":  {muted: slices.Concat(silent, word), want: len(word)},
+		"after no packets":       {muted: slices.Concat(levelsFor(nothing, 1000), word), want: len(word)},
+		"2 s late":               {muted: slices.Concat(silent, word, silent, silent), want: len(word)},
+		"over 3 s late":          {muted: slices.Concat(silent, word, levelsFor(nothing, 3000))},
+		"never silenced":         {muted: slices.Concat(levelsFor(roomTone, 1000), word)},
+		"once sent while muted":  {muted: slices.Concat(silent, word, silent, silent, silent, word)},
+		"sent on after the mute": {muted: slices.Concat(word, silent, word)},
+		"the mute overtook a word's end": {
+			muted: slices.Concat(levelsFor(roomTone, 100), silent, word),
+			want:  len(word),
+		},
+		"an unknown client": {muted: slices.Concat(silent, word), unknown: true},
+		"muted by a host":   {muted: slices.Concat(silent, word), byHost: true},
 	} {
 		now := turnStart
 		mic := track.New("TR_mic", relay.Audio, "audio/opus", track.WithClock(func() int64 { return now }))

@@ -51,7 +51,8 @@ func TestNoiseDoesNotDelayATurn(t *testing.T) {
 			for i, g := range gates {
 				p := relay.Packet{Seq: uint16(n), Arrived: 1e12 + int64(n)*frame + int64(i), HasLevel: true}
 				speaks := word && i == turn%microphones
-				if p.Level = levels[i](n); speaks {
+				p.Level = levels[i](n)
+				if speaks {
 					p.Level = uint8(20 + r.IntN(8))
 				}
 				g.Classify(&p)

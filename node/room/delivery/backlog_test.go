@@ -196,7 +196,8 @@ func TestBacklogInvariants(t *testing.T) {
 				chunks[open[i]]++
 			}
 			if room.backlog.bytes > roomBacklogSize || step%500 == 0 && room.backlog.bytes != heldBytes(room.backlog) {
-				t.Fatalf("seed %d: %d bytes are counted, and %d held", seed, room.backlog.bytes, heldBytes(room.backlog))
+				t.Fatalf("seed %d: %d bytes are counted, and %d held", seed, room.backlog.bytes,
+					heldBytes(room.backlog))
 			}
 		}
 		for _, id := range open {

@@ -170,7 +170,10 @@ func TestRecorderIsOfferedTheSubscribersCodec(t *testing.T) {
 	} {
 		info := &livekit.TrackInfo{
 			Sid: "TR_1", Type: livekit.TrackType_VIDEO, BackupCodecPolicy: tt.policy,
-			Codecs: []*livekit.SimulcastCodecInfo{{MimeType: "video/VP9", Mid: "1"}, {MimeType: "video/VP8", Mid: tt.mid}},
+			Codecs: []*livekit.SimulcastCodecInfo{
+				{MimeType: "video/VP9", Mid: "1"},
+				{MimeType: "video/VP8", Mid: tt.mid},
+			},
 		}
 		got := ""
 		if backup := tracks.recordableBackup(m, info, tt.recorded); backup != nil {

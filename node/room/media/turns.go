@@ -99,7 +99,8 @@ func (s *Subscriber) followMute(sub *subscription, m *roster.Member, info *livek
 	if mute == sub.mute {
 		return
 	}
-	if sub.mute = mute; mute != unmuted {
+	sub.mute = mute
+	if mute != unmuted {
 		s.p.Do(func() { s.peer.Muted(sid) })
 		return
 	}

@@ -196,7 +196,8 @@ func AcceptsPadding(c *livekit.ClientInfo) bool { return UsesLibwebrtc(c) }
 func UsesLibwebrtc(c *livekit.ClientInfo) bool {
 	switch c.GetSdk() {
 	case livekit.ClientInfo_JS, livekit.ClientInfo_UNITY_WEB,
-		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER, livekit.ClientInfo_REACT_NATIVE:
+		livekit.ClientInfo_SWIFT, livekit.ClientInfo_ANDROID, livekit.ClientInfo_FLUTTER,
+		livekit.ClientInfo_REACT_NATIVE:
 		return true
 	}
 	return isPage(c) || UsesRustCore(c)

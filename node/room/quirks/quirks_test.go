@@ -25,12 +25,21 @@ func TestQuirks(t *testing.T) {
 		{"Chromium on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "chrome", Protocol: 17}, true, AV1NeedsDescriptor | web},
 		{"Firefox", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, false, FixedCertificate | AnswerBeforeMedia | SmallBundle | web},
 		{
-			"Firefox on one connection", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "firefox", Protocol: 17}, true,
+			"Firefox on one connection", &livekit.ClientInfo{
+				Sdk: livekit.ClientInfo_JS, Browser: "firefox",
+				Protocol: 17,
+			}, true,
 			FixedCertificate | AnswerBeforeMedia | SmallBundle | NoInactiveSections | AV1NeedsDescriptor |
 				AV1OneLayerWithoutDescriptor | web,
 		},
-		{"Firefox on iOS", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS", Protocol: 17}, false, web | webKit},
-		{"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false, web | webKit},
+		{"Firefox on iOS", &livekit.ClientInfo{
+			Sdk: livekit.ClientInfo_JS, Browser: "Firefox", Os: "iOS",
+			Protocol: 17,
+		}, false, web | webKit},
+		{
+			"Safari", &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Browser: "safari", Protocol: 17}, false,
+			web | webKit,
+		},
 		{
 			"WHEP in Safari", &livekit.ClientInfo{OtherSdks: ViaHTTP, Browser: "safari", Protocol: 17}, true,
 			FixedCertificate | AV1NeedsDescriptor | OneOffer | NoAV1,
