@@ -27,7 +27,8 @@ export class Burst {
    * @param {import("./schedule.mjs").Schedule} schedule
    */
   constructor(rig, schedule) {
-    Object.assign(this, { rig, schedule, main: `main-${schedule.seed}`, side: `side-${schedule.seed}`, programs: new Programs(rig, schedule) });
+    Object.assign(this, { rig, schedule, main: `main-${schedule.seed}`, side: `side-${schedule.seed}`,
+      programs: new Programs(rig, schedule) });
   }
 
   /**
@@ -67,14 +68,16 @@ export class Burst {
       await this.#askAll("stopChat");
       const [report, ofPrograms] = await all([
         this.#converge("history", Date.now() + SETTLE_TIMEOUT_MS, () => this.#observe()),
-        this.programs.check(this.#events.filter(({ kind, name }) => kind === "fault" && name === "down").map(({ at }) => at)),
+        this.programs.check(this.#events.filter(({ kind, name }) => kind === "fault" && name === "down")
+          .map(({ at }) => at)),
       ]);
       return { ...report, violations: [...report.violations, ...ofPrograms] };
     } finally {
       await this.programs.stop();
       await all(IDENTITIES.map((identity) => this.rig.users[identity].reload()));
       await this.rig.healthy();
-      await Promise.allSettled([this.main, this.side, this.programs.room].map((room) => this.rig.api(REGIONS[0], "DeleteRoom", { room }))); // they need not exist
+      await Promise.allSettled([this.main, this.side, this.programs.room].map((room) =>
+        this.rig.api(REGIONS[0], "DeleteRoom", { room }))); // they need not exist
       this.#finished = Date.now();
     }
   }
@@ -90,7 +93,8 @@ export class Burst {
 
   async #play() {
     const { steps, rolling } = this.schedule;
-    if (!rolling) return void await all(steps.map((step) => sleep(step.at).then(() => (faults[step.op] ?? actions[step.op])(this, step))));
+    const run = (step) => sleep(step.at).then(() => (faults[step.op] ?? actions[step.op])(this, step));
+    if (!rolling) return void await all(steps.map(run));
     for (const step of steps) {
       await faults[step.op](this, step);
       await all([this.rig.healthy(), this.#connected(), this.programs.flowing()]);

@@ -12,8 +12,8 @@ const pairs = identities.flatMap((from) => identities.filter((to) => to !== from
  * @typedef {object} Event
  * @property {number} at milliseconds since the epoch
  * @property {string} identity
- * @property {"joined" | "reconnecting" | "reconnected" | "ended" | "departure" | "started" | "sent" | "failed" | "received" |
- *   "heard" | "notice"} kind
+ * @property {"joined" | "reconnecting" | "reconnected" | "ended" | "departure" | "started" | "sent" | "failed" |
+ *   "received" | "heard" | "notice"} kind
  * @property {string} [type] "frame", or one of RELIABLE_TYPES
  * @property {string} [item] the sender's identity, its run and a counter, separated by spaces
  * @property {string} [peer] the sender, or the participant who departed
@@ -50,13 +50,15 @@ export function stalled(events, since) {
  */
 export function violations(events, period, severity) {
   const during = events.filter(({ at }) => at >= period.since);
-  const ended = severity === "overlapping" ? [] : ofKind(during, "departure").map((e) => `${e.identity} saw ${e.peer} leave`);
+  const ended =
+    severity === "overlapping" ? [] : ofKind(during, "departure").map((e) => `${e.identity} saw ${e.peer} leave`);
   return [...new Set(ended), ...disordered(events, severity), ...lost(during, period, severity)];
 }
 
 function disordered(events, severity) {
   const [last, seen] = [new Map(), new Set()];
-  // A node that is cut off from the client's next one keeps sending after the sync_state, and the SDK drops no duplicates.
+  // A node that is cut off from the client's next one keeps sending after the sync_state, and the SDK drops no
+  // duplicates.
   const mayRepeat = (identity, at) => severity === "overlapping" &&
     ofKind(events, "reconnecting").some((event) => event.identity === identity && event.at < at);
   return ofKind(events, "received").filter(({ type }) => type === "message").flatMap(({ identity, item, at }) => {
@@ -71,20 +73,25 @@ function disordered(events, severity) {
 
 function lost(events, { until, crashes }, severity) {
   const received = new Set(ofKind(events, "received").map(({ identity, type, item }) => key(identity, type, item)));
-  const finished = new Map([...ofKind(events, "sent"), ...ofKind(events, "failed")].map(({ type, item, at }) => [key(type, item), at]));
+  const finished = new Map([...ofKind(events, "sent"), ...ofKind(events, "failed")].map(({ type, item, at }) =>
+    [key(type, item), at]));
   const outages = [...ofKind(events, "reconnecting"), ...ofKind(events, "ended")];
   const excused = {
     orderly: () => false,
     // Both participants send a part of an RPC.
     crash: ({ identity, type, item, at }, to) => outages.some((outage) =>
       (outage.identity === identity || (type === "rpc" && outage.identity === to)) &&
-      at <= outage.at && crashes.findLast((crash) => crash <= outage.at) - IN_FLIGHT_MS <= (finished.get(key(type, item)) ?? Infinity)),
+      at <= outage.at &&
+      crashes.findLast((crash) => crash <= outage.at) - IN_FLIGHT_MS <= (finished.get(key(type, item)) ?? Infinity)),
     // The SDK rejoins if a second fault interrupts its resume. Streams and RPCs time out.
-    overlapping: ({ identity, type }, to) => type !== "message" || outages.some((outage) => [identity, to].includes(outage.identity)),
+    overlapping: ({ identity, type }, to) => type !== "message" ||
+      outages.some((outage) => [identity, to].includes(outage.identity)),
   }[severity];
   const started = ofKind(events, "started").filter(({ at }) => at <= until);
   return pairs.flatMap(([from, to]) => RELIABLE_TYPES.flatMap((type) => {
-    const missing = started.filter((e) => e.identity === from && e.type === type && !received.has(key(to, type, e.item)) && !excused(e, to));
-    return missing.length > 0 ? [`${to} missed ${type} ${missing.map(({ item }) => item.split(" ")[2]).join(", ")} of ${from}`] : [];
+    const missing = started.filter((e) => e.identity === from && e.type === type &&
+      !received.has(key(to, type, e.item)) && !excused(e, to));
+    const numbers = missing.map(({ item }) => item.split(" ")[2]).join(", ");
+    return missing.length > 0 ? [`${to} missed ${type} ${numbers} of ${from}`] : [];
   }));
 }

@@ -58,7 +58,8 @@ export class Programs {
       const [{ region, entry }, { frontend, url }] = [this.schedule.programs[identity], rig.programs[identity]];
       frontend.entry = entry;
       if (identity === AGENT) continue;
-      const join = { ...options, room, identity, url: `${url}?region=${region}`, token: token(room, identity, {}, rig.served.key) };
+      const join = { ...options, room, identity, url: `${url}?region=${region}`,
+        token: token(room, identity, {}, rig.served.key) };
       this.#clients.push(startPython(rig, `${this.schedule.seed}-${identity}`, "client.py", JSON.stringify(join)));
     }
     await until("a Python client has joined", 10, () => this.events.length > 0);
@@ -73,7 +74,8 @@ export class Programs {
    */
   flowing() {
     const since = Date.now();
-    return until("everything flows between the Python participants", 7, () => stalled(this.events, since).join("\n") || true);
+    return until("everything flows between the Python participants", 7,
+      () => stalled(this.events, since).join("\n") || true);
   }
 
   /**

@@ -59,10 +59,14 @@ export class Rig extends EventEmitter {
       const { frontend, url } = await this.#addFrontend();
       this.users[identity] = new User(page, frontend, url, (event) => this.emit("page", event));
     }
-    for (const identity of Object.keys(PROGRAMS)) this.programs[identity] = await this.#addFrontend({ redispatch: true });
-    const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: served.key.name, LIVEKIT_API_SECRET: served.key.secret };
+    for (const identity of Object.keys(PROGRAMS)) {
+      this.programs[identity] = await this.#addFrontend({ redispatch: true });
+    }
+    const env = { LIVEKIT_URL: this.programs[AGENT].url, LIVEKIT_API_KEY: served.key.name,
+      LIVEKIT_API_SECRET: served.key.secret };
     const worker = startPython(this, "worker", "worker.py", "start", env);
-    await until("the agent worker has registered", 20, () => worker.printed.includes("registered worker") || worker.printed);
+    await until("the agent worker has registered", 20,
+      () => worker.printed.includes("registered worker") || worker.printed);
   }
 
   async #addFrontend({ redispatch = false } = {}) {
@@ -98,7 +102,8 @@ export class Rig extends EventEmitter {
   async api(node, method, request) {
     const grants = { roomAdmin: true, roomCreate: true, roomList: true, destinationRoom: request.destination_room };
     const credential = token(request.room, "backend", { grants, sip: { admin: true } }, this.served.key);
-    const service = method.includes("SIP") ? "SIP" : method.includes("Dispatch") ? "AgentDispatchService" : "RoomService";
+    const service =
+      method.includes("SIP") ? "SIP" : method.includes("Dispatch") ? "AgentDispatchService" : "RoomService";
     const response = await fetch(`${this.served.nodes[node].http}/twirp/livekit.${service}/${method}`, {
       method: "POST",
       headers: { "content-type": "application/json", authorization: `Bearer ${credential}` },

@@ -13,8 +13,8 @@ export const PROGRAMS = {
 
 /** With this seed, the nodes start on the last release. */
 export const UPGRADE_SEED = 1;
-// The first seeds apply one fault to each node in turn. v1.3.0 makes the Python SDK rejoin when it drains, so the upgrade
-// is checked like overlapping faults.
+// The first seeds apply one fault to each node in turn. v1.3.0 makes the Python SDK rejoin when it drains, so the
+// upgrade is checked like overlapping faults.
 const ROLLING = {
   [UPGRADE_SEED]: { op: "upgrade", severity: "overlapping" },
   2: { op: "drain", severity: "orderly" },
@@ -50,7 +50,8 @@ const ACTIONS = {
  * @property {Record<string, {region: string, entry: string, singlePeerConnection: boolean, sources: string[]}>} users by identity
  * @property {Record<string, {region: string, entry: string}>} programs by identity
  * @property {Step[]} steps in order
- * @property {boolean} rolling each step starts once the cluster and the participants have recovered from the previous one
+ * @property {boolean} rolling each step starts once the cluster and the participants have recovered from the previous
+ *   one
  * @property {"orderly" | "crash" | "overlapping"} severity selects the guarantees for the Python participants
  */
 
@@ -77,8 +78,10 @@ export function generate(seed) {
   }));
   if (seed in ROLLING) {
     const { op, severity } = ROLLING[seed];
-    const steps = [home, ...REGIONS.filter((r) => r !== home)].map((node) => ({ op, node, duration: ROLLING_DURATION_MS }));
+    const steps =
+      [home, ...REGIONS.filter((r) => r !== home)].map((node) => ({ op, node, duration: ROLLING_DURATION_MS }));
     return { seed, users, programs, steps, rolling: true, severity };
   }
-  return { seed, users, programs, steps: [...faults, ...actions].sort((a, b) => a.at - b.at), rolling: false, severity: "overlapping" };
+  return { seed, users, programs, steps: [...faults, ...actions].sort((a, b) => a.at - b.at), rolling: false,
+    severity: "overlapping" };
 }

@@ -17,7 +17,8 @@ async function run(ctx, options) {
   const [rig, bursts, failed, totals] = [new Rig(), [], new Set(), {}];
   rig.on("page", (event) => bursts.at(-1).record(event));
   rig.on("webhook", (event) => bursts.find(({ main, side }) => [main, side].includes(event.room))?.record(event));
-  rig.on("program", (event) => bursts.find(({ programs }) => programs.room === event.room)?.programs.events.push(event));
+  rig.on("program", (event) =>
+    bursts.find(({ programs }) => programs.room === event.room)?.programs.events.push(event));
 
   async function play(seed) {
     const burst = new Burst(rig, generate(seed));

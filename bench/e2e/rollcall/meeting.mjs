@@ -80,7 +80,8 @@ export class Meeting {
     const { served, testPage, out } = this.deployment;
     const view = await open(await this.deployment.launch("chromium", "speakers"), "speakers", testPage, out);
     this.speakers = new Person(view, { name: "speakers" });
-    await this.speakers.do(5, installSpeakers, { wordMs: WORD_MS, leadMs: LEAD_MS, holdMs: HOLD_MS, amplitude: AMPLITUDE });
+    await this.speakers.do(5, installSpeakers,
+      { wordMs: WORD_MS, leadMs: LEAD_MS, holdMs: HOLD_MS, amplitude: AMPLITUDE });
     for (let i = 0; i < SPEAKERS; i++) {
       const credential = token(this.ctx.room, `${SPEAKER_PREFIX}-${i}`, {}, served.key);
       await this.#tellSpeakers("join", `${served.nodes[regionOf(i)].ws}?region=${regionOf(i)}`, credential);

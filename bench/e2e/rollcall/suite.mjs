@@ -29,8 +29,11 @@ function check(report, name, words) {
   const heard = words.filter(({ heardMs }) => heardMs >= HEARD_MS).length;
   const latencies = words.flatMap(({ lateMs }) => lateMs ?? []);
   const share = words.reduce((sum, { heardMs }) => sum + heardMs, 0) / (SPEAKERS * WORD_MS);
-  const late = latencies.length > 0 ? `latency ${median(latencies)} ms (median), ${Math.max(...latencies)} ms at most` : "no latency";
-  report.figure(name, `${heard} of ${SPEAKERS} words, ${Math.floor(100 * share)}% of the speech, ${late}`, { heard, share, latencies });
+  const late = latencies.length > 0
+    ? `latency ${median(latencies)} ms (median), ${Math.max(...latencies)} ms at most`
+    : "no latency";
+  report.figure(name, `${heard} of ${SPEAKERS} words, ${Math.floor(100 * share)}% of the speech, ${late}`,
+    { heard, share, latencies });
   console.log(`     ms heard/late: ${words.map(({ heardMs, lateMs }) => `${heardMs}/${lateMs ?? "-"}`).join(" ")}`);
   assert(SPEAKERS - heard <= LOST_LIMIT, `the listener played ${HEARD_MS} ms of only ${heard} of ${SPEAKERS} words`);
 }
@@ -51,6 +54,7 @@ export default {
     }
     const fill = { name: "the crowd and the speakers join", seconds: 40, vital: true, run: () => meeting.fill() };
     await playOnce(ctx, { name: "rollcall", cases: [fill, ...cases] }, "rollcall", only);
-    assert(ctx.report.failed.length + ctx.report.skipped.length + Object.keys(ctx.report.figures).length > 0, "no case matches --only");
+    assert(ctx.report.failed.length + ctx.report.skipped.length + Object.keys(ctx.report.figures).length > 0,
+      "no case matches --only");
   },
 };

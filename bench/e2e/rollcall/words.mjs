@@ -65,7 +65,9 @@ function framesWith(samples, frequency) {
  */
 export function measureWords({ samples, clock }, spoken) {
   const [origin] = framesWith(samples, MARKER);
-  if (origin === undefined) throw new Error("the recording lacks its marker, so the browser's audio output did not run");
+  if (origin === undefined) {
+    throw new Error("the recording lacks its marker, so the browser's audio output did not run");
+  }
   const unixTime = (/** @type {number} */ ms) => {
     const [audio, unix] = clock.findLast(([at]) => at <= ms - origin) ?? clock[0];
     return unix + ms - origin - audio;

@@ -18,7 +18,8 @@ function traffic(...times) {
   }));
 }
 
-const lose = (events, type, item) => events.filter((e) => !(e.kind === "received" && e.identity === "quin" && e.type === type && e.item === item));
+const lose = (events, type, item) =>
+  events.filter((e) => !(e.kind === "received" && e.identity === "quin" && e.type === type && e.item === item));
 const reconnecting = (identity) => ({ at: 5100, identity, kind: "reconnecting" });
 
 test("a data track that has stopped is found", () => {
@@ -27,7 +28,8 @@ test("a data track that has stopped is found", () => {
 });
 
 test("only a sender whose node crashes may lose what was in flight", () => {
-  const check = (n, outage, severity) => violations([...lose(traffic(1000, 4900, 8000), "text", `pia run ${n}`), reconnecting(outage)], period, severity);
+  const check = (n, outage, severity) => violations([...lose(traffic(1000, 4900, 8000), "text", `pia run ${n}`),
+    reconnecting(outage)], period, severity);
   assert.deepEqual(check(1, "pia", "crash"), []);
   assert.deepEqual(check(1, "pia", "orderly"), ["quin missed text 1 of pia"]);
   assert.deepEqual(check(1, "quin", "crash"), ["quin missed text 1 of pia"]);
@@ -37,8 +39,10 @@ test("only a sender whose node crashes may lose what was in flight", () => {
 
 test("overlapping faults excuse no duplicate and no loss between participants who stayed connected", () => {
   const duplicate = { at: 2000, identity: "quin", kind: "received", type: "message", item: "pia run 0", peer: "pia" };
-  assert.deepEqual(violations([...traffic(1000), duplicate], period, "overlapping"), ["quin received message 0 of pia after 0"]);
-  assert.deepEqual(violations([...lose(traffic(1000), "message", "pia run 0"), reconnecting("agent")], period, "overlapping"), ["quin missed message 0 of pia"]);
+  assert.deepEqual(violations([...traffic(1000), duplicate], period, "overlapping"),
+    ["quin received message 0 of pia after 0"]);
+  assert.deepEqual(violations([...lose(traffic(1000), "message", "pia run 0"), reconnecting("agent")], period,
+    "overlapping"), ["quin missed message 0 of pia"]);
 });
 
 test("a single fault ends no session", () => {
@@ -47,7 +51,8 @@ test("a single fault ends no session", () => {
 });
 
 test("only overlapping faults excuse a duplicate after a resume", () => {
-  const events = [...traffic(1000), reconnecting("quin"), { at: 6000, identity: "quin", kind: "received", type: "message", item: "pia run 0", peer: "pia" }];
+  const events = [...traffic(1000), reconnecting("quin"),
+    { at: 6000, identity: "quin", kind: "received", type: "message", item: "pia run 0", peer: "pia" }];
   assert.deepEqual(violations(events, period, "overlapping"), []);
   assert.deepEqual(violations(events, period, "crash"), ["quin received message 0 of pia after 0"]);
 });

@@ -9,11 +9,15 @@ const spoken = [0, 1, 2, 3, 4].map((turn) => 1000 + turn * TURN_MS);
 function recording(parts, clock = [[0, EPOCH]]) {
   const samples = new Float32Array(12_000 * PER_MS);
   const play = (hertz, at, ms) => {
-    for (let i = 0; i < ms * PER_MS; i++) samples[(MARKER_AT + at) * PER_MS + i] += AMPLITUDE * Math.sin((2 * Math.PI * hertz * i) / SAMPLE_RATE);
+    for (let i = 0; i < ms * PER_MS; i++) {
+      samples[(MARKER_AT + at) * PER_MS + i] += AMPLITUDE * Math.sin((2 * Math.PI * hertz * i) / SAMPLE_RATE);
+    }
   };
   play(MARKER, 0, 100);
   for (const [turn, late, from = 0, steps = 10, stepMs = 40] of parts) {
-    for (let step = from; step < from + steps; step++) play(scaleOf(turn)[step], spoken[turn] + late + 40 * step, stepMs);
+    for (let step = from; step < from + steps; step++) {
+      play(scaleOf(turn)[step], spoken[turn] + late + 40 * step, stepMs);
+    }
   }
   return { samples, clock };
 }

@@ -12,7 +12,9 @@ async def main() -> None:
     options = json.loads(sys.argv[1])
     room = rtc.Room()
     traffic = Traffic(room, options["room"], options["identity"])
-    await room.connect(options["url"], options["token"], rtc.RoomOptions(single_peer_connection=options["singlePeerConnection"]))
+    await room.connect(
+        options["url"], options["token"], rtc.RoomOptions(single_peer_connection=options["singlePeerConnection"])
+    )
     await traffic.run(options["microphone"])
 
 

@@ -1,4 +1,4 @@
-"""What a Python participant does during a burst. It prints its events as JSON lines, which ../programcheck.mjs checks."""
+"""What a Python participant does during a burst. It prints its events as JSON lines for ../programcheck.mjs."""
 
 import array
 import asyncio
@@ -66,7 +66,9 @@ class Traffic:
             task.cancel()
 
     def record(self, kind: str, **fields: object) -> None:
-        event = {"at": round(time.time() * 1000), "room": self.room_name, "identity": self.identity, "kind": kind, **fields}
+        event = {
+            "at": round(time.time() * 1000), "room": self.room_name, "identity": self.identity, "kind": kind, **fields
+        }
         os.write(1, f"{json.dumps(event)}\n".encode())  # one write, because the agent's log shares the pipe
 
     def received(self, kind: str, item: str) -> None:
@@ -138,8 +140,12 @@ class Traffic:
     async def hum(self) -> None:
         source = rtc.AudioSource(SAMPLE_RATE, 1)
         options = rtc.TrackPublishOptions(source=rtc.TrackSource.SOURCE_MICROPHONE)
-        await self.room.local_participant.publish_track(rtc.LocalAudioTrack.create_audio_track("microphone", source), options)
-        samples = array.array("h", (round(9000 * math.sin(2 * math.pi * 440 * i / SAMPLE_RATE)) for i in range(SAMPLE_RATE // 2)))
+        await self.room.local_participant.publish_track(
+            rtc.LocalAudioTrack.create_audio_track("microphone", source), options
+        )
+        samples = array.array(
+            "h", (round(9000 * math.sin(2 * math.pi * 440 * i / SAMPLE_RATE)) for i in range(SAMPLE_RATE // 2))
+        )
         while True:
             await source.capture_frame(rtc.AudioFrame(samples.tobytes(), SAMPLE_RATE, 1, len(samples)))
 

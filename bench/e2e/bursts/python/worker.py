@@ -9,7 +9,8 @@ IDENTITY = "agent"
 
 # A thread starts sooner than a process, and a busy machine must not refuse the job.
 server = AgentServer(
-    host="127.0.0.1", port=0, http_proxy=None, job_executor_type=JobExecutorType.THREAD, num_idle_processes=1, load_threshold=math.inf
+    host="127.0.0.1", port=0, http_proxy=None, job_executor_type=JobExecutorType.THREAD, num_idle_processes=1,
+    load_threshold=math.inf
 )
 
 

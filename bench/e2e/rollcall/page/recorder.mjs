@@ -16,8 +16,10 @@ export function installRecorder(_client, { marker, amplitude, sampleRate, speake
   silence.start();
 
   // livekit-client has an element for each muted microphone of the crowd too, and mixing them all would take a core.
-  const ofCrowd = (/** @type {HTMLAudioElement} */ element) => [...window.client.room?.remoteParticipants.values() ?? []]
-    .some((p) => !p.identity.startsWith(speakerPrefix) && p.getTrackPublication("microphone")?.track?.attachedElements.includes(element));
+  const ofCrowd = (/** @type {HTMLAudioElement} */ element) =>
+    [...window.client.room?.remoteParticipants.values() ?? []]
+      .some((p) => !p.identity.startsWith(speakerPrefix) &&
+        p.getTrackPublication("microphone")?.track?.attachedElements.includes(element));
   /** @type {Map<HTMLAudioElement, MediaStreamAudioSourceNode>} */
   const sources = new Map();
   const unplug = (/** @type {HTMLAudioElement} */ element) => {
@@ -49,7 +51,8 @@ export function installRecorder(_client, { marker, amplitude, sampleRate, speake
     },
     /** Returns the samples as 16-bit PCM in Base64. */
     async stop() {
-      const recorded = new Promise((resolve) => { recorder.ondataavailable = ({ data }) => resolve(data.arrayBuffer()); });
+      const recorded =
+        new Promise((resolve) => { recorder.ondataavailable = ({ data }) => resolve(data.arrayBuffer()); });
       recorder.stop();
       const decoded = await new OfflineAudioContext(1, 1, sampleRate).decodeAudioData(await recorded);
       const pcm = Int16Array.from(decoded.getChannelData(0), (sample) => 32767 * Math.max(-1, Math.min(1, sample)));

@@ -11,7 +11,8 @@ export function installSpeakers(_client, { wordMs, leadMs, holdMs, amplitude }) 
   setLogLevel("warn");
 
   const publish = ({ room, track }) => room.localParticipant.publishTrack(track, { source: "microphone" });
-  // Twenty encoders of silence would take the listener's CPU time, so a muted one only runs from the turn before its own.
+  // Twenty encoders of silence would take the listener's CPU time, so a muted one only runs from the turn before its
+  // own.
   const idle = ({ track }) => track.sender.replaceTrack(null);
 
   window.speakers = {
@@ -41,12 +42,15 @@ export function installSpeakers(_client, { wordMs, leadMs, holdMs, amplitude }) 
       const track = all[index]?.track;
       await track?.sender?.replaceTrack(track.mediaStreamTrack);
     },
-    /** Switches a microphone on, says a word and mutes. Returns when the word started, and how long switching on took. */
+    /**
+     * Switches a microphone on, says a word and mutes. Returns when the word started, and how long switching on took.
+     */
     async turn(index, frequencies) {
       const speaker = all[index], clicked = Date.now();
       await (speaker.track.sender ? speaker.track.unmute() : publish(speaker));
       const on = Date.now(), start = context.currentTime + leadMs / 1000, voice = new OscillatorNode(context);
-      frequencies.forEach((hertz, step) => voice.frequency.setValueAtTime(hertz, start + (step * wordMs) / frequencies.length / 1000));
+      frequencies.forEach((hertz, step) =>
+        voice.frequency.setValueAtTime(hertz, start + (step * wordMs) / frequencies.length / 1000));
       voice.connect(new GainNode(context, { gain: amplitude })).connect(speaker.input);
       voice.start(start);
       voice.stop(start + wordMs / 1000);
