@@ -153,7 +153,6 @@ func (o *layerCosts) expected(s int) float64 {
 
 // allocation is the bandwidth allocation history of one subscription. It is guarded by Subscriber.mu.
 type allocation struct {
-	class     allocate.Class
 	lowered   int64                   // time of the last downgrade
 	raised    int64                   // time of the last spatial upgrade
 	failures  int                     // consecutive upgrades reverted within stableDuration
@@ -161,6 +160,7 @@ type allocation struct {
 	absent    [relay.MaxSpatial]bool  // requested, but not received
 	held      bool                    // the state last reported to the handler
 	notifying bool
+	class     allocate.Class
 }
 
 // findAbsent marks requested layers as absent if they do not arrive while other layers do.

@@ -17,8 +17,8 @@ const unanswered = math.MaxInt64
 // answerWait delays a subscription until the client has applied the answer that declares its section. The zero value
 // means no delay.
 type answerWait struct {
-	exchange uint64 // numbered as in Peer.Exchanges
 	until    int64  // deadline on the engine's clock
+	exchange uint32 // numbered as in Peer.Exchanges
 	// needsOffer replaces the deadline with proof: a client only sends its next offer once it has applied the answer.
 	needsOffer bool
 }
@@ -40,7 +40,7 @@ func (d *downlink) newWait(assigned *section) answerWait {
 		}
 	}
 	misroutes := active == 1 || r.resumed // a resumed client may have missed the last answer
-	return answerWait{exchange: r.exchanges + 1, until: unanswered, needsOffer: misroutes && !p.options.OneOffer}
+	return answerWait{exchange: uint32(r.exchanges + 1), until: unanswered, needsOffer: misroutes && !p.options.OneOffer}
 }
 
 // offerArrived ends the waits for an offer. One that restarts ICE proves nothing, because the client does not wait for an
@@ -78,7 +78,7 @@ func (p *Peer) AnswerSent(exchange uint64) {
 	p.trickle()
 	p.mu.Unlock()
 	p.down.eachWait(func(w *answerWait, now int64) {
-		if w.until == unanswered && w.exchange <= exchange && !w.needsOffer {
+		if w.until == unanswered && uint64(w.exchange) <= exchange && !w.needsOffer {
 			w.until = now + int64(answerTime)
 		}
 	})

@@ -33,6 +33,7 @@ type forwarder struct {
 	svc       bool // one encoding contains all spatial layers
 	separate  bool // see Down.Simulcast
 	video     bool
+	judged    bool            // check has ended
 	selector  *layer.Selector // nil for audio, and while paused video is idle
 	numbers   *rewrite.Rewriter
 	frames    frames
@@ -43,9 +44,8 @@ type forwarder struct {
 	want      layer.Want      // requested, limited by granted and ceiling
 	last      int64           // arrival time of the last forwarded packet; set to never initially and while audio is paused
 
-	next   *handover       // the codec that the subscription is changing to, if any
-	check  *decoding.Check // nil unless the client's decoding of this codec is being judged
-	judged bool            // that check has ended
+	next  *handover       // the codec that the subscription is changing to, if any
+	check *decoding.Check // nil unless the client's decoding of this codec is being judged
 }
 
 func newForwarder(d Down, now int64) forwarder {

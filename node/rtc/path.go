@@ -43,7 +43,7 @@ type pathToClient struct {
 	copies       atomic.Int32  // see bwe.Sender.Copies; 0 before the first report
 	protect      atomic.Bool   // the path is lossy and has spare bandwidth; see protectFrame
 	limit        atomic.Uint64 // simulated bandwidth cap; see Peer.Limit
-	subscribed   atomic.Uint64 // number of subscriptions created so far
+	subscribed   atomic.Uint32 // number of subscriptions created so far
 
 	replayMu sync.Mutex   // guards replays
 	replays  leaky.Bucket // bytes replayed recently; see allowReplay

@@ -15,9 +15,10 @@ import (
 // Subscriber sends one track to one client. It selects a layer, rewrites sequence numbers, encrypts, and handles RTCP
 // feedback.
 type Subscriber struct {
-	peer *Peer
-	down Down
-	nth  uint64 // creation order among the peer's subscriptions
+	peer     *Peer
+	down     Down
+	nth      uint32 // creation order among the peer's subscriptions
+	position int32  // index in Peer.awake
 
 	section       *section   // guarded by Peer.mu, like the next two lines
 	ssrc, rtxSSRC uint32     // the section's SSRCs
@@ -26,7 +27,6 @@ type Subscriber struct {
 
 	sent, bytes      atomic.Uint64 // excluding retransmissions; bytes counts payload only
 	*trafficCounters               // shared with the peer's other subscriptions of this kind
-	position         int32         // index in Peer.awake
 
 	mu         sync.Mutex // guards all below
 	track      *track.Track
