@@ -12,10 +12,10 @@ import (
 const (
 	// digitalSilence is the audio level of a muted source (RFC 6464 section 3).
 	digitalSilence = 127
-	// mutedSilence is how long a client must have sent no sound for that to show a working mute. It is longer than the
+	// mutedSilence is how long a client must have been silent for that to show a working mute. It is longer than the
 	// 400 ms between the packets of discontinuous transmission.
 	mutedSilence = 500 * second / 1000
-	// maxStragglers is how many packets with sound may follow a mute message, which can overtake them.
+	// maxStragglers is how many audible packets may follow a mute message, which can overtake them.
 	maxStragglers = 10
 )
 
@@ -23,8 +23,8 @@ const (
 type earlyAudio struct {
 	held       fifo.Queue[*relay.Packet]
 	audibleAt  int64 // arrival of the last packet that was not digital silence; 0 if there was none
-	stragglers int   // packets with sound since the mute that are not held
-	// disproved is set once the client has sent sound that no unmute explains.
+	stragglers int   // audible packets since the mute that are not held
+	// disproved is set once the client has kept sending audio while it was muted.
 	disproved bool
 }
 
