@@ -1,6 +1,7 @@
 package rtc
 
 import (
+	"math"
 	"sync/atomic"
 
 	"github.com/pion/rtcp"
@@ -22,6 +23,9 @@ const (
 	// congestedStepLimit caps the time that one update of the estimate counts as congested, in nanoseconds. Updates are
 	// further apart only if the client has paused, as a static screen share does.
 	congestedStepLimit = 200e6
+	// steadyQueueLimit is the queueing delay, in nanoseconds, above which the client needs frequent feedback. Its own
+	// congestion control reacts long before bwe.Uplink does.
+	steadyQueueLimit = 20e6
 )
 
 // pathFromClient detects congestion on a publisher's uplink. Except for queue, it is only used by the goroutine that
@@ -54,6 +58,9 @@ func (r *reader) measure(now int64, n int, queue float64) {
 	c := &peer.inbound
 	peer.readings.uplinkBytes.Add(uint64(n + transportOverhead))
 	c.simulcast = c.simulcast || r.encoding > 0
+	if queue > steadyQueueLimit && !math.IsInf(queue, 1) {
+		peer.media.HurryFeedback(now)
+	}
 	if !c.estimate.Packet(now, n+transportOverhead, r.pub.track.Kind() == relay.Audio, queue) {
 		return
 	}

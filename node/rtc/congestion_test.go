@@ -86,5 +86,8 @@ func TestLateCaptureIsNotUplinkCongestion(t *testing.T) {
 		if (congestedFor > 0) != tt.congested || (limit > 0) != tt.congested {
 			t.Errorf("%s: congested for %v, limited to %.0f bytes per second", tt.name, congestedFor, limit)
 		}
+		if hurried := peer.media.FeedbackHurried(5e9); hurried != tt.congested {
+			t.Errorf("%s: frequent feedback is %t", tt.name, hurried)
+		}
 	}
 }

@@ -3,8 +3,8 @@ package twcc
 import "encoding/binary"
 
 const (
-	// window is the number of packets that a Recorder stores. Feedback is sent every 50 ms, during which about 200
-	// packets arrive from a client. The remaining capacity is for late packets.
+	// window is the number of packets that a Recorder stores. A fast client gets feedback every 50 ms, during
+	// which it sends about 200 packets. The remaining capacity is for late packets.
 	window = 1024
 	// perMessage limits the number of packets in one message, so that it fits in a datagram even if every packet has a
 	// large delta.
@@ -27,13 +27,14 @@ type Recorder struct {
 }
 
 // Arrived records that a packet arrived at time now, in nanoseconds. If later packets have already been reported, the
-// next message reports them again together with this one.
-func (r *Recorder) Arrived(seq uint16, now int64) {
+// next message reports them again together with this one. inOrder is false after a gap, and for a late packet.
+func (r *Recorder) Arrived(seq uint16, now int64) (inOrder bool) {
 	if !r.started {
 		r.started, r.to = true, int64(seq)+1<<16 // the offset keeps the numbers of earlier packets positive
 		r.from = r.to
 	}
 	at := r.to + int64(int16(seq-uint16(r.to)))
+	inOrder = at == r.to
 	switch {
 	case at >= r.to:
 		for lost := max(r.to, at-window+1); lost < at; lost++ {
@@ -42,14 +43,15 @@ func (r *Recorder) Arrived(seq uint16, now int64) {
 		r.to = at + 1
 		r.from = max(r.from, r.to-window)
 	case at <= r.to-window || r.ticks[at%window] != 0:
-		return // too old, or a duplicate
+		return false // too old, or a duplicate
 	}
 	r.ticks[at%window] = max(now/deltaUnit, 1)
 	r.from = min(r.from, at)
+	return inOrder
 }
 
-// Pending reports whether there is anything to report.
-func (r *Recorder) Pending() bool { return r.from < r.to }
+// Pending returns the number of packets that have yet to be reported, including missing ones.
+func (r *Recorder) Pending() int { return int(r.to - r.from) }
 
 // Append appends one feedback message to b, starting at the base sequence number field. Packets that do not fit remain
 // pending.
@@ -57,7 +59,7 @@ func (r *Recorder) Append(b []byte) []byte {
 	for r.from < r.to && r.ticks[r.from%window] == 0 {
 		r.from++ // the reference time is that of the first packet that arrived
 	}
-	if !r.Pending() {
+	if r.Pending() == 0 {
 		return b
 	}
 	const perReference = referenceUnit / deltaUnit

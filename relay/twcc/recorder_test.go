@@ -15,7 +15,7 @@ import (
 func messages(t rapid.TB, r *Recorder, in *Reader) map[uint16]int64 {
 	t.Helper()
 	got := make(map[uint16]int64)
-	for r.Pending() {
+	for r.Pending() > 0 {
 		b := r.Append(nil)
 		if len(b) == 0 {
 			break
@@ -88,7 +88,7 @@ func TestRecorderReportsLatePackets(t *testing.T) {
 	if got := messages(t, &r, &in); got[0] == 0 || got[1] == 0 || len(got) != 2 {
 		t.Errorf("late packet: %v", got)
 	}
-	if r.Pending() {
+	if r.Pending() > 0 {
 		t.Error("packets are still pending")
 	}
 }

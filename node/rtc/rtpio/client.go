@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"maille/node/limits/rejection"
 	"maille/node/rtc/srtp"
@@ -38,24 +39,26 @@ type Taker interface {
 
 // Client handles the media of one connection. Its methods may be called from any goroutine.
 type Client struct {
-	// Authenticated, if not nil, is called for each authentic packet that bypassed ICE (see Heard), except replays. It
-	// must be set before Heard is called, and must not block or retain d.
+	// Authenticated, if not nil, is called for authentic packets that bypassed ICE (see Heard), except replays: for
+	// the first on another path, and then once per authenticatedInterval. It must be set before Heard is called, and
+	// must not block or retain d.
 	Authenticated func(d *udp.Datagram)
 
-	server     *Server
-	shard      atomic.Pointer[shard] // provisional until the first SetRoute
-	placed     sync.Once
-	handler    Handler
-	unit       *fault.Unit
-	maxStreams int
-	ssrc       uint32
-	sealer     atomic.Pointer[srtp.Sealer]
-	route      atomic.Pointer[Route]
-	ccID       atomic.Uint32 // transport-cc header extension ID, 0 if not negotiated
-	omitLosses atomic.Bool   // see OmitLosses
-	out        outbox
-	next       *Client // next in the sender.ready list
-	job        *Job
+	server        *Server
+	shard         atomic.Pointer[shard] // provisional until the first SetRoute
+	placed        sync.Once
+	handler       Handler
+	unit          *fault.Unit
+	maxStreams    int
+	ssrc          uint32
+	sealer        atomic.Pointer[srtp.Sealer]
+	route         atomic.Pointer[Route]
+	ccID          atomic.Uint32 // transport-cc header extension ID, 0 if not negotiated
+	omitLosses    atomic.Bool   // see OmitLosses
+	unsteadyUntil atomic.Int64  // see HurryFeedback
+	out           outbox
+	next          *Client // next in the sender.ready list
+	job           *Job
 
 	mu            sync.Mutex // guards the fields below; never lock it while holding a lock used for sending
 	opener        *srtp.Opener
@@ -66,6 +69,7 @@ type Client struct {
 	lastReport    int64  // when receiver reports were last sent
 	reportPending bool   // RTP arrived since the last receiver reports
 	scratch       []byte
+	authenticated udp.Datagram // the latest one passed to Authenticated, without its bytes
 
 	addrs  []netip.AddrPort // addrs and closed are guarded by Server.mu
 	closed bool
@@ -140,9 +144,25 @@ func (c *Client) Take(b []byte, at int64) (own, fresh bool) {
 func (c *Client) takeDirect(d *udp.Datagram) (own bool) {
 	own, fresh := c.Take(d.B, d.At)
 	if fresh && c.Authenticated != nil {
-		_ = c.unit.Do(func() { c.Authenticated(d) })
+		_ = c.unit.Do(func() { c.reportAuthenticated(d) })
 	}
 	return own
+}
+
+// authenticatedInterval is a tenth of the shortest time that ICE measures on a path.
+const authenticatedInterval = int64(50 * time.Millisecond)
+
+func (c *Client) reportAuthenticated(d *udp.Datagram) {
+	c.mu.Lock()
+	last := &c.authenticated
+	due := d.At-last.At >= authenticatedInterval || d.From != last.From || d.To != last.To
+	if due {
+		*last = udp.Datagram{From: d.From, To: d.To, At: d.At}
+	}
+	c.mu.Unlock()
+	if due {
+		c.Authenticated(d)
+	}
 }
 
 func (c *Client) take(b []byte, at int64) (own, fresh bool) {

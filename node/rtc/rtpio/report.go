@@ -3,18 +3,10 @@ package rtpio
 import (
 	"encoding/binary"
 	"time"
-
-	"maille/relay/packet"
-	"maille/relay/twcc"
 )
 
-const (
-	// feedbackInterval is how often a client is sent transport-cc feedback. Its bandwidth estimate grows with each
-	// report, and browsers expect this rate.
-	feedbackInterval = Regular
-	// reportInterval is how often a client is sent receiver reports with its packet loss (RFC 3550 section 6.2).
-	reportInterval = int64(time.Second)
-)
+// reportInterval is how often a client is sent receiver reports with its packet loss (RFC 3550 section 6.2).
+const reportInterval = int64(time.Second)
 
 // reception holds a stream's statistics for receiver reports (RFC 3550 section 6.4.1 and appendices A.3 and A.8).
 type reception struct {
@@ -85,38 +77,11 @@ func (c *Client) senderReports(b []byte, now int64) {
 	}
 }
 
-// recordArrival records a packet's arrival for transport-cc feedback. The caller must hold mu.
-func (c *Client) recordArrival(b []byte, head int, now int64) {
-	id := uint8(c.ccID.Load())
-	if id == 0 {
-		return
-	}
-	seq := packet.Element(b[:head], id)
-	if len(seq) < 2 {
-		return
-	}
-	if c.arrivals == nil {
-		c.arrivals = new(twcc.Recorder)
-	}
-	if !c.arrivals.Pending() {
-		c.job.RunAt(now)
-	}
-	c.arrivals.Arrived(binary.BigEndian.Uint16(seq), now)
-	c.lastSSRC = binary.BigEndian.Uint32(b[8:])
-}
-
 // tick sends any feedback and receiver reports that are due.
 func (c *Client) tick(now int64) (next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.arrivals != nil && c.arrivals.Pending() {
-		const transportFeedback, messageType = 0x8f, 205
-		b := append(c.scratch[:0], transportFeedback, messageType, 0, 0)
-		b = binary.BigEndian.AppendUint32(b, c.ssrc)
-		b = binary.BigEndian.AppendUint32(b, c.lastSSRC)
-		c.arrivals.OmitLosses = c.omitLosses.Load()
-		c.sendControl(c.arrivals.Append(b))
-	}
+	c.sendFeedback()
 	switch {
 	case !c.reportPending:
 		return Never

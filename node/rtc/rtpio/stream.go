@@ -78,8 +78,13 @@ func (c *Client) handleRTP(p *relay.Packet, b []byte) error {
 		}
 		c.streams[ssrc] = s
 	}
+	silence := int64(Never)
+	if known {
+		silence = p.Arrived - s.arrived
+	}
 	s.arrived = p.Arrived
-	if c.recordArrival(opened, head, p.Arrived); !c.reportPending {
+	c.recordArrival(opened[:head], silence, p.Arrived)
+	if !c.reportPending {
 		c.reportPending = true
 		c.job.RunAt(c.lastReport + reportInterval)
 	}
