@@ -64,6 +64,9 @@ func (e *Exchange) GreetLateNodes() {
 
 // TellActive is like TellAll, but skips standbys.
 func (e *Exchange) TellActive(body proto.Message) {
+	if len(e.peers) == 0 {
+		return
+	}
 	b, err := e.encode(body)
 	for _, p := range e.peers {
 		if p.synced && !p.standby {

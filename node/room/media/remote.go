@@ -108,11 +108,11 @@ func (t *Tracks) acquire(m *roster.Member, info *livekit.TrackInfo, id relay.Tra
 		r.track.SetClassifier(r.gate)
 	}
 	t.remote[id] = r
-	t.route(r)
+	t.route(r, t.exchange.Regions())
 	return r
 }
 
-func (t *Tracks) route(r *remote) {
+func (t *Tracks) route(r *remote, serving map[string][]string) {
 	now := t.node.Now()
 	ended := r.current.ended()
 	if ended && r.current.node != "" {
@@ -122,7 +122,7 @@ func (t *Tracks) route(r *remote) {
 		r.current.node = ""
 	}
 	ways := &routeChoice{
-		Self: t.node.Self(), Region: t.node.Region(), Origin: r.origin, Serving: t.exchange.Regions(),
+		Self: t.node.Self(), Region: t.node.Region(), Origin: r.origin, Serving: serving,
 		Linked: t.node.Linked, Avoid: func(node string) bool { return r.avoid[node].until.After(now) },
 	}
 	via := ways.Upstream()
@@ -162,7 +162,7 @@ func (t *Tracks) watch(r *remote, source Upstream) {
 		<-source.Done()
 		t.post(func() {
 			if r.current.source == source && t.remote[r.track.ID()] == r {
-				t.route(r)
+				t.route(r, t.exchange.Regions())
 			}
 		})
 	})
@@ -184,7 +184,10 @@ func (t *Tracks) sameRegion(node string) bool { return t.node.RegionOf(node) == 
 
 // Route recomputes routes after link changes, and closes tracks that have no subscribers.
 func (t *Tracks) Route() {
-	now := t.node.Now()
+	if len(t.remote) == 0 {
+		return
+	}
+	now, serving := t.node.Now(), t.exchange.Regions()
 	for id, r := range t.remote {
 		if r.old.source != nil && !now.Before(r.closeOldAt) {
 			r.old.close()
@@ -200,7 +203,7 @@ func (t *Tracks) Route() {
 			r.close()
 			continue
 		}
-		t.route(r)
+		t.route(r, serving)
 	}
 }
 
@@ -244,7 +247,7 @@ func (t *Tracks) follow(c roster.Change) {
 			if r.old.close(); r.current.node == m.Node {
 				r.current.close()
 			}
-			t.route(r)
+			t.route(r, t.exchange.Regions())
 			t.revoke(r)   // needed even if the route is unchanged
 			r.old.close() // the old upstream uses different sequence numbers
 		}
