@@ -116,7 +116,7 @@ func dev(ctx context.Context, out io.Writer, common config.Config, regions []str
 	}
 	defer os.RemoveAll(dir)
 	fmt.Fprintf(out, "maille dev: %d nodes, dev keys, on this machine only\n\n", len(regions))
-	useHugePages(uint64(common.Capacity.MemoryMB) << 20)
+	tuneHeap(common)
 	common.Transcribe.EngineDir = engineDir(common.Transcribe)
 	run, cancel := context.WithCancel(ctx)
 	m := &devMesh{common: common, regions: regions, dir: dir, log: log}

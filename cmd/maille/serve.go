@@ -65,6 +65,14 @@ seconds and stops it.`,
 // gcPercent halves the heap's headroom. The packet path allocates little, so the extra collections cost little.
 const gcPercent = 50
 
+// tuneHeap configures the Go runtime of a process that runs nodes.
+func tuneHeap(cfg config.Config) {
+	useHugePages(uint64(cfg.Capacity.MemoryMB) << 20)
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+}
+
 func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(context.Context) (config.Config, error)) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // also while starting and draining, when the default action would kill the node
@@ -102,10 +110,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(cont
 	if err != nil {
 		return err
 	}
-	useHugePages(uint64(cfg.Capacity.MemoryMB) << 20)
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
+	tuneHeap(cfg)
 	cfg, load = withDefaultEngine(cfg, load)
 	o := node.Options{
 		Config: cfg, LoadConfig: load, Identity: id, Log: log,
