@@ -47,6 +47,7 @@ func scrape(ctx context.Context, c *http.Client, addr string) (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
+	req.Header.Set("Accept-Encoding", "identity") // compressing every second would count as the server's CPU time
 	res, err := c.Do(req)
 	if err != nil {
 		return reading{}, err
