@@ -208,6 +208,9 @@ bench-peer: build ## compare packets sent to clients per CPU second with PEER=/p
 	PEER='$(PEER)' bench/peer.sh $(ARGS)
 	go test -run '^$$' -bench Kernel -count 5 ./relay/udp
 
+bench-count: build ## count a node's packets, system calls and wake-ups per second, and those of PEER (2 min, requires root and perf); ARGS=cameras-150 selects that scenario
+	PEER='$(PEER)' bench/count.sh $(ARGS)
+
 bench-connect: build $(NODE_MODULES) ## compare the time to connect in Chromium at 100 ms RTT with PEER=/path/to/livekit-server (1 min)
 	node bench/e2e/run.mjs connect --livekit '$(PEER)'
 

@@ -1,7 +1,7 @@
 package udp
 
 import (
-	"fmt"
+	"net"
 	"net/netip"
 	"runtime"
 	"testing"
@@ -10,50 +10,75 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BenchmarkKernel measures the kernel's sending cost alone, which is the best performance achievable in the meeting
-// scenarios of bench/peer.sh. It only calls sendmmsg with segmentation offload, using the scenarios' packet sizes and
-// numbers of receiving sockets. No reader is blocked on those sockets. Each case runs twice: at the scenario's packet
-// rate, and without pauses, which keeps the CPU caches warm.
+// flow is a number of messages per second, each with some datagrams of one size.
+type flow struct{ perSecond, datagrams, size int }
+
+// turnsPerSecond is the rate at which a busy node reads and writes.
+const turnsPerSecond = 250
+
+// BenchmarkKernel measures the kernel's floor for the media of a scenario: waking up for each turn, receiving the
+// publishers' packets and sending the subscribers', with one message for each frame. There is no encryption, RTCP or
+// link, and no reader is blocked on the subscribers' sockets. The flows of office and cameras-150 are those that
+// bench/count.sh reports, and the others are the meetings of bench/peer.sh.
 func BenchmarkKernel(b *testing.B) {
-	const frame, round = time.Second / 30, 4 * time.Millisecond
 	for _, m := range []struct {
-		name                         string
-		subscribers, size, inMessage int
-		interval                     time.Duration
+		name    string
+		clients int
+		in, out []flow
 	}{
-		{"office", 40, 960, 3, frame / 3},
-		{"5:0:20", 20, 1120, 6, frame / 5},
-		{"10:0:60", 60, 1120, 6, frame / 10},
-		{"0:10:80", 80, 108, 2, round},
+		{"office", 40, []flow{{4035, 1, 800}, {540, 1, 120}}, []flow{{2340, 2, 960}, {1260, 3, 960}, {1420, 1, 120}}},
+		{"cameras-150", 150, []flow{{1690, 1, 850}, {410, 1, 120}}, []flow{{25400, 1, 850}, {6200, 1, 120}}},
+		{"5:0:20", 20, []flow{{900, 1, 1120}}, []flow{{3000, 6, 1120}}},
+		{"10:0:60", 60, []flow{{1800, 1, 1120}}, []flow{{18000, 6, 1120}}},
+		{"0:10:80", 80, []flow{{500, 1, 108}}, []flow{{20000, 2, 108}}},
 	} {
-		for _, pause := range []time.Duration{m.interval, 0} {
-			b.Run(fmt.Sprintf("%s/paced=%t", m.name, pause > 0), func(b *testing.B) {
-				from, buf := open(b, "udp4", "127.0.0.1:0"), make([]byte, m.size)
-				fds, messages := make([]int, m.subscribers), make([]Message, m.subscribers)
-				for i := range messages {
-					messages[i] = Message{B: make([]byte, m.size*m.inMessage), Size: m.size}
-					fds[i], messages[i].To = receiver(b)
+		b.Run(m.name, func(b *testing.B) {
+			publishers, buf := open(b, "udp4", "127.0.0.1:0"), make([]byte, MaxTrain)
+			conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
+			if err != nil {
+				b.Fatal(err)
+			}
+			port := NewPort(conn, 1, func() int64 { return time.Now().UnixNano() })
+			defer func() { _ = port.Close() }()
+			node, in := []netip.AddrPort{port.LocalAddr().(*net.UDPAddr).AddrPort()}, make([]Datagram, 64)
+			fds, clients := make([]int, m.clients), make([]netip.AddrPort, m.clients)
+			for i := range clients {
+				fds[i], clients[i] = receiver(b)
+			}
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			var spent, arrived int64
+			for turn := 0; b.Loop(); turn++ {
+				publishers.Write(messagesOfTurn(m.in, turn, node, buf))
+				out, pause := messagesOfTurn(m.out, turn, clients, buf), unix.NsecToTimespec(1e9/turnsPerSecond)
+				spent -= threadTime()
+				_ = unix.Nanosleep(&pause, nil) // a signal only shortens the pause
+				for more := true; more; {
+					_, more, _ = port.Queues[0].Poll(in)
 				}
-				runtime.LockOSThread()
-				defer runtime.UnlockOSThread()
-				var spent, arrived int64
-				for b.Loop() {
-					next := time.After(pause)
-					spent -= threadTime()
-					from.Write(messages)
-					spent += threadTime()
-					for _, fd := range fds {
-						for n, _ := unix.Read(fd, buf); n > 0; n, _ = unix.Read(fd, buf) {
-							arrived++
-						}
+				port.Queues[0].Write(out)
+				spent += threadTime()
+				for _, fd := range fds {
+					for n, _ := unix.Read(fd, buf); n > 0; n, _ = unix.Read(fd, buf) {
+						arrived++
 					}
-					<-next
 				}
-				b.ReportMetric(0, "ns/op")
-				b.ReportMetric(float64(arrived)/time.Duration(spent).Seconds(), "packets/cpu-second")
-			})
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(float64(spent)/1e9*turnsPerSecond/float64(b.N), "cores")
+			b.ReportMetric(float64(arrived)/time.Duration(spent).Seconds(), "packets/cpu-second")
+		})
+	}
+}
+
+// messagesOfTurn returns one turn's share of the flows, addressed to each destination in rotation.
+func messagesOfTurn(flows []flow, turn int, to []netip.AddrPort, buf []byte) (ms []Message) {
+	for _, f := range flows {
+		for i := f.perSecond * turn / turnsPerSecond; i < f.perSecond*(turn+1)/turnsPerSecond; i++ {
+			ms = append(ms, Message{B: buf[:f.datagrams*f.size], Size: f.size, To: to[i%len(to)]})
 		}
 	}
+	return ms
 }
 
 // receiver opens a socket that is not registered with the Go runtime's poller, like those of the load test's
