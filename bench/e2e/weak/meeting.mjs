@@ -23,8 +23,9 @@ const ONE_SERVER_RTT_MS = { publisher: 100, viewer: 100 };
 const TWO_NODES_RTT_MS = { publisher: 20, viewer: 20, nodes: 180 };
 const SAMPLE_INTERVAL_MS = 500;
 const START_TIMEOUT_S = 40;
-// Time at full resolution before the first phase, in which bandwidth estimates and layer bitrates settle.
-const SETTLE_S = 3;
+// Time at full resolution before the first phase, in which bandwidth estimates and layer bitrates settle, and the node
+// changes to the slower feedback of a steady uplink.
+const SETTLE_S = 13;
 
 class Participant {
   frames = [];
