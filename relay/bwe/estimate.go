@@ -46,6 +46,7 @@ type Estimator struct {
 	lossy       bool
 	delay       int64 // minimum of the last report
 	reordering  int64 // see SetReordering
+	reordered   reorderingReview
 	review      decreaseReview
 	cuts        int     // decreases since the queue last drained
 	bestAverage float64 // highest recent average; see bestAverageDecay
@@ -135,6 +136,7 @@ func (e *Estimator) Report(now int64, loss float64, samples []Sample) {
 		return
 	}
 	e.newest, e.delay = newest, minDelay
+	e.reviewReordering(now, loss)
 	base := e.base.add(now, minDelay)
 	// The mean is zero during the first frame after a pause, and any receive rate would then count as a burst.
 	pace := max(e.pace.mean(), e.pace.filling())

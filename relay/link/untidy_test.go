@@ -50,6 +50,26 @@ func TestLongerPathIsNoQueueButBufferbloatIs(t *testing.T) {
 	})
 }
 
+// Reordering is remembered for seconds after it has ended, and hides the longer path for that long.
+func TestLongerPathAfterReorderingIsNoQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ld := load{videos: 4, videoPPS: 75, size: 1198, audios: 1, measured: 7 * time.Second}
+		limit := 0.0
+		path := conditions{Delay: 20 * ms, Reorder: .5, ReorderDelay: 100 * ms}
+		deliver(t, path, ld, func(p *pair, at time.Duration) {
+			if at == 2*time.Second {
+				p.both(p.a.host, p.b.host, conditions{Delay: 90 * ms})
+			}
+			if at > 2*time.Second {
+				limit = max(limit, p.a.Session("b").sent.RateCap())
+			}
+		})
+		if limit > 0 {
+			t.Errorf("the longer path is limited to %.0f bytes/s", limit)
+		}
+	})
+}
+
 // addTransit links a further node to both of a pair.
 func (p *pair) addTransit(t *testing.T, name, ip string, about detour.Node) *node {
 	c := startNode(t, p.network, p.a.cfg.TLS.(*testIdentity).ca.issue(t, name), name, ip)
