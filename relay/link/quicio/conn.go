@@ -3,6 +3,7 @@ package quicio
 import (
 	"context"
 	"errors"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,12 +56,13 @@ type Conn struct {
 	ready    chan struct{} // capacity 1; signals that received is not empty
 
 	// The fields below are accessed only by the connection's goroutine.
-	internals *internals
-	failed    bool // the internals are not as expected
-	sinceACK  int  // received packets
-	window    replayWindow
-	history   *history
-	noHistory bool // like failed
+	internals  *internals
+	failed     bool // the internals are not as expected
+	sinceACK   int  // received packets
+	window     replayWindow
+	history    *history
+	noHistory  bool // like failed
+	collecting bool // a packet has been received since Attach
 
 	once noWait // accessed only by collect
 }
@@ -76,7 +78,7 @@ func (s *Socket) Trace(context.Context, bool, quic.ConnectionID) qlogwriter.Trac
 // Attach starts to receive the datagrams of a connection whose tracer is Socket.Trace.
 func Attach(conn *quic.Conn) *Conn {
 	c := conn.QlogTrace().(tracer).c
-	c.collect(conn, relay.Now(), true) // the connection's goroutine takes over with the next line
+	c.collect(conn, math.MaxInt, relay.Now(), true) // the connection's goroutine takes over with the next line
 	c.quic.Store(conn)
 	return c
 }
@@ -124,9 +126,10 @@ func (c *Conn) Receive(previous []Datagram) ([]Datagram, error) {
 	}
 }
 
-// collect empties quic-go's queue after each packet, so that it cannot overflow.
-func (c *Conn) collect(conn *quic.Conn, at int64, deliver bool) {
-	for {
+// collect takes up to limit datagrams from quic-go's queue. It runs after each packet, so that the queue cannot
+// overflow.
+func (c *Conn) collect(conn *quic.Conn, limit int, at int64, deliver bool) {
+	for range limit {
 		c.once.checked = false
 		b, err := conn.ReceiveDatagram(&c.once)
 		if err != nil {
@@ -145,6 +148,21 @@ func (c *Conn) collect(conn *quic.Conn, at int64, deliver bool) {
 			signal(c.ready)
 		}
 	}
+}
+
+// waitingDatagrams returns how many datagrams a packet has left in quic-go's queue, because finding that queue empty
+// costs more than taking a datagram. The first time, it also holds those that arrived during Attach.
+func (c *Conn) waitingDatagrams(frames []qlog.Frame) (n int) {
+	if !c.collecting {
+		c.collecting = true
+		return math.MaxInt
+	}
+	for _, f := range frames {
+		if _, ok := f.Frame.(*qlog.DatagramFrame); ok {
+			n++
+		}
+	}
+	return n
 }
 
 // override runs after each packet, which includes the first one on a new path.
@@ -200,7 +218,7 @@ func (t tracer) RecordEvent(event qlogwriter.Event) {
 		}
 		isNew := c.admit(int64(e.Header.PacketNumber), at)
 		if conn := c.QUIC(); conn != nil {
-			c.collect(conn, at, isNew)
+			c.collect(conn, c.waitingDatagrams(e.Frames), at, isNew)
 		}
 		c.override()
 		c.sinceACK++
