@@ -13,13 +13,16 @@ import (
 // onLoopback returns two nodes on real sockets and a channel that receives the second node's sessions.
 func onLoopback(b *testing.B) (na, nb *node, up chan *Session) {
 	ca := newTestCA(b)
+	listen := func() (net.PacketConn, error) { return net.ListenPacket("udp4", "127.0.0.1:0") }
 	open := func(name string) *node {
-		conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		conn, err := listen()
 		if err != nil {
 			b.Fatal(err)
 		}
 		nd := &node{t: b, name: name, tracks: map[relay.TrackID]*track.Track{}, messages: map[string][]string{}}
-		nd.Endpoint, err = Listen(Config{Self: name, Conn: conn, TLS: ca.issue(b, name), Handler: nd})
+		nd.Endpoint, err = Listen(Config{
+			Self: name, Conn: conn, TLS: ca.issue(b, name), Handler: nd, ListenAnyPort: listen,
+		})
 		if err != nil {
 			b.Fatal(err)
 		}
