@@ -247,11 +247,15 @@ func (n *loadedNode) sent() (packets uint64) {
 	return packets
 }
 
+// Linux takes samples at its timer interrupt, every 1, 4 or 10 ms. A load that kept step with that would be sampled at
+// the same point of each tick, so its ticks are shorter by tickDrift.
+const tickDrift = 10 * time.Microsecond
+
 // sampleRate is in samples per CPU second. With 3,000 samples, a share of 6% has a standard error of 0.4 points.
 const sampleRate = 500
 
 func (n *loadedNode) measure() {
-	b, tick, ticker := n.b, 0, time.NewTicker(loadTick)
+	b, tick, ticker := n.b, 0, time.NewTicker(loadTick-tickDrift)
 	defer ticker.Stop()
 	play := func(d time.Duration) { // a machine that cannot keep up slows the load down
 		for range d / loadTick {

@@ -1,11 +1,16 @@
 package rtc
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"math/big"
+	"net"
+	"runtime/pprof"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"maille/relay"
@@ -20,6 +25,7 @@ type loadedLink struct {
 	node      *loadedNode
 	near, far *link.Session // as seen by the measured node and by the other one
 	served    sync.Map      // *track.Track by ID, for both directions
+	dialed    atomic.Int32  // connections
 }
 
 // linkEnd is the link.Identity and link.Handler of one node. Both nodes use the same self-signed certificate.
@@ -36,11 +42,30 @@ func (e linkEnd) ServerTLS(alpn ...string) *tls.Config {
 	return c
 }
 
-func (e linkEnd) ClientTLS(_ string, alpn ...string) *tls.Config { return e.ServerTLS(alpn...) }
-func (e linkEnd) PeerName(tls.ConnectionState) (string, error)   { return e.peer, nil }
-func (e linkEnd) Up(s *link.Session)                             { e.up <- s }
-func (linkEnd) Down(*link.Session, error)                        {}
-func (linkEnd) Message(*link.Session, string, []byte)            {}
+// ClientTLS is called on the measured node, by the goroutine that then starts those of a new connection. They inherit
+// its label, without which package serial would count the goroutines of all lanes as one.
+func (e linkEnd) ClientTLS(_ string, alpn ...string) *tls.Config {
+	labelGoroutine(fmt.Sprint("connection ", e.dialed.Add(1)))
+	return e.ServerTLS(alpn...)
+}
+
+// listenForLane labels the goroutines of a lane's own socket in the same way.
+func listenForLane() (net.PacketConn, error) {
+	c, err := net.ListenPacket("udp4", "127.0.0.1:0")
+	if err == nil {
+		labelGoroutine("socket " + c.LocalAddr().String())
+	}
+	return c, err
+}
+
+func labelGoroutine(name string) {
+	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("link", name)))
+}
+
+func (e linkEnd) PeerName(tls.ConnectionState) (string, error) { return e.peer, nil }
+func (e linkEnd) Up(s *link.Session)                           { e.up <- s }
+func (linkEnd) Down(*link.Session, error)                      {}
+func (linkEnd) Message(*link.Session, string, []byte)          {}
 
 func (e linkEnd) Serve(_ *link.Session, ref link.TrackRef) (*track.Track, error) {
 	t, _ := e.served.Load(ref.ID)
@@ -60,7 +85,9 @@ func newLoadedLink(n *loadedNode) *loadedLink {
 	config.RootCAs.AddCert(cert)
 	listen := func(self, peer string) (*link.Endpoint, chan *link.Session) {
 		end := linkEnd{l, config, peer, make(chan *link.Session, 64)}
-		e, err := link.Listen(link.Config{Self: self, Conn: loopbackSocket(b), TLS: end, Handler: end})
+		e, err := link.Listen(link.Config{
+			Self: self, Conn: loopbackSocket(b), TLS: end, Handler: end, ListenAnyPort: listenForLane,
+		})
 		if err != nil {
 			b.Fatal(err)
 		}
