@@ -50,6 +50,7 @@ func (s *Session) bundle() {
 			if more || extraWait == 0 {
 				continue
 			}
+			s.lanes.turn.endBatch()
 			timer.Reset(min(wait, extraWait))
 			break
 		}
@@ -90,9 +91,10 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	if b.coalescing {
 		return wait, false
 	}
-	held, audio, primary := b.heldFor(now), b.nextAudio(), s.lanes.primary()
-	via := primary
-	if audio.p == nil && pending && held == 0 {
+	held, audio, via := b.heldFor(now), b.nextAudio(), s.lanes.primary()
+	if audio.p != nil {
+		via = s.lanes.route(audio.out, now)
+	} else if pending && held == 0 {
 		via = b.nextLane(now)
 	}
 	if held == 0 && !via.acceptsVideo() {
@@ -112,13 +114,8 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 	}
 	bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, limit)
 	b.copies.adapt(s.sent.Loss())
-	for ; audio.p != nil; audio = b.nextAudio() {
-		if !b.add(&bundle, audio, via) {
-			b.leftoverAudio, b.coalescer.perDatagram = audio, bundle.Frames()
-			break
-		}
-	}
-	if via == primary && b.copies.beforeVideo(now, bundle.Frames() > 0) {
+	b.addAudio(&bundle, audio, via, now)
+	if via.port != ownPort && b.copies.beforeVideo(now, bundle.Frames() > 0) {
 		b.addAudioCopies(&bundle, via, now)
 	}
 	audioFrames := bundle.Frames()
@@ -130,7 +127,7 @@ func (b *bundler) step(now int64) (wait time.Duration, more bool) {
 		freeDatagram(bundle.Seal(0))
 		return blockedWait, false // the packets were too old, or their lane has just changed
 	}
-	if via == primary {
+	if via.port != ownPort {
 		b.addAudioCopies(&bundle, via, now)
 	}
 	b.copies.datagrams++
@@ -195,6 +192,17 @@ func (b *bundler) nextAudio() entry {
 	}
 	e, _ := b.s.queue.popAudio()
 	return e
+}
+
+// addAudio adds e and further audio packets to the bundle, until one does not fit or belongs to another lane.
+func (b *bundler) addAudio(bundle *wire.Bundle, e entry, via *lane, now int64) {
+	for ; e.p != nil && b.s.lanes.route(e.out, now) == via; e = b.nextAudio() {
+		if !b.add(bundle, e, via) {
+			b.coalescer.perDatagram = bundle.Frames()
+			break
+		}
+	}
+	b.leftoverAudio = e
 }
 
 // fill adds repair and video packets to the bundle, until one does not fit or belongs to another lane.
@@ -301,7 +309,7 @@ func (b *bundler) send(bundle *wire.Bundle, via *lane, now int64) {
 	s := b.s
 	size := bundle.Len() + path.Overhead
 	s.delay.measureWithMedia(size, now)
-	d := bundle.Seal(s.sent.NoteSent(size, !via.conn.WindowOpen(), now))
+	d := bundle.Seal(s.sent.NoteSent(size, via.index, !via.conn.WindowOpen(), now))
 	s.counters.sent.packets.Add(uint64(bundle.Frames()))
 	b.transmit(d, via, now)
 }
@@ -313,6 +321,7 @@ func (b *bundler) transmit(d []byte, via *lane, now int64) {
 		b.limiter.Take(size, now)
 	}
 	b.pace.Take(size, now)
+	s.lanes.turn.noteSent()
 	s.counters.sent.datagrams.Add(1)
 	s.counters.sent.bytes.Add(uint64(len(d)))
 	if !via.trySend(d) {

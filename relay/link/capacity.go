@@ -19,8 +19,9 @@ const (
 	// Repairs are at most a fifth of the traffic (see lookupTime).
 	repairQueueTime                  = videoQueueTime / 5
 	minRepairQueued, maxRepairQueued = 512, 8192
-	// The receive queue holds datagrams that have been read but not yet processed, up to about 20 MB. Further datagrams
-	// are dropped and reported to the peer as lost.
+	// The receive queue holds datagrams that have been read but not yet processed: about 20 MB, divided among
+	// the UDP flows. Each lane on the link port may hold its flow's whole share, because the peer may use only one.
+	// Further datagrams are dropped and reported to the peer as lost.
 	unprocessedTime                = 250 * time.Millisecond
 	minUnprocessed, maxUnprocessed = 2048, 16384
 	// In each second, the peer may trigger as many packet lookups as the link sends packets in lookupTime, which is
@@ -53,6 +54,7 @@ func (r *peakRate) during(d time.Duration, minimum, maximum int) int {
 // queue.sendRate.
 type rates struct {
 	at        int64
+	sent      peakRate // media datagrams
 	sentBytes peakRate
 	received  peakRate // authenticated media datagrams
 }
@@ -63,6 +65,7 @@ func (s *Session) measureRates(now int64) {
 	r, passed := &s.rates, max(time.Duration(now-s.rates.at), probeInterval)
 	r.at = now
 	s.queue.sendRate.update(s.counters.sent.packets.Load(), passed)
+	r.sent.update(s.counters.sent.datagrams.Load(), passed)
 	r.sentBytes.update(s.counters.sent.bytes.Load(), passed)
 	r.received.update(s.counters.received.datagrams.Load(), passed)
 }

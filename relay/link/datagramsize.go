@@ -30,6 +30,6 @@ func (s *Session) tuneSize(now int64) {
 	for range path.SizeProbeCount {
 		bundle := wire.NewBundle(newDatagram(), wire.TypeMedia, probe)
 		bundle.Pad(probe)
-		l.trySend(bundle.Seal(s.sent.NoteSent(probe+path.Overhead, false, now)))
+		l.trySend(bundle.Seal(s.sent.NoteSent(probe+path.Overhead, l.index, false, now)))
 	}
 }

@@ -6,7 +6,7 @@
 // are opaque to this package.
 //
 // The channels use the control connection, which has QUIC's ordinary congestion control. Media uses one or more other
-// connections (lanes.go), whose rate the link controls itself (package quicio).
+// connections (lanes.go, spread.go), whose rate the link controls itself (package quicio).
 //
 // Send path:
 //   - outStream.Push (outstream.go) adds the packet to the session's queue (queue.go).
@@ -56,8 +56,8 @@
 //     QUIC needs 1,228 with IPv4.
 //   - After 1.2 s without a reply, it closes the link and dials again.
 //
-// A track changes between media connections only between frames, so its packets stay in order. The sender has only two
-// stages, packing and encryption, because splitting it further would reorder packets.
+// All media connections share one rate limit. A track changes between them only between frames, so its packets stay in
+// order. The sender has only two stages, packing and encryption, because splitting it further would reorder packets.
 //
 // # Redundancy
 //

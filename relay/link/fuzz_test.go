@@ -34,6 +34,7 @@ func withBareLane(s *Session, datagramSize int) *lane {
 	l := &lane{s: s, conn: bareConn{size: datagramSize}, queue: make(chan []byte, laneQueueSize)}
 	s.lanes.s, s.lanes.control, s.delay.s = s, l, s
 	s.lanes.open[0].Store(l)
+	s.lanes.inUse.Store(&laneSet{shared: []int{0}})
 	return l
 }
 

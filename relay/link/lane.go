@@ -19,6 +19,7 @@ type lane struct {
 	s        *Session
 	conn     datagramConn
 	queue    chan []byte
+	index    uint8 // in lanes.open; also 0 for the control connection
 	port     portKind
 	echoedAt atomic.Int64 // when the peer last answered a probe on this lane
 
@@ -106,12 +107,19 @@ func (l *lane) write() {
 		case <-done:
 			return
 		case b := <-l.queue:
-			err := conn.SendDatagram(b)
-			freeDatagram(b)
-			if err != nil {
-				l.s.counters.drops.Add(relay.DropSend)
-			}
+			l.writeOne(conn, b)
 		}
+		for range len(l.queue) { // a select for each datagram would cost more
+			l.writeOne(conn, <-l.queue)
+		}
+	}
+}
+
+func (l *lane) writeOne(conn *quic.Conn, b []byte) {
+	err := conn.SendDatagram(b)
+	freeDatagram(b)
+	if err != nil {
+		l.s.counters.drops.Add(relay.DropSend)
 	}
 }
 

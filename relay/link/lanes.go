@@ -9,28 +9,20 @@ import (
 	"github.com/quic-go/quic-go"
 
 	linkpb "maille/proto/link"
-	"maille/relay"
 	"maille/relay/wire"
 )
 
-const (
-	// A link uses one lane for every laneRate datagrams per second (190 Mbit/s), up to maxLanes. That takes about a
-	// fifth of a core, and stays within quic-go's 20,000 packets in flight up to an RTT of a second.
-	laneRate = 20_000
-	maxLanes = 8
-	// A stream changes lanes only after a pause of flowletGap plus the difference between the lanes' RTTs, so that its
-	// packets stay in order. Video pauses for longer than that between frames.
-	flowletGap = int64(5 * time.Millisecond)
-	// An additional lane is closed when it has not answered probes for laneTimeout although the control connection has.
-	laneTimeout = int64(downTimeout + probeInterval)
-)
+// A lane with its own port is closed when it has not answered probes for laneTimeout although the control connection
+// has.
+const laneTimeout = int64(downTimeout + probeInterval)
 
 // lanes are the connections that carry a session's media, with the link's own congestion control. The node that dialed
 // the session opens them.
 //
-// Lane 0 carries audio and feedback, and uses the same ports as the control connection. A busy link spreads its video
-// over more lanes. Each has a source port of its own if the firewall allows that, and thereby its own NIC queue, ECMP
-// path and goroutines. Only the link port takes detours, so such lanes are replaced for the time of one.
+// Lane 0 carries feedback, and uses the same ports as the control connection. A busy link spreads its media over more
+// lanes (spread.go), because each has its own goroutines. The first linkPortLanes use the link port too. Each further
+// lane has a source port of its own if the firewall allows that, and thereby its own NIC queue and ECMP path. Only the
+// link port takes detours, so such lanes are replaced for the time of one.
 //
 // The media of a lane that is not open takes lane 0, or else the control connection.
 type lanes struct {
@@ -38,7 +30,9 @@ type lanes struct {
 	control *lane
 	limit   int // how many lanes both nodes support
 	open    [maxLanes]atomic.Pointer[lane]
-	inUse   atomic.Int32 // video is spread over the lanes below this index
+	inUse   atomic.Pointer[laneSet]
+	needed  laneCount // for what this node sends; accessed only by the maintain goroutine
+	turn    turn      // accessed only by the bundler
 
 	taken    [maxLanes]atomic.Bool // a connection has been accepted, or keepOpen is running
 	accepted chan acceptedLane     // unbuffered
@@ -84,7 +78,7 @@ func (ls *lanes) duplicates() (packets uint64) {
 	return packets
 }
 
-// primary returns where audio and feedback are sent.
+// primary returns where feedback is sent.
 func (ls *lanes) primary() *lane {
 	if l := ls.open[0].Load(); l != nil {
 		return l
@@ -92,76 +86,38 @@ func (ls *lanes) primary() *lane {
 	return ls.control
 }
 
-// count returns the number of connections over which media is spread.
-func (ls *lanes) count() int {
-	n := 1
-	for i := 1; i < int(ls.inUse.Load()); i++ {
-		if ls.usable(i) != nil {
-			n++
-		}
-	}
-	return n
-}
-
-// route returns the lane for a stream's next packet. It is called only by the bundler.
-func (ls *lanes) route(o *outStream, now int64) *lane {
-	wanted := 0
-	if o.track.Kind() == relay.Video {
-		// Fibonacci hashing, because consecutive handles tend to alternate between audio and video.
-		wanted = int(o.handle*40503) * int(ls.inUse.Load()) >> 16
-	}
-	if ls.usable(wanted) == nil {
-		wanted = 0
-	}
-	if wanted != o.lane && now-o.sentAt > flowletGap && now-o.sentAt > flowletGap+ls.skew(o.lane, wanted) {
-		o.lane = wanted
-	}
-	return ls.get(o.lane)
-}
-
-// skew returns by how many nanoseconds one lane is slower than another, or 0.
-func (ls *lanes) skew(from, to int) int64 {
-	rtt := func(index int) time.Duration { return ls.get(index).conn.QUIC().ConnectionStats().SmoothedRTT }
-	return int64(max(rtt(from)-rtt(to), 0))
-}
-
-// lanesFor returns how many lanes a rate in datagrams per second needs. It gives up a lane only at half of the rate
-// that added it.
-func lanesFor(rate uint64, current, limit int) int {
-	needed, kept := int(rate/laneRate)+1, int(2*rate/laneRate)+1
-	return min(max(needed, min(current, kept)), limit)
-}
-
-// tune adapts the lanes to the traffic, and probes the additional ones. It runs once per probe interval.
+// tune adapts the lanes to the traffic, and probes those with their own port. It runs once per probe interval.
 func (ls *lanes) tune() {
 	s := ls.s
-	inUse := lanesFor(s.rates.sentBytes.perSecond.Load()/wire.MaxDatagram, int(ls.inUse.Load()), ls.limit)
-	ls.inUse.Store(int32(inUse))
-	if s.dialer {
-		// The peer's datagrams are counted rather than its bytes, so this is at least what the peer wants to use.
-		for i := range max(inUse, lanesFor(s.rates.received.perSecond.Load(), 0, ls.limit)) {
-			if !ls.taken[i].Swap(true) {
-				s.unit.Go(&s.wg, func() { ls.keepOpen(i) })
-			}
+	ls.needed = ls.needed.next(s.rates.sent.perSecond.Load(), s.rates.sentBytes.perSecond.Load()/wire.MaxDatagram)
+	// The peer's datagrams are counted as full-size, so this is at least what the peer wants to use.
+	received := s.rates.received.perSecond.Load()
+	peerNeeds := laneCount{}.next(received, received)
+	for i := range ls.limit {
+		if s.dialer && (ls.needed.includes(i) || peerNeeds.includes(i)) && !ls.taken[i].Load() {
+			ls.taken[i].Store(true)
+			s.unit.Go(&s.wg, func() { ls.keepOpen(i) })
+		}
+		if l := ls.open[i].Load(); l != nil {
+			l.conn.SetQueueLimit(s.unprocessedLimit() / (1 + peerNeeds.own))
+			ls.check(l, i)
 		}
 	}
-	for i := range ls.open {
-		l := ls.open[i].Load()
-		if l == nil {
-			continue
-		}
-		l.conn.SetQueueLimit(s.unprocessedLimit() / lanesFor(s.rates.received.perSecond.Load(), 0, ls.limit))
-		switch {
-		case i == 0:
-		case s.dialer && ls.hasWrongPort(l, i):
-			_ = l.conn.QUIC().CloseWithError(codeClosed, "the route has changed")
-		case ls.control.echoedAt.Load()-l.echoedAt.Load() > laneTimeout:
-			_ = l.conn.QUIC().CloseWithError(codeFailed, "no reply to probes")
-			s.resetLossStats() // the send rate did not cause that loss
-			s.sent.LiftLimit()
-		default:
-			l.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, 0))
-		}
+	ls.spread()
+}
+
+// check closes a lane that has the wrong port or has failed. Lanes on the link port fail with the control connection.
+func (ls *lanes) check(l *lane, index int) {
+	switch s := ls.s; {
+	case s.dialer && ls.hasWrongPort(l, index):
+		_ = l.conn.QUIC().CloseWithError(codeClosed, "the route has changed")
+	case l.port != ownPort:
+	case ls.control.echoedAt.Load()-l.echoedAt.Load() > laneTimeout:
+		_ = l.conn.QUIC().CloseWithError(codeFailed, "no reply to probes")
+		s.resetLossStats() // the send rate did not cause that loss
+		s.sent.LiftLimit()
+	default:
+		l.trySend(wire.AppendProbe(newDatagram(), wire.TypeProbe, 0))
 	}
 }
 
@@ -169,7 +125,8 @@ func (ls *lanes) tune() {
 // change one at a time, because each loses the packets that are in flight.
 func (ls *lanes) hasWrongPort(l *lane, index int) bool {
 	direct := ls.s.routing.directFor.Load()
-	return l.port == ownPort && direct == 0 || l.port == detourPort && direct > int64(index)*int64(time.Second)
+	turn := int64(1+index-linkPortLanes) * int64(time.Second)
+	return l.port == ownPort && direct == 0 || l.port == detourPort && direct > turn
 }
 
 // accept replies to the hello of a lane and passes it to the session. It returns false if that lane is already open, in
@@ -196,7 +153,7 @@ func (ls *lanes) serve() {
 		case a := <-ls.accepted:
 			s.unit.Go(&s.wg, func() {
 				port := ownPort
-				if addrPort(a.conn.RemoteAddr()) == addrPort(s.conn.RemoteAddr()) {
+				if a.index == 0 || addrPort(a.conn.RemoteAddr()) == addrPort(s.conn.RemoteAddr()) {
 					port = linkPort
 				}
 				ls.use(a.index, a.conn, port)
@@ -208,14 +165,14 @@ func (ls *lanes) serve() {
 	}
 }
 
-// keepOpen maintains a lane until the session ends. An additional lane alternates between a new source port and the
-// link port, because a firewall may allow only the latter.
+// keepOpen maintains a lane until the session ends. A lane that should have its own port alternates between a new one
+// and the link port, because a firewall may allow only the latter.
 func (ls *lanes) keepOpen(index int) {
 	s := ls.s
 	for failures := 0; s.ctx.Err() == nil; failures++ {
 		port := linkPort
 		switch {
-		case index == 0:
+		case index < linkPortLanes:
 		case s.routing.directFor.Load() == 0:
 			port = detourPort
 		case failures%2 == 0:
@@ -255,7 +212,7 @@ func (ls *lanes) use(index int, conn *quic.Conn, port portKind) {
 	defer context.AfterFunc(s.ctx, closeConn)()
 
 	l := newLane(s, conn)
-	l.port = port
+	l.index, l.port = uint8(index), port
 	l.conn.OpenWindow(s.sent.SteadySize())
 	s.unit.Go(&writer, l.write)
 	ls.open[index].Store(l)

@@ -10,25 +10,6 @@ import (
 	"maille/bench/fasttest"
 )
 
-func TestLanesFor(t *testing.T) {
-	for _, c := range []struct {
-		rate                 uint64
-		current, limit, want int
-	}{
-		{0, 0, 8, 1},
-		{19_999, 1, 8, 1},
-		{20_000, 1, 8, 2},
-		{10_000, 2, 8, 2},
-		{9_999, 2, 8, 1},
-		{1e6, 1, 8, 8},
-		{1e6, 1, 1, 1},
-	} {
-		if got := lanesFor(c.rate, c.current, c.limit); got != c.want {
-			t.Errorf("%+v: got %d", c, got)
-		}
-	}
-}
-
 // The first video packets do not wait for a slow start, and audio does not wait for them.
 func TestFullRateFromTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -64,7 +64,7 @@ func (b *bundler) sendParity(via *lane, now int64) time.Duration {
 		return blockedWait
 	}
 	if p, ok := encoder.Parity(b.maxDatagram(via), now); ok {
-		p.Seq = s.sent.NoteSent(p.Size()+path.Overhead, false, now)
+		p.Seq = s.sent.NoteSent(p.Size()+path.Overhead, via.index, false, now)
 		b.transmit(wire.AppendParity(newDatagram(), p), via, now)
 		s.counters.parityBytes.Add(uint64(p.Size()))
 	}

@@ -81,6 +81,7 @@ func newSession(e *Endpoint, peer string, id uint64, g peerConn, dialer bool) *S
 // init initializes the session's components.
 func (s *Session) init() {
 	s.lanes.accepted = make(chan acceptedLane)
+	s.lanes.inUse.Store(&laneSet{shared: []int{0}})
 	s.control.init()
 	s.queue.init()
 	s.liveness.early.changed = make(chan struct{}, 1)

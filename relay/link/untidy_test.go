@@ -90,9 +90,10 @@ func TestBusyLinkKeepsItsLanesOnADetour(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := load{videos: 44, videoPPS: 500, size: 1198, audios: 1, warm: 4 * time.Second, measured: 15 * time.Second}
 		x := deliver(t, conditions{Delay: 10 * ms}, ld, func(p *pair, at time.Duration) {
-			wantSecondLane := func(port portKind) {
+			wantFurtherLane := func(port portKind) {
 				lanes := &p.a.Session("b").lanes
-				if l := lanes.usable(1); l == nil || l.port != port || lanes.count() < 2 {
+				l := lanes.usable(linkPortLanes)
+				if l == nil || l.port != port || lanes.count() <= linkPortLanes {
 					t.Errorf("after %v: %d lanes, route %+v", at, lanes.count(), p.a.Route("b"))
 				}
 			}
@@ -102,10 +103,10 @@ func TestBusyLinkKeepsItsLanesOnADetour(t *testing.T) {
 			case time.Second:
 				p.both(p.a.host, p.b.host, cut)
 			case ld.warm:
-				wantSecondLane(detourPort)
+				wantFurtherLane(detourPort)
 				p.both(p.a.host, p.b.host, conditions{Delay: 10 * ms})
 			case ld.warm + ld.measured:
-				wantSecondLane(ownPort)
+				wantFurtherLane(ownPort)
 			}
 		})
 		if x.video.within(200*ms) < .9999 || x.audio.share() < 1 {

@@ -76,13 +76,14 @@ func (a *Arrivals) Reordering(now int64) time.Duration {
 }
 
 // compareOrder measures the difference between the delays of a datagram and the next one, if that has overtaken it.
-// Every reordering has such a pair.
+// Every reordering has such a pair. Lanes also overtake each other inside the sender,
+// which says nothing about the path.
 func (g *Sent) compareOrder(number uint64, now int64) {
 	if number < g.log.oldest() || number+1 >= g.log.next {
 		return
 	}
 	d, next := g.log.at(number), g.log.at(number+1)
-	if d.state == arrived && next.state == arrived && d.at+d.delay > next.at+next.delay {
+	if d.state == arrived && next.state == arrived && d.lane == next.lane && d.at+d.delay > next.at+next.delay {
 		g.reordering.note(d.delay-next.delay, now)
 	}
 }

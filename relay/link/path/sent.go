@@ -137,12 +137,12 @@ func (u *unwrapper) at(tick uint32, now int64) int64 {
 	return extended * wire.Tick
 }
 
-// NoteSent records a sent datagram and returns its link sequence number. windowed is set if it may have to wait for
-// QUIC's congestion window.
-func (g *Sent) NoteSent(size int, windowed bool, now int64) (seq uint16) {
+// NoteSent records a datagram that was sent on a lane, and returns its link sequence number. windowed is set if it may
+// have to wait for QUIC's congestion window.
+func (g *Sent) NoteSent(size int, lane uint8, windowed bool, now int64) (seq uint16) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	number := g.log.add(sentDatagram{at: now, size: int32(size), state: pending, windowed: windowed}, g.low)
+	number := g.log.add(sentDatagram{at: now, size: int32(size), state: pending, lane: lane, windowed: windowed}, g.low)
 	g.low = max(g.low, g.log.oldest())
 	g.sizer.noteSent(size-Overhead, now)
 	return uint16(number)

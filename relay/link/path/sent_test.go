@@ -13,7 +13,7 @@ import (
 func TestReportsOutOfOrderLoseNothing(t *testing.T) {
 	g := new(Sent)
 	for i := range 40 {
-		g.NoteSent(1000, false, int64(i)*reorderTime)
+		g.NoteSent(1000, 0, false, int64(i)*reorderTime)
 	}
 	report := func(from, to uint16) {
 		g.Report(firstSeq+from, 0, slices.Repeat([]wire.Arrival{{Got: true, At: 1}}, int(to-from)), 1e9)
@@ -30,12 +30,27 @@ func TestReportsOutOfOrderLoseNothing(t *testing.T) {
 	}
 }
 
+// Reordering is not counted as queueing, so a lane that has waited for the CPU would hide a queue on the path.
+func TestLanesThatOvertakeEachOtherAreNoReordering(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	for secondLane, want := range []int64{50 * ms, 0} {
+		g := new(Sent)
+		g.NoteSent(1000, 0, false, ms)
+		g.NoteSent(1000, uint8(secondLane), false, ms)
+		g.Report(firstSeq, 0, []wire.Arrival{{Got: true, At: ticks(80 * ms)}, {Got: true, At: ticks(30 * ms)}}, 100*ms)
+		if got, _ := g.reordering.extent(100 * ms); got/ms != want/ms {
+			t.Errorf("lanes 0 and %d: reordering of %v", secondLane, time.Duration(got))
+		}
+	}
+}
+
 // The peer's clock wraps every 38 hours, and a link may carry no media for a weekend.
 func TestDelayIsUnchangedAfterIdleDays(t *testing.T) {
 	g := new(Sent)
 	delay := func(at time.Duration) time.Duration {
 		now := int64(at)
-		g.Report(g.NoteSent(1000, false, now), 0, []wire.Arrival{{Got: true, At: uint32(now/wire.Tick - 40_000)}}, now)
+		seq := g.NoteSent(1000, 0, false, now)
+		g.Report(seq, 0, []wire.Arrival{{Got: true, At: uint32(now/wire.Tick - 40_000)}}, now)
 		return time.Duration(g.samples[0].Arrived - g.samples[0].Sent)
 	}
 	first := delay(time.Second)
@@ -58,7 +73,7 @@ func exchange(g *Sent, perMs, rttMs int, down func(ms int) bool) (sent int) {
 	for m := 1; m < 3000; m++ {
 		now := int64(m) * 1e6
 		for range perMs {
-			if seq := g.NoteSent(FullPacket, false, now); !down(m) {
+			if seq := g.NoteSent(FullPacket, 0, false, now); !down(m) {
 				forward[m+rttMs/2] = append(forward[m+rttMs/2], seq)
 			}
 		}

@@ -24,6 +24,7 @@ type sentDatagram struct {
 	delay    int64 // once it has arrived: the one-way delay, including the offset between the clocks
 	size     int32
 	state    deliveryState
+	lane     uint8
 	windowed bool
 }
 
