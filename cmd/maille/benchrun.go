@@ -40,7 +40,7 @@ type benchFlags struct {
 	noSimulcast, fit, noProbes                 bool
 	agents, metrics, accepted                  []string
 	seed                                       uint64
-	older, metricsListen                       string
+	older, metricsListen, profiles             string
 }
 
 func (f *benchFlags) register(cmd *cobra.Command) {
@@ -169,6 +169,8 @@ Exit codes:
 	}
 	flags.register(cmd)
 	cmd.Flags().StringVar(&out, "out", "", "directory for summary.json, series.csv, report.html, junit.xml and logs")
+	cmd.Flags().StringVar(&flags.profiles, "cpu-profile", "",
+		"directory for CPU profiles of the load generator during the measurement, one per process")
 	cmd.Flags().StringVar(&link, "link", "", "guest link of a meeting on a running server, which participants enter like the built-in page")
 	cmd.Flags().StringSliceVar(&targets, "target", nil, "URLs of running servers, one in total or one per region, to use instead of starting nodes")
 	return cmd
@@ -210,7 +212,7 @@ func runScenario(cmd *cobra.Command, s *loadtest.Scenario, to []loadtest.Target,
 	o := loadtest.Options{
 		Scenario: s, Binary: binary, Targets: to, Live: cmd.OutOrStdout(), Command: commandLine(os.Args[1:]),
 		Agents: flags.agents, Older: flags.older, Secret: os.Getenv(loadtest.SecretVariable),
-		Metrics: flags.metricsListen,
+		Metrics: flags.metricsListen, Profiles: flags.profiles,
 	}
 	if out != "" {
 		o.Logs = out + "/logs"

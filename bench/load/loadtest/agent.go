@@ -34,6 +34,8 @@ type order struct {
 	load.Plan
 	// AwaitStart makes the agent report Ready, and then wait for a cue.
 	AwaitStart bool `json:"await_start,omitempty"`
+	// Profile makes the agent send a CPU profile of the measurement with its result.
+	Profile bool `json:"profile,omitempty"`
 }
 
 // message is one line of an agent's output: that it is ready, a snapshot of the latest second or, at the end, the
@@ -44,6 +46,7 @@ type message struct {
 	Clock    int64            `json:"clock,omitempty"`   // in Unix ns; answers cue.Ping
 	Snapshot *result.Snapshot `json:"snapshot,omitempty"`
 	Result   *result.Result   `json:"result,omitempty"`
+	Profile  []byte           `json:"profile,omitempty"` // with Result, in pprof's format
 	Error    string           `json:"error,omitempty"`
 }
 
@@ -57,9 +60,13 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	finishProfile := func() ([]byte, error) { return nil, nil }
 	ready := func() (clocks map[string]time.Duration, err error) {
 		if o.AwaitStart {
 			clocks, err = awaitStart(dec, enc, time.Now)
+		}
+		if o.Profile {
+			finishProfile = profileCPU(o.Ramp, o.Duration)
 		}
 		go func() { // returns when in is closed, which happens on parent exit if not before
 			_, _ = io.Copy(io.Discard, in)
@@ -69,10 +76,11 @@ func Agent(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	progress := func(s result.Snapshot) { _ = enc.Encode(message{Snapshot: &s}) }
 	r, err := load.Run(ctx, o.Plan, load.Hooks{Ready: ready, Progress: progress})
-	if err != nil {
+	profile, profileErr := finishProfile()
+	if err := errors.Join(err, profileErr); err != nil {
 		return enc.Encode(message{Error: err.Error()})
 	}
-	return enc.Encode(message{Result: r})
+	return enc.Encode(message{Result: r, Profile: profile})
 }
 
 // agent is a local or remote process that simulates the participants of one region.
@@ -84,6 +92,7 @@ type agent struct {
 	out     *json.Decoder
 	kill    func()
 	wait    func() error
+	profile []byte // set by read
 }
 
 // startAgent starts a local agent, inside region r if r is not nil. processes is the number of agents that share this
@@ -184,6 +193,7 @@ func (a *agent) read(snapshot func(*result.Snapshot)) (*result.Result, error) {
 		case err != nil:
 			return nil, err
 		case m.Result != nil:
+			a.profile = m.Profile
 			return m.Result, nil
 		case m.Snapshot != nil:
 			snapshot(m.Snapshot)

@@ -35,6 +35,8 @@ type Options struct {
 	Secret string
 	// Logs is the directory for the logs of all processes. If it is empty, the logs are deleted.
 	Logs string
+	// Profiles is the directory for CPU profiles of the load generator's processes, or "" for none.
+	Profiles string
 	// Live receives a progress line once a second.
 	Live io.Writer
 	// Metrics is the address at which the live figures are served to Prometheus, or "".
@@ -59,6 +61,11 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 		o.Logs = dir
 	} else if err := os.MkdirAll(o.Logs, 0o755); err != nil {
 		return nil, err
+	}
+	if o.Profiles != "" {
+		if err := os.MkdirAll(o.Profiles, 0o755); err != nil {
+			return nil, err
+		}
 	}
 	r := &run{o: o, s: o.Scenario, live: make(map[string]report.Live)}
 	stopMetrics, err := r.serveMetrics()
@@ -224,9 +231,16 @@ func (r *run) execute(ctx context.Context) (*result.Result, error) {
 			_ = a.in.Close()
 		}
 	})
+	var finishProfile func() ([]byte, error)
+	if r.o.Profiles != "" {
+		finishProfile = profileCPU(r.s.WarmUp(), r.s.Duration)
+	}
 	out, err := r.collect(ctx, agents)
 	cancel()
 	background.Wait()
+	if finishProfile != nil {
+		err = errors.Join(err, r.writeProfiles(finishProfile, agents))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -266,7 +280,7 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 			to = r.o.Targets[i%len(r.o.Targets)]
 		}
 		var a *agent
-		o := order{Plan: r.s.planOf(region, to), AwaitStart: true}
+		o := order{Plan: r.s.planOf(region, to), AwaitStart: true, Profile: r.o.Profiles != ""}
 		if r.mesh != nil {
 			o.WANDelay, o.TURNCertificate = r.s.wanDelay(), string(r.mesh.turnCertificate)
 		}
