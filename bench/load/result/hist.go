@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/bits"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -18,45 +19,71 @@ const (
 	maxEncoded = 1 << 20
 )
 
-// Hist is a histogram of durations. The zero value is empty and allocates no memory. It is not safe for concurrent use.
+// Hist is a histogram of durations, with the buckets of an HdrHistogram. It records and merges by itself, because the
+// library always allocates and visits the whole range. The zero value is empty and allocates no memory. It is not safe
+// for concurrent use.
 type Hist struct {
-	h *hdrhistogram.Histogram
-	// packed holds the compressed counts while h is nil. See Pack.
+	buckets []int64 // up to the highest one that has been used
+	// packed holds the compressed counts while buckets is nil. See Pack.
 	packed []byte
 }
 
-// Pack compresses the histogram from 170 kB to about 1 kB. The next modification unpacks it.
+// bucketOf returns the index of a value in µs. The first 2048 buckets are 1 µs wide, and the width doubles with each
+// further 1024.
+func bucketOf(value int64) int {
+	const halfBits = 10
+	shift := max(bits.Len64(uint64(value))-halfBits-1, 0)
+	return shift<<halfBits + int(value>>shift)
+}
+
+// Pack compresses the histogram to a few kB. The next modification unpacks it.
 func (h *Hist) Pack() error {
-	if h.h == nil {
+	if h.buckets == nil {
 		return nil
 	}
-	b, err := h.h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
+	b, err := encodeBuckets(h.buckets)
 	if err != nil {
 		return fmt.Errorf("histogram: %w", err)
 	}
-	h.h, h.packed = nil, b
+	h.buckets, h.packed = nil, b
 	return nil
 }
 
-// counts returns the histogram for reading, or nil if it is empty.
-func (h *Hist) counts() *hdrhistogram.Histogram {
-	if h.h != nil || h.packed == nil {
-		return h.h
+// unpacked returns the buckets for reading.
+func (h *Hist) unpacked() []int64 {
+	if h.packed == nil {
+		return h.buckets
 	}
 	read, err := hdrhistogram.Decode(h.packed)
 	if err != nil {
 		return nil // unreachable: Pack and UnmarshalJSON store only valid data
 	}
-	return read
+	return trimZeros(read.Export().Counts)
 }
 
-// grow returns the histogram for writing.
-func (h *Hist) grow() *hdrhistogram.Histogram {
-	if h.h = h.counts(); h.h == nil {
-		h.h = hdrhistogram.New(1, highest.Microseconds(), digits)
+func trimZeros(buckets []int64) []int64 {
+	for len(buckets) > 0 && buckets[len(buckets)-1] == 0 {
+		buckets = buckets[:len(buckets)-1]
 	}
-	h.packed = nil
-	return h.h
+	return buckets
+}
+
+// counts returns a copy of the histogram for the library's statistics, or nil if it is empty.
+func (h *Hist) counts() *hdrhistogram.Histogram {
+	buckets := h.unpacked()
+	if len(buckets) == 0 {
+		return nil
+	}
+	return hdrhistogram.Import(&hdrhistogram.Snapshot{
+		LowestTrackableValue: 1, HighestTrackableValue: highest.Microseconds(), SignificantFigures: digits,
+		Counts: buckets,
+	})
+}
+
+// grow prepares at least n buckets for writing.
+func (h *Hist) grow(n int) {
+	h.buckets, h.packed = h.unpacked(), nil
+	h.buckets = append(h.buckets, make([]int64, max(n-len(h.buckets), 0))...)
 }
 
 // Add records a duration, clamped to the range from 0 to 10 minutes.
@@ -64,22 +91,30 @@ func (h *Hist) Add(d time.Duration) { h.AddN(d, 1) }
 
 // AddN records a duration n times.
 func (h *Hist) AddN(d time.Duration, n int64) {
-	_ = h.grow().RecordValues(min(max(d, 0), highest).Microseconds(), n) // cannot fail, because the value is in range
+	i := bucketOf(min(max(d, 0), highest).Microseconds())
+	if i >= len(h.buckets) {
+		h.grow(i + 1)
+	}
+	h.buckets[i] += n
 }
 
 // Merge adds the counts of o.
 func (h *Hist) Merge(o *Hist) {
-	if from := o.counts(); from != nil && from.TotalCount() > 0 {
-		h.grow().Merge(from)
+	from := o.unpacked()
+	if len(from) > len(h.buckets) {
+		h.grow(len(from))
+	}
+	for i, n := range from {
+		h.buckets[i] += n
 	}
 }
 
 // Count returns the number of recorded durations.
-func (h *Hist) Count() int64 {
-	if c := h.counts(); c != nil {
-		return c.TotalCount()
+func (h *Hist) Count() (count int64) {
+	for _, n := range h.unpacked() {
+		count += n
 	}
-	return 0
+	return count
 }
 
 // At returns the given percentile (0 to 100), or 0 if the histogram is empty.
@@ -104,11 +139,7 @@ func (h *Hist) Mean() time.Duration {
 }
 
 // Reset clears all counts and keeps the allocated memory.
-func (h *Hist) Reset() {
-	if h.packed = nil; h.h != nil {
-		h.h.Reset()
-	}
-}
+func (h *Hist) Reset() { h.buckets, h.packed = h.buckets[:0], nil }
 
 // Clone returns a copy.
 func (h *Hist) Clone() (c Hist) {
@@ -136,7 +167,7 @@ func (h *Hist) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &text); err != nil {
 		return fmt.Errorf("histogram: %w", err)
 	}
-	h.h, h.packed = nil, nil
+	h.buckets, h.packed = nil, nil
 	if text == "" {
 		return nil
 	}
