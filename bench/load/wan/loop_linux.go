@@ -2,9 +2,12 @@ package wan
 
 import (
 	"errors"
+	"os"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -20,6 +23,8 @@ const (
 	lateThreshold = 2 * time.Millisecond
 	// nice is the loop's nice value if real-time scheduling is not permitted.
 	nice = -10
+	// monitorSlack is how late the timers of the runtime's monitor may fire. It is below the monitor's longest sleep.
+	monitorSlack = 5 * time.Millisecond
 )
 
 // loop forwards packets between the TUN devices on a single thread.
@@ -59,6 +64,7 @@ func (l *loop) load() Load {
 
 func (l *loop) run() {
 	raisePriority()
+	slowMonitor()
 	start := time.Now()
 	fds := make([]unix.PollFd, 0, len(l.tuns)+1)
 	for _, fd := range append(l.tuns[:len(l.tuns):len(l.tuns)], l.stop[0]) {
@@ -105,10 +111,30 @@ func raisePriority() {
 	}
 }
 
+// slowMonitor gives the Go runtime's monitor thread, which is the first that a process creates, a long timer slack.
+// The monitor takes the P away from the loop every 10 ms, and then polls every 20 µs for a while. Without the required
+// privileges, that only costs CPU time.
+func slowMonitor() {
+	threads, err := os.Open("/proc/self/task")
+	if err != nil {
+		return
+	}
+	defer threads.Close()
+	if ids, _ := threads.Readdirnames(2); len(ids) == 2 { // in the order of their creation
+		_ = os.WriteFile("/proc/"+ids[1]+"/timerslack_ns", strconv.AppendInt(nil, int64(monitorSlack), 10), 0)
+	}
+}
+
+// transfer reads or writes a packet. It does not notify the runtime, because a TUN device never blocks.
+func transfer(call uintptr, tun int, b []byte) (n int, ok bool) {
+	size, _, errno := unix.RawSyscall(call, uintptr(tun), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
+	return int(size), errno == 0
+}
+
 func (l *loop) read(region int, buf []byte, start time.Time) {
 	for range readBatch {
-		n, err := unix.Read(l.tuns[region], buf)
-		if err != nil {
+		n, ok := transfer(unix.SYS_READ, l.tuns[region], buf)
+		if !ok {
 			return
 		}
 		l.router.route(int64(time.Since(start)), region, buf[:n])
@@ -120,7 +146,7 @@ func (l *loop) write(p packet, now time.Duration) {
 	if now-time.Duration(p.at) > lateThreshold {
 		l.late.Add(1)
 	}
-	if _, err := unix.Write(l.tuns[p.to], p.data); err != nil {
+	if _, ok := transfer(unix.SYS_WRITE, l.tuns[p.to], p.data); !ok {
 		l.refused.Add(1)
 	}
 }

@@ -17,6 +17,8 @@ const (
 	// tunQueue is how many packets can be queued while this process is not scheduled: 100 ms of full-size packets at 1
 	// Gbit/s. With the default of 500, keyframe bursts are dropped on a busy machine.
 	tunQueue = 8192
+	// defaultTimerSlack is that of Linux, in ns.
+	defaultTimerSlack = 50_000
 )
 
 func onMainThread() bool { return unix.Gettid() == os.Getpid() }
@@ -36,6 +38,10 @@ func DieWithParent(cmd *exec.Cmd) {
 func enter(r *Region) (int, error) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return -1, unavailable("creating a network namespace", err)
+	}
+	// The region's processes inherit this thread's timer slack, which it may have inherited from slowMonitor's thread.
+	if err := unix.Prctl(unix.PR_SET_TIMERSLACK, defaultTimerSlack, 0, 0, 0); err != nil {
+		return -1, unavailable("setting the timer slack", err)
 	}
 	fd, err := unix.Open(tunDevice, unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {

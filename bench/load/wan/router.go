@@ -2,7 +2,6 @@ package wan
 
 import (
 	"bytes"
-	"container/heap"
 	"encoding/binary"
 	"sync"
 	"sync/atomic"
@@ -103,7 +102,7 @@ func (r *router) route(now int64, from int, b []byte) {
 			d.traffic.TooBig++
 		case netpath.Arrives:
 			r.seq++
-			heap.Push(&r.inFlight, packet{at: at, seq: r.seq, to: to, data: append(r.buffer(), b...)})
+			r.inFlight.add(packet{at: at, seq: r.seq, to: to, data: append(r.buffer(), b...)})
 		}
 	}
 }
@@ -131,7 +130,7 @@ func (r *router) deliver(now int64, write func(packet)) int64 {
 		if r.inFlight[0].at > now {
 			return r.inFlight[0].at
 		}
-		p := heap.Pop(&r.inFlight).(packet)
+		p := r.inFlight.takeFirst()
 		write(p)
 		r.free = append(r.free, p.data[:0])
 	}
@@ -141,18 +140,33 @@ func (r *router) deliver(now int64, write func(packet)) int64 {
 // queue is a min-heap of packets, ordered by arrival time.
 type queue []packet
 
-func (q queue) Len() int { return len(q) }
-func (q queue) Less(i, j int) bool {
-	return q[i].at < q[j].at || q[i].at == q[j].at && q[i].seq < q[j].seq
+func (p *packet) before(o *packet) bool { return p.at < o.at || p.at == o.at && p.seq < o.seq }
+
+// add does not use container/heap, which would allocate for each packet.
+func (q *queue) add(p packet) {
+	*q = append(*q, p)
+	h, i := *q, len(*q)-1
+	for ; i > 0 && p.before(&h[(i-1)/2]); i = (i - 1) / 2 {
+		h[i] = h[(i-1)/2]
+	}
+	h[i] = p
 }
-func (q queue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
-func (q *queue) Push(x any)   { *q = append(*q, x.(packet)) }
-func (q *queue) Pop() any {
-	last := len(*q) - 1
-	p := (*q)[last]
-	(*q)[last] = packet{}
-	*q = (*q)[:last]
-	return p
+
+func (q *queue) takeFirst() packet {
+	h, n := *q, len(*q)-1
+	first, last, i := h[0], h[n], 0
+	for child := 1; child < n; i, child = child, 2*child+1 {
+		if child+1 < n && h[child+1].before(&h[child]) {
+			child++
+		}
+		if !h[child].before(&last) {
+			break
+		}
+		h[i] = h[child]
+	}
+	h[i], h[n] = last, packet{}
+	*q = h[:n]
+	return first
 }
 
 // network is the first two bytes of every address, taken from the benchmarking range 198.18.0.0/15 (RFC 2544 section

@@ -1,7 +1,9 @@
 package wan
 
 import (
+	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -76,6 +78,23 @@ func TestMeasuredWrong(t *testing.T) {
 		m.From, m.To, m.Path, m.Expected = "a", "b", path, path.Delay
 		if got := m.Wrong(); got != want {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestQueueOrdersByArrival(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	var q queue
+	var sorted []packet
+	for seq := range uint64(2000) {
+		p := packet{at: r.Int64N(50), seq: seq}
+		q.add(p)
+		sorted = append(sorted, p)
+		slices.SortStableFunc(sorted, func(a, b packet) int { return int(a.at - b.at) })
+		for ; len(q) > 0 && r.IntN(100) < 48; sorted = sorted[1:] {
+			if got := q.takeFirst(); got.seq != sorted[0].seq {
+				t.Fatalf("got %+v, want %+v", got, sorted[0])
+			}
 		}
 	}
 }
