@@ -36,3 +36,19 @@ func TestBalancerPrefersLocalNodes(t *testing.T) {
 	expect(pick(), "lyon-1")
 	expect(pick(all[0]), "none")
 }
+
+func TestBalancerIsUsedOnlyIfItHasAChoice(t *testing.T) {
+	paris, lyon := new(wan.Region), new(wan.Region)
+	nodes := []*member{{region: lyon, ip: "lyon-1"}, {region: paris, ip: "paris-1"}, {region: lyon, ip: "lyon-2"}}
+	r := &run{s: new(Scenario), mesh: &mesh{nodes: nodes}, balancers: []*balancer{{region: paris}, {region: lyon}}}
+	if got := r.signalAddr(0); got != nodes[1].signalAddr() {
+		t.Errorf("a region with one node dials %s", got)
+	}
+	if got := r.signalAddr(1); got != r.balancers[1].addr() {
+		t.Errorf("a region with two nodes dials %s", got)
+	}
+	r.s.Faults = make([]Fault, 1)
+	if got := r.signalAddr(0); got != r.balancers[0].addr() {
+		t.Errorf("a region whose node may fail dials %s", got)
+	}
+}

@@ -275,7 +275,7 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 		var at *wan.Region
 		var to Target
 		if r.mesh != nil {
-			at, to = r.net.Region(region.Name), Target{URL: "ws://" + r.balancers[i].addr(), Key: r.mesh.key}
+			at, to = r.net.Region(region.Name), Target{URL: "ws://" + r.signalAddr(i), Key: r.mesh.key}
 		} else {
 			to = r.o.Targets[i%len(r.o.Targets)]
 		}
@@ -296,6 +296,17 @@ func (r *run) startAgents(ctx context.Context) (agents []*agent, err error) {
 	}
 	r.olderAgents, err = startTogether(ctx, agents, r.checkVersions)
 	return agents, err
+}
+
+// signalAddr returns the address that the participants of the i-th region dial. A load balancer that can only ever
+// choose one node is left out, because it would cost CPU time for each message.
+func (r *run) signalAddr(i int) string {
+	b := r.balancers[i]
+	local := slices.DeleteFunc(r.mesh.all(), func(n *member) bool { return n.region != b.region })
+	if len(local) == 1 && len(r.s.Faults) == 0 {
+		return local[0].signalAddr()
+	}
+	return b.addr()
 }
 
 // planOf returns the plan for the participants of one region.

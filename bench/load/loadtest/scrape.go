@@ -1,10 +1,13 @@
 package loadtest
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/prometheus/common/expfmt"
@@ -60,8 +63,12 @@ func scrape(ctx context.Context, c *http.Client, addr string) (reading, error) {
 }
 
 func parseMetrics(r io.Reader) (reading, error) {
+	text, err := wantedLines(r)
+	if err != nil {
+		return reading{}, fmt.Errorf("metrics: %w", err)
+	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(r)
+	families, err := parser.TextToMetricFamilies(text)
 	if err != nil {
 		return reading{}, fmt.Errorf("metrics: %w", err)
 	}
@@ -96,6 +103,26 @@ func parseMetrics(r io.Reader) (reading, error) {
 		}
 	})
 	return out, nil
+}
+
+// wantedMetrics are the prefixes of the names that parseMetrics reads.
+var wantedMetrics = []string{"process_", "maille_participants_", "maille_raft_is_", "maille_client_", "maille_link_"}
+
+// wantedLines drops the node's other metrics, which are most of them. The garbage of parsing them would start a
+// collection with every scrape, and delay the emulated network. It keeps other text, which the parser then rejects.
+func wantedLines(r io.Reader) (*bytes.Buffer, error) {
+	var out bytes.Buffer
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, maxMetricsSize)
+	for lines.Scan() {
+		name := bytes.TrimPrefix(bytes.TrimPrefix(lines.Bytes(), []byte("# HELP ")), []byte("# TYPE "))
+		starts := func(prefix string) bool { return bytes.HasPrefix(name, []byte(prefix)) }
+		if slices.ContainsFunc(wantedMetrics, starts) || !starts("maille_") && !starts("go_") {
+			out.Write(lines.Bytes())
+			out.WriteByte('\n')
+		}
+	}
+	return &out, lines.Err()
 }
 
 type labels map[string]string

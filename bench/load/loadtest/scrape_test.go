@@ -33,6 +33,10 @@ func TestParseMetrics(t *testing.T) {
 	if err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
+	others := "# TYPE go_threads gauge\ngo_threads 9\nmaille_rooms_active 1\n"
+	if kept, err := wantedLines(strings.NewReader(others + metrics)); err != nil || kept.String() != metrics {
+		t.Errorf("%v, and the lines to parse are\n%s", err, kept)
+	}
 	if _, err := parseMetrics(strings.NewReader("<html>")); err == nil {
 		t.Error("HTML was parsed as metrics")
 	}
