@@ -59,7 +59,7 @@ func (p *participant) auditSpeech(packet receive.Packet) {
 	}
 	at := time.Duration(packet.At - p.room.start.UnixNano())
 	p.room.ledger.Hear(p.account, speaker, at, time.Duration(packet.At)-packet.Stamp.Sent)
-	if p.plays(speaker, packet.SSRC) {
+	if p.room.ledger.StartsTurn(speaker, packet.Stamp.Base, at) && p.plays(speaker, packet.SSRC) {
 		p.room.ledger.HearSlot(p.account, speaker, packet.Stamp.Base, at)
 	}
 }

@@ -6,11 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pion/interceptor/pkg/twcc"
-	"github.com/pion/rtcp"
-	"github.com/pion/rtp"
-	"github.com/pion/webrtc/v4"
-
 	"maille/bench/load/clip"
 	"maille/bench/load/mediaio"
 	"maille/bench/load/receive"
@@ -27,26 +22,36 @@ const (
 	joinInterval = 4 * time.Millisecond
 	// feedbackInterval approximates the interval at which Chromium sends transport-wide feedback.
 	feedbackInterval = 100 * time.Millisecond
+	// reportInterval is how often a publisher sends sender reports.
+	reportInterval = time.Second
 )
 
 // receiver receives the media of one participant.
 type receiver struct {
 	collector    *collector
-	keys         *mediaio.Keys
 	format       atomic.Pointer[mediaio.Format] // from the server's latest SDP
-	pc           atomic.Pointer[webrtc.PeerConnection]
-	lastPacketAt atomic.Int64 // arrival time of the latest packet, in Unix µs
+	lastPacketAt atomic.Int64                   // arrival time of the latest packet, in Unix µs
 
 	// The remaining fields are guarded by collector.mu.
-	sockets      []*mediaio.Socket
-	stats        *receive.Subscriber
-	ssrc         uint32
-	recorder     *twcc.Recorder
-	nextFeedback time.Time // when transport-wide feedback is next due
-	transportCC  bool      // the server has asked for that feedback
+	sockets []socket
+	// The peer connections, which may be the same. They are nil while the participant is joining.
+	publisher, subscriber *mediaio.Conn
+	stats                 *receive.Subscriber
+	ssrc                  uint32
+	recorder              receive.TransportCC
+	nextFeedback          time.Time // when transport-wide feedback is next due
+	nextReports           time.Time // when sender reports are next due
+	transportCC           bool      // the server has asked for transport-wide feedback
 	// dialledAt is when the participant first dialled, in Unix ns, or 0 if no camera was on at that time.
 	dialledAt int64
 	gaps      arrivalGaps // at the end of the measurement
+}
+
+// socket is a socket of a peer connection.
+type socket struct {
+	*mediaio.Socket
+	conn    *mediaio.Conn
+	watched bool // by collector.watcher
 }
 
 // arrivalGaps is the result of receive.Subscriber.Gaps.
@@ -69,10 +74,11 @@ type collector struct {
 	longestWait time.Duration // longest interval between two reads
 	overflowed  int           // datagrams that the released sockets dropped
 	batch       *mediaio.Batch
+	watcher     mediaio.Watcher // has the sockets of connections that only publish, and so receive only some RTCP
 	// Scratch space for one packet.
-	plain  []byte
-	header rtp.Header
-	stamp  stamp.Stamp
+	plain    []byte
+	feedback []byte
+	stamp    stamp.Stamp
 }
 
 func newCollector(regions int, epoch epoch) *collector {
@@ -96,8 +102,7 @@ func (l *receiver) reset() {
 		l.collector.overflowed += s.Overflows()
 		s.Release()
 	}
-	l.sockets, l.keys, l.recorder = nil, new(mediaio.Keys), twcc.NewRecorder(l.ssrc)
-	l.pc.Store(nil)
+	l.sockets, l.publisher, l.subscriber, l.recorder = nil, nil, nil, receive.TransportCC{}
 	l.format.Store(new(mediaio.Format))
 	l.stats.Disconnected()
 }
@@ -110,10 +115,28 @@ func (l *receiver) leave() {
 }
 
 // addSocket registers a socket that pion opened.
-func (l *receiver) addSocket(s *mediaio.Socket) {
+func (l *receiver) addSocket(s *mediaio.Socket, conn *mediaio.Conn) {
 	l.collector.mu.Lock()
 	defer l.collector.mu.Unlock()
-	l.sockets = append(l.sockets, s)
+	l.sockets = append(l.sockets, socket{Socket: s, conn: conn})
+	l.watch(len(l.sockets) - 1)
+}
+
+// connected starts the participant's RTCP.
+func (l *receiver) connected(publisher, subscriber *mediaio.Conn) {
+	l.collector.mu.Lock()
+	defer l.collector.mu.Unlock()
+	l.publisher, l.subscriber, l.nextReports = publisher, subscriber, time.Now().Add(reportInterval)
+	for i := range l.sockets {
+		l.watch(i)
+	}
+}
+
+// watch must be called with collector.mu held. A socket that cannot be watched is read every time.
+func (l *receiver) watch(i int) {
+	if s := &l.sockets[i]; s.conn == l.publisher && s.conn != l.subscriber {
+		s.watched = l.collector.watcher.Add(s.Socket) == nil
+	}
 }
 
 // run polls the sockets until done is closed.
@@ -135,16 +158,21 @@ func (h *collector) run(done <-chan struct{}) {
 		all := !now.Before(due)
 		h.mu.Lock()
 		joining = false
+		if all {
+			h.watcher.Poll()
+		}
 		for _, l := range h.receivers {
-			joins := l.pc.Load() == nil && len(l.sockets) > 0
+			joins := l.subscriber == nil && len(l.sockets) > 0
 			joining = joining || joins
 			if all || joins {
 				for _, s := range l.sockets {
-					h.read(l, s)
+					if !s.watched || h.watcher.Take(s.Socket) {
+						h.read(l, s)
+					}
 				}
 			}
 			if all {
-				l.sendFeedback(now)
+				h.sendRTCP(l, now)
 			}
 		}
 		if all {
@@ -161,43 +189,35 @@ func (h *collector) run(done <-chan struct{}) {
 	}
 }
 
-func (h *collector) read(l *receiver, s *mediaio.Socket) {
+// read handles the packets that are waiting in a socket.
+func (h *collector) read(l *receiver, s socket) {
 	f := l.format.Load()
-	for {
-		n := h.batch.Read(s)
-		for i := range n {
-			arrivedAt, size := h.batch.About(i)
-			l.lastPacketAt.Store(arrivedAt)
-			for b := h.batch.Datagram(i); len(b) > 0; {
-				packet := b
-				if size > 0 {
-					packet = b[:min(size, len(b))]
+	for full := true; full; {
+		var packets []mediaio.Packet
+		packets, full = h.batch.Read(s.Socket)
+		for _, p := range packets {
+			switch {
+			case mediaio.IsMedia(p.Data):
+				h.handleRTP(l, s.conn, f, p.Data, p.ArrivedAt)
+			case mediaio.IsRTCP(p.Data):
+				// pion needs only the PLIs for its senders, so other RTCP is not passed on. A report about an unknown
+				// SSRC can deadlock pion if it arrives while the peer connection is closing.
+				if h.handleRTCP(l, s.conn, p.Data, p.ArrivedAt) {
+					h.batch.Pass(s.Socket, p)
 				}
-				b = b[len(packet):]
-				if mediaio.IsMedia(packet) {
-					h.handleRTP(l, f, packet, arrivedAt)
-					continue
-				}
-				// pion needs only the NACKs and PLIs for its senders, so other RTCP is not passed on. A report about an
-				// unknown SSRC can deadlock pion if it arrives while the peer connection is closing.
-				if mediaio.IsRTCP(packet) && !h.handleRTCP(l, packet, arrivedAt) {
-					continue
-				}
-				l.keys.Hello(packet)
-				h.batch.Pass(s, i, packet)
+			default:
+				s.conn.Keys.Hello(p.Data)
+				h.batch.Pass(s.Socket, p)
 			}
 		}
-		if n < mediaio.ReadBatch {
-			return
+		if n := len(packets); n > 0 {
+			l.lastPacketAt.Store(packets[n-1].ArrivedAt)
 		}
 	}
 }
 
-// rtpHeaderSize is the size of an RTP header without extensions, in bytes.
-const rtpHeaderSize = 12
-
 // handleRTP decrypts an RTP packet and adds it to the statistics. arrivedAt is in Unix µs.
-func (h *collector) handleRTP(l *receiver, f *mediaio.Format, packet []byte, arrivedAt int64) {
+func (h *collector) handleRTP(l *receiver, conn *mediaio.Conn, f *mediaio.Format, packet []byte, arrivedAt int64) {
 	ssrc := binary.BigEndian.Uint32(packet[8:])
 	if seq, ok := mediaio.Extension(packet, f.Transport); ok {
 		l.recorder.Record(ssrc, seq, arrivedAt)
@@ -208,40 +228,49 @@ func (h *collector) handleRTP(l *receiver, f *mediaio.Format, packet []byte, arr
 		At: arrivedAt * 1000, SSRC: ssrc, Seq: binary.BigEndian.Uint16(packet[2:]), Size: len(packet),
 		Video: !f.Audio[kind], Repair: f.RTX[kind],
 	}
-	payload, err := l.keys.Open(h.plain, packet, &h.header)
+	payload, err := conn.Keys.Open(h.plain, packet)
 	if p.Damaged = err != nil; err == nil && p.Repair {
 		if len(payload) < 2 {
 			return // padding
 		}
 		p.SSRC, p.Seq, payload = f.Repaired[ssrc], binary.BigEndian.Uint16(payload), payload[2:] // RFC 4588 section 4
 	}
-	p.Marked, p.Bare = h.header.Marker, len(payload)+rtpHeaderSize
+	p.Marked, p.Bare = packet[1]&0x80 != 0, len(payload)+mediaio.RTPHeaderSize
 	if found, intact := clip.Stamp(&h.stamp, payload); found {
 		p.Stamp, p.Damaged = &h.stamp, !intact
 	}
 	l.stats.Take(p)
 }
 
-// handleRTCP records the sender reports in an RTCP packet. arrivedAt is in Unix µs. It reports whether the packet
-// requests a retransmission or a keyframe.
-func (h *collector) handleRTCP(l *receiver, packet []byte, arrivedAt int64) (requests bool) {
-	plain, err := l.keys.OpenRTCP(h.plain, packet)
-	return err == nil && mediaio.ReadRTCP(plain, func(ssrc, sent uint32) { l.stats.SenderReport(ssrc, sent, arrivedAt*1000) })
+// handleRTCP records the sender reports in an RTCP packet, and answers its NACKs. arrivedAt is in Unix µs. It reports
+// whether the packet requests a keyframe.
+func (h *collector) handleRTCP(l *receiver, conn *mediaio.Conn, packet []byte, arrivedAt int64) (pli bool) {
+	plain, err := conn.Keys.OpenRTCP(h.plain, packet)
+	return err == nil && mediaio.ReadRTCP(plain,
+		func(ssrc, sent uint32) { l.stats.SenderReport(ssrc, sent, arrivedAt*1000) },
+		func(ssrc uint32, seq uint16) { conn.Resend(ssrc, seq, time.Now()) })
 }
 
-// sendFeedback sends any RTCP feedback that is due.
-func (l *receiver) sendFeedback(now time.Time) {
-	pc := l.pc.Load()
-	if pc == nil {
+// sendRTCP sends the feedback and the sender reports that are due.
+func (h *collector) sendRTCP(l *receiver, now time.Time) {
+	if l.subscriber == nil {
 		return
 	}
-	var out []rtcp.Packet
+	h.feedback = h.feedback[:0]
 	if now.After(l.nextFeedback) {
 		l.nextFeedback = now.Add(feedbackInterval)
-		out = l.recorder.BuildFeedbackPacket()
+		h.feedback = l.recorder.AppendFeedback(h.feedback, l.ssrc)
 	}
-	if out = append(out, l.stats.Feedback(now.UnixNano())...); len(out) > 0 {
-		_ = pc.WriteRTCP(out) // a closed connection is detected elsewhere
+	for _, p := range l.stats.Feedback(now.UnixNano()) {
+		b, _ := p.Marshal() // Feedback stays within the limits of each format
+		h.feedback = append(h.feedback, b...)
+	}
+	if len(h.feedback) > 0 {
+		_ = l.subscriber.WriteRTCP(h.feedback) // a closed connection is detected elsewhere
+	}
+	if now.After(l.nextReports) {
+		l.nextReports = epoch(l.nextReports).next(now, reportInterval)
+		l.publisher.SendReports(time.Now())
 	}
 }
 
@@ -313,4 +342,5 @@ func (h *collector) close() {
 	for _, l := range h.receivers {
 		l.reset()
 	}
+	h.watcher.Close()
 }

@@ -57,22 +57,11 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]request
 func (p *participant) slowListeners(sizes map[string]request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var listeners []string
-	paged := false
-	for name, videos := range p.videos {
-		for _, v := range videos {
-			if sizes[v.sid] == (request{}) {
-				paged = paged || !v.muted
-			} else if microphone := p.microphones[name]; v.source != livekit.TrackSource_SCREEN_SHARE &&
-				(microphone == nil || microphone.Muted) {
-				listeners = append(listeners, v.sid)
-			}
+	for _, v := range p.visible {
+		microphone := p.microphones[v.identity]
+		if p.paged && v.source != livekit.TrackSource_SCREEN_SHARE && (microphone == nil || microphone.Muted) {
+			sizes[v.sid] = request{v.size, listenerFrameRate}
 		}
-	}
-	for i := 0; paged && i < len(listeners); i++ {
-		size := sizes[listeners[i]]
-		size.fps = listenerFrameRate
-		sizes[listeners[i]] = size
 	}
 }
 
@@ -107,7 +96,10 @@ func (p *participant) noteMicrophone(name string, other *livekit.ParticipantInfo
 		delete(p.microphones, name)
 	} else if t, old := other.Tracks[i], p.microphones[name]; old.GetSid() != t.Sid || old.Muted != t.Muted {
 		p.microphones[name] = t
-		notify(p.changed)
+		// With shared audio, a microphone only decides the frame rate of its participant's tile.
+		if !p.shared || slices.ContainsFunc(p.visible, func(v visibleVideo) bool { return v.identity == name }) {
+			notify(p.changed)
+		}
 	}
 }
 

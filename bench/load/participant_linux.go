@@ -17,6 +17,7 @@ import (
 	"maille/bench/load/access"
 	"maille/bench/load/client"
 	"maille/bench/load/ledger"
+	"maille/bench/load/mediaio"
 	"maille/bench/load/result"
 	"maille/proto/livekit"
 )
@@ -86,21 +87,27 @@ type participant struct {
 	// the goroutine that calls signal.
 	offers, answers string
 
-	mu          sync.Mutex // guards the fields below, which the signal method updates
-	roster      roster
-	videos      map[string][]remoteVideo      // by identity
-	microphones map[string]*livekit.TrackInfo // by identity
-	unmuted     map[int]bool                  // the members whose microphone the server has announced as unmuted
+	mu            sync.Mutex // guards the fields below, which the signal method updates
+	roster        roster
+	videos        map[string][]remoteVideo      // by identity
+	videosChanged bool                          // since the last updateLayout
+	microphones   map[string]*livekit.TrackInfo // by identity
+	unmuted       map[int]bool                  // the members whose microphone the server has announced as unmuted
+	// updateLayout writes the next four.
+	display display        // as of the last updateLayout
+	visible []visibleVideo // the announced videos that display shows
+	paged   bool           // an unmuted video is not visible
+	shared  bool           // livekit.SharedAudio has been requested
 
 	// The remaining fields are owned by the goroutine that calls simulate.
 	requested  map[string]request // last sent to the server, by sid
 	expected   map[uint32]bool    // the displayed videos, by the ID in their stamps
 	token      string             // latest token of a dropped session; SDKs rejoin with it
 	guest      guest
+	publisher  *mediaio.Conn   // of the latest connection
 	gateway    *access.Gateway // nil without a line
 	reliable   *client.ReliableData
 	heard      []string // subscribed microphones, the most recently open last
-	shared     bool     // livekit.SharedAudio has been requested
 	dropReason string   // why attend has returned
 }
 
@@ -213,7 +220,7 @@ func (p *participant) publish(ctx context.Context, c *client.Client) error {
 		if !s.needsPublishing() {
 			continue
 		}
-		if err := s.publish(ctx, c, p.run.plan.Codec); err != nil {
+		if err := s.publish(ctx, c, p.publisher, p.run.plan.Codec); err != nil {
 			return fmt.Errorf("publish: %w", err)
 		}
 	}
@@ -244,14 +251,22 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	if err != nil {
 		return nil, err
 	}
-	api, err := p.newAPI(p.group.node(attempt))
-	if err != nil {
-		return nil, err
+	publisher := new(mediaio.Conn)
+	subscriber := publisher
+	if !p.single {
+		subscriber = new(mediaio.Conn)
+	}
+	newPeerConnection := func(target livekit.SignalTarget) (*webrtc.PeerConnection, error) {
+		if target == livekit.SignalTarget_SUBSCRIBER {
+			return p.newPeerConnection(p.group.node(attempt), subscriber)
+		}
+		return p.newPeerConnection(p.group.node(attempt), publisher)
 	}
 	p.offers, p.answers = "", ""
 	p.moved.Store(false)
 	p.mu.Lock()
 	p.requested, p.heard, p.shared = make(map[string]request), nil, false
+	p.videosChanged = true
 	if after == nil {
 		p.videos, p.microphones = make(map[string][]remoteVideo), make(map[string]*livekit.TrackInfo)
 		clear(p.roster)
@@ -260,15 +275,17 @@ func (p *participant) connect(ctx context.Context, attempt int, token string, af
 	}
 	p.mu.Unlock()
 	c, err := client.Connect(ctx, client.Options{
-		URL: to, Token: token, API: api, Single: p.single, Chromium: p.run.plan.Chromium, BuiltInPage: p.run.plan.BuiltInPage,
+		URL: to, Token: token, Single: p.single, Chromium: p.run.plan.Chromium, BuiltInPage: p.run.plan.BuiltInPage,
 		SDK: livekit.ClientInfo_JS, Forget: true, OnSignal: p.signal, RawMedia: p.run.plan.capabilities(), Roster: &p.run.roster,
 		NoAutoSubscribe: !p.subscribes() || p.run.plan.BuiltInPage, OnData: p.readChat,
-		After: after, Reliable: p.reliable, Eager: true, DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
+		NewPeerConnection: newPeerConnection, After: after, Reliable: p.reliable, Eager: true,
+		DTLSClient: true, AdaptiveStream: !p.run.plan.Steady,
 	})
 	if err != nil {
 		return nil, err
 	}
-	p.receiver.pc.Store(c.Subscriber())
+	p.publisher = publisher
+	p.receiver.connected(publisher, subscriber)
 	return c, nil
 }
 

@@ -6,8 +6,6 @@ import (
 
 	"github.com/pion/ice/v4"
 	"github.com/pion/interceptor"
-	"github.com/pion/interceptor/pkg/nack"
-	"github.com/pion/interceptor/pkg/report"
 	"github.com/pion/sdp/v3"
 	"github.com/pion/transport/v5/stdnet"
 	"github.com/pion/webrtc/v4"
@@ -55,7 +53,7 @@ func registerCodecs(m *webrtc.MediaEngine) error {
 	return nil
 }
 
-// capabilities matches what newAPI registers.
+// capabilities matches what newPeerConnection registers.
 func (p *Plan) capabilities() *client.Capabilities {
 	c := &client.Capabilities{
 		Codecs:     map[string]string{"OPUS": "", "VP8": "", "VP9": "profile-id=0", "H264": "packetization-mode=1;profile-level-id=42e01f"},
@@ -67,25 +65,8 @@ func (p *Plan) capabilities() *client.Capabilities {
 	return c
 }
 
-// noRTXFactory creates interceptors that retransmit packets unchanged on the original stream, even though the client
-// offers RTX. pion would label RTX packets with the encoding's RID instead of the repaired RID (RFC 8852).
-type noRTXFactory struct{ interceptor.Factory }
-
-func (f noRTXFactory) NewInterceptor(id string) (interceptor.Interceptor, error) {
-	i, err := f.Factory.NewInterceptor(id)
-	return noRTXInterceptor{i}, err
-}
-
-type noRTXInterceptor struct{ interceptor.Interceptor }
-
-func (p noRTXInterceptor) BindLocalStream(info *interceptor.StreamInfo, w interceptor.RTPWriter) interceptor.RTPWriter {
-	plain := *info
-	plain.SSRCRetransmission, plain.PayloadTypeRetransmission = 0, 0
-	return p.Interceptor.BindLocalStream(&plain, w)
-}
-
-// newAPI returns a pion API for a connection to server.
-func (p *participant) newAPI(server string) (*webrtc.API, error) {
+// newPeerConnection returns a peer connection to server, whose media passes through conn.
+func (p *participant) newPeerConnection(server string, conn *mediaio.Conn) (*webrtc.PeerConnection, error) {
 	m, publishes := new(webrtc.MediaEngine), len(p.sources) > 0
 	if err := registerCodecs(m); err != nil {
 		return nil, err
@@ -103,22 +84,14 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 			return nil, err
 		}
 	}
+	transportCC := webrtc.RTPHeaderExtensionCapability{URI: sdp.TransportCCURI}
+	for _, kind := range []webrtc.RTPCodecType{webrtc.RTPCodecTypeVideo, webrtc.RTPCodecTypeAudio} {
+		if err := m.RegisterHeaderExtension(transportCC, kind); err != nil {
+			return nil, err
+		}
+	}
 	reg := new(interceptor.Registry)
-	if err := webrtc.ConfigureTWCCHeaderExtensionSender(m, reg); err != nil {
-		return nil, err
-	}
-	if publishes {
-		responder, err := nack.NewResponderInterceptor()
-		if err != nil {
-			return nil, err
-		}
-		reports, err := report.NewSenderInterceptor()
-		if err != nil {
-			return nil, err
-		}
-		reg.Add(noRTXFactory{responder})
-		reg.Add(reports)
-	}
+	reg.Add(conn)
 	var s webrtc.SettingEngine
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	s.SetIncludeLoopbackCandidate(true)
@@ -127,18 +100,24 @@ func (p *participant) newAPI(server string) (*webrtc.API, error) {
 		s.SetIPFilter(from.Equal) // limits each connection to one socket
 	}
 	s.DisableCloseByDTLS(true) // avoids a 200 ms wait under a mutex; see client.newAPI
-	// mediaio.Keys can decrypt media only if this side is the DTLS client. This call sets the role for answers, and
+	// mediaio.Keys can derive the keys only if this side is the DTLS client. This call sets the role for answers, and
 	// client.Options.DTLSClient sets it for offers.
 	if err := s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient); err != nil {
 		return nil, err
 	}
-	p.receiver.keys.Configure(&s)
+	conn.Keys.Configure(&s)
 	n, err := stdnet.NewNet()
 	if err != nil {
 		return nil, err
 	}
-	s.SetNet(mediaio.Network{Net: n, Coalesced: !p.run.plan.Independent, Opened: p.receiver.addSocket})
-	return webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s)), nil
+	opened := func(s *mediaio.Socket) { p.receiver.addSocket(s, conn) }
+	s.SetNet(mediaio.Network{Net: n, Conn: conn, Coalesced: !p.run.plan.Independent, Opened: opened})
+	api := webrtc.NewAPI(webrtc.WithMediaEngine(m), webrtc.WithInterceptorRegistry(reg), webrtc.WithSettingEngine(s))
+	pc, err := api.NewPeerConnection(webrtc.Configuration{})
+	if err == nil {
+		conn.Follow(pc)
+	}
+	return pc, err
 }
 
 // localAddress returns the source address that this machine uses to reach server, or nil. It sends no packets.

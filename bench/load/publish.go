@@ -15,6 +15,7 @@ import (
 
 	"maille/bench/load/client"
 	"maille/bench/load/clip"
+	"maille/bench/load/mediaio"
 	"maille/bench/load/script"
 	"maille/proto/livekit"
 )
@@ -46,6 +47,7 @@ type source struct {
 	room        *room
 	member      int       // the publisher's index in the room's script
 	lastAudioAt time.Time // when the latest audio packet was sent
+	samples     uint32    // captured since then
 	audio       *clip.Sound
 	video       []*clip.Video // by simulcast encoding
 	svc         *clip.SVC     // replaces video for VP9
@@ -63,7 +65,8 @@ type source struct {
 type output struct {
 	*client.Published
 	tracks  []*webrtc.TrackLocalStaticRTP
-	packets []rtp.Packet // the next packet of each track
+	streams []*mediaio.Stream // by track
+	packets []rtp.Packet      // the next packet of each track
 	// wanted is a bit mask of the encodings that have subscribers.
 	wanted           atomic.Uint32
 	keyframeRequests uint64 // keyframe request count as of the previous frame
@@ -128,7 +131,7 @@ func (s *source) loadVideo(track uint32, region uint8, p *Plan) (err error) {
 var mimes = map[string]string{"vp8": webrtc.MimeTypeVP8, "vp9": webrtc.MimeTypeVP9, "h264": webrtc.MimeTypeH264}
 
 // publish publishes the source on a connection.
-func (s *source) publish(ctx context.Context, c *client.Client, codec string) error {
+func (s *source) publish(ctx context.Context, c *client.Client, conn *mediaio.Conn, codec string) error {
 	cid := fmt.Sprintf("%s-%d", s.kind, rand.Uint64())
 	// The clip is plain Opus, so disable RED. Otherwise LiveKit's server would expect RED whenever the offer lists it.
 	req := &livekit.AddTrackRequest{Cid: cid, Source: s.kind, Muted: s.muted.Load(), DisableRed: true}
@@ -157,7 +160,7 @@ func (s *source) publish(ctx context.Context, c *client.Client, codec string) er
 	if o.Published, err = c.PublishEncodings(ctx, o.tracks, req); err != nil {
 		return err
 	}
-	err = s.attach(o)
+	err = s.attach(o, conn)
 	if early := c.Quality(o.Info.Sid); early != nil {
 		s.subscribed(early, codec)
 	}
@@ -183,9 +186,14 @@ func (s *source) layers() (out []*livekit.VideoLayer) {
 	return out
 }
 
-// attach starts sending to o.
-func (s *source) attach(o *output) error {
+// attach starts sending to o, on the connection that it was published on.
+func (s *source) attach(o *output, conn *mediaio.Conn) error {
 	for i := range o.packets {
+		stream := conn.Stream(o.SSRC(i))
+		if stream == nil {
+			return errors.New("the server's answer does not accept the track")
+		}
+		o.streams = append(o.streams, stream)
 		o.packets[i].Header = rtp.Header{Version: 2, SequenceNumber: uint16(rand.UintN(1 << 15)), Timestamp: rand.Uint32()}
 		if err := o.Name(&o.packets[i], i); err != nil {
 			return err
@@ -196,7 +204,7 @@ func (s *source) attach(o *output) error {
 }
 
 // moveSources moves the sources to a new connection of the same session.
-func moveSources(ctx context.Context, c *client.Client, sources []*source) error {
+func moveSources(ctx context.Context, c *client.Client, conn *mediaio.Conn, sources []*source) error {
 	var moving []*source
 	var outputs []*output
 	var published []*client.Published
@@ -217,7 +225,7 @@ func moveSources(ctx context.Context, c *client.Client, sources []*source) error
 	}
 	for i, s := range moving {
 		outputs[i].Published = published[i]
-		err = errors.Join(err, s.attach(outputs[i]))
+		err = errors.Join(err, s.attach(outputs[i], conn))
 	}
 	return err
 }
@@ -326,7 +334,7 @@ func (s *source) tick(now time.Time, r *rand.Rand, buf []byte) {
 func (s *source) send(o *output, stream int, payload []byte, marker bool) {
 	p := &o.packets[stream]
 	p.Payload, p.Marker = payload, marker
-	if o.tracks[stream].WriteRTP(p) == nil {
+	if o.streams[stream].Write(p) == nil {
 		s.sent.Add(1)
 	}
 	p.SequenceNumber++
@@ -345,12 +353,13 @@ func (s *source) speak(now time.Time, slot int64, buf []byte) {
 	if o == nil {
 		return
 	}
-	p := &o.packets[0]
-	p.Timestamp += 960
+	s.samples += 960
 	if !voice && now.Sub(s.lastAudioAt) < silenceInterval {
 		return
 	}
-	s.lastAudioAt = now
+	p := &o.packets[0]
+	p.Timestamp += s.samples
+	s.lastAudioAt, s.samples = now, 0
 	level := uint8(silenceLevel)
 	if voice {
 		level = speechLevel

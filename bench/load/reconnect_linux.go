@@ -43,7 +43,7 @@ func (p *participant) migrate(ctx context.Context, c *client.Client) (*client.Cl
 	if err != nil {
 		return nil, err
 	}
-	if err := moveSources(ctx, next, p.sources); err != nil {
+	if err := moveSources(ctx, next, p.publisher, p.sources); err != nil {
 		return nil, errors.Join(err, next.Drop())
 	}
 	_ = next.Resend(ctx) // a failure shows in what the others receive

@@ -55,8 +55,12 @@ func (d *sender) run(ctx context.Context, r *rand.Rand) {
 		now := time.Now()
 		time.Sleep(epoch(d.start).next(now, d.interval).Sub(now))
 		d.mu.Lock()
+		now = time.Now()
 		for _, s := range d.sources {
-			for now := time.Now(); !s.due.After(now); s.due = s.due.Add(s.interval) {
+			if s.due.After(now) {
+				continue
+			}
+			for now = time.Now(); !s.due.After(now); s.due = s.due.Add(s.interval) {
 				d.ticks.Add(1)
 				if now.Sub(s.due) > s.interval+d.interval {
 					d.late.Add(1)

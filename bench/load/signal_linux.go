@@ -122,7 +122,7 @@ func (p *participant) updateRoster(all []*livekit.ParticipantInfo) {
 			videos = announcedVideos(name, other)
 		}
 		if !slices.Equal(p.videos[name], videos) {
-			p.videos[name] = videos
+			p.videos[name], p.videosChanged = videos, true
 			notify(p.changed)
 		}
 	}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,6 +24,12 @@ type remoteVideo struct {
 type request struct {
 	script.Size
 	fps uint32 // 0 for all frames
+}
+
+// visibleVideo is a video that has a tile.
+type visibleVideo struct {
+	remoteVideo
+	size script.Size
 }
 
 // updateLayout sends the displayed size of each video track to the server, as livekit-client does with adaptiveStream.
@@ -55,6 +62,10 @@ type display struct {
 	videos, page int                    // the number of videos on all pages, and the current page
 }
 
+func (d display) equal(o display) bool {
+	return d.videos == o.videos && d.page == o.page && maps.Equal(d.sizes, o.sizes)
+}
+
 // expectTiles returns the current tiles, and starts or stops measuring the freezes of those that have changed.
 func (p *participant) expectTiles() display {
 	now := time.Now().UnixNano()
@@ -76,34 +87,60 @@ func (p *participant) expectTiles() display {
 	return d
 }
 
-// requestsFor returns the request for each announced video, by sid. The videos of participants that are not in the
-// script, such as browsers in the same room, fill the tiles that remain.
+// requestsFor returns the requests that may have changed, by sid. Unless the videos or the display have changed, these
+// are only the visible videos, whose frame rate follows their publisher's microphone.
 // unmeasured lists the videos that are requested for the first time, and are not tiles of the script.
 func (p *participant) requestsFor(d display) (requests map[string]request, unmeasured []uint32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	requests = make(map[string]request)
+	requests = make(map[string]request, len(d.sizes))
+	if p.videosChanged || !d.equal(p.display) {
+		p.videosChanged, p.display = false, d
+		unmeasured = p.arrange(requests)
+	}
+	for _, v := range p.visible {
+		requests[v.sid] = request{Size: v.size}
+	}
+	return requests, unmeasured
+}
+
+// arrange finds the visible videos, and adds the requests that hide the others. The videos of participants that are not
+// in the script, such as browsers in the same room, fill the tiles that remain. mu must be held.
+func (p *participant) arrange(requests map[string]request) (unmeasured []uint32) {
+	d := p.display
+	p.visible, p.paged = p.visible[:0], false
+	place := func(v remoteVideo, size script.Size) {
+		if size != (script.Size{}) {
+			p.visible = append(p.visible, visibleVideo{v, size})
+			return
+		}
+		p.paged = p.paged || !v.muted
+		if before, known := p.requested[v.sid]; !known || before != (request{}) {
+			requests[v.sid] = request{}
+		}
+	}
 	var strangers []remoteVideo
 	for identity, videos := range p.videos {
 		_, scripted := p.room.members[identity]
 		for _, v := range videos {
-			if !scripted && !v.muted {
-				strangers = append(strangers, v)
-			}
 			size, displayed := d.sizes[v.track]
 			if _, known := p.requested[v.sid]; !known && !displayed {
 				unmeasured = append(unmeasured, v.track)
 			}
-			requests[v.sid] = request{Size: size}
+			if !scripted && !v.muted {
+				strangers = append(strangers, v)
+			} else {
+				place(v, size)
+			}
 		}
 	}
 	slices.SortFunc(strangers, func(a, b remoteVideo) int { // screen shares have a higher source than cameras
 		return cmp.Or(int(b.source-a.source), cmp.Compare(a.identity, b.identity), cmp.Compare(a.sid, b.sid))
 	})
 	for i, v := range strangers {
-		requests[v.sid] = request{Size: script.Layout(p.run.plan.Layout).Size(d.videos+i, d.videos, d.page)}
+		place(v, script.Layout(p.run.plan.Layout).Size(d.videos+i, d.videos, d.page))
 	}
-	return requests, unmeasured
+	return unmeasured
 }
 
 // ignore keeps videos that arrive before the server has hidden them from counting as frozen afterwards.

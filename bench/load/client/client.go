@@ -78,6 +78,8 @@ type Options struct {
 	NoTransportCC bool
 	// API is a pion API to use instead of one built from Net, Codecs and NoTransportCC.
 	API *webrtc.API
+	// NewPeerConnection, if set, replaces API. With Single, it is called only for the publisher.
+	NewPeerConnection func(livekit.SignalTarget) (*webrtc.PeerConnection, error)
 	// Eager nominates a candidate pair as soon as the server responds on it, as browsers do. By default, pion waits up
 	// to 200 ms.
 	Eager bool
@@ -266,9 +268,15 @@ func (c *Client) joinQuery(q url.Values, resume bool) {
 
 func (c *Client) createPeerConnections() error {
 	api, err := c.opts.API, error(nil)
-	if api == nil {
+	create := c.opts.NewPeerConnection
+	if api == nil && create == nil {
 		if api, err = newAPI(c.opts); err != nil {
 			return err
+		}
+	}
+	if create == nil {
+		create = func(livekit.SignalTarget) (*webrtc.PeerConnection, error) {
+			return api.NewPeerConnection(webrtc.Configuration{})
 		}
 	}
 	targets := map[livekit.SignalTarget]**webrtc.PeerConnection{livekit.SignalTarget_PUBLISHER: &c.pub}
@@ -276,7 +284,7 @@ func (c *Client) createPeerConnections() error {
 		targets[livekit.SignalTarget_SUBSCRIBER] = &c.sub
 	}
 	for target, pc := range targets {
-		if *pc, err = api.NewPeerConnection(webrtc.Configuration{}); err != nil {
+		if *pc, err = create(target); err != nil {
 			return err
 		}
 		(*pc).OnICECandidate(func(cand *webrtc.ICECandidate) {
@@ -334,7 +342,7 @@ func (c *Client) Send(m *livekit.SignalRequest) (err error) {
 	if *b, err = (proto.MarshalOptions{}).MarshalAppend((*b)[:0], m); err != nil {
 		return err
 	}
-	return c.ws.Load().Write(c.ctx, websocket.MessageBinary, *b)
+	return c.ws.Load().Write(context.Background(), websocket.MessageBinary, *b)
 }
 
 func (c *Client) startReading() {
@@ -342,13 +350,15 @@ func (c *Client) startReading() {
 	c.reading.Add(1)
 	c.wg.Go(func() {
 		defer c.reading.Done()
+		// This replaces a context in each read and write, for which the library would register a callback every time.
+		defer context.AfterFunc(c.ctx, func() { _ = ws.CloseNow() })()
 		c.read(ws)
 	})
 }
 
 func (c *Client) read(ws *websocket.Conn) {
 	for {
-		m, err := readResponse(c.ctx, ws, c.opts.Roster)
+		m, err := readResponse(context.Background(), ws, c.opts.Roster)
 		if err != nil && c.cut.Load() {
 			return
 		}

@@ -23,6 +23,9 @@ func (c *Client) PublishEncodings(ctx context.Context, tracks []*webrtc.TrackLoc
 	return p, nil
 }
 
+// SSRC returns the SSRC of encoding i.
+func (p *Published) SSRC(i int) uint32 { return uint32(p.sender.GetParameters().Encodings[i].SSRC) }
+
 // Name sets the MID and RID header extensions that identify a packet as belonging to encoding i (RFC 8853). A track
 // with one encoding needs neither.
 func (p *Published) Name(packet *rtp.Packet, i int) error {

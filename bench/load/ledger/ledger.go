@@ -68,12 +68,10 @@ type Ledger struct {
 	turnsOpened time.Duration // the time up to which turns have been added to turnStarts
 	videos      []script.Video
 	scratch     []script.Video
-	publishers  []result.Tally // by member
-	routes      map[route]*result.Tally
+	publishers  []result.Tally    // by member
+	regions     []int             // by member
+	routes      [][]*result.Tally // by the regions of the publisher and the subscriber; nil if nothing was due
 }
-
-// route holds the regions of a publisher and a subscriber.
-type route struct{ from, to int }
 
 // Subscriber is the account of one participant.
 type Subscriber struct {
@@ -98,9 +96,15 @@ type Subscriber struct {
 
 // New returns a ledger that counts nothing until Measure is called.
 func New(s *script.Script, o Options) *Ledger {
-	return &Ledger{
-		script: s, options: o, publishers: make([]result.Tally, len(s.Members)), routes: make(map[route]*result.Tally),
+	l := &Ledger{script: s, options: o, publishers: make([]result.Tally, len(s.Members))}
+	regions := 0
+	for _, m := range s.Members {
+		l.regions, regions = append(l.regions, m.Region), max(regions, m.Region+1)
 	}
+	for range regions {
+		l.routes = append(l.routes, make([]*result.Tally, regions))
+	}
+	return l
 }
 
 // Add opens the account of a member, which also counts in line. Audit calls changed when its tiles have changed. All
@@ -118,7 +122,9 @@ func (l *Ledger) Measure(from, until time.Duration) {
 		l.until = min(until, l.options.End-ChatDeadline)
 	}
 	clear(l.publishers)
-	clear(l.routes)
+	for _, to := range l.routes {
+		clear(to)
+	}
 	for _, s := range l.subscribers {
 		s.tally, s.audio, s.video, s.silence, s.chat.missing = result.Tally{}, gaps{}, gaps{}, 0, nil
 		for i := range s.tiles {
@@ -160,13 +166,17 @@ func (l *Ledger) add(k result.Kind, publisher int, s *Subscriber, a result.Amoun
 	if s.Impaired && (k == result.Resolution || k == result.FrameRate) {
 		return
 	}
-	r := route{l.script.Members[publisher].Region, l.script.Members[s.member].Region}
-	if l.routes[r] == nil {
-		l.routes[r] = new(result.Tally)
-	}
-	l.routes[r].Add(k, a)
+	l.route(l.regions[publisher], l.regions[s.member]).Add(k, a)
 	l.publishers[publisher].Add(k, a)
 	s.tally.Add(k, a)
+}
+
+func (l *Ledger) route(from, to int) *result.Tally {
+	tally := &l.routes[from][to]
+	if *tally == nil {
+		*tally = new(result.Tally)
+	}
+	return *tally
 }
 
 // settled reports whether a member has had time to join, and stays long enough for packets in flight to arrive.
@@ -207,8 +217,12 @@ func (l *Ledger) publishes(member int, at time.Duration) bool {
 // Delivery returns the accounts. regions names the regions of the members.
 func (l *Ledger) Delivery(room string, regions []string) *result.Delivery {
 	d := new(result.Delivery)
-	for r, tally := range l.routes {
-		d.Routes = append(d.Routes, result.Route{From: regions[r.from], To: regions[r.to], Tally: *tally})
+	for from := range l.routes {
+		for to, tally := range l.routes[from] {
+			if tally != nil {
+				d.Routes = append(d.Routes, result.Route{From: regions[from], To: regions[to], Tally: *tally})
+			}
+		}
 	}
 	d.Rooms = []result.Account{{Identity: room, Tally: d.Total()}}
 	for _, s := range l.subscribers {

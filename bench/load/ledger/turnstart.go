@@ -32,15 +32,23 @@ type reception struct {
 	latency time.Duration // of the first packet that arrived, from its time in the script
 }
 
+func (t *turnStart) includes(speaker int, slot uint16, at time.Duration) bool {
+	return t.Speaker == speaker && int(slot-uint16(t.Slot)) < script.WordSlots && at <= t.At()+TurnStartDeadline
+}
+
+// StartsTurn reports whether HearSlot would count a speech packet.
+func (l *Ledger) StartsTurn(speaker int, slot uint16, at time.Duration) bool {
+	return slices.ContainsFunc(l.turnStarts, func(t turnStart) bool { return t.includes(speaker, slot, at) })
+}
+
 // HearSlot records that a subscriber has received a speech packet that a browser would play. slot holds the low bits
 // of the packet's slot.
 func (l *Ledger) HearSlot(s *Subscriber, speaker int, slot uint16, at time.Duration) {
 	for _, t := range l.turnStarts {
-		offset := slot - uint16(t.Slot)
-		if t.Speaker != speaker || int(offset) >= script.WordSlots || at > t.At()+TurnStartDeadline {
+		if !t.includes(speaker, slot, at) {
 			continue
 		}
-		r := &t.receptions[s.index]
+		offset, r := slot-uint16(t.Slot), &t.receptions[s.index]
 		if r.slots == 0 {
 			r.latency = max(0, at-t.At()-time.Duration(offset)*script.SlotLength)
 		}

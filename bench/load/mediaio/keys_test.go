@@ -53,60 +53,75 @@ func handshake(t testing.TB, keys *Keys, certificate tls.Certificate) *dtls.Conn
 	return server
 }
 
-// A participant has two connections. Keys determines which one each stream belongs to.
-func TestKeysOpenMediaOfEachHandshake(t *testing.T) {
-	certificate, err := selfsign.GenerateSelfSigned()
-	if err != nil {
+// connect gives keys the secrets of a new handshake. It returns the server's side of SRTP, as pion implements it.
+func connect(t testing.TB, keys *Keys) (seal, open *srtp.Context) {
+	t.Helper()
+	state, _ := handshake(t, keys, must(selfsign.GenerateSelfSigned())).ConnectionState()
+	config := srtp.Config{Profile: srtp.ProtectionProfileAeadAes128Gcm}
+	if err := config.ExtractSessionKeysFromDTLS(&state, false); err != nil {
 		t.Fatal(err)
 	}
+	k := config.Keys
+	return must(srtp.CreateContext(k.LocalMasterKey, k.LocalMasterSalt, config.Profile)),
+		must(srtp.CreateContext(k.RemoteMasterKey, k.RemoteMasterSalt, config.Profile))
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func TestKeysOpenRTP(t *testing.T) {
 	keys := new(Keys)
-	for ssrc := range uint32(2) {
-		state, ok := handshake(t, keys, certificate).ConnectionState()
-		if !ok {
-			t.Fatal("no connection")
-		}
-		config := srtp.Config{Profile: srtp.ProtectionProfileAeadAes128Gcm}
-		if err := config.ExtractSessionKeysFromDTLS(&state, false); err != nil {
-			t.Fatal(err)
-		}
-		sender, err := srtp.CreateContext(config.Keys.LocalMasterKey, config.Keys.LocalMasterSalt, config.Profile)
-		if err != nil {
-			t.Fatal(err)
-		}
-		report, err := (&rtcp.ReceiverReport{SSRC: ssrc}).Marshal()
-		if err != nil {
-			t.Fatal(err)
-		}
-		sealed, err := sender.EncryptRTCP(nil, report, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for range 2 {
-			if got, err := keys.OpenRTCP(nil, sealed); err != nil || !bytes.Equal(got, report) {
-				t.Errorf("report %d: %x %v", ssrc, got, err)
+	server, _ := connect(t, keys)
+	// Each stream has its own rollover counter. The second one wraps twice, once with a late packet and a duplicate.
+	for i, seq := range []uint16{65534, 1, 65535, 65535, 30000, 60000, 2} {
+		for ssrc, seq := range []uint16{uint16(i), seq} {
+			p := rtp.Packet{Payload: []byte("speech")}
+			p.Header = rtp.Header{Version: 2, SSRC: 0xfedcba98 + uint32(ssrc), SequenceNumber: seq}
+			if i%2 == 1 {
+				p.Padding, p.PaddingSize, p.CSRC = true, 7, []uint32{1}
+				_ = p.SetExtension(3, []byte("extension"))
 			}
+			sealed := must(server.EncryptRTP(nil, must(p.Marshal()), nil))
+			if got, err := keys.Open(nil, sealed); err != nil || string(got) != "speech" {
+				t.Errorf("stream %d, packet %d: %q %v", ssrc, seq, got, err)
+			}
+			if _, err := new(Keys).Open(nil, sealed); err == nil {
+				t.Error("a packet was accepted without keys")
+			}
+			refusesDamage(t, keys.Open, sealed, RTPHeaderSize)
 		}
-		for seq := range uint16(3) {
-			p := rtp.Packet{Header: rtp.Header{Version: 2, SSRC: ssrc, SequenceNumber: seq}, Payload: []byte("speech")}
-			if seq == 2 {
-				p.Padding, p.PaddingSize = true, 7
-			}
-			plain, err := p.Marshal()
-			if err != nil {
-				t.Fatal(err)
-			}
-			sealed, err := sender.EncryptRTP(nil, plain, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			var h rtp.Header
-			if got, err := keys.Open(nil, sealed, &h); err != nil || string(got) != "speech" || h.SequenceNumber != seq {
-				t.Errorf("stream %d: %q %v", ssrc, got, err)
-			}
-			sealed[len(sealed)-1] ^= 1
-			if _, err := keys.Open(nil, sealed, &h); err == nil {
-				t.Error("a corrupt packet was accepted")
-			}
+	}
+}
+
+func TestKeysOpenRTCP(t *testing.T) {
+	keys := new(Keys)
+	server, _ := connect(t, keys)
+	for ssrc := range uint32(3) {
+		report := must((&rtcp.SenderReport{SSRC: ssrc << 30, PacketCount: 7}).Marshal())
+		sealed := must(server.EncryptRTCP(nil, report, nil))
+		if got, err := keys.OpenRTCP(nil, sealed); err != nil || !bytes.Equal(got, report) {
+			t.Errorf("report %d: %x %v", ssrc, got, err)
+		}
+		refusesDamage(t, keys.OpenRTCP, sealed, 0)
+	}
+}
+
+// refusesDamage changes each byte of a packet, and truncates it to each size from minSize.
+func refusesDamage(t *testing.T, open func(dst, packet []byte) ([]byte, error), packet []byte, minSize int) {
+	t.Helper()
+	for i := range packet {
+		damaged := bytes.Clone(packet)
+		damaged[i] ^= 0x81
+		if _, err := open(nil, damaged); err == nil {
+			t.Errorf("a packet with a change in byte %d was accepted", i)
+		}
+		n := max(i, minSize)
+		if _, err := open(nil, packet[:n:n]); err == nil {
+			t.Errorf("the first %d bytes of a packet were accepted", n)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package mediaio
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"strings"
 
@@ -19,10 +20,10 @@ func IsRTCP(b []byte) bool {
 	return len(b) >= 8 && b[0]>>6 == 2 && b[1]&0x7f >= 64 && b[1]&0x7f < 96
 }
 
-// ReadRTCP calls senderReport for each sender report in a decrypted RTCP packet, passing its SSRC and the middle 32
-// bits of its NTP timestamp, which receivers echo (RFC 3550 section 6.4). It reports whether the packet contains a NACK
-// or a PLI (RFC 4585).
-func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
+// ReadRTCP parses a decrypted RTCP packet. It calls senderReport for each sender report, passing its SSRC and the
+// middle 32 bits of its NTP timestamp, which receivers echo (RFC 3550 section 6.4). It calls nack for each packet that
+// is requested, and reports whether there is a PLI (RFC 4585).
+func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32), nack func(ssrc uint32, seq uint16)) (pli bool) {
 	for len(b) >= 4 {
 		size := 4 * (int(binary.BigEndian.Uint16(b[2:])) + 1)
 		if size > len(b) {
@@ -34,13 +35,18 @@ func ReadRTCP(b []byte, senderReport func(ssrc, sent uint32)) (requests bool) {
 				senderReport(binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[10:]))
 			}
 		case rtcp.TypeTransportSpecificFeedback:
-			requests = requests || format == rtcp.FormatTLN
+			for at := 12; format == rtcp.FormatTLN && at < size; at += 4 {
+				ssrc, first := binary.BigEndian.Uint32(b[8:]), binary.BigEndian.Uint16(b[at:])
+				for mask := uint32(binary.BigEndian.Uint16(b[at+2:]))<<1 | 1; mask != 0; mask &= mask - 1 {
+					nack(ssrc, first+uint16(bits.TrailingZeros32(mask)))
+				}
+			}
 		case rtcp.TypePayloadSpecificFeedback:
-			requests = requests || format == rtcp.FormatPLI
+			pli = pli || format == rtcp.FormatPLI
 		}
 		b = b[size:]
 	}
-	return requests
+	return pli
 }
 
 // Format holds the RTP parameters from the server's SDP.
@@ -95,9 +101,17 @@ func ParseFormat(text string) *Format {
 // Extension returns the value of a header extension that is two bytes long, in either header format of RFC 8285. It
 // works on SRTP packets, because their headers are not encrypted.
 func Extension(b []byte, id uint8) (value uint16, ok bool) {
-	at := 12 + 4*int(b[0]&15)
+	if b := extension(b, id); b != nil {
+		return binary.BigEndian.Uint16(b), true
+	}
+	return 0, false
+}
+
+// extension returns the two bytes within the packet, or nil.
+func extension(b []byte, id uint8) []byte {
+	at := RTPHeaderSize + 4*int(b[0]&15)
 	if id == 0 || b[0]&0x10 == 0 || len(b) < at+4 {
-		return 0, false
+		return nil
 	}
 	profile, words := binary.BigEndian.Uint16(b[at:]), int(binary.BigEndian.Uint16(b[at+2:]))
 	b = b[at+4:]
@@ -112,12 +126,12 @@ func Extension(b []byte, id uint8) (value uint16, ok bool) {
 			continue
 		}
 		if len(b) < head+size {
-			return 0, false
+			return nil
 		}
 		if found == id && size == 2 {
-			return binary.BigEndian.Uint16(b[head:]), true
+			return b[head:][:size]
 		}
 		b = b[head+size:]
 	}
-	return 0, false
+	return nil
 }

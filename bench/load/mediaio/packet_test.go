@@ -1,6 +1,7 @@
 package mediaio
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/pion/rtcp"
@@ -80,31 +81,37 @@ func TestSenderReportsAreFound(t *testing.T) {
 	}
 	got := make(map[uint32]uint32)
 	add := func(ssrc, sent uint32) { got[ssrc] = sent }
-	ReadRTCP(b, add)
+	ReadRTCP(b, add, nil)
 	if len(got) != 2 || got[2] != 0x22223333 || got[3] != 0xbbbbcccc {
 		t.Errorf("%x", got)
 	}
 	for n := range b {
-		ReadRTCP(b[:n], add) // must not read beyond the end
+		ReadRTCP(b[:n], add, nil) // must not read beyond the end
 	}
 }
 
 func TestReadRTCPDetectsNACKAndPLI(t *testing.T) {
+	lost := []uint16{65530, 65531, 10, 11, 500}
 	for _, tc := range []struct {
 		rtcp.Packet
-		request bool
+		pli  bool
+		lost []uint16
 	}{
-		{&rtcp.PictureLossIndication{MediaSSRC: 1}, true},
-		{&rtcp.TransportLayerNack{MediaSSRC: 1, Nacks: []rtcp.NackPair{{PacketID: 5}}}, true},
-		{&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6}, false},
-		{&rtcp.SenderReport{SSRC: 2}, false},
+		{&rtcp.PictureLossIndication{MediaSSRC: 1}, true, nil},
+		{&rtcp.TransportLayerNack{MediaSSRC: 1, Nacks: rtcp.NackPairsFromSequenceNumbers(lost)}, false, lost},
+		{&rtcp.ReceiverEstimatedMaximumBitrate{Bitrate: 1e6}, false, nil},
+		{&rtcp.RawPacket{0x8f, 205, 0, 3, 0, 0, 0, 2, 0, 0, 0, 1, 0, 5, 0, 0}, false, nil}, // transport-wide feedback
+		{&rtcp.SenderReport{SSRC: 2}, false, nil},
 	} {
-		b, err := rtcp.Marshal([]rtcp.Packet{&rtcp.ReceiverReport{}, tc.Packet})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := ReadRTCP(b, func(_, _ uint32) {}); got != tc.request {
-			t.Errorf("%T is a request: %t", tc.Packet, got)
+		var got []uint16
+		b := must(rtcp.Marshal([]rtcp.Packet{&rtcp.ReceiverReport{}, tc.Packet}))
+		pli := ReadRTCP(b, func(_, _ uint32) {}, func(ssrc uint32, seq uint16) {
+			if ssrc == 1 {
+				got = append(got, seq)
+			}
+		})
+		if pli != tc.pli || !slices.Equal(got, tc.lost) {
+			t.Errorf("%T: PLI %t, NACKs %v", tc.Packet, pli, got)
 		}
 	}
 }

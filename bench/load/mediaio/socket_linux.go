@@ -2,7 +2,10 @@ package mediaio
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"net"
+	"net/netip"
 	"os"
 	"sync"
 	"time"
@@ -14,10 +17,12 @@ import (
 )
 
 const (
-	// ReadBatch is the maximum number of packets that one system call reads from a socket.
-	ReadBatch = 64
+	// readBatch is the maximum number of packets that one system call reads from a socket.
+	readBatch = 64
 	// maxCoalesced is the maximum size of one read with UDP_GRO, in bytes.
 	maxCoalesced = 1 << 16
+	// cacheOffset staggers the buffers of a Batch, in bytes. A power of two apart, they would share cache sets.
+	cacheOffset = 1216
 	// receiveBuffer is the socket buffer size in bytes. It holds the packets that arrive while this process is not
 	// scheduled.
 	receiveBuffer = 8 << 20
@@ -36,7 +41,7 @@ type Socket struct {
 	closed            chan struct{}
 	once              sync.Once
 	writing           sync.RWMutex // held by writers, so that Release cannot close fd during a write
-	released          bool
+	stopped, released bool         // by Close and by Release; guarded by writing
 }
 
 type datagram struct {
@@ -103,26 +108,43 @@ func (s *Socket) WriteTo(b []byte, to net.Addr) (int, error) {
 	if !ok {
 		return 0, transport.ErrNotUDPAddress
 	}
-	at := &unix.SockaddrInet4{Port: addr.Port}
-	copy(at.Addr[:], addr.IP.To4())
-	s.writing.RLock()
-	defer s.writing.RUnlock()
-	if s.released {
-		return 0, net.ErrClosed
-	}
-	if err := unix.Sendto(s.fd, b, unix.MSG_DONTWAIT, at); err != nil {
-		return 0, os.NewSyscallError("sendto", err)
+	if err := s.send(b, addr.AddrPort()); err != nil {
+		return 0, err
 	}
 	return len(b), nil
 }
 
-// SetDeadline ignores its argument and closes the socket for reading, because pion calls it only to interrupt a read.
+func (s *Socket) send(b []byte, to netip.AddrPort) error {
+	ip := to.Addr().Unmap()
+	if !ip.Is4() {
+		return transport.ErrNotUDPAddress
+	}
+	name := unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: ip.As4()}
+	binary.BigEndian.PutUint16((*[2]byte)(unsafe.Pointer(&name.Port))[:], to.Port())
+	s.writing.RLock()
+	defer s.writing.RUnlock()
+	if s.stopped {
+		return net.ErrClosed
+	}
+	// The call never blocks. Announcing it to the runtime would make its monitor thread poll every 20 µs.
+	_, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, uintptr(s.fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))),
+		uintptr(len(b)), unix.MSG_DONTWAIT, uintptr(unsafe.Pointer(&name)), unix.SizeofSockaddrInet4)
+	if errno != 0 {
+		return os.NewSyscallError("sendto", errno)
+	}
+	return nil
+}
+
+// SetDeadline ignores its argument and closes the socket, because pion calls it only to interrupt a read.
 func (s *Socket) SetDeadline(time.Time) error      { return s.Close() }
 func (s *Socket) SetWriteDeadline(time.Time) error { return nil }
 
-// Close stops reading. The descriptor stays open until Release, because Batch.Read may be using it.
+// Close stops reading and writing. The descriptor stays open until Release, because Batch.Read may be using it.
 func (s *Socket) Close() error {
 	s.once.Do(func() { close(s.closed) })
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.stopped = true
 	return nil
 }
 
@@ -146,9 +168,10 @@ func (s *Socket) Release() {
 	}
 }
 
-// Network opens a Socket whenever pion listens on UDP, and passes it to Opened.
+// Network opens a Socket for Conn whenever pion listens on UDP, and passes it to Opened.
 type Network struct {
 	*stdnet.Net
+	Conn      *Conn
 	Coalesced bool
 	Opened    func(*Socket)
 }
@@ -158,25 +181,28 @@ func (n Network) ListenUDP(_ string, at *net.UDPAddr) (transport.UDPConn, error)
 	if err != nil {
 		return nil, err
 	}
+	n.Conn.addSocket(s)
 	n.Opened(s)
 	return s, nil
 }
 
 // Batch holds the buffers for reading several packets with one system call.
 type Batch struct {
-	headers [ReadBatch]struct {
+	headers [readBatch]struct {
 		unix.Msghdr
 		size uint32
 		_    [4]byte
 	}
-	vectors [ReadBatch]unix.Iovec
-	names   [ReadBatch]unix.RawSockaddrInet4
-	oob     [ReadBatch][64]byte
-	data    [ReadBatch][maxCoalesced]byte
+	vectors [readBatch]unix.Iovec
+	names   [readBatch]unix.RawSockaddrInet4
+	oob     [readBatch][64]byte
+	data    [readBatch][maxCoalesced + cacheOffset]byte
+	used    int // the headers that the kernel has overwritten
+	packets []Packet
 }
 
 func NewBatch() *Batch {
-	b := new(Batch)
+	b := &Batch{used: readBatch}
 	for i := range b.headers {
 		b.vectors[i].Base = &b.data[i][0]
 		b.vectors[i].SetLen(maxCoalesced)
@@ -187,26 +213,40 @@ func NewBatch() *Batch {
 	return b
 }
 
-// Read reads up to ReadBatch pending packets and returns how many it read.
-func (b *Batch) Read(s *Socket) int {
-	for i := range b.headers {
+// Packet is a received packet. It is valid until the next Batch.Read.
+type Packet struct {
+	Data      []byte
+	ArrivedAt int64 // the kernel's receive timestamp, in Unix µs
+	datagram  int
+}
+
+// Read returns pending packets. If full is true, more may be pending.
+func (b *Batch) Read(s *Socket) (_ []Packet, full bool) {
+	for i := range b.used {
 		b.headers[i].Namelen = unix.SizeofSockaddrInet4
 		b.headers[i].SetControllen(len(b.oob[i]))
 	}
 	// The runtime does not need to know about this system call, because it never blocks.
-	n, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&b.headers[0])), ReadBatch, unix.MSG_DONTWAIT, 0, 0)
+	n, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&b.headers[0])),
+		readBatch, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
-		return 0
+		n = 0
 	}
-	return int(n)
+	b.used, b.packets = int(n), b.packets[:0]
+	for i := range b.used {
+		arrivedAt, size := b.about(i)
+		for data := b.data[i][:b.headers[i].size]; len(data) > 0; {
+			n := min(cmp.Or(size, len(data)), len(data))
+			b.packets, data = append(b.packets, Packet{data[:n], arrivedAt, i}), data[n:]
+		}
+	}
+	return b.packets, b.used == readBatch
 }
 
-func (b *Batch) Datagram(i int) []byte { return b.data[i][:b.headers[i].size] }
-
 // Pass hands a datagram to pion. If pion's queue is full, the datagram is dropped, as with a full socket buffer.
-func (b *Batch) Pass(s *Socket, i int, data []byte) {
+func (b *Batch) Pass(s *Socket, p Packet) {
 	select {
-	case s.control <- datagram{bytes.Clone(data), b.from(i)}:
+	case s.control <- datagram{bytes.Clone(p.Data), b.from(p.datagram)}:
 	default:
 	}
 }
@@ -217,9 +257,9 @@ func (b *Batch) from(i int) *net.UDPAddr {
 	return &net.UDPAddr{IP: net.IP(append([]byte(nil), name.Addr[:]...)), Port: int(port[0])<<8 | int(port[1])}
 }
 
-// About returns the kernel's receive timestamp for datagram i, in microseconds. If the datagram contains several
+// about returns the kernel's receive timestamp for datagram i, in microseconds. If the datagram contains several
 // coalesced packets, size is the size of each one; otherwise it is 0.
-func (b *Batch) About(i int) (arrivedAt int64, size int) {
+func (b *Batch) about(i int) (arrivedAt int64, size int) {
 	oob := b.oob[i][:b.headers[i].Controllen]
 	for len(oob) >= unix.SizeofCmsghdr {
 		h := (*unix.Cmsghdr)(unsafe.Pointer(&oob[0]))

@@ -44,7 +44,7 @@ func TestOldFramesAfterMigration(t *testing.T) {
 	for i := 36; i < 40; i++ {
 		take(8, i+1, all[i:i+1])
 	}
-	for _, tr := range s.tracks {
+	for tr := range s.tracks.Values() {
 		if tr.number != 40 || tr.longest != 6*defaultFrameInterval {
 			t.Errorf("frame %d was the last, after a gap of %v; want 40 and %v", tr.number, tr.longest, 6*defaultFrameInterval)
 		}

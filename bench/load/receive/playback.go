@@ -19,7 +19,7 @@ func (t *track) hear(slot uint16) {
 // Heard reports whether a track's speech packet of a recent slot has arrived. It then forgets the packet, which the
 // same slot number would otherwise match again after wrapping around.
 func (s *Subscriber) Heard(track uint32, slot uint16) bool {
-	t := s.tracks[track]
+	t := s.tracks.Get(track)
 	if t == nil || t.speech == nil {
 		return false
 	}
@@ -30,7 +30,7 @@ func (s *Subscriber) Heard(track uint32, slot uint16) bool {
 
 // Playing returns the encoding or spatial layer in which a video is rendered. ok is false if it is stalled.
 func (s *Subscriber) Playing(track uint32, at int64) (encoding uint8, ok bool) {
-	t := s.tracks[track]
+	t := s.tracks.Get(track)
 	if t == nil || t.number == 0 {
 		return 0, false
 	}
@@ -39,7 +39,7 @@ func (s *Subscriber) Playing(track uint32, at int64) (encoding uint8, ok bool) {
 
 // Frames returns how many frames of a video have been decoded, and how long the latest one took to arrive.
 func (s *Subscriber) Frames(track uint32) (count int64, transit time.Duration) {
-	t := s.tracks[track]
+	t := s.tracks.Get(track)
 	if t == nil {
 		return 0, 0
 	}

@@ -1,10 +1,12 @@
 package receive
 
 import (
+	"slices"
 	"time"
 
 	"github.com/pion/rtcp"
 
+	"maille/bench/load/idmap"
 	"maille/bench/load/stamp"
 )
 
@@ -33,11 +35,13 @@ type Subscriber struct {
 	region          int
 	totals          *Totals
 	ssrc            uint32 // sender SSRC of its RTCP
-	streams         map[uint32]*stream
-	tracks          map[uint32]*track
-	nextReport      int64 // when the next receiver report is due
-	nextFreezeCheck int64 // when to check for frozen video next
-	hasNACKs        bool  // a stream may have pending NACKs
+	streams         idmap.Map[*stream]
+	tracks          idmap.Map[*track]
+	expected        []*track // the tracks that are not hidden, which are few in a large meeting
+	nextReport      int64    // when the next receiver report is due
+	firstReported   int      // position in streams at which the latest report started
+	nextFreezeCheck int64    // when to check for frozen video next
+	hasNACKs        bool     // a stream may have pending NACKs
 	seqs            []uint16
 	outage          outage
 }
@@ -45,9 +49,7 @@ type Subscriber struct {
 // NewSubscriber returns a subscriber that sends RTCP with the given SSRC. region is an index into the run's list of
 // regions.
 func NewSubscriber(region int, ssrc uint32, totals *Totals) *Subscriber {
-	return &Subscriber{
-		FrameInterval: defaultFrameInterval, region: region, ssrc: ssrc, totals: totals, streams: make(map[uint32]*stream), tracks: make(map[uint32]*track),
-	}
+	return &Subscriber{FrameInterval: defaultFrameInterval, region: region, ssrc: ssrc, totals: totals}
 }
 
 // Packet is a received RTP packet.
@@ -78,13 +80,13 @@ func (s *Subscriber) Take(p Packet) {
 		count.Corrupted++
 		return // a browser drops it, so the sequence number stays missing
 	}
-	from := s.streams[p.SSRC]
+	from := s.streams.Get(p.SSRC)
 	if from == nil {
 		if p.Repair {
 			return
 		}
 		from = &stream{ssrc: p.SSRC, count: count}
-		s.streams[p.SSRC] = from
+		s.streams.Set(p.SSRC, from)
 	}
 	fresh := from.add(p.Seq, p.At, p.Repair)
 	s.hasNACKs = s.hasNACKs || len(from.nacks) > 0
@@ -115,7 +117,8 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 	t.lastPacketAt = max(t.lastPacketAt, p.At)
 	s.outage.packet(p.At)
 	if t.away {
-		t.hidden, t.away, t.since = false, false, p.At
+		s.hide(t, false)
+		t.away, t.since = false, p.At
 	}
 	if !p.Repair {
 		t.stream = from
@@ -144,7 +147,7 @@ func (s *Subscriber) takeMedia(from *stream, p Packet) {
 
 // SenderReport records the server's sender report for an SSRC. sent is the middle 32 bits of its NTP timestamp.
 func (s *Subscriber) SenderReport(ssrc, sent uint32, at int64) {
-	if from := s.streams[ssrc]; from != nil {
+	if from := s.streams.Get(ssrc); from != nil {
 		from.senderReport, from.reportedAt = sent, at
 	}
 }
@@ -189,12 +192,23 @@ func (s *Subscriber) countGap(t *track, gap time.Duration) {
 }
 
 func (s *Subscriber) track(id uint32, at int64) *track {
-	t := s.tracks[id]
+	t := s.tracks.Get(id)
 	if t == nil {
 		t = &track{id: id, since: at, frameInterval: s.FrameInterval}
-		s.tracks[id] = t
+		s.tracks.Set(id, t)
+		s.expected = append(s.expected, t)
 	}
 	return t
+}
+
+func (s *Subscriber) hide(t *track, hidden bool) {
+	switch {
+	case hidden && !t.hidden:
+		s.expected = slices.DeleteFunc(s.expected, func(other *track) bool { return other == t })
+	case !hidden && t.hidden:
+		s.expected = append(s.expected, t)
+	}
+	t.hidden = hidden
 }
 
 // Expect sets whether a track is expected to arrive from now on. A track is not expected while it is muted or outside
@@ -204,14 +218,14 @@ func (s *Subscriber) Expect(id uint32, expected bool, at int64) {
 	if t.hidden && expected {
 		t.since = at
 	}
-	t.hidden = !expected
+	s.hide(t, !expected)
 }
 
 // Disconnected discards the per-connection state. It keeps the tracks, so that each track's gap keeps growing until the
 // track arrives on a new connection.
 func (s *Subscriber) Disconnected() {
-	clear(s.streams)
-	for _, t := range s.tracks {
+	s.streams = idmap.Map[*stream]{}
+	for t := range s.tracks.Values() {
 		s.outage.open = s.outage.open || t.displayed()
 		t.stream, t.started, t.svc, t.layers, t.waiting, t.packets = nil, false, nil, [4]*layer{}, 0, history{}
 	}
@@ -221,25 +235,26 @@ func (s *Subscriber) Disconnected() {
 // not count as a gap.
 func (s *Subscriber) Leave() {
 	s.outage.open = false
-	for _, t := range s.tracks {
+	for t := range s.tracks.Values() {
 		t.hidden, t.away = true, true
 	}
+	s.expected = nil
 }
 
 // Begin discards the gaps measured so far. The caller must have reset the totals.
 func (s *Subscriber) Begin(at int64) {
 	s.outage.longest, s.outage.lastPacketAt = 0, at
-	for _, from := range s.streams {
+	for from := range s.streams.Values() {
 		from.begin()
 	}
-	for _, t := range s.tracks {
+	for t := range s.tracks.Values() {
 		t.longest, t.since = 0, max(t.since, at)
 	}
 }
 
 // End counts the freezes that are still in progress when the measurement ends.
 func (s *Subscriber) End(at int64) {
-	for _, t := range s.tracks {
+	for t := range s.tracks.Values() {
 		if t.frozen(at) {
 			s.countGap(t, time.Duration(at-max(t.shown, t.since)))
 		}
@@ -250,7 +265,7 @@ func (s *Subscriber) End(at int64) {
 // included. Audio gaps in progress are not, because only package ledger can tell them from silence. hasSound and
 // hasPicture report whether a track of that kind was received.
 func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPicture bool) {
-	for _, t := range s.tracks {
+	for t := range s.tracks.Values() {
 		switch {
 		case t.number == 0:
 		case !t.video:
@@ -267,7 +282,7 @@ func (s *Subscriber) Gaps(at int64) (audio, video time.Duration, hasSound, hasPi
 
 // Still returns how many of the displayed videos are frozen, and how many are displayed in total.
 func (s *Subscriber) Still(at int64) (frozen, watched int) {
-	for _, t := range s.tracks {
+	for _, t := range s.expected {
 		if t.displayed() {
 			watched++
 		}
@@ -283,7 +298,7 @@ func (s *Subscriber) Still(at int64) (frozen, watched int) {
 func (s *Subscriber) Feedback(at int64) (out []rtcp.Packet) {
 	if s.hasNACKs {
 		s.hasNACKs = false
-		for _, from := range s.streams {
+		for from := range s.streams.Values() {
 			if s.seqs = from.requests(at, s.seqs[:0]); len(s.seqs) > 0 {
 				s.totals.Events.NACK += int64(len(s.seqs))
 				out = append(out, &rtcp.TransportLayerNack{SenderSSRC: s.ssrc, MediaSSRC: from.ssrc, Nacks: rtcp.NackPairsFromSequenceNumbers(s.seqs)})
@@ -293,7 +308,7 @@ func (s *Subscriber) Feedback(at int64) (out []rtcp.Packet) {
 	}
 	if at >= s.nextFreezeCheck {
 		s.nextFreezeCheck = at + int64(freezeCheckInterval)
-		for _, t := range s.tracks {
+		for _, t := range s.expected {
 			if t.needsKeyframe(at) {
 				t.lastPLI = at
 				s.totals.Events.PLI++
@@ -317,10 +332,15 @@ func (t *track) needsKeyframe(at int64) bool {
 const maxReports = 31
 
 func (s *Subscriber) reports(at int64) []rtcp.Packet {
-	r := &rtcp.ReceiverReport{SSRC: s.ssrc}
-	for _, from := range s.streams {
+	r := &rtcp.ReceiverReport{SSRC: s.ssrc, Reports: make([]rtcp.ReceptionReport, 0, min(s.streams.Len(), maxReports))}
+	// If there are too many streams, successive reports take turns (RFC 3550 section 6.4).
+	count, position := s.streams.Len(), 0
+	s.firstReported = (s.firstReported + maxReports) % max(count, 1)
+	for from := range s.streams.Values() {
 		s.totals.Jitter.Add(time.Duration(from.jitter))
-		if len(r.Reports) < maxReports {
+		turn := (position + count - s.firstReported) % count
+		position++
+		if turn < maxReports {
 			rate := int64(48000)
 			if from.count == &s.totals.Video {
 				rate = 90000

@@ -66,9 +66,9 @@ func (f svcServer) play(t *testing.T) (forwarded, shown int, s *Subscriber) {
 			p.At = at
 			s.Take(p)
 		}
-		for _, p := range s.tracks[1].svc.pictures {
+		for _, p := range s.tracks.Get(1).svc.pictures {
 			if p.decoded && p.top.Sent != 0 {
-				s.tracks[1].svc.pictures[p.number%svcPictures].top.Sent = 0 // mark as counted
+				s.tracks.Get(1).svc.pictures[p.number%svcPictures].top.Sent = 0 // mark as counted
 				shown++
 			}
 		}
@@ -123,7 +123,8 @@ func TestSVCFramesCountIfABrowserDecodesThem(t *testing.T) {
 		case tc.maxShown == all && shown != forwarded:
 			t.Errorf("%s: %d of %d frames were shown, want all", name, shown, forwarded)
 		case tc.maxShown == all:
-			if video, want := s.totals.Video, s.streams[7].received; video.Received != want || video.Lost != 0 || video.Repeated != 0 {
+			video, want := s.totals.Video, s.streams.Get(7).received
+			if video.Received != want || video.Lost != 0 || video.Repeated != 0 {
 				t.Errorf("%s: %+v, want %d packets received once", name, video, want)
 			}
 		}

@@ -44,7 +44,7 @@ const (
 	magic = 0x6d62 // distinguishes stamped payloads from those of real clients
 	// mask is XORed with the stamp so that most stamps contain no zero bytes. In H264, a run of zeros begins a start
 	// code.
-	mask = 0xa5
+	mask = 0xa5a5a5a5_a5a5a5a5
 )
 
 const (
@@ -60,6 +60,13 @@ func Track(identity string, source int32) uint32 {
 	_, _ = h.Write([]byte(identity))
 	_, _ = h.Write([]byte{byte(source)})
 	return h.Sum32()
+}
+
+// flip applies or removes the mask.
+func flip(b *[Size]byte) {
+	for i := 0; i < Size; i += 8 {
+		binary.LittleEndian.PutUint64(b[i:], binary.LittleEndian.Uint64(b[i:])^mask)
+	}
 }
 
 // Put writes the stamp to the end of b. The checksum covers all of b.
@@ -86,9 +93,7 @@ func (s *Stamp) Put(b []byte) {
 	}
 	binary.BigEndian.PutUint16(at[24:], uint16(len(b)))
 	binary.BigEndian.PutUint16(at[26:], magic)
-	for i := range at[:Size-4] {
-		at[i] ^= mask
-	}
+	flip((*[Size]byte)(at))
 	binary.BigEndian.PutUint32(at[Size-4:], crc32.ChecksumIEEE(b[:len(b)-4]))
 }
 
@@ -98,10 +103,8 @@ func (s *Stamp) Get(b []byte) (found, intact bool) {
 	if len(b) < Size {
 		return false, false
 	}
-	var at [Size - 4]byte
-	for i, c := range b[len(b)-Size : len(b)-4] {
-		at[i] = c ^ mask
-	}
+	at := [Size]byte(b[len(b)-Size:])
+	flip(&at)
 	if binary.BigEndian.Uint16(at[26:]) != magic {
 		return false, false
 	}
