@@ -1,6 +1,7 @@
 package mediaio
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"net/netip"
@@ -16,11 +17,12 @@ import (
 // maxDatagram is the size of the buffer for an outgoing packet, in bytes.
 const maxDatagram = 1500
 
-var errNoPath = errors.New("mediaio: ICE has not selected a candidate pair")
+var errNoPath = errors.New("mediaio: ICE has not found a candidate pair")
 
 // sender is a Socket, which exists only on Linux.
 type sender interface {
 	LocalAddr() net.Addr
+	isClosed() bool
 	send(packet []byte, to netip.AddrPort) error
 }
 
@@ -65,6 +67,17 @@ func (c *Conn) selectPair(local string, remote netip.AddrPort) {
 		if s.LocalAddr().String() == local {
 			c.socket = s
 		}
+	}
+}
+
+// received takes a packet that pion reads. Like pion, a Conn without a selected candidate pair sends on the first whose
+// check succeeds. Waiting for the nomination would add up to 400 ms to the gap of an ICE restart.
+func (c *Conn) received(s sender, packet []byte, from netip.AddrPort) {
+	const bindingSuccess = "\x01\x01" // RFC 8489 section 5
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if bytes.HasPrefix(packet, []byte(bindingSuccess)) && (c.socket == nil || c.socket.isClosed()) {
+		c.socket, c.remote = s, from
 	}
 }
 

@@ -26,16 +26,15 @@ func newTestServer(t *testing.T) *testServer {
 	t.Cleanup(func() { _ = s.Close() })
 	_ = s.SetReadDeadline(time.Now().Add(time.Minute))
 	_, s.srtp = connect(t, &s.conn.Keys)
-	s.selectNewSocket(t)
+	s.conn.selectPair(s.openSocket(t).at.String(), s.LocalAddr().(*net.UDPAddr).AddrPort())
 	return s
 }
 
-// selectNewSocket does what pion does in a connection attempt or an ICE restart.
-func (s *testServer) selectNewSocket(t *testing.T) (socket *Socket) {
+// openSocket does what pion does in a connection attempt or an ICE restart.
+func (s *testServer) openSocket(t *testing.T) (socket *Socket) {
 	network := Network{Conn: s.conn, Opened: func(opened *Socket) { socket = opened }}
 	must(network.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}))
 	t.Cleanup(socket.Release)
-	s.conn.selectPair(socket.at.String(), s.LocalAddr().(*net.UDPAddr).AddrPort())
 	return socket
 }
 
@@ -113,7 +112,11 @@ func TestConnFollowsAnICERestart(t *testing.T) {
 	if s.conn.WriteRTCP(report) == nil {
 		t.Error("a packet was sent on a socket that pion has closed")
 	}
-	socket := s.selectNewSocket(t)
+	socket := s.openSocket(t)
+	for _, checked := range []*Socket{socket, s.openSocket(t)} { // neither is nominated yet
+		checked.control <- datagram{[]byte{1, 1, 0, 0}, s.LocalAddr().(*net.UDPAddr)}
+		_, _, _ = checked.ReadFrom(make([]byte, maxDatagram))
+	}
 	if err := s.conn.WriteRTCP(report); err != nil {
 		t.Fatal(err)
 	}

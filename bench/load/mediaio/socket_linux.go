@@ -37,6 +37,7 @@ type Socket struct {
 	transport.UDPConn // nil; pion calls only the methods defined below
 	fd                int
 	at                *net.UDPAddr
+	conn              *Conn // nil unless a Network opened it
 	control           chan datagram
 	closed            chan struct{}
 	once              sync.Once
@@ -97,6 +98,9 @@ func (s *Socket) LocalAddr() net.Addr { return s.at }
 func (s *Socket) ReadFrom(b []byte) (int, net.Addr, error) {
 	select {
 	case d := <-s.control:
+		if s.conn != nil {
+			s.conn.received(s, d.data, d.from.AddrPort())
+		}
 		return copy(b, d.data), d.from, nil
 	case <-s.closed:
 		return 0, nil, net.ErrClosed
@@ -148,6 +152,12 @@ func (s *Socket) Close() error {
 	return nil
 }
 
+func (s *Socket) isClosed() bool {
+	s.writing.RLock()
+	defer s.writing.RUnlock()
+	return s.stopped
+}
+
 // Overflows returns how many datagrams the kernel has dropped because the receive buffer was full, or 0 before Linux
 // 4.12. It must not be called after Release.
 func (s *Socket) Overflows() int {
@@ -181,6 +191,7 @@ func (n Network) ListenUDP(_ string, at *net.UDPAddr) (transport.UDPConn, error)
 	if err != nil {
 		return nil, err
 	}
+	s.conn = n.Conn
 	n.Conn.addSocket(s)
 	n.Opened(s)
 	return s, nil
