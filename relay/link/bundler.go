@@ -248,8 +248,8 @@ func (b *bundler) add(bundle *wire.Bundle, e entry, via *lane) bool {
 	if bundle.Left() < f.Size(false)+maxChainFields && bundle.Frames() > 0 {
 		return false
 	}
-	e.out.sentAt = b.now
 	if !e.repair {
+		e.out.sentAt = b.now
 		f.Prev, f.HasPrev, f.HasSSRC = e.out.noteSent(e.p)
 		if e.out.track.Kind() == relay.Video {
 			via.noteTail(&f, b.now)
