@@ -7,6 +7,7 @@ import (
 
 	"maille/relay"
 	"maille/relay/audio"
+	"maille/relay/codec"
 	"maille/relay/link/path"
 	"maille/relay/link/repair"
 	"maille/relay/track"
@@ -32,10 +33,11 @@ type outStream struct {
 	replays   replays
 	keyframes sentKeyframes
 
-	mu        sync.Mutex // guards history, omissions and breaks
+	mu        sync.Mutex // guards history, omissions, breaks and mappings
 	history   [relay.MaxSpatial]*repair.History
 	omissions [relay.MaxSpatial]*repair.Omissions
 	breaks    gopBreaks
+	mappings  forwardedMappings
 
 	layers   atomic.Uint32
 	watchers atomic.Uint32 // downstream subscribers, as reported by the peer
@@ -46,7 +48,9 @@ type outStream struct {
 
 	// The fields below are accessed only by the bundler.
 	lane   int   // index into lanes.open
-	sentAt int64 // when the last packet was sent
+	sentAt int64 // when the last packet was sent, except repairs and copies, whose order does not matter
+
+	reportedDrops uint64 // accessed only by the maintain goroutine
 
 	packets atomic.Uint64
 	bytes   atomic.Uint64
@@ -88,6 +92,15 @@ func (o *outStream) Push(p *relay.Packet) {
 
 // Clock implements relay.Sink.
 func (o *outStream) Clock(c relay.Clock) {
+	rate := codec.Of(o.track.Mime()).ClockRate()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.mappings.admit(c, rate) {
+		o.sendClock(c)
+	}
+}
+
+func (o *outStream) sendClock(c relay.Clock) {
 	o.s.control.add(&linkpb.Control{Body: &linkpb.Control_Clock{Clock: &linkpb.Clock{
 		Handle: uint32(o.handle), Spatial: uint32(c.Spatial), Ntp: c.NTP, Rtp: c.RTP,
 	}}})

@@ -180,7 +180,7 @@ func (t *outgoingStreams) open(op *opening) (_ *outStream, err error) {
 	t.s.control.add(&linkpb.Control{Body: &linkpb.Control_Opened{Opened: &linkpb.Opened{Handle: uint32(op.handle)}}})
 	for enc := range uint8(relay.MaxSpatial) {
 		if c, ok := track.LastClock(enc); ok {
-			o.Clock(c)
+			o.sendClock(c) // the peer takes it for new, so the next one must follow
 		}
 	}
 	tap := track.Attach(o, relay.NoLayers)
@@ -213,11 +213,18 @@ func (s *Session) Revoke(id relay.TrackID) {
 	}
 }
 
-// sendStats sends the peer the sent and dropped packet counts of each outgoing track, and the number of local sinks of
-// each incoming track.
+// sendStats sends the peer the sent and dropped packet counts of each outgoing track that has dropped more packets, and
+// the number of local sinks of each incoming track.
 func (s *Session) sendStats() {
 	for _, o := range s.outgoing.all() {
-		stats := &linkpb.TrackStats{Handle: uint32(o.handle), Packets: o.packets.Load(), Bytes: o.bytes.Load(), Shed: o.dropped.Load()}
+		dropped := o.dropped.Load()
+		if dropped == o.reportedDrops {
+			continue // the peer reads no other counter
+		}
+		o.reportedDrops = dropped
+		stats := &linkpb.TrackStats{
+			Handle: uint32(o.handle), Packets: o.packets.Load(), Bytes: o.bytes.Load(), Shed: dropped,
+		}
 		s.control.add(&linkpb.Control{Body: &linkpb.Control_Stats{Stats: stats}})
 	}
 	for _, u := range s.incoming.all() {
