@@ -31,11 +31,14 @@ type lanes struct {
 	limit   int // how many lanes both nodes support
 	open    [maxLanes]atomic.Pointer[lane]
 	inUse   atomic.Pointer[laneSet]
-	needed  laneCount // for what this node sends; accessed only by the maintain goroutine
-	turn    turn      // accessed only by the bundler
+	turn    turn // accessed only by the bundler
 
 	taken    [maxLanes]atomic.Bool // a connection has been accepted, or keepOpen is running
 	accepted chan acceptedLane     // unbuffered
+
+	// The fields below are accessed only by the maintain goroutine.
+	needed         laneCount // for what this node sends
+	congestedUntil int64
 }
 
 // portKind says from which port a lane was dialed.
@@ -87,7 +90,7 @@ func (ls *lanes) primary() *lane {
 }
 
 // tune adapts the lanes to the traffic, and probes those with their own port. It runs once per probe interval.
-func (ls *lanes) tune() {
+func (ls *lanes) tune(now int64) {
 	s := ls.s
 	ls.needed = ls.needed.next(s.rates.sent.perSecond.Load(), s.rates.sentBytes.perSecond.Load()/wire.MaxDatagram)
 	// The peer's datagrams are counted as full-size, so this is at least what the peer wants to use.
@@ -103,7 +106,7 @@ func (ls *lanes) tune() {
 			ls.check(l, i)
 		}
 	}
-	ls.spread()
+	ls.spread(now)
 }
 
 // check closes a lane that has the wrong port or has failed. Lanes on the link port fail with the control connection.

@@ -222,7 +222,7 @@ func (s *Session) maintain() {
 			s.measureRates(now)
 			s.tuneSize(now)
 			s.tryLimit(now)
-			s.lanes.tune()
+			s.lanes.tune(now)
 			s.shedding.tune(now)
 			s.tuneParity(now)
 		}

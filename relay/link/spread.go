@@ -25,6 +25,9 @@ const (
 	flowletGap = int64(10 * time.Millisecond)
 	// Probes sample the wait for the CPU only five times a second, so the longest wait is a multiple of theirs.
 	cpuWaitFactor = 4
+	// A link counts as congested for congestionMemory after its rate limit has gone, because cross traffic can make a
+	// queue look like a longer path, which lifts the limit until the queue grows again.
+	congestionMemory = int64(10 * time.Second)
 )
 
 // laneCount is how many lanes a link's traffic calls for.
@@ -95,7 +98,7 @@ func (set *laneSet) laneFor(kind relay.Kind, handle uint16, t turn) int {
 }
 
 // spread chooses the lanes for media. It runs once per probe interval.
-func (ls *lanes) spread() {
+func (ls *lanes) spread(now int64) {
 	open := laneSet{shared: []int{0}}
 	for i := 1; i < ls.limit; i++ {
 		switch l := ls.usable(i); {
@@ -106,9 +109,12 @@ func (ls *lanes) spread() {
 			open.shared = append(open.shared, i)
 		}
 	}
+	if ls.s.sent.RateCap() > 0 {
+		ls.congestedUntil = now + congestionMemory
+	}
 	count := ls.needed
 	// On a congested path, each lane would add its own burst, or its own share if QUIC's congestion control applies.
-	if ls.s.sent.RateCap() > 0 || !ls.primary().conn.WindowOpen() {
+	if now < ls.congestedUntil || !ls.primary().conn.WindowOpen() {
 		count.shared = 1
 	}
 	ls.inUse.Store(new(count.choose(open)))

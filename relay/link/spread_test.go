@@ -155,6 +155,9 @@ func shareOfBottleneck(t *testing.T, narrow conditions, laneLimit int) (share fl
 		var stop func()
 		deliver(t, conditions{Delay: narrow.Delay}, ld, func(p *pair, at time.Duration) {
 			s := p.a.Session("b")
+			if at >= ld.warm && s.sent.RateCap() == 0 {
+				t.Logf("no rate limit after %v", at)
+			}
 			switch at {
 			case 0:
 				synctest.Wait()
