@@ -144,7 +144,7 @@ func TestLanesTakeNoLargerShare(t *testing.T) {
 }
 
 // shareOfBottleneck returns what a link of 100 Mbit/s carries, once its path narrows and a bulk transfer starts. It
-// checks that only lane 0 carries media in that time.
+// checks that the link has returned to lane 0 by then.
 func shareOfBottleneck(t *testing.T, narrow conditions, laneLimit int) (share float64) {
 	synctest.Test(t, func(t *testing.T) {
 		ld := cameras
@@ -155,8 +155,8 @@ func shareOfBottleneck(t *testing.T, narrow conditions, laneLimit int) (share fl
 		var stop func()
 		deliver(t, conditions{Delay: narrow.Delay}, ld, func(p *pair, at time.Duration) {
 			s := p.a.Session("b")
-			if at >= ld.warm && s.sent.RateCap() == 0 {
-				t.Logf("no rate limit after %v", at)
+			if lanes := s.lanes.count(); at >= ld.warm+200*ms && lanes != 1 {
+				t.Errorf("%d lanes after %v", lanes, at)
 			}
 			switch at {
 			case 0:
@@ -174,9 +174,11 @@ func shareOfBottleneck(t *testing.T, narrow conditions, laneLimit int) (share fl
 				received := p.b.Session("a").Stats().Received.Bytes - before
 				share = 8 * float64(received) / ld.measured.Seconds() / narrow.Rate
 				stop()
-				for i, packets := range packetsByLane(s) {
-					if sent := packets - packetsBefore[i]; i > 0 && sent > 20 { // QUIC's keep-alives
-						t.Errorf("lane %d has sent %d packets on the congested path", i, sent)
+				packets := packetsByLane(s)
+				for i := 1; i < len(packets); i++ {
+					sent, primary := packets[i]-packetsBefore[i], packets[0]-packetsBefore[0]
+					if sent > primary/20 { // in turns, it would send as many as lane 0
+						t.Errorf("lane %d has sent %d packets, and lane 0 %d", i, sent, primary)
 					}
 				}
 			}
