@@ -18,11 +18,11 @@ count() {
 	wait $run || [ $? = 4 ] # the capture may taint the run
 }
 
+# Counting starts at least 15 s after the last join, because servers keep a new camera's highest layer on at first.
 if [ "${1:-}" = cameras-150 ]; then
-	count 'maille, three nodes' 55 'maille serve' 7882 cameras-150 --duration 30s
+	count 'maille, three nodes' 65 'maille serve' 7882 cameras-150 --duration 28s
 	exit
 fi
-# Both servers keep a new camera's highest layer on for up to 15 s.
 office=$(mktemp --suffix .yaml)
 trap 'rm "$census" "$office"' EXIT
 sed 's/^duration:.*/duration: 30s\nindependent: true/' bench/load/scenarios/office.yaml > "$office"

@@ -1,5 +1,5 @@
 about: 150 participants with every camera on, who page through the grid
-cores: 3
+cores: 2
 built_in_page: true
 ramp: 40s
 settle: 10s
