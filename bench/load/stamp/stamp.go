@@ -62,7 +62,7 @@ func Track(identity string, source int32) uint32 {
 	return h.Sum32()
 }
 
-// flip applies or removes the mask.
+// flip XORs a stamp with mask, so a second call restores it.
 func flip(b *[Size]byte) {
 	for i := 0; i < Size; i += 8 {
 		binary.LittleEndian.PutUint64(b[i:], binary.LittleEndian.Uint64(b[i:])^mask)

@@ -111,9 +111,9 @@ func raisePriority() {
 	}
 }
 
-// slowMonitor gives the Go runtime's monitor thread, which is the first that a process creates, a long timer slack.
-// The monitor takes the P away from the loop every 10 ms, and then polls every 20 µs for a while. Without the required
-// privileges, that only costs CPU time.
+// slowMonitor gives the Go runtime's monitor thread (sysmon), which is the first that a process creates, a long timer
+// slack. The loop never yields, so sysmon retakes its scheduler slot every 10 ms, and then wakes up every 20 µs for a
+// while. Setting the slack needs privileges. If it fails, the emulation stays correct and only takes more CPU time.
 func slowMonitor() {
 	threads, err := os.Open("/proc/self/task")
 	if err != nil {
