@@ -120,7 +120,7 @@ func (s *Routes) approve(c *webapi.Call) (any, error) {
 	}
 	return nil, s.revise(c, q.Version, files.Approved, func(t text) error {
 		if t.minutes != nil {
-			t.minutes.Approved, t.minutes.Unreconciled = true, false
+			t.minutes.Approve()
 		} else {
 			t.transcript.Approve()
 		}

@@ -45,18 +45,19 @@ func (m *Minutes) Correct(c Correction) error {
 		return errors.New("the minutes need a summary")
 	}
 	line := func(s string) string { return document.Line(s, len(s)) }
-	entries := func(all []Entry) (texts []string, times []transcript.Seconds) {
+	entries := func(before []Item, all []Entry) (texts []string, times []transcript.Seconds, _ []Evidence) {
 		texts = []string{}
+		var kept []Entry
 		for _, e := range all {
-			if line(e.Text) != "" {
-				texts, times = append(texts, line(e.Text)), append(times, e.Time)
+			if e.Text = line(e.Text); e.Text != "" {
+				texts, times, kept = append(texts, e.Text), append(times, e.Time), append(kept, e)
 			}
 		}
-		return texts, times
+		return texts, times, keepEvidence(before, kept)
 	}
 	m.Summary, m.Participants, m.Superseded = summary, nil, nil
-	m.Decisions, m.DecisionTimes = entries(c.Decisions)
-	m.Actions, m.ActionTimes = entries(c.Actions)
+	m.Decisions, m.DecisionTimes, m.DecisionEvidence = entries(m.DecisionItems(), c.Decisions)
+	m.Actions, m.ActionTimes, m.ActionEvidence = entries(m.ActionItems(), c.Actions)
 	for _, name := range c.Participants {
 		if line(name) != "" {
 			m.Participants = append(m.Participants, line(name))

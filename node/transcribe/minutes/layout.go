@@ -77,21 +77,24 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 	for paragraph := range strings.Lines(m.Summary) {
 		d.Add(document.Body, paragraph)
 	}
-	section := func(heading string, items []string, times []transcript.Seconds) {
+	section := func(heading string, items []Item) {
 		d.Add(document.Heading, heading)
 		if len(items) == 0 {
 			d.Add(document.Body, l.none)
 		}
-		for i, text := range items {
-			d.Add(document.Item, text)
-			if i < len(times) && times[i] != 0 { // releases before v1.2.0 stored no times
-				d.Continue(document.Plain, "("+times[i].Clock()+")")
+		for _, item := range items {
+			d.Add(document.Item, item.Text)
+			if item.Time != 0 {
+				d.Continue(document.Plain, "("+item.Time.Clock()+")")
+			}
+			if item.Doubt != "" {
+				d.Continue(document.Bold, describeDoubt(m.Language, item.Evidence))
 			}
 		}
 	}
 	d.AddVotes(m.Votes)
-	section(l.decisions, m.Decisions, m.DecisionTimes)
-	section(l.actions, m.Actions, m.ActionTimes)
+	section(l.decisions, m.DecisionItems())
+	section(l.actions, m.ActionItems())
 	if len(m.Superseded) > 0 {
 		d.Add(document.Heading, l.superseded)
 	}
@@ -105,4 +108,43 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 func describeGaps(gaps []transcript.Seconds) string {
 	times := slices.Compact([]string{gaps[0].Clock(), gaps[len(gaps)-1].Clock()})
 	return fmt.Sprintf("%d (%s)", len(gaps), strings.Join(times, " – "))
+}
+
+// doubtLabels start with the same words in each language, so that a clerk can search for them.
+var doubtLabels = map[string]struct{ noPassage, unmatched, other string }{
+	"de": {
+		"Zu prüfen: Passage nicht gefunden.", "Zu prüfen, nicht im Transkript: %s.",
+		"Zu prüfen: Die Passage sagt das möglicherweise nicht.",
+	},
+	"en": {
+		"To review: passage not found.", "To review, not in the transcript: %s.",
+		"To review: the passage may not say this.",
+	},
+	"es": {
+		"Por revisar: pasaje no encontrado.", "Por revisar, no figura en la transcripción: %s.",
+		"Por revisar: puede que el pasaje no diga esto.",
+	},
+	"fr": {
+		"À vérifier : passage introuvable.", "À vérifier, absent de la transcription : %s.",
+		"À vérifier : le passage ne dit peut-être pas cela.",
+	},
+	"it": {
+		"Da verificare: passaggio non trovato.", "Da verificare, assente dalla trascrizione: %s.",
+		"Da verificare: il passaggio potrebbe non dirlo.",
+	},
+	"nl": {
+		"Te controleren: passage niet gevonden.", "Te controleren, niet in het transcript: %s.",
+		"Te controleren: de passage zegt dit mogelijk niet.",
+	},
+}
+
+func describeDoubt(language string, e Evidence) string {
+	l := cmp.Or(doubtLabels[language], doubtLabels["en"])
+	switch e.Doubt {
+	case NoPassage:
+		return l.noPassage
+	case Unmatched:
+		return fmt.Sprintf(l.unmatched, strings.Join(e.Unmatched, " · "))
+	}
+	return l.other
 }

@@ -81,6 +81,9 @@ type Minutes struct {
 	// DecisionTimes and ActionTimes have a time in the transcript for each decision and action.
 	DecisionTimes []transcript.Seconds `json:"decision_times,omitempty"`
 	ActionTimes   []transcript.Seconds `json:"action_times,omitempty"`
+	// DecisionEvidence and ActionEvidence have an element for each too.
+	DecisionEvidence []Evidence `json:"decision_evidence,omitempty"`
+	ActionEvidence   []Evidence `json:"action_evidence,omitempty"`
 	// Superseded lists what no longer holds. It is kept, because the model may be wrong about that.
 	Superseded []Superseded `json:"superseded,omitempty"`
 	// Unreconciled means that the model could not say which decisions were superseded.
