@@ -184,7 +184,9 @@ func (r *replica) compose(
 	}
 	doc := transcript.New(h, labelVoices(utterances), recordings)
 	doc.Truncated = r.journal.Full() || stored != nil && stored.Truncated
+	doc.Ended = r.service.now().Add(-time.Since(r.endedAt)).Truncate(time.Millisecond).UTC()
 	if stored != nil {
+		doc.Ended = stored.Ended // a node with a late part has also seen the end late
 		doc.Succeed(stored)
 	}
 	return doc

@@ -34,7 +34,7 @@ type Parts struct {
 	Recordings func(*livekit.ListEgressRequest) *livekit.ListEgressResponse
 	// Describe returns the title and the local time of a room's documents.
 	Describe func(room string, started time.Time) document.Meeting
-	// Votes returns the results of the polls and votes that were opened in a room during a period.
+	// Votes returns the polls and votes that were open in a room at any time of a period.
 	Votes func(room string, from, to time.Time) []document.Vote
 }
 

@@ -191,19 +191,8 @@ func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *t
 	if err != nil {
 		return nil, nil, err
 	}
-	m.Participants, m.Votes = doc.Speakers(), s.parts.Votes(h.Room, doc.Started, endOf(doc).Add(voteDelay))
+	m.Participants, m.Votes = doc.Speakers(), s.votesOf(ctx, h, doc)
 	return doc, []file{{"json", m.JSON()}, {"md", m.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()}}, nil
-}
-
-// voteDelay is how long after the last word a vote can be opened and still belong to the minutes.
-const voteDelay = time.Minute
-
-func endOf(doc *transcript.Document) time.Time {
-	var last transcript.Seconds
-	for _, segment := range doc.Segments {
-		last = max(last, segment.End)
-	}
-	return doc.Started.Add(time.Duration(float64(last) * float64(time.Second)))
 }
 
 func linesOf(doc *transcript.Document) (lines []minutes.Line) {

@@ -32,16 +32,24 @@ func (s *Service) Held(m *meetpb.Meeting) bool {
 	return p != nil && s.api.Decisions.Controls(m).IsCurrent(p.Round, p.OpenedMs)
 }
 
-// Results returns those of the polls that were opened in a room's meeting during a period.
+// Results returns the polls of a room's meeting that were open at any time of a period, oldest first. Those that are
+// not counted yet have no counts.
 func (s *Service) Results(room string, from, to time.Time) (results []document.Vote) {
 	id, ok := directory.MeetingID(room)
 	if !ok {
 		return nil
 	}
-	for _, row := range s.closed(id) {
-		if ms := row.Value.OpenedMs; ms >= from.UnixMilli() && ms <= to.UnixMilli() {
-			results = append(results, resultOf(row.Value))
+	for _, row := range slices.SortedFunc(slices.Values(s.polls.List(id+"/")), byTime) {
+		p := row.Value
+		closedBefore := p.ClosedMs != 0 && p.ClosedMs < from.UnixMilli()
+		if p.State == meetpb.Poll_DRAFT || closedBefore || p.OpenedMs > to.UnixMilli() {
+			continue
 		}
+		result := resultOf(p)
+		if p.State != meetpb.Poll_CLOSED {
+			result.Open, result.Counts = true, nil
+		}
+		results = append(results, result)
 	}
 	return results
 }

@@ -24,6 +24,8 @@ type Vote struct {
 	Choices    []string `json:"choices,omitempty"`
 	Counts     []uint32 `json:"counts,omitempty"`
 	Electorate int      `json:"electorate,omitempty"`
+	// Open means that it was not counted yet when the document was written, and so has no Counts.
+	Open bool `json:"open,omitempty"`
 }
 
 // VoteTexts are the fixed words of a result in one language.
@@ -33,32 +35,40 @@ type VoteTexts struct {
 	Colon string
 	// kinds and choices are separated by commas.
 	kinds, choices string
+	// open takes the place of the counts.
+	open string
 }
 
 var voteTexts = map[string]VoteTexts{
 	"de": {
 		"Abstimmungen", "Stimmberechtigte", "Abgegebene Stimmen", ":",
 		"Umfrage,namentliche Abstimmung,geheime Abstimmung", "Ja,Nein,Enthaltung",
+		"Bei Erstellung dieses Dokuments noch nicht ausgezählt",
 	},
 	"en": {
 		"Polls and votes", "Entitled to vote", "Ballots cast", ":",
 		"poll,roll call,secret ballot", "For,Against,Abstain",
+		"Not yet counted when this document was written",
 	},
 	"es": {
 		"Votaciones", "Con derecho a voto", "Votos emitidos", ":",
 		"encuesta,votación nominal,votación secreta", "A favor,En contra,Abstención",
+		"Sin escrutar cuando se redactó este documento",
 	},
 	"fr": {
 		"Sondages et votes", "Inscrits", "Votants", " :",
 		"sondage,vote nominal,vote à bulletin secret", "Pour,Contre,Abstention",
+		"Pas encore dépouillé lors de la rédaction de ce document",
 	},
 	"it": {
 		"Votazioni", "Aventi diritto", "Votanti", ":",
 		"sondaggio,voto nominale,voto segreto", "Favorevoli,Contrari,Astenuti",
+		"Scrutinio non ancora effettuato alla stesura di questo documento",
 	},
 	"nl": {
 		"Stemmingen", "Stemgerechtigden", "Uitgebrachte stemmen", ":",
 		"peiling,hoofdelijke stemming,geheime stemming", "Voor,Tegen,Onthouding",
+		"Nog niet geteld toen dit document werd opgesteld",
 	},
 }
 
@@ -89,6 +99,10 @@ func (d *Document) AddResult(v Vote) {
 	if v.Kind != QuickPoll {
 		choices = t.Choices()
 		d.Add(Item, t.Electorate+t.Colon, strconv.Itoa(v.Electorate))
+	}
+	if v.Open {
+		d.Add(Item, t.open)
+		return
 	}
 	for _, n := range v.Counts {
 		cast += n

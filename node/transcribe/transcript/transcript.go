@@ -24,6 +24,8 @@ type Document struct {
 	// Started is the instant from which times count: the start of the recording with the egress ID Recording, if any.
 	Started   time.Time `json:"started"`
 	Recording string    `json:"recording,omitempty"`
+	// Ended is when the transcription stopped, which can be long after the last word. v1.3.0 does not store it.
+	Ended time.Time `json:"ended,omitzero"`
 	// Truncated means that the end is missing, because the transcript reached its size limit.
 	Truncated bool `json:"truncated,omitempty"`
 	// Revision counts how often a node has added its part after the files were first written.

@@ -11,6 +11,7 @@ import { box, hint } from "../widgets.js";
  * @property {string[]} [choices] of a quick poll
  * @property {number[]} [counts]
  * @property {number} [electorate]
+ * @property {boolean} [open] in minutes: it was not counted yet
  *
  * @typedef {object} Progress
  * @property {string} id
@@ -34,6 +35,7 @@ export const turnoutOf = ({ turnout, electorate }) =>
 
 /** @param {Result} result */
 export function resultLine(result) {
+  if (result.open) return t("pollStillOpen", { question: result.question });
   const counts = choicesOf(result).map((action, i) => t("actionOn", { action, name: result.counts?.[i] ?? 0 }));
   return `${result.question} (${t(`poll_${result.kind}`)}) – ${counts.join(", ")}`;
 }
