@@ -17,6 +17,9 @@ import (
 // ticksPerSecond is USER_HZ, the unit of CPU times in /proc. It is 100 on all platforms.
 const ticksPerSecond = 100
 
+// schedIdle is SCHED_IDLE, the policy of a process that only gets CPU time which no other wants.
+const schedIdle = 5
+
 // Sample is one measurement.
 type Sample struct {
 	overload.Usage
@@ -41,6 +44,7 @@ type Meter struct {
 	isChild map[int]bool // by PID, so that the stat file of an unrelated process is read only once
 	own     uint         // ticks at the last sample
 	total   uint
+	idle    map[int]uint // ticks of the children under SCHED_IDLE, by PID
 	at      time.Time
 }
 
@@ -91,19 +95,42 @@ func (m *Meter) sampleProc(proc procfs.FS, now time.Time, s *Sample) {
 
 	own := stat.UTime + stat.STime
 	total := own + uint(stat.CUTime+stat.CSTime) // children that have exited
+	idle, spare := make(map[int]uint), uint(0)
 	for _, child := range m.children(proc) {
-		total += child.UTime + child.STime
-		s.ChildMemory += uint64(child.ResidentMemory())
+		used := child.UTime + child.STime
+		total += used
+		s.ChildMemory += memoryOf(proc, child)
+		if child.Policy == schedIdle {
+			idle[child.PID], spare = used, spare+used-min(used, m.idle[child.PID])
+		}
 	}
 	total = max(total, m.total) // a child that exits between the two reads is counted by the next sample
+	used, underQuota := total-m.total, available.cores < float64(cpus)
+	if !underQuota { // the time of an idle child, such as the minutes model, is still available to meetings
+		used -= min(spare, used)
+	}
 	if ticks := now.Sub(m.at).Seconds() * ticksPerSecond; !m.at.IsZero() && ticks > 0 {
 		s.OwnCPU = min(1, float64(own-m.own)/ticks/s.Cores)
-		s.CPU = min(1, max(s.OwnCPU, float64(total-m.total)/ticks/available.cores))
-		if available.cores < float64(cpus) { // a used-up quota pauses the whole cgroup, whatever the priorities in it
+		s.CPU = min(1, max(s.OwnCPU, float64(used)/ticks/available.cores))
+		if underQuota { // a used-up quota pauses the whole cgroup, whatever the priorities in it
 			s.OwnCPU = s.CPU
 		}
 	}
-	m.own, m.total, m.at = own, total, now
+	m.own, m.total, m.idle, m.at = own, total, idle, now
+}
+
+// memoryOf omits the mapped files of an idle child, such as a model's weights. Linux reclaims them when meetings need
+// the memory, which only slows that child.
+func memoryOf(proc procfs.FS, child procfs.ProcStat) uint64 {
+	if child.Policy != schedIdle {
+		return uint64(child.ResidentMemory())
+	}
+	p, err := proc.Proc(child.PID)
+	if err != nil { // it has exited
+		return 0
+	}
+	status, _ := p.NewStatus() // likewise
+	return status.RssAnon
 }
 
 // children returns the direct children of the process. It scans /proc because the children file is missing from

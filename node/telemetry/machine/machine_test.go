@@ -68,6 +68,27 @@ func TestChildrenCount(t *testing.T) {
 	f.expect(3, 2./8, 1./8, 1./16)
 }
 
+func TestIdleChildIsNoLoad(t *testing.T) {
+	for quota, want := range map[string]float64{"max": 0, "400000": 1} {
+		f := newFake(t, map[string]string{"proc/10/cgroup": "0::/\n", "sys/fs/cgroup/cpu.max": quota + " 100000\n"})
+		model := func(ticks int) {
+			f.write("proc/11/stat", fmt.Sprintf("11 (a) R 10 0 0 0 0 0 0 0 0 0 %d 0 0 0 0 0 1 0 0 0 %d%s %d%s\n",
+				ticks, 4*gib/os.Getpagesize(), strings.Repeat(" 0", 16), schedIdle, strings.Repeat(" 0", 11)))
+			f.write("proc/11/status", "RssAnon:\t1048576 kB\n")
+		}
+		f.expect(1, 0, 0, 1./16)
+		model(400)
+		f.expect(2, want, want, 2./16)
+		model(800)
+		f.expect(3, want, want, 2./16)
+		if err := os.RemoveAll(filepath.Join(f.root, "proc/11")); err != nil {
+			t.Fatal(err)
+		}
+		f.process(10, 1, 0, 800, 0)
+		f.expect(4, 0, 0, 1./16)
+	}
+}
+
 func TestCgroupLimits(t *testing.T) {
 	for name, files := range map[string]map[string]string{
 		"version 2, limit on the parent": {
