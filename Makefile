@@ -240,6 +240,10 @@ SPEECH_ENGINE ?= $(HOME)/.cache/maille/test-speech
 speech-engine: build ## install the speech engine for tests, in SPEECH_ENGINE
 	bin/maille speech install --dir $(SPEECH_ENGINE)
 
+MINUTES_MODEL ?= $(HOME)/.cache/maille/test-minutes
+minutes-model: build ## install the minutes model for tests, in MINUTES_MODEL
+	bin/maille minutes install --dir $(MINUTES_MODEL)
+
 bench-speech: speech-engine $(NODE_MODULES) ## measure the speech engine's subtitles, transcript and speaker labels (requires root); ARGS='-recordings DIR', see bench/speech/doc.go
 	go run ./bench/speech -engine $(SPEECH_ENGINE) $(ARGS)
 

@@ -459,7 +459,8 @@ transcribe:
 
   # The language model that summarises transcripts.
   minutes:
-    # Base URL of the OpenAI-compatible chat API that writes minutes.
+    # Base URL of the OpenAI-compatible chat API that writes minutes. Not needed with the
+    # installed minutes model.
     # url: http://127.0.0.1:8081/v1
     # Chat servers by region, with the same rules as transcribe.regions.
     # regions: {paris: "http://10.1.0.9:8081/v1"}
@@ -467,9 +468,12 @@ transcribe:
     # key: the-chat-api-key
     # Model name, for chat servers that require one.
     # model: mistral-small
-    # Context size of the model, at least 2048. Longer transcripts are summarised in parts.
+    # Context size of a chat server, at least 2048. Longer transcripts are summarised in parts.
     # 0 means 4096.
     context_tokens: 0
+    # Directory of the model from `maille minutes install`, which runs if no chat server is
+    # set. Empty means that command's default directory, or no model for an embedded node.
+    # model_dir: /opt/maille-minutes
 
 # Built-in meeting service. Use the same settings on all nodes.
 meetings:

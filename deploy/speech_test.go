@@ -26,11 +26,23 @@ func TestChartWithSpeechEngine(t *testing.T) {
 	}
 }
 
-// An upgrade with --reuse-values has no speech section.
+func TestChartWithMinutesModel(t *testing.T) {
+	objects := mustRender(t, "paris", `{minutes: {enabled: true}}`)
+	installers := objects["StatefulSet paris"].Spec.Template.Spec.InitContainers
+	want := []string{"minutes", "install", "--dir", configOf(t, objects).Transcribe.Minutes.ModelDir}
+	if len(installers) != 1 || !slices.Equal(installers[0].Args, want) {
+		t.Errorf("init containers: %+v, want one that runs %q", installers, want)
+	}
+}
+
+// An upgrade with --reuse-values has no speech or minutes section.
 func TestChartWithoutSpeechEngine(t *testing.T) {
 	for name, change := range map[string]func(map[string]any){
-		"default":      func(map[string]any) {},
-		"older values": func(values map[string]any) { delete(values, "speech") },
+		"default": func(map[string]any) {},
+		"older values": func(values map[string]any) {
+			delete(values, "speech")
+			delete(values, "minutes")
+		},
 	} {
 		objects, err := render(t, change, nil)
 		if err != nil {

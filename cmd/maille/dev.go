@@ -23,6 +23,7 @@ import (
 	"maille/node/meet"
 	"maille/node/transcribe"
 	"maille/node/transcribe/engine"
+	"maille/node/transcribe/localmodel"
 )
 
 // portStep is the port offset between consecutive nodes. It keeps the last digit of each port the same on all nodes.
@@ -117,7 +118,7 @@ func dev(ctx context.Context, out io.Writer, common config.Config, regions []str
 	defer os.RemoveAll(dir)
 	fmt.Fprintf(out, "maille dev: %d nodes, dev keys, on this machine only\n\n", len(regions))
 	tuneHeap(common)
-	common.Transcribe.EngineDir = engineDir(common.Transcribe)
+	findModels().fill(&common.Transcribe)
 	run, cancel := context.WithCancel(ctx)
 	m := &devMesh{common: common, regions: regions, dir: dir, log: log}
 	defer m.close()
@@ -200,6 +201,9 @@ func announce(ctx context.Context, out io.Writer, cfg config.Config, nodes []*no
 	}
 	if !transcribe.Enabled(cfg.Transcribe) {
 		fmt.Fprintf(out, "\nSubtitles are off. To turn them on:  %s\n", engine.InstallCommand)
+	}
+	if !transcribe.MinutesEnabled(cfg.Transcribe.Minutes) {
+		fmt.Fprintf(out, "\nMinutes are off. To turn them on:  %s\n", localmodel.InstallCommand)
 	}
 	token, err := auth.Mint(auth.DevKey, cfg.APIKeys()[auth.DevKey], &auth.Claims{
 		Identity: "ann", Video: &auth.Grants{RoomJoin: true, Room: "standup"},

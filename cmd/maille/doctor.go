@@ -49,7 +49,7 @@ if a check fails.`,
 			if err != nil {
 				return err
 			}
-			cfg.Transcribe.EngineDir = engineDir(cfg.Transcribe)
+			findModels().fill(&cfg.Transcribe)
 			findings := doctor.Examine(cmd.Context(), cfg, thisMachine(cmd.Context(), cfg))
 			if h := cfg.HTTPS; usesService(file) {
 				if err := checkServiceCanRead(cmd.Context(), h.Cert, h.Key); err != nil {

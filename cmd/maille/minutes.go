@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"time"
 
@@ -14,13 +15,13 @@ import (
 	"maille/node/config"
 	"maille/node/transcribe"
 	"maille/node/transcribe/document"
+	"maille/node/transcribe/localmodel"
 	"maille/node/transcribe/minutes"
-	"maille/node/util/redact"
 )
 
 func minutesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "minutes", Short: "Test the language model that writes minutes"}
-	cmd.AddCommand(minutesCheckCommand())
+	cmd := &cobra.Command{Use: "minutes", Short: "Install and test the language model that writes minutes"}
+	cmd.AddCommand(minutesInstallCommand(), minutesDownloadCommand(), minutesCheckCommand())
 	return cmd
 }
 
@@ -29,9 +30,10 @@ func minutesCheckCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Have the chat server write the minutes of a built-in meeting, and score them",
-		Long: `Send a built-in French meeting of three minutes to the chat server in transcribe.minutes, as a node
-would. Print the minutes, and the decisions and actions that the model found, missed and invented.
+		Short: "Have the model write the minutes of a built-in meeting, and score them",
+		Long: `Send a built-in French meeting of three minutes to the chat server in transcribe.minutes, or else to
+the installed model, as a node would. Print the minutes, and the decisions and actions that the model
+found, missed and invented.
 The meeting has a reversed decision, a rejected proposal and a task that changes its owner. Scoring
 is by keywords, so read the minutes too. It needs no running node, and exits with 1 if anything is
 missed or invented. A server without a GPU can take several minutes.`,
@@ -46,7 +48,8 @@ missed or invented. A server without a GPU can take several minutes.`,
 			if err != nil {
 				return err
 			}
-			result, err := checkMinutes(cmd.Context(), transcribe.MinutesOptions(s.Config), cmd.ErrOrStderr())
+			findModels().fill(&s.Config.Transcribe)
+			result, err := checkMinutes(cmd.Context(), s.Config, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -76,23 +79,30 @@ type minutesResult struct {
 	Minutes minutes.Minutes `json:"minutes"`
 }
 
-func checkMinutes(ctx context.Context, o minutes.Options, progress io.Writer) (minutesResult, error) {
-	if o.URL == "" {
-		return minutesResult{}, errors.New("no chat server is configured; set transcribe.minutes.url, or try:  " +
-			"maille minutes check --transcribe-minutes-url http://127.0.0.1:8081/v1")
+func checkMinutes(ctx context.Context, cfg config.Config, progress io.Writer) (minutesResult, error) {
+	chat, err := transcribe.OpenChat(ctx, cfg, nil, slog.New(slog.DiscardHandler)) // Explain has its failures
+	if errors.Is(err, transcribe.ErrNoChat) {
+		return minutesResult{}, errors.New("no chat server is configured; run `" + localmodel.InstallCommand +
+			"`, set transcribe.minutes.url, or try:  maille minutes check --transcribe-minutes-url " +
+			"http://127.0.0.1:8081/v1")
 	}
+	if err != nil {
+		return minutesResult{}, err
+	}
+	defer chat.Close()
 	started := time.Now()
 	printer := &progressPrinter{out: progress, started: started}
-	o.Progress, o.Failed = printer.progress, func(err error) { printer.line("an attempt failed", err.Error()) }
-	client, err := minutes.New(o)
+	chat.Progress = printer.progress
+	chat.Failed = func(err error) { printer.line("an attempt failed", chat.Explain(err).Error()) }
+	client, err := minutes.New(chat.Options)
 	if err != nil {
 		return minutesResult{}, fmt.Errorf("transcribe.minutes: %w", err)
 	}
 	defer client.Close()
-	fmt.Fprintf(progress, "Sending a French meeting to %s.\n", redact.URL(o.URL))
+	fmt.Fprintf(progress, "Sending a French meeting to %s.\n", chat.Name)
 	m, err := client.Write(ctx, minutes.CheckLanguage, minutes.CheckLines())
 	if err != nil {
-		return minutesResult{}, fmt.Errorf("%s wrote no minutes: %w", redact.URL(o.URL), err)
+		return minutesResult{}, fmt.Errorf("%s wrote no minutes: %w", chat.Name, chat.Explain(err))
 	}
 	report := minutes.Check(m)
 	duration := time.Since(started).Round(time.Second / 10)

@@ -76,9 +76,9 @@ func TestMinutesCheckFailsABadModel(t *testing.T) {
 
 func TestMinutesCheckSaysWhatToFix(t *testing.T) {
 	for want, args := range map[string][]string{
-		"check the key":              nil,
-		"set transcribe.minutes.url": {"--transcribe-minutes-url="},
-		"at least 2048":              {"--transcribe-minutes-context-tokens=100"},
+		"check the key":          nil,
+		"maille minutes install": {"--transcribe-minutes-url=", "--transcribe-minutes-model-dir=" + t.TempDir()},
+		"at least 2048":          {"--transcribe-minutes-context-tokens=100"},
 	} {
 		if _, _, err := checkWithModel(t, "wrong", "", args...); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -111,7 +111,7 @@ func serve(ctx context.Context, out io.Writer, cfg config.Config, load func(cont
 		return err
 	}
 	tuneHeap(cfg)
-	cfg, load = withDefaultEngine(cfg, load)
+	cfg, load = withDefaultModels(cfg, load)
 	o := node.Options{
 		Config: cfg, LoadConfig: load, Identity: id, Log: log,
 		LogLevel: level, Spans: spans, Context: ctx,

@@ -2,12 +2,10 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
-	"maille/node/config"
 	"maille/node/transcribe/engine"
 )
 
@@ -28,12 +26,13 @@ the disk space and Python, and does nothing if the installation is up to date. R
 packaged server. From their next start, maille dev and maille serve run the engine, unless
 transcribe.url or transcribe.regions is set. To remove it, delete its directory.
 
-` + engine.Licences,
+` + engine.Product.Licences,
 		Example: "  maille speech install\n  maille speech install --from /media/usb/speech    # on a closed network",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := cmd.OutOrStdout()
-			if err := engine.Install(cmd.Context(), out, from, cmp.Or(dir, engine.DefaultDir())); err != nil {
+			err := engine.Install(cmd.Context(), out, from, cmp.Or(dir, engine.Product.DefaultDir()))
+			if err != nil {
 				return err
 			}
 			fmt.Fprintln(out, "The speech engine is installed, and has passed a test.")
@@ -68,25 +67,4 @@ func speechDownloadCommand() *cobra.Command {
 	cmd.Flags().StringVar(&platform, "platform", "linux/amd64",
 		"the server's: linux/amd64, linux/arm64 or darwin/arm64")
 	return cmd
-}
-
-// engineDir returns transcribe.engine_dir, or else the default directory if the engine is installed there. Only these
-// commands look there, so that a program that embeds a node does not start an engine by surprise.
-func engineDir(t config.Transcribe) string { return cmp.Or(t.EngineDir, engine.Find("")) }
-
-type loader = func(context.Context) (config.Config, error)
-
-// withDefaultEngine applies engineDir, also to what load returns, so that a reload does not see a change. load may be
-// nil.
-func withDefaultEngine(cfg config.Config, load loader) (config.Config, loader) {
-	found := engineDir(config.Transcribe{})
-	cfg.Transcribe.EngineDir = cmp.Or(cfg.Transcribe.EngineDir, found)
-	if load == nil {
-		return cfg, nil
-	}
-	return cfg, func(ctx context.Context) (config.Config, error) {
-		next, err := load(ctx)
-		next.Transcribe.EngineDir = cmp.Or(next.Transcribe.EngineDir, found)
-		return next, err
-	}
 }

@@ -3,6 +3,7 @@
 # Keep KEYS, for example in a .env file next to this one: your apps need the same key and secret.
 # For subtitles, install the speech engine in the volume, and restart the server:
 #   docker compose -f deploy/compose/one-server.yaml run --rm maille speech install
+# For minutes, do the same with `minutes install`.
 #   docker compose -f deploy/compose/one-server.yaml restart maille
 # To use whisper.cpp instead, set COMPOSE_PROFILES=subtitles and SPEECH_URL=http://127.0.0.1:8080/v1.
 name: maille-server

@@ -8,6 +8,7 @@ service: {type: LoadBalancer, annotations: {example.org/pool: public}}
 ingress: {enabled: true, className: nginx, host: paris.example.org, tlsSecret: paris-tls, annotations: {example.org/timeout: "60"}}
 storage: {whenScaled: Delete}
 speech: {enabled: true, from: /prompts/speech}
+minutes: {enabled: true, from: /prompts/minutes}
 priorityClassName: media
 podAnnotations: {example.org/owner: video}
 affinity: {nodeAffinity: {}}

@@ -10,6 +10,7 @@ func (c *Config) paths() []*string {
 	return []*string{
 		&c.DataDir, &c.CertsDir, &c.HTTPS.Cert, &c.HTTPS.Key, &c.TURN.Cert, &c.TURN.Key, &c.Audit.Dir, &c.Record.Dir,
 		&c.SIP.Cert, &c.SIP.Key, &c.SIP.Sentences, &c.Meetings.Brand.Logo, &c.Transcribe.EngineDir,
+		&c.Transcribe.Minutes.ModelDir,
 	}
 }
 

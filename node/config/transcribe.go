@@ -28,6 +28,7 @@ type Transcribe struct {
 type Minutes struct {
 	ModelServer   `yaml:",inline"`
 	ContextTokens uint32 `yaml:"context_tokens"`
+	ModelDir      string `yaml:"model_dir"`
 }
 
 // ModelServer says where a speech or language model runs.
@@ -126,7 +127,8 @@ var transcribeFields = []Field{
 	},
 	{
 		Key: "transcribe.minutes.url", Example: "http://127.0.0.1:8081/v1", ptr: func(c *Config) any { return &c.Transcribe.Minutes.URL },
-		Doc: "Base URL of the OpenAI-compatible chat API that writes minutes.",
+		Doc: "Base URL of the OpenAI-compatible chat API that writes minutes. Not needed with the\n" +
+			"installed minutes model.",
 	},
 	{
 		Key: "transcribe.minutes.regions", Example: `{paris: "http://10.1.0.9:8081/v1"}`, ptr: func(c *Config) any { return &c.Transcribe.Minutes.Regions },
@@ -142,7 +144,13 @@ var transcribeFields = []Field{
 	},
 	{
 		Key: "transcribe.minutes.context_tokens", Example: "4096", ptr: func(c *Config) any { return &c.Transcribe.Minutes.ContextTokens },
-		Doc: "Context size of the model, at least 2048. Longer transcripts are summarised in parts.\n0 means 4096.",
+		Doc: "Context size of a chat server, at least 2048. Longer transcripts are summarised in parts.\n0 means 4096.",
+	},
+	{
+		Key: "transcribe.minutes.model_dir", Example: "/opt/maille-minutes",
+		ptr: func(c *Config) any { return &c.Transcribe.Minutes.ModelDir },
+		Doc: "Directory of the model from `maille minutes install`, which runs if no chat server is\n" +
+			"set. Empty means that command's default directory, or no model for an embedded node.",
 	},
 }
 

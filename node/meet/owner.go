@@ -44,7 +44,7 @@ func (s *Service) session(c *webapi.Call) (any, error) {
 		user, unverified = map[string]string{"name": u.Name, "email": u.Email}, u.Email == "" && len(cfg.OIDC.CreatorDomains) > 0
 		s.noteUser(c, u)
 	}
-	subtitles, minutes := s.opts.Transcriber.Enabled(), s.api.Deps.Config.Transcribe.Minutes.Enabled()
+	subtitles, minutes := s.opts.Transcriber.Enabled(), s.opts.Transcriber.WritesMinutes()
 	var abilities transcribe.Abilities
 	if subtitles {
 		abilities = s.opts.Transcriber.Abilities()

@@ -11,5 +11,8 @@ type Abilities struct {
 // Enabled reports whether the node has started with a speech server or the speech engine. s may be nil.
 func (s *Service) Enabled() bool { return s != nil && s.cfg.Enabled() }
 
+// WritesMinutes reports whether the node has started with a chat server or the minutes model. s may be nil.
+func (s *Service) WritesMinutes() bool { return s != nil && s.cfg.Minutes.Enabled() }
+
 // Abilities returns the zero value for a server that the operator has configured.
 func (s *Service) Abilities() Abilities { return s.abilities }

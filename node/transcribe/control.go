@@ -26,8 +26,8 @@ func (s *Service) check(record *meshpb.Room, text string) error {
 		return status.Errorf(codes.InvalidArgument, `metadata must be empty or like {"language":"fr","transcript":true,"minutes":true}: %v`, err)
 	case s.cfg.URLFor(s.region, regions) == "":
 		return errNoServer("transcribe", regions)
-	case m.Minutes && s.cfg.Minutes.URLFor(s.region, regions) == "":
-		return errNoServer("transcribe.minutes", regions)
+	case m.Minutes && s.checkChat(regions) != nil:
+		return s.checkChat(regions)
 	case m.Transcript:
 		return s.parts.Files.Admit(record.Name)
 	}

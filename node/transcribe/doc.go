@@ -1,5 +1,5 @@
-// Package transcribe produces subtitles, transcripts and minutes with the installed speech engine (localengine.go), or
-// the operator's own speech and chat servers.
+// Package transcribe produces subtitles, transcripts and minutes with the installed speech engine (localengine.go) and
+// minutes model (chat.go), or the operator's own speech and chat servers.
 //
 // # From speech to subtitle
 //
@@ -20,7 +20,8 @@
 //  2. replicate.go copies the journal to two nodes in the room's regions. Text never enters the store, which all regions hold.
 //  3. finish.go: replica.finish gathers the journals of an ended transcript, claims it and writes the files (package
 //     transcript). Every node keeps its journal until the files contain it, so a node that was cut off adds its part later.
-//  4. summarise.go writes the minutes from the stored transcript (package minutes), and rewrite.go queues them again.
+//  4. summarise.go writes the minutes from the stored transcript (package minutes), with its votes (votes.go), on a
+//     node that can (minutesqueue.go). rewrite.go queues them again.
 //
 // The claim is not a store.Lease. It must fail without a quorum, or two sides of a partition would overwrite each
 // other's files, and it changes in one entry with the revision of those files.

@@ -110,7 +110,8 @@ func (s *Service) problems() (out []*adminpb.Problem) {
 	}
 	for _, row := range s.jobs.Find(transcribepb.Job_MINUTES_FAILED.String()) {
 		if job := row.Value; job.Node == s.self && s.claimAge(job) < failureReportTime {
-			report("minutes_failed", "check the chat server with maille doctor, then retry them", "the minutes of transcript %s failed on %s", row.ID, s.self)
+			report("minutes_failed", "check the minutes model or the chat server with maille doctor, then retry them",
+				"the minutes of transcript %s failed on %s", row.ID, s.self)
 		}
 	}
 	return out

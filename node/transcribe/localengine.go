@@ -6,6 +6,7 @@ import (
 
 	"maille/node/config"
 	"maille/node/transcribe/engine"
+	"maille/node/transcribe/installer"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 // Enabled reports whether a node has a speech server or the speech engine.
 func Enabled(t config.Transcribe) bool { return t.Enabled() || hasEngine(t) }
 
-func hasEngine(t config.Transcribe) bool { return t.EngineDir != "" && engine.Find(t.EngineDir) != "" }
+func hasEngine(t config.Transcribe) bool { return installer.Installed(t.EngineDir) }
 
 // withEngine makes the engine the speech server of the node's own region, unless there is another server.
 func withEngine(c config.Config) config.Transcribe {
@@ -36,7 +37,7 @@ func withEngine(c config.Config) config.Transcribe {
 func (s *Service) reportMissingEngine() {
 	if s.cfg.EngineDir != "" || s.cfg.Minutes.Enabled() {
 		s.deps.Log.Warn("subtitles and minutes are off, because no speech engine is installed",
-			"dir", cmp.Or(s.cfg.EngineDir, engine.DefaultDir()), "fix", engine.InstallCommand)
+			"dir", cmp.Or(s.cfg.EngineDir, engine.Product.DefaultDir()), "fix", engine.InstallCommand)
 	}
 }
 

@@ -16,8 +16,11 @@ import (
 // RewriteMinutes queues minutes that become the files.Edited edition of f. The job is like that of the first minutes,
 // under the edition's group, and so does not depend on that job's lifetime.
 func (s *Service) RewriteMinutes(ctx context.Context, f *filespb.File) error {
-	if !s.cfg.Enabled() || s.cfg.Minutes.URLFor(s.region, f.Regions) == "" {
-		return errNoServer("transcribe.minutes", f.Regions)
+	if !s.cfg.Enabled() {
+		return errDisabled
+	}
+	if err := s.checkChat(f.Regions); err != nil {
+		return err
 	}
 	source := files.Draft{
 		Room: f.Room, Group: files.Original.Of(f.Group), Kind: filespb.Kind_TRANSCRIPT, Extension: "json",

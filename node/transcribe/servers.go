@@ -5,18 +5,12 @@ import (
 
 	"maille/node/config"
 	"maille/node/transcribe/asr"
-	"maille/node/transcribe/minutes"
 )
 
 // SpeechOptions describes the speech server that a node uses for rooms without a region limit. Its URL is empty if there
 // is none.
 func SpeechOptions(c config.Config) asr.Options {
 	return speechOptions(c, c.Transcribe.URLFor(c.Region, nil))
-}
-
-// MinutesOptions is like SpeechOptions, for the chat server.
-func MinutesOptions(c config.Config) minutes.Options {
-	return minutesOptions(c, c.Transcribe.Minutes.URLFor(c.Region, nil))
 }
 
 func speechOptions(node config.Config, url string) asr.Options {
@@ -29,9 +23,4 @@ func speechOptions(node config.Config, url string) asr.Options {
 		}
 	}
 	return o
-}
-
-func minutesOptions(node config.Config, url string) minutes.Options {
-	c := node.Transcribe.Minutes
-	return minutes.Options{URL: url, Proxy: node.OutboundProxy, Key: c.Key, Model: c.Model, ContextTokens: int(c.ContextTokens)}
 }

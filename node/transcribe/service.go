@@ -42,7 +42,7 @@ type Parts struct {
 type Service struct {
 	deps         feature.Deps
 	parts        Parts
-	cfg          config.Transcribe // see withEngine
+	cfg          config.Transcribe // see withEngine and withModel
 	abilities    Abilities
 	self, region string
 	dir          string // of the journals
@@ -82,6 +82,7 @@ func New(d feature.Deps, p Parts) (*Service, error) {
 		dir: filepath.Join(d.Config.DataDir, "transcripts"), metrics: NewMetrics(), unit: d.Faults.Unit(fault.AgentJob, nil),
 		sessions: make(map[*room.Room]*session), replicas: make(map[string]*replica), summarising: make(map[string]bool),
 	}
+	s.cfg.Minutes = withModel(d.Config)
 	s.dial = destination.InUnit(s.unit, d.Net.DialContext)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.listening, s.stopListening = context.WithCancel(s.ctx)
@@ -131,8 +132,9 @@ func (s *Service) Start() {
 		}
 	})
 	s.deps.Faults.Loop(s.listening, &s.listeners, "minutes", func() {
+		waiting := make(map[string]time.Time)
 		for pause.For(s.listening, jobInterval) {
-			s.startMinutes()
+			s.startMinutes(waiting)
 		}
 	})
 }

@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// maxSummaries limits the minutes that a node writes concurrently. The others wait in the store.
-	maxSummaries = 2
 	// minutesTimeout ends the work of a server that keeps answering, but too slowly to be of use. It allows for a
 	// day-long meeting at 20 minutes for each of 70 parts. Package minutes limits the wait for each request.
 	minutesTimeout = 24 * time.Hour
@@ -33,34 +31,6 @@ var (
 	errObsolete = errors.New("the pending minutes were deleted, or a later version is stored")
 	errTooSlow  = errors.New("the minutes were not finished within a day; use a faster model or server")
 )
-
-// startMinutes starts the minutes that are assigned to this node, or whose node has failed.
-func (s *Service) startMinutes() {
-	for _, row := range s.jobs.Find(transcribepb.Job_SUMMARISING.String()) {
-		if within(row.Value.Header.GetRegions(), s.region) && s.claimable(row.Value) && s.reserveSummary(row.ID) {
-			s.unit.Go(&s.workers, func() {
-				defer s.releaseSummary(row.ID)
-				s.summarise(row.ID)
-			})
-		}
-	}
-}
-
-func (s *Service) reserveSummary(id string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.summarising[id] || len(s.summarising) >= maxSummaries {
-		return false
-	}
-	s.summarising[id] = true
-	return true
-}
-
-func (s *Service) releaseSummary(id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.summarising, id)
-}
 
 // summarise leaves the job for a later pass, or another node, if it is interrupted or has no quorum.
 func (s *Service) summarise(id string) {
@@ -117,18 +87,10 @@ func (s *Service) minutesVersion(job *transcribepb.Job) int64 {
 
 func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, error) {
 	h := claim.Header
-	o := minutesOptions(s.deps.Config, s.cfg.Minutes.URLFor(s.region, h.Regions))
-	if o.URL == "" {
-		return nil, errNoServer("transcribe.minutes", h.Regions)
-	}
-	progress := new(latestProgress)
-	o.Dial, o.Progress = s.dial, progress.set
-	o.Failed = func(err error) { s.deps.Log.Info("a request for minutes failed", "transcript", h.Id, "err", err) }
-	client, err := minutes.New(o)
-	if err != nil {
+	if err := s.checkChat(h.Regions); err != nil {
 		return nil, err
 	}
-	defer client.Close()
+	progress := new(latestProgress)
 	listed := s.listedMinutes(h) != nil
 	deleted := func() bool { // v1.3.0 deletes pending minutes without a tombstone
 		return s.deleted(h, filespb.Kind_MINUTES) || listed && s.listedMinutes(h) == nil
@@ -147,7 +109,7 @@ func (s *Service) writeMinutes(claim *transcribepb.Job) ([]*livekit.FileInfo, er
 		cancel()
 	})
 
-	doc, formats, err := s.draftMinutes(ctx, client, h)
+	doc, formats, err := s.draftMinutes(ctx, h, progress.set)
 	var results []*livekit.FileInfo
 	refused := false
 	if err == nil {
@@ -178,7 +140,9 @@ func (s *Service) supervise(ctx context.Context, id string, deleted func() bool)
 	}
 }
 
-func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *transcribepb.Header) (*transcript.Document, []file, error) {
+func (s *Service) draftMinutes(
+	ctx context.Context, h *transcribepb.Header, progress func(minutes.Progress),
+) (*transcript.Document, []file, error) {
 	var doc *transcript.Document
 	err := endpoint.Retry(ctx, func() (err error) {
 		doc, err = s.readCorrected(h)
@@ -187,12 +151,31 @@ func (s *Service) draftMinutes(ctx context.Context, client *minutes.Client, h *t
 	if err != nil {
 		return nil, nil, err
 	}
-	m, err := client.Write(ctx, doc.Language, linesOf(doc))
+	m, err := s.askModel(ctx, h, doc, progress)
 	if err != nil {
 		return nil, nil, err
 	}
 	m.Participants, m.Votes = doc.Speakers(), s.votesOf(ctx, h, doc)
 	return doc, []file{{"json", m.JSON()}, {"md", m.Layout(s.parts.Describe(h.Room, doc.Started)).Markdown()}}, nil
+}
+
+func (s *Service) askModel(
+	ctx context.Context, h *transcribepb.Header, doc *transcript.Document, progress func(minutes.Progress),
+) (minutes.Minutes, error) {
+	chat, err := openChat(ctx, s.deps.Config, s.cfg.Minutes.URLFor(s.region, h.Regions), s.dial, s.deps.Log)
+	if err != nil {
+		return minutes.Minutes{}, err
+	}
+	defer chat.Close()
+	chat.Progress = progress
+	chat.Failed = func(err error) { s.deps.Log.Info("a request for minutes failed", "transcript", h.Id, "err", err) }
+	client, err := minutes.New(chat.Options)
+	if err != nil {
+		return minutes.Minutes{}, err
+	}
+	defer client.Close()
+	m, err := client.Write(ctx, doc.Language, linesOf(doc))
+	return m, chat.Explain(err)
 }
 
 func linesOf(doc *transcript.Document) (lines []minutes.Line) {

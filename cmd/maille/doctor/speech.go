@@ -59,7 +59,7 @@ func (e *examination) speechServer(ctx context.Context) {
 
 func (e *examination) speechEngine(ctx context.Context) {
 	dir, install := e.cfg.Transcribe.EngineDir, engine.InstallCommand
-	if dir != engine.DefaultDir() {
+	if dir != engine.Product.DefaultDir() {
 		install += " --dir " + dir
 	}
 	client := engine.Start(dir, slog.New(slog.DiscardHandler)) // requests return its errors

@@ -87,6 +87,13 @@ speech:
   # On a closed network: where extraVolumeMounts has the result of `maille speech download DIRECTORY`.
   from: ""
 
+# The model for minutes, which the init container "minutes" installs in the same way. It only runs on amd64. See
+# docs/minutes.md for the size of the volume, and the memory and CPU limits.
+minutes:
+  enabled: false
+  # On a closed network: where extraVolumeMounts has the result of `maille minutes download DIRECTORY`.
+  from: ""
+
 resources:
   requests: {cpu: "2", memory: 1Gi}
 

@@ -13,6 +13,7 @@ import (
 
 	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
+	"maille/node/transcribe/installer"
 )
 
 //go:embed python/*.py
@@ -21,14 +22,14 @@ var scripts embed.FS
 // installedSize is what build writes, in bytes, rounded up.
 const installedSize = 1950e6
 
-func build(ctx context.Context, python string, pins []pin, from, to string) error {
+func build(ctx context.Context, python string, pins []installer.Pin, from, to string) error {
 	library, model := filepath.Join(to, libraryDir), filepath.Join(to, modelDir)
 	own, _ := fs.Sub(scripts, "python") // the name is valid
 	err := errors.Join(os.MkdirAll(model, 0o755), os.CopyFS(library, own),
 		os.Symlink(python, filepath.Join(to, pythonLink)))
 	for _, p := range wheels(pins) {
 		if err == nil {
-			err = unzip(filepath.Join(from, p.name()), library)
+			err = unzip(filepath.Join(from, p.Name()), library)
 		}
 	}
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,9 +44,10 @@ type Engine struct {
 // Start runs the engine that is installed in dir, until Close.
 func Start(dir string, log *slog.Logger) *Engine {
 	s := acquire(dir, log)
+	_, err := os.Stat(filepath.Join(s.dir, modelDir, "segmentation.onnx"))
 	return &Engine{
 		ask: s.ask, release: sync.OnceFunc(s.release),
-		outdated: !exists(filepath.Join(s.dir, modelDir, "segmentation.onnx")),
+		outdated: err != nil,
 	}
 }
 

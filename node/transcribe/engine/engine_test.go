@@ -1,13 +1,9 @@
 package engine
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +12,7 @@ import (
 	"time"
 
 	"maille/node/transcribe/asr"
+	"maille/node/transcribe/installer"
 )
 
 func TestEveryPlatformHasAllFiles(t *testing.T) {
@@ -24,7 +21,7 @@ func TestEveryPlatformHasAllFiles(t *testing.T) {
 			pins, err := pinsFor(platform, python)
 			var names []string
 			for _, p := range pins {
-				name, _, _ := strings.Cut(p.name(), "-")
+				name, _, _ := strings.Cut(p.Name(), "-")
 				names = append(names, name)
 			}
 			const want = "onnxruntime numpy onnx ml_dtypes protobuf typing_extensions " +
@@ -36,32 +33,6 @@ func TestEveryPlatformHasAllFiles(t *testing.T) {
 	}
 	if _, err := pinsFor("linux/amd64", "3.9"); err == nil {
 		t.Error("Python 3.9 has no wheels")
-	}
-}
-
-func TestDownloadContinuesAndVerifies(t *testing.T) {
-	const content = "0123456789"
-	served, ranges := content, make(chan string, 9)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		ranges <- r.Header.Get("Range")
-		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(served))
-	}))
-	defer server.Close()
-	dir := t.TempDir()
-	pins := []pin{{int64(len(content)), fmt.Sprintf("%x", sha256.Sum256([]byte(content))), server.URL + "/model"}}
-	for _, step := range []struct{ served, wantRange, wantErr string }{
-		{"0123xxxxxx", "", "altered"},
-		{content[:4], "", "run the command again"},
-		{content, "bytes=4-", "<nil>"},
-	} {
-		served = step.served
-		err := download(t.Context(), io.Discard, pins, dir)
-		if got := <-ranges; got != step.wantRange || !strings.Contains(fmt.Sprint(err), step.wantErr) {
-			t.Errorf("%+v: range %q, %v", step, got, err)
-		}
-	}
-	if err := download(t.Context(), io.Discard, pins, dir); err != nil || len(ranges) > 0 {
-		t.Errorf("a complete file was requested again: %v", err)
 	}
 }
 
@@ -82,14 +53,14 @@ done
 
 func installFake(t *testing.T) (dir string) {
 	dir = t.TempDir()
-	if Find(dir) != "" {
+	if installer.Installed(dir) {
 		t.Error("found an engine in an empty directory")
 	}
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, currentDir), 0o755),
-		os.WriteFile(filepath.Join(dir, currentDir, pythonLink), []byte(fakeWorker), 0o755)); err != nil {
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "current"), 0o755),
+		os.WriteFile(filepath.Join(dir, "current", pythonLink), []byte(fakeWorker), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	return Find(dir)
+	return dir
 }
 
 func transcribe(t *testing.T, e *Engine, language string) (string, error) {

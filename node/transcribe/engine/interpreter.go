@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maille/node/transcribe/installer"
 )
 
 const installPython = "Debian: apt-get install python3; RHEL 9: dnf install python3.12"
@@ -71,7 +73,9 @@ func describePython(ctx context.Context, name string) (interpreter, bool) {
 	if err != nil || len(lines) < 4 || lines[0] == "" {
 		return interpreter{}, false
 	}
-	return interpreter{platform: Platform, version: lines[0], path: lines[1], prefix: lines[2], libc: lines[3]}, true
+	return interpreter{
+		platform: installer.Platform, version: lines[0], path: lines[1], prefix: lines[2], libc: lines[3],
+	}, true
 }
 
 // choosePython returns the first interpreter that can load the wheels, and prefers one that checkReach accepts.
@@ -105,10 +109,10 @@ func choosePython(all iter.Seq[interpreter], checkReach func(interpreter) error)
 // manylinuxTag names a version of glibc with which a wheel works (PEP 600). The oldest comes first in a file name.
 var manylinuxTag = regexp.MustCompile(`manylinux_2_(\d+)_`)
 
-func checkLibc(python interpreter, pins []pin) error {
+func checkLibc(python interpreter, pins []installer.Pin) error {
 	needed := 0
 	for _, p := range pins {
-		if tag := manylinuxTag.FindStringSubmatch(p.name()); tag != nil {
+		if tag := manylinuxTag.FindStringSubmatch(p.Name()); tag != nil {
 			minor, _ := strconv.Atoi(tag[1]) // the pattern matched digits
 			needed = max(needed, minor)
 		}
@@ -123,30 +127,41 @@ func checkLibc(python interpreter, pins []pin) error {
 		cmp.Or(python.libc, "another C library, such as Alpine's musl"))
 }
 
+// checkPython returns a function that says why the systemd service cannot run an interpreter. check is
+// installer.Sandbox.CheckCommand.
+func checkPython(ctx context.Context, check func(context.Context, string, ...string) error) func(interpreter) error {
+	return func(python interpreter) error {
+		if err := check(ctx, python.prefix, python.path, "-I", "-S", "-c", "import os"); err != nil {
+			return fmt.Errorf("the systemd service cannot run %s, because %w; install your distribution's Python "+
+				"(%s), and run this command again", python.path, err, installPython)
+		}
+		return nil
+	}
+}
+
 // testLibraries finds what no check before it can see, such as a missing libstdc++, an incomplete standard library or a
 // noexec mount. It runs Python as the worker does.
-func (i installation) testLibraries(ctx context.Context, from string) error {
+func testLibraries(ctx context.Context, python string, pins []installer.Pin, from, to string) error {
 	const script, imports = "imports.py", "import json, unicodedata, numpy, onnx, onnxruntime\n"
-	next := i.path(nextDir)
-	library := filepath.Join(next, libraryDir)
+	library := filepath.Join(to, libraryDir)
 	if err := os.MkdirAll(library, 0o755); err != nil {
 		return err
 	}
-	err := errors.Join(os.Symlink(i.python.path, filepath.Join(next, pythonLink)),
+	err := errors.Join(os.Symlink(python, filepath.Join(to, pythonLink)),
 		os.WriteFile(filepath.Join(library, script), []byte(imports), 0o644))
-	for _, p := range wheels(i.pins) {
-		err = errors.Join(err, unzip(filepath.Join(from, p.name()), library))
+	for _, p := range wheels(pins) {
+		err = errors.Join(err, unzip(filepath.Join(from, p.Name()), library))
 	}
 	if err != nil {
 		return err
 	}
-	output, err := command(ctx, next, script).CombinedOutput()
+	output, err := command(ctx, to, script).CombinedOutput()
 	if err != nil {
-		reason := cmp.Or(finalLine(string(output)), err.Error())
-		return fmt.Errorf("%s cannot load the engine's libraries (%s); %s", i.python.path, reason,
+		reason := cmp.Or(installer.FinalLine(string(output)), err.Error())
+		return fmt.Errorf("%s cannot load the engine's libraries (%s); %s", python, reason,
 			libraryAdvice(runtime.GOOS, string(output)))
 	}
-	return os.RemoveAll(next)
+	return nil
 }
 
 func libraryAdvice(system, output string) string {

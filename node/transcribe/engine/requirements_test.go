@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"maille/node/transcribe/installer"
 )
 
 // expectText fails unless got, such as an error, contains want. An empty want stands for nil.
@@ -16,20 +18,6 @@ func expectText(t *testing.T, what string, got any, want string) {
 	t.Helper()
 	if (got == nil) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
 		t.Errorf("%s: got %v, want %q", what, got, want)
-	}
-}
-
-func TestCheckCPU(t *testing.T) {
-	expectText(t, "QEMU", checkCPU([]cpuFeature{{"SSE3", true}, {"SSSE3", false}, {"POPCNT", false}}),
-		"lacks SSSE3, POPCNT;")
-	expectText(t, "complete", checkCPU([]cpuFeature{{"SSE3", true}}), "")
-}
-
-func TestMemoryWarnings(t *testing.T) {
-	for limit, want := range map[uint64]int{0: 0, installedSize: 1, comfortableMemory: 0} {
-		if got := memoryWarnings(limit); len(got) != want {
-			t.Errorf("%d bytes: %q", limit, got)
-		}
 	}
 }
 
@@ -42,11 +30,15 @@ func TestChoosePython(t *testing.T) {
 	const glibc = "glibc 2.36"
 	system, old := python("3.12", "/usr", glibc), python("3.9", "/usr", glibc)
 	pyenv, musl := python("3.13", "/root/.pyenv", glibc), python("3.12", "/opt", "")
-	private, copied := python("3.12", "/srv", glibc), python("3.12", "/home/ann", glibc)
+	copied := python("3.12", "/home/ann", glibc)
 	copied.path = "/opt/python"
 	mac := interpreter{platform: "darwin/arm64", version: "3.12", path: "/opt/python"}
-	service := parseSandbox("", true)
-	service.succeedsAs = func(_ context.Context, _ string, line ...string) bool { return line[0] != private.path }
+	service := func(_ context.Context, dir string, line ...string) error {
+		if strings.HasPrefix(line[0], "/root/") || strings.HasPrefix(dir, "/home/") {
+			return errors.New("it hides " + dir)
+		}
+		return nil
+	}
 	for name, c := range map[string]struct {
 		all                    []interpreter
 		path, unreachable, err string
@@ -56,14 +48,12 @@ func TestChoosePython(t *testing.T) {
 		"reachable second": {all: []interpreter{old, pyenv, system}, path: system.path},
 		"only hidden":      {all: []interpreter{pyenv, copied}, path: pyenv.path, unreachable: "hides /root"},
 		"hidden library":   {all: []interpreter{copied}, path: copied.path, unreachable: "hides /home"},
-		"similar name":     {all: []interpreter{python("3.12", "/homebrew", glibc)}, path: "/homebrew/python"},
-		"no permission":    {all: []interpreter{private}, path: private.path, unreachable: "user maille"},
 		"musl":             {all: []interpreter{old, musl}, err: "musl"},
 		"musl, then glibc": {all: []interpreter{musl, system}, path: system.path},
 		"old glibc":        {all: []interpreter{python("3.12", "/usr", "glibc 2.9")}, err: "uses glibc 2.9"},
 		"macOS":            {all: []interpreter{mac}, path: mac.path},
 	} {
-		got, err := choosePython(slices.Values(c.all), service.checkPython(t.Context()))
+		got, err := choosePython(slices.Values(c.all), checkPython(t.Context(), service))
 		expectText(t, name, err, c.err)
 		expectText(t, name, got.unreachable, c.unreachable)
 		if got.path != c.path {
@@ -73,65 +63,20 @@ func TestChoosePython(t *testing.T) {
 }
 
 func TestLibcVersionComesFromWheels(t *testing.T) {
-	pins := []pin{{url: "a-manylinux_2_27_x86_64.manylinux_2_28_x86_64.whl"}, {url: "b-manylinux_2_17_x86_64.whl"}}
+	pins := []installer.Pin{
+		{URL: "a-manylinux_2_27_x86_64.manylinux_2_28_x86_64.whl"}, {URL: "b-manylinux_2_17_x86_64.whl"},
+	}
 	for libc, want := range map[string]string{"glibc 2.26": "needs glibc 2.27", "glibc 2.27": "", "glibc 3.0": ""} {
 		expectText(t, libc, checkLibc(interpreter{libc: libc}, pins), want)
 	}
 }
 
-// Only an installation that would break a service in use is refused.
-func TestServiceVerdict(t *testing.T) {
-	const loaded = "LoadState=loaded\n" + packagedUnit
-	const running = loaded + "ActiveState=active\n"
-	pyenv := interpreter{path: "/home/ann/.pyenv/python", prefix: "/home/ann/.pyenv"}
-	system := interpreter{path: "/usr/bin/python3", prefix: "/usr"}
-	for name, c := range map[string]struct {
-		shown             string
-		root              bool
-		python            interpreter
-		dir, warning, err string
-	}{
-		"packaged":           {running, true, system, systemDir, "", ""},
-		"running, pyenv":     {running, true, pyenv, systemDir, "", "cannot run /home/ann/.pyenv/python"},
-		"enabled, pyenv":     {loaded + "UnitFileState=enabled\n", true, pyenv, systemDir, "", "cannot run"},
-		"disabled, pyenv":    {loaded, true, pyenv, systemDir, "cannot run", ""},
-		"no unit, pyenv":     {"LoadState=not-found\nProtectHome=no\n", true, pyenv, systemDir, "cannot run", ""},
-		"overridden":         {running + "ProtectHome=read-only\n", true, pyenv, systemDir, "", ""},
-		"root's test":        {running, true, pyenv, "/root/speech", "cannot read /root/speech", ""},
-		"temporary":          {running, true, system, "/var/tmp/speech", "PrivateTmp", ""},
-		"developer":          {"", false, pyenv, "/home/ann/.cache/maille/speech", "", ""},
-		"user forgot sudo":   {running, false, system, "/home/ann/.cache/maille/speech", "as root", ""},
-		"developer, package": {loaded, false, pyenv, "/home/ann/.cache/maille/speech", "", ""},
-	} {
-		s := parseSandbox(c.shown, c.root)
-		s.succeedsAs = func(context.Context, string, ...string) bool { return true }
-		warnings, err := s.judge(s.checkPython(t.Context())(c.python), s.checkDir(t.Context(), c.dir))
-		expectText(t, name, err, c.err)
-		if got := strings.Join(warnings, "\n"); (got == "") != (c.warning == "") || !strings.Contains(got, c.warning) {
-			t.Errorf("%s: warned %q, want %q", name, got, c.warning)
-		}
-	}
-}
-
-func TestServiceFollowsLinksAndPermissions(t *testing.T) {
-	dir, err := filepath.EvalSymlinks(t.TempDir())
-	hidden, private := filepath.Join(dir, "hidden"), filepath.Join(dir, "private")
-	if err := errors.Join(err, os.Mkdir(hidden, 0o755), os.Mkdir(private, 0o700),
-		os.Symlink(hidden, filepath.Join(dir, "link"))); err != nil {
+func TestLibraryFailureHasAdvice(t *testing.T) {
+	python := filepath.Join(t.TempDir(), "python")
+	const script = "#!/bin/sh\nprintf 'Traceback\\nImportError: libstdc++.so.6: no such file\\n'; exit 1\n"
+	if err := os.WriteFile(python, []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	s := sandbox{user: "maille", hiddenBy: map[string]string{hidden: "ProtectHome"}}
-	s.succeedsAs = func(_ context.Context, _ string, line ...string) bool { return !slices.Contains(line, private) }
-	for path, want := range map[string]string{"link/new": "hides", "private/new/new": "may not enter", "private": ""} {
-		expectText(t, path, s.checkDir(t.Context(), filepath.Join(dir, path)), want)
-	}
-}
-
-func TestPackagedUnitMatchesTheUnitFile(t *testing.T) {
-	unit, err := os.ReadFile("../../../deploy/maille.service")
-	for setting := range strings.Lines(packagedUnit) {
-		if !strings.Contains(string(unit), "\n"+setting) {
-			t.Errorf("the unit lacks %q: %v", setting, err)
-		}
-	}
+	expectText(t, "error", testLibraries(t.Context(), python, nil, "", t.TempDir()),
+		"(ImportError: libstdc++.so.6: no such file); install the C++ library")
 }

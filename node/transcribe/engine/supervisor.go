@@ -3,11 +3,11 @@ package engine
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"maille/node/transcribe/installer"
 	"maille/relay/fault"
 )
 
@@ -45,7 +45,7 @@ var running = struct {
 
 // acquire runs the engine that is installed in dir, until each caller has released it.
 func acquire(dir string, log *slog.Logger) *supervisor {
-	dir = absolute(filepath.Join(dir, currentDir))
+	dir = installer.Current(dir)
 	running.mu.Lock()
 	defer running.mu.Unlock()
 	e := running.byDir[dir]

@@ -14,10 +14,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
+	"maille/node/transcribe/installer"
 	"maille/relay/fault"
 )
 
@@ -112,7 +112,7 @@ func (a *answer) parse(line []byte) error {
 type worker struct {
 	cmd    *exec.Cmd
 	kill   context.CancelFunc
-	errors lastBytes
+	errors installer.LastBytes
 	stop   func() // kills the process, and waits for it
 
 	foreground, background lane
@@ -189,21 +189,6 @@ func (w *worker) exchange(l lane, request []byte) (a answer, err error) {
 	if !inTime {
 		return answer{}, ErrBusy
 	}
-	return answer{}, fmt.Errorf("the speech engine ended (%v): %s", w.cmd.ProcessState, w.errors.lastLine())
-}
-
-// lastBytes keeps the end of a stream.
-type lastBytes []byte
-
-func (b *lastBytes) Write(p []byte) (int, error) {
-	const size = 1000
-	all := append(*b, p...)
-	*b = bytes.Clone(all[max(len(all)-size, 0):])
-	return len(p), nil
-}
-
-// lastLine is the exception of a Python traceback.
-func (b lastBytes) lastLine() string {
-	text := strings.TrimSpace(string(b))
-	return text[strings.LastIndexByte(text, '\n')+1:]
+	exception := installer.FinalLine(string(w.errors))
+	return answer{}, fmt.Errorf("the speech engine ended (%v): %s", w.cmd.ProcessState, exception)
 }

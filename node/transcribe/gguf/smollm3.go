@@ -96,14 +96,14 @@ func (c config) fields() []field {
 
 func (c config) tensor(name string, from weights) tensor {
 	t := tensor{name: name, shape: from.shape, kind: bfloat16Tensor, size: from.data.Size()}
-	var transform func([]byte) []byte
+	var transform func([]byte) ([]byte, error)
 	switch {
 	case len(from.shape) == 1: // llama.cpp multiplies by a normalisation's weights in float32
 		t.kind, t.size, transform = float32Tensor, float32Size*from.shape[0], widen
 	case strings.Contains(name, ".attn_q."):
-		transform = func(data []byte) []byte { return pairRows(data, int(from.shape[0]), int(c.Heads)) }
+		transform = func(data []byte) ([]byte, error) { return pairRows(data, int(from.shape[0]), int(c.Heads)) }
 	case strings.Contains(name, ".attn_k."):
-		transform = func(data []byte) []byte { return pairRows(data, int(from.shape[0]), int(c.KeyHeads)) }
+		transform = func(data []byte) ([]byte, error) { return pairRows(data, int(from.shape[0]), int(c.KeyHeads)) }
 	}
 	t.write = func(w io.Writer) error {
 		if transform == nil { // the largest tensor has 525 MB
@@ -114,23 +114,30 @@ func (c config) tensor(name string, from weights) tensor {
 		if _, err := io.ReadFull(from.data, data); err != nil {
 			return err
 		}
-		_, err := w.Write(transform(data))
+		data, err := transform(data)
+		if err != nil {
+			return fmt.Errorf("tensor %s: %w", name, err)
+		}
+		_, err = w.Write(data)
 		return err
 	}
 	return t
 }
 
 // widen converts bfloat16 to float32, of which it is the upper half.
-func widen(data []byte) (wide []byte) {
+func widen(data []byte) (wide []byte, _ error) {
 	for value := range slices.Chunk(data, bfloat16Size) {
 		wide = append(wide, 0, 0, value[0], value[1])
 	}
-	return wide
+	return wide, nil
 }
 
 // pairRows interleaves the two halves of each attention head. The rotary position embedding of Transformers pairs a
 // row with the one half a head later, and that of llama.cpp pairs neighbours.
-func pairRows(data []byte, rows, heads int) []byte {
+func pairRows(data []byte, rows, heads int) ([]byte, error) {
+	if heads == 0 || len(data) == 0 || rows%(2*heads) != 0 {
+		return nil, fmt.Errorf("its %d rows cannot be divided into %d heads", rows, heads)
+	}
 	paired, rowSize := make([]byte, 0, len(data)), len(data)/rows
 	for head := range slices.Chunk(data, len(data)/heads) {
 		first, second := head[:len(head)/2], head[len(head)/2:]
@@ -138,5 +145,5 @@ func pairRows(data []byte, rows, heads int) []byte {
 			paired = append(append(paired, first[at:at+rowSize]...), second[at:at+rowSize]...)
 		}
 	}
-	return paired
+	return paired, nil
 }

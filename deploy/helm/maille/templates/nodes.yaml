@@ -27,6 +27,7 @@
 {{- end }}{{ end }}
 {{- end }}
 {{- $speechDir := and (.Values.speech).enabled "/var/lib/maille/speech" }}
+{{- $minutesDir := and (.Values.minutes).enabled "/var/lib/maille/minutes" }}
 {{- $low := false }}
 {{- range list $tcp $udp }}{{ range . }}
 {{- if and . (lt (int .) 1024) }}{{ $low = true }}{{ end }}
@@ -78,20 +79,24 @@ spec:
         runAsGroup: 7880
         fsGroup: 7880
         seccompProfile: {type: RuntimeDefault}
-{{- if $speechDir }}
+{{- if or $speechDir $minutesDir }}
       initContainers:
-        - name: speech
-          image: {{ .Values.image }}
+{{- end }}
+{{- range $name := list "speech" "minutes" }}
+{{- $model := index $.Values $name }}
+{{- if ($model).enabled }}
+        - name: {{ $name }}
+          image: {{ $.Values.image }}
           # Meetings must not depend on a download, so a failure does not stop the pod.
           command: [sh, -c, '"$0" "$@" || echo "The node starts anyway. Restart the pod to retry."', maille]
-          args: [speech, install, --dir, {{ $speechDir }}{{ with .Values.speech.from }}, --from, {{ quote . }}{{ end }}]
-{{- with .Values.extraEnv }}
+          args: [{{ $name }}, install, --dir, /var/lib/maille/{{ $name }}{{ with $model.from }}, --from, {{ quote . }}{{ end }}]
+{{- with $.Values.extraEnv }}
           env: {{ toJson . }}
 {{- end }}
-{{- with .Values.extraEnvFrom }}
+{{- with $.Values.extraEnvFrom }}
           envFrom: {{ toJson . }}
 {{- end }}
-          resources: {{ toYaml .Values.resources | nindent 12 }}
+          resources: {{ toYaml $.Values.resources | nindent 12 }}
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
@@ -99,8 +104,9 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/maille}
             - {name: tmp, mountPath: /tmp}
-{{- range .Values.extraVolumeMounts }}
+{{- range $.Values.extraVolumeMounts }}
             - {{ toJson . }}
+{{- end }}
 {{- end }}
 {{- end }}
       containers:
@@ -118,6 +124,9 @@ spec:
 {{- end }}
 {{- with $speechDir }}
             - {name: MAILLE_TRANSCRIBE_ENGINE_DIR, value: {{ . }}}
+{{- end }}
+{{- with $minutesDir }}
+            - {name: MAILLE_TRANSCRIBE_MINUTES_MODEL_DIR, value: {{ . }}}
 {{- end }}
 {{- with $metrics }}
             - {name: MAILLE_METRICS, value: "[$(HOST_IP)]:{{ . }}"}

@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"cmp"
@@ -16,8 +16,8 @@ import (
 // packagedUnit has the settings of deploy/maille.service, in the format of systemctl show.
 const packagedUnit = "User=maille\nProtectHome=yes\nPrivateTmp=yes\n"
 
-// sandbox is what the systemd service can see. The zero value stands for an installation that is not for the service.
-type sandbox struct {
+// Sandbox is what the systemd service can see. The zero value stands for an installation that is not for the service.
+type Sandbox struct {
 	// inUse is true if the service is enabled or running.
 	inUse bool
 	user  string
@@ -27,10 +27,10 @@ type sandbox struct {
 	succeedsAs func(ctx context.Context, user string, command ...string) bool
 }
 
-// findService asks systemd, so that the operator's overrides count.
-func findService(ctx context.Context) sandbox {
+// FindService asks systemd, so that the operator's overrides count.
+func FindService(ctx context.Context) Sandbox {
 	if runtime.GOOS != "linux" {
-		return sandbox{}
+		return Sandbox{}
 	}
 	// There is no output without systemd.
 	shown, _ := exec.CommandContext(ctx, "systemctl", "show", "maille.service",
@@ -41,7 +41,7 @@ func findService(ctx context.Context) sandbox {
 }
 
 // parseSandbox assumes that root installs for the service, even if the package is not installed yet.
-func parseSandbox(shown string, root bool) sandbox {
+func parseSandbox(shown string, root bool) Sandbox {
 	if !strings.Contains(shown, "LoadState=loaded\n") {
 		shown = packagedUnit
 	}
@@ -50,11 +50,11 @@ func parseSandbox(shown string, root bool) sandbox {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		unit[name] = value
 	}
-	s := sandbox{user: unit["User"], hiddenBy: make(map[string]string)}
+	s := Sandbox{user: unit["User"], hiddenBy: make(map[string]string)}
 	running := slices.Contains([]string{"active", "activating"}, unit["ActiveState"])
 	s.inUse = running || unit["UnitFileState"] == "enabled"
 	if !root && !s.inUse {
-		return sandbox{}
+		return Sandbox{}
 	}
 	if unit["ProtectHome"] == "yes" { // "tmpfs" is for use with BindPaths, which shows parts again
 		for _, dir := range []string{"/home", "/root", "/run/user"} {
@@ -82,7 +82,7 @@ func succeedsAs(ctx context.Context, name string, command ...string) bool {
 	return run(command...) == nil || run("true") != nil
 }
 
-func (s sandbox) checkVisible(paths ...string) error {
+func (s Sandbox) checkVisible(paths ...string) error {
 	for _, path := range paths {
 		for dir, setting := range s.hiddenBy {
 			if strings.HasPrefix(path+"/", dir+"/") {
@@ -93,23 +93,17 @@ func (s sandbox) checkVisible(paths ...string) error {
 	return nil
 }
 
-// checkPython returns a function that says why the service cannot run an interpreter.
-func (s sandbox) checkPython(ctx context.Context) func(interpreter) error {
-	return func(python interpreter) error {
-		err := s.checkVisible(python.path, python.prefix)
-		if err == nil && s.user != "" && !s.succeedsAs(ctx, s.user, python.path, "-I", "-S", "-c", "import os") {
-			err = fmt.Errorf("its user %s lacks the permission", s.user)
-		}
-		if err != nil {
-			return fmt.Errorf("the systemd service cannot run %s, because %w; install your distribution's Python "+
-				"(%s), and run this command again", python.path, err, installPython)
-		}
-		return nil
+// CheckCommand says why the service cannot run a command, which also needs the files in dir.
+func (s Sandbox) CheckCommand(ctx context.Context, dir string, command ...string) error {
+	err := s.checkVisible(command[0], dir)
+	if err == nil && s.user != "" && !s.succeedsAs(ctx, s.user, command...) {
+		return fmt.Errorf("its user %s lacks the permission", s.user)
 	}
+	return err
 }
 
-// checkDir says why the service cannot read an installation in dir, which need not exist yet.
-func (s sandbox) checkDir(ctx context.Context, dir string) error {
+// CheckDir says why the service cannot read an installation in dir, which need not exist yet.
+func (s Sandbox) CheckDir(ctx context.Context, p Product, dir string) error {
 	dir = absolute(dir)
 	target, _ := filepath.EvalSymlinks(nearestExisting(dir)) // an unreadable path is reported when it is written
 	err := s.checkVisible(dir, target)
@@ -120,18 +114,18 @@ func (s sandbox) checkDir(ctx context.Context, dir string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("the systemd service cannot read %s, because %w; for the service, run `%s` as root "+
-			"without --dir", dir, err, InstallCommand)
+			"without --dir", dir, err, p.command("install"))
 	}
 	return nil
 }
 
-// judge takes the results of checkPython and checkDir. It refuses only an installation that a service in use could find
-// and then fail to start. Any other can serve maille dev, or a node that runs without the unit.
-func (s sandbox) judge(pythonErr, dirErr error) (warnings []string, err error) {
-	if s.inUse && dirErr == nil && pythonErr != nil {
-		return nil, pythonErr
+// Judge takes the results of CheckCommand and CheckDir. It refuses only an installation that a service in use could
+// find and then fail to start. Any other can serve maille dev, or a node that runs without the unit.
+func (s Sandbox) Judge(commandErr, dirErr error) (warnings []string, err error) {
+	if s.inUse && dirErr == nil && commandErr != nil {
+		return nil, commandErr
 	}
-	if problem := cmp.Or(dirErr, pythonErr); problem != nil {
+	if problem := cmp.Or(dirErr, commandErr); problem != nil {
 		return []string{problem.Error() + ". The installation continues, for use without the service"}, nil
 	}
 	return nil, nil

@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"bytes"
@@ -11,8 +11,10 @@ import (
 	"path/filepath"
 )
 
+const checksumFile = "checksum"
+
 // isCurrent reports whether installing again would change nothing, so that a container can install at every start.
-func (i installation) isCurrent() bool {
+func (i Installation) isCurrent() bool {
 	current := i.path(currentDir)
 	stored, err := os.ReadFile(filepath.Join(current, checksumFile))
 	if err != nil {
@@ -22,7 +24,7 @@ func (i installation) isCurrent() bool {
 	return err == nil && bytes.Equal(sum, stored)
 }
 
-func (i installation) writeChecksum(dir string) error {
+func (i Installation) writeChecksum(dir string) error {
 	sum, err := i.checksum(dir)
 	if err != nil {
 		return err
@@ -31,17 +33,20 @@ func (i installation) writeChecksum(dir string) error {
 }
 
 // checksum covers what an installation is made from, and what dir contains.
-func (i installation) checksum(dir string) ([]byte, error) {
+func (i Installation) checksum(dir string) ([]byte, error) {
 	hash := sha256.New()
-	fmt.Fprintln(hash, i.python.path, i.python.version)
-	for _, p := range i.pins {
-		fmt.Fprintln(hash, p.sha256)
+	fmt.Fprintln(hash, i.Recipe)
+	for _, p := range i.Pins {
+		fmt.Fprintln(hash, p.SHA256)
 	}
-	err := errors.Join(hashFiles(hash, scripts), hashFiles(hash, os.DirFS(dir)))
+	err := errors.Join(hashFiles(hash, i.Scripts), hashFiles(hash, os.DirFS(dir)))
 	return fmt.Appendf(nil, "%x\n", hash.Sum(nil)), err
 }
 
 func hashFiles(hash io.Writer, files fs.FS) error {
+	if files == nil {
+		return nil
+	}
 	return fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || path == checksumFile {
 			return err

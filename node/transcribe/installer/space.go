@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"errors"
@@ -14,7 +14,7 @@ import (
 	"maille/mesh/filesystem"
 )
 
-// anyPartialName matches the result of pin.partialName in every release.
+// anyPartialName matches the result of Pin.partialName in every release.
 var anyPartialName = regexp.MustCompile(`\.[0-9a-f]{16}` + regexp.QuoteMeta(partialSuffix) + `$`)
 
 // stock compares a download directory with the pins. Sizes are in bytes.
@@ -26,7 +26,7 @@ type stock struct {
 
 // takeStock looks only at names and sizes. Unless the directory is exclusively the installer's, it ignores files whose
 // names are not the installer's.
-func takeStock(dir string, pins []pin, exclusive bool) (s stock) {
+func takeStock(dir string, pins []Pin, exclusive bool) (s stock) {
 	have := make([]int64, len(pins))
 	entries, _ := os.ReadDir(dir) // the download reports a directory that it cannot use
 	for _, entry := range entries {
@@ -35,10 +35,10 @@ func takeStock(dir string, pins []pin, exclusive bool) (s stock) {
 		if err != nil || !info.Mode().IsRegular() {
 			continue
 		}
-		at := slices.IndexFunc(pins, func(p pin) bool { return name == p.name() || name == p.partialName() })
+		at := slices.IndexFunc(pins, func(p Pin) bool { return name == p.Name() || name == p.partialName() })
 		partial := anyPartialName.MatchString(name)
 		switch {
-		case at >= 0 && (info.Size() == pins[at].size || partial && info.Size() < pins[at].size):
+		case at >= 0 && (info.Size() == pins[at].Size || partial && info.Size() < pins[at].Size):
 			have[at] = max(have[at], info.Size())
 		case at >= 0 || partial || exclusive:
 			s.stale = append(s.stale, filepath.Join(dir, name))
@@ -48,7 +48,7 @@ func takeStock(dir string, pins []pin, exclusive bool) (s stock) {
 		}
 	}
 	for i, p := range pins {
-		s.missing += p.size - have[i]
+		s.missing += p.Size - have[i]
 	}
 	return s
 }
@@ -63,15 +63,15 @@ func removeStale(out io.Writer, files []string) (err error) {
 
 // checkSpace returns an error unless the installation's peak fits, once the returned files are deleted. At the peak,
 // the download and the new installation exist beside the current one.
-func (i installation) checkSpace() (stale []string, err error) {
+func (i Installation) checkSpace() (stale []string, err error) {
 	downloads := i.path(downloadDir)
 	info, err := os.Lstat(downloads)
 	linked := err == nil && info.Mode().Type() == fs.ModeSymlink // probably to a larger disk
 	var s stock
 	switch {
-	case i.from == "":
-		s = takeStock(downloads, i.pins, !linked)
-	case !linked && !sameFile(i.from, downloads):
+	case i.From == "":
+		s = takeStock(downloads, i.Pins, !linked)
+	case !linked && !sameFile(i.From, downloads):
 		s = takeStock(downloads, nil, true)
 	}
 	need, advice := s.missing-s.staleSize, "free some space, or choose another disk with --dir"
@@ -82,10 +82,10 @@ func (i installation) checkSpace() (stale []string, err error) {
 		need = 0
 	}
 	if need > 0 {
-		advice += fmt.Sprintf("; with --from and `maille speech download` on another disk, %.0f MB are enough",
-			installedSize/megabyte)
+		advice += fmt.Sprintf("; with --from and `%s` on another disk, %.0f MB are enough",
+			i.command("download"), float64(i.BuildSize)/megabyte)
 	}
-	return s.stale, requireSpace(i.free, i.dir, need+installedSize, "the installation", advice)
+	return s.stale, requireSpace(i.free, i.Dir, need+i.BuildSize, "the installation", advice)
 }
 
 // requireSpace accepts a disk whose free space is unknown. need is in bytes.

@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 // fullDiskLimit is the free space in bytes below which a disk explains a failure. Not every library names the cause.
 const fullDiskLimit = 1 << 20
 
-// buildError is a failure of build. Its cause can contain a traceback.
+// buildError is a failure of Installation.Build. Its cause can contain a traceback.
 type buildError struct{ cause error }
 
 func (e buildError) Unwrap() error { return e.cause }
@@ -22,32 +22,27 @@ func (e buildError) Unwrap() error { return e.cause }
 func (e buildError) Error() string {
 	first, rest, _ := strings.Cut(strings.TrimSpace(e.cause.Error()), "\n")
 	if rest != "" {
-		first += ": " + finalLine(rest)
+		first += ": " + FinalLine(rest)
 	}
 	return first
 }
 
-func finalLine(text string) string {
-	text = strings.TrimSpace(text)
-	return text[strings.LastIndexByte(text, '\n')+1:]
-}
-
 // explain turns the failure of an installation into one sentence.
-func (i installation) explain(ctx context.Context, err error) error {
-	free, known := i.free(i.dir)
+func (i Installation) explain(ctx context.Context, err error) error {
+	free, known := i.free(i.Dir)
 	failed, inBuild := errors.AsType[buildError](err)
 	switch {
 	case ctx.Err() != nil:
 		err = errors.New("the installation was interrupted; run the command again to continue")
 	case isDiskFull(err) || inBuild && (isDiskFull(failed.cause) || known && free < fullDiskLimit):
 		err = fmt.Errorf("the disk of %s filled up during the installation; free some space, and run the command "+
-			"again to continue", i.dir)
+			"again to continue", i.Dir)
 	case inBuild && mentions(failed.cause, "signal: killed", "MemoryError", "bad_alloc", "Failed to allocate"):
 		err = fmt.Errorf("the model's conversion or test was stopped, probably for lack of memory; make %.0f MB "+
-			"available, and run the command again", comfortableMemory/megabyte)
+			"available, and run the command again", float64(i.Memory)/megabyte)
 	case errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission) && !inBuild:
 		err = fmt.Errorf("%s; run the command as a user who has access, or choose a writable directory with --dir",
-			finalLine(err.Error()))
+			FinalLine(err.Error()))
 	}
 	if exists(i.path(currentDir)) {
 		return fmt.Errorf("%w (the earlier installation is unchanged)", err)

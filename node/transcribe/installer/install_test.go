@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"context"
@@ -16,14 +16,17 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/fstest"
 	"time"
 )
 
-const pinnedContent = "0123456789"
+const pinnedContent, installedSize = "0123456789", 2000e6
 
-// installFixture is an installation of one small model, with a Python that does nothing.
+var product = Product{Name: "speech", BuildSize: installedSize, Memory: 1.5 * installedSize}
+
+// installFixture is an installation of one small model.
 type installFixture struct {
-	installation
+	Installation
 	t        *testing.T
 	requests atomic.Int32
 	builds   int
@@ -37,17 +40,17 @@ func newInstallFixture(t *testing.T) *installFixture {
 	}))
 	t.Cleanup(server.Close)
 	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(pinnedContent)))
-	f.installation = installation{
-		out: io.Discard, dir: t.TempDir(), python: interpreter{path: filepath.Join(t.TempDir(), "python")},
-		pins: []pin{{size: int64(len(pinnedContent)), sha256: sum, url: server.URL + "/model"}},
-		free: func(string) (uint64, bool) { return 0, false },
-		build: func(_ context.Context, _ string, _ []pin, _, to string) error {
+	f.Installation = Installation{
+		Product: product, Out: io.Discard, Dir: t.TempDir(),
+		Pins:  []Pin{{Size: int64(len(pinnedContent)), SHA256: sum, URL: server.URL + "/model"}},
+		free:  func(string) (uint64, bool) { return 0, false },
+		Probe: func(context.Context, string, string) error { return nil },
+		Build: func(_ context.Context, _, to string) error {
 			f.builds++
 			f.write(filepath.Join(to, "weights"), "new")
 			return nil
 		},
 	}
-	f.write(f.python.path, "#!/bin/sh\n")
 	return f
 }
 
@@ -74,7 +77,7 @@ func (f *installFixture) expectEntries(dir string, want ...string) {
 }
 
 func TestSpaceForThePeak(t *testing.T) {
-	partial := newInstallFixture(t).pins[0].partialName()
+	partial := newInstallFixture(t).Pins[0].partialName()
 	for name, c := range map[string]struct {
 		files map[string]string // in the download directory
 		from  bool
@@ -95,26 +98,26 @@ func TestSpaceForThePeak(t *testing.T) {
 				f.write(f.path("download/"+file), content)
 			}
 			if c.from {
-				f.from = t.TempDir()
-				f.write(filepath.Join(f.from, "model"), pinnedContent)
+				f.From = t.TempDir()
+				f.write(filepath.Join(f.From, "model"), pinnedContent)
 			}
 			f.free = func(string) (uint64, bool) { return uint64(installedSize + c.need - 1), true }
-			expectText(t, "one byte less", f.run(t.Context()), "not enough disk space in "+f.dir)
+			expectText(t, "one byte less", f.Run(t.Context()), "not enough disk space in "+f.Dir)
 			if f.requests.Load() > 0 {
 				t.Error("downloaded before the refusal")
 			}
 			f.free = func(string) (uint64, bool) { return uint64(installedSize + c.need), true }
-			build := f.build
-			f.build = func(ctx context.Context, python string, pins []pin, from, to string) error {
+			build := f.Build
+			f.Build = func(ctx context.Context, from, to string) error {
 				if c.from {
 					f.expectEntries(f.path(downloadDir))
 				} else {
 					f.expectEntries(f.path(downloadDir), "model")
 				}
-				return build(ctx, python, pins, from, to)
+				return build(ctx, from, to)
 			}
-			expectText(t, "just enough", f.run(t.Context()), "")
-			f.expectEntries(f.dir, currentDir)
+			expectText(t, "just enough", f.Run(t.Context()), "")
+			f.expectEntries(f.Dir, currentDir)
 		})
 	}
 }
@@ -125,11 +128,11 @@ func TestSpaceWithTheDownloadOnAnotherDisk(t *testing.T) {
 	if err := os.Symlink(other, f.path(downloadDir)); err != nil {
 		t.Fatal(err)
 	}
-	free := map[string]uint64{f.dir: installedSize, f.path(downloadDir): 9}
+	free := map[string]uint64{f.Dir: installedSize, f.path(downloadDir): 9}
 	f.free = func(dir string) (uint64, bool) { return free[dir], true }
-	expectText(t, "small", f.run(t.Context()), "the download needs")
+	expectText(t, "small", f.Run(t.Context()), "the download needs")
 	free[f.path(downloadDir)]++
-	expectText(t, "large enough", f.run(t.Context()), "")
+	expectText(t, "large enough", f.Run(t.Context()), "")
 	f.expectEntries(other, "model", "notes")
 }
 
@@ -164,29 +167,29 @@ func TestFailureKeepsTheEarlierInstallation(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			f.free = func(string) (uint64, bool) { return 0, c.full && exists(f.path(nextDir)) }
-			f.build = func(_ context.Context, _ string, _ []pin, _, to string) error {
+			f.Build = func(_ context.Context, _, to string) error {
 				f.write(filepath.Join(to, "weights"), "half")
 				if c.interrupt {
 					cancel()
 				}
 				return c.cause
 			}
-			err := f.run(ctx)
+			err := f.Run(ctx)
 			expectText(t, "cause", err, c.want)
 			expectText(t, "consequence", err, "the earlier installation is unchanged")
 			if strings.Contains(fmt.Sprint(err), "\n") {
 				t.Errorf("several lines: %v", err)
 			}
 			f.expectWeights("old")
-			f.expectEntries(f.dir, currentDir, downloadDir)
+			f.expectEntries(f.Dir, currentDir, downloadDir)
 		})
 	}
 }
 
-func TestLibrariesAreTestedBeforeTheModelIsDownloaded(t *testing.T) {
+func TestRuntimeIsTestedBeforeTheModelIsDownloaded(t *testing.T) {
 	f := newInstallFixture(t)
-	f.write(f.python.path, "#!/bin/sh\nprintf 'Traceback\\nImportError: libstdc++.so.6: no such file\\n'; exit 1\n")
-	expectText(t, "error", f.run(t.Context()), "(ImportError: libstdc++.so.6: no such file); install the C++ library")
+	f.Probe = func(context.Context, string, string) error { return errors.New("no libstdc++") }
+	expectText(t, "error", f.Run(t.Context()), "no libstdc++")
 	if f.requests.Load() > 0 {
 		t.Error("downloaded the model")
 	}
@@ -197,9 +200,9 @@ func TestKilledSwapIsUndone(t *testing.T) {
 	f.write(f.path("previous/weights"), "old")
 	f.write(f.path("next/weights"), "new")
 	f.free = func(string) (uint64, bool) { return 0, true }
-	expectText(t, "error", f.run(t.Context()), "not enough disk space")
+	expectText(t, "error", f.Run(t.Context()), "not enough disk space")
 	f.expectWeights("old")
-	f.expectEntries(f.dir, currentDir)
+	f.expectEntries(f.Dir, currentDir)
 }
 
 func TestInstallsAgainOnlyAfterAChange(t *testing.T) {
@@ -212,11 +215,11 @@ func TestInstallsAgainOnlyAfterAChange(t *testing.T) {
 		{"over a release without checksums", func() { f.write(f.path("current/weights"), "old") }, 1},
 		{"unchanged", func() {}, 1},
 		{"damaged", func() { f.write(f.path("current/weights"), "wen") }, 2},
-		{"another Python", func() { f.python.version = "3.14" }, 3},
-		{"other pins", func() { f.pins = append(f.pins, f.pins[0]) }, 4},
+		{"another recipe", func() { f.Recipe = "3.14" }, 3},
+		{"other pins", func() { f.Pins = append(f.Pins, f.Pins[0]) }, 4},
 	} {
 		step.change()
-		if err := f.run(t.Context()); err != nil || f.builds != step.builds {
+		if err := f.Run(t.Context()); err != nil || f.builds != step.builds {
 			t.Errorf("%s: %d builds, want %d: %v", step.name, f.builds, step.builds, err)
 		}
 		f.expectWeights("new")
@@ -225,14 +228,66 @@ func TestInstallsAgainOnlyAfterAChange(t *testing.T) {
 
 func TestDownloadDirectoryOfAnOlderRelease(t *testing.T) {
 	f := newInstallFixture(t)
-	f.from = t.TempDir()
-	f.write(filepath.Join(f.from, "model"), "older")
-	f.write(filepath.Join(f.from, "notes.partial"), "the operator's")
-	expectText(t, "--from", f.run(t.Context()), "from another release")
-	if s := takeStock(f.from, f.pins, false); !slices.Equal(s.stale, []string{filepath.Join(f.from, "model")}) {
+	f.From = t.TempDir()
+	f.write(filepath.Join(f.From, "model"), "older")
+	f.write(filepath.Join(f.From, "notes.partial"), "the operator's")
+	expectText(t, "--from", f.Run(t.Context()), "from another release")
+	if s := takeStock(f.From, f.Pins, false); !slices.Equal(s.stale, []string{filepath.Join(f.From, "model")}) {
 		t.Errorf("stale: %q", s.stale)
 	}
-	f.write(filepath.Join(f.from, "model"), "same size!")
-	expectText(t, "download", download(t.Context(), io.Discard, f.pins, f.from), "")
-	expectText(t, "--from again", f.run(t.Context()), "")
+	f.write(filepath.Join(f.From, "model"), "same size!")
+	expectText(t, "download", f.fetch(t.Context(), io.Discard, f.Pins, f.From), "")
+	expectText(t, "--from again", f.Run(t.Context()), "")
+}
+
+func TestDownloadContinuesAndVerifies(t *testing.T) {
+	const content = "0123456789"
+	served, ranges := content, make(chan string, 9)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ranges <- r.Header.Get("Range")
+		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(served))
+	}))
+	defer server.Close()
+	dir := t.TempDir()
+	pins := []Pin{{int64(len(content)), fmt.Sprintf("%x", sha256.Sum256([]byte(content))), server.URL + "/model"}}
+	for _, step := range []struct{ served, wantRange, wantErr string }{
+		{"0123xxxxxx", "", "altered"},
+		{content[:4], "", "run the command again"},
+		{content, "bytes=4-", "<nil>"},
+	} {
+		served = step.served
+		err := product.fetch(t.Context(), io.Discard, pins, dir)
+		if got := <-ranges; got != step.wantRange || !strings.Contains(fmt.Sprint(err), step.wantErr) {
+			t.Errorf("%+v: range %q, %v", step, got, err)
+		}
+	}
+	if err := product.fetch(t.Context(), io.Discard, pins, dir); err != nil || len(ranges) > 0 {
+		t.Errorf("a complete file was requested again: %v", err)
+	}
+}
+
+// The checksum is stored, so a change of its form would make every installation outdated.
+func TestChecksumOfEarlierReleases(t *testing.T) {
+	f := newInstallFixture(t)
+	f.Recipe, f.Scripts = "/usr/bin/python3 3.11", fstest.MapFS{"worker.py": {Data: []byte("pass")}}
+	covered := "/usr/bin/python3 3.11\n" + f.Pins[0].SHA256 + "\npassworker.py 4\noldweights 3\n"
+	f.write(f.path("current/weights"), "old")
+	f.write(f.path("current/checksum"), fmt.Sprintf("%x\n", sha256.Sum256([]byte(covered))))
+	expectText(t, "error", f.Run(t.Context()), "")
+	f.expectWeights("old")
+}
+
+func TestOnlyProgramsAreExecutable(t *testing.T) {
+	f := newInstallFixture(t)
+	f.Build = func(_ context.Context, _, to string) error {
+		f.write(filepath.Join(to, "bin/server"), "")
+		f.write(filepath.Join(to, "lib/bin/script"), "")
+		return nil
+	}
+	expectText(t, "error", f.Run(t.Context()), "")
+	for name, want := range map[string]fs.FileMode{"bin/server": 0o755, "lib/bin/script": 0o644} {
+		if info, err := os.Stat(f.path("current/" + name)); err != nil || info.Mode() != want {
+			t.Errorf("%s is %v: %v", name, info, err)
+		}
+	}
 }

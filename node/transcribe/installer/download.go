@@ -1,4 +1,4 @@
-package engine
+package installer
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"maille/node/util/httpclient"
 	"maille/node/util/redact"
+	"maille/relay/fault"
 )
 
 const (
@@ -23,12 +24,11 @@ const (
 	megabyte     = 1e6
 )
 
-// Download stores the files for a platform such as linux/amd64 in dir, from which Install can take them.
-func Download(ctx context.Context, out io.Writer, platform, dir string) error {
-	pins, err := pinsFor(platform, "")
-	if err != nil {
-		return err
-	}
+// critical runs the timers. They only cancel a context, so a panic would be a fault of the runtime.
+var critical *fault.Unit
+
+// Download stores the files in dir, for Installation.From.
+func (p Product) Download(ctx context.Context, out io.Writer, pins []Pin, dir string) error {
 	stock := takeStock(dir, pins, false)
 	const advice = "free some space, or choose a directory on another disk"
 	if err := requireSpace(freeSpace, dir, stock.missing-stock.staleSize, "the download", advice); err != nil {
@@ -37,28 +37,28 @@ func Download(ctx context.Context, out io.Writer, platform, dir string) error {
 	if err := removeStale(out, stock.stale); err != nil {
 		return err
 	}
-	err = download(ctx, out, pins, dir)
+	err := p.fetch(ctx, out, pins, dir)
 	if isDiskFull(err) {
 		return fmt.Errorf("the disk of %s is full; free some space, and run the command again to continue", dir)
 	}
 	return err
 }
 
-// download continues where an earlier call was interrupted.
-func download(ctx context.Context, out io.Writer, pins []pin, dir string) error {
+// fetch continues where an earlier call was interrupted.
+func (p Product) fetch(ctx context.Context, out io.Writer, pins []Pin, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	p := &progress{out: out}
+	done := &progress{out: out}
 	for _, file := range pins {
-		p.total += file.size
+		done.total += file.Size
 	}
-	fmt.Fprintf(out, "Downloading %.0f MB:\n%s\n", float64(p.total)/megabyte, Licences)
+	fmt.Fprintf(out, "Downloading %.0f MB:\n%s\n", float64(done.total)/megabyte, p.Licences)
 	client := httpclient.New(httpclient.Options{
 		Proxy: http.ProxyFromEnvironment, Redirects: httpclient.AnyOrigin, NoKeepAlive: true,
 	})
 	for _, file := range pins {
-		if err := file.store(ctx, client, dir, p); err != nil {
+		if err := p.store(ctx, client, file, dir, done); err != nil {
 			return err
 		}
 	}
@@ -66,32 +66,32 @@ func download(ctx context.Context, out io.Writer, pins []pin, dir string) error 
 }
 
 // store gives a file its name only once it is verified.
-func (p pin) store(ctx context.Context, client *http.Client, dir string, done *progress) error {
-	complete, partial := filepath.Join(dir, p.name()), filepath.Join(dir, p.partialName())
-	if p.verify(dir) == nil {
-		done.add(p.size)
+func (p Product) store(ctx context.Context, client *http.Client, file Pin, dir string, done *progress) error {
+	complete, partial := filepath.Join(dir, file.Name()), filepath.Join(dir, file.partialName())
+	if p.verify(file, dir) == nil {
+		done.add(file.Size)
 		return nil
 	}
 	if err := os.Remove(complete); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := p.fetch(ctx, client, partial, done); err != nil {
-		return fmt.Errorf("download %s: %w; run the command again to continue", p.url, err)
+	if err := file.fetch(ctx, client, partial, done); err != nil {
+		return fmt.Errorf("download %s: %w; run the command again to continue", file.URL, err)
 	}
-	if err := p.verifyFile(partial); err != nil {
+	if err := p.verifyFile(file, partial); err != nil {
 		return errors.Join(err, os.Remove(partial))
 	}
 	return os.Rename(partial, complete)
 }
 
-func (p pin) fetch(ctx context.Context, client *http.Client, path string, done *progress) (err error) {
+func (p Pin) fetch(ctx context.Context, client *http.Client, path string, done *progress) (err error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	have, err := file.Seek(0, io.SeekEnd)
-	if err != nil || have >= p.size {
+	if err != nil || have >= p.Size {
 		done.add(have)
 		return err
 	}
@@ -99,7 +99,7 @@ func (p pin) fetch(ctx context.Context, client *http.Client, path string, done *
 	defer cancel(nil)
 	stall := critical.AfterFunc(stallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.URL, nil)
 	if err != nil {
 		return err
 	}
@@ -118,8 +118,8 @@ func (p pin) fetch(ctx context.Context, client *http.Client, path string, done *
 	}
 	done.add(have)
 	const step = 1 << 20
-	for w := io.NewOffsetWriter(file, have); have < p.size; stall.Reset(stallTimeout) {
-		n, err := io.CopyN(w, response.Body, min(step, p.size-have))
+	for w := io.NewOffsetWriter(file, have); have < p.Size; stall.Reset(stallTimeout) {
+		n, err := io.CopyN(w, response.Body, min(step, p.Size-have))
 		if err != nil {
 			return err
 		}
@@ -129,26 +129,28 @@ func (p pin) fetch(ctx context.Context, client *http.Client, path string, done *
 	return nil
 }
 
-func (p pin) verify(dir string) error { return p.verifyFile(filepath.Join(dir, p.name())) }
+func (p Product) verify(want Pin, dir string) error {
+	return p.verifyFile(want, filepath.Join(dir, want.Name()))
+}
 
-func (p pin) verifyFile(path string) error {
-	const advice = "`maille speech download` of this release creates a complete directory"
+func (p Product) verifyFile(want Pin, path string) error {
+	advice := "`" + p.command("download") + "` of this release creates a complete directory"
 	file, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
 	defer file.Close()
-	if info, err := file.Stat(); err == nil && info.Size() != p.size {
+	if info, err := file.Stat(); err == nil && info.Size() != want.Size {
 		return fmt.Errorf("%s is incomplete or from another release: it has %d bytes instead of %d; %s", path,
-			info.Size(), p.size, advice)
+			info.Size(), want.Size, advice)
 	}
 	hash := sha256.New()
 	if _, err := io.Copy(hash, file); err != nil {
 		return err
 	}
-	if hex.EncodeToString(hash.Sum(nil)) != p.sha256 {
+	if hex.EncodeToString(hash.Sum(nil)) != want.SHA256 {
 		return fmt.Errorf("%s is damaged or was altered: its SHA-256 is not %s; download it again", file.Name(),
-			p.sha256)
+			want.SHA256)
 	}
 	return nil
 }
