@@ -14,7 +14,7 @@ const SCREENSHOTS = Boolean(process.env.SCREENSHOTS);
 // The node advertises 127.0.0.1, so the page takes it for a second node to fail over to.
 const ORIGIN = "http://localhost:7880";
 const TITLE = "Budget <u>2027</u>", NAME = "<u>Guest</u>", SENTENCE = "The <u>budget</u> is approved.";
-const MINUTES = { summary: SENTENCE, decisions: ["Renovate the library."], actions: ["Publish the tender by March."] };
+const MINUTES = { summary: SENTENCE, decisions: ["Approve the budget."], actions: ["Publish the tender by March."] };
 
 /** Runs in a guest's page. The browser's flags grant every permission. */
 function refuseCamera() {
@@ -215,6 +215,35 @@ async function moderate({ host, guest }) {
 
 const CORRECTION = "Le budget <b>2027</b> est voté.";
 
+const MINUTES_CARD = "[data-kind=minutes]", PASSAGE = ".show-passage";
+
+/** Marks the first decision and action of unapproved minutes, whatever the node's checks make of the mock's answer. */
+async function addDoubts(route) {
+  const minutes = await (await route.fetch()).json();
+  if (!minutes.approved) {
+    const url = route.request().url().replace(/(_edited)?-minutes/, "-transcript");
+    const [{ start }] = (await (await route.fetch({ url })).json()).segments;
+    minutes.decision_evidence = [{ start, end: start, doubt: "unmatched", unmatched: ["15 000", NAME] }];
+    minutes.action_evidence = [{ doubt: "of a later release" }];
+  }
+  await route.fulfill({ json: minutes });
+}
+
+/** The host sees what needs review, and opens a passage of the corrected transcript. */
+async function readDoubts(host) {
+  await host.sees(`${MINUTES_CARD} .doubts`, "2");
+  await host.sees(".doubt", `000, ${NAME}`);
+  await host.sees(".doubt", host.texts.doubtOther);
+  await host.page.route("**/*-transcript.json", (route) => route.fulfill({ body: "cut off" }), { times: 1 });
+  await host.press(PASSAGE);
+  await host.sees(".excerpt", host.texts.transcriptNotLoaded);
+  await host.press(PASSAGE);
+  await host.sees(`${MINUTES_CARD}:not(:has(.excerpt > *)) ${PASSAGE}[aria-expanded=false]`);
+  await host.press(PASSAGE);
+  await host.sees(".excerpt", "Odile Martin");
+  await host.check("minutes-passage", ".excerpt mark", CORRECTION);
+}
+
 /** The host corrects the transcript, has the minutes written again, edits them and approves them. */
 async function review(host) {
   assert(!(await host.page.isVisible(".share")), "a document that is not approved can be shared");
@@ -224,17 +253,24 @@ async function review(host) {
   await host.check("transcript-editor", "dialog.editor");
   await host.page.press(".passage textarea >> nth=0", "Control+Enter");
   await host.sees("[data-kind=transcript][data-status=edited] .reader", CORRECTION);
+  await host.page.route("**/*-minutes.json", addDoubts);
   await host.press(".rewrite");
   await host.press("#confirm-yes");
   await host.sees("[data-kind=minutes][data-status=edited]:has(.edit) .reader", "Odile Martin");
+  await readDoubts(host);
   await host.press("[data-kind=minutes] .edit");
+  await host.press(`dialog ${PASSAGE}`);
+  await host.sees("dialog .entry:has(.doubt) .excerpt mark", CORRECTION);
   await host.press(".add-entry");
   await host.page.keyboard.type(CORRECTION);
   await host.check("minutes-editor", "dialog.editor");
   await host.press("#save-changes");
-  await host.sees("[data-kind=minutes] .reader", CORRECTION);
+  await host.sees(`${MINUTES_CARD} .entry > p`, CORRECTION);
   await host.press("[data-kind=minutes] .approve");
-  await host.check("approved", "[data-kind=minutes][data-status=approved]");
+  await host.check("approval-with-doubts", "#consequence", "2");
+  await host.press("#confirm-yes");
+  await host.check("approved", "[data-kind=minutes][data-status=approved]:has(.entry):not(:has(.doubt))");
+  await host.page.unroute("**/*-minutes.json");
 }
 
 async function replay({ host, latecomer, models }) {
@@ -261,6 +297,13 @@ async function replay({ host, latecomer, models }) {
   await host.sees(".share-link:not(:has(.share))");
   await latecomer.page.reload();
   await latecomer.check("shared", "[data-kind=minutes] .reader", CORRECTION);
+  await latecomer.sees(".entry", /\(\d+:\d\d\)/);
+  assert(!(await latecomer.page.isVisible(PASSAGE)), "a link without the transcript offers its passages");
+  await host.press("[data-kind=transcript] .delete");
+  await host.press("#confirm-yes");
+  await host.sees("#recordings:not(:has([data-kind=transcript]))");
+  await host.press(PASSAGE);
+  await host.sees(".excerpt", host.texts.transcriptDeleted);
   await latecomer.page.goto(`${ORIGIN}/m/guide`);
   await latecomer.check("guide", "#guide img");
 

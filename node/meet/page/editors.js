@@ -3,58 +3,58 @@
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { openEditor, textArea } from "./editordialog.js";
+import { entriesOf } from "./evidence.js";
+import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { Feedback, box, button, field, hint } from "./widgets.js";
 
 /** @import { Save } from "./editordialog.js" */
+/** @import { Entry } from "./evidence.js" */
+/** @import { LoadTranscript } from "./evidenceview.js" */
 /** @import { Minutes } from "./readers.js" */
 
 /**
- * @template {{text: string}} Entry
  * @param {string} title
  * @param {Entry[]} entries
- * @param {string} lang
- * @param {{label: string, entry: Entry}} [addition]
+ * @param {{lang: string, load: LoadTranscript}} source
+ * @param {string} [addLabel] omitted if the host cannot add entries
  */
-function entryList(title, entries, lang, addition) {
+function entryList(title, entries, { lang, load }, addLabel) {
   const list = box("stack tight");
   /** @param {Entry} entry */
   const add = (entry) => {
-    const ariaLabel = `${title} ${list.childElementCount + 1}`;
-    return { entry, area: list.appendChild(textArea(entry.text, { lang, ariaLabel })) };
+    const area = textArea(entry.text, { lang, ariaLabel: `${title} ${list.childElementCount + 1}` });
+    const mark = doubtMark(entry), passage = entry.span && passageToggle(entry.span, load);
+    if (mark) area.setAttribute("aria-description", mark.textContent ?? "");
+    list.append(box("entry", box("row", area, passage?.toggle), mark, passage?.panel));
+    return { area, time: entry.time };
   };
   const rows = entries.map(add);
-  const more = addition && button(addition.label, { className: "add-entry tonal small", icon: "add" }, () => {
-    rows.push(add(addition.entry));
+  const more = addLabel && button(addLabel, { className: "add-entry tonal small", icon: "add" }, () => {
+    rows.push(add({ text: "", time: 0 }));
     rows[rows.length - 1].area.focus();
   });
   return {
     root: box("stack tight", (more || rows.length > 0) && element("h3", {}, title), list, box("row", more)),
-    read: () => rows.map(({ entry, area }) => ({ ...entry, text: area.value })),
+    read: () => rows.map(({ area, time }) => ({ text: area.value, time })),
   };
 }
 
 /**
  * @param {Minutes} minutes
  * @param {Save} save
+ * @param {LoadTranscript} load
  */
-export function editMinutes({ language: lang = "", ...minutes }, save) {
+export function editMinutes(minutes, save, load) {
+  const lang = minutes.language ?? "", source = { lang, load }, entries = entriesOf(minutes);
   const participants = textArea((minutes.participants ?? []).join("\n"), { id: "minutes-participants", rows: 3 });
   const summary = textArea(minutes.summary, { id: "minutes-summary", lang, required: true, rows: 6 });
-  /**
-   * @param {string} title
-   * @param {string} label
-   * @param {string[] | null} texts
-   * @param {number[]} times
-   */
-  const timed = (title, label, texts, times = []) => entryList(t(title),
-    (texts ?? []).map((text, i) => ({ text, time: times[i] ?? 0 })), lang,
-    { label: t(label), entry: { text: "", time: 0 } });
-  const decisions = timed("minutesDecisions", "addDecision", minutes.decisions, minutes.decision_times);
-  const actions = timed("minutesActions", "addAction", minutes.actions, minutes.action_times);
-  const superseded = entryList(t("minutesSuperseded"), minutes.superseded ?? [], lang);
+  const decisions = entryList(t("minutesDecisions"), entries.decisions, source, t("addDecision"));
+  const actions = entryList(t("minutesActions"), entries.actions, source, t("addAction"));
+  const superseded = entryList(t("minutesSuperseded"), entries.superseded, source);
   openEditor(t("edit_minutes"), new Feedback(), () => save({
     summary: summary.value, participants: participants.value.split("\n"),
-    decisions: decisions.read(), actions: actions.read(), superseded: superseded.read(),
-  }), field(t("participantsPerLine"), participants), field(t("minutesSummary"), summary), hint(t("emptyRemoves")),
-  decisions.root, actions.root, superseded.root);
+    decisions: decisions.read(), actions: actions.read(),
+    superseded: superseded.read().map((entry, i) => ({ ...minutes.superseded?.[i], ...entry })),
+  }), box("stack", doubtNotice(minutes)), field(t("participantsPerLine"), participants),
+  field(t("minutesSummary"), summary), hint(t("emptyRemoves")), decisions.root, actions.root, superseded.root);
 }

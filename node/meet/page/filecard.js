@@ -4,6 +4,7 @@ import { element, icon } from "/assets/dom.js";
 import { failure, language, t } from "/assets/i18n.js";
 import { ApiError } from "./api.js";
 import { editMinutes } from "./editors.js";
+import { countDoubts } from "./evidence.js";
 import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
 import { MinutesProgress } from "./minutesprogress.js";
 import { missingMedia } from "./missingmedia.js";
@@ -14,6 +15,13 @@ import { Feedback, box, confirmed, heading, hint } from "./widgets.js";
 
 /** @import { Item, Transcript } from "./timeline.js" */
 /** @import { Editions } from "./editions.js" */
+
+/**
+ * @typedef {object} Options
+ * @property {boolean} expanded whether to show a text immediately
+ * @property {() => Promise<void>} refresh reloads the list
+ * @property {() => Item | undefined} [transcript] returns that of minutes; omitted if the reader has no access to it
+ */
 
 /** @type {Record<string, string>} */
 const formatNames = { md: "Markdown", vtt: "WebVTT", odt: "ODT (LibreOffice, Word)" };
@@ -31,15 +39,19 @@ export class FileCard {
   #transcripts = [];
   /** @type {Set<string>} the IDs of the transcripts in the track */
   #subtitled = new Set();
+  #findTranscript;
+  /** @type {{key: string, transcript: Transcript} | undefined} */
+  #cached;
 
   /**
    * @param {import("./main.js").Context & {client: import("./api.js").MeetingClient, meeting: {title: string, created: string}}} context
    * @param {Editions} editions
-   * @param {{expanded: boolean, refresh: () => Promise<void>}} options whether to show a text immediately, and how to reload the list
+   * @param {Options} options
    */
-  constructor(context, editions, { expanded, refresh }) {
+  constructor(context, editions, { expanded, refresh, transcript }) {
     const { original: item, shown } = editions, { kind, state } = item;
     this.#context = context;
+    this.#findTranscript = transcript;
     this.item = shown;
     const name = item.parts ? t("recordingPart", { part: item.part, parts: item.parts }) : t(`kind_${kind}`);
     const route = `/files/${encodeURIComponent(item.id)}`;
@@ -93,6 +105,15 @@ export class FileCard {
     const file = item.formats?.find(({ format }) => format === "json");
     if (!file) throw new ApiError("unavailable");
     return (await this.#context.client.fetch("GET", file.url)).json();
+  }
+
+  /** Returns the transcript of minutes, with the corrections that it has now. */
+  async #transcript() {
+    const item = this.#findTranscript?.();
+    if (!item) throw new ApiError("not_found");
+    const key = `${item.id} ${item.version}`;
+    if (this.#cached?.key !== key) this.#cached = { key, transcript: await this.#json(item) };
+    return this.#cached.transcript;
   }
 
   /**
@@ -162,16 +183,21 @@ export class FileCard {
     /** @type {import("./editordialog.js").Save} */
     const save = (correction) => post("edit", correction, "changesSaved");
     const files = { client: this.#context.client, source: this.#source.bind(this) };
-    const edit = async () =>
-      (kind === "minutes" ? editMinutes(await this.#json(), save) : editTranscript(await this.#json(), save, files));
+    const edit = async () => (kind === "minutes" ? editMinutes(await this.#json(), save, () => this.#transcript())
+      : editTranscript(await this.#json(), save, files));
+    const approve = async () => {
+      const n = kind === "minutes" ? countDoubts(await this.#json()) : 0;
+      const agreed = n === 0 || await confirmed(t("approveQuestion"), t("approveDoubts", { n }), t("approve_minutes"));
+      if (agreed) await post("approve", {}, "approvedNow");
+    };
     const rewrite = async () => {
       const agreed = await confirmed(t("rewriteQuestion"), t("rewriteConsequence"), t("rewrite"));
       if (agreed) await post("rewrite", {}, "rewriting");
     };
     return box("row",
       this.#feedback.button(t(`edit_${kind}`), { className: "edit tonal small" }, edit),
-      status !== "approved" && this.#feedback.button(t(`approve_${kind}`),
-        { className: "approve tonal small", icon: "done" }, () => post("approve", {}, "approvedNow")),
+      status !== "approved" &&
+        this.#feedback.button(t(`approve_${kind}`), { className: "approve tonal small", icon: "done" }, approve),
       kind === "minutes" && session.minutes &&
         this.#feedback.button(t("rewrite"), { className: "rewrite small" }, rewrite));
   }
@@ -198,7 +224,8 @@ export class FileCard {
     const text = element("div", { className: "reader", tabIndex: 0, role: "group", ariaLabel: t(`kind_${item.kind}`) });
     const details = element("details", { open }, element("summary", {}, label), text);
     const layout = item.kind === "minutes" ? minutesText : transcriptText;
-    const show = async () => text.append(layout(await this.#json(item)));
+    const load = this.#findTranscript && (() => this.#transcript());
+    const show = async () => text.append(layout(await this.#json(item), load));
     details.addEventListener("toggle", () => {
       if (details.open && !text.hasChildNodes()) this.#feedback.run(text, show);
     });

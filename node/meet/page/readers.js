@@ -2,25 +2,19 @@
 // The text of a transcript or of minutes, for reading on the page.
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
+import { entriesOf } from "./evidence.js";
+import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { formatDuration } from "./format.js";
 import { resultLine } from "./polls/results.js";
-import { speakerOf } from "./timeline.js";
+import { segmentList } from "./segmentlist.js";
 import { box, hint } from "./widgets.js";
 
-/** @import { Transcript } from "./timeline.js" */
+/** @import { Entry, Evidence } from "./evidence.js" */
+/** @import { LoadTranscript } from "./evidenceview.js" */
 
-/** @param {Transcript} transcript */
-export function transcriptText({ segments, language = "" }) {
-  if (!segments?.length) return hint(t("nothingSaid"));
-  const list = element("ol", { className: "stack tight", role: "list" });
-  for (const segment of segments) {
-    list.append(element("li", {},
-      element("p", { className: "hint" }, element("bdi", {}, speakerOf(segment)), ` ${formatDuration(segment.start)}`),
-      segment.missing ? element("em", {}, t("notTranscribed"))
-        : element("p", { lang: language, dir: "auto" }, segment.text)));
-  }
-  return list;
-}
+/** @param {import("./timeline.js").Transcript} transcript */
+export const transcriptText = ({ segments, language }) =>
+  (segments?.length ? segmentList(segments, language) : hint(t("nothingSaid")));
 
 /**
  * @typedef {object} Minutes those of earlier releases have no times
@@ -31,26 +25,44 @@ export function transcriptText({ segments, language = "" }) {
  * @property {string[] | null} actions
  * @property {number[]} [decision_times]
  * @property {number[]} [action_times]
+ * @property {Evidence[]} [decision_evidence]
+ * @property {Evidence[]} [action_evidence]
  * @property {{text: string, time: number}[]} [superseded]
  * @property {boolean} [unreconciled]
  * @property {number[]} [gaps]
  * @property {import("./polls/results.js").Result[]} [votes]
  */
 
-/** @param {Minutes} minutes */
-export function minutesText({ language: lang = "", superseded = [], ...minutes }) {
-  /** @type {(title: string, lines: string[] | null, times?: number[]) => Node[]} */
-  const section = (title, lines, times) => {
-    const items = lines?.map((line, i) =>
-      element("li", {}, times?.[i] ? `${line} (${formatDuration(times[i])})` : line));
-    return items?.length ? [element("h4", {}, title), element("ul", { lang }, ...items)] : [];
-  };
-  return box("minutes", Boolean(minutes.gaps) && hint(t("minutesGaps")),
+/**
+ * @param {Entry} entry
+ * @param {string} lang
+ * @param {LoadTranscript} [load]
+ */
+function entryItem(entry, lang, load) {
+  const { text, span } = entry, passage = span && load && passageToggle(span, load);
+  const time = passage?.toggle ?? (span ? `(${formatDuration(span.start)})` : "");
+  const line = element("p", {}, element("span", { lang }, text), " ", time);
+  return element("li", {}, box("entry", line, doubtMark(entry), passage?.panel));
+}
+
+/**
+ * @param {Minutes} minutes
+ * @param {LoadTranscript} [load] omitted if the reader has no access to the transcript
+ */
+export function minutesText(minutes, load) {
+  const lang = minutes.language ?? "", { decisions, actions, superseded } = entriesOf(minutes);
+  /** @type {(title: string, items: Node[]) => Node[]} */
+  const section = (title, items) => (items.length ? [element("h4", {}, title), element("ul", {}, ...items)] : []);
+  /** @param {string} text */
+  const plain = (text) => element("li", { lang }, text);
+  /** @param {Entry} entry */
+  const timed = (entry) => entryItem(entry, lang, load);
+  return box("minutes", doubtNotice(minutes), Boolean(minutes.gaps) && hint(t("minutesGaps")),
     Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
-    ...section(t("minutesParticipants"), minutes.participants ? [minutes.participants.join(", ")] : null),
+    ...section(t("minutesParticipants"), minutes.participants ? [plain(minutes.participants.join(", "))] : []),
     element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
-    ...section(t("polls"), minutes.votes?.map(resultLine) ?? null),
-    ...section(t("minutesDecisions"), minutes.decisions, minutes.decision_times),
-    ...section(t("minutesActions"), minutes.actions, minutes.action_times),
-    ...section(t("minutesSuperseded"), superseded.map((s) => s.text), superseded.map((s) => s.time)));
+    ...section(t("polls"), (minutes.votes ?? []).map(resultLine).map(plain)),
+    ...section(t("minutesDecisions"), decisions.map(timed)),
+    ...section(t("minutesActions"), actions.map(timed)),
+    ...section(t("minutesSuperseded"), superseded.map(timed)));
 }

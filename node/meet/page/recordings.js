@@ -6,6 +6,7 @@ import { put } from "/assets/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
 import { attendanceCard } from "./attendance.js";
 import { editionsKey, editionsOf } from "./editions.js";
+import { transcriptOf } from "./evidence.js";
 import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { meetingHeader } from "./settings.js";
@@ -36,12 +37,15 @@ export async function showRecordings(context) {
   const calls = new KeyedList(box("stack loose"), status);
   const empty = box("card centred", box("emblem", icon("recorder")), heading("h2", t("noRecordings")), hint(t("noRecordingsHint")));
   const list = attendanceCard(context, refresh);
+  /** @type {Item[]} a card outlasts the list from which it was drawn */
+  let latest = [];
 
   /**
    * @param {Item[]} items
    * @param {Share[]} shares
    */
   function draw(items, shares) {
+    latest = items;
     empty.hidden = items.length > 0;
     // An edition belongs to the call of its original.
     const groups = groupByCall(items.filter((item) => !item.edition))
@@ -50,8 +54,10 @@ export async function showRecordings(context) {
       /** @type {(list: KeyedList<FileCard>, kinds: string[]) => FileCard[]} */
       const fill = (list, kinds) => {
         const originals = kinds.flatMap((kind) => groups[i].filter((item) => item.kind === kind && !item.edition));
-        return list.update(originals.map((item) => editionsOf(item, items)), editionsKey,
-          (editions) => new FileCard(context, editions, { expanded: i === 0, refresh }));
+        return list.update(originals.map((item) => editionsOf(item, items)), editionsKey, (editions) => {
+          const transcript = () => transcriptOf(editions.original, latest);
+          return new FileCard(context, editions, { expanded: i === 0, refresh, transcript });
+        });
       };
       const texts = fill(section.texts, ["minutes", "transcript"]);
       for (const card of texts) card.progress?.update(items);

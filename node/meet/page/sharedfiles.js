@@ -2,6 +2,7 @@
 // The screen behind a link to a shared recording and its minutes.
 import { MeetingClient } from "./api.js";
 import { editionsOf } from "./editions.js";
+import { transcriptOf } from "./evidence.js";
 import { FileCard } from "./filecard.js";
 import { formatDateTime, titleOf } from "./format.js";
 import { box, heading } from "./widgets.js";
@@ -14,7 +15,10 @@ export async function showSharedFiles(context) {
   if (context.signal.aborted) return;
   items.sort((a, b) => b.kind.localeCompare(a.kind) || Date.parse(a.started) - Date.parse(b.started));
   const meeting = { title, created: items[0].started }, options = { expanded: true, refresh: async () => {} };
-  const cards = items.map((item) =>
-    new FileCard({ ...context, client, meeting }, editionsOf({ ...item, deletable: false }, []), options).root);
+  const cards = items.map((item) => {
+    const editions = editionsOf({ ...item, deletable: false }, []), shared = transcriptOf(item, items);
+    const transcript = shared && (() => shared);
+    return new FileCard({ ...context, client, meeting }, editions, { ...options, transcript }).root;
+  });
   context.shell.show("shared", titleOf(meeting), heading("h1", titleOf(meeting)), heading("h2", formatDateTime(meeting.created)), box("columns", ...cards));
 }
