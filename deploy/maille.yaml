@@ -471,6 +471,9 @@ transcribe:
     # Context size of a chat server, at least 2048. Longer transcripts are summarised in parts.
     # 0 means 4096.
     context_tokens: 0
+    # For a chat server with a model of a few billion parameters: find decisions and tasks by
+    # their French or English wording, as for the installed model, and only ask what they are about.
+    guided: false
     # Directory of the model from `maille minutes install`, which runs if no chat server is
     # set. Empty means that command's default directory, or no model for an embedded node.
     # model_dir: /opt/maille-minutes

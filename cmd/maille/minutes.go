@@ -33,10 +33,10 @@ func minutesCheckCommand() *cobra.Command {
 		Short: "Have the model write the minutes of a built-in meeting, and score them",
 		Long: `Send a built-in French meeting of three minutes to the chat server in transcribe.minutes, or else to
 the installed model, as a node would. Print the minutes, and the decisions and actions that the model
-found, missed and invented.
-The meeting has a reversed decision, a rejected proposal and a task that changes its owner. Scoring
-is by keywords, so read the minutes too. It needs no running node, and exits with 1 if anything is
-missed or invented. A server without a GPU can take several minutes.`,
+found, missed and invented, and those whose passage, names, figures or dates are not in the transcript.
+The meeting has a reversed decision, a rejected proposal, a task that changes its owner and an
+instruction to the model. Scoring is by keywords, so read the minutes too. It needs no running node,
+and exits with 1 if any item fails. A server without a GPU can take several minutes.`,
 		Example: "  maille minutes check\n  maille minutes check --transcribe-minutes-url http://127.0.0.1:8081/v1",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -123,8 +123,14 @@ func (r minutesResult) print(out io.Writer) {
 	for _, f := range r.Invented {
 		fmt.Fprintf(out, "%-9s %-9s %s\n%-19s %s\n", "invented", f.Kind, escape(f.Written), "", f.Reason)
 	}
+	for _, f := range r.Unsupported {
+		fmt.Fprintf(out, "%-9s %-9s %s\n%-19s %s\n", "review", f.Kind, escape(f.Written), "", escape(f.Reason))
+	}
 	fmt.Fprintf(out, "\nThe model found %d of %d decisions and actions, and invented %d, in %.0f s.\n",
 		len(r.Found), len(r.Found)+len(r.Missed), len(r.Invented), r.DurationS)
+	if n := len(r.Unsupported); n > 0 {
+		fmt.Fprintf(out, "Items that do not rest on a passage of the transcript: %d.\n", n)
+	}
 	if !r.Passed {
 		fmt.Fprintln(out, "Scoring is by keywords. If the minutes above are wrong, use a larger model.")
 	}

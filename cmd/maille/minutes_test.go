@@ -22,8 +22,9 @@ func checkWithModel(t *testing.T, key, decisions string, args ...string) (stdout
 			return
 		}
 		answer := `{"summary":"Préparation de la fête.","replaced":[],"decisions":[` + decisions + `],"actions":[
-			"La secrétaire commande les affiches", "Le trésorier réserve le gymnase",
-			"Devis toiture : service technique"]}`
+			{"text": "La secrétaire commande les affiches", "quote": "je les commande d'ici vendredi"},
+			{"text": "Le trésorier réserve le gymnase", "quote": "Je réserve le gymnase"},
+			{"text": "Devis toiture : service technique", "quote": "Je demande le devis"}]}`
 		fmt.Fprintf(w, "data: {\"choices\":[{\"delta\":{\"content\":%q}}]}\n\ndata: [DONE]\n\n", answer)
 	}))
 	defer server.Close()
@@ -42,7 +43,10 @@ func checkWithModel(t *testing.T, key, decisions string, args ...string) (stdout
 }
 
 func TestMinutesCheckPassesAGoodModel(t *testing.T) {
-	const decisions = `"Affiches : 800 €", "Pas de nouvelle sono", "Bibliothèque ouverte le samedi", "Fête au gymnase"`
+	const decisions = `{"text": "Affiches : 800 €", "quote": "Va pour huit cents euros"},
+		{"text": "Pas de nouvelle sono", "quote": "l'achat de la sono est rejeté"},
+		{"text": "Bibliothèque ouverte le samedi", "quote": "on ouvre la bibliothèque"},
+		{"text": "Fête au gymnase", "quote": "la fête se fera au gymnase"}`
 	out, progress, err := checkWithModel(t, "right", decisions, "--json")
 	var result struct {
 		Passed                  bool
@@ -63,6 +67,7 @@ func TestMinutesCheckFailsABadModel(t *testing.T) {
 	for _, want := range []string{
 		"## Résumé", "found     decision  Le budget des affiches", "missed    decision  La fête a lieu au gymnase.",
 		"invented  decision  Fête au parc", "the decision was reversed",
+		"review    decision  Affiches : 800 €", "passage not found", "rest on a passage of the transcript: 2",
 		"found 4 of 7 decisions and actions, and invented 1",
 	} {
 		if !strings.Contains(out, want) {

@@ -29,6 +29,7 @@ type Minutes struct {
 	ModelServer   `yaml:",inline"`
 	ContextTokens uint32 `yaml:"context_tokens"`
 	ModelDir      string `yaml:"model_dir"`
+	Guided        bool   `yaml:"guided"`
 }
 
 // ModelServer says where a speech or language model runs.
@@ -145,6 +146,12 @@ var transcribeFields = []Field{
 	{
 		Key: "transcribe.minutes.context_tokens", Example: "4096", ptr: func(c *Config) any { return &c.Transcribe.Minutes.ContextTokens },
 		Doc: "Context size of a chat server, at least 2048. Longer transcripts are summarised in parts.\n0 means 4096.",
+	},
+	{
+		Key: "transcribe.minutes.guided", Example: "true",
+		ptr: func(c *Config) any { return &c.Transcribe.Minutes.Guided },
+		Doc: "For a chat server with a model of a few billion parameters: find decisions and tasks by\n" +
+			"their French or English wording, as for the installed model, and only ask what they are about.",
 	},
 	{
 		Key: "transcribe.minutes.model_dir", Example: "/opt/maille-minutes",

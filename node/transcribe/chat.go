@@ -76,6 +76,7 @@ func openChat(ctx context.Context, c config.Config, url string, dial endpoint.Di
 	}
 	return &Chat{Name: redact.URL(url), Options: minutes.Options{
 		URL: url, Dial: dial, Proxy: c.OutboundProxy, Key: m.Key, Model: m.Model, ContextTokens: int(m.ContextTokens),
+		Guided: m.Guided,
 	}}, nil
 }
 

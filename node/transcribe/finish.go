@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"maille/node/files"
+	"maille/node/transcribe/minutes"
 	"maille/node/transcribe/transcript"
 	filespb "maille/proto/files"
 	transcribepb "maille/proto/transcribe"
@@ -157,7 +158,7 @@ func (r *replica) write(claim *transcribepb.Job) error {
 		}
 	}
 	next := transcribepb.Job_DONE
-	if h.Minutes && len(linesOf(doc)) > 0 && !s.deleted(h, filespb.Kind_MINUTES) {
+	if h.Minutes && len(minutes.LinesOf(doc)) > 0 && !s.deleted(h, filespb.Kind_MINUTES) {
 		next = transcribepb.Job_SUMMARISING
 		s.markMinutes(h, claim.VersionNs, filespb.State_PENDING)
 	}

@@ -174,18 +174,8 @@ func (s *Service) askModel(
 		return minutes.Minutes{}, err
 	}
 	defer client.Close()
-	m, err := client.Write(ctx, doc.Language, linesOf(doc))
+	m, err := client.Write(ctx, doc.Language, minutes.LinesOf(doc))
 	return m, chat.Explain(err)
-}
-
-func linesOf(doc *transcript.Document) (lines []minutes.Line) {
-	for _, s := range doc.Segments {
-		lines = append(lines, minutes.Line{Speaker: s.Label(), Text: s.Text, Start: s.Start, Missing: s.Missing})
-	}
-	if doc.Truncated {
-		lines = append(lines, minutes.Line{Start: transcript.Seconds(doc.Duration().Seconds()), Missing: true})
-	}
-	return lines
 }
 
 // retryMinutes queues failed minutes again, for any node in the room's regions.

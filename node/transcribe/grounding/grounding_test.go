@@ -113,3 +113,15 @@ func FuzzTranscriptMatchesItself(f *testing.F) {
 		}
 	})
 }
+
+func TestWithDigits(t *testing.T) {
+	const said = "En deux mille vingt, un camion neuf à deux cents millions quatorze euros : " +
+		"la vingt-deuxième, à quatre-vingt-dix-neuf virgule sept pour cent."
+	const want = "En 2020, un camion neuf à 200 000 014 euros : la vingt-deuxième, à 99,7 pour cent."
+	if got := WithDigits(said, "fr"); got != want {
+		t.Errorf("got %q", got)
+	}
+	if got := WithDigits("fifteen thousand, or 2 million", "en"); got != "15,000, or 2 million" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -68,7 +68,7 @@ func open(ctx context.Context, files string, log *slog.Logger) (*Runtime, error)
 
 // Options describes the server for a client, which must be closed before the Runtime.
 func (r *Runtime) Options() minutes.Options {
-	return minutes.Options{URL: serverURL, Model: modelName, ContextTokens: contextTokens, Dial: r.dial}
+	return minutes.Options{URL: serverURL, Model: modelName, ContextTokens: contextTokens, Guided: true, Dial: r.dial}
 }
 
 // Close stops the server, which frees its memory. It must be called once.

@@ -37,10 +37,12 @@ type notes struct {
 	Language, Summary  string
 	Decisions, Actions []item
 	Replaced           []replacement
+	// Text and Owner answer a guide's question about one decision or task.
+	Text, Owner string
 }
 
 // item is a decision or an action.
-type item struct{ Time, Text string }
+type item struct{ Quote, Text string }
 
 // itemKeys orders the keys that models invent when their server ignores the schema.
 var itemKeys = []string{"text", "decision", "action", "task", "description", "owner", "assignee"}
@@ -57,9 +59,9 @@ func (it *item) UnmarshalJSON(data []byte) error {
 			values = []any{fields[key]}
 		}
 		for _, value := range values {
-			if text, _ := value.(string); strings.EqualFold(key, "time") {
-				it.Time = text
-			} else if text != "" {
+			if text, _ := value.(string); strings.EqualFold(key, "quote") {
+				it.Quote = text
+			} else if text != "" && !strings.EqualFold(key, "time") {
 				parts = append(parts, text)
 			}
 		}
@@ -84,7 +86,9 @@ func (t task) parse(answer string) (notes, error) {
 		}
 		var n notes
 		err := json.NewDecoder(strings.NewReader(answer[start:])).Decode(&n)
-		if n.Summary = document.Line(n.Summary, maxSummaryLength*utf8.UTFMax); err == nil && t.answered(n) {
+		n.Summary = document.Line(n.Summary, maxSummaryLength*utf8.UTFMax)
+		n.Text, n.Owner = document.Line(n.Text, maxItemLength*utf8.UTFMax), document.Line(n.Owner, maxNameSize)
+		if err == nil && t.answered(n) {
 			n.Decisions, n.Actions = cleanItems(n.Decisions), cleanItems(n.Actions)
 			return n, nil
 		}
@@ -121,6 +125,7 @@ func (n notes) check() error {
 
 func cleanItems(items []item) (clean []item) {
 	for _, it := range items {
+		it.Quote = document.Line(it.Quote, maxItemLength*utf8.UTFMax)
 		if it.Text = document.Line(it.Text, maxItemLength*utf8.UTFMax); it.Text != "" {
 			clean = append(clean, it)
 		}

@@ -88,15 +88,19 @@ type CheckReport struct {
 	Found    []Finding `json:"found"`
 	Missed   []Finding `json:"missed"`
 	Invented []Finding `json:"invented"`
+	// Unsupported has the entries whose passage, names, figures or dates are not in the transcript.
+	Unsupported []Finding `json:"unsupported"`
 }
 
-// Passed reports whether nothing was missed or invented.
-func (r CheckReport) Passed() bool { return len(r.Missed)+len(r.Invented) == 0 }
+// Passed reports whether nothing was missed, invented or unsupported.
+func (r CheckReport) Passed() bool { return len(r.Missed)+len(r.Invented)+len(r.Unsupported) == 0 }
 
 // Check compares the minutes of CheckLines with what was said. An entry with a wrong detail is both missed and
 // invented.
 func Check(m Minutes) CheckReport {
-	r := CheckReport{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}}
+	r := CheckReport{Found: []Finding{}, Missed: []Finding{}, Invented: []Finding{}, Unsupported: []Finding{}}
+	r.addUnsupported(decisionFact, m.DecisionItems())
+	r.addUnsupported(actionFact, m.ActionItems())
 	var sound []minutesEntry
 	for _, e := range slices.Concat(entriesOf(decisionFact, m.Decisions...), entriesOf(actionFact, m.Actions...)) {
 		if flaw := e.flaw(); flaw != "" {
@@ -116,6 +120,15 @@ func Check(m Minutes) CheckReport {
 		}
 	}
 	return r
+}
+
+func (r *CheckReport) addUnsupported(kind factKind, items []Item) {
+	for _, item := range items {
+		if item.Doubt == NoPassage || item.Doubt == Unmatched {
+			reason := describeDoubt("en", item.Evidence)
+			r.Unsupported = append(r.Unsupported, Finding{Kind: kind, Written: item.Text, Reason: reason})
+		}
+	}
 }
 
 // find returns the entry that states the fact, or else the nearest one and the reason why it does not count.

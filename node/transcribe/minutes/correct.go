@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/transcript"
@@ -55,6 +57,8 @@ func (m *Minutes) Correct(c Correction) error {
 		}
 		return texts, times, keepEvidence(before, kept)
 	}
+	corrected := func(unmatched string) bool { return !strings.Contains(summary, unmatched) }
+	m.SummaryUnmatched = slices.DeleteFunc(m.SummaryUnmatched, corrected)
 	m.Summary, m.Participants, m.Superseded = summary, nil, nil
 	m.Decisions, m.DecisionTimes, m.DecisionEvidence = entries(m.DecisionItems(), c.Decisions)
 	m.Actions, m.ActionTimes, m.ActionEvidence = entries(m.ActionItems(), c.Actions)

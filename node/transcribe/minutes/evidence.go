@@ -63,7 +63,7 @@ func (m *Minutes) ActionItems() []Item { return items(m.Actions, m.ActionTimes, 
 
 // Approve notes that a host has read the minutes, which settles all doubts.
 func (m *Minutes) Approve() {
-	m.Approved, m.Unreconciled = true, false
+	m.Approved, m.Unreconciled, m.SummaryUnmatched = true, false, nil
 	for _, list := range [][]Evidence{m.DecisionEvidence, m.ActionEvidence} {
 		for i, e := range list {
 			list[i] = e.reviewed()

@@ -77,6 +77,9 @@ func (m *Minutes) Layout(meeting document.Meeting) *document.Document {
 	for paragraph := range strings.Lines(m.Summary) {
 		d.Add(document.Body, paragraph)
 	}
+	if len(m.SummaryUnmatched) > 0 {
+		d.Continue(document.Bold, describeDoubt(m.Language, Evidence{Doubt: Unmatched, Unmatched: m.SummaryUnmatched}))
+	}
 	section := func(heading string, items []Item) {
 		d.Add(document.Heading, heading)
 		if len(items) == 0 {

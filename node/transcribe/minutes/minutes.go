@@ -1,8 +1,9 @@
 // Package minutes writes the minutes of a meeting with an OpenAI-compatible chat server.
 //
-// The transcript is read in parts that fit the model's context. The decisions and actions of all parts are listed in
-// order, so that a long meeting loses none, and are then checked for those that a later decision replaces.
-// The parts' summaries are summarised until one remains.
+// The transcript is read in parts that fit the model's context, in one of two ways. A large model takes notes on each
+// part, and is then asked which decisions a later one replaces. A small model would list whatever was said as decided,
+// so it is guided: package cues finds the decisions and tasks, and the model only says what each is about. Either way,
+// each item gets its passage, package grounding checks it, and the parts' summaries are summarised until one remains.
 //
 // What participants say can mislead a model. The model therefore has no tools, and its output is only ever used as text.
 package minutes
@@ -12,7 +13,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"maille/node/transcribe/document"
 	"maille/node/transcribe/endpoint"
@@ -45,8 +45,10 @@ type Options struct {
 	URL, Key, Model string
 	// ContextTokens is the size of the model's context. 0 means 4,096.
 	ContextTokens int
-	Dial          endpoint.Dialer
-	Proxy         string // the setting outbound_proxy
+	// Guided is for a model of a few billion parameters. It applies to French and English.
+	Guided bool
+	Dial   endpoint.Dialer
+	Proxy  string // the setting outbound_proxy
 	// Progress, if it is not nil, is called by Write for each change, which can be for each word. It must not block.
 	Progress func(Progress)
 	// Failed, if it is not nil, is called by Write for each failed attempt, which it may then retry.
@@ -58,6 +60,17 @@ type Line struct {
 	Speaker, Text string
 	Start         transcript.Seconds
 	Missing       bool // it was not transcribed
+}
+
+// LinesOf returns the lines of a transcript.
+func LinesOf(doc *transcript.Document) (lines []Line) {
+	for _, s := range doc.Segments {
+		lines = append(lines, Line{Speaker: s.Label(), Text: s.Text, Start: s.Start, Missing: s.Missing})
+	}
+	if doc.Truncated {
+		lines = append(lines, Line{Start: transcript.Seconds(doc.Duration().Seconds()), Missing: true})
+	}
+	return lines
 }
 
 func (l Line) String() string {
@@ -78,6 +91,8 @@ type Minutes struct {
 	Summary      string   `json:"summary"`
 	Decisions    []string `json:"decisions"`
 	Actions      []string `json:"actions"`
+	// SummaryUnmatched has the names, figures and dates of the summary that the transcript lacks.
+	SummaryUnmatched []string `json:"summary_unmatched,omitempty"`
 	// DecisionTimes and ActionTimes have a time in the transcript for each decision and action.
 	DecisionTimes []transcript.Seconds `json:"decision_times,omitempty"`
 	ActionTimes   []transcript.Seconds `json:"action_times,omitempty"`
@@ -107,8 +122,10 @@ func (m *Minutes) add(o *outcome) {
 		m.Superseded = append(m.Superseded, Superseded{o.text, o.time, o.replacedBy.time})
 	case o.action:
 		m.Actions, m.ActionTimes = append(m.Actions, o.text), append(m.ActionTimes, o.time)
+		m.ActionEvidence = append(m.ActionEvidence, o.evidence)
 	default:
 		m.Decisions, m.DecisionTimes = append(m.Decisions, o.text), append(m.DecisionTimes, o.time)
+		m.DecisionEvidence = append(m.DecisionEvidence, o.evidence)
 	}
 }
 
@@ -117,6 +134,7 @@ type Client struct {
 	server                   *endpoint.Endpoint
 	model                    string
 	partTokens, answerTokens int
+	guided                   bool
 	report                   func(Progress)
 	failed                   func(error)
 }
@@ -133,7 +151,7 @@ func New(o Options) (*Client, error) {
 	}
 	answer := min(size/3, maxAnswerTokens)
 	return &Client{
-		server: server, model: o.Model, report: o.Progress, failed: o.Failed,
+		server: server, model: o.Model, guided: o.Guided, report: o.Progress, failed: o.Failed,
 		answerTokens: answer, partTokens: min(size-answer-instructionTokens, maxPartTokens),
 	}, nil
 }
@@ -169,79 +187,20 @@ func (c *Client) Write(ctx context.Context, language string, lines []Line) (Minu
 	}
 	w := writer{client: c, language: languages.Code(language), partTokens: c.partTokens}
 	w.progress.Stage = Notes
-	parts, err := w.read(ctx, takeNotes, spoken)
+	outcomes, summaries, err := w.readMeeting(ctx, spoken)
 	if err != nil {
 		return Minutes{}, err
 	}
-	outcomes := outcomesOf(parts)
-	w.progress.Stage = Reconciliation
-	err = w.reconcile(ctx, outcomes)
-	if m.Unreconciled = tooLong(err) || unusable(err); err != nil && !m.Unreconciled {
-		return Minutes{}, err
-	}
+	facts := factsOf(spoken)
 	for _, o := range outcomes {
+		o.check(facts, w.language)
 		m.add(o)
 	}
 	w.progress.Stage = Summary
-	for len(parts) > 1 {
-		summaries := make([]Line, len(parts))
-		for i, p := range parts {
-			summaries[i].Text, _ = splitTokens(p.Summary, w.partTokens/2-1) // two fit in a part, so each round halves their number
-		}
-		if parts, err = w.read(ctx, mergeSummaries, summaries); err != nil {
-			return Minutes{}, err
-		}
+	m.Summary, err = w.summarise(ctx, summaries)
+	if err != nil {
+		return Minutes{}, err
 	}
-	m.Language, m.Summary = w.language, parts[0].Summary
+	m.Language, m.Unreconciled, m.SummaryUnmatched = w.language, w.unreconciled, facts.Unmatched(m.Summary, w.language)
 	return m, nil
-}
-
-// part is the model's notes on some lines.
-type part struct {
-	notes
-	lines []Line
-}
-
-// writer holds what one call of Write has learned about the meeting and the server.
-type writer struct {
-	client     *Client
-	language   string
-	partTokens int
-	dialect    dialect
-	progress   Progress
-}
-
-// read performs a task on each part of lines. Token counts are estimates, so it continues with smaller parts if a
-// request or its answer does not fit, or if a list of the answer is full.
-func (w *writer) read(ctx context.Context, t task, lines []Line) (parts []part, err error) {
-	texts := make([]string, len(lines))
-	for i, l := range lines {
-		texts[i] = l.String()
-	}
-	text := strings.Join(texts, "\n")
-	tokensPerByte := float64(countTokens(text)) / float64(len(text))
-	for size := w.partTokens; text != ""; {
-		head, rest := splitTokens(text, size)
-		w.startPart(len(parts)+1, float64(len(rest))*tokensPerByte)
-		half := countTokens(head) / 2
-		split := func(err error) bool {
-			return half >= minPartTokens && tooLong(err) || errors.Is(err, errFull) && strings.Contains(head, "\n")
-		}
-		n, err := w.askWithRetries(ctx, t, head, split)
-		if split(err) {
-			size = half
-			if tooLong(err) {
-				w.partTokens = half
-			}
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		w.language = cmp.Or(w.language, languages.Code(n.Language))
-		parts = append(parts, part{n, lines[:strings.Count(head, "\n")+1]})
-		size = min(2*size, w.partTokens)
-		text, lines = rest, lines[strings.Count(text[:len(text)-len(rest)], "\n"):]
-	}
-	return parts, nil
 }

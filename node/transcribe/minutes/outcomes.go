@@ -2,115 +2,117 @@ package minutes
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
+	"maille/node/transcribe/cues"
+	"maille/node/transcribe/grounding"
 	"maille/node/transcribe/transcript"
 )
 
 // outcome is a decision or an action, with its place in the meeting.
 type outcome struct {
-	text       string
-	time       transcript.Seconds
-	action     bool
-	replacedBy *outcome
+	// written is the part of text that is the model's.
+	text, written string
+	time          transcript.Seconds
+	action        bool
+	evidence      Evidence
+	replacedBy    *outcome
 }
 
-// outcomesOf lists the decisions and actions of all parts in order. Of repeated ones it keeps the last, which may restore a
-// decision that was reversed in between.
-func outcomesOf(parts []part) (all []*outcome) {
+// doubt keeps an earlier doubt.
+func (o *outcome) doubt(d Doubt) { o.evidence.Doubt = cmp.Or(o.evidence.Doubt, d) }
+
+// check marks a name, a figure or a date that the transcript lacks.
+func (o *outcome) check(facts *grounding.Facts, language string) {
+	o.evidence.Unmatched = facts.Unmatched(o.written, language)
+	if o.evidence.Unmatched != nil && o.evidence.Doubt != NoPassage {
+		o.evidence.Doubt = Unmatched
+	}
+}
+
+func factsOf(lines []Line) *grounding.Facts {
+	facts := new(grounding.Facts)
+	for _, s := range sentencesOf(lines) { // a pause can split a number over two lines
+		facts.Add(s.speaker)
+		facts.Add(s.text)
+	}
+	return facts
+}
+
+// outcomesOf lists the decisions and actions of all parts in order. Of repeated ones it keeps the last, which may
+// restore a decision that was reversed in between. language is nil if package cues does not know it.
+func outcomesOf(parts []part, language *cues.Language) (all []*outcome) {
 	for _, p := range parts {
-		for i, it := range slices.Concat(p.Decisions, p.Actions) {
-			all = append(all, &outcome{text: it.Text, time: locate(it, p.lines), action: i >= len(p.Decisions)})
+		decisions, actions := p.cite(p.Decisions), p.cite(p.Actions)
+		for _, o := range actions {
+			o.action = true
 		}
+		for _, o := range decisions {
+			if language != nil && !p.decidesNear(o.evidence, language) {
+				o.doubt(Unconfirmed)
+			}
+		}
+		all = append(append(all, decisions...), actions...)
 	}
 	slices.SortStableFunc(all, func(a, b *outcome) int { return cmp.Compare(a.time, b.time) })
-	key := func(o *outcome) outcome { return outcome{text: strings.ToLower(o.text), action: o.action} }
-	last := make(map[outcome]*outcome)
+	type identity struct {
+		text   string
+		action bool
+	}
+	key := func(o *outcome) identity { return identity{strings.ToLower(o.text), o.action} }
+	last := make(map[identity]*outcome)
 	for _, o := range all {
 		last[key(o)] = o
 	}
 	return slices.DeleteFunc(all, func(o *outcome) bool { return last[key(o)] != o })
 }
 
-// locate returns the time of the line that the model cites. Models invent times, so a line that has far more of the item's
-// words takes precedence.
-func locate(it item, lines []Line) (at transcript.Seconds) {
-	words := strings.FieldsFunc(strings.ToLower(it.Text), func(r rune) bool { return !unicode.In(r, unicode.Letter, unicode.Number) })
-	best := -1
-	for _, l := range lines {
-		score, text := 0, strings.ToLower(l.Speaker+" "+l.Text)
+// cite finds the passages that a list of items quotes.
+func (p part) cite(items []item) (outcomes []*outcome) {
+	texts := make([]string, len(p.lines))
+	for i, l := range p.lines {
+		texts[i] = l.Text
+	}
+	text, after := grounding.NewText(texts), 0
+	for _, it := range items {
+		o, passage := &outcome{text: it.Text, written: it.Text}, text.Find(it.Quote, after)
+		if !passage.Found {
+			o.doubt(NoPassage)
+		}
+		if passage.Resembles {
+			after = passage.End
+		} else {
+			passage.First = closestLine(it.Text, p.lines)
+			passage.Last = passage.First
+		}
+		o.time = p.lines[passage.First].Start
+		o.evidence.Start, o.evidence.End = &p.lines[passage.First].Start, &p.lines[passage.Last].Start
+		outcomes = append(outcomes, o)
+	}
+	return outcomes
+}
+
+// closestLine returns the index of the line that has most of a text's words.
+func closestLine(text string, lines []Line) (at int) {
+	words, best := grounding.Keys(text), 0
+	for i, l := range lines {
+		score, said := 0, grounding.Keys(l.Speaker+" "+l.Text)
 		for _, word := range words {
-			if strings.Contains(text, word) {
+			if slices.Contains(said, word) {
 				score += len(word)
 			}
 		}
-		if l.Start.Clock() == strings.Trim(it.Time, "() ") {
-			score += len(it.Text) / 3
-		}
 		if score > best {
-			best, at = score, l.Start
+			best, at = score, i
 		}
 	}
 	return at
 }
 
-// replacement holds two line numbers.
-type replacement struct{ Earlier, Later int }
-
-var findReplaced = task{
-	instructions: `You check the minutes of a meeting. The user's message lists its decisions and tasks in order, with numbers.
-Find the items that a later decision cancels or replaces. Items about different subjects never replace each other.
-Answer with one JSON object whose key "replaced" is a list, which is often empty. Each element is an object with the keys
-"earlier", the number of the item that no longer holds, and "later", the number of the decision that ends it.`,
-	schema:   object("replaced", list(object("earlier", `{"type":"integer"}`, "later", `{"type":"integer"}`))),
-	answered: func(n notes) bool { return n.Replaced != nil },
-}
-
-// reconcile sets replacedBy. If the outcomes do not fit in one request, it compares each two blocks of them.
-func (w *writer) reconcile(ctx context.Context, all []*outcome) error {
-	const numberTokens = 6
-	blocks, size := [][]*outcome{nil}, 0
-	for _, o := range all {
-		tokens := countTokens(o.text) + numberTokens
-		if size += tokens; size > w.partTokens/2 {
-			blocks, size = append(blocks, nil), tokens
-		}
-		blocks[len(blocks)-1] = append(blocks[len(blocks)-1], o)
-	}
-	if len(blocks) == 1 {
-		return w.compare(ctx, all)
-	}
-	for i, later := range blocks {
-		for _, earlier := range blocks[:i] {
-			if err := w.compare(ctx, slices.Concat(earlier, later)); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (w *writer) compare(ctx context.Context, outcomes []*outcome) error {
-	replaces := func(later, earlier *outcome) bool { return !later.action && later.time > earlier.time }
-	if !slices.ContainsFunc(outcomes, func(o *outcome) bool { return replaces(o, outcomes[0]) }) {
-		return nil
-	}
-	var text strings.Builder
-	for i, o := range outcomes {
-		fmt.Fprintf(&text, "%d. %s\n", i+1, o.text)
-	}
-	n, err := w.askWithRetries(ctx, findReplaced, text.String(), func(err error) bool {
-		return tooLong(err) || errors.Is(err, errFull)
+// decidesNear reports whether a passage, or what soon follows it, has the wording of a decision.
+func (p part) decidesNear(e Evidence, language *cues.Language) bool {
+	return slices.ContainsFunc(sentencesOf(p.lines), func(s sentence) bool {
+		return *e.Start <= s.last && s.first <= *e.End+maxPassageDuration && language.Decision(s.text) >= cues.Consent
 	})
-	for _, r := range n.Replaced {
-		if 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes) && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
-			outcomes[r.Earlier-1].replacedBy = outcomes[r.Later-1]
-		}
-	}
-	return err
 }

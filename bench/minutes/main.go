@@ -1,0 +1,87 @@
+// Command minutes has a real model write the minutes of real meetings, and prints them with the time that each took.
+// They are scored by reading them against the transcript.
+//
+//	go run ./bench/minutes -corpus public_meetings/data 4b926f22:62-122    # minutes 62 to 122 of that meeting
+//	go run ./bench/minutes -url http://127.0.0.1:8081/v1 ID-transcript.json
+//
+// Without -url it runs the model of `maille minutes install` as a node does, so use an idle machine.
+//
+// # Meetings
+//
+// The repository contains none. The corpus is github.com/pltrdy/public_meetings (Tardy, Janiszek, Estève and Nguyen,
+// LREC 2020; MIT licence): French meetings with automatic transcripts, which have many errors and no speakers' names.
+//
+//   - For tuning: 5062c3c4:80-100 (a departmental council), e61c5b03:54-75 (a general meeting of shareholders) and
+//     2f3f95e2:0-20 (a talk, without any decision). The patterns of package cues were also tuned on all of 5062c3c4,
+//     839e9202, ddf1b004, b7872272, 70f6b388, 2130e27a, 78ea37f9, 5860bd59 and d7ac991e.
+//   - Set aside: 4b926f22:62-122, 81540075:40-60 and abad12ab:63-84, which are general meetings.
+//   - Never opened, for a blind check: e2ac01ec and 74172c3a.
+//
+// # Scoring
+//
+// A decision is a vote or an agreement within the stretch. It is found if an item has its outcome, and a subject that
+// tells it from the others. An item is invented if the meeting took no such decision, and reversed if it has the
+// opposite outcome. An item with a wrong figure, name or subject is counted as such, whether it is marked for review or
+// not.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log"
+	"log/slog"
+	"time"
+
+	"maille/node/config"
+	"maille/node/transcribe"
+	"maille/node/transcribe/document"
+	"maille/node/transcribe/localmodel"
+	"maille/node/transcribe/minutes"
+)
+
+func main() {
+	var c config.Config
+	m := &c.Transcribe.Minutes
+	corpus := flag.String("corpus", "", "directory of the corpus's .ctm files")
+	flag.StringVar(&m.ModelDir, "model", localmodel.Product.DefaultDir(), "directory of the installed model")
+	flag.StringVar(&m.URL, "url", "", "a chat server, instead of the installed model")
+	flag.BoolVar(&m.Guided, "guided", false, "guide the model of -url")
+	flag.Parse()
+	for _, name := range flag.Args() {
+		lines, err := load(*corpus, name)
+		if err == nil {
+			err = write(context.Background(), c, name, lines)
+		}
+		if err != nil {
+			log.Fatalf("%s: %v", name, err)
+		}
+	}
+}
+
+func write(ctx context.Context, c config.Config, name string, lines []minutes.Line) error {
+	started := time.Now()
+	chat, err := transcribe.OpenChat(ctx, c, nil, slog.Default())
+	if err != nil {
+		return err
+	}
+	defer chat.Close()
+	chat.Failed = func(err error) { log.Print(chat.Explain(err)) }
+	chat.Progress = func(p minutes.Progress) {
+		if p.Waiting {
+			log.Printf("%s: part %d of %d", p.Stage, p.Part, p.Parts)
+		}
+	}
+	client, err := minutes.New(chat.Options)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	m, err := client.Write(ctx, "", lines)
+	if err != nil {
+		return chat.Explain(err)
+	}
+	took := time.Since(started).Round(time.Second)
+	fmt.Printf("%s\nWritten in %s.\n\n", m.Layout(document.Meeting{Title: name}).Markdown(), took)
+	return nil
+}

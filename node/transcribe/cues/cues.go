@@ -1,0 +1,138 @@
+// Package cues finds the sentences in which a meeting takes a decision or assigns a task, by their wording: "la
+// résolution est adoptée", "I'll take care of it". It knows French and English.
+//
+// The patterns favour precision. A decision that nobody puts into such words is not found.
+package cues
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"maille/node/transcribe/grounding"
+)
+
+// Kind is what a sentence does. Of a decision's kinds, a greater one says more about the outcome.
+type Kind int
+
+const (
+	None Kind = iota
+	// Vote asks for votes, and has no result.
+	Vote
+	// Closed ends a vote, and has no result either.
+	Closed
+	// Consent asks whether everybody agrees, or notes that nobody objects.
+	Consent
+	Adopted
+	Rejected
+	// Promise gives a task to the speaker, and Request to somebody else.
+	Promise
+	Request
+)
+
+// IsTask reports whether k is about a task rather than a decision.
+func (k Kind) IsTask() bool { return k >= Promise }
+
+// Language holds patterns for a sentence's words in lower case, without accents, and with a space between them. A
+// question ends with " ?".
+type Language struct {
+	// hypothetical matches what precedes a result that is only a condition or a description, as in "if it is adopted".
+	hypothetical *regexp.Regexp
+	// The patterns for a result or a promise do not apply to a question.
+	rejected, adopted, promise               *regexp.Regexp
+	consent, closed, vote, request, reversal *regexp.Regexp
+	// heading announces an item of the agenda. It alone applies to the text as it was written.
+	heading *regexp.Regexp
+	// frequent has words that tell the language from others.
+	frequent []string
+}
+
+var languages = map[string]*Language{"fr": french, "en": english}
+
+// For returns the patterns for an ISO 639 code, or nil.
+func For(code string) *Language { return languages[code] }
+
+// Detect returns the code of a text's language if For knows it, or else "".
+func Detect(text string) string {
+	// Both lists make up about a fifth of their language's speech, and under 3% of related languages.
+	const minShare = 0.08
+	keys := grounding.Keys(text)
+	best, bestCount := "", int(minShare*float64(len(keys)))
+	for _, code := range []string{"fr", "en"} {
+		count := 0
+		for _, key := range keys {
+			if slices.Contains(languages[code].frequent, key) {
+				count++
+			}
+		}
+		if count > bestCount {
+			best, bestCount = code, count
+		}
+	}
+	return best
+}
+
+func anyOf(patterns ...string) *regexp.Regexp {
+	return regexp.MustCompile(`\b(?:` + strings.Join(patterns, "|") + `)(?: |$)`)
+}
+
+func normalise(sentence string) (text string, question bool) {
+	text, question = strings.Join(grounding.Keys(sentence), " "), strings.HasSuffix(strings.TrimSpace(sentence), "?")
+	if question {
+		text += " ?"
+	}
+	return text, question
+}
+
+// Decision returns what a sentence says about a decision.
+func (l *Language) Decision(sentence string) Kind {
+	text, question := normalise(sentence)
+	switch {
+	case !question && l.asserts(l.rejected, text):
+		return Rejected
+	case !question && (l.asserts(l.adopted, text) || l.asserts(l.reversal, text)):
+		return Adopted
+	case l.asserts(l.consent, text):
+		return Consent
+	case l.asserts(l.closed, text):
+		return Closed
+	case l.asserts(l.vote, text):
+		return Vote
+	}
+	return None
+}
+
+// CutAfterResult separates a vote's result from the next item, if the transcript has no full stop between them.
+func (l *Language) CutAfterResult(sentence string) (result, next string) {
+	for _, at := range l.heading.FindAllStringIndex(sentence, -1) {
+		if l.Decision(sentence[:at[0]]) >= Adopted {
+			return strings.TrimSpace(sentence[:at[0]]), strings.TrimSpace(sentence[at[0]:])
+		}
+	}
+	return sentence, ""
+}
+
+// Task returns what a sentence says about a task.
+func (l *Language) Task(sentence string) Kind {
+	text, question := normalise(sentence)
+	switch {
+	case !question && l.asserts(l.promise, text):
+		return Promise
+	case l.asserts(l.request, text):
+		return Request
+	}
+	return None
+}
+
+// Reverses reports whether a sentence cancels an earlier decision.
+func (l *Language) Reverses(sentence string) bool {
+	text, _ := normalise(sentence)
+	return l.asserts(l.reversal, text)
+}
+
+func (l *Language) asserts(pattern *regexp.Regexp, text string) bool {
+	const contextSize = 60 // bytes, which hold the words that hypothetical looks at
+	return slices.ContainsFunc(pattern.FindAllStringIndex(text, -1), func(at []int) bool {
+		return !l.hypothetical.MatchString(text[max(at[0]-contextSize, 0):at[0]])
+	})
+}

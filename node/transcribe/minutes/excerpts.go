@@ -1,0 +1,56 @@
+package minutes
+
+import (
+	"maille/node/transcribe/cues"
+)
+
+// excerpt is what the model reads for one decision or one summary: the sentences from first to last.
+type excerpt struct {
+	first, last int
+	// decision ends it, unless its Kind is None.
+	decision cues.Moment
+	// tasks end in it.
+	tasks []cues.Moment
+}
+
+// excerptsOf cuts a meeting after each decision, so that the model never has two to choose from. It divides a long
+// discussion evenly, so that the last excerpt has more than the vote. limit is in tokens, and is exceeded by at most a
+// sentence.
+func excerptsOf(sentences []sentence, decisions, tasks []cues.Moment, limit int) (all []excerpt) {
+	size := func(i int) int {
+		if i > 0 && sentences[i].speaker == sentences[i-1].speaker {
+			return countTokens(sentences[i].text) + 1
+		}
+		return countTokens(sentences[i].speaker+": "+sentences[i].text) + 1
+	}
+	first := 0
+	cut := func(last int, decision cues.Moment) {
+		e := excerpt{first: first, last: last, decision: decision}
+		for ; len(tasks) > 0 && tasks[0].Last <= last; tasks = tasks[1:] {
+			e.tasks = append(e.tasks, tasks[0])
+		}
+		all, first = append(all, e), last+1
+	}
+	cutDiscussion := func(last int, decision cues.Moment) {
+		total := 0
+		for i := first; i <= last; i++ {
+			total += size(i)
+		}
+		count := (total + limit - 1) / limit
+		for i, done, cuts := first, 0, 1; i < last; i++ {
+			done += size(i)
+			if done*count >= cuts*total {
+				cut(i, cues.Moment{})
+				cuts++
+			}
+		}
+		cut(last, decision)
+	}
+	for _, d := range decisions {
+		cutDiscussion(d.Last, d)
+	}
+	if first < len(sentences) {
+		cutDiscussion(len(sentences)-1, cues.Moment{})
+	}
+	return all
+}

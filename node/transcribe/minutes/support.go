@@ -1,0 +1,71 @@
+package minutes
+
+import (
+	"slices"
+	"strings"
+
+	"maille/node/transcribe/grounding"
+	"maille/node/transcribe/transcript"
+)
+
+// maxPassageDuration keeps a passage short enough to read before approving its item.
+const maxPassageDuration transcript.Seconds = 120
+
+// stems returns the starts of a text's longer words, so that "commande" matches "commander" and articles match nothing.
+func stems(text string) map[string]bool {
+	const minLength, stemLength = 4, 5
+	found := make(map[string]bool)
+	for _, key := range grounding.Keys(text) {
+		if letters := []rune(key); len(letters) >= minLength {
+			found[string(letters[:min(len(letters), stemLength)])] = true
+		}
+	}
+	return found
+}
+
+func shared(a, b map[string]bool) (count int) {
+	for stem := range a {
+		if b[stem] {
+			count++
+		}
+	}
+	return count
+}
+
+// passageFor returns where the passage for a text starts: at the recent sentence that has most of its words, and at the
+// latest at cue. supported means that the passage has a third of those words.
+func passageFor(text string, sentences []sentence, cue int) (start int, supported bool) {
+	want, most := stems(text), 0
+	start = max(cue, 0)
+	for i := len(sentences) - 1; i >= 0 && sentences[len(sentences)-1].first-sentences[i].first <= maxPassageDuration; i-- {
+		if count := shared(want, stems(sentences[i].text)); count > most {
+			start, most = min(i, max(cue, 0)), count
+		}
+	}
+	return start, len(want) > 0 && 3*shared(want, stems(dialogue(sentences))) >= len(want)
+}
+
+// mentions reports whether a name is that of a speaker, or was said.
+func mentions(sentences []sentence, name string) bool {
+	return shared(stems(name), stems(dialogue(sentences))) > 0 ||
+		slices.ContainsFunc(sentences, func(s sentence) bool { return strings.EqualFold(s.speaker, name) })
+}
+
+// reverse marks the earlier decision that has most words in common with those that cancel it. If none stands out, the
+// host has to find it.
+func reverse(outcomes []*outcome, by *outcome, said string) {
+	const minShared = 2
+	words, most := stems(said), minShared-1
+	var reversed *outcome
+	for _, o := range outcomes {
+		count := shared(words, stems(o.written))
+		if o != by && !o.action && o.replacedBy == nil && count > most {
+			reversed, most = o, count
+		}
+	}
+	if reversed == nil {
+		by.doubt(Unconfirmed)
+		return
+	}
+	reversed.replacedBy = by
+}
