@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,14 +26,16 @@ func failingModel(t *testing.T) (dir string, started func() bool) {
 	}
 }
 
-// The meeting is in paris, which has no model, and is requested from brest, which has one.
+// The meeting is in paris. Either node may write its transcript, so each has the only model once.
 func TestMinutesGoToANodeWithTheModel(t *testing.T) {
 	for name, c := range map[string]struct {
+		model   string
 		regions []string
 		runs    bool
 	}{
-		"no region limit":         {nil, true},
-		"model outside the limit": {[]string{"paris"}, false},
+		"in paris":                 {"paris", nil, true},
+		"in brest":                 {"brest", nil, true},
+		"outside the region limit": {"brest", []string{"paris"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, started := failingModel(t)
@@ -43,19 +46,25 @@ func TestMinutesGoToANodeWithTheModel(t *testing.T) {
 					if c.regions != nil {
 						cfg.RoomRegions = config.RoomRegions{"standup": c.regions}
 					}
-					if cfg.Region == "brest" {
+					if cfg.Region == c.model {
 						cfg.Transcribe.Minutes.ModelDir = dir
 					}
 				}, "paris", "brest")
 				ann := cluster.talker("paris", "ann")
-				dispatch := cluster.transcribe("brest", `{"minutes":true}`)
+				dispatch := cluster.transcribe(c.model, `{"minutes":true}`)
 				ann.say()
-				cluster.stopTranscribing("brest", dispatch)
+				cluster.stopTranscribing("paris", dispatch)
 				cluster.nextEvent("transcript_ready")
 				ann.Close()
 				time.Sleep(10 * time.Second)
 				if started() != c.runs {
 					t.Fatalf("the model has started: %v", started())
+				}
+				if !c.runs {
+					time.Sleep(9 * time.Minute)
+					if slices.Contains(cluster.problemKinds("paris"), "minutes_failed") {
+						t.Error("the minutes have not waited for a node with the model")
+					}
 				}
 				cluster.nextEvent("minutes_failed")
 				if started() != c.runs {

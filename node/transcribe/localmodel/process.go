@@ -3,6 +3,7 @@ package localmodel
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -35,6 +36,11 @@ func threads() int {
 	return threadCount(machine.NewMeter(0).Sample(time.Now()).Cores, runtime.NumCPU())
 }
 
+// openMPFile is where LLVM's OpenMP library registers itself in a process.
+func openMPFile(pid int) string {
+	return fmt.Sprintf("/dev/shm/__KMP_REGISTERED_LIB_%d_%d", pid, os.Getuid())
+}
+
 // start runs a program of the installation in the directory files, until ctx is done. The caller must call wait.
 func start(ctx context.Context, files, program string, args ...string) (*process, error) {
 	files, err := filepath.Abs(files)
@@ -59,6 +65,7 @@ func start(ctx context.Context, files, program string, args ...string) (*process
 		started <- p.err
 		if p.err == nil {
 			p.err = cmd.Wait()
+			_ = os.Remove(openMPFile(cmd.Process.Pid)) // it only exists after a kill
 		}
 	})
 	if err := <-started; err != nil {
