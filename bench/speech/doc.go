@@ -48,9 +48,9 @@
 //     samples/samples-fra.
 //   - PFC Québec: brigitte-bigi/SPPAS at af945399, resources/samples/samples-frq.
 //   - ParisStories: Arborator/klang at 86387e0e, the 121 s recording in quasarklang/public, which is the story
-//     discussionSansAbris.
-//   - TCOF (ATILF) and CFPP2000: linagora-labs/ssak at 65be9e4f, tcof2channels.wav and cfpp2channels.mp3.
-//   - LinTO Studio (LINAGORA): linto-ai/linto-studio at e9ed5c81, audio/test.wav.
+//     discussionSansAbris. Its transcript is in UniversalDependencies/UD_French-ParisStories at c549ab63.
+//   - TCOF (ATILF) and CFPP2000: linagora-labs/ssak at 65be9e4f, tcof2channels.wav and cfpp2channels.mp3, with
+//     their transcripts in tests/data/kaldi/complete.
 //
 // For the other measurements:
 //   - Language and latency: linto-ai/linto-studio at 836d7cd8, audio/test.mp3; Hibiki in kyutai-labs/moshi,
