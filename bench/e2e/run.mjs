@@ -82,6 +82,7 @@ import groupMove from "./council/gaps.mjs";
 import effects from "./firstweek/effects.mjs";
 import invitation from "./firstweek/invitation.mjs";
 import jury from "./firstweek/jury.mjs";
+import installedMinutes from "./minutes/act.mjs";
 import soak from "./soak/meeting.mjs";
 import organisation from "./organisation/acts.mjs";
 import workday from "./workday/acts.mjs";
@@ -132,6 +133,7 @@ const after = [
   { name: "editor-firefox", cases: transcriptEditor("Firefox") },
   { name: "speech-engine", cases: speechEngine },
   engineFailover,
+  installedMinutes,
   { name: "phones", cases: phones },
   { name: "kamailio", cases: kamailio },
   ...service,

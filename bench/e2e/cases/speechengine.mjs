@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import { launch } from "../lib/browser.mjs";
 import { assert, Skip, until } from "../lib/check.mjs";
 import { cli } from "../lib/cluster.mjs";
+import { downloadedText } from "../lib/libreoffice.mjs";
 import { need, start } from "../lib/program.mjs";
 import { openOffice } from "../workday/office.mjs";
 
@@ -100,12 +101,7 @@ async function exported({ page, dir }) {
   await page.fill("#speaker-0", "Odile Martin");
   await page.fill(".passage textarea >> nth=0", CORRECTION);
   for (const control of ["#save-changes", "[data-status=edited] .approve"]) await page.click(control);
-  const [download] = await Promise.all([page.waitForEvent("download"), page.click("[data-status=approved] .download")]);
-  const file = path.join(dir, "transcript.odt");
-  await download.saveAs(file);
-  await run("soffice", [`-env:UserInstallation=file://${dir}/office`, "--headless", "--convert-to",
-    "txt:Text (encoded):UTF8", "--outdir", dir, file]);
-  const text = await readFile(path.join(dir, "transcript.txt"), "utf8");
+  const text = await downloadedText(page, "[data-status=approved] .download", path.join(dir, "transcript.odt"));
   for (const part of ["Transcription – Comité de pilotage", "(CE", "Odile Martin", CORRECTION, "approuvée"]) {
     assert(text.includes(part), `the document lacks "${part}": ${text}`);
   }

@@ -12,6 +12,7 @@ export const groups = {
   clients: ["pages", "again", "mid-offer", "haste", "backend", "agent", "gated", "secret", "components", "settings", "old-client", "sdk"],
   codecs: ["codecs", "codecs-", "matrix-"],
   service: ["screens-", "service-", "subtitles", "editor-", "speech-engine"],
+  minutes: ["installed-minutes"],
   page: ["page-"],
   organisation: ["organisation-"],
   council: ["council-"],

@@ -62,14 +62,17 @@ async function logIn(provider, request, response) {
 /**
  * Starts a provider. `oidc` in the result is the value of meetings.oidc, with which users of example.org can create meetings.
  * @param {string[]} origins at which browsers reach the nodes
- * @param {{profile?: "standard" | "proconnect", algorithm?: "RS256" | "ES256" | "HS256"}} options
+ * @param {object} [options]
+ * @param {"standard" | "proconnect"} [options.profile]
+ * @param {"RS256" | "ES256" | "HS256"} [options.algorithm]
+ * @param {{url: string, port: number}} [options.proxy] an HTTPS proxy, and the port to which it forwards
  * @returns {Promise<{oidc: object, close: () => Promise<void>}>}
  */
-export async function startProvider(origins, { profile = "standard", algorithm = "RS256" } = {}) {
+export async function startProvider(origins, { profile = "standard", algorithm = "RS256", proxy } = {}) {
   // Another address than the nodes', so that the redirect back is a cross-site navigation.
-  const server = createServer().listen(0, "127.0.0.2");
+  const server = createServer().listen(proxy?.port ?? 0, proxy ? "127.0.0.1" : "127.0.0.2");
   await once(server, "listening");
-  const issuer = `http://127.0.0.2:${server.address().port}`;
+  const issuer = proxy?.url ?? `http://127.0.0.2:${server.address().port}`;
   const credentials = { client_id: "maille", client_secret: randomBytes(32).toString("hex") };
   const { client, settings, objection } = profiles[profile](algorithm);
   const provider = new Provider(issuer, {
@@ -94,6 +97,7 @@ export async function startProvider(origins, { profile = "standard", algorithm =
       },
     },
   });
+  provider.proxy = Boolean(proxy);
   const serve = provider.callback();
   server.on("request", (request, response) => {
     const url = new URL(request.url, issuer);

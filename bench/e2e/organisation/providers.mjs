@@ -10,7 +10,9 @@ import path from "node:path";
 import { assert, Skip, until } from "../lib/check.mjs";
 import { need, start } from "../lib/program.mjs";
 
-const PORT = 7875, LOCAL = `http://127.0.0.1:${PORT}`;
+/** The proxy forwards to this port on loopback. */
+export const PORT = 7875;
+const LOCAL = `http://127.0.0.1:${PORT}`;
 const CLIENT = { client_id: "maille", client_secret: "the-secret-of-this-client" };
 
 /**
