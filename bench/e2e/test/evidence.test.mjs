@@ -20,6 +20,7 @@ test("doubts of any kind count, in decisions and actions", () => {
     actions: ["c"], action_evidence: [{ doubt: "of a later release" }],
   }), 2);
   assert.equal(countDoubts({ decisions: null, actions: ["c"] }), 0);
+  assert.equal(countDoubts({ summary: "In 2030", summary_unmatched: ["2030"] }), 1);
 });
 
 test("an excerpt has the cited segments, and one on each side", () => {

@@ -3,7 +3,7 @@
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
 import { openEditor, textArea } from "./editordialog.js";
-import { entriesOf } from "./evidence.js";
+import { entriesOf, summaryOf } from "./evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { Feedback, box, button, field, hint } from "./widgets.js";
 
@@ -56,5 +56,6 @@ export function editMinutes(minutes, save, load) {
     decisions: decisions.read(), actions: actions.read(),
     superseded: superseded.read().map((entry, i) => ({ ...minutes.superseded?.[i], ...entry })),
   }), box("stack", doubtNotice(minutes)), field(t("participantsPerLine"), participants),
-  field(t("minutesSummary"), summary), hint(t("emptyRemoves")), decisions.root, actions.root, superseded.root);
+  field(t("minutesSummary"), summary), box("stack", doubtMark(summaryOf(minutes))), hint(t("emptyRemoves")),
+  decisions.root, actions.root, superseded.root);
 }

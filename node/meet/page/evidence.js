@@ -43,8 +43,16 @@ export function entriesOf(minutes) {
   };
 }
 
+/**
+ * @param {Minutes} minutes
+ * @returns {Entry}
+ */
+export const summaryOf = ({ summary, summary_unmatched: unmatched }) =>
+  entryOf(summary, 0, unmatched?.length ? { doubt: "unmatched", unmatched } : {});
+
 /** @param {Minutes} minutes */
-export const countDoubts = (minutes) => Object.values(entriesOf(minutes)).flat().filter(({ doubt }) => doubt).length;
+export const countDoubts = (minutes) =>
+  [summaryOf(minutes), ...Object.values(entriesOf(minutes)).flat()].filter(({ doubt }) => doubt).length;
 
 /**
  * Returns the segments of a span, and one more on each side. A host may have merged or removed them since.

@@ -2,7 +2,7 @@
 // The text of a transcript or of minutes, for reading on the page.
 import { element } from "/assets/dom.js";
 import { t } from "/assets/i18n.js";
-import { entriesOf } from "./evidence.js";
+import { entriesOf, summaryOf } from "./evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { formatDuration } from "./format.js";
 import { resultLine } from "./polls/results.js";
@@ -21,6 +21,7 @@ export const transcriptText = ({ segments, language }) =>
  * @property {string} [language]
  * @property {string[]} [participants]
  * @property {string} summary
+ * @property {string[]} [summary_unmatched]
  * @property {string[] | null} decisions
  * @property {string[] | null} actions
  * @property {number[]} [decision_times]
@@ -61,6 +62,7 @@ export function minutesText(minutes, load) {
     Boolean(minutes.unreconciled) && hint(t("minutesUnreconciled")),
     ...section(t("minutesParticipants"), minutes.participants ? [plain(minutes.participants.join(", "))] : []),
     element("h4", {}, t("minutesSummary")), element("p", { lang }, minutes.summary),
+    doubtMark(summaryOf(minutes)),
     ...section(t("polls"), (minutes.votes ?? []).map(resultLine).map(plain)),
     ...section(t("minutesDecisions"), decisions.map(timed)),
     ...section(t("minutesActions"), actions.map(timed)),

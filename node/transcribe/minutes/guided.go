@@ -138,7 +138,7 @@ func (r *guidedReader) readTask(ctx context.Context, m cues.Moment, first int) e
 // nothing, the participants' own words take its place.
 func (r *guidedReader) add(label, written string, m cues.Moment, first int) *outcome {
 	start, supported := passageFor(written, r.sentences[first:m.Last+1], m.First-first)
-	o := &outcome{text: written, time: r.sentences[m.Last].first, action: m.Kind.IsTask()}
+	o := &outcome{text: written, time: r.sentences[first+start].first, action: m.Kind.IsTask()}
 	o.evidence.Start, o.evidence.End = &r.sentences[first+start].first, &r.sentences[m.Last].last
 	if written == "" {
 		o.text = r.sentences[m.Last].text
