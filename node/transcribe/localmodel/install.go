@@ -26,7 +26,7 @@ var Product = installer.Product{
 	Name: "minutes", Title: "the minutes model", Licences: licences,
 	Alternative: "install llama.cpp (https://github.com/ggml-org/llama.cpp), run `llama-server -hf " +
 		"ggml-org/SmolLM3-3B-GGUF --reasoning off --port 8081`, and set transcribe.minutes.url to " +
-		"http://127.0.0.1:8081/v1",
+		"http://127.0.0.1:8081/v1 and transcribe.minutes.guided to true",
 	BuildSize: runtimeSize + unquantisedSize + quantisedSize, Memory: comfortableMemory,
 }
 
