@@ -20,7 +20,8 @@ const (
 )
 
 // ownLabel is what a model puts before a subject, where the outcome belongs.
-var ownLabel = regexp.MustCompile(`(?i)^(?:d[ée]cision|objet|subject|vote) ?: *`)
+var ownLabel = regexp.MustCompile(
+	`(?i)^(?:(?:d[ée]cision|objet|subject|vote) ?: *|(?:vote (?:sur|on)|adoption (?:de|of)) )`)
 
 // guidedReader finds decisions and tasks by their cues, and asks the model only what each is about. The outcome of a
 // vote and the owner of a promise come from the transcript, so the model can neither reverse nor reassign them.
@@ -65,8 +66,7 @@ func (r *guidedReader) readExcerpt(ctx context.Context, e excerpt) error {
 	}
 	text, summary := dialogue(r.sentences[e.first:e.last+1]), ""
 	if e.decision.Kind != cues.None {
-		text = r.discussion() + text
-		o, err := r.readDecision(ctx, e, text)
+		o, err := r.readDecision(ctx, e, text+r.recall())
 		if err != nil {
 			return err
 		}
@@ -83,13 +83,14 @@ func (r *guidedReader) readExcerpt(ctx context.Context, e excerpt) error {
 	return nil
 }
 
-// discussion recalls how a long discussion started, since its vote often has no more than a number.
-func (r *guidedReader) discussion() string {
+// recall says how a long discussion started, since its vote often names no more than a number. It follows the text, so
+// that the request for a summary can omit it and still use the prompt cache.
+func (r *guidedReader) recall() string {
 	if r.undecided == len(r.summaries) {
 		return ""
 	}
 	earlier, _ := splitTokens(r.summaries[r.undecided], maxSentenceTokens)
-	return "(" + r.guide.earlier + r.guide.colon + earlier + ")\n"
+	return "\n(" + r.guide.earlier + r.guide.colon + earlier + ")"
 }
 
 // askOrSkip returns empty notes if the model's answers are unusable, so that one excerpt cannot fail an hour's work.
@@ -137,7 +138,7 @@ func (r *guidedReader) readTask(ctx context.Context, m cues.Moment, first int) e
 // add lists what the model has written about a moment, after reading from the sentence first on. If it has written
 // nothing, the participants' own words take its place.
 func (r *guidedReader) add(label, written string, m cues.Moment, first int) *outcome {
-	start, supported := passageFor(written, r.sentences[first:m.Last+1], m.First-first)
+	start, supported := passageFor(written, r.sentences[first:m.Last+1], max(m.First-first, 0))
 	o := &outcome{text: written, time: r.sentences[first+start].first, action: m.Kind.IsTask()}
 	o.evidence.Start, o.evidence.End = &r.sentences[first+start].first, &r.sentences[m.Last].last
 	if written == "" {

@@ -19,6 +19,7 @@ func writeGuided(t *testing.T, lines []Line, model func(excerpt string) string) 
 		user := string(r.Messages[1].Content)
 		requests = append(requests, user)
 		excerpt, question, _ := strings.Cut(user, "\n</transcription>")
+		excerpt = strings.TrimSuffix(excerpt, "\n("+guides["fr"].earlier+" : Résumé)")
 		if strings.Contains(question, `"summary"`) {
 			return answer(notes{Summary: "Résumé", Decisions: []item{{Text: "Tout est adopté"}}})
 		}

@@ -112,7 +112,8 @@ func closestLine(text string, lines []Line) (at int) {
 
 // decidesNear reports whether a passage, or what soon follows it, has the wording of a decision.
 func (p part) decidesNear(e Evidence, language *cues.Language) bool {
+	const soon transcript.Seconds = 120
 	return slices.ContainsFunc(sentencesOf(p.lines), func(s sentence) bool {
-		return *e.Start <= s.last && s.first <= *e.End+maxPassageDuration && language.Decision(s.text) >= cues.Consent
+		return *e.Start <= s.last && s.first <= *e.End+soon && language.Decision(s.text) >= cues.Consent
 	})
 }

@@ -5,11 +5,7 @@ import (
 	"strings"
 
 	"maille/node/transcribe/grounding"
-	"maille/node/transcribe/transcript"
 )
-
-// maxPassageDuration keeps a passage short enough to read before approving its item.
-const maxPassageDuration transcript.Seconds = 120
 
 // stems returns the starts of a text's longer words, so that "commande" matches "commander" and articles match nothing.
 func stems(text string) map[string]bool {
@@ -32,14 +28,14 @@ func shared(a, b map[string]bool) (count int) {
 	return count
 }
 
-// passageFor returns where the passage for a text starts: at the recent sentence that has most of its words, and at the
-// latest at cue. supported means that the passage has a third of those words.
+// passageFor returns where the passage for a text starts: at the last of the sentences that have most of its words, and
+// at the latest at cue. supported means that the sentences have a third of those words.
 func passageFor(text string, sentences []sentence, cue int) (start int, supported bool) {
 	want, most := stems(text), 0
-	start = max(cue, 0)
-	for i := len(sentences) - 1; i >= 0 && sentences[len(sentences)-1].first-sentences[i].first <= maxPassageDuration; i-- {
-		if count := shared(want, stems(sentences[i].text)); count > most {
-			start, most = min(i, max(cue, 0)), count
+	start = cue
+	for i, s := range slices.Backward(sentences) {
+		if count := shared(want, stems(s.text)); count > most {
+			start, most = min(i, cue), count
 		}
 	}
 	return start, len(want) > 0 && 3*shared(want, stems(dialogue(sentences))) >= len(want)
