@@ -102,10 +102,10 @@ func (l *Language) Decision(sentence string) Kind {
 	return None
 }
 
-// CutAfterResult separates a vote's result from the next item, if the transcript has no full stop between them.
-func (l *Language) CutAfterResult(sentence string) (result, next string) {
+// CutAfterVote separates a vote from the next item, if the transcript has no full stop between them.
+func (l *Language) CutAfterVote(sentence string) (vote, next string) {
 	for _, at := range l.heading.FindAllStringIndex(sentence, -1) {
-		if l.Decision(sentence[:at[0]]) >= Adopted {
+		if l.Decision(sentence[:at[0]]) != None {
 			return strings.TrimSpace(sentence[:at[0]]), strings.TrimSpace(sentence[at[0]:])
 		}
 	}

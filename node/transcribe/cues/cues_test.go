@@ -53,6 +53,10 @@ func TestDecisions(t *testing.T) {
 		"Elle est adoptée.|Les comptes.|Qui est contre ?|Elle est adoptée.": {
 			{Adopted, 0, 0, false}, {Adopted, 2, 3, false},
 		},
+		// The chair announces no results.
+		"Contre ?|Abstentions ?|Deuxième résolution : les comptes.|Abstention.|On passe au budget.|Il est adopté.": {
+			{Vote, 1, 1, false}, {Vote, 3, 3, false}, {Adopted, 5, 5, false},
+		},
 		// The transcript has lost the first result.
 		"Le vote est clos.|Les comptes.|Le vote est clos.|Elle est adoptée.": {
 			{Closed, 0, 0, false}, {Adopted, 2, 3, false},
@@ -72,12 +76,12 @@ func TestTasksOfTwoSpeakersStayApart(t *testing.T) {
 	}
 }
 
-func TestCutAfterResult(t *testing.T) {
+func TestCutAfterVote(t *testing.T) {
 	for _, c := range [][2]string{
 		{"elle est adoptée à quatre-vingts pourcents", "vingt et unième résolution : les comptes."},
 		{"la dix-septième résolution est adoptée.", ""},
 	} {
-		if result, next := french.CutAfterResult(strings.TrimSpace(c[0] + " " + c[1])); result != c[0] || next != c[1] {
+		if result, next := french.CutAfterVote(strings.TrimSpace(c[0] + " " + c[1])); result != c[0] || next != c[1] {
 			t.Errorf("got %q and %q, want %q", result, next, c)
 		}
 	}

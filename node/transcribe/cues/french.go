@@ -47,13 +47,14 @@ var french = &Language{
 		frOpener+`*(?:(?:il n y a|je ne vois) )?(?:pas d|aucune) (?:objection|opposition)s?`,
 	),
 	vote: anyOf(
-		`qui (?:est|vote) (?:pour|contre) \?`, `qui (?:vote (?:pour|contre)|est contre)$`, `qui s abstient`,
+		`qui (?:est|vote) (?:pour|contre) \?`, `qui (?:vote (?:pour|contre)|est contre)$`, `qui s abstient`, `abstient \?`,
 		`(?:y a t il|il y a) des (?:abstentions?|oppositions?|objections?|(?:votes?|voix) contre)`,
 		`^(?:des |pas d )?(?:abstentions?|oppositions?|(?:votes?|voix) contre) \?`,
+		`^(?:pour |contre )?abstentions?$`,
 	),
 	closed: anyOf(`le (?:vote|scrutin) est (?:clos|ferme|termine)`),
-	heading: regexp.MustCompile(`(?i) (?:(?:(?:vingt|trente)(?:-| et ))?(?:dix-)?(?:\pL+ième|seconde|\d+ ?(?:e|ème)) ` +
-		`résolution|(?:la )?résolution (?:numéro|n°|suivante)|(?:on passe|nous passons|passons) )`),
+	heading: regexp.MustCompile(`(?i) (?:(?:(?:vingt|trente)(?:-et-|-| et ))?(?:dix-)?(?:\pL+ième|seconde|` +
+		`\d+ ?(?:e|ème)) résolution|(?:la )?résolution (?:numéro|n°|suivante|(?-i:[A-Z]) )|(?:on passe|nous passons|passons) )`),
 	promise: anyOf(
 		`(?:je m|nous nous|on s) en (?:charge|occupe|chargeons|occupons|chargerai|occuperai)`,
 		`je me charge(?:rai)? d\w*`, `je (?:vais|veux bien) (?:m en (?:charger|occuper)|`+frTo+frChore+`)`,

@@ -38,14 +38,18 @@ func (p positions) between(earlier, later int) int { return p[later] - p[earlier
 func (l *Language) Decisions(sentences []string) (moments []Moment) {
 	p := positionsOf(sentences)
 	var runs []Moment
+	// A chair need not announce results, so the next item ends a vote too. announced has an element for each run.
+	var announced []bool
+	newItem := true
 	for i, s := range sentences {
 		kind := l.Decision(s)
+		newItem = newItem || kind < Adopted && l.heading.MatchString(" "+s)
 		if kind == None {
 			continue
 		}
 		next := Moment{Kind: kind, First: i, Last: i, Reverses: l.Reverses(s)}
-		if len(runs) == 0 || !runs[len(runs)-1].continuesWith(next, p) {
-			runs = append(runs, next)
+		if newItem || !runs[len(runs)-1].continuesWith(next, p) {
+			runs, announced, newItem = append(runs, next), append(announced, newItem), false
 			continue
 		}
 		last := &runs[len(runs)-1]
@@ -55,7 +59,8 @@ func (l *Language) Decisions(sentences []string) (moments []Moment) {
 		end := len(sentences)
 		if i+1 < len(runs) {
 			end = runs[i+1].First
-			if m.Kind == Vote && runs[i+1].Kind >= Adopted && p.between(m.Last, end) <= interruptionDistance {
+			resumed := runs[i+1].Kind >= Adopted && !announced[i+1] && p.between(m.Last, end) <= interruptionDistance
+			if m.Kind == Vote && resumed {
 				continue
 			}
 		}

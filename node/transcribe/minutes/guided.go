@@ -37,7 +37,7 @@ type guidedReader struct {
 
 func (w *writer) readGuided(ctx context.Context, lines []Line) (_ []*outcome, summaries []string, _ error) {
 	language := cues.For(w.language)
-	r := guidedReader{writer: w, guide: guides[w.language], sentences: cutAfterResults(sentencesOf(lines), language)}
+	r := guidedReader{writer: w, guide: guides[w.language], sentences: cutAfterVotes(sentencesOf(lines), language)}
 	for i, s := range r.sentences {
 		r.sentences[i].text = grounding.WithDigits(s.text, w.language)
 	}

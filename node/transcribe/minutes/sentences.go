@@ -49,11 +49,11 @@ func sentencesOf(lines []Line) (all []sentence) {
 	return all
 }
 
-// cutAfterResults gives each vote's result a sentence of its own.
-func cutAfterResults(sentences []sentence, language *cues.Language) (cut []sentence) {
+// cutAfterVotes gives each vote a sentence of its own.
+func cutAfterVotes(sentences []sentence, language *cues.Language) (cut []sentence) {
 	for _, s := range sentences {
 		for rest := s.text; rest != ""; {
-			s.text, rest = language.CutAfterResult(rest)
+			s.text, rest = language.CutAfterVote(rest)
 			cut = append(cut, s)
 		}
 	}
