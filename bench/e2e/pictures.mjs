@@ -17,19 +17,27 @@ const LOOKS = [
 ];
 const SCRIPTS = {
   en: {
-    locale: "en-GB", names: ["Chair", "Treasurer", "Secretary", "Architect"], sentence: "I propose that we renovate the library next year.",
-    minutes: { summary: "The committee reviewed next year’s budget.", decisions: ["Renovate the library."], actions: ["Secretary: publish the tender by March."] },
+    locale: "en-GB", names: ["Chair", "Treasurer", "Secretary", "Architect"],
+    sentence: "That is agreed: we renovate the library next year.",
+    minutes: {
+      summary: "The committee reviewed next year’s budget.", decisions: ["Renovate the library."],
+      actions: ["Secretary: publish the tender."],
+    },
   },
   fr: {
-    locale: "fr-FR", names: ["Présidente", "Trésorier", "Secrétaire", "Architecte"], sentence: "Je propose de rénover la bibliothèque l’an prochain.",
-    minutes: { summary: "La commission a examiné le budget.", decisions: ["Rénover la bibliothèque."], actions: ["Publier l’appel d’offres d’ici mars."] },
+    locale: "fr-FR", names: ["Présidente", "Trésorier", "Secrétaire", "Architecte"],
+    sentence: "C’est décidé, nous rénovons la bibliothèque l’an prochain.",
+    minutes: {
+      summary: "La commission a examiné le budget.", decisions: ["Rénover la bibliothèque."],
+      actions: ["Publier l’appel d’offres."],
+    },
   },
   de: {
     locale: "de-DE", names: ["Vorsitzende", "Kämmerer", "Schriftführerin", "Architektin"],
     sentence: "Ich schlage vor, die Bibliothek nächstes Jahr zu sanieren.",
     minutes: {
       summary: "Der Ausschuss hat den Haushalt beraten.", decisions: ["Die Bibliothek sanieren."],
-      actions: ["Die Ausschreibung bis März veröffentlichen."],
+      actions: ["Die Ausschreibung veröffentlichen."],
     },
   },
   nl: {
@@ -37,7 +45,7 @@ const SCRIPTS = {
     sentence: "Ik stel voor de bibliotheek volgend jaar te renoveren.",
     minutes: {
       summary: "De commissie heeft de begroting besproken.", decisions: ["De bibliotheek renoveren."],
-      actions: ["De aanbesteding uiterlijk in maart publiceren."],
+      actions: ["De aanbesteding publiceren."],
     },
   },
 };

@@ -14,6 +14,8 @@ import { promisify } from "node:util";
  * @returns {Promise<{url: string, writesMinutes: boolean, close: () => void}>}
  */
 export async function startModels(sentence, minutes) {
+  const cite = (text) => ({ text, quote: sentence });
+  minutes = { ...minutes, decisions: minutes.decisions.map(cite), actions: minutes.actions.map(cite) };
   const server = createServer(async (request, response) => {
     await buffer(request);
     const speech = request.url.endsWith("/transcriptions");
