@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// voteDelay is how long after the last word a vote still belongs to the minutes, even if the transcript has ended or
-	// its end is unknown.
+	// voteDelay is how long after the last word a vote still belongs to the minutes, even if the transcript has ended
+	// or its end is unknown.
 	voteDelay = time.Minute
 	// countTimeout is how long minutes wait for an open vote. The end of a meeting closes it within a few seconds.
 	countTimeout  = 15 * time.Second

@@ -17,8 +17,8 @@ var english = &Language{
 	frequent:     strings.Fields("the and to that we you it this with have are be for"),
 	hypothetical: regexp.MustCompile(`\b(?:(?:if|when|once|until|unless|whether|suppose) (?:\w+ ){0,5}|which )$`),
 	rejected: anyOf(
-		enMotion+enIs+`(?:rejected|defeated|lost|not (?:carried|adopted|approved))`, `(?:motion|amendment) (?:fails|falls)`,
-		enOpener+`*rejected$`,
+		enMotion+enIs+`(?:rejected|defeated|lost|not (?:carried|adopted|approved))`,
+		`(?:motion|amendment) (?:fails|falls)`, enOpener+`*rejected$`,
 	),
 	adopted: anyOf(
 		enMotion+enIs+`(?:adopted|approved|carried(?:$| unanimously| by| with)|agreed|decided|settled)`,

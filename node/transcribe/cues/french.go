@@ -17,7 +17,7 @@ const (
 	frAgreed  = `(?:(?:vot|valid|accept|act|enterin|ratifi|decid)ee?s?|retenue?s?)`
 	frSettled = `(?:vote|acte|valide|decide|tranche)`
 	frOpener  = `^(?:(?:bon|bien|tres bien|donc|alors|ok|d accord|parfait|voila|allez|eh bien|et) )`
-	frSoon    = `(?:d ici|avant (?:le \w+|la fin|lundi|mardi|mercredi|jeudi|vendredi|la prochaine)|des? demain|demain|` +
+	frSoon    = `(?:d ici|avant (?:le \w+|la fin|lundi|mardi|mercredi|jeudi|vendredi|la prochaine)|demain|` +
 		`la semaine prochaine|cette semaine|le mois prochain|(?:lundi|mardi|mercredi|jeudi|vendredi) prochain|` +
 		`cet apres midi|dans la semaine|pour la prochaine|apres la reunion)`
 	frTo    = `(?:(?:vous|te|lui|leur|le|la|les|l|en|nous|me|m) )*`
@@ -27,7 +27,7 @@ const (
 
 var french = &Language{
 	frequent: strings.Fields("le les est et nous vous je une pour dans des du pas qui au sur avec ce"),
-	hypothetical: regexp.MustCompile(`\b(?:(?:si|s ils?|quand|lorsque?|une fois qu\w*|des qu\w*|tant qu\w*|suppos\w+) ` +
+	hypothetical: regexp.MustCompile(`\b(?:(?:si|s ils?|quand|lorsque?|(?:une fois|des|tant) qu\w*|suppos\w+) ` +
 		`(?:\w+ ){0,5}|(?:qui|ou|dont|qu ils?|qu elles?) (?:n |ne )?)$`),
 	rejected: anyOf(
 		`(?:est|sont) `+frAdverbs+`rejetee?s?`, `(?:`+frMotion+`|c )(?:`+frIs+`)?`+frFailed, frOpener+`*`+frFailed+`$`,
@@ -47,18 +47,21 @@ var french = &Language{
 		frOpener+`*(?:(?:il n y a|je ne vois) )?(?:pas d|aucune) (?:objection|opposition)s?`,
 	),
 	vote: anyOf(
-		`qui (?:est|vote) (?:pour|contre) \?`, `qui (?:vote (?:pour|contre)|est contre)$`, `qui s abstient`, `abstient \?`,
+		`qui (?:est|vote) (?:pour|contre) \?`, `qui (?:vote (?:pour|contre)|est contre)$`,
+		`qui s abstient`, `abstient \?`,
 		`(?:y a t il|il y a) des (?:abstentions?|oppositions?|objections?|(?:votes?|voix) contre)`,
 		`^(?:des |pas d )?(?:abstentions?|oppositions?|(?:votes?|voix) contre) \?`,
 		`^(?:pour |contre )?abstentions?$`,
 	),
 	closed: anyOf(`le (?:vote|scrutin) est (?:clos|ferme|termine)`),
 	heading: regexp.MustCompile(`(?i) (?:(?:(?:vingt|trente)(?:-et-|-| et ))?(?:dix-)?(?:\pL+ième|seconde|` +
-		`\d+ ?(?:e|ème)) résolution|(?:la )?résolution (?:numéro|n°|suivante|(?-i:[A-Z]) )|(?:on passe|nous passons|passons) )`),
+		`\d+ ?(?:e|ème)) résolution|(?:la )?résolution (?:numéro|n°|suivante|(?-i:[A-Z]) )|` +
+		`(?:on passe|nous passons|passons) )`),
 	promise: anyOf(
 		`(?:je m|nous nous|on s) en (?:charge|occupe|chargeons|occupons|chargerai|occuperai)`,
 		`je me charge(?:rai)? d\w*`, `je (?:vais|veux bien) (?:m en (?:charger|occuper)|`+frTo+frChore+`)`,
-		`(?:je|j|nous) `+frTo+`(?:enverr|transmettr|redig?er|contacter|adresser|communiquer|ferai? parvenir)(?:ai|ons)?`,
+		`(?:je|j|nous) `+frTo+`(?:enverr|transmettr|rediger|contacter|adresser|communiquer)(?:ai|ons)`,
+		`(?:je|nous) `+frTo+`(?:ferai|ferons) parvenir`,
 		`(?:je|j) `+frTo+`(?:vais \w+|\w+rai|fais|demande|`+frChore+`|envoie|transmets) (?:\w+ ){0,9}`+frSoon,
 	),
 	request: anyOf(

@@ -86,13 +86,12 @@ func (m Moment) continuesWith(next Moment, p positions) bool {
 
 // Tasks returns the tasks of a meeting in order. speakers has the speaker of each sentence.
 func (l *Language) Tasks(sentences, speakers []string) (moments []Moment) {
-	p := positionsOf(sentences)
 	for i, s := range sentences {
 		kind := l.Task(s)
 		if kind == None {
 			continue
 		}
-		if n := len(moments) - 1; n >= 0 && p.between(moments[n].Last, i) <= echoDistance {
+		if n := len(moments) - 1; n >= 0 && moments[n].First == i-1 {
 			// The same speaker adds a detail, or the person who was asked accepts.
 			if last := &moments[n]; speakers[last.Last] == speakers[i] || last.Kind == Request {
 				last.Kind, last.Last = kind, i

@@ -44,7 +44,8 @@ func TestUnmatched(t *testing.T) {
 
 // spell writes a number below a million in French.
 func spell(n int) string {
-	units := strings.Fields("- un deux trois quatre cinq six sept huit neuf dix onze douze treize quatorze quinze seize")
+	units := strings.Fields("- un deux trois quatre cinq six sept huit neuf dix onze douze " +
+		"treize quatorze quinze seize")
 	tens := strings.Fields("- dix vingt trente quarante cinquante soixante - quatre-vingt")
 	units[0] = ""
 	for scale, name := range []string{"mille", "cent"} {
@@ -76,8 +77,8 @@ func TestFrenchNumbersAreReadWhole(t *testing.T) {
 
 func TestFind(t *testing.T) {
 	text := NewText([]string{
-		"Première résolution, les comptes.", "Elle est adoptée.", "Ensuite, euh, on achète le, le camion", "rouge demain.",
-		"Elle est adoptée.",
+		"Première résolution, les comptes.", "Elle est adoptée.", "Ensuite, euh, on achète le, le camion",
+		"rouge demain.", "Elle est adoptée.",
 	})
 	first := text.Find("elle est adoptee", 0)
 	for _, c := range []struct {

@@ -30,7 +30,7 @@ func startConfined(cmd *exec.Cmd) (unconfined, err error) {
 		return nil, err
 	}
 	pid := cmd.Process.Pid
-	// The process does not inherit its priority, because a starved thread of the node would delay the garbage collector.
+	// It does not inherit its priority, because a starved thread of the node would delay the garbage collector.
 	if err := lowerPriority(pid); err != nil {
 		unconfined = errors.Join(unconfined, fmt.Errorf("lower its priority: %w", err))
 	}

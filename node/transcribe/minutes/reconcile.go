@@ -12,10 +12,12 @@ import (
 type replacement struct{ Earlier, Later int }
 
 var findReplaced = task{
-	instructions: `You check the minutes of a meeting. The user's message lists its decisions and tasks in order, with numbers.
+	instructions: `You check the minutes of a meeting.
+The user's message lists its decisions and tasks in order, with numbers.
 Find the items that a later decision cancels or replaces. Items about different subjects never replace each other.
-Answer with one JSON object whose key "replaced" is a list, which is often empty. Each element is an object with the keys
-"earlier", the number of the item that no longer holds, and "later", the number of the decision that ends it.`,
+Answer with one JSON object whose key "replaced" is a list, which is often empty.
+Each element is an object with the keys "earlier", the number of the item that no longer holds,
+and "later", the number of the decision that ends it.`,
 	schema:   object("replaced", list(object("earlier", `{"type":"integer"}`, "later", `{"type":"integer"}`))),
 	answered: func(n notes) bool { return n.Replaced != nil },
 }
@@ -57,7 +59,8 @@ func (w *writer) compare(ctx context.Context, outcomes []*outcome) error {
 		return tooLong(err) || errors.Is(err, errFull)
 	})
 	for _, r := range n.Replaced {
-		if 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes) && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
+		inOrder := 0 < r.Earlier && r.Earlier < r.Later && r.Later <= len(outcomes)
+		if inOrder && replaces(outcomes[r.Later-1], outcomes[r.Earlier-1]) {
 			outcomes[r.Earlier-1].replacedBy = outcomes[r.Later-1]
 		}
 	}

@@ -28,7 +28,8 @@ func sentencesOf(lines []Line) (all []sentence) {
 		for text = strings.TrimSpace(text); text != ""; {
 			var head string
 			head, text = splitTokens(text, maxSentenceTokens)
-			if n := len(all) - 1; open && all[n].speaker == l.Speaker && countTokens(all[n].text+head) <= maxSentenceTokens {
+			n := len(all) - 1
+			if open && all[n].speaker == l.Speaker && countTokens(all[n].text+head) <= maxSentenceTokens {
 				all[n].text, all[n].last = all[n].text+" "+head, l.Start
 			} else {
 				all = append(all, sentence{l.Speaker, head, l.Start, l.Start})
