@@ -34,8 +34,7 @@ unless transcribe.minutes.url or transcribe.minutes.regions is set. To remove it
 			if dir != "" {
 				fmt.Fprintf(out, "Set transcribe.minutes.model_dir to %s.\n", dir)
 			}
-			fmt.Fprintln(out,
-				"Restart maille dev or the node (systemctl restart maille) to turn on minutes. They also "+
+			fmt.Fprintln(out, "Restart maille dev or the node (systemctl restart maille) to use it. They also "+
 				"need the speech engine or a speech server.")
 			return nil
 		},
