@@ -128,6 +128,9 @@ func (r *guidedReader) readTask(ctx context.Context, m cues.Moment, first int) e
 	if m.Kind == cues.Request {
 		owner = n.Owner
 	}
+	if before, after, found := strings.Cut(n.Text, ":"); found && strings.EqualFold(strings.TrimSpace(before), owner) {
+		n.Text = strings.TrimSpace(after)
+	}
 	o := r.add(owner, n.Text, m, first)
 	if m.Kind == cues.Request && !mentions(r.sentences[first:m.Last+1], owner) {
 		o.doubt(Unconfirmed)
@@ -148,6 +151,9 @@ func (r *guidedReader) add(label, written string, m cues.Moment, first int) *out
 		o.doubt(Unconfirmed)
 	}
 	o.written = o.text
+	if supported && !o.action {
+		o.text = withAmount(o.text, r.sentences[first+start].text)
+	}
 	if label != "" {
 		o.text = label + r.guide.colon + o.text
 	}

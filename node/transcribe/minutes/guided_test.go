@@ -55,7 +55,8 @@ func TestGuidedModelPassesTheCheck(t *testing.T) {
 			"au parc.": "la fête au parc", "adopté.": "budget de 800 € pour les affiches",
 			"rejeté.":    "achat d'une sono",
 			"septembre.": "ouvrir la bibliothèque le samedi", "Adopté.": "la fête au gymnase",
-			"vendredi.": "commander les affiches", "façon.": "réserver le gymnase", "mars.": "demander un devis",
+			"vendredi.": "Secrétaire: commander les affiches", "façon.": "réserver le gymnase",
+			"mars.": "demander un devis",
 		} {
 			if strings.HasSuffix(excerpt, ending) {
 				return text
@@ -64,7 +65,10 @@ func TestGuidedModelPassesTheCheck(t *testing.T) {
 		return "la cantine gratuite"
 	})
 	if r := Check(m); !r.Passed() || len(m.Superseded) != 1 || m.Language != "fr" || m.Summary != "Résumé" {
-		t.Errorf("%+v\n%+v", r, m)
+		t.Fatalf("%+v\n%+v", r, m)
+	}
+	if m.Actions[0] != "Secrétaire : commander les affiches" {
+		t.Errorf("the owner is not named once: %q", m.Actions[0])
 	}
 }
 
@@ -82,6 +86,7 @@ func TestGuidedItemsAreChecked(t *testing.T) {
 		"Ada: La proposition est|Ada: rejetée.")
 	for written, want := range map[string]string{
 		"toiture à 15 000 €":                "Rejeté : toiture à 15 000 € 20-60",
+		"une toiture.":                      "Rejeté : une toiture (15 000 euros) 20-60",
 		"toiture de M. Dupont à 50 000 €":   "Rejeté : toiture de M. Dupont à 50 000 € 20-60 unmatched Dupont 50 000",
 		"fermeture définitive de l'hôpital": "Rejeté : fermeture définitive de l'hôpital 50-60 unconfirmed",
 		"":                                  "Rejeté : La proposition est rejetée. 50-60 unconfirmed",

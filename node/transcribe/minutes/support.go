@@ -1,6 +1,7 @@
 package minutes
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -39,6 +40,19 @@ func passageFor(text string, sentences []sentence, cue int) (start int, supporte
 		}
 	}
 	return start, len(want) > 0 && 3*shared(want, stems(dialogue(sentences))) >= len(want)
+}
+
+var amount = regexp.MustCompile(
+	`[€$£] ?\d(?:[\d.,]*\d)?|\d(?:[\d.,\p{Zs}]*\d)? ?(?:€|euros?\b|dollars?\b|pounds?\b)`)
+
+// withAmount completes a subject without a figure, if the sentence that names it has exactly one amount of money. A
+// small model that keeps its answer short often omits that.
+func withAmount(subject, sentence string) string {
+	amounts := amount.FindAllString(sentence, 2)
+	if len(amounts) != 1 || strings.ContainsAny(subject, "0123456789") || strings.Contains(subject, "euro") {
+		return subject
+	}
+	return strings.TrimSuffix(subject, ".") + " (" + amounts[0] + ")"
 }
 
 // mentions reports whether a name is that of a speaker, or was said.
