@@ -19,10 +19,10 @@
 //
 // # Scoring
 //
-// A decision is a vote or an agreement within the stretch. It is found if an item has its outcome, and a subject that
-// tells it from the others. An item is invented if the meeting took no such decision, and reversed if it has the
-// opposite outcome. An item with a wrong figure, name or subject is counted as such, whether it is marked for review or
-// not.
+// A decision is a vote or an agreement within the stretch. It is found if an item has a subject that tells it from the
+// others, and its outcome as far as the transcript has one. An item is invented if the meeting took no such decision,
+// and reversed if it has the opposite outcome. An item with a wrong figure, name or subject is wrong in a detail,
+// whether it is marked for review or not. Names that the transcript only misspells do not count.
 package main
 
 import (
