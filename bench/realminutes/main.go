@@ -1,8 +1,8 @@
-// Command minutes has a real model write the minutes of real meetings, and prints them with the time that each took.
+// Command realminutes has a real model write the minutes of real meetings, and prints each with the time it took.
 // They are scored by reading them against the transcript.
 //
-//	go run ./bench/minutes -corpus public_meetings/data 4b926f22:62-122    # minutes 62 to 122 of that meeting
-//	go run ./bench/minutes -url http://127.0.0.1:8081/v1 ID-transcript.json
+//	go run ./bench/realminutes -corpus public_meetings/data 4b926f22:62-122    # minutes 62 to 122
+//	go run ./bench/realminutes -url http://127.0.0.1:8081/v1 ID-transcript.json
 //
 // Without -url it runs the model of `maille minutes install` as a node does, so use an idle machine.
 //
