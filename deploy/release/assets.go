@@ -56,7 +56,7 @@ var ownAssets = []string{
 	"maille/node/web/page/browser", "maille/node/web/page/model", "maille/node/web/page/effects", "maille/node/meet/page/guide",
 	"maille/node/meet/page/groups", "maille/node/meet/page/polls", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
-	"maille/bench/load/page",
+	"maille/node/transcribe/localmodel", "maille/bench/load/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds
 }
 
