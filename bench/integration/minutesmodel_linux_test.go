@@ -13,7 +13,7 @@ import (
 	"maille/node/transcribe/installer"
 )
 
-// failingModel installs a server that only notes that it was started, because virtual time stands still while a process
+// failingModel installs a server that only notes that it was started, because virtual time is frozen while a process
 // runs. Package localmodel tests a working one.
 func failingModel(t *testing.T) (dir string, started func() bool) {
 	dir = t.TempDir()

@@ -25,7 +25,7 @@ const (
 	Consent
 	Adopted
 	Rejected
-	// Promise gives a task to the speaker, and Request to somebody else.
+	// Promise gives a task to the speaker, and Request to another participant.
 	Promise
 	Request
 )
@@ -43,7 +43,7 @@ type Language struct {
 	consent, closed, vote, request, reversal *regexp.Regexp
 	// heading announces an item of the agenda. It alone applies to the text as it was written.
 	heading *regexp.Regexp
-	// frequent has words that tell the language from others.
+	// frequent lists common function words, which Detect counts to identify the language.
 	frequent []string
 }
 

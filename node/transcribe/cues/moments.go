@@ -15,7 +15,7 @@ type Moment struct {
 const (
 	// echoDistance joins a result with its repetition: "Adopté. D'accord ? À l'unanimité."
 	echoDistance = 3
-	// ballotDistance joins the steps of a vote.
+	// ballotDistance is the longest gap between the steps of one vote, such as its call and its result.
 	ballotDistance = 30
 	// interruptionDistance is about three minutes. A chair who calls a vote can be interrupted, and call it again.
 	interruptionDistance = 400

@@ -91,7 +91,7 @@ func readNumber(words []word) (readings []float64, length int) {
 	return readings, length
 }
 
-// rounded makes the results of different arithmetic comparable.
+// rounded removes floating-point error, so that "1,2 million" equals 1200000 as a map key.
 func rounded(value float64) float64 { return math.Round(value*1e5) / 1e5 }
 
 func digitReadings(key string) (readings []float64) {
