@@ -22,11 +22,17 @@ const exempt = {
   "bench/load/report/uplot": ["uPlot.iife.min.js"],
   "node/admin/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
   "node/web/page": [
-    "app.js", "chat.js", "chatpanel.js", "controls.js", "data.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
-    "lobby.js", "meeting.js", "messages.js", "names.js", "network.js", "outage.js", "peers.js",
-    "proto.js", "regions.js", "roster.js", "session.js", "socket.js", "stage.js", "stats.js",
-    "tile.js", "weblinks.js",
+    "app.js", "chatpanel.js", "controls.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
+    "lobby.js", "meeting.js", "names.js", "network.js", "tile.js",
   ],
+  "node/web/page/client": [
+    "chat.js", "data.js", "outage.js", "peers.js", "regions.js", "socket.js", "stats.js",
+    "roster.js", "session.js",
+
+    "messages.js", "proto.js",
+  ],
+  "node/web/page/state/layout": ["stage.js"],
+  "node/web/page/ui": ["weblinks.js"],
 };
 
 /** Scripts in bench/e2e that start nodes without network/deployment.mjs. Do not add to this list. */
@@ -76,7 +82,7 @@ export default [
   },
   {
     files: ["node/{meet,web}/page/**/*.js", "bench/load/page/*.js"],
-    ignores: ["node/web/page/watchdog.js"],
+    ignores: ["node/web/page/client/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },
   },

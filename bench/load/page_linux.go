@@ -12,7 +12,7 @@ import (
 	"maille/proto/livekit"
 )
 
-// This file has what a participant does differently with Plan.BuiltInPage. It follows node/web/page/subscriptions.js.
+// This file has what a participant does differently with Plan.BuiltInPage. It follows node/web/page/client/subscriptions.js.
 
 const (
 	// mutedLimit is the number of microphones up to which all are subscribed. Beyond it, the page requests shared audio

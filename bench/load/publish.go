@@ -33,7 +33,7 @@ const (
 // bitrates are the bitrates of the simulcast encodings in bits per second, lowest first.
 var bitrates = [...]int{150_000, 500_000, 1_500_000}
 
-// pageBitrates are those of the built-in page in VP9 (node/web/page/browser/codecs.js). Plan.PageRates selects them.
+// pageBitrates are those of the built-in page in VP9 (node/web/page/client/codecs.js). Plan.PageRates selects them.
 var pageBitrates = [...]int{120_000, 337_500, 935_000}
 
 var encodingNames = [...]string{"q", "h", "f"}

@@ -35,6 +35,9 @@ func newIndex(old, replacement string, directories ...*Assets) index {
 			attributes = append(attributes, `"`+plain+`"`, `"`+versioned+`"`)
 			if path.Ext(name) == ".js" {
 				imports[plain] = versioned
+				if directory == PageAssets() {
+					imports["/web/page/"+name] = versioned // as node/meet/page names it, by a relative path
+				}
 			}
 		}
 	}

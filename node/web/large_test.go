@@ -8,7 +8,7 @@ func check(t *testing.T, script string) {
 	t.Helper()
 	node(t, `
 		import { deepStrictEqual as equal, ok } from "node:assert";
-		import { Roster, pictures } from "./roster.js";
+		import { Roster, pictures } from "./client/roster.js";
 		const info = (n, { open = false, camera = true, ...more } = {}) => ({
 			identity: n ? "p" + n : "me", sid: "PA_" + n, version: 1, attributes: {},
 			permission: { canPublish: true, canPublishSources: [] },
@@ -23,7 +23,7 @@ func check(t *testing.T, script string) {
 
 func TestTilesFitTheGrid(t *testing.T) {
 	check(t, `
-		import { arrange, GAP } from "./stage.js";
+		import { arrange, GAP } from "./state/layout/stage.js";
 		equal([[1350, 600], [2500, 1300], [374, 540]].map(([w, h]) => arrange(150, w, h, false).seats), [12, 16, 6]);
 		equal([[1350, 600], [374, 540]].map(([w, h]) => arrange(150, w, h, true).side), [true, false]);
 		for (let width = 304; width < 2600; width += 97) for (let height = 120; height < 1400; height += 61) {
@@ -38,7 +38,7 @@ func TestTilesFitTheGrid(t *testing.T) {
 
 func TestSeating(t *testing.T) {
 	check(t, `
-		import { Seating } from "./seating.js";
+		import { Seating } from "./state/layout/seating.js";
 		const seating = new Seating();
 		const all = () => new Map(roster.list().flatMap((person) => pictures(person).map((p) => [p.key, { ...p, person, mine: p.key === "me" }])));
 		let now = 0;
@@ -75,8 +75,8 @@ func TestSeating(t *testing.T) {
 
 func TestSubscriptions(t *testing.T) {
 	check(t, `
-		import { Subscriptions } from "./subscriptions.js";
-		import { encode, decode } from "./proto.js";
+		import { Subscriptions } from "./client/subscriptions.js";
+		import { encode, decode } from "./client/proto.js";
 		const show = (requests) => requests.map((r) => decode("SignalRequest", encode("SignalRequest", r))).map(({ subscription: s, trackSetting: t }) =>
 			s ? (s.subscribe ? "+" : "-") + s.trackSids : t.trackSids + (t.priority ? "!" : "") + (t.disabled ? "paused" : t.width || "")).join(" ");
 		const subscriptions = new Subscriptions(), hear = () => show(subscriptions.hear(roster.remoteTracks()));

@@ -18,7 +18,7 @@ import (
 
 // The page's message field tables match the node's protobuf definitions.
 func TestMessageTables(t *testing.T) {
-	source, err := files.ReadFile("page/messages.js")
+	source, err := files.ReadFile("page/client/messages.js")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,8 +148,8 @@ func TestCodecRoundTrip(t *testing.T) {
 	}
 	node(t, `
 		import { readFileSync } from "node:fs";
-		import { encode, decode } from "./proto.js";
-		import "./messages.js";
+		import { encode, decode } from "./client/proto.js";
+		import "./client/messages.js";
 		const samples = JSON.parse(readFileSync(0, "utf8"));
 		process.stdout.write(JSON.stringify(samples.map(({ Name, Bytes }) => ({
 			Name, Bytes: Buffer.from(encode(Name, decode(Name, Buffer.from(Bytes, "base64")))).toString("base64"),

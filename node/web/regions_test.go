@@ -10,7 +10,7 @@ import (
 func TestOneProbePerRegion(t *testing.T) {
 	var got [][]string
 	node(t, `
-		import { byRegion, order, probe } from "./regions.js";
+		import { byRegion, order, probe } from "./client/regions.js";
 		const nodes = ["a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3"].map((node) => ({ node, region: node[0], url: "http://" + node }));
 		const probed = new Set();
 		let now = 0;

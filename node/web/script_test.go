@@ -22,14 +22,14 @@ func TestPureFunctions(t *testing.T) {
 	var got result
 	node(t, `
 		import { choose, failure } from "./i18n.js";
-		import { median, order } from "./regions.js";
-		import { write, Reader } from "./chat.js";
-		import { Roster, pictures, microphoneOff } from "./roster.js";
-		import { encodeData, decodeData } from "./messages.js";
+		import { median, order } from "./client/regions.js";
+		import { write, Reader } from "./client/chat.js";
+		import { Roster, pictures, microphoneOff } from "./client/roster.js";
+		import { encodeData, decodeData } from "./client/messages.js";
 		import { hands, raisedAt, reactions, reactionKeys, readReaction, Tempo, writeReaction } from "./floor.js";
-		import { parts } from "./weblinks.js";
-		import { large, Spotlight } from "./stage.js";
-		import { incoming, judge, outgoing, path, steady, worst } from "./stats.js";
+		import { parts } from "./ui/weblinks.js";
+		import { large, Spotlight } from "./state/layout/stage.js";
+		import { incoming, judge, outgoing, path, steady, worst } from "./client/stats.js";
 		const out = {};
 		out.Language = [["fr-CA", "en"], ["es", "de"], ["es"], []].map(choose);
 		out.Failure = [{ kind: "left", text: "4" }, { kind: "token", text: "token expired" }, { kind: "left", text: "99" },
@@ -149,7 +149,7 @@ func TestPureFunctions(t *testing.T) {
 func TestOutage(t *testing.T) {
 	var got []any
 	node(t, `
-		import { Outage, arrived } from "./outage.js";
+		import { Outage, arrived } from "./client/outage.js";
 		const o = new Outage(["video", "audio"], 0);
 		o.see({ video: 9, audio: 50 }, 10);
 		o.see({ video: 10, audio: 52 }, 60);

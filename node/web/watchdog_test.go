@@ -10,7 +10,7 @@ import (
 func TestWatchdog(t *testing.T) {
 	var got map[string]string
 	node(t, `
-		const { Watchdog } = await import("./watchdog.js");
+		const { Watchdog } = await import("./client/watchdog.js");
 		let now, tick;
 		Object.defineProperty(globalThis, "performance", { value: { now: () => now } });
 		globalThis.setInterval = (f) => { tick = f; };

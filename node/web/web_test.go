@@ -90,7 +90,7 @@ func TestPageCompliesWithPolicy(t *testing.T) {
 	refs := regexp.MustCompile(`(?:src|href)="([^#"]+)"|from "([^"]+)"`)
 	inline := regexp.MustCompile(`<script>|<style|\sstyle="|\son[a-z]+="|javascript:|https?://`)
 	top, _ := fs.Glob(files, "page/*.*")
-	nested, _ := fs.Glob(files, "page/*/*")
+	nested, _ := fs.Glob(files, "page/*/*.*")
 	for _, file := range append(top, nested...) {
 		body, err := files.ReadFile(file)
 		if err != nil {

@@ -5,7 +5,7 @@ import { Person } from "./people.mjs";
 
 /** Runs in the lobby. */
 export async function installClient() {
-  const [{ Meeting }, { Source }, { track }] = await Promise.all(["meeting", "messages", "roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
+  const [{ Meeting }, { Source }, { track }] = await Promise.all(["meeting", "client/messages", "client/roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
   let session, controller;
   const { run } = Meeting.prototype;
   Meeting.prototype.run = function (...args) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isLost } from "../../../node/web/page/browser/disconnection.js";
+import { isLost } from "../../../node/web/page/client/disconnection.js";
 
 // The byte counts are those at the start and after each interval. null makes getStats fail.
 for (const [name, bytes, lastState, lost] of [

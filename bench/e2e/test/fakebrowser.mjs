@@ -1,5 +1,5 @@
 // Enough of a browser, and of a node behind its WebSocket, to run the page's controller and session in virtual time.
-import { decode, encode } from "../../../node/web/page/proto.js";
+import { decode, encode } from "../../../node/web/page/client/proto.js";
 
 export const AGENTS = {
   chrome: "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/150.0.0.0 Safari/537.36",

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { attendanceRows, csv } from "../../../node/meet/page/attendancefile.js";
 import { diagnose } from "../../../node/meet/page/diagnosis.js";
 import { repair } from "../../../node/meet/page/links.js";
-import { isSpeech } from "../../../node/web/page/mutedspeech.js";
+import { isSpeech } from "../../../node/web/page/media/mutedspeech.js";
 import { strings } from "../lib/texts.mjs";
 
 test("links survive punctuation and capitals", () => {

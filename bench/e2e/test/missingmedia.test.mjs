@@ -1,17 +1,11 @@
 // What the host's page says about the gaps and parts of a recording.
 import assert from "node:assert/strict";
-import { register } from "node:module";
 import { test } from "node:test";
 import { editionsKey, editionsOf } from "../../../node/meet/page/editions.js";
+import { gapText } from "../../../node/meet/page/missingmedia.js";
 import { groupByCall } from "../../../node/meet/page/timeline.js";
 import { use } from "../../../node/web/page/i18n.js";
 import { strings } from "../lib/texts.mjs";
-
-// A node serves the modules of node/web/page under /assets.
-const assets = JSON.stringify(new URL("../../../node/web/page/", import.meta.url));
-const hook = `export const resolve = (name, context, next) => next(name.replace(/^.assets./, ${assets}), context);`;
-register(`data:text/javascript,${encodeURIComponent(hook)}`);
-const { gapText } = await import("../../../node/meet/page/missingmedia.js");
 
 function say(language, where, at, length) {
   use(language, strings[language]);

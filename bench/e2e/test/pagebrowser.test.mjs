@@ -4,17 +4,17 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
-import { open } from "../../../node/web/page/browser/capture.js";
-import { candidates, EncoderLoad } from "../../../node/web/page/browser/codecs.js";
-import { Controller } from "../../../node/web/page/browser/controller.js";
-import { demanded, describe } from "../../../node/web/page/browser/encodings.js";
+import { open } from "../../../node/web/page/media/capture.js";
+import { candidates, EncoderLoad } from "../../../node/web/page/client/codecs.js";
+import { Controller } from "../../../node/web/page/media/controller.js";
+import { demanded, describe } from "../../../node/web/page/client/encodings.js";
 import { identify, platform } from "../../../node/web/page/browser/platform.js";
-import { AudioOutput, showVideo } from "../../../node/web/page/browser/playback.js";
-import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "../../../node/web/page/browser/sdp.js";
+import { AudioOutput, showVideo } from "../../../node/web/page/media/playback.js";
+import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "../../../node/web/page/client/sdp.js";
 import { keepAwake } from "../../../node/web/page/browser/wakelock.js";
-import { Action, Source } from "../../../node/web/page/messages.js";
-import { Publisher } from "../../../node/web/page/peers.js";
-import { Session } from "../../../node/web/page/session.js";
+import { Action, Source } from "../../../node/web/page/client/messages.js";
+import { Publisher } from "../../../node/web/page/client/peers.js";
+import { Session } from "../../../node/web/page/client/session.js";
 import { AGENTS, fakeBrowser } from "./fakebrowser.mjs";
 
 function start(t, agent = "chrome") {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import { DecoderWatch } from "../../../node/web/page/browser/decoders.js";
+import { DecoderWatch } from "../../../node/web/page/client/decoders.js";
 import { fakeBrowser } from "./fakebrowser.mjs";
 
 /** Plays a video at 20 fps for 6 s, with the statistics that a function of the time returns. Returns the reports. */

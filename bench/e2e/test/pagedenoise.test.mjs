@@ -1,7 +1,7 @@
 // The noise filter's watchdog, with a simulated audio context. No test runs iOS itself.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watch } from "../../../node/web/page/effects/denoise.js";
+import { watch } from "../../../node/web/page/media/effects/denoise.js";
 
 for (const [state, resumes, failures] of [["running", 0, 0], ["interrupted", 1, 0], ["suspended", 0, 1]]) {
   test(`an audio context that is ${state} ${failures ? "fails" : "does not fail"} the noise filter`, (t) => {

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import { Controller } from "../../../node/web/page/browser/controller.js";
+import { Controller } from "../../../node/web/page/media/controller.js";
 import { identify, platform } from "../../../node/web/page/browser/platform.js";
-import { Session } from "../../../node/web/page/session.js";
+import { Session } from "../../../node/web/page/client/session.js";
 import { seeded } from "../lib/random.mjs";
 import { AGENTS, fakeBrowser } from "./fakebrowser.mjs";
 

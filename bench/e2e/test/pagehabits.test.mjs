@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { instantOf } from "../../../node/meet/page/zones.js";
-import { ClickGuard } from "../../../node/web/page/clickguard.js";
+import { ClickGuard } from "../../../node/web/page/ui/clickguard.js";
 import { excessOf } from "../../../node/web/page/composer.js";
 import { OwnChanges } from "../../../node/web/page/permissions.js";
 import { strings } from "../lib/texts.mjs";

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { colourOf, initials } from "../../../node/web/page/avatar.js";
 import { levelOf } from "../../../node/web/page/notices.js";
-import { partnerOf } from "../../../node/web/page/pair.js";
-import { arrangePinned } from "../../../node/web/page/pinnedlayout.js";
-import { Pins } from "../../../node/web/page/pins.js";
-import { GAP } from "../../../node/web/page/stage.js";
+import { partnerOf } from "../../../node/web/page/state/layout/pair.js";
+import { arrangePinned } from "../../../node/web/page/state/layout/pinnedlayout.js";
+import { Pins } from "../../../node/web/page/state/layout/pins.js";
+import { GAP } from "../../../node/web/page/state/layout/stage.js";
 import { seated } from "../../../node/web/page/toolbar.js";
 
 test("on a phone, the hand and the chat keep their places when an attendee is given the floor", () => {

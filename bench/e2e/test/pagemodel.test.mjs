@@ -1,9 +1,9 @@
 // The page's model, with a seeded random user in a simulated browser and in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Reason } from "../../../node/web/page/messages.js";
-import { RETURN_TIMEOUT } from "../../../node/web/page/model/connection.js";
-import { initialState, step } from "../../../node/web/page/model/model.js";
+import { Reason } from "../../../node/web/page/client/messages.js";
+import { RETURN_TIMEOUT } from "../../../node/web/page/state/model/connection.js";
+import { initialState, step } from "../../../node/web/page/state/model/model.js";
 import { simulate } from "./pageworld.mjs";
 
 test("500 random users violate no invariant", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Socket } from "../../../node/web/page/socket.js";
+import { Socket } from "../../../node/web/page/client/socket.js";
 
 const INTERVAL_S = 2, TIMEOUT_S = 4, RTT_MS = 40;
 

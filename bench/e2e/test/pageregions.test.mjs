@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { list } from "../../../node/web/page/regions.js";
+import { list } from "../../../node/web/page/client/regions.js";
 
 test("an HTTPS page ignores the nodes that it would reach without TLS", async (t) => {
   const nodes = [{ url: "https://paris.example.org" }, { url: "http://10.0.0.1:7880" }];

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { failure, t as text } from "../../../node/web/page/i18n.js";
-import { Adviser, senderFaults } from "../../../node/web/page/model/advice.js";
-import { Outbox } from "../../../node/web/page/model/outbox.js";
+import { Adviser, senderFaults } from "../../../node/web/page/state/model/advice.js";
+import { Outbox } from "../../../node/web/page/client/outbox.js";
 import { place } from "../../../node/web/page/names.js";
 import { permissionChanges } from "../../../node/web/page/permissions.js";
 import { buttonFor } from "../../../node/web/page/shortcuts.js";

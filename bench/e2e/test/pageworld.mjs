@@ -1,10 +1,10 @@
 // A simulated user, browser and node around the page's model and its chat outbox. Slow operations end in a random order.
 import assert from "node:assert/strict";
-import { Reader } from "../../../node/web/page/chat.js";
-import { decodeData, encodeData } from "../../../node/web/page/messages.js";
-import { INPUTS, speaker } from "../../../node/web/page/model/inputs.js";
-import * as model from "../../../node/web/page/model/model.js";
-import { Outbox } from "../../../node/web/page/model/outbox.js";
+import { Reader } from "../../../node/web/page/client/chat.js";
+import { decodeData, encodeData } from "../../../node/web/page/client/messages.js";
+import { INPUTS, speaker } from "../../../node/web/page/state/model/inputs.js";
+import * as model from "../../../node/web/page/state/model/model.js";
+import { Outbox } from "../../../node/web/page/client/outbox.js";
 import { strings } from "../lib/texts.mjs";
 import { seeded } from "../lib/random.mjs";
 

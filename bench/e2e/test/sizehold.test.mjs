@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SizeHold } from "../../../node/web/page/sizehold.js";
+import { SizeHold } from "../../../node/web/page/state/layout/sizehold.js";
 
 /** Each step is [time, presenting, wanted width, requested width, remaining time]. */
 function check(...steps) {

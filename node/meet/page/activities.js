@@ -1,6 +1,6 @@
 // @ts-check
 // The screen on which hosts prepare groups and polls, and get the results.
-import { t } from "/assets/i18n.js";
+import { t } from "../../web/page/i18n.js";
 import { titleOf } from "./format.js";
 import { planCard } from "./groups/plancard.js";
 import { pollsCard } from "./polls/pollscard.js";

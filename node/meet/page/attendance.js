@@ -1,6 +1,6 @@
 // @ts-check
 // The hosts' card for the attendance list.
-import { t } from "/assets/i18n.js";
+import { t } from "../../web/page/i18n.js";
 import { attendanceRows, csv } from "./attendancefile.js";
 import { titleOf } from "./format.js";
 import { box, confirmed, heading, saveFile } from "./widgets.js";

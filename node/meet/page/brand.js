@@ -1,7 +1,7 @@
 // @ts-check
 // The organisation's name, logo, colour and links.
-import { element, icon } from "/assets/dom.js";
-import { catalogue, t } from "/assets/i18n.js";
+import { element, icon } from "../../web/page/dom.js";
+import { catalogue, t } from "../../web/page/i18n.js";
 
 /** @typedef {{name?: string, logo?: string, light?: string, dark?: string, links?: [string, string][]}} Brand */
 

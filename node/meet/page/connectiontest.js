@@ -1,16 +1,16 @@
 // @ts-check
 // The connection test: the call's own session sends a pattern to a separate room.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { order } from "/assets/regions.js";
-import { Session } from "/assets/session.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { order } from "../../web/page/client/regions.js";
+import { Session } from "../../web/page/client/session.js";
 import { sleep } from "./api.js";
 import { diagnose } from "./diagnosis.js";
 import { copy } from "./invitation.js";
 import { Feedback, box, button, openDialog } from "./widgets.js";
 
 /** @import { MeetingContext } from "./main.js" */
-/** @typedef {import("/assets/lobby.js").Lobby} Lobby */
+/** @typedef {import("../../web/page/lobby.js").Lobby} Lobby */
 /** @typedef {import("./diagnosis.js").Measurements & {server?: string, node?: string, session?: string, media?: string}} Result */
 
 /** In ms. After 10 s, a node pauses a camera that nobody watches. */
@@ -40,7 +40,7 @@ export async function testConnection(context, lobby) {
 
 /**
  * @param {Result} result
- * @param {import("/assets/browser/controller.js").Controller} controller
+ * @param {import("../../web/page/media/controller.js").Controller} controller
  */
 function report({ rtt = NaN, loss = NaN, bitrate = NaN, downlink = NaN, ...facts }, controller) {
   const device = (/** @type {"camera" | "microphone"} */ name) => controller.state.inputs[name].problem || (controller.device(name)?.label ?? "off");

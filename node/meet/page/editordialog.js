@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog that the editors of transcripts and minutes share.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { box, button, confirmed, hint, openDialog } from "./widgets.js";
 
 /** @typedef {(correction: object) => Promise<unknown>} Save */

@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog in which a host corrects minutes. That for a transcript is in transcripteditor.js.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { openEditor, textArea } from "./editordialog.js";
 import { entriesOf, summaryOf } from "./evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // What the reader and the editor of minutes show beside an entry: why it needs review, and its passage.
-import { element, icon } from "/assets/dom.js";
-import { failure, t } from "/assets/i18n.js";
+import { element, icon } from "../../web/page/dom.js";
+import { failure, t } from "../../web/page/i18n.js";
 import { codeOf } from "./api.js";
 import { countDoubts, excerpt } from "./evidence.js";
 import { formatDuration } from "./format.js";

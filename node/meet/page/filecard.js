@@ -1,7 +1,7 @@
 // @ts-check
 // One recording, transcript or set of minutes, with its player or text.
-import { element, icon } from "/assets/dom.js";
-import { failure, language, t } from "/assets/i18n.js";
+import { element, icon } from "../../web/page/dom.js";
+import { failure, language, t } from "../../web/page/i18n.js";
 import { ApiError } from "./api.js";
 import { editMinutes } from "./editors.js";
 import { countDoubts } from "./evidence.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // The home screen: creating a meeting, and the list of the user's meetings.
-import { byId, element, icon } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { byId, element, icon } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { request } from "./api.js";
 import { formatDate, titleOf } from "./format.js";
 import { copy, invitationURL } from "./invitation.js";

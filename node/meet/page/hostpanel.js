@@ -1,9 +1,9 @@
 // @ts-check
 // The host controls that apply to the whole meeting: recording, access, subtitles, and ending it.
-import { element, fold, icon } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { languageOptions } from "/assets/spokenlanguage.js";
-import { put } from "/assets/tile.js";
+import { element, fold, icon } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { languageOptions } from "../../web/page/spokenlanguage.js";
+import { put } from "../../web/page/tile.js";
 import { chatModes } from "./presets.js";
 import { Feedback, box, button, choice, confirmed, field, heading, hint } from "./widgets.js";
 
@@ -111,7 +111,7 @@ export class HostPanel {
   /**
    * @param {import("./incall.js").State} state
    * @param {boolean} recording
-   * @param {import("/assets/transcript.js").Status} transcription
+   * @param {import("../../web/page/transcript.js").Status} transcription
    */
   draw(state, recording, transcription) {
     this.#recording = recording;

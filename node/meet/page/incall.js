@@ -1,14 +1,14 @@
 // @ts-check
 // What the service adds to a running call: the invitation, and the controls of hosts and co-hosts.
-import { chime, cue } from "/assets/cues.js";
-import { byId, fold, keepingFocus } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { Source } from "/assets/messages.js";
-import { hasRoomMicrophone } from "/assets/roommicrophone.js";
-import { mayPublish, microphoneOff } from "/assets/roster.js";
-import { put } from "/assets/tile.js";
-import { reachable } from "/assets/toolbar.js";
-import { partOf } from "/assets/webinar.js";
+import { chime, cue } from "../../web/page/media/cues.js";
+import { byId, fold, keepingFocus } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { Source } from "../../web/page/client/messages.js";
+import { hasRoomMicrophone } from "../../web/page/roommicrophone.js";
+import { mayPublish, microphoneOff } from "../../web/page/client/roster.js";
+import { put } from "../../web/page/tile.js";
+import { reachable } from "../../web/page/toolbar.js";
+import { partOf } from "../../web/page/webinar.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { Groups } from "./groups/groups.js";
@@ -23,7 +23,7 @@ import { mount } from "./sidepanel.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, hint } from "./widgets.js";
 
-/** @typedef {import("/assets/meeting.js").Meeting} Call */
+/** @typedef {import("../../web/page/meeting.js").Meeting} Call */
 
 /**
  * @typedef {object} State the response of the route /state
@@ -167,13 +167,13 @@ export class InCall {
 
   /**
    * Lists what the user may do to a participant. The server checks each action again.
-   * @param {import("/assets/participants.js").Person} person
+   * @param {import("../../web/page/participants.js").Person} person
    */
   actions(person) {
     const { identity, name, role } = person;
     const { self, transcription } = this.#call.session;
     if (!this.#role) return [];
-    /** @type {import("/assets/participants.js").Action[]} */
+    /** @type {import("../../web/page/participants.js").Action[]} */
     const actions = [];
     /** @type {(label: string, route: string, on?: boolean) => unknown} */
     const offer = (label, route, on) => actions.push({

@@ -1,7 +1,7 @@
 // @ts-check
 // The invitation to a meeting: its link, its date, and the dial-in number and PIN.
-import { element, icon } from "/assets/dom.js";
-import { language, t } from "/assets/i18n.js";
+import { element, icon } from "../../web/page/dom.js";
+import { language, t } from "../../web/page/i18n.js";
 import { titleOf } from "./format.js";
 import { describeSchedule, scheduleLines } from "./schedule.js";
 import { Feedback, box, button, field, hint, openDialog, saveFile } from "./widgets.js";

@@ -1,11 +1,11 @@
 // @ts-check
 // The way into a call: the pre-join form of node/web, and the wait for admission.
-import { prepare } from "/assets/call.js";
-import { cue } from "/assets/cues.js";
-import { byId, element, icon } from "/assets/dom.js";
-import { language, t } from "/assets/i18n.js";
-import { Reason } from "/assets/messages.js";
-import { put } from "/assets/tile.js";
+import { prepare } from "../../web/page/call.js";
+import { cue } from "../../web/page/media/cues.js";
+import { byId, element, icon } from "../../web/page/dom.js";
+import { language, t } from "../../web/page/i18n.js";
+import { Reason } from "../../web/page/client/messages.js";
+import { put } from "../../web/page/tile.js";
 import { ApiError, POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
 import { titleOf } from "./format.js";
 import { InCall } from "./incall.js";
@@ -140,7 +140,7 @@ function waitingReason({ reason, no_host: noHost, held }) {
 /**
  * @param {MeetingContext} context
  * @param {string} name
- * @returns {Promise<import("/assets/call.js").Admission | null>} null if the user gave up or was refused
+ * @returns {Promise<import("../../web/page/call.js").Admission | null>} null if the user gave up or was refused
  */
 async function admit(context, name) {
   const { client, meeting, signal } = context;
@@ -165,7 +165,7 @@ async function admit(context, name) {
  * Asks for a new token after an outage. Unlike a click on Join, this never reopens a meeting that a host has ended.
  * @param {MeetingContext} context
  * @param {object} body of the first join request
- * @returns {Promise<import("/assets/browser/controller.js").Renewal>}
+ * @returns {Promise<import("../../web/page/media/controller.js").Renewal>}
  */
 async function readmit({ client }, body) {
   try {

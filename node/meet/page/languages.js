@@ -1,8 +1,8 @@
 // @ts-check
 // The choice of the page's language.
-import { LANGUAGES } from "/assets/catalogue.js";
-import { language, t } from "/assets/i18n.js";
-import { capital, memory } from "/assets/names.js";
+import { LANGUAGES } from "../../web/page/catalogue.js";
+import { language, t } from "../../web/page/i18n.js";
+import { capital, memory } from "../../web/page/names.js";
 import { box, button, openDialog } from "./widgets.js";
 
 /** @param {string} tag */

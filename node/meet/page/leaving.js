@@ -1,7 +1,7 @@
 // @ts-check
 // The question to the last host who leaves.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { describeRestrictions } from "./restrictions.js";
 import { Feedback, box, button, openDialog } from "./widgets.js";
 
@@ -14,7 +14,7 @@ import { Feedback, box, button, openDialog } from "./widgets.js";
  */
 export function leave(call, client, state, inGroups = false) {
   const { self, roster, recording, transcription, recovering } = call.session;
-  /** @type {import("/assets/participants.js").Person[]} */
+  /** @type {import("../../web/page/participants.js").Person[]} */
   const others = roster.list().filter((/** @type {{identity: string}} */ p) => p.identity !== self.identity);
   const transcript = transcription.state !== "stopped" && transcription.transcript, storing = recording || transcript;
   const restrictions = state ? describeRestrictions(state) : "";

@@ -1,8 +1,8 @@
 // @ts-check
 // Starts the meeting service's page, and shows the screen for the URL. Navigation never loads another document or
 // script, because the node that served them may have failed since.
-import { catalogue, t } from "/assets/i18n.js";
-import { list } from "/assets/regions.js";
+import { catalogue, t } from "../../web/page/i18n.js";
+import { list } from "../../web/page/client/regions.js";
 import { showActivities } from "./activities.js";
 import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
 import { showHome } from "./home.js";

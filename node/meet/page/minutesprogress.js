@@ -1,8 +1,8 @@
 // @ts-check
 // How far the language model is with minutes.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { put } from "../../web/page/tile.js";
 import { box, hint } from "./widgets.js";
 
 /** @import { Item } from "./timeline.js" */

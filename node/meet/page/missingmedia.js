@@ -1,7 +1,7 @@
 // @ts-check
 // Shows where a recording lacks media, and for how long.
-import { element } from "/assets/dom.js";
-import { language, t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { language, t } from "../../web/page/i18n.js";
 import { formatDuration } from "./format.js";
 
 /**

@@ -1,7 +1,7 @@
 // @ts-check
 // The part of the settings that says who hosts a meeting.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { request } from "./api.js";
 import { HOME } from "./shell.js";
 import { Feedback, box, button, confirmed, field, heading, hint } from "./widgets.js";

@@ -1,8 +1,8 @@
 // @ts-check
 // The screen after a call, or in place of a meeting that the user cannot enter. It says what to do next.
-import { announce, element, icon } from "/assets/dom.js";
-import { failure, t } from "/assets/i18n.js";
-import { Reason } from "/assets/messages.js";
+import { announce, element, icon } from "../../web/page/dom.js";
+import { failure, t } from "../../web/page/i18n.js";
+import { Reason } from "../../web/page/client/messages.js";
 import { codeOf } from "./api.js";
 import { forgetButton } from "./organisers.js";
 import { HOME, providerLink } from "./shell.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // The part of the transcript editor in which a host corrects, reassigns, splits, merges and inserts passages.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { textArea } from "./editordialog.js";
 import { formatDuration } from "./format.js";
 import { TEXT_LENGTH, nameOf } from "./passages.js";

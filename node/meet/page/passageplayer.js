@@ -1,7 +1,7 @@
 // @ts-check
 // Plays passages of a transcript from the meeting's recordings.
-import { element } from "/assets/dom.js";
-import { failure, t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { failure, t } from "../../web/page/i18n.js";
 import { locate } from "./timeline.js";
 
 /** @import { Item, Transcript } from "./timeline.js" */

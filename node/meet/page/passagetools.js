@@ -1,7 +1,7 @@
 // @ts-check
 // The toolbar of a passage in the transcript editor. It is one tab stop, within which the arrow keys move.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { button } from "./widgets.js";
 
 /** @typedef {"listen" | "split" | "merge" | "insert"} Tool */

@@ -1,7 +1,7 @@
 // @ts-check
 // The controls with which each meeting on a link starts.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { box, button, choice, field, heading } from "./widgets.js";
 
 /** @import { Meeting } from "./api.js" */

@@ -1,7 +1,7 @@
 // @ts-check
 // The text of a transcript or of minutes, for reading on the page.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { entriesOf, summaryOf } from "./evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { formatDuration } from "./format.js";

@@ -1,10 +1,10 @@
 // @ts-check
 // Tells visitors of a recording before they join, and hosts of a recording that has stopped by itself.
-import { byId, element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { showCard } from "/assets/notices.js";
-import { notices } from "/assets/privacy.js";
-import { put } from "/assets/tile.js";
+import { byId, element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { showCard } from "../../web/page/notices.js";
+import { notices } from "../../web/page/privacy.js";
+import { put } from "../../web/page/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
 import { button } from "./widgets.js";
 

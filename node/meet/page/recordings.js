@@ -1,8 +1,8 @@
 // @ts-check
 // The recordings screen: each call's recording, with its transcript and minutes beside it.
-import { element, icon, keepingFocus } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element, icon, keepingFocus } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { put } from "../../web/page/tile.js";
 import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
 import { attendanceCard } from "./attendance.js";
 import { editionsKey, editionsOf } from "./editions.js";

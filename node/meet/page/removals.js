@@ -1,7 +1,7 @@
 // @ts-check
 // The hosts' list of removed participants.
-import { byId, element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { byId, element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { KeyedList, box, heading } from "./widgets.js";
 
 /** @import { Visitor } from "./waitingroom.js" */

@@ -1,6 +1,6 @@
 // @ts-check
 // Tells hosts who is kept out of the meeting, and for how long.
-import { t } from "/assets/i18n.js";
+import { t } from "../../web/page/i18n.js";
 
 /**
  * @param {import("./incall.js").State} state

@@ -1,7 +1,7 @@
 // @ts-check
 // A meeting's optional date and recurrence.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { formatDate, formatDateTime } from "./format.js";
 import { instantOf } from "./zones.js";
 import { box, button, field, heading, hint } from "./widgets.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // Segments of a transcript, each with its speaker and time.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { formatDuration } from "./format.js";
 import { speakerOf } from "./timeline.js";
 

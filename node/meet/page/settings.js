@@ -1,7 +1,7 @@
 // @ts-check
 // The settings screen of a meeting.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { formatDate, titleOf } from "./format.js";
 import { invitation, linkField } from "./invitation.js";
 import { forgetButton, organisers } from "./organisers.js";

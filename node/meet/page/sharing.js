@@ -1,6 +1,6 @@
 // @ts-check
 // The hosts' control that shares one call's recording and minutes by a link.
-import { t } from "/assets/i18n.js";
+import { t } from "../../web/page/i18n.js";
 import { linkField } from "./invitation.js";
 import { box, hint } from "./widgets.js";
 

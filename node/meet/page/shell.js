@@ -1,7 +1,7 @@
 // @ts-check
 // The frame around the screens: the header with the account, and the place of the current screen.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { request } from "./api.js";
 import { applyBrand } from "./brand.js";
 import { languageButton } from "./languages.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // Adds elements and side panels to a running call.
-import { byId, element, fold, icon } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { byId, element, fold, icon } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { Feedback, button, heading } from "./widgets.js";
 
 /** @import { Call } from "./incall.js" */

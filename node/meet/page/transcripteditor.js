@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog in which a host names the voices of a transcript and corrects its passages.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
 import { ApiError, codeOf } from "./api.js";
 import { openEditor } from "./editordialog.js";
 import { PassageList } from "./passagelist.js";

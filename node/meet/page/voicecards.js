@@ -1,8 +1,8 @@
 // @ts-check
 // The part of the transcript editor in which a host recognises each voice and names it.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { put } from "../../web/page/tile.js";
 import { formatDuration } from "./format.js";
 import { NAME_LENGTH, nameOf } from "./passages.js";
 import { box, button, field } from "./widgets.js";

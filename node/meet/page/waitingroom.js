@@ -1,9 +1,9 @@
 // @ts-check
 // The hosts' view of the waiting room.
-import { element, keepingFocus } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { showCard } from "/assets/notices.js";
-import { put } from "/assets/tile.js";
+import { element, keepingFocus } from "../../web/page/dom.js";
+import { t } from "../../web/page/i18n.js";
+import { showCard } from "../../web/page/notices.js";
+import { put } from "../../web/page/tile.js";
 import { KeyedList, box, button, heading, hint } from "./widgets.js";
 
 /** @typedef {"guest" | "user" | "phone"} Role */

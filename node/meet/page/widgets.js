@@ -1,7 +1,7 @@
 // @ts-check
 // Buttons, fields, dialogs and messages that the screens share.
-import { element, icon, setChildren } from "/assets/dom.js";
-import { failure, t } from "/assets/i18n.js";
+import { element, icon, setChildren } from "../../web/page/dom.js";
+import { failure, t } from "../../web/page/i18n.js";
 
 /** In ms. */
 const TOAST_DURATION = 5000;

@@ -1,7 +1,7 @@
 // Starts the page: reads the room from the URL, shows the form, then the meeting.
 import { tabMemory } from "./browser/storage.js";
 import { prepare } from "./call.js";
-import { Refused } from "./socket.js";
+import { Refused } from "./client/socket.js";
 
 const REQUEST_TIMEOUT = 10000; // ms
 const dev = "dev" in document.documentElement.dataset;

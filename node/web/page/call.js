@@ -1,17 +1,17 @@
 // @ts-check
 // Connects the pre-join form to the call. Every entry module, app.js or that of a feature, starts here.
-import { Controller } from "./browser/controller.js";
+import { Controller } from "./media/controller.js";
 import { dismissPopovers } from "./browser/popovers.js";
 import { download } from "./catalogue.js";
-import { guardClicks } from "./clickguard.js";
+import { guardClicks } from "./ui/clickguard.js";
 import { choose, use, t, translate, failure } from "./i18n.js";
 import { Lobby } from "./lobby.js";
-import { keepLongPastes } from "./longpaste.js";
+import { keepLongPastes } from "./ui/longpaste.js";
 import { Meeting } from "./meeting.js";
 import { memory } from "./names.js";
 import { connectOptions } from "./options.js";
-import { order } from "./regions.js";
-import { Session } from "./session.js";
+import { order } from "./client/regions.js";
+import { Session } from "./client/session.js";
 
 /**
  * @typedef {object} Admission
@@ -19,7 +19,7 @@ import { Session } from "./session.js";
  * @property {string} [room] identifies the meeting, if the form does not
  * @property {string} [title] defaults to the room name
  * @property {string} [invitation] a link with which others can join; without one, the page offers none
- * @property {import("./browser/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage
+ * @property {import("./media/controller.js").Call["renew"]} [renew] for a token that no longer works after an outage
  *
  * @typedef {object} Choice what the user has entered in the form
  * @property {string} name
@@ -37,7 +37,7 @@ import { Session } from "./session.js";
  * @property {(meeting: Meeting) => void} [started]
  * @property {(meeting: Meeting) => void} [leave] replaces the action of the Leave button
  * @property {(meeting: Meeting) => void} [changed] called after each redraw
- * @property {(why: import("./model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
+ * @property {(why: import("./state/model/model.js").Failure | null) => void} [ended] replaces the return to the form; why is null if
  *   the user left
  * @property {(person: import("./participants.js").Person, meeting: Meeting) => import("./participants.js").Action[]} [actions]
  * @property {(topic: string, payload: any) => void} [serverMessage] receives the JSON that the server sends to the room
@@ -86,7 +86,7 @@ export function prepare(extension) {
   }
 
   /**
-   * @param {import("./model/model.js").Failure | null} why
+   * @param {import("./state/model/model.js").Failure | null} why
    * @param {boolean} entered whether the first join had succeeded
    */
   function onEnd(why, entered) {

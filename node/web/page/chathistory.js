@@ -39,7 +39,7 @@ export class ChatHistory {
 
   /**
    * Uploads a copy if the session's node, like those up to v1.2.0, does not record the chat.
-   * @param {import("./model/outbox.js").Message} message that the node has acknowledged
+   * @param {import("./client/outbox.js").Message} message that the node has acknowledged
    */
   keep({ id, text, sentAt }) {
     if (this.#call.session.socket?.recordsChat) return;

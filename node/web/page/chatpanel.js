@@ -1,7 +1,7 @@
 // The chat beside the tiles.
 import { clock, t } from "./i18n.js";
 import { element, icon } from "./dom.js";
-import { parts } from "./weblinks.js";
+import { parts } from "./ui/weblinks.js";
 import { put } from "./tile.js";
 
 const $ = (id) => document.getElementById(id);

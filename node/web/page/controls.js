@@ -1,12 +1,12 @@
 // The buttons of the meeting and their keys.
 import { t } from "./i18n.js";
-import { Source } from "./messages.js";
+import { Source } from "./client/messages.js";
 import { memory } from "./names.js";
 import { reactions, reactionKeys } from "./floor.js";
-import { chime } from "./cues.js";
+import { chime } from "./media/cues.js";
 import { Choosers } from "./devices.js";
 import { connectDeviceMenus } from "./devicemenus.js";
-import { mayPublish } from "./roster.js";
+import { mayPublish } from "./client/roster.js";
 import { platform } from "./browser/platform.js";
 import { fold } from "./dom.js";
 import { buttonFor, shortcutNames } from "./shortcuts.js";

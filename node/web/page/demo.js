@@ -2,9 +2,9 @@
 // stops in the middle of the meeting.
 import { t, number } from "./i18n.js";
 import { capital } from "./names.js";
-import { list } from "./regions.js";
+import { list } from "./client/regions.js";
 import { put } from "./tile.js";
-import { Outage, arrived } from "./outage.js";
+import { Outage, arrived } from "./client/outage.js";
 
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const $ = (id) => document.getElementById(id);

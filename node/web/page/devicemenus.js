@@ -1,13 +1,13 @@
 // @ts-check
 // The menus beside the microphone and camera buttons. Their choices are handled by devices.js and options.js.
-import { showVideo } from "./browser/playback.js";
+import { showVideo } from "./media/playback.js";
 import { byId } from "./dom.js";
 import { t } from "./i18n.js";
 import { put } from "./tile.js";
 import { reachable } from "./toolbar.js";
 
 /**
- * @param {import("./browser/controller.js").Controller} controller
+ * @param {import("./media/controller.js").Controller} controller
  * @param {AbortSignal} signal aborts when the call ends
  */
 export function connectDeviceMenus(controller, signal) {

@@ -1,8 +1,8 @@
 // Cameras, microphones and speakers, and which of them the user has selected.
 import { t } from "./i18n.js";
 import { memory } from "./names.js";
-import { canChooseSpeaker } from "./browser/playback.js";
-import { preferred } from "./model/inputs.js";
+import { canChooseSpeaker } from "./media/playback.js";
+import { preferred } from "./state/model/inputs.js";
 
 const LOUD = 0.35; // of full scale; normal speech fills the meter
 

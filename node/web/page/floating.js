@@ -1,6 +1,6 @@
 // @ts-check
 // Picture-in-picture: a small window above the others, in which a presenter still sees the meeting.
-import { showVideo } from "./browser/playback.js";
+import { showVideo } from "./media/playback.js";
 import { byId, element } from "./dom.js";
 import { language } from "./i18n.js";
 import { put } from "./tile.js";

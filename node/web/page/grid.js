@@ -1,18 +1,18 @@
 // The tiles of the current page, for participants and shared screens, and the buttons that turn the pages.
 import { t } from "./i18n.js";
 import { setChildren } from "./dom.js";
-import { Source } from "./messages.js";
-import { microphoneOff, pictures, track } from "./roster.js";
+import { Source } from "./client/messages.js";
+import { microphoneOff, pictures, track } from "./client/roster.js";
 import { tabMemory } from "./browser/storage.js";
-import { Seating } from "./seating.js";
-import { SizeHold } from "./sizehold.js";
+import { Seating } from "./state/layout/seating.js";
+import { SizeHold } from "./state/layout/sizehold.js";
 import { hands } from "./floor.js";
 import { knowsAllHands } from "./hands.js";
-import { arrangePinned } from "./pinnedlayout.js";
-import { PIN_LIMIT, Pins } from "./pins.js";
-import { judge, worst } from "./stats.js";
-import { Spotlight, arrange, large } from "./stage.js";
-import { arrangePair, partnerOf } from "./pair.js";
+import { arrangePinned } from "./state/layout/pinnedlayout.js";
+import { PIN_LIMIT, Pins } from "./state/layout/pins.js";
+import { judge, worst } from "./client/stats.js";
+import { Spotlight, arrange, large } from "./state/layout/stage.js";
+import { arrangePair, partnerOf } from "./state/layout/pair.js";
 import { Tile, put } from "./tile.js";
 import { Presentation } from "./presentation.js";
 import { FloatingWindow } from "./floating.js";

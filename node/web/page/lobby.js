@@ -1,8 +1,8 @@
 // The form before the meeting: name, room, devices and region.
 import { millis, t } from "./i18n.js";
-import { byRegion, list, probe } from "./regions.js";
+import { byRegion, list, probe } from "./client/regions.js";
 import { capital, memory } from "./names.js";
-import { isOpenInTab } from "./browser/audiotab.js";
+import { isOpenInTab } from "./media/audiotab.js";
 import { Preview } from "./preview.js";
 
 const $ = (id) => document.getElementById(id);

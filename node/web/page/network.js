@@ -1,8 +1,8 @@
 // The network panel: the connection of this client, and the route of each received video.
 import { millis, number, t } from "./i18n.js";
-import { Source } from "./messages.js";
+import { Source } from "./client/messages.js";
 import { caption, capital } from "./names.js";
-import { links } from "./regions.js";
+import { links } from "./client/regions.js";
 import { put } from "./tile.js";
 
 const $ = (id) => document.getElementById(id);

@@ -131,7 +131,7 @@ export class Notices {
   }
 
   /**
-   * @param {import("./model/connection.js").Connection} connection
+   * @param {import("./state/model/connection.js").Connection} connection
    * @param {"soundBlocked" | "audioElsewhere" | ""} silence why no audio plays
    * @param {boolean} moving to another room, which is no fault
    */

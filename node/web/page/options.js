@@ -5,7 +5,7 @@ import { memory } from "./names.js";
 /** @param {"sounds" | "muted-hint"} name */
 export const isOn = (name) => memory.get(name) !== "off";
 
-/** @param {import("./browser/controller.js").Controller} controller */
+/** @param {import("./media/controller.js").Controller} controller */
 export function connectOptions(controller) {
   for (const box of document.querySelectorAll("input")) {
     const { option, filter: input } = box.dataset;

@@ -5,7 +5,7 @@ import { byId, element, icon, setChildren } from "./dom.js";
 import { language, number, t } from "./i18n.js";
 import { caption, marks } from "./names.js";
 import { hasRoomMicrophone } from "./roommicrophone.js";
-import { microphoneOff } from "./roster.js";
+import { microphoneOff } from "./client/roster.js";
 import { put } from "./tile.js";
 import { listens, partOf } from "./webinar.js";
 

@@ -1,8 +1,8 @@
 // @ts-check
 // The texts that tell the user what a moderator has allowed or forbidden.
 import { t } from "./i18n.js";
-import { Source } from "./messages.js";
-import { mayPublish } from "./roster.js";
+import { Source } from "./client/messages.js";
+import { mayPublish } from "./client/roster.js";
 
 /** @typedef {import("./participants.js").Person} Person */
 

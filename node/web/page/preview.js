@@ -1,8 +1,8 @@
 // @ts-check
 // The preview before joining: the camera, the microphone's level, and the choice of devices.
-import { isGranted } from "./browser/capture.js";
-import { showVideo } from "./browser/playback.js";
-import { chime } from "./cues.js";
+import { isGranted } from "./media/capture.js";
+import { showVideo } from "./media/playback.js";
+import { chime } from "./media/cues.js";
 import { Choosers, Meter } from "./devices.js";
 import { byId } from "./dom.js";
 import { t } from "./i18n.js";
@@ -20,7 +20,7 @@ export class Preview {
   #metered = null;
   #notice = "";
 
-  /** @param {import("./browser/controller.js").Controller} controller */
+  /** @param {import("./media/controller.js").Controller} controller */
   constructor(controller) {
     this.#controller = controller;
     new Choosers({ camera: byId("camera-choice"), microphone: byId("microphone-choice"), speaker: byId("speaker-choice") }, controller);

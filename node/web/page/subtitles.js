@@ -4,7 +4,7 @@ import { byId, element, setChildren } from "./dom.js";
 import { clock, language, t } from "./i18n.js";
 import { memory } from "./names.js";
 import { RollUp } from "./rollup.js";
-import { serverTime } from "./servertime.js";
+import { serverTime } from "./client/servertime.js";
 import { put } from "./tile.js";
 import { Transcript } from "./transcript.js";
 

@@ -1,7 +1,7 @@
 // One tile: a video with the name and the connection quality of the person.
 import { t } from "./i18n.js";
-import { showVideo } from "./browser/playback.js";
-import { microphoneOff } from "./roster.js";
+import { showVideo } from "./media/playback.js";
+import { microphoneOff } from "./client/roster.js";
 import { caption, marks, place } from "./names.js";
 import { drawAvatar } from "./avatar.js";
 import { reactions } from "./floor.js";

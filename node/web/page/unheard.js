@@ -1,7 +1,7 @@
 // @ts-check
 // Tells the user whom they cannot hear.
 import { language, t } from "./i18n.js";
-import { Source } from "./messages.js";
+import { Source } from "./client/messages.js";
 
 /** @typedef {{identity: string, name: string, lost: boolean, tracks: Map<string, {source: number}>}} Person */
 

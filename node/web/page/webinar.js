@@ -4,8 +4,8 @@ import { byId, element } from "./dom.js";
 import { reactionKeys, reactions } from "./floor.js";
 import { number, t } from "./i18n.js";
 import { showIndicator } from "./indicators.js";
-import { Source } from "./messages.js";
-import { mayPublish } from "./roster.js";
+import { Source } from "./client/messages.js";
+import { mayPublish } from "./client/roster.js";
 
 /** @typedef {import("./participants.js").Person} Person */
 

@@ -7,7 +7,7 @@
  * @returns {Promise<{width: number, height: number}>}
  */
 export async function layOut(client, participants) {
-  const { arrange, RATIO } = await import(`${location.origin}/assets/stage.js`);
+  const { arrange, RATIO } = await import(`${location.origin}/assets/state/layout/stage.js`);
   const grid = document.getElementById("grid").getBoundingClientRect();
   // In a call of two, the other participant fills the stage.
   const { width } = arrange(participants === 2 ? 1 : participants, grid.width, grid.height, false).tile;

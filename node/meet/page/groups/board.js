@@ -1,8 +1,8 @@
 // @ts-check
 // The open groups. Participants can only choose one; hosts also see who is where, and run the groups.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
+import { put } from "../../../web/page/tile.js";
 import { Feedback, KeyedList, box, button, field, heading, hint, openDialog } from "../widgets.js";
 import { minutesInput } from "./fields.js";
 

@@ -1,9 +1,9 @@
 // @ts-check
 // The notices above the tiles while groups are open: where the user is, a call for help, and the hosts' message.
-import { element, icon } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { showCard } from "/assets/notices.js";
-import { put } from "/assets/tile.js";
+import { element, icon } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
+import { showCard } from "../../../web/page/notices.js";
+import { put } from "../../../web/page/tile.js";
 import { formatDuration } from "../format.js";
 import { mount } from "../sidepanel.js";
 import { box, button } from "../widgets.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // The form fields that the plan, the planner and the board share.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
 import { MINUTES_LIMIT, NAME_LIMIT } from "./layout.js";
 
 /**

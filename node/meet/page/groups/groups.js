@@ -1,7 +1,7 @@
 // @ts-check
 // Breakout groups during a call. The server moves the participants, so this only shows the groups and sends requests.
-import { keepingFocus } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { keepingFocus } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
 import { Feed } from "../feed.js";
 import { SidePanel } from "../sidepanel.js";
 import { Board } from "./board.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // The card on which a host prepares groups before the meeting.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
 import { Feedback, box, button, choice, field, heading, hint } from "../widgets.js";
 import { defaultName, minutesInput, nameInput } from "./fields.js";
 import { GROUP_LIMIT } from "./layout.js";

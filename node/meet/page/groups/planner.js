@@ -1,7 +1,7 @@
 // @ts-check
 // The form with which a host opens groups during a call.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
 import { randomText } from "../random.js";
 import { KeyedList, box, button, choice, field, hint } from "../widgets.js";
 import { defaultName, minutesInput, nameInput } from "./fields.js";

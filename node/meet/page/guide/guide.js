@@ -1,7 +1,7 @@
 // @ts-check
 // The illustrated guide. `make picture` takes its screenshots.
-import { element } from "/assets/dom.js";
-import { catalogue, language, t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { catalogue, language, t } from "../../../web/page/i18n.js";
 import { box, heading } from "../widgets.js";
 
 /** Each has a screenshot, and texts whose keys start with "guide_" and its name. */

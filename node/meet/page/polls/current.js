@@ -1,8 +1,8 @@
 // @ts-check
 // The poll that was opened last: the user's ballots while it is open, and then its result.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
+import { put } from "../../../web/page/tile.js";
 import { KeyedList, box, button, choice, heading, hint } from "../widgets.js";
 import { choicesOf, resultOf, tally, turnoutOf } from "./results.js";
 

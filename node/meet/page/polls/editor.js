@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog in which a host writes a poll or a vote.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
 import { randomText } from "../random.js";
 import { Feedback, box, button, choice, field, openDialog } from "../widgets.js";
 

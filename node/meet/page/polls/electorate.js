@@ -1,8 +1,8 @@
 // @ts-check
 // The dialog in which the chair chooses who may vote, records the proxies, and opens the vote.
-import { element } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { put } from "/assets/tile.js";
+import { element } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
+import { put } from "../../../web/page/tile.js";
 import { Feedback, box, button, choice, hint, openDialog } from "../widgets.js";
 
 /**

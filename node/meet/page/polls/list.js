@@ -1,6 +1,6 @@
 // @ts-check
 // The hosts' list of prepared polls and earlier results.
-import { t } from "/assets/i18n.js";
+import { t } from "../../../web/page/i18n.js";
 import { formatDateTime } from "../format.js";
 import { KeyedList, box, button, confirmed, heading, hint } from "../widgets.js";
 import { editPoll } from "./editor.js";

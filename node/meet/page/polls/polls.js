@@ -1,10 +1,10 @@
 // @ts-check
 // Polls and votes during a call: the panel, and the notice that leads to it.
-import { tabMemory } from "/assets/browser/storage.js";
-import { element, keepingFocus } from "/assets/dom.js";
-import { t } from "/assets/i18n.js";
-import { showCard } from "/assets/notices.js";
-import { put } from "/assets/tile.js";
+import { tabMemory } from "../../../web/page/browser/storage.js";
+import { element, keepingFocus } from "../../../web/page/dom.js";
+import { t } from "../../../web/page/i18n.js";
+import { showCard } from "../../../web/page/notices.js";
+import { put } from "../../../web/page/tile.js";
 import { Feed } from "../feed.js";
 import { SidePanel, mount } from "../sidepanel.js";
 import { KeyedList, box, button } from "../widgets.js";

@@ -1,6 +1,6 @@
 // @ts-check
 // The card on which a host prepares polls before the meeting, and downloads their results afterwards.
-import { language, t } from "/assets/i18n.js";
+import { language, t } from "../../../web/page/i18n.js";
 import { csv } from "../attendancefile.js";
 import { titleOf } from "../format.js";
 import { Feedback, box, heading, hint, saveFile } from "../widgets.js";

@@ -1,7 +1,7 @@
 // @ts-check
 // Shows the result of a poll or a vote, and writes it as rows of a spreadsheet.
-import { element } from "/assets/dom.js";
-import { failure, number, t } from "/assets/i18n.js";
+import { element } from "../../../web/page/dom.js";
+import { failure, number, t } from "../../../web/page/i18n.js";
 import { box, hint } from "../widgets.js";
 
 /**

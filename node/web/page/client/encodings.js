@@ -1,8 +1,8 @@
 // @ts-check
 // Decides how each source is encoded. Bitrates are in bit/s.
-import { LayerMode, Source, TrackType } from "../messages.js";
+import { LayerMode, Source, TrackType } from "./messages.js";
 import { bitrateShare } from "./codecs.js";
-import { platform } from "./platform.js";
+import { platform } from "../browser/platform.js";
 
 /** @typedef {{lines: number, bitrate: number, fps: number}} Layer lines is the shorter side, in pixels */
 

@@ -1,7 +1,7 @@
 // @ts-check
 // Reports videos whose decoder takes frames without an error and produces nothing. A decoder that fails, or that lacks
 // a keyframe after packet loss, requests keyframes instead. Only the node can tell those apart (node/rtc/decoding).
-import { Extension } from "../messages.js";
+import { Extension } from "./messages.js";
 
 /** In ms, between two samples of a video that has not shown a frame yet. */
 const SAMPLE_INTERVAL = 200;

@@ -1,7 +1,7 @@
 // The two peer connections of the protocol: one to publish (we offer) and one to subscribe (the
 // node offers). Offers are numbered, and answers to older ones are ignored.
 import { Target } from "./messages.js";
-import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "./browser/sdp.js";
+import { localAnswer, localOffer, offeredTracks, remoteAnswer } from "./sdp.js";
 
 class Peer {
   constructor(iceServers, target, send, onState) {

@@ -1,8 +1,8 @@
 // @ts-check
 // Passes a microphone through RNNoise, which also removes the typing and traffic that browsers' own filters leave.
-import { platform } from "../browser/platform.js";
+import { platform } from "../../browser/platform.js";
 
-/** @import { Filter } from "../browser/capture.js" */
+/** @import { Filter } from "../capture.js" */
 
 const LIBRARIES = "/assets/libraries/";
 /** In Hz. RNNoise was trained at the first, and the second is close enough. */

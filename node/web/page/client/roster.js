@@ -1,6 +1,6 @@
 // The participants. The node sends a list after the join, and then updates.
 import { Kind, ParticipantState, Reason, TrackType, Source, LinkQuality } from "./messages.js";
-import { raisedAt } from "./floor.js";
+import { raisedAt } from "../floor.js";
 
 const qualityNames = { [LinkQuality.POOR]: "poor", [LinkQuality.LOST]: "poor", [LinkQuality.GOOD]: "fair", [LinkQuality.EXCELLENT]: "good" };
 

@@ -1,6 +1,6 @@
 // @ts-check
 // Decides which tiles are on which page of the grid. It does not change the page.
-import { microphoneOff } from "./roster.js";
+import { microphoneOff } from "../../client/roster.js";
 
 const SPEAKER_TIMEOUT = 30000; // ms for which a participant who has spoken outranks all who have not
 
@@ -13,7 +13,7 @@ const Claim = { MICROPHONE: 1, CAMERA: 2, HAND: 4, SCREEN: 8, SPEAKER: 16 };
  * @property {string} sid the video track, or "" if the camera is off
  * @property {boolean} screen
  * @property {boolean} mine
- * @property {import("./participants.js").Person} person
+ * @property {import("../../participants.js").Person} person
  */
 
 export class Seating {

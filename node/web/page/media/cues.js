@@ -1,10 +1,10 @@
 // @ts-check
 // Short tones on the selected speaker.
-import { route } from "./browser/playback.js";
-import { speaker } from "./model/inputs.js";
-import { isOn } from "./options.js";
+import { route } from "./playback.js";
+import { speaker } from "../state/model/inputs.js";
+import { isOn } from "../options.js";
 
-/** @import { Controller } from "./browser/controller.js" */
+/** @import { Controller } from "./controller.js" */
 
 /** The notes of each cue, in Hz. */
 const CUES = { knock: [392, 392], admitted: [523, 784], hand: [659, 880], message: [988] };

@@ -1,6 +1,6 @@
 // @ts-check
 // Keeps the user's chat messages until a node has acknowledged them.
-import { write } from "../chat.js";
+import { write } from "./chat.js";
 
 const PENDING_LIMIT = 20;
 

@@ -1,6 +1,6 @@
 // @ts-check
 // Notices that the user speaks into a muted microphone. The audio is only measured, in this page.
-import { Meter } from "./devices.js";
+import { Meter } from "../devices.js";
 
 /** About 3 s of Meter readings, of which SPEECH_READINGS must be speech. A cough is shorter. */
 const WINDOW = 36, SPEECH_READINGS = 18;

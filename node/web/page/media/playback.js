@@ -1,6 +1,6 @@
 // @ts-check
 // Plays tracks: video in a given element, and audio on the chosen speaker.
-import { platform } from "./platform.js";
+import { platform } from "../browser/platform.js";
 
 /** Safari has setSinkId, but plays nothing or distorts remote tracks with it. */
 export const canChooseSpeaker = () => "setSinkId" in HTMLMediaElement.prototype && !platform.webkit;

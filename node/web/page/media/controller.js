@@ -1,20 +1,20 @@
 // @ts-check
 // The one owner of the page's devices and connection. It passes every event through the model, and acts on the result.
-import { INPUTS } from "../model/inputs.js";
-import { initialState, step } from "../model/model.js";
+import { INPUTS } from "../state/model/inputs.js";
+import { initialState, step } from "../state/model/model.js";
 import { memory } from "../names.js";
 import { close, listDevices, loadFilter, open, problemOf, settingsOf } from "./capture.js";
-import { platform } from "./platform.js";
-import { tabMemory } from "./storage.js";
+import { platform } from "../browser/platform.js";
+import { tabMemory } from "../browser/storage.js";
 
-/** @import { Effect, Event, Failure, InputName, State } from "../model/model.js" */
+/** @import { Effect, Event, Failure, InputName, State } from "../state/model/model.js" */
 /** @import { Capture } from "./capture.js" */
 
 /**
  * @typedef {{token: string} | {waiting: true} | {refusal: Failure}} Renewal
  *
  * @typedef {object} Call
- * @property {import("../session.js").Session} session
+ * @property {import("../client/session.js").Session} session
  * @property {() => Promise<Renewal>} [renew] asks for another token; it is retried if it throws
  * @property {(why: Failure | null) => void} ended why is null if the user left
  *

@@ -1,9 +1,9 @@
 // @ts-check
 // Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
-import { element } from "../dom.js";
+import { element } from "../../dom.js";
 import { loadSegmenter } from "./segmenter.js";
 
-/** @import { Capture, Filter } from "../browser/capture.js" */
+/** @import { Capture, Filter } from "../capture.js" */
 /** @import { Segmenter } from "./segmenter.js" */
 
 /** In ms. */
@@ -84,7 +84,7 @@ class Composer {
  */
 function blur(segmenter, capture, failed) {
   const video = element("video", { muted: true, playsInline: true, srcObject: new MediaStream([capture.track]) });
-  const composer = new Composer(), clock = new Worker("/assets/effects/clock.js");
+  const composer = new Composer(), clock = new Worker("/assets/media/effects/clock.js");
   clock.onerror = failed;
   clock.onmessage = () => {
     const start = performance.now();

@@ -1,12 +1,12 @@
 // @ts-check
 // Makes the publishing connection carry what the model has captured. It decides nothing, and opens and closes no device.
-import { Source } from "../messages.js";
-import { INPUTS } from "../model/inputs.js";
+import { Source } from "./messages.js";
+import { INPUTS } from "../state/model/inputs.js";
 import { candidates, EncoderLoad, prefer } from "./codecs.js";
 import { demanded, describe } from "./encodings.js";
 
-/** @import { Event, InputName } from "../model/model.js" */
-/** @import { Capture } from "./capture.js" */
+/** @import { Event, InputName } from "../state/model/model.js" */
+/** @import { Capture } from "../media/capture.js" */
 
 /**
  * @typedef {object} Stream one codec of a publication
@@ -43,7 +43,7 @@ export class Publications {
   #wanted = new Map();
   /** @type {Map<number, Publication>} by source */
   #published = new Map();
-  /** @type {import("../peers.js").Publisher | null} */
+  /** @type {import("./peers.js").Publisher | null} */
   #publisher = null;
   /** Without signalling, tracks can be muted and replaced, but not added or removed. */
   #held = false;
@@ -80,7 +80,7 @@ export class Publications {
   }
 
   /**
-   * @param {import("../peers.js").Publisher | null} publisher of a new session, or null when a session has ended
+   * @param {import("./peers.js").Publisher | null} publisher of a new session, or null when a session has ended
    * @param {string[]} [enabled] the MIME types that its room allows
    */
   attach(publisher, enabled = []) {

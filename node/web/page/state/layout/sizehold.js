@@ -2,7 +2,7 @@
 // Keeps the cameras on their layers while a screen share starts. Their tiles shrink at that moment, and a lower layer
 // needs a keyframe, which would compete with the screen's first frames for the presenter's CPU and uplink.
 
-/** @import { Size } from "./subscriptions.js" */
+/** @import { Size } from "../../client/subscriptions.js" */
 
 /** In ms. It covers the negotiations and the screen's first keyframes. The node still reacts to a slow downlink. */
 const HOLD_TIME = 2500;

@@ -1,7 +1,7 @@
 // @ts-check
 // Finds the person in a frame, with MediaPipe's selfie model on LiteRT. It uses only the CPU, so it survives a reset of
 // the graphics driver, and works on virtual desktops.
-import { element } from "../dom.js";
+import { element } from "../../dom.js";
 
 const LIBRARIES = "/assets/libraries/";
 /** The model's input and output, in pixels. */

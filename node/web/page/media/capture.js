@@ -1,9 +1,9 @@
 // @ts-check
 // Opens cameras, microphones and screens, and lists the devices.
 import { memory } from "../names.js";
-import { platform } from "./platform.js";
+import { platform } from "../browser/platform.js";
 
-/** @import { Device, DeviceKind, InputName } from "../model/model.js" */
+/** @import { Device, DeviceKind, InputName } from "../state/model/model.js" */
 
 /**
  * @typedef {object} Capture
@@ -111,7 +111,7 @@ function excludesMeeting(audio, tab) {
  * @returns {Promise<Filter>}
  */
 export async function loadFilter(input) {
-  return (await (input === "camera" ? import("../effects/blur.js") : import("../effects/denoise.js"))).load();
+  return (await (input === "camera" ? import("./effects/blur.js") : import("./effects/denoise.js"))).load();
 }
 
 /** @param {Capture} capture */

@@ -1,7 +1,7 @@
 // @ts-check
 // The settings that browsers offer only through SDP.
 import { MUSIC_BITRATE, VOICE_BITRATE } from "./encodings.js";
-import { platform } from "./platform.js";
+import { platform } from "../browser/platform.js";
 
 /** In kbit/s. From libwebrtc's own 300, a camera takes several seconds longer to become sharp. */
 const START_BITRATE = 900;

@@ -1,8 +1,8 @@
 // @ts-check
 // Chooses the video codec: an efficient one that the room allows, and a backup for participants who cannot decode it
 // and for a computer that encodes it too slowly. bench/e2e/quality measures the choice.
-import { Source } from "../messages.js";
-import { platform } from "./platform.js";
+import { Source } from "./messages.js";
+import { platform } from "../browser/platform.js";
 
 /**
  * The codecs that need fewer bits than VP8, the preferred one first. Each has the share of VP8's bitrate that gives a

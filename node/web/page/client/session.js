@@ -4,18 +4,18 @@ import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
 import { DataLine } from "./data.js";
-import { DecoderWatch } from "./browser/decoders.js";
-import { isLost } from "./browser/disconnection.js";
-import { Publications } from "./browser/publications.js";
-import { NODE_FAILURES } from "./model/connection.js";
-import { Outbox } from "./model/outbox.js";
+import { DecoderWatch } from "./decoders.js";
+import { isLost } from "./disconnection.js";
+import { Publications } from "./publications.js";
+import { NODE_FAILURES } from "../state/model/connection.js";
+import { Outbox } from "./outbox.js";
 import { noteServerTime, serverTime } from "./servertime.js";
 import { Stats, worst } from "./stats.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Watchdog } from "./watchdog.js";
-import { HAND, Tempo, readReaction, writeReaction } from "./floor.js";
-import { STOPPED, readStatus } from "./transcript.js";
-import { fromServer, partOf } from "./webinar.js";
+import { HAND, Tempo, readReaction, writeReaction } from "../floor.js";
+import { STOPPED, readStatus } from "../transcript.js";
+import { fromServer, partOf } from "../webinar.js";
 import * as chat from "./chat.js";
 
 const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up

@@ -1,6 +1,6 @@
 // @ts-check
 // The part of the model that decides when to connect, when to ask for a new token, and when a call is over.
-import { Reason } from "../messages.js";
+import { Reason } from "../../client/messages.js";
 
 /** @import { Effect, Event, Failure, State } from "./model.js" */
 
