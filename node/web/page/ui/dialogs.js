@@ -1,0 +1,57 @@
+// @ts-check
+// Modal dialogs. They are mounted on their own, so that they need no place in the state of the screen behind them.
+import { t } from "../i18n.js";
+import { h } from "./elements.js";
+import { mount } from "./render.js";
+import { box, button } from "./widgets.js";
+
+/** @import { Child, Props } from "./elements.js" */
+
+/**
+ * @typedef {object} Dialog
+ * @property {() => void} close
+ * @property {AbortSignal} signal aborts when it has closed
+ */
+
+/**
+ * Opens a dialog, which is removed when it closes. The browser then restores the focus.
+ * @param {string} title
+ * @param {(dialog: Dialog) => Child} view
+ * @param {Props} [props]
+ * @returns {Dialog}
+ */
+export function openDialog(title, view, props) {
+  const closed = new AbortController();
+  /** @type {HTMLDialogElement | undefined} */
+  let element;
+  const dialog = { close: () => element?.close(), signal: closed.signal };
+  /** @param {HTMLDialogElement} created */
+  function connect(created) {
+    element = created;
+    created.showModal();
+  }
+  const own = { class: "sheet", "aria-label": title, connect, onclose: () => closed.abort() };
+  mount(document.body, () => h("dialog", { ...own, ...props }, h("h2", {}, title), view(dialog)), dialog);
+  return dialog;
+}
+
+/**
+ * Asks before an action that cannot be undone. The focus starts on "Cancel".
+ * @param {string} question
+ * @param {string} consequence
+ * @param {string} verb
+ * @returns {Promise<boolean>}
+ */
+export function confirmed(question, consequence, verb) {
+  let agreed = false;
+  const { signal } = openDialog(question, ({ close }) => [
+    h("p", { id: "consequence" }, consequence),
+    box("row end",
+      button(t("cancel"), { id: "confirm-no" }, close),
+      button(verb, { id: "confirm-yes", class: "destructive" }, () => {
+        agreed = true;
+        close();
+      })),
+  ], { role: "alertdialog", "aria-describedby": "consequence" });
+  return new Promise((resolve) => { signal.addEventListener("abort", () => resolve(agreed)); });
+}
