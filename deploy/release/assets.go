@@ -56,6 +56,7 @@ var ownAssets = []string{
 	"maille/node/web/page/browser", "maille/node/web/page/client", "maille/node/web/page/media",
 	"maille/node/web/page/media/effects", "maille/node/web/page/state", "maille/node/web/page/state/layout",
 	"maille/node/web/page/state/model", "maille/node/web/page/ui", "maille/node/meet/page/guide",
+	"maille/node/meet/page/client", "maille/node/meet/page/state", "maille/node/meet/page/ui",
 	"maille/node/meet/page/groups", "maille/node/meet/page/polls", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
 	"maille/node/transcribe/localmodel", "maille/bench/load/page",

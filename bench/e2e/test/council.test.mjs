@@ -1,7 +1,7 @@
 // The pure parts of the page's groups and votes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ApiError } from "../../../node/meet/page/api.js";
+import { ApiError } from "../../../node/meet/page/client/api.js";
 import { Layout } from "../../../node/meet/page/groups/layout.js";
 import { Ballots } from "../../../node/meet/page/polls/ballots.js";
 

@@ -1,7 +1,7 @@
 // How the page finds the passage behind a decision or an action.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countDoubts, entriesOf, excerpt, transcriptOf } from "../../../node/meet/page/evidence.js";
+import { countDoubts, entriesOf, excerpt, transcriptOf } from "../../../node/meet/page/state/evidence.js";
 
 const spansOf = (minutes) => entriesOf({ actions: null, ...minutes }).decisions.map(({ span }) => span);
 

@@ -1,9 +1,9 @@
 // The pure parts of links, attendance, the connection test and the muted hint.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { attendanceRows, csv } from "../../../node/meet/page/attendancefile.js";
+import { attendanceRows, csv } from "../../../node/meet/page/state/attendancefile.js";
 import { diagnose } from "../../../node/meet/page/diagnosis.js";
-import { repair } from "../../../node/meet/page/links.js";
+import { repair } from "../../../node/meet/page/client/links.js";
 import { isSpeech } from "../../../node/web/page/media/mutedspeech.js";
 import { strings } from "../lib/texts.mjs";
 

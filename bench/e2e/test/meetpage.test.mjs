@@ -1,8 +1,8 @@
 // The modules of the meeting service's page that need no browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MeetingClient, failoverOrder } from "../../../node/meet/page/api.js";
-import { callKey, cues, groupByCall } from "../../../node/meet/page/timeline.js";
+import { MeetingClient, failoverOrder } from "../../../node/meet/page/client/api.js";
+import { callKey, cues, groupByCall } from "../../../node/meet/page/state/timeline.js";
 
 globalThis.location = { origin: "https://a" };
 

@@ -1,9 +1,9 @@
 // What the host's page says about the gaps and parts of a recording.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { editionsKey, editionsOf } from "../../../node/meet/page/editions.js";
+import { editionsKey, editionsOf } from "../../../node/meet/page/state/editions.js";
 import { gapText } from "../../../node/meet/page/missingmedia.js";
-import { groupByCall } from "../../../node/meet/page/timeline.js";
+import { groupByCall } from "../../../node/meet/page/state/timeline.js";
 import { use } from "../../../node/web/page/i18n.js";
 import { strings } from "../lib/texts.mjs";
 

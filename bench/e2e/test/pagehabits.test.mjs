@@ -1,7 +1,7 @@
 // The page's decisions about clicks, long messages, the floor and time zones.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { instantOf } from "../../../node/meet/page/zones.js";
+import { instantOf } from "../../../node/meet/page/state/zones.js";
 import { ClickGuard } from "../../../node/web/page/ui/clickguard.js";
 import { excessOf } from "../../../node/web/page/composer.js";
 import { OwnChanges } from "../../../node/web/page/permissions.js";

@@ -1,8 +1,8 @@
 // How the transcript editor splits, merges and inserts passages, and what it sends to the node.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Passages } from "../../../node/meet/page/passages.js";
-import { locate } from "../../../node/meet/page/timeline.js";
+import { Passages } from "../../../node/meet/page/state/passages.js";
+import { locate } from "../../../node/meet/page/state/timeline.js";
 
 const council = () => new Passages([
   { start: 2, end: 12, name: "Hall", speaker: "1", text: "first second" },

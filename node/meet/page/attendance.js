@@ -1,20 +1,22 @@
 // @ts-check
 // The hosts' card for the attendance list.
 import { t } from "../../web/page/i18n.js";
-import { attendanceRows, csv } from "./attendancefile.js";
-import { titleOf } from "./format.js";
-import { box, confirmed, heading, saveFile } from "./widgets.js";
+import { attendanceRows, csv } from "./state/attendancefile.js";
+import { titleOf } from "./state/format.js";
+import { saveFile } from "./ui/download.js";
+import { box, confirmed, forwardTo, heading } from "./widgets.js";
 
 /**
- * @param {import("./main.js").MeetingContext} context
+ * @param {import("./state/context.js").MeetingContext} context
  * @param {() => Promise<void>} refresh
  */
-export function attendanceCard({ client, meeting, shell: { feedback } }, refresh) {
+export function attendanceCard({ client, meeting, feedback: target }, refresh) {
+  const feedback = forwardTo(target);
   const name = t("attendance");
   async function download() {
     const { visits, incomplete } = await client.request("GET", "/attendance");
     const rows = [t("attendanceColumns").split(","), ...attendanceRows(visits, (kind) => t(kind === "host" ? "markHost" : `visitor_${kind}`))];
-    saveFile(`${titleOf(meeting)} - ${name}.csv`, new Blob([csv(rows, t("csvSeparator"))], { type: "text/csv" }));
+    saveFile({ name: `${titleOf(meeting)} - ${name}.csv`, content: new Blob([csv(rows, t("csvSeparator"))], { type: "text/csv" }) });
     if (incomplete) feedback.error(t("attendanceIncomplete"));
   }
   async function remove() {

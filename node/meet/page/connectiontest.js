@@ -4,12 +4,12 @@ import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { order } from "../../web/page/client/regions.js";
 import { Session } from "../../web/page/client/session.js";
-import { sleep } from "./api.js";
+import { sleep } from "./client/api.js";
 import { diagnose } from "./diagnosis.js";
-import { copy } from "./invitation.js";
+import { copy } from "./state/clipboard.js";
 import { Feedback, box, button, openDialog } from "./widgets.js";
 
-/** @import { MeetingContext } from "./main.js" */
+/** @import { MeetingContext } from "./state/context.js" */
 /** @typedef {import("../../web/page/lobby.js").Lobby} Lobby */
 /** @typedef {import("./diagnosis.js").Measurements & {server?: string, node?: string, session?: string, media?: string}} Result */
 
@@ -112,7 +112,7 @@ async function measure({ client }, lobby, signal) {
 
 /**
  * Times a download from its first chunk on. It travels like the page and not like media, so it is an estimate.
- * @param {import("./api.js").MeetingClient} client
+ * @param {import("./client/api.js").MeetingClient} client
  * @returns {Promise<number | undefined>} in bit/s, unless all arrived at once
  */
 async function measureDownlink(client) {

@@ -3,12 +3,12 @@
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { openEditor, textArea } from "./editordialog.js";
-import { entriesOf, summaryOf } from "./evidence.js";
+import { entriesOf, summaryOf } from "./state/evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
 import { Feedback, box, button, field, hint } from "./widgets.js";
 
 /** @import { Save } from "./editordialog.js" */
-/** @import { Entry } from "./evidence.js" */
+/** @import { Entry } from "./state/evidence.js" */
 /** @import { LoadTranscript } from "./evidenceview.js" */
 /** @import { Minutes } from "./readers.js" */
 

@@ -2,14 +2,14 @@
 // What the reader and the editor of minutes show beside an entry: why it needs review, and its passage.
 import { element, icon } from "../../web/page/dom.js";
 import { failure, t } from "../../web/page/i18n.js";
-import { codeOf } from "./api.js";
-import { countDoubts, excerpt } from "./evidence.js";
-import { formatDuration } from "./format.js";
+import { codeOf } from "./client/api.js";
+import { countDoubts, excerpt } from "./state/evidence.js";
+import { formatDuration } from "./state/format.js";
 import { segmentList } from "./segmentlist.js";
 import { box, button, hint } from "./widgets.js";
 
-/** @import { Entry, Span } from "./evidence.js" */
-/** @import { Transcript } from "./timeline.js" */
+/** @import { Entry, Span } from "./state/evidence.js" */
+/** @import { Transcript } from "./state/timeline.js" */
 
 /** @typedef {() => Promise<Transcript>} LoadTranscript rejects with the code "not_found" if it was deleted */
 

@@ -1,6 +1,6 @@
 // @ts-check
 // Keeps the page's copy of a route's response up to date during a call.
-import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./client/api.js";
 
 /** In ms. The server announces changes, so this only makes up for a lost announcement. */
 const IDLE_INTERVAL = 30_000;
@@ -29,7 +29,7 @@ export class Feed {
   #context = "";
 
   /**
-   * @param {Pick<import("./api.js").MeetingClient, "request" | "post">} client
+   * @param {Pick<import("./client/api.js").MeetingClient, "request" | "post">} client
    * @param {import("./incall.js").Call} call
    * @param {Reader<Response>} reader
    */

@@ -2,19 +2,19 @@
 // One recording, transcript or set of minutes, with its player or text.
 import { element, icon } from "../../web/page/dom.js";
 import { failure, language, t } from "../../web/page/i18n.js";
-import { ApiError } from "./api.js";
+import { ApiError } from "./client/api.js";
 import { editMinutes } from "./editors.js";
-import { countDoubts } from "./evidence.js";
-import { formatDate, formatDuration, formatSize, titleOf } from "./format.js";
+import { countDoubts } from "./state/evidence.js";
+import { formatDate, formatDuration, formatSize, titleOf } from "./state/format.js";
 import { MinutesProgress } from "./minutesprogress.js";
 import { missingMedia } from "./missingmedia.js";
 import { minutesText, transcriptText } from "./readers.js";
-import { cues } from "./timeline.js";
+import { cues } from "./state/timeline.js";
 import { editTranscript } from "./transcripteditor.js";
 import { Feedback, box, confirmed, heading, hint } from "./widgets.js";
 
-/** @import { Item, Transcript } from "./timeline.js" */
-/** @import { Editions } from "./editions.js" */
+/** @import { Item, Transcript } from "./state/timeline.js" */
+/** @import { Editions } from "./state/editions.js" */
 
 /**
  * @typedef {object} Options
@@ -44,7 +44,7 @@ export class FileCard {
   #cached;
 
   /**
-   * @param {import("./main.js").Context & {client: import("./api.js").MeetingClient, meeting: {title: string, created: string}}} context
+   * @param {import("./state/context.js").Context & {client: import("./client/api.js").MeetingClient, meeting: {title: string, created: string}}} context
    * @param {Editions} editions
    * @param {Options} options
    */
@@ -59,7 +59,7 @@ export class FileCard {
       if (!(await confirmed(t(`delete_${kind}`), t("deleteFileConsequence"), t("delete")))) return;
       await context.client.request("DELETE", route);
       await refresh();
-      context.shell.feedback.confirm(t("fileDeleted"));
+      context.feedback.confirm(t("fileDeleted"));
     };
     const retryable = item.deletable && kind === "minutes" && state === "failed";
     const facts = [
@@ -173,12 +173,12 @@ export class FileCard {
    * @param {() => Promise<void>} refresh
    */
   #review({ original: { kind }, version, status }, route, refresh) {
-    const { client, session, shell } = this.#context;
+    const { client, session, feedback } = this.#context;
     /** @type {(action: string, body: object, done: string) => Promise<void>} */
     const post = async (action, body, done) => {
       await client.post(`${route}/${action}`, { version, ...body });
       await refresh();
-      shell.feedback.confirm(t(done));
+      feedback.confirm(t(done));
     };
     /** @type {import("./editordialog.js").Save} */
     const save = (correction) => post("edit", correction, "changesSaved");

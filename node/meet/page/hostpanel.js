@@ -4,7 +4,7 @@ import { element, fold, icon } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { languageOptions } from "../../web/page/spokenlanguage.js";
 import { put } from "../../web/page/tile.js";
-import { chatModes } from "./presets.js";
+import { chatModes } from "./ui/meetingfields.js";
 import { Feedback, box, button, choice, confirmed, field, heading, hint } from "./widgets.js";
 
 /** A popover rather than a modal dialog, so that screen readers still announce what happens in the call. */
@@ -20,7 +20,7 @@ export class HostPanel {
   #screen = this.#switch("allow-screen", (on) => this.#command("/screen", { on }));
   #webinar = this.#switch("webinar", (on) => this.#command("/webinar", { on }));
   #chat = this.#switch("chat-history", (on) => this.#command("/chat/history", { on }));
-  #chatMode = element("select", { id: "chat-mode" }, ...chatModes());
+  #chatMode = element("select", { id: "chat-mode" }, ...chatModes().map(({ label, value }) => new Option(label, value)));
   // Minutes need a transcript, and a transcript needs subtitles.
   #subtitles = this.#switch("subtitles-on", (on) => this.#transcribe({ on, transcript: false, minutes: false }));
   #transcript = this.#switch("transcript-on", (transcript) => this.#transcribe({ transcript, minutes: false }));
@@ -28,7 +28,7 @@ export class HostPanel {
   #language = element("select", { id: "spoken-language" });
 
   /**
-   * @param {import("./api.js").Session} session
+   * @param {import("./client/api.js").Session} session
    * @param {import("./incall.js").Command} command
    */
   constructor(session, command) {

@@ -9,16 +9,16 @@ import { mayPublish, microphoneOff } from "../../web/page/client/roster.js";
 import { put } from "../../web/page/tile.js";
 import { reachable } from "../../web/page/toolbar.js";
 import { partOf } from "../../web/page/webinar.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
-import { titleOf } from "./format.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./client/api.js";
+import { titleOf } from "./state/format.js";
 import { Groups } from "./groups/groups.js";
 import { HostPanel } from "./hostpanel.js";
-import { openInvitation } from "./invitation.js";
+import { openInvitation } from "./ui/invitation.js";
 import { Polls } from "./polls/polls.js";
 import { InterruptionAlert } from "./recordingnotices.js";
 import { Removals } from "./removals.js";
 import { describeRestrictions } from "./restrictions.js";
-import { GUIDE } from "./shell.js";
+import { GUIDE } from "./state/context.js";
 import { mount } from "./sidepanel.js";
 import { WaitingRoom } from "./waitingroom.js";
 import { Feedback, box, button, confirmed, hint } from "./widgets.js";
@@ -27,7 +27,7 @@ import { Feedback, box, button, confirmed, hint } from "./widgets.js";
 
 /**
  * @typedef {object} State the response of the route /state
- * @property {import("./api.js").Meeting} meeting
+ * @property {import("./client/api.js").Meeting} meeting
  * @property {boolean} locked
  * @property {boolean} [screening] new guests need approval although the link is open
  * @property {boolean} screen_share
@@ -60,7 +60,7 @@ export class InCall {
   #role;
 
   /**
-   * @param {import("./main.js").MeetingContext} context
+   * @param {import("./state/context.js").MeetingContext} context
    * @param {Call} call
    */
   constructor({ client, meeting, session, signal }, call) {

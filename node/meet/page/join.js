@@ -5,19 +5,23 @@ import { cue } from "../../web/page/media/cues.js";
 import { byId, element, icon } from "../../web/page/dom.js";
 import { language, t } from "../../web/page/i18n.js";
 import { Reason } from "../../web/page/client/messages.js";
+import { mount } from "../../web/page/ui/render.js";
 import { put } from "../../web/page/tile.js";
-import { ApiError, POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./api.js";
-import { titleOf } from "./format.js";
+import { ApiError, POLL_INTERVAL, POLL_TIMEOUT, codeOf, isTransient, sleep } from "./client/api.js";
+import { titleOf } from "./state/format.js";
 import { InCall } from "./incall.js";
-import { dialIn, invitationURL } from "./invitation.js";
+import { invitationURL } from "./state/invitation.js";
+import { isRefusal } from "./state/outcome.js";
+import { dialIn } from "./ui/invitation.js";
+import { clearScreen } from "./ui/shell.js";
 import { leave } from "./leaving.js";
-import { isRefusal, showCallEnd, showFailure } from "./outcome.js";
+import { showCallEnd, showFailure } from "./ui/outcome.js";
 import { joinNotice } from "./recordingnotices.js";
-import { scheduleLines } from "./schedule.js";
+import { scheduleLines } from "./ui/schedule.js";
 import { noteDeparture, tabID } from "./tab.js";
-import { box, button, heading, hint, link } from "./widgets.js";
+import { box, button, forwardTo, heading, hint, link } from "./widgets.js";
 
-/** @import { MeetingContext } from "./main.js" */
+/** @import { MeetingContext } from "./state/context.js" */
 
 /** In characters, as on the server. */
 const NAME_LIMIT = 60;
@@ -36,22 +40,23 @@ let inCall;
 
 /** @param {MeetingContext} context */
 export function showJoin(context) {
-  const { shell, session, meeting, signal } = context;
+  const { feedback, session, meeting, signal } = context;
   shown = context;
   lobby ??= createLobby(context);
-  shell.clear();
+  clearScreen();
   const host = meeting.role === "host";
   put(byId("join").querySelector("h1"), titleOf(meeting));
   byId("name").setAttribute("maxlength", String(NAME_LIMIT));
   const role = host ? t("joinAsHost") : session.user ? t("joinAsUser") : t("joinAsGuest");
   const waits = !host && (meeting.access === "waiting_room" || (meeting.access === "colleagues" && !meeting.colleague));
+  const details = box("stack tight");
+  mount(details, () => [scheduleLines(meeting), dialIn(meeting)], { signal });
   const extra = box("stack tight",
     hint(waits ? `${role} ${t("joinWillWait")}` : role),
     meeting.listens && hint(t("joinAsAudience")),
     waits && meeting.access === "colleagues" && !session.user && hint(t("joinSignInFirst")),
-    meeting.schedule && box("dial-in", icon("clock"), scheduleLines(meeting.schedule)),
-    dialIn(meeting),
-    box("row", shell.feedback.button(t("testConnection"), { id: "test-connection", icon: "network" }, async () => {
+    details,
+    box("row", forwardTo(feedback).button(t("testConnection"), { id: "test-connection", icon: "network" }, async () => {
       const { testConnection } = await import("./connectiontest.js").catch(() => { throw new ApiError("unreachable"); });
       testConnection(context, lobby);
     })),
@@ -74,8 +79,12 @@ export function showJoin(context) {
   });
 }
 
-/** Submits the form that showJoin has shown, unless the user still has to enter a name. */
-export async function joinNow() {
+/**
+ * Submits the form if showJoin has shown it, unless the user still has to enter a name.
+ * @param {string} path of the meeting
+ */
+export async function joinNow(path) {
+  if (shown?.meeting.path !== path) return;
   const { signal } = shown;
   await Promise.race([lobby.measured, sleep(REGION_TIMEOUT)]);
   if (!signal.aborted && /** @type {HTMLInputElement} */ (byId("name")).value) byId("go").click();

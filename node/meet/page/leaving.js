@@ -8,7 +8,7 @@ import { Feedback, box, button, openDialog } from "./widgets.js";
 /**
  * Leaves, unless that would abandon participants, a recording or a restriction.
  * @param {import("./incall.js").Call} call
- * @param {import("./api.js").MeetingClient} client
+ * @param {import("./client/api.js").MeetingClient} client
  * @param {import("./incall.js").State} [state]
  * @param {boolean} [inGroups] other rooms may then have participants, and hosts
  */

@@ -4,36 +4,26 @@
 import { catalogue, t } from "../../web/page/i18n.js";
 import { list } from "../../web/page/client/regions.js";
 import { showActivities } from "./activities.js";
-import { ApiError, MeetingClient, failoverOrder, request } from "./api.js";
-import { showHome } from "./home.js";
-import { installIcons } from "./icons.js";
-import { showJoin } from "./join.js";
-import { repair } from "./links.js";
-import { showFailure } from "./outcome.js";
+import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
+import { repair } from "./client/links.js";
+import { joinNow, showJoin } from "./join.js";
 import { showRecordings } from "./recordings.js";
-import { showSettings } from "./settings.js";
-import { GUIDE, HOME, Shell } from "./shell.js";
+import { Account } from "./state/account.js";
+import { GUIDE, HOME } from "./state/context.js";
+import { applyBrand } from "./ui/brand.js";
+import { showHome } from "./ui/home.js";
+import { showFailure } from "./ui/outcome.js";
+import { showSettings } from "./ui/settings.js";
+import { mountShell, pageFeedback } from "./ui/shell.js";
 
-/**
- * @typedef {object} Context what a screen works with
- * @property {Shell} shell
- * @property {import("./api.js").Session} session
- * @property {AbortSignal} signal aborts when the user goes to another screen
- * @property {(url: string) => Promise<void>} navigate
- */
-
-/** @typedef {Context & {client: MeetingClient, meeting: import("./api.js").Meeting}} MeetingContext */
-
-installIcons();
+/** @import { Context } from "./state/context.js" */
 
 /** The screens that only a meeting's host can open, by URL fragment. */
 const hostScreens = new Map([
   ["#settings", showSettings], ["#activities", showActivities], ["#recordings", showRecordings],
 ]);
-const shell = new Shell();
+const account = new Account();
 const origins = list().then(failoverOrder);
-/** @type {import("./api.js").Session | undefined} */
-let session;
 /** @type {MeetingClient | undefined} */
 let client;
 let visit = new AbortController();
@@ -46,21 +36,33 @@ const hostKey = () => new URLSearchParams(repair(location).split("#")[1]).get("h
 /** @param {string} url */
 function navigate(url) {
   if (new URL(url, location.href).href !== location.href) history.pushState(null, "", url);
-  return render();
+  return showRoute();
 }
 
-async function render() {
+/** @param {string} path */
+async function enter(path) {
+  await navigate(path);
+  await joinNow(path);
+}
+
+/** @param {string} url */
+function replaceURL(url) {
+  history.replaceState(null, "", url);
+  shownRoute = currentRoute();
+}
+
+async function showRoute() {
   visit.abort();
   visit = new AbortController();
   shownRoute = currentRoute();
-  const context = { shell, signal: visit.signal, navigate };
+  const context = { feedback: pageFeedback, signal: visit.signal, navigate, enter, replaceURL };
   try {
-    session ??= /** @type {import("./api.js").Session} */ (await request("GET", "/m/api/session"));
-    shell.drawFrame(session);
+    const session = await account.load();
+    applyBrand(session.brand ?? {});
     if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
     await (await screenAt(location.pathname))({ ...context, session });
   } catch (err) {
-    if (!context.signal.aborted) showFailure({ ...context, session }, err);
+    if (!context.signal.aborted) showFailure({ ...context, session: account.state.session }, err);
   }
 }
 
@@ -70,7 +72,7 @@ async function render() {
  * @returns {Promise<(context: Context) => unknown>}
  */
 async function screenAt(path) {
-  if (path === GUIDE) return (await import("./guide/guide.js")).showGuide;
+  if (path === GUIDE) return (await import("./ui/guide.js")).showGuide;
   if (path.startsWith(`${HOME}shared/`)) return (await import("./sharedfiles.js")).showSharedFiles;
   return path === HOME ? showHome : showMeeting;
 }
@@ -91,18 +93,20 @@ async function showMeeting(context) {
 }
 
 addEventListener("popstate", () => {
-  if (currentRoute() !== shownRoute || hostKey()) render();
+  if (currentRoute() !== shownRoute || hostKey()) showRoute();
 });
 
 addEventListener("click", (event) => {
   const anchor = event.target instanceof Element ? event.target.closest("a") : null;
   const href = anchor?.getAttribute("href");
-  if (!href?.startsWith(HOME) || anchor?.download || anchor?.target || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+  if (!href?.startsWith(HOME) || anchor?.download || anchor?.target || modified) return;
   event.preventDefault();
   navigate(href);
 });
 
 const signInError = `signin_${new URLSearchParams(location.search).get("signin_error")}`;
 history.replaceState(null, "", repair(location));
-await render();
-if (signInError in catalogue) shell.feedback.error(t(signInError));
+mountShell(account);
+await showRoute();
+if (signInError in catalogue) pageFeedback.error(t(signInError));

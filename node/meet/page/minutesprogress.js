@@ -5,7 +5,7 @@ import { t } from "../../web/page/i18n.js";
 import { put } from "../../web/page/tile.js";
 import { box, hint } from "./widgets.js";
 
-/** @import { Item } from "./timeline.js" */
+/** @import { Item } from "./state/timeline.js" */
 
 /**
  * @typedef {object} Progress

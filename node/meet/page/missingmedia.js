@@ -2,7 +2,7 @@
 // Shows where a recording lacks media, and for how long.
 import { element } from "../../web/page/dom.js";
 import { language, t } from "../../web/page/i18n.js";
-import { formatDuration } from "./format.js";
+import { formatDuration } from "./state/format.js";
 
 /**
  * @typedef {object} Gap see Gap in node/meet/recordings
@@ -27,7 +27,7 @@ export const gapText = ({ where, at_s, duration_s }) =>
   t(`missing_${where}`, { length: formatLength(duration_s), time: formatDuration(at_s) });
 
 /**
- * @param {import("./timeline.js").Item} item
+ * @param {import("./state/timeline.js").Item} item
  * @returns {HTMLElement | undefined} nothing if the item is complete
  */
 export function missingMedia({ missing }) {

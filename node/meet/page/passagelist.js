@@ -3,13 +3,13 @@
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { textArea } from "./editordialog.js";
-import { formatDuration } from "./format.js";
-import { TEXT_LENGTH, nameOf } from "./passages.js";
+import { formatDuration } from "./state/format.js";
+import { TEXT_LENGTH, nameOf } from "./state/passages.js";
 import { PassageTools } from "./passagetools.js";
 import { nameInput } from "./voicecards.js";
 import { box, button, field, hint, openDialog } from "./widgets.js";
 
-/** @import { Passage, Passages, Voice } from "./passages.js" */
+/** @import { Passage, Passages, Voice } from "./state/passages.js" */
 /** @typedef {{passage: Passage, root: HTMLElement, speaker: HTMLSelectElement, text: HTMLTextAreaElement}} Row */
 
 /** The value of the last entry in the menu of speakers. The others have the index of a voice. */

@@ -2,9 +2,9 @@
 // Plays passages of a transcript from the meeting's recordings.
 import { element } from "../../web/page/dom.js";
 import { failure, t } from "../../web/page/i18n.js";
-import { locate } from "./timeline.js";
+import { locate } from "./state/timeline.js";
 
-/** @import { Item, Transcript } from "./timeline.js" */
+/** @import { Item, Transcript } from "./state/timeline.js" */
 /** @import { Feedback } from "./widgets.js" */
 
 /** In seconds before and after a passage, because its times are estimates. */
@@ -12,7 +12,7 @@ const MARGIN = 0.25;
 
 /**
  * @typedef {object} Files
- * @property {import("./api.js").MeetingClient} client
+ * @property {import("./client/api.js").MeetingClient} client
  * @property {(path: string) => Promise<string>} source returns a URL that a media element can load
  */
 

@@ -2,17 +2,17 @@
 // The text of a transcript or of minutes, for reading on the page.
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
-import { entriesOf, summaryOf } from "./evidence.js";
+import { entriesOf, summaryOf } from "./state/evidence.js";
 import { doubtMark, doubtNotice, passageToggle } from "./evidenceview.js";
-import { formatDuration } from "./format.js";
+import { formatDuration } from "./state/format.js";
 import { resultLine } from "./polls/results.js";
 import { segmentList } from "./segmentlist.js";
 import { box, hint } from "./widgets.js";
 
-/** @import { Entry, Evidence } from "./evidence.js" */
+/** @import { Entry, Evidence } from "./state/evidence.js" */
 /** @import { LoadTranscript } from "./evidenceview.js" */
 
-/** @param {import("./timeline.js").Transcript} transcript */
+/** @param {import("./state/timeline.js").Transcript} transcript */
 export const transcriptText = ({ segments, language }) =>
   (segments?.length ? segmentList(segments, language) : hint(t("nothingSaid")));
 

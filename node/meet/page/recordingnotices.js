@@ -5,12 +5,12 @@ import { t } from "../../web/page/i18n.js";
 import { showCard } from "../../web/page/notices.js";
 import { notices } from "../../web/page/privacy.js";
 import { put } from "../../web/page/tile.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./api.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, sleep } from "./client/api.js";
 import { button } from "./widgets.js";
 
 /**
  * Returns a notice that stays current until the user leaves the meeting's page.
- * @param {import("./main.js").MeetingContext} context
+ * @param {import("./state/context.js").MeetingContext} context
  * @returns {HTMLElement}
  */
 export function joinNotice({ client, meeting, signal }) {

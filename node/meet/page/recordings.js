@@ -3,18 +3,19 @@
 import { element, icon, keepingFocus } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { put } from "../../web/page/tile.js";
-import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./api.js";
+import { POLL_INTERVAL, POLL_TIMEOUT, isTransient, sleep } from "./client/api.js";
 import { attendanceCard } from "./attendance.js";
-import { editionsKey, editionsOf } from "./editions.js";
-import { transcriptOf } from "./evidence.js";
+import { editionsKey, editionsOf } from "./state/editions.js";
+import { transcriptOf } from "./state/evidence.js";
 import { FileCard } from "./filecard.js";
-import { formatDateTime, titleOf } from "./format.js";
-import { meetingHeader } from "./settings.js";
+import { formatDateTime } from "./state/format.js";
+import { hostScreen } from "./ui/hostscreen.js";
+import { showScreen } from "./ui/shell.js";
 import { offerKey, shareControl, sharesOf } from "./sharing.js";
-import { callKey, groupByCall } from "./timeline.js";
-import { KeyedList, box, heading, hint } from "./widgets.js";
+import { callKey, groupByCall } from "./state/timeline.js";
+import { KeyedList, box, embed, heading, hint } from "./widgets.js";
 
-/** @import { Item } from "./timeline.js" */
+/** @import { Item } from "./state/timeline.js" */
 /** @import { Share } from "./sharing.js" */
 
 /** @param {Item[]} items of one call */
@@ -28,10 +29,10 @@ function callSection(items) {
 
 /**
  * Shows the screen, and keeps it up to date until the user leaves it.
- * @param {import("./main.js").MeetingContext} context
+ * @param {import("./state/context.js").MeetingContext} context
  */
 export async function showRecordings(context) {
-  const { shell, client, meeting, signal } = context;
+  const { client, signal } = context;
   const status = element("p", { className: "hint", role: "status", tabIndex: -1 });
   /** @type {KeyedList<ReturnType<typeof callSection>>} */
   const calls = new KeyedList(box("stack loose"), status);
@@ -78,7 +79,7 @@ export async function showRecordings(context) {
 
   await refresh();
   if (signal.aborted) return;
-  shell.show("recordings", `${t("recordings")} – ${titleOf(meeting)}`, meetingHeader(context), status, list, empty, calls.root);
+  showScreen(() => hostScreen("recordings", context, embed(status, list, empty, calls.root)));
   for (;;) {
     await sleep(POLL_INTERVAL, signal);
     if (signal.aborted) return;

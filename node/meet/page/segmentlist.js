@@ -2,10 +2,10 @@
 // Segments of a transcript, each with its speaker and time.
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
-import { formatDuration } from "./format.js";
-import { speakerOf } from "./timeline.js";
+import { formatDuration } from "./state/format.js";
+import { speakerOf } from "./state/timeline.js";
 
-/** @import { Segment } from "./timeline.js" */
+/** @import { Segment } from "./state/timeline.js" */
 
 /**
  * @param {Segment[]} segments

@@ -1,12 +1,13 @@
 // @ts-check
 // The hosts' control that shares one call's recording and minutes by a link.
 import { t } from "../../web/page/i18n.js";
-import { linkField } from "./invitation.js";
-import { box, hint } from "./widgets.js";
+import { mount } from "../../web/page/ui/render.js";
+import { linkField } from "./ui/invitation.js";
+import { box, forwardTo, hint } from "./widgets.js";
 
 /** @typedef {{id: string, path: string, items: string[]}} Share */
 
-/** @typedef {import("./timeline.js").Item} Item */
+/** @typedef {import("./state/timeline.js").Item} Item */
 /** @typedef {{share?: Share, shared: Item[], offered: Item[]}} Offer a link or none, and what it has and could have */
 
 /**
@@ -33,19 +34,21 @@ export const offerKey = ({ share, offered }) => JSON.stringify([share, offered.m
 const named = (items) => ({ files: [...new Set(items.map(({ kind }) => t(`kind_${kind}`)))].join(", ") });
 
 /**
- * @param {import("./main.js").MeetingContext} context
+ * @param {import("./state/context.js").MeetingContext} context
  * @param {Offer} offer
  * @param {() => Promise<void>} refresh
  */
-export function shareControl({ client, shell: { feedback } }, { share, shared, offered }, refresh) {
+export function shareControl({ client, feedback: target, signal }, { share, shared, offered }, refresh) {
+  const feedback = forwardTo(target);
   // The first item names the link.
   const items = [...new Set([...share ? [share.id] : [], ...[...shared, ...offered].map(({ id }) => id)])];
   const add = offered.length > 0 && feedback.button(t(share ? "shareMore" : "share", named(offered)),
     { className: "share tonal small", icon: "invite" }, () => client.post("/shares", { items }).then(refresh));
   if (!share) return box("row", add);
   const stop = () => client.request("DELETE", `/shares/${share.id}`).then(refresh).then(() => feedback.confirm(t("unshared")));
-  return box("share-link card stack tight",
-    linkField(`share-${share.id}`, t("shareLink", named(shared)), location.origin + share.path, feedback),
+  const link = box("stack");
+  mount(link, () => linkField(`share-${share.id}`, t("shareLink", named(shared)), location.origin + share.path, target), { signal });
+  return box("share-link card stack tight", link,
     box("row spread", hint(t("shareHint")),
       box("row", add, feedback.button(t("unshare"), { className: "unshare caution small" }, stop))));
 }

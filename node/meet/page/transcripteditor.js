@@ -2,11 +2,11 @@
 // The dialog in which a host names the voices of a transcript and corrects its passages.
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
-import { ApiError, codeOf } from "./api.js";
+import { ApiError, codeOf } from "./client/api.js";
 import { openEditor } from "./editordialog.js";
 import { PassageList } from "./passagelist.js";
 import { PassagePlayer } from "./passageplayer.js";
-import { Passages } from "./passages.js";
+import { Passages } from "./state/passages.js";
 import { VoiceCards } from "./voicecards.js";
 import { Feedback, hint } from "./widgets.js";
 
@@ -16,7 +16,7 @@ import { Feedback, hint } from "./widgets.js";
 const REVISION_SIZE_LIMIT = 511 * 1024;
 
 /**
- * @param {import("./timeline.js").Transcript} transcript
+ * @param {import("./state/timeline.js").Transcript} transcript
  * @param {Save} save
  * @param {import("./passageplayer.js").Files} files
  */

@@ -3,11 +3,11 @@
 import { element } from "../../web/page/dom.js";
 import { t } from "../../web/page/i18n.js";
 import { put } from "../../web/page/tile.js";
-import { formatDuration } from "./format.js";
-import { NAME_LENGTH, nameOf } from "./passages.js";
+import { formatDuration } from "./state/format.js";
+import { NAME_LENGTH, nameOf } from "./state/passages.js";
 import { box, button, field } from "./widgets.js";
 
-/** @import { Passage, Passages, Voice } from "./passages.js" */
+/** @import { Passage, Passages, Voice } from "./state/passages.js" */
 /** @import { PassagePlayer } from "./passageplayer.js" */
 
 /** In characters: about three lines. */

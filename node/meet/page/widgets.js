@@ -2,6 +2,7 @@
 // Buttons, fields, dialogs and messages that the screens share.
 import { element, icon, setChildren } from "../../web/page/dom.js";
 import { failure, t } from "../../web/page/i18n.js";
+import { h } from "../../web/page/ui/elements.js";
 
 /** In ms. */
 const TOAST_DURATION = 5000;
@@ -197,12 +198,16 @@ export class KeyedList {
 }
 
 /**
- * Offers a file to the user as a download.
- * @param {string} name
- * @param {Blob} content
+ * Returns a Feedback of this file that reports to one of node/web/page/state.
+ * @param {import("../../web/page/state/feedback.js").Feedback} target
+ * @returns {Feedback}
  */
-export function saveFile(name, content) {
-  const href = URL.createObjectURL(content);
-  element("a", { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
+export const forwardTo = (target) =>
+  Object.assign(new Feedback(), { error: target.error.bind(target), confirm: target.confirm.bind(target) });
+
+/**
+ * Places elements in a view.
+ * @param {Node[]} nodes
+ */
+export const embed = (...nodes) =>
+  h("div", { style: { display: "contents" }, connect: (parent) => parent.append(...nodes) });

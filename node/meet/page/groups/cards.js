@@ -4,7 +4,7 @@ import { element, icon } from "../../../web/page/dom.js";
 import { t } from "../../../web/page/i18n.js";
 import { showCard } from "../../../web/page/notices.js";
 import { put } from "../../../web/page/tile.js";
-import { formatDuration } from "../format.js";
+import { formatDuration } from "../state/format.js";
 import { mount } from "../sidepanel.js";
 import { box, button } from "../widgets.js";
 

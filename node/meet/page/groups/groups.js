@@ -35,7 +35,7 @@ export class Groups {
   #view = { groups: [], own: "", may_choose: false, left_ms: 0 };
 
   /**
-   * @param {import("../api.js").MeetingClient} client
+   * @param {import("../client/api.js").MeetingClient} client
    * @param {import("../incall.js").Call} call
    */
   constructor(client, call) {

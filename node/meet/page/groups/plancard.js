@@ -9,7 +9,7 @@ import { GROUP_LIMIT } from "./layout.js";
 /** Finds the addresses in a list as a mail program or a spreadsheet copies it. */
 const ADDRESS = /[^\s,;<>"()]+@[^\s,;<>"()]+/g;
 
-/** @param {import("../main.js").MeetingContext} context */
+/** @param {import("../state/context.js").MeetingContext} context */
 export async function planCard({ client, session }) {
   /** @type {import("./groups.js").View} */
   const { plan } = await client.request("GET", "/groups?people");

@@ -2,7 +2,7 @@
 // The form with which a host opens groups during a call.
 import { element } from "../../../web/page/dom.js";
 import { t } from "../../../web/page/i18n.js";
-import { randomText } from "../random.js";
+import { randomText } from "../state/random.js";
 import { KeyedList, box, button, choice, field, hint } from "../widgets.js";
 import { defaultName, minutesInput, nameInput } from "./fields.js";
 import { GROUP_LIMIT, Layout } from "./layout.js";

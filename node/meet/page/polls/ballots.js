@@ -1,7 +1,7 @@
 // @ts-check
 // What this tab has sent in a poll. It survives a reload, so that a retry is the same ballot and a receipt is not lost.
-import { codeOf, isTransient } from "../api.js";
-import { randomText } from "../random.js";
+import { codeOf, isTransient } from "../client/api.js";
+import { randomText } from "../state/random.js";
 
 /**
  * @typedef {object} Entry

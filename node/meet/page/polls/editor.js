@@ -2,7 +2,7 @@
 // The dialog in which a host writes a poll or a vote.
 import { element } from "../../../web/page/dom.js";
 import { t } from "../../../web/page/i18n.js";
-import { randomText } from "../random.js";
+import { randomText } from "../state/random.js";
 import { Feedback, box, button, choice, field, openDialog } from "../widgets.js";
 
 /** As on the server: two lengths in characters, and a number of choices. */

@@ -1,7 +1,7 @@
 // @ts-check
 // The hosts' list of prepared polls and earlier results.
 import { t } from "../../../web/page/i18n.js";
-import { formatDateTime } from "../format.js";
+import { formatDateTime } from "../state/format.js";
 import { KeyedList, box, button, confirmed, heading, hint } from "../widgets.js";
 import { editPoll } from "./editor.js";
 import { chooseElectorate } from "./electorate.js";
@@ -17,7 +17,7 @@ export class PollList {
   #items;
 
   /**
-   * @param {import("../api.js").MeetingClient} client
+   * @param {import("../client/api.js").MeetingClient} client
    * @param {import("../widgets.js").Feedback} feedback
    * @param {() => Promise<unknown>} refresh
    * @param {boolean} inCall polls are opened in the call, and results are deleted outside it

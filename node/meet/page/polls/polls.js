@@ -40,7 +40,7 @@ export class Polls {
   #resultUntil = 0;
 
   /**
-   * @param {import("../api.js").MeetingClient} client
+   * @param {import("../client/api.js").MeetingClient} client
    * @param {import("../incall.js").Call} call
    */
   constructor(client, call) {

@@ -1,13 +1,14 @@
 // @ts-check
 // The card on which a host prepares polls before the meeting, and downloads their results afterwards.
 import { language, t } from "../../../web/page/i18n.js";
-import { csv } from "../attendancefile.js";
-import { titleOf } from "../format.js";
-import { Feedback, box, heading, hint, saveFile } from "../widgets.js";
+import { csv } from "../state/attendancefile.js";
+import { titleOf } from "../state/format.js";
+import { saveFile } from "../ui/download.js";
+import { Feedback, box, heading, hint } from "../widgets.js";
 import { PollList } from "./list.js";
 import { rowsOf } from "./results.js";
 
-/** @param {import("../main.js").MeetingContext} context */
+/** @param {import("../state/context.js").MeetingContext} context */
 export async function pollsCard({ client, meeting }) {
   const feedback = new Feedback(), list = new PollList(client, feedback, refresh, false), name = t("polls");
   /** @type {import("./results.js").Poll[]} */
@@ -38,7 +39,7 @@ export async function pollsCard({ client, meeting }) {
   const download = (extension, content) => {
     const format = extension.toUpperCase(), ariaLabel = t("downloadAs", { name, format });
     return feedback.button(format, { id: `polls-${extension}`, className: "small", icon: "download", ariaLabel },
-      async () => saveFile(`${titleOf(meeting)} - ${name}.${extension}`, await content()));
+      async () => saveFile({ name: `${titleOf(meeting)} - ${name}.${extension}`, content: await content() }));
   };
   const downloads = box("row", download("odt", report), download("csv", spreadsheet));
   await refresh();

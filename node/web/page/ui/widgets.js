@@ -108,8 +108,9 @@ export const choice = (input, label, explanation) =>
  * @param {Props} props
  * @param {{value: string, label: string}[]} options
  */
-export const select = (props, options) =>
-  h("select", props, options.map(({ value, label }) => h("option", { key: value, value }, label)));
+export const select = ({ defaultValue, ...props }, options) =>
+  h("select", props, options.map(({ value, label }) =>
+    h("option", { key: value, value, selected: value === defaultValue }, label)));
 
 /**
  * The place for a Feedback's error and confirmation. Both stay while they are empty, because a screen reader skips a live
@@ -156,3 +157,12 @@ export const actionForm = (feedback, name, action, ...children) =>
       feedback.run(name, () => action(fields));
     },
   }, children);
+
+/**
+ * The button of an actionForm, which is inactive while the submission runs.
+ * @param {Feedback} feedback
+ * @param {string} label
+ * @param {ButtonProps & {id: string}} props the ID is the form's name
+ */
+export const submitButton = (feedback, label, props) =>
+  button(label, { "aria-disabled": feedback.isRunning(props.id) || null, ...props });

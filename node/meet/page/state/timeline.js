@@ -17,7 +17,7 @@
  * @property {"processing" | "failed"} [rewrite]
  * @property {number} [part] from 1, if a recording has several files
  * @property {number} [parts]
- * @property {import("./missingmedia.js").Gap[]} [missing]
+ * @property {import("../missingmedia.js").Gap[]} [missing]
  * @property {{format: string, size: number, url: string}[]} [formats]
  */
 

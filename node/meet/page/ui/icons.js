@@ -1,5 +1,6 @@
 // @ts-check
 // The icons that the service adds to the sprite of the call page.
+import { h, memo } from "../../../web/page/ui/elements.js";
 
 /** Path data on a 24 by 24 grid. */
 const paths = {
@@ -21,13 +22,5 @@ const paths = {
   split: "M12 9V3M9 6l3-3 3 3M12 15v6m-3-3 3 3 3-3M4 12h3m3.5 0h3m3.5 0h3",
 };
 
-export function installIcons() {
-  const namespace = "http://www.w3.org/2000/svg";
-  for (const [name, data] of Object.entries(paths)) {
-    const symbol = document.createElementNS(namespace, "symbol");
-    symbol.id = `i-${name}`;
-    symbol.setAttribute("viewBox", "0 0 24 24");
-    symbol.appendChild(document.createElementNS(namespace, "path")).setAttribute("d", data);
-    document.querySelector(".sprite")?.append(symbol);
-  }
-}
+export const sprite = memo("sprite", [], () => h("svg", { class: "sprite", "aria-hidden": true },
+  Object.entries(paths).map(([name, d]) => h("symbol", { id: `i-${name}`, viewBox: "0 0 24 24" }, h("path", { d })))));

@@ -10,7 +10,7 @@
  * @property {{languages?: string[], room_microphones?: boolean}} [speech] what that server can do, if it is known
  * @property {boolean} minutes whether a language model is configured
  * @property {boolean} [unverified] the rules need an address that the provider has not verified
- * @property {import("./brand.js").Brand} [brand]
+ * @property {Brand} [brand]
  */
 
 /**
@@ -24,7 +24,7 @@
  * @property {string} expires
  * @property {{number: string, pin: string} | null} dial_in
  * @property {"host" | "cohost" | "user" | "guest"} role
- * @property {import("./schedule.js").Schedule} [schedule]
+ * @property {Schedule} [schedule]
  * @property {boolean} [webinar]
  * @property {boolean} [screen_share]
  * @property {boolean} [chat_history]
@@ -37,6 +37,17 @@
  * @property {boolean} [owns]
  * @property {Host[]} [hosts] the owner first
  * @property {boolean} [host_link] the caller hosts by that link
+ */
+
+/** @typedef {{name?: string, logo?: string, light?: string, dark?: string, links?: [string, string][]}} Brand */
+
+/**
+ * @typedef {object} Schedule
+ * @property {string} start local to the zone
+ * @property {string} zone
+ * @property {number} minutes
+ * @property {string} [repeat]
+ * @property {string} [until]
  */
 
 /** @typedef {{id: string, name: string, email: string}} Host */

@@ -2,7 +2,7 @@
 // Relates the decisions and actions of minutes to the transcript passages that they rest on.
 import { editionsOf } from "./editions.js";
 
-/** @import { Minutes } from "./readers.js" */
+/** @import { Minutes } from "../readers.js" */
 /** @import { Item, Segment } from "./timeline.js" */
 
 /**

@@ -1,6 +1,6 @@
 // @ts-check
 // Formats values in the page's language.
-import { language, t } from "../../web/page/i18n.js";
+import { language, t } from "../../../web/page/i18n.js";
 
 /** Returns the browser's regional variant of the language, which decides the order of day and month. */
 const locale = () => navigator.languages.find((tag) => /^\w\w-\w\w$/.test(tag) && tag.startsWith(language)) ?? language;

@@ -1,0 +1,34 @@
+// @ts-check
+// The organisation's name, logo, colour and links.
+import { catalogue, t } from "../../../web/page/i18n.js";
+import { h } from "../../../web/page/ui/elements.js";
+import { icon } from "../../../web/page/ui/widgets.js";
+import { HOME } from "../state/context.js";
+
+/** @import { Brand } from "../client/api.js" */
+
+/**
+ * Applies what no view draws: the product's name in the texts, the accent colours and the tab's icon.
+ * @param {Brand} brand
+ */
+export function applyBrand({ name, logo: image, light = "", dark = "" }) {
+  if (name) Object.assign(catalogue, { product: name });
+  document.documentElement.style.setProperty("--brand-light", light);
+  document.documentElement.style.setProperty("--brand-dark", dark);
+  if (!image) return;
+  const favicon = document.querySelector("link[rel=icon]");
+  favicon?.removeAttribute("type");
+  favicon?.setAttribute("href", image);
+}
+
+/** @param {Brand} brand */
+export const logo = ({ logo: image }) =>
+  h("a", { href: HOME, class: "logo", "aria-label": `${t("product")} – ${t("home")}` },
+    image ? h("img", { src: image, alt: "" }) : icon("knot"), t("product"));
+
+/**
+ * A new tab keeps a guest's place in the waiting room.
+ * @param {Brand} brand
+ */
+export const brandLinks = ({ links = [] }) =>
+  links.map(([kind, href]) => h("a", { href, target: "_blank" }, t(`link_${kind}`)));
