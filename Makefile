@@ -39,8 +39,15 @@ build: ## build bin/maille
 effects: ## download the libraries for background blur and the noise filter, which later builds then contain
 	go run ./deploy/release effects
 
-generate: ## regenerate every .pb.go from its .proto (requires protoc)
+generate: ## regenerate the code for every .proto (requires protoc), and the bundles
 	sh proto/generate.sh
+	@$(MAKE) --no-print-directory bundles
+
+bundles: ## rebuild the pages' bundles after you edit a script, a style sheet or a text; go test fails while they are stale
+	go run -C deploy/bundler .
+
+page-dev: ## serve the pages of a running maille dev from their sources, with source maps; TARGET=http://127.0.0.1:6789 selects the console
+	go run -C deploy/bundler . -listen 127.0.0.1:7870 $(TARGET:%=-node %)
 
 docs: ## regenerate the reference pages and deploy/maille.yaml; go test fails while one of them is stale
 	go test ./node/api ./node/config ./node/config/migrate ./node/telemetry/metrics ./cmd/maille -run '^Test(ReferencePage|DeployedSample)$$' -write
@@ -58,6 +65,7 @@ lint: ## check formatting and go.mod, and run go vet and staticcheck
 		if [ -n "$$out" ]; then printf 'run gofumpt -w on these files:\n%s\n' "$$out"; exit 1; fi
 	go mod tidy -diff
 	go vet ./...
+	go vet -C deploy/bundler .
 	$(TOOL) staticcheck ./...
 
 lint-js: $(NODE_MODULES) ## run ESLint on every JavaScript file that bench/e2e/eslint.config.mjs does not exempt, and tsc on the page scripts
@@ -113,9 +121,10 @@ install-test: $(NODE_MODULES) ## install the Debian package on three systemd mac
 	@deploy/install-test.sh
 
 # Steps of acceptance groups.
+GENERATED := proto node/web/assets/bundles
 generated: generate
-	@git diff --exit-code --stat -- proto || { echo 'generated code is stale: run make generate and commit'; exit 1; }
-	@out=$$(git ls-files --others --exclude-standard -- proto); \
+	@git diff --exit-code --stat -- $(GENERATED) || { echo 'generated code is stale: run make generate and commit'; exit 1; }
+	@out=$$(git ls-files --others --exclude-standard -- $(GENERATED)); \
 		if [ -n "$$out" ]; then printf 'generated but not committed:\n%s\n' "$$out"; exit 1; fi
 
 protocol-test: $(NODE_MODULES)

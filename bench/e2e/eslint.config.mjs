@@ -56,6 +56,7 @@ export default [
       ".ci/python/venv/",
       "bench/e2e/venv/",
       "bench/out/",
+      "node/web/assets/bundles/",
       ...Object.entries(exempt).flatMap(([directory, names]) => names.map((name) => `${directory}/${name}`)),
     ],
   },

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"embed"
+	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,14 +18,14 @@ import (
 
 	"maille/bench/load/result"
 	"maille/bench/load/script"
-	"maille/node/web"
+	"maille/node/web/assets"
 )
 
 // A probe joins a load test with a real Chromium, which only watches and listens. It runs the built-in page's
 // client without its interface (page/probe.js), and posts the browser's own statistics to a server on loopback.
 
-//go:embed page
-var probePage embed.FS
+//go:embed page/index.html
+var probePage string
 
 const (
 	// probeStartTimeout allows for a busy machine.
@@ -143,8 +143,8 @@ func runChromium(ctx context.Context, url string) error {
 
 func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /assets/{name...}", web.PageAssets())
-	mux.Handle("GET "+secret+"/page/", http.StripPrefix(secret, http.FileServerFS(probePage)))
+	mux.Handle("GET /bundles/{name}", assets.Handler())
+	mux.Handle("GET "+secret+"/page/", assets.NewPage(probePage, "/"))
 	mux.HandleFunc("GET "+secret+"/order", func(w http.ResponseWriter, r *http.Request) {
 		loaded()
 		select {

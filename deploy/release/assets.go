@@ -52,12 +52,8 @@ var assets = []asset{
 // ownAssets are the directories of embedded files that were made for maille. The load tester's clips are synthetic.
 var ownAssets = []string{
 	"maille/bench/load/client/chromium", "maille/bench/load/clip/data", "maille/bench/load/report", "maille/bench/load/scenarios",
-	"maille/docs", "maille/node/admin/page", "maille/node/meet/page", "maille/node/web/page",
-	"maille/node/web/page/browser", "maille/node/web/page/client", "maille/node/web/page/media",
-	"maille/node/web/page/media/effects", "maille/node/web/page/state", "maille/node/web/page/state/layout",
-	"maille/node/web/page/state/model", "maille/node/web/page/ui", "maille/node/meet/page/guide",
-	"maille/node/meet/page/client", "maille/node/meet/page/state", "maille/node/meet/page/ui",
-	"maille/node/meet/page/groups", "maille/node/meet/page/polls", "maille/node/web/page/texts",
+	"maille/docs", "maille/node/admin/page", "maille/node/meet/page/guide",
+	"maille/node/web/assets/bundles", "maille/node/web/page", "maille/node/web/page/texts",
 	"maille/node/transcribe/document", "maille/node/transcribe/engine", "maille/node/transcribe/engine/python",
 	"maille/node/transcribe/localmodel", "maille/bench/load/page",
 	"maille/" + effects.Dir, // installEffects describes what it adds

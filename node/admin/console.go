@@ -3,12 +3,12 @@ package admin
 import (
 	"bytes"
 	"context"
-	"embed"
+	_ "embed"
 	"encoding/json"
 	"html"
 	"io"
-	"io/fs"
 	"net/http"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"maille/node/web/assets"
 	adminpb "maille/proto/admin"
 	sessionspb "maille/proto/sessions"
 )
@@ -23,8 +24,8 @@ import (
 // The console serves the web page on which operators inspect the cluster and its sessions, and drain nodes. Its data
 // comes from the admin service as JSON, with the same field names as in maille status --json.
 
-//go:embed page
-var consoleFiles embed.FS
+//go:embed page/console.html
+var consoleHTML string
 
 const (
 	// consoleTimeout limits one request. The admin service waits 2 s for an unresponsive node.
@@ -56,23 +57,20 @@ type consoleAPI interface {
 // consoleHandler serves the page at / and its assets and data under /console/. meeting is the URL of a meeting page for
 // the console to link to; empty means no link.
 func consoleHandler(admin consoleAPI, meeting string) http.Handler {
-	page, err := fs.Sub(consoleFiles, "page")
-	if err != nil {
-		panic(err) // cannot happen: the files are embedded
-	}
-	mux := http.NewServeMux()
-	index, err := fs.ReadFile(page, "console.html")
-	if err != nil {
-		panic(err) // cannot happen: the files are embedded
-	}
+	index := consoleHTML
 	if meeting != "" {
-		index = bytes.Replace(index, []byte("<html "), []byte(`<html data-meeting="`+html.EscapeString(meeting)+`" `), 1)
+		index = strings.Replace(index, "<html ", `<html data-meeting="`+html.EscapeString(meeting)+`" `, 1)
 	}
+	page := assets.NewPage(index, "/console/")
+	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
-		http.ServeContent(w, r, "console.html", time.Time{}, bytes.NewReader(index))
+		policy := strings.Replace(consolePolicy, "script-src 'self'", "script-src 'self'"+page.ScriptHashes, 1)
+		w.Header().Set("Content-Security-Policy", policy)
+		page.ServeHTTP(w, r)
 	})
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
-	mux.Handle("GET /console/", http.StripPrefix("/console/", http.FileServerFS(page)))
+	mux.Handle("GET /console/bundles/{name}", assets.Handler())
+	mux.Handle("GET /console/", http.NotFoundHandler())
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
 			FindRoom: r.FormValue("find"), MostRooms: maxConsoleRooms, Summary: r.FormValue(

@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -68,7 +70,6 @@ func TestData(t *testing.T) {
 		want string
 	}{
 		{"/", 200, "<title>maille</title>"},
-		{"/console/console.css", 200, "color-scheme"},
 		{"/console/nothing.js", 404, ""},
 		{"/nothing", 404, ""},
 		{"/console/status", 200, `"restart_risk": "lyon is missing"`},
@@ -143,11 +144,11 @@ func TestOtherPagesAreRefused(t *testing.T) {
 // internet access.
 func TestPageAvoidsHTMLInjectionAndExternalResources(t *testing.T) {
 	bad := regexp.MustCompile(`innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|https?://[^w]|style=|\son\w+=`)
-	err := fs.WalkDir(consoleFiles, ".", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir("page", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		b, err := consoleFiles.ReadFile(path)
+		b, err := os.ReadFile(path)
 		if found := bad.Find(b); found != nil {
 			t.Errorf("%s has %s", path, found)
 		}

@@ -8,16 +8,13 @@ import (
 	"maille/node/web"
 )
 
-//go:embed page
-var pageFiles embed.FS
-
-const assetsPath = HomePath + "assets/"
+//go:embed page/guide/*.webp
+var screenshots embed.FS
 
 // servePages serves the same page for every link, so that only the JSON API has to check links. The page repairs a link that a
 // mail client has changed.
 func (s *Service) servePages() {
-	assets := web.NewAssets(assetsPath, pageFiles)
-	page := web.Page(s.opts.Regions, assets, "main.js", "service.css")
+	page := web.Page(s.opts.Regions, "service")
 	unlisted := func(w http.ResponseWriter, r *http.Request) {
 		if r.PathValue("id") == "api" {
 			http.NotFound(w, r)
@@ -31,5 +28,10 @@ func (s *Service) servePages() {
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
 		s.api.Deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}
-	s.api.Deps.HTTP.Handle("GET "+assetsPath+"{name...}", assets)
+	s.api.Deps.HTTP.HandleFunc("GET "+HomePath+"assets/guide/{name}", serveScreenshot)
+}
+
+// serveScreenshot serves an image of the guide. Its URL has no hash, so that a node of any release can answer.
+func serveScreenshot(w http.ResponseWriter, r *http.Request) {
+	http.ServeFileFS(w, r, screenshots, "page/guide/"+r.PathValue("name"))
 }

@@ -9,6 +9,7 @@ import (
 	"path"
 	"time"
 
+	"maille/node/web/assets"
 	"maille/node/web/effects"
 )
 
@@ -27,8 +28,8 @@ func serveLibrary(w http.ResponseWriter, r *http.Request) {
 	info, _ := f.Stat() // cannot fail for an embedded file
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(libraryTimeout))
 	w.Header().Set("Content-Type", cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"))
-	describeAsset(w.Header(), info.Name(), revalidate, acceptsGzip(r))
-	if acceptsGzip(r) {
+	assets.Describe(w.Header(), info.Name(), assets.Revalidate, assets.AcceptsGzip(r))
+	if assets.AcceptsGzip(r) {
 		http.ServeContent(w, r, name, time.Time{}, f.(io.ReadSeeker))
 	} else if plain, err := gzip.NewReader(f); err == nil { // some proxies remove Accept-Encoding
 		_, _ = io.Copy(w, plain)

@@ -24,7 +24,7 @@ func (p *page) policy(r *http.Request) string {
 	}
 	return strings.Join([]string{
 		"default-src 'none'",
-		"script-src 'self' 'wasm-unsafe-eval' " + p.index.importMapSource, // WebAssembly, for package effects
+		"script-src 'self' 'wasm-unsafe-eval'" + p.index.ScriptHashes, // WebAssembly, for package effects
 		"style-src 'self'",
 		"img-src 'self'",
 		"media-src " + strings.Join(media, " "),

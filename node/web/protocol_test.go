@@ -3,6 +3,7 @@ package web
 import (
 	"encoding/base64"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -18,7 +19,7 @@ import (
 
 // The page's message field tables match the node's protobuf definitions.
 func TestMessageTables(t *testing.T) {
-	source, err := files.ReadFile("page/client/messages.js")
+	source, err := os.ReadFile("page/client/messages.js")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"embed"
 	"encoding/json"
 	"io/fs"
 	"path"
@@ -8,13 +9,17 @@ import (
 	"sync"
 )
 
+//go:embed page/texts
+var textFiles embed.FS
+
 // texts holds the page's texts by language and key, except those with plural forms.
 var texts = sync.OnceValue(func() map[string]map[string]string {
 	all := make(map[string]map[string]string)
-	names, _ := fs.Glob(files, "page/texts/*.json") // the pattern is valid
+	names, _ := fs.Glob(textFiles, "page/texts/*.json") // the pattern is valid
 	for _, name := range names {
+		body, _ := textFiles.ReadFile(name) // embedded, so it cannot fail
 		var sections map[string]map[string]any
-		if err := json.Unmarshal(read(files, strings.TrimPrefix(name, "page/")), &sections); err != nil {
+		if err := json.Unmarshal(body, &sections); err != nil {
 			panic(err) // cannot happen: the files are embedded, and tested
 		}
 		table := make(map[string]string)

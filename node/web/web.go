@@ -6,19 +6,15 @@
 package web
 
 import (
-	"embed"
 	"encoding/json"
-	"fmt"
 	"html"
 	"log/slog"
 	"net/http"
 	"strings"
 
 	"maille/node/signal"
+	"maille/node/web/assets"
 )
-
-//go:embed page
-var files embed.FS
 
 // Region describes one node that clients may join through.
 type Region struct {
@@ -81,7 +77,7 @@ const maxName = 256
 
 type page struct {
 	opts  Options
-	index index
+	index assets.Page
 }
 
 // Handler serves GET and HEAD for / and /r/{room} (the page), /assets/, /regions.json, /links.json and
@@ -91,14 +87,14 @@ func Handler(opts Options) http.Handler {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &page{opts: opts, index: newIndex("<html ", rootTag(opts), PageAssets())}
+	p := &page{opts: opts, index: newIndex(rootTag(opts), "call")}
 	mux := http.NewServeMux()
 	// These requests are cross-origin: the page measures the round-trip time to every region, and livekit-client checks
 	// whether its node is available again.
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
-	mux.Handle("GET /assets/{name...}", PageAssets())
-	mux.HandleFunc("GET /assets/libraries/{name}", serveLibrary)
+	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler())
+	mux.HandleFunc("GET "+assetsPath+"libraries/{name}", serveLibrary)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)
 	mux.HandleFunc("GET /unresponsive.json", p.serveUnresponsive)
@@ -112,14 +108,10 @@ func Handler(opts Options) http.Handler {
 	return mux
 }
 
-// Page serves the page with another entry module instead of app.js, and with one more style sheet. Both are names in
-// assets. A feature uses it to build on the pre-join and call screens; see page/call.js. Handler and assets must be
-// served on the same origin.
-func Page(regions func() []Region, assets *Assets, script, stylesheet string) http.Handler {
-	entry := fmt.Sprintf(`<link rel="stylesheet" href="%s"><script type="module" src="%s">`,
-		html.EscapeString(assets.prefix+stylesheet), html.EscapeString(assets.prefix+script))
-	index := newIndex(`<script type="module" src="/assets/app.js">`, entry, PageAssets(), assets)
-	p := &page{opts: Options{Regions: regions}, index: index}
+// Page serves the page with another script and style sheet, which are the bundles of that name. A feature uses it to
+// build on the pre-join and call screens; see page/call.js. Handler must be served on the same origin.
+func Page(regions func() []Region, bundle string) http.Handler {
+	p := &page{opts: Options{Regions: regions}, index: newIndex(rootTag(Options{}), bundle)}
 	return http.HandlerFunc(p.serveIndex)
 }
 
@@ -163,7 +155,7 @@ func (p *page) serveIndex(w http.ResponseWriter, r *http.Request) {
 	h.Set("Referrer-Policy", "no-referrer") // the URL contains the room name
 	h.Set("Permissions-Policy", "camera=(self), microphone=(self), display-capture=(self), autoplay=(self)")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
-	p.index.serve(w, r, revalidate)
+	p.index.ServeHTTP(w, r)
 }
 
 func (p *page) regions() []Region {

@@ -1,11 +1,10 @@
 package web
 
 import (
-	"compress/gzip"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"io"
-	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"path"
@@ -72,8 +71,7 @@ func TestStuckNode(t *testing.T) {
 
 func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	w := get(t, Options{Regions: func() []Region { return regions }}, "GET", "/", "Accept", "text/html")
-	_, source := importMapOf(t, w.Body.String())
-	want := "default-src 'none'; script-src 'self' 'wasm-unsafe-eval' " + source + "; " +
+	want := "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'" + inlineHashes(w.Body.String()) + "; " +
 		"style-src 'self'; img-src 'self'; " +
 		"media-src 'self' blob: https://paris.example http://127.0.0.1:7890; " +
 		"connect-src 'self' ws://example.com wss://example.com " +
@@ -85,75 +83,58 @@ func TestPolicyAllowsOnlyNodes(t *testing.T) {
 	}
 }
 
-// The page's files comply with the Content-Security-Policy: nothing is inline, loaded from another server, or missing.
+// inlineHashes returns the source expressions that allow a page's inline scripts, in the order of their names.
+func inlineHashes(page string) (hashes string) {
+	for _, script := range regexp.MustCompile(`(?s)<script>(.*?)</script>`).FindAllStringSubmatch(page, -1) {
+		sum := sha256.Sum256([]byte(script[1]))
+		hashes += " 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+	}
+	return hashes
+}
+
+// The page complies with the Content-Security-Policy: no style or handler is inline, and no file is on another server.
 func TestPageCompliesWithPolicy(t *testing.T) {
-	refs := regexp.MustCompile(`(?:src|href)="([^#"]+)"|from "([^"]+)"`)
-	inline := regexp.MustCompile(`<script>|<style|\sstyle="|\son[a-z]+="|javascript:|https?://`)
-	top, _ := fs.Glob(files, "page/*.*")
-	nested, _ := fs.Glob(files, "page/*/*.*")
-	for _, file := range append(top, nested...) {
-		body, err := files.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	inline := regexp.MustCompile(`<script>[^{]|<style|\sstyle="|\son[a-z]+="|javascript:|https?://`)
+	if found := inline.FindString(indexHTML); found != "" {
+		t.Errorf("index.html holds %q", found)
+	}
+}
+
+func TestBrowsersKeepBundlesButNotThePage(t *testing.T) {
+	for _, bundle := range []string{"call", "service"} {
+		page := httptest.NewRecorder()
+		Page(nil, bundle).ServeHTTP(page, httptest.NewRequest("GET", "/m/", nil))
+		if got := page.Header().Get("Cache-Control"); got != "no-cache" {
+			t.Errorf("the page has %q, so a browser would miss an upgrade", got)
 		}
-		if strings.HasSuffix(file, ".html") {
-			if found := inline.FindString(string(body)); found != "" {
-				t.Errorf("%s holds %q", file, found)
+		var names []string
+		for _, match := range regexp.MustCompile(`(?:src|href)="([^#"]+)"`).FindAllStringSubmatch(page.Body.String(), -1) {
+			w := get(t, Options{}, "GET", match[1])
+			if got := w.Header().Get("Cache-Control"); w.Code != 200 || got != "max-age=31536000, immutable" {
+				t.Errorf("%s: HTTP %d with %q", match[1], w.Code, got)
 			}
+			name, _, _ := strings.Cut(path.Base(match[1]), ".")
+			names = append(names, name+path.Ext(match[1]))
 		}
-		for _, m := range refs.FindAllStringSubmatch(string(body), -1) {
-			name := strings.TrimPrefix(path.Join(path.Dir(file), strings.TrimPrefix(m[1]+m[2], "/assets/")), "page/")
-			if w := get(t, Options{}, "GET", "/assets/"+name); w.Code != 200 {
-				t.Errorf("%s needs %s, which is not served", file, name)
-			}
+		if diff := cmp.Diff([]string{"icon.svg", bundle + ".css", bundle + ".js"}, names); diff != "" {
+			t.Error(diff)
 		}
 	}
 }
 
-func TestPageWithAnotherScript(t *testing.T) {
+func TestPageWithAnotherBundleHasTheSameHeaders(t *testing.T) {
 	list := func() []Region { return regions }
 	w := httptest.NewRecorder()
-	Page(list, NewAssets("/m/", files), "demo.js", "floating.css").ServeHTTP(w, httptest.NewRequest("GET", "/m/", nil))
-	for text, want := range map[string]bool{
-		`src="/m/demo.js?v=`: true, `href="/m/floating.css?v=`: true, `src="/assets/app.js`: false,
-	} {
-		if strings.Contains(w.Body.String(), text) != want {
-			t.Errorf("page contains %s: %t, want %t", text, !want, want)
-		}
-	}
-	imports, source := importMapOf(t, w.Body.String())
-	if imports["/m/dom.js"] == "" || imports["/assets/dom.js"] == "" {
-		t.Errorf("the import map lacks one of the two directories: %v", imports)
-	}
+	Page(list, "service").ServeHTTP(w, httptest.NewRequest("GET", "/m/", nil))
 	plain := get(t, Options{Regions: list}, "GET", "/r/standup")
-	_, plainSource := importMapOf(t, plain.Body.String())
 	for name, same := range map[string]bool{"Content-Security-Policy": true, "Referrer-Policy": true, "ETag": false} {
-		got, other := w.Header().Get(name), strings.Replace(plain.Header().Get(name), plainSource, source, 1)
-		if (got == other) != same {
+		if got, other := w.Header().Get(name), plain.Header().Get(name); (got == other) != same {
 			t.Errorf("%s is %q, and %q for the plain page", name, got, other)
 		}
 	}
 }
 
-func TestAssetsAreCompressed(t *testing.T) {
-	plain, packed := get(t, Options{}, "GET", "/assets/app.js", "Accept-Encoding", "gzip;q=0"), get(t, Options{}, "GET", "/assets/app.js", "Accept-Encoding", "br, gzip")
-	z, err := gzip.NewReader(packed.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if body, _ := io.ReadAll(z); string(body) != plain.Body.String() || packed.Header().Get("ETag") == plain.Header().Get("ETag") {
-		t.Error("the two codings differ in content, or share an ETag")
-	}
-}
-
-func TestAssets(t *testing.T) {
-	w := get(t, Options{}, "GET", "/assets/app.js")
-	if got := w.Header().Get("Content-Type"); w.Code != 200 || !strings.HasPrefix(got, "text/javascript") {
-		t.Errorf("app.js: %d %s", w.Code, got)
-	}
-	if w := get(t, Options{}, "GET", "/assets/app.js", "If-None-Match", w.Header().Get("ETag")); w.Code != http.StatusNotModified {
-		t.Errorf("known app.js: %d", w.Code)
-	}
+func TestOtherFilesAreNotServed(t *testing.T) {
 	for _, path := range []string{"/assets/index.html", "/assets/..%2fweb.go", "/assets/", "/nothing"} {
 		if w := get(t, Options{}, "GET", path); w.Code != http.StatusNotFound {
 			t.Errorf("%s: %d", path, w.Code)

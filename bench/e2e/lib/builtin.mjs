@@ -4,36 +4,31 @@ import { until } from "./check.mjs";
 import { Person } from "./people.mjs";
 
 /** Runs in the lobby. */
-export async function installClient() {
-  const [{ Meeting }, { Source }, { track }] = await Promise.all(["meeting", "client/messages", "client/roster"].map((name) => import(`${location.origin}/assets/${name}.js`)));
-  let session, controller;
-  const { run } = Meeting.prototype;
-  Meeting.prototype.run = function (...args) {
-    [session, controller] = [args[0], this.controller];
-    return run.apply(this, args);
-  };
+export function installClient() {
+  const SOURCES = { camera: 1, microphone: 2, screen_share: 3, screen_share_audio: 4 }; // livekit.TrackSource
+  const call = () => globalThis.maille?.meeting;
   const toggle = (input) => (on) => {
-    if (controller.state.inputs[input].wanted !== on) document.getElementById(input).click();
+    if (call().controller.state.inputs[input].wanted !== on) document.getElementById(input).click();
   };
   window.client = {
-    get session() { return session; },
+    get session() { return call()?.session; },
     camera: toggle("camera"),
     microphone: toggle("microphone"),
     screen: toggle("screen"),
-    sender: (input) => session.publisher.pc.getSenders().find((sender) => sender.track && sender.track === controller.track(input)),
+    sender: (input) => call().session.publisher.pc.getSenders().find((sender) => sender.track && sender.track === call().controller.track(input)),
     async sent() {
       const layers = async (input, source) => [...(await this.sender(input)?.getStats())?.values() ?? []].filter((row) => row.type === "outbound-rtp").map((row) => ({ ...row, source }));
       return [...await layers("camera", "camera"), ...await layers("screen", "screen_share")];
     },
-    connected: () => Boolean(session?.begun && !session.recovering && !session.ended),
-    joined: () => ({ server: { region: session.self.region }, peers: [session.publisher, session.subscriber].filter(Boolean).length }),
-    cameraHeight: () => controller.track("camera")?.getSettings().height,
+    connected: () => Boolean(call()?.session?.begun && !call().session.recovering && !call().session.ended),
+    joined: () => ({ server: { region: call().session.self.region }, peers: [call().session.publisher, call().session.subscriber].filter(Boolean).length }),
+    cameraHeight: () => call().controller.track("camera")?.getSettings().height,
     remote(identity, source) {
-      const person = session.roster.people.get(identity) ?? session.roster.list().find((p) => p.shortName === identity);
-      const media = person && session.media.get(track(person, Source[source.toUpperCase()])?.sid);
+      const person = call().session.roster.people.get(identity) ?? call().session.roster.list().find((p) => p.shortName === identity);
+      const media = person && call().session.media.get([...person.tracks.values()].find((track) => track.source === SOURCES[source])?.sid);
       if (!media) return {};
       return {
-        receiver: session.subscriber?.pc.getReceivers().find((r) => r.track === media),
+        receiver: call().session.subscriber?.pc.getReceivers().find((r) => r.track === media),
         element: [...document.querySelectorAll("video, audio")].find((e) => e.srcObject?.getTracks().includes(media)),
       };
     },
@@ -42,7 +37,7 @@ export async function installClient() {
       const { element } = this.remote(identity, source);
       const width = { LOW: 160, MEDIUM: 640, HIGH: 960 }[level];
       Object.assign(element.style, { width: `${width}px`, height: `${(width * 9) / 16}px` });
-      session.on.change();
+      call().session.on.change();
     },
   };
 }

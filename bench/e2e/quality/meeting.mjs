@@ -11,7 +11,8 @@ import { openOffice, PATH } from "../workday/office.mjs";
 import { restingFrame, shareDocument } from "../workday/page/document.mjs";
 import { legibility } from "../workday/presenting.mjs";
 import { similarity } from "./footage.mjs";
-import { layOut, sampledFrames, sampleFrames } from "./page/viewer.mjs";
+import { arrange, RATIO } from "../../../node/web/page/state/layout/stage.js";
+import { gridSize, resize, sampledFrames, sampleFrames } from "./page/viewer.mjs";
 
 const WINDOW = { width: 1280, height: 720 };
 const SLOW_LINE = { ...PATH, rate: 400_000, oneWay: true };
@@ -95,7 +96,11 @@ export async function filmFace(ctx, camera, seconds) {
   await playback.advances("decoded", 1);
   for (const [view, participants] of [["2", 2], ["4", 4], ["10", 10], ["slow", 2]]) {
     if (view === "slow") await meeting.narrow();
-    const tile = await viewer.do(5, layOut, participants);
+    const grid = await viewer.do(5, gridSize);
+    // In a call of two, the other participant fills the stage.
+    const { width } = arrange(participants === 2 ? 1 : participants, grid.width, grid.height, false).tile;
+    const tile = { width, height: Math.round(width / RATIO) };
+    await viewer.do(5, resize, tile);
     if (participants > 2) await awaitLayer(sender, playback, tile);
     await sleep(participants > 2 ? SETTLE_TIME : RAMP_TIME);
     const sample = () => viewer.do(2 * seconds + 10, sampleFrames, SAMPLES, 1000 * seconds / SAMPLES);

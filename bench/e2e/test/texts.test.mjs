@@ -13,7 +13,7 @@ const placesOf = (text) => [...new Set(text.match(/\{\w+\}/g))].sort();
 function scan(names, pattern) {
   const files = ["meet/", "web/"].flatMap((directory) =>
     readdirSync(new URL(directory, NODE), { recursive: true }).map((name) => directory + name));
-  const found = files.filter((name) => names.test(name))
+  const found = files.filter((name) => names.test(name) && !name.startsWith("web/assets/bundles/"))
     .flatMap((name) => [...readFileSync(new URL(name, NODE), "utf8").matchAll(pattern)].map((match) => match[1]));
   assert.ok(found.length > 0, `nothing matches ${pattern}`);
   return found;

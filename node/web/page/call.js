@@ -76,6 +76,7 @@ export function prepare(extension) {
       }
       const { url, region, regions } = lobby.take();
       const meeting = new Meeting({ room: choice.room, admission, extension, controller, onEnd });
+      Object.assign(globalThis, { maille: { meeting } }); // for the browser tests and the developer console
       const bases = order(url, location.origin, regions);
       const session = new Session({ regions, bases, token: admission.token, region, on: meeting.handlers() });
       meeting.run(session, admission.renew);

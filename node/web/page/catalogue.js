@@ -1,5 +1,7 @@
 // @ts-check
-// Reads a language's file in the directory "texts", and fills in its sentences. It does not change the page.
+// Reads a language's file in the directory "texts", and fills in its sentences.
+import { loadAsset } from "./browser/assets.js";
+import { showLoadFailure } from "./browser/loadfailure.js";
 
 /** Each has a file of that name. node/web/texts.go reads them too. */
 export const LANGUAGES = ["en", "fr", "de", "nl"];
@@ -15,10 +17,24 @@ export const LANGUAGES = ["en", "fr", "de", "nl"];
  */
 export const flatten = (sections) => Object.assign({}, ...Object.values(sections));
 
-/** @param {string} language */
+/** In ms. A file of 20 kB arrives within this time at 20 kbit/s. */
+const DOWNLOAD_TIMEOUT = 10_000;
+
+/**
+ * No screen can be drawn without its texts, so a failure is also shown to the user.
+ * @param {string} language
+ */
 export async function download(language) {
-  const response = await fetch(new URL(`texts/${language}.json`, import.meta.url));
-  return flatten(await response.json());
+  try {
+    return await loadAsset(`texts-${language}.json`, async (url) => {
+      const response = await fetch(url, { signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT) });
+      if (!response.ok) throw new Error(`failed to load ${url}: HTTP ${response.status}`);
+      return flatten(await response.json());
+    });
+  } catch (err) {
+    showLoadFailure();
+    throw err;
+  }
 }
 
 /** In French, "de" becomes "d’" before these: Odile, Hélène and Yves, but not Yann. */

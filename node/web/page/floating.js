@@ -1,5 +1,6 @@
 // @ts-check
 // Picture-in-picture: a small window above the others, in which a presenter still sees the meeting.
+import { addStyleSheet } from "./browser/assets.js";
 import { showVideo } from "./media/playback.js";
 import { byId, element } from "./dom.js";
 import { language } from "./i18n.js";
@@ -57,7 +58,7 @@ export class FloatingWindow {
     const { document: page } = this.#window = await documents.requestWindow({ width: 400, height: 320 });
     page.documentElement.lang = language;
     page.title = document.title;
-    page.head.append(...["style", "floating"].map((name) => element("link", { rel: "stylesheet", href: `${location.origin}/assets/${name}.css` })));
+    addStyleSheet(page, "floating.css").catch(console.error);
     page.body.append(element("main", {}, ...this.#figures.map(({ root }) => root)),
       element("footer", {}, this.#privacy, this.#status, this.#answers, ...this.#buttons));
     this.#window.addEventListener("pagehide", () => {

@@ -1,20 +1,19 @@
 // What the benchmark runs in the viewer's page. The functions are serialised, so each must be self-contained.
 
+/** @returns {{width: number, height: number}} */
+export function gridSize() {
+  const { width, height } = document.getElementById("grid").getBoundingClientRect();
+  return { width, height };
+}
+
 /**
- * Gives the sender's video the size that the page's layout has for a number of participants.
+ * Sets the size of the sender's video.
  * @param {object} client
- * @param {number} participants
- * @returns {Promise<{width: number, height: number}>}
+ * @param {{width: number, height: number}} size
  */
-export async function layOut(client, participants) {
-  const { arrange, RATIO } = await import(`${location.origin}/assets/state/layout/stage.js`);
-  const grid = document.getElementById("grid").getBoundingClientRect();
-  // In a call of two, the other participant fills the stage.
-  const { width } = arrange(participants === 2 ? 1 : participants, grid.width, grid.height, false).tile;
-  const height = Math.round(width / RATIO);
+export function resize(client, { width, height }) {
   Object.assign(client.remote("sender", "camera").element.style, { width: `${width}px`, height: `${height}px` });
   client.session.on.change();
-  return { width, height };
 }
 
 /**

@@ -1,5 +1,6 @@
 // @ts-check
 // Blurs a camera's background. Only composed frames reach the output track, so a failure freezes it and reveals nothing.
+import { loadAsset } from "../../browser/assets.js";
 import { element } from "../../dom.js";
 import { loadSegmenter } from "./segmenter.js";
 
@@ -77,6 +78,19 @@ class Composer {
 }
 
 /**
+ * @param {string} url of clock.js
+ * @returns {Promise<Worker>} once it has answered
+ */
+function startClock(url) {
+  const worker = new Worker(url);
+  worker.postMessage(0);
+  return new Promise((resolve, reject) => {
+    worker.onmessage = () => resolve(worker);
+    worker.onerror = () => reject(new Error(`failed to start ${url}`));
+  });
+}
+
+/**
  * @param {Segmenter} segmenter
  * @param {Capture} capture
  * @param {(err: unknown) => void} failed
@@ -84,20 +98,30 @@ class Composer {
  */
 function blur(segmenter, capture, failed) {
   const video = element("video", { muted: true, playsInline: true, srcObject: new MediaStream([capture.track]) });
-  const composer = new Composer(), clock = new Worker("/assets/media/effects/clock.js");
-  clock.onerror = failed;
-  clock.onmessage = () => {
+  const composer = new Composer();
+  /** @type {Worker | undefined} */
+  let clock;
+  let released = false;
+  const draw = () => {
     const start = performance.now();
     idle = idle.then(() => within(STALL_TIMEOUT, composer.draw(segmenter, video))).then(() => {
       const took = performance.now() - start; // a slow computer lowers the frame rate, and keeps time for the meeting
-      clock.postMessage(Math.max(FRAME_INTERVAL - took, took / 2));
+      clock?.postMessage(Math.max(FRAME_INTERVAL - took, took / 2));
     }, (err) => {
       loading = undefined;
       failed(err);
     });
   };
-  video.play().then(() => clock.postMessage(0), failed);
+  video.play().then(() => loadAsset("clock.js", startClock)).then((worker) => {
+    if (released) return worker.terminate();
+    clock = Object.assign(worker, { onmessage: draw, onerror: failed });
+    draw();
+  }, failed);
+  const release = () => {
+    released = true;
+    clock?.terminate();
+  };
   const [track] = composer.output.canvas.captureStream().getTracks();
   track.contentHint = "motion"; // a canvas would be encoded like a screen
-  return { ...capture, track, source: capture.track, release: () => clock.terminate() };
+  return { ...capture, track, source: capture.track, release };
 }

@@ -1,0 +1,68 @@
+// @ts-check
+// Retries the page's script and style sheet, and reports a page that stays blank. It is inlined before them in the
+// HTML, so it needs no request of its own. If a proxy's Content-Security-Policy blocks it, the page loads without it.
+import { appendResource } from "./assets.js";
+import { hideLoadFailure, showLoadFailure } from "./loadfailure.js";
+import { retry } from "./retry.js";
+
+/** In ms. The page loads within this time at 130 kbit/s. The message disappears if it loads later. */
+const LOAD_TIMEOUT = 20_000;
+
+/** @type {Set<Element>} those of the page's script and style sheet that have loaded */
+const loaded = new Set();
+
+/**
+ * @param {unknown} target
+ * @returns {target is HTMLScriptElement | HTMLLinkElement}
+ */
+const isEssential = (target) => target instanceof Element && target.hasAttribute("data-essential");
+const essentials = () => [...document.querySelectorAll("[data-essential]")].filter(isEssential);
+let overdue = false;
+
+/** @param {Element} element */
+function markLoaded(element) {
+  loaded.add(element);
+  if (overdue && essentials().every((other) => loaded.has(other))) hideLoadFailure();
+}
+
+/** @param {HTMLScriptElement | HTMLLinkElement} element which has failed */
+async function replace(element) {
+  const original = element instanceof HTMLScriptElement ? element.src : element.href;
+  try {
+    await retry(original, async (url) => {
+      if (url === original) throw new Error("the element has made the first attempt");
+      if (element instanceof HTMLScriptElement) await appendResource(document, "script", { type: "module", src: url });
+      else await appendResource(document, "link", { rel: "stylesheet", href: url });
+    });
+    markLoaded(element);
+  } catch (err) {
+    console.error(err);
+    showLoadFailure();
+  }
+}
+
+// The events of a resource do not bubble.
+document.addEventListener("load", ({ target }) => {
+  if (isEssential(target)) markLoaded(target);
+}, true);
+document.addEventListener("error", ({ target }) => {
+  if (isEssential(target)) replace(target);
+}, true);
+
+// An exception while the script starts.
+addEventListener("error", ({ filename }) => {
+  if (filename?.includes("/bundles/") && !document.body.innerText.trim()) showLoadFailure();
+});
+
+// A request that hangs.
+setTimeout(() => {
+  const missing = essentials().filter((element) => !loaded.has(element));
+  if (missing.length === 0) return;
+  overdue = true;
+  showLoadFailure();
+  for (const element of missing.filter((other) => other instanceof HTMLLinkElement)) {
+    // A pending style sheet blocks rendering, and would hide the message.
+    element.remove();
+    replace(element);
+  }
+}, LOAD_TIMEOUT);
