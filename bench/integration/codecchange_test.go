@@ -28,6 +28,7 @@ func requestKeyframes(t *testing.T, c *Client, limit time.Duration, done func() 
 
 func TestUndecodableVideoGetsTheBackupCodec(t *testing.T) {
 	browser := client.Options{SDK: livekit.ClientInfo_JS}
+	page, oldPage := client.Options{BuiltInPage: true}, client.Options{BuiltInPage: true, PageV130: true}
 	for name, tt := range map[string]struct {
 		viewer     client.Options
 		encryption livekit.Encryption_Type
@@ -39,8 +40,9 @@ func TestUndecodableVideoGetsTheBackupCodec(t *testing.T) {
 		"missing key":                {viewer: browser, encryption: livekit.Encryption_GCM},
 		"decoder lost in background": {viewer: browser, playsFor: 3 * time.Second},
 		"periodic requests of pion":  {},
-		"report":                     {reports: true, want: true},
-		"report with a missing key":  {reports: true, encryption: livekit.Encryption_GCM},
+		"report":                     {viewer: page, reports: true, want: true},
+		"report as in v1.3.0":        {viewer: oldPage, reports: true, want: true},
+		"report with a missing key":  {viewer: page, reports: true, encryption: livekit.Encryption_GCM},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -56,7 +58,7 @@ func TestUndecodableVideoGetsTheBackupCodec(t *testing.T) {
 				asked := func() bool { return slices.Contains(ann.Subscribed(sid, "vp8"), true) }
 				start := time.Now()
 				if tt.reports {
-					bob.Subscribe(false, livekit.UndecodablePrefix+sid)
+					bob.Send(livekit.Request(&livekit.UndecodableVideo{TrackSid: sid}))
 					time.Sleep(time.Second)
 				} else {
 					requestKeyframes(t, bob, 5*time.Second, asked)
@@ -92,7 +94,7 @@ func TestCodecChangeKeepsTheOldStream(t *testing.T) {
 					viewer.WaitPackets(sid, 30)
 					viewer.Track(sid).Longest.Store(0)
 				}
-				viewers[1].Subscribe(false, livekit.UndecodablePrefix+sid)
+				viewers[1].Send(livekit.Request(&livekit.UndecodableVideo{TrackSid: sid}))
 				ann.Wait("a request for VP8", func() bool { return slices.Contains(ann.Subscribed(sid, "vp8"), true) })
 				backup, err := v.PublishBackup(t.Context(), 1, 1, 200) // its first frame takes a second
 				check(t, err)

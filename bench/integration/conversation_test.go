@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/room"
 	"maille/node/sip/dsp"
 	"maille/node/sip/prompts"
 	"maille/proto/livekit"
@@ -87,7 +86,9 @@ func TestParticipantChoosesLanguage(t *testing.T) {
 		host := c.visit("paris", "Host", c.createMeeting("paris", "").HostLink).enters("host")
 		host.act("transcription", object{"on": true, "language": "fr"})
 		microphone := newTalker(host.Client, livekit.Encryption_NONE)
-		for _, attributes := range []map[string]string{{room.SpokenLanguageAttribute: "de"}, {room.SpokenLanguageAttribute: "it", "other": "x"}} {
+		for _, attributes := range []map[string]string{
+			{livekit.SpokenLanguageAttribute: "de"}, {livekit.SpokenLanguageAttribute: "it", "other": "x"},
+		} {
 			microphone.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_UpdateMetadata{
 				UpdateMetadata: &livekit.UpdateParticipantMetadata{Name: "Host", Attributes: attributes},
 			}})

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maille/node/room"
 	"maille/proto/livekit"
 )
 
@@ -25,7 +24,7 @@ func TestWhoMayMarkARoomMicrophone(t *testing.T) {
 		ann := c.visit("paris", "Ann", m.GuestLink).enters("guest")
 		expect := func(after, want string) {
 			t.Helper()
-			if got := host.sees(hall).GetAttributes(); got == nil || got[room.RoomMicrophoneAttribute] != want {
+			if got := host.sees(hall).GetAttributes(); got == nil || got[livekit.RoomMicrophoneAttribute] != want {
 				t.Errorf("after %s, the attributes are %v, want the mark %q", after, got, want)
 			}
 		}
@@ -35,7 +34,7 @@ func TestWhoMayMarkARoomMicrophone(t *testing.T) {
 		host.expect("invalid", "POST room-microphone", object{"on": true})
 		host.expect("invalid", "POST room-microphone", object{"identity": hall.ownIdentity})
 		host.expect("not_in_meeting", "POST room-microphone", object{"identity": "nobody", "on": true})
-		hall.setAttributes(map[string]string{room.RoomMicrophoneAttribute: "true"})
+		hall.setAttributes(map[string]string{livekit.RoomMicrophoneAttribute: "true"})
 		expect("refused requests", "")
 
 		host.act("room-microphone", order(true))
@@ -47,9 +46,9 @@ func TestWhoMayMarkARoomMicrophone(t *testing.T) {
 		expect("a new connection", "true")
 
 		host.act("transcription", object{"on": true})
-		hall.setAttributes(map[string]string{room.RoomMicrophoneAttribute: ""})
+		hall.setAttributes(map[string]string{livekit.RoomMicrophoneAttribute: ""})
 		expect("its user has removed it", "")
-		hall.setAttributes(map[string]string{room.RoomMicrophoneAttribute: "true"})
+		hall.setAttributes(map[string]string{livekit.RoomMicrophoneAttribute: "true"})
 		expect("its user's mark", "true")
 
 		host.act("cohost", object{"identity": ann.ownIdentity, "on": true})
@@ -64,7 +63,7 @@ func TestHostMarksACallersMicrophone(t *testing.T) {
 		speakerphone := dial("+33601")
 		defer speakerphone.close()
 		host.act("room-microphone", object{"identity": host.seesCaller("Phone 3601").Identity, "on": true})
-		if p := host.seesCaller("Phone 3601"); p.Attributes[room.RoomMicrophoneAttribute] != "true" {
+		if p := host.seesCaller("Phone 3601"); p.Attributes[livekit.RoomMicrophoneAttribute] != "true" {
 			t.Errorf("the caller's attributes are %v", p.Attributes)
 		}
 	})

@@ -38,7 +38,7 @@ func TestSharedAudio(t *testing.T) {
 			s.Mute(mics[i], true)
 		}
 		time.Sleep(time.Second)
-		page.Subscribe(true, livekit.SharedAudio)
+		page.Send(livekit.Request(&livekit.SharedAudioRequest{Enabled: true}))
 		time.Sleep(7 * time.Second) // unused remote tracks would be closed by now
 
 		// speak unmutes a microphone for 50 packets a second, and checks what arrives on all streams together.

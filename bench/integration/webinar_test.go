@@ -86,9 +86,7 @@ func TestAudienceIsNamedOnlyAfterWritingOrSpeaking(t *testing.T) {
 		bob.act("hand", object{"raised": true})
 		bob.OpenData()
 		bob.SendData(true, []byte(`{"type":"reactionReceived","data":{"emoji":"clapping-hands"}}`))
-		eve.Send(&livekit.SignalRequest{Message: &livekit.SignalRequest_Subscription{
-			Subscription: &livekit.UpdateSubscription{TrackSids: []string{livekit.FullRoster}, Subscribe: true},
-		}})
+		eve.Send(livekit.Request(new(livekit.FullRosterRequest)))
 		expect("after a hand and a reaction", "Host")
 		eve.Resume()
 		expect("after a resume", "Host")

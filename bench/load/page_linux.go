@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"maille/bench/load/client"
 	"maille/node/auth"
 	"maille/proto/livekit"
+	"maille/proto/pagev130"
 )
 
 // This file has what a participant does differently with Plan.BuiltInPage. It follows node/web/page/client/subscriptions.js.
@@ -37,12 +37,16 @@ func (p *participant) subscribeAsPage(c *client.Client, sizes map[string]request
 		}
 		p.requested[sid] = size
 	}
-	heard, unheard := p.hear(c.Join().GetServerInfo().GetDebugInfo())
+	wasShared := p.shared
+	heard, unheard := p.hear(pagev130.Features(c.Join().GetServerInfo()))
 	if dropped = append(dropped, unheard...); len(heard) > 0 {
 		added[request{}] = heard
 	}
 
 	// A closed connection is detected elsewhere.
+	if p.shared && !wasShared {
+		_ = c.Send(livekit.Request(&livekit.SharedAudioRequest{Enabled: true}))
+	}
 	if len(dropped) > 0 {
 		_ = c.Subscribe(false, dropped...)
 	}
@@ -65,16 +69,17 @@ func (p *participant) slowListeners(sizes map[string]request) {
 	}
 }
 
-// hear returns the changes to the audio subscriptions, given the extensions that the server offers.
-func (p *participant) hear(extensions string) (added, dropped []string) {
+// hear returns the changes to the audio subscriptions, or sets p.shared.
+func (p *participant) hear(features *livekit.PageFeatures) (added, dropped []string) {
 	if p.shared {
 		return nil, nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	few := len(p.microphones) <= mutedLimit && !strings.Contains(extensions, livekit.FullRoster)
-	if p.shared = !few && strings.Contains(extensions, livekit.SharedAudio); p.shared {
-		return []string{livekit.SharedAudio}, nil
+	few := len(p.microphones) <= mutedLimit && !features.FullRoster
+	p.shared = !few && features.SharedAudio
+	if p.shared {
+		return nil, nil
 	}
 	var wanted []string
 	for _, t := range p.microphones {
@@ -105,7 +110,7 @@ func (p *participant) noteMicrophone(name string, other *livekit.ParticipantInfo
 
 // nameOf returns the name that a participant stamps on its media. The meeting service chooses its own identities.
 func nameOf(p *livekit.ParticipantInfo) string {
-	return cmp.Or(p.Attributes["maille.name"], p.Identity)
+	return cmp.Or(p.Attributes[livekit.NameAttribute], p.Identity)
 }
 
 // newToken waits for admission if the participant enters by a link.

@@ -97,7 +97,7 @@ type participant struct {
 	display display        // as of the last updateLayout
 	visible []visibleVideo // the announced videos that display shows
 	paged   bool           // an unmuted video is not visible
-	shared  bool           // livekit.SharedAudio has been requested
+	shared  bool           // shared audio has been requested
 
 	// The remaining fields are owned by the goroutine that calls simulate.
 	requested  map[string]request // last sent to the server, by sid

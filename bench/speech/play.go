@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"maille/node/files"
-	"maille/node/room"
+	"maille/proto/livekit"
 )
 
 // playMeetings leaves an observation and a transcript in the directory of each meeting.
@@ -43,7 +43,7 @@ func (p plan) attributes(o options) map[string]string {
 	if !p.RoomMicrophone || o.diarize {
 		return nil
 	}
-	return map[string]string{room.RoomMicrophoneAttribute: "true"}
+	return map[string]string{livekit.RoomMicrophoneAttribute: "true"}
 }
 
 // pageOptions is the argument of play.mjs, which describes its fields.

@@ -44,7 +44,7 @@ func TestSignedInUsers(t *testing.T) {
 		bob := f.expect("", "user=bob", join, joinBody(m))
 		again := f.expect("", "Bearer "+bob.Pass, join, `{"name":"ann","tab":"2"}`)
 		claims, err := f.api.Deps.Keys.Verify(again.Token)
-		if err != nil || claims.Name != "bob" || claims.Attributes[credentials.GuestAttribute] != "" ||
+		if err != nil || claims.Name != "bob" || claims.Attributes[livekit.GuestAttribute] != "" ||
 			again.Role != rights.User || again.Identity == bob.Identity {
 			t.Errorf("a user's second tab: %+v, %v", claims, err)
 		}

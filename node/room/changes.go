@@ -79,11 +79,6 @@ func subscriptionChanges(u *livekit.UpdateSubscription, byClient bool) (out []*r
 
 // subscribe handles a client's own subscription request, which replaces the server API's choice for those tracks.
 func (p *Participant) subscribe(u *livekit.UpdateSubscription) {
-	if p.list.shortRoster && slices.Contains(u.TrackSids, livekit.FullRoster) {
-		p.list.shortRoster = false
-		_, here := p.room.participantView.Everything(p.member().Info, p.list.viewer())
-		p.sendUpdates(here)
-	}
 	urgent := p.subscriber.Urgent(u)
 	p.subscriber.Choose(u)
 	p.subscriber.Update()

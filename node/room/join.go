@@ -15,6 +15,7 @@ import (
 	"maille/node/signal"
 	"maille/proto/livekit"
 	meshpb "maille/proto/mesh"
+	"maille/proto/pagev130"
 	"maille/relay/fault"
 )
 
@@ -100,8 +101,10 @@ func (p *Participant) read(ctx context.Context, c signal.Conn) error {
 		if first && req.GetLeave() == nil {
 			p.post(p.markPresent)
 		}
-		if done := p.handle(ctx, c, req); done {
-			return nil
+		for _, req := range pagev130.UpgradeRequest(req) {
+			if done := p.handle(ctx, c, req); done {
+				return nil
+			}
 		}
 	}
 }
@@ -278,8 +281,13 @@ func (p *Participant) sendJoinResponse() {
 	r := p.room
 	p.list.choose()
 	listed, others := takeUpTo(r.participantView.List(p.list.viewer()), maxJoinRosterSize, r.updates.rosterEncoder.Size)
-	if err := r.updates.rosterEncoder.WriteJoin(p.conn, r.joinResponse(p), listed); err != nil {
+	join := r.joinResponse(p)
+	following := p.respell(livekit.Respond(join))
+	if err := r.updates.rosterEncoder.WriteJoin(p.conn, join, listed); err != nil {
 		r.log.Debug("failed to write the join response", "identity", p.identity, "err", err)
+	}
+	if following != nil {
+		p.write(following)
 	}
 	p.data.Greet()
 	for len(others) > 0 {
@@ -320,19 +328,8 @@ func (p *Participant) serverInfo() *livekit.ServerInfo {
 	}
 	return &livekit.ServerInfo{
 		Edition: livekit.ServerInfo_Standard, Version: r.env.Version(), Protocol: protocol,
-		Region: r.env.Region(), NodeId: "ND_" + r.env.Self(), AgentProtocol: 1, DebugInfo: p.extensions(),
+		Region: r.env.Region(), NodeId: "ND_" + r.env.Self(), AgentProtocol: 1, PageFeatures: p.pageFeatures(),
 	}
-}
-
-// extensions lists what the built-in page may request.
-func (p *Participant) extensions() string {
-	switch {
-	case p.list.shortRoster, p.list.audience && p.quirks.Has(quirks.PageExtensions):
-		return livekit.SharedAudio + " " + livekit.FullRoster
-	case p.quirks.Has(quirks.PageExtensions):
-		return livekit.SharedAudio
-	}
-	return ""
 }
 
 // mayContinue reports whether a client that misses the end of its session may resume on a node that has missed it too.

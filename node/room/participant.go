@@ -27,14 +27,10 @@ import (
 	"maille/relay/leaky"
 )
 
-// nodeAttribute is the participant attribute that holds the node name, if enabled in the configuration. See
-// livekit.NodeOf for the usual way to find a participant's node.
-const nodeAttribute = "maille.node"
-
 func (r *Room) setNodeAttribute(attributes map[string]string) {
-	delete(attributes, nodeAttribute) // another node may have set the attribute
+	delete(attributes, livekit.NodeAttribute) // another node may have set the attribute
 	if r.env.NodeAttribute() {
-		attributes[nodeAttribute] = r.env.Self()
+		attributes[livekit.NodeAttribute] = r.env.Self()
 	}
 }
 
@@ -161,8 +157,12 @@ func (p *Participant) write(m *livekit.SignalResponse) {
 	if p.conn == nil {
 		return
 	}
+	following := p.respell(m)
 	if err := p.conn.Write(m); err != nil {
 		p.room.log.Debug("failed to write signalling message", "identity", p.identity, "err", err)
+	}
+	if following != nil {
+		p.write(following)
 	}
 }
 
@@ -265,7 +265,7 @@ func (p *Participant) Current() *auth.Claims {
 	c := p.claims.Clone()
 	c.Name, c.Metadata = p.info.Name, p.info.Metadata
 	c.Attributes = maps.Clone(p.info.Attributes)
-	delete(c.Attributes, nodeAttribute)
+	delete(c.Attributes, livekit.NodeAttribute)
 	c.Session = &auth.Session{Room: p.room.Sid(), Sid: p.info.Sid, Version: p.info.Version, Joined: p.info.JoinedAtMs}
 	c.Session.Tracks, c.Session.Codecs = p.token.sessionTracks()
 	c.Session.DataTracks, c.Session.DataChoices = p.token.sessionDataTracks(), p.data.Choices()

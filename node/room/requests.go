@@ -140,6 +140,12 @@ func (p *Participant) request(req *livekit.SignalRequest) {
 		p.data.StoreBlob(m.StoreDataBlobRequest)
 	case *livekit.SignalRequest_GetDataBlobRequest:
 		p.data.GetBlob(m.GetDataBlobRequest)
+	case *livekit.SignalRequest_SharedAudio:
+		p.shareAudio(m.SharedAudio.GetEnabled())
+	case *livekit.SignalRequest_FullRoster:
+		p.sendFullRoster()
+	case *livekit.SignalRequest_UndecodableVideo:
+		p.subscriber.ReportUndecodable(m.UndecodableVideo)
 	case *livekit.SignalRequest_Simulate:
 		p.simulation.start(m.Simulate)
 	}
@@ -210,7 +216,7 @@ func (r *Room) describe(info *livekit.ParticipantInfo, name, metadata string, ch
 	}
 	maps.Copy(attributes, changes)
 	maps.DeleteFunc(attributes, func(_, v string) bool { return v == "" })
-	delete(attributes, nodeAttribute)
+	delete(attributes, livekit.NodeAttribute)
 	name, metadata = cmp.Or(name, info.Name), cmp.Or(metadata, info.Metadata)
 	if err := r.checkUpdate(info, name, metadata, attributes); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())

@@ -138,6 +138,9 @@ func (p *Participant) handleSyncState(s *livekit.SyncState) {
 
 func (p *Participant) restore(s *livekit.SyncState) {
 	p.subscriber.Choose(s.GetSubscription())
+	if s.GetSharedAudio() {
+		p.subscriber.ShareAudio(true)
+	}
 	p.restoreSubscriptions()
 	p.subscriber.Set(&livekit.UpdateTrackSettings{TrackSids: s.GetTrackSidsDisabled(), Disabled: true})
 	p.data.Replay(s.GetDatachannelReceiveStates())

@@ -10,23 +10,13 @@ import (
 	"maille/relay/track"
 )
 
-// These participant attributes hold language codes: the one that the user has chosen to speak, and that of the user's page.
-const (
-	SpokenLanguageAttribute = "maille.spoken_language"
-	PageLanguageAttribute   = "maille.page_language"
-)
-
-// RoomMicrophoneAttribute is "true" for a participant whose microphone several people share, and otherwise empty.
-// The speech engine separates the voices of such a microphone.
-const RoomMicrophoneAttribute = "maille.room_microphone"
-
 var languageCode = regexp.MustCompile(`^[a-z]{0,3}$`)
 
 func isSpeechAttribute(key, value string) bool {
 	switch key {
-	case SpokenLanguageAttribute, PageLanguageAttribute:
+	case livekit.SpokenLanguageAttribute, livekit.PageLanguageAttribute:
 		return languageCode.MatchString(value)
-	case RoomMicrophoneAttribute:
+	case livekit.RoomMicrophoneAttribute:
 		return value == "true" || value == ""
 	}
 	return false

@@ -13,7 +13,7 @@ func TestRoomMicrophoneMarkReachesTranscriber(t *testing.T) {
 	sidAt(t, d)
 	var mark string // belongs to the room's loop
 	hear := func(_ string, info *livekit.ParticipantInfo, _ []*track.Track) {
-		mark = info.GetAttributes()[RoomMicrophoneAttribute]
+		mark = info.GetAttributes()[livekit.RoomMicrophoneAttribute]
 	}
 	if err := s.room.SetTranscriber(Transcriber{Hear: hear}); err != nil {
 		t.Fatal(err)
@@ -30,11 +30,11 @@ func TestRoomMicrophoneMarkReachesTranscriber(t *testing.T) {
 		allowed    bool
 		mark       string
 	}{
-		{map[string]string{RoomMicrophoneAttribute: "yes"}, false, ""},
-		{map[string]string{RoomMicrophoneAttribute: "true", "maille.role": "host"}, false, ""},
-		{map[string]string{SpokenLanguageAttribute: "true"}, false, ""},
-		{map[string]string{RoomMicrophoneAttribute: "true", SpokenLanguageAttribute: "fr"}, true, "true"},
-		{map[string]string{RoomMicrophoneAttribute: ""}, true, ""},
+		{map[string]string{livekit.RoomMicrophoneAttribute: "yes"}, false, ""},
+		{map[string]string{livekit.RoomMicrophoneAttribute: "true", "maille.role": "host"}, false, ""},
+		{map[string]string{livekit.SpokenLanguageAttribute: "true"}, false, ""},
+		{map[string]string{livekit.RoomMicrophoneAttribute: "true", livekit.SpokenLanguageAttribute: "fr"}, true, "true"},
+		{map[string]string{livekit.RoomMicrophoneAttribute: ""}, true, ""},
 	} {
 		u := &livekit.UpdateParticipantMetadata{Attributes: c.attributes, RequestId: uint32(i + 1)}
 		answers := func(m *livekit.SignalResponse) bool { return m.GetRequestResponse().GetRequestId() == uint32(i+1) }
@@ -47,7 +47,7 @@ func TestRoomMicrophoneMarkReachesTranscriber(t *testing.T) {
 	}
 
 	request := &livekit.UpdateParticipantRequest{
-		Room: "standup", Identity: "hall", Attributes: map[string]string{RoomMicrophoneAttribute: "true"},
+		Room: "standup", Identity: "hall", Attributes: map[string]string{livekit.RoomMicrophoneAttribute: "true"},
 	}
 	if _, err := s.room.API.UpdateParticipant(t.Context(), request); err != nil {
 		t.Fatal(err)

@@ -38,6 +38,7 @@ func decodeQuery(q url.Values) (*livekit.JoinRequest, error) {
 			Network:        q.Get("network"),
 			OtherSdks:      q.Get("other_sdks"),
 			Capabilities:   capabilities(q.Get("capabilities")),
+			PageMessages:   p.flag("page_messages", false),
 		},
 		ConnectionSettings: &livekit.ConnectionSettings{
 			AutoSubscribe:          p.flag("auto_subscribe", true),

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"maille/node/room/data"
 	"maille/node/store"
 	adminpb "maille/proto/admin"
 	"maille/proto/livekit"
@@ -37,7 +36,7 @@ var stateNames = map[transcribepb.Health_State]string{
 
 func (n notice) packet() *livekit.UserPacket {
 	payload, _ := json.Marshal(n) // strings and booleans always encode
-	return &livekit.UserPacket{Topic: new(data.NoticeTopic), Payload: payload}
+	return &livekit.UserPacket{Topic: new(livekit.TranscriptionTopic), Payload: payload}
 }
 
 // healthKind holds the reports of nodes whose speech server is slow or down, by room SID and node. Listeners on the other

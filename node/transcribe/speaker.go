@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"maille/node/room"
 	"maille/node/room/sid"
 	"maille/node/transcribe/asr"
 	"maille/node/transcribe/document"
@@ -37,7 +36,7 @@ type speaker struct {
 	chosen, page, detected string // languages
 	detectedAt             time.Time
 	emptyResults           int
-	shared                 bool // see room.RoomMicrophoneAttribute
+	shared                 bool // see livekit.RoomMicrophoneAttribute
 }
 
 func newSpeaker(identity string, sampleRate int) *speaker {
@@ -50,8 +49,9 @@ func (s *speaker) update(info *livekit.ParticipantInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.name = document.Line(info.Name, maxNameSize)
-	s.shared = info.Attributes[room.RoomMicrophoneAttribute] == "true"
-	s.chosen, s.page = languages.Known(info.Attributes[room.SpokenLanguageAttribute]), languages.Known(info.Attributes[room.PageLanguageAttribute])
+	s.shared = info.Attributes[livekit.RoomMicrophoneAttribute] == "true"
+	s.chosen = languages.Known(info.Attributes[livekit.SpokenLanguageAttribute])
+	s.page = languages.Known(info.Attributes[livekit.PageLanguageAttribute])
 }
 
 func (s *speaker) describe() (name string, noisy, shared bool) {

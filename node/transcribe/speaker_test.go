@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"maille/node/room"
 	"maille/node/transcribe/asr"
 	"maille/proto/livekit"
 )
@@ -19,7 +18,7 @@ func TestSpeakerLanguage(t *testing.T) {
 	}
 	set := func(key, value string) { s.update(&livekit.ParticipantInfo{Attributes: map[string]string{key: value}}) }
 	sentence := []asr.Segment{{Text: "Wir haben die drei Angebote geprüft."}}
-	set(room.PageLanguageAttribute, "fr-CA")
+	set(livekit.PageLanguageAttribute, "fr-CA")
 	s.learn(asr.Result{Language: "cy", Segments: sentence}, true, time.Second, now)
 	s.learn(asr.Result{Language: "nn"}, true, detectionDuration, now)
 	expect("at first", "", "fr,")
@@ -28,8 +27,8 @@ func TestSpeakerLanguage(t *testing.T) {
 	now = now.Add(detectionInterval)
 	s.learn(asr.Result{Language: "de", Segments: sentence}, false, detectionDuration, now)
 	expect("a minute after the detection", "", "de,")
-	set(room.SpokenLanguageAttribute, "xx")
+	set(livekit.SpokenLanguageAttribute, "xx")
 	expect("with a choice that the server would refuse", "en", "en,en")
-	set(room.SpokenLanguageAttribute, "it")
+	set(livekit.SpokenLanguageAttribute, "it")
 	expect("with a choice", "en", "it,it")
 }

@@ -65,6 +65,19 @@
 //   - Version 1.8.0: it allows RPC.
 //   - Version 1.13.7: it publishes VP9 and AV1 as simulcast if the application selects an L1Tx scalability mode.
 //
+// # Extensions of the built-in page
+//
+// page.proto defines them. They need three parties of a release after v1.3.0, because an older entry node drops unknown
+// fields and messages from requests, although it keeps those of binary responses. Each signalling connection therefore
+// negotiates them anew:
+//
+//  1. The page adds page_messages=1 to its URL.
+//  2. The entry node copies that to ClientInfo.page_messages. An older one ignores the parameter.
+//  3. The media node replies with ServerInfo.page_features. An older one ignores the field.
+//
+// Without that reply, both sides use the spelling of package pagev130, which nodes always accept. Other clients receive
+// neither form, in protobuf or in JSON. names.go lists the attributes and data topics.
+//
 // # Sids
 //
 // A sid consists of a prefix and random characters. The prefix is RM_ for a room, PA_ for a participant, TR_ for a

@@ -1355,6 +1355,7 @@ type ClientInfo struct {
 	OtherSdks      string                  `protobuf:"bytes,11,opt,name=other_sdks,json=otherSdks,proto3" json:"other_sdks,omitempty"`                 // comma-separated list of "name:version"
 	ClientProtocol int32                   `protobuf:"varint,12,opt,name=client_protocol,json=clientProtocol,proto3" json:"client_protocol,omitempty"` // 0, 1 or 2
 	Capabilities   []ClientInfo_Capability `protobuf:"varint,13,rep,packed,name=capabilities,proto3,enum=livekit.ClientInfo_Capability" json:"capabilities,omitempty"`
+	PageMessages   bool                    `protobuf:"varint,1000,opt,name=page_messages,json=pageMessages,proto3" json:"page_messages,omitempty"` // the built-in page and its entry node know the messages of page.proto
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1478,6 +1479,13 @@ func (x *ClientInfo) GetCapabilities() []ClientInfo_Capability {
 		return x.Capabilities
 	}
 	return nil
+}
+
+func (x *ClientInfo) GetPageMessages() bool {
+	if x != nil {
+		return x.PageMessages
+	}
+	return false
 }
 
 // A room as clients and the server API see it.
@@ -2364,6 +2372,7 @@ type ServerInfo struct {
 	NodeId        string                 `protobuf:"bytes,5,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"` // starts with "ND_"
 	DebugInfo     string                 `protobuf:"bytes,6,opt,name=debug_info,json=debugInfo,proto3" json:"debug_info,omitempty"`
 	AgentProtocol int32                  `protobuf:"varint,7,opt,name=agent_protocol,json=agentProtocol,proto3" json:"agent_protocol,omitempty"` // version of the agent worker protocol
+	PageFeatures  *PageFeatures          `protobuf:"bytes,1000,opt,name=page_features,json=pageFeatures,proto3" json:"page_features,omitempty"`  // only in reply to ClientInfo.page_messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2445,6 +2454,13 @@ func (x *ServerInfo) GetAgentProtocol() int32 {
 		return x.AgentProtocol
 	}
 	return 0
+}
+
+func (x *ServerInfo) GetPageFeatures() *PageFeatures {
+	if x != nil {
+		return x.PageFeatures
+	}
+	return nil
 }
 
 // A codec, identified by its MIME type. fmtp_line may be empty.
@@ -3792,13 +3808,13 @@ var File_livekit_livekit_models_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\n" +
-	"\x1clivekit/livekit_models.proto\x12\alivekit\"^\n" +
+	"\x1clivekit/livekit_models.proto\x12\alivekit\x1a\x12livekit/page.proto\"^\n" +
 	"\n" +
 	"ListUpdate\x12\x10\n" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x10\n" +
 	"\x03add\x18\x02 \x03(\tR\x03add\x12\x16\n" +
 	"\x06remove\x18\x03 \x03(\tR\x06remove\x12\x14\n" +
-	"\x05clear\x18\x04 \x01(\bR\x05clear\"\xdb\x05\n" +
+	"\x05clear\x18\x04 \x01(\bR\x05clear\"\x81\x06\n" +
 	"\n" +
 	"ClientInfo\x12)\n" +
 	"\x03sdk\x18\x01 \x01(\x0e2\x17.livekit.ClientInfo.SDKR\x03sdk\x12\x18\n" +
@@ -3816,7 +3832,8 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\n" +
 	"other_sdks\x18\v \x01(\tR\totherSdks\x12'\n" +
 	"\x0fclient_protocol\x18\f \x01(\x05R\x0eclientProtocol\x12B\n" +
-	"\fcapabilities\x18\r \x03(\x0e2\x1e.livekit.ClientInfo.CapabilityR\fcapabilities\"\xbf\x01\n" +
+	"\fcapabilities\x18\r \x03(\x0e2\x1e.livekit.ClientInfo.CapabilityR\fcapabilities\x12$\n" +
+	"\rpage_messages\x18\xe8\a \x01(\bR\fpageMessages\"\xbf\x01\n" +
 	"\x03SDK\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\x06\n" +
 	"\x02JS\x10\x01\x12\t\n" +
@@ -3978,7 +3995,7 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	" \x01(\bR\x11canUpdateMetadata\x12\x18\n" +
 	"\x05agent\x18\v \x01(\bB\x02\x18\x01R\x05agent\x122\n" +
 	"\x15can_subscribe_metrics\x18\f \x01(\bR\x13canSubscribeMetrics\x127\n" +
-	"\x18can_manage_agent_session\x18\r \x01(\bR\x15canManageAgentSession\"\x94\x02\n" +
+	"\x18can_manage_agent_session\x18\r \x01(\bR\x15canManageAgentSession\"\xd1\x02\n" +
 	"\n" +
 	"ServerInfo\x125\n" +
 	"\aedition\x18\x01 \x01(\x0e2\x1b.livekit.ServerInfo.EditionR\aedition\x12\x18\n" +
@@ -3988,7 +4005,8 @@ const file_livekit_livekit_models_proto_rawDesc = "" +
 	"\anode_id\x18\x05 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
 	"debug_info\x18\x06 \x01(\tR\tdebugInfo\x12%\n" +
-	"\x0eagent_protocol\x18\a \x01(\x05R\ragentProtocol\"\"\n" +
+	"\x0eagent_protocol\x18\a \x01(\x05R\ragentProtocol\x12;\n" +
+	"\rpage_features\x18\xe8\a \x01(\v2\x15.livekit.PageFeaturesR\fpageFeatures\"\"\n" +
 	"\aEdition\x12\f\n" +
 	"\bStandard\x10\x00\x12\t\n" +
 	"\x05Cloud\x10\x01\"8\n" +
@@ -4261,6 +4279,7 @@ var file_livekit_livekit_models_proto_goTypes = []any{
 	(*FilterParams)(nil),                                 // 52: livekit.FilterParams
 	(*Encryption)(nil),                                   // 53: livekit.Encryption
 	nil,                                                  // 54: livekit.ParticipantInfo.AttributesEntry
+	(*PageFeatures)(nil),                                 // 55: livekit.PageFeatures
 }
 var file_livekit_livekit_models_proto_depIdxs = []int32{
 	12, // 0: livekit.ClientInfo.sdk:type_name -> livekit.ClientInfo.SDK
@@ -4290,30 +4309,31 @@ var file_livekit_livekit_models_proto_depIdxs = []int32{
 	2,  // 24: livekit.VideoLayer.quality:type_name -> livekit.VideoQuality
 	1,  // 25: livekit.ParticipantPermission.can_publish_sources:type_name -> livekit.TrackSource
 	18, // 26: livekit.ServerInfo.edition:type_name -> livekit.ServerInfo.Edition
-	36, // 27: livekit.RegionSettings.regions:type_name -> livekit.RegionInfo
-	38, // 28: livekit.ClientConfiguration.video:type_name -> livekit.VideoConfiguration
-	38, // 29: livekit.ClientConfiguration.screen:type_name -> livekit.VideoConfiguration
-	10, // 30: livekit.ClientConfiguration.resume_connection:type_name -> livekit.ClientConfigSetting
-	39, // 31: livekit.ClientConfiguration.disabled_codecs:type_name -> livekit.DisabledCodecs
-	10, // 32: livekit.ClientConfiguration.force_relay:type_name -> livekit.ClientConfigSetting
-	10, // 33: livekit.VideoConfiguration.hardware_encoder:type_name -> livekit.ClientConfigSetting
-	31, // 34: livekit.DisabledCodecs.codecs:type_name -> livekit.Codec
-	31, // 35: livekit.DisabledCodecs.publish:type_name -> livekit.Codec
-	21, // 36: livekit.DataTrackInfo.encryption:type_name -> livekit.Encryption.Type
-	44, // 37: livekit.DataTrackInfo.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
-	45, // 38: livekit.DataTrackInfo.schema:type_name -> livekit.DataTrackSchemaId
-	19, // 39: livekit.DataTrackFrameEncoding.well_known:type_name -> livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
-	46, // 40: livekit.DataTrackSchemaId.encoding:type_name -> livekit.DataTrackSchemaEncoding
-	20, // 41: livekit.DataTrackSchemaEncoding.well_known:type_name -> livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
-	11, // 42: livekit.DataTrackExtensionParticipantSid.id:type_name -> livekit.DataTrackExtensionID
-	49, // 43: livekit.DataBlob.key:type_name -> livekit.DataBlobKey
-	45, // 44: livekit.DataBlobKey.schema_id:type_name -> livekit.DataTrackSchemaId
-	52, // 45: livekit.WebhookConfig.filter_params:type_name -> livekit.FilterParams
-	46, // [46:46] is the sub-list for method output_type
-	46, // [46:46] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	55, // 27: livekit.ServerInfo.page_features:type_name -> livekit.PageFeatures
+	36, // 28: livekit.RegionSettings.regions:type_name -> livekit.RegionInfo
+	38, // 29: livekit.ClientConfiguration.video:type_name -> livekit.VideoConfiguration
+	38, // 30: livekit.ClientConfiguration.screen:type_name -> livekit.VideoConfiguration
+	10, // 31: livekit.ClientConfiguration.resume_connection:type_name -> livekit.ClientConfigSetting
+	39, // 32: livekit.ClientConfiguration.disabled_codecs:type_name -> livekit.DisabledCodecs
+	10, // 33: livekit.ClientConfiguration.force_relay:type_name -> livekit.ClientConfigSetting
+	10, // 34: livekit.VideoConfiguration.hardware_encoder:type_name -> livekit.ClientConfigSetting
+	31, // 35: livekit.DisabledCodecs.codecs:type_name -> livekit.Codec
+	31, // 36: livekit.DisabledCodecs.publish:type_name -> livekit.Codec
+	21, // 37: livekit.DataTrackInfo.encryption:type_name -> livekit.Encryption.Type
+	44, // 38: livekit.DataTrackInfo.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
+	45, // 39: livekit.DataTrackInfo.schema:type_name -> livekit.DataTrackSchemaId
+	19, // 40: livekit.DataTrackFrameEncoding.well_known:type_name -> livekit.DataTrackFrameEncoding.WellKnownFrameEncoding
+	46, // 41: livekit.DataTrackSchemaId.encoding:type_name -> livekit.DataTrackSchemaEncoding
+	20, // 42: livekit.DataTrackSchemaEncoding.well_known:type_name -> livekit.DataTrackSchemaEncoding.WellKnownSchemaEncoding
+	11, // 43: livekit.DataTrackExtensionParticipantSid.id:type_name -> livekit.DataTrackExtensionID
+	49, // 44: livekit.DataBlob.key:type_name -> livekit.DataBlobKey
+	45, // 45: livekit.DataBlobKey.schema_id:type_name -> livekit.DataTrackSchemaId
+	52, // 46: livekit.WebhookConfig.filter_params:type_name -> livekit.FilterParams
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_models_proto_init() }
@@ -4321,6 +4341,7 @@ func file_livekit_livekit_models_proto_init() {
 	if File_livekit_livekit_models_proto != nil {
 		return
 	}
+	file_livekit_page_proto_init()
 	file_livekit_livekit_models_proto_msgTypes[20].OneofWrappers = []any{}
 	file_livekit_livekit_models_proto_msgTypes[21].OneofWrappers = []any{}
 	file_livekit_livekit_models_proto_msgTypes[22].OneofWrappers = []any{

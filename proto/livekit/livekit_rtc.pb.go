@@ -416,6 +416,9 @@ type SignalRequest struct {
 	//	*SignalRequest_UpdateDataSubscription
 	//	*SignalRequest_StoreDataBlobRequest
 	//	*SignalRequest_GetDataBlobRequest
+	//	*SignalRequest_SharedAudio
+	//	*SignalRequest_FullRoster
+	//	*SignalRequest_UndecodableVideo
 	Message       isSignalRequest_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -657,6 +660,33 @@ func (x *SignalRequest) GetGetDataBlobRequest() *GetDataBlobRequest {
 	return nil
 }
 
+func (x *SignalRequest) GetSharedAudio() *SharedAudioRequest {
+	if x != nil {
+		if x, ok := x.Message.(*SignalRequest_SharedAudio); ok {
+			return x.SharedAudio
+		}
+	}
+	return nil
+}
+
+func (x *SignalRequest) GetFullRoster() *FullRosterRequest {
+	if x != nil {
+		if x, ok := x.Message.(*SignalRequest_FullRoster); ok {
+			return x.FullRoster
+		}
+	}
+	return nil
+}
+
+func (x *SignalRequest) GetUndecodableVideo() *UndecodableVideo {
+	if x != nil {
+		if x, ok := x.Message.(*SignalRequest_UndecodableVideo); ok {
+			return x.UndecodableVideo
+		}
+	}
+	return nil
+}
+
 type isSignalRequest_Message interface {
 	isSignalRequest_Message()
 }
@@ -750,6 +780,18 @@ type SignalRequest_GetDataBlobRequest struct {
 	GetDataBlobRequest *GetDataBlobRequest `protobuf:"bytes,23,opt,name=get_data_blob_request,json=getDataBlobRequest,proto3,oneof"`
 }
 
+type SignalRequest_SharedAudio struct {
+	SharedAudio *SharedAudioRequest `protobuf:"bytes,1000,opt,name=shared_audio,json=sharedAudio,proto3,oneof"`
+}
+
+type SignalRequest_FullRoster struct {
+	FullRoster *FullRosterRequest `protobuf:"bytes,1001,opt,name=full_roster,json=fullRoster,proto3,oneof"`
+}
+
+type SignalRequest_UndecodableVideo struct {
+	UndecodableVideo *UndecodableVideo `protobuf:"bytes,1002,opt,name=undecodable_video,json=undecodableVideo,proto3,oneof"`
+}
+
 func (*SignalRequest_Offer) isSignalRequest_Message() {}
 
 func (*SignalRequest_Answer) isSignalRequest_Message() {}
@@ -794,6 +836,12 @@ func (*SignalRequest_StoreDataBlobRequest) isSignalRequest_Message() {}
 
 func (*SignalRequest_GetDataBlobRequest) isSignalRequest_Message() {}
 
+func (*SignalRequest_SharedAudio) isSignalRequest_Message() {}
+
+func (*SignalRequest_FullRoster) isSignalRequest_Message() {}
+
+func (*SignalRequest_UndecodableVideo) isSignalRequest_Message() {}
+
 // A message from a node to a client. The first one is join, reconnect (when resuming) or leave
 // (when the client is rejected).
 type SignalResponse struct {
@@ -830,6 +878,7 @@ type SignalResponse struct {
 	//	*SignalResponse_DataTrackSubscriberHandles
 	//	*SignalResponse_StoreDataBlobResponse
 	//	*SignalResponse_GetDataBlobResponse
+	//	*SignalResponse_DataReceipt
 	Message       isSignalResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1142,6 +1191,15 @@ func (x *SignalResponse) GetGetDataBlobResponse() *GetDataBlobResponse {
 	return nil
 }
 
+func (x *SignalResponse) GetDataReceipt() *DataReceipt {
+	if x != nil {
+		if x, ok := x.Message.(*SignalResponse_DataReceipt); ok {
+			return x.DataReceipt
+		}
+	}
+	return nil
+}
+
 type isSignalResponse_Message interface {
 	isSignalResponse_Message()
 }
@@ -1266,6 +1324,10 @@ type SignalResponse_GetDataBlobResponse struct {
 	GetDataBlobResponse *GetDataBlobResponse `protobuf:"bytes,31,opt,name=get_data_blob_response,json=getDataBlobResponse,proto3,oneof"`
 }
 
+type SignalResponse_DataReceipt struct {
+	DataReceipt *DataReceipt `protobuf:"bytes,1000,opt,name=data_receipt,json=dataReceipt,proto3,oneof"`
+}
+
 func (*SignalResponse_Join) isSignalResponse_Message() {}
 
 func (*SignalResponse_Answer) isSignalResponse_Message() {}
@@ -1325,6 +1387,8 @@ func (*SignalResponse_DataTrackSubscriberHandles) isSignalResponse_Message() {}
 func (*SignalResponse_StoreDataBlobResponse) isSignalResponse_Message() {}
 
 func (*SignalResponse_GetDataBlobResponse) isSignalResponse_Message() {}
+
+func (*SignalResponse_DataReceipt) isSignalResponse_Message() {}
 
 // The join_request query parameter of /rtc/v1 is this message in base64url.
 type WrappedJoinRequest struct {
@@ -1949,6 +2013,7 @@ type SyncState struct {
 	DatachannelReceiveStates []*DataChannelReceiveState  `protobuf:"bytes,7,rep,name=datachannel_receive_states,json=datachannelReceiveStates,proto3" json:"datachannel_receive_states,omitempty"`
 	PublishDataTracks        []*PublishDataTrackResponse `protobuf:"bytes,8,rep,name=publish_data_tracks,json=publishDataTracks,proto3" json:"publish_data_tracks,omitempty"` // data tracks to republish
 	DataSubscription         *UpdateDataSubscription     `protobuf:"bytes,9,opt,name=data_subscription,json=dataSubscription,proto3" json:"data_subscription,omitempty"`      // absent from npm release 1.50.4; only newer servers support it
+	SharedAudio              bool                        `protobuf:"varint,1000,opt,name=shared_audio,json=sharedAudio,proto3" json:"shared_audio,omitempty"`                 // see SharedAudioRequest
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -2044,6 +2109,13 @@ func (x *SyncState) GetDataSubscription() *UpdateDataSubscription {
 		return x.DataSubscription
 	}
 	return nil
+}
+
+func (x *SyncState) GetSharedAudio() bool {
+	if x != nil {
+		return x.SharedAudio
+	}
+	return false
 }
 
 // An SDP offer or answer.
@@ -5219,7 +5291,7 @@ var File_livekit_livekit_rtc_proto protoreflect.FileDescriptor
 
 const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\n" +
-	"\x19livekit/livekit_rtc.proto\x12\alivekit\x1a\x1clivekit/livekit_models.proto\"\xed\v\n" +
+	"\x19livekit/livekit_rtc.proto\x12\alivekit\x1a\x1clivekit/livekit_models.proto\x1a\x12livekit/page.proto\"\xbb\r\n" +
 	"\rSignalRequest\x123\n" +
 	"\x05offer\x18\x01 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x05offer\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x06answer\x123\n" +
@@ -5244,8 +5316,12 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\x1cunpublish_data_track_request\x18\x14 \x01(\v2\".livekit.UnpublishDataTrackRequestH\x00R\x19unpublishDataTrackRequest\x12[\n" +
 	"\x18update_data_subscription\x18\x15 \x01(\v2\x1f.livekit.UpdateDataSubscriptionH\x00R\x16updateDataSubscription\x12V\n" +
 	"\x17store_data_blob_request\x18\x16 \x01(\v2\x1d.livekit.StoreDataBlobRequestH\x00R\x14storeDataBlobRequest\x12P\n" +
-	"\x15get_data_blob_request\x18\x17 \x01(\v2\x1b.livekit.GetDataBlobRequestH\x00R\x12getDataBlobRequestB\t\n" +
-	"\amessage\"\x89\x11\n" +
+	"\x15get_data_blob_request\x18\x17 \x01(\v2\x1b.livekit.GetDataBlobRequestH\x00R\x12getDataBlobRequest\x12A\n" +
+	"\fshared_audio\x18\xe8\a \x01(\v2\x1b.livekit.SharedAudioRequestH\x00R\vsharedAudio\x12>\n" +
+	"\vfull_roster\x18\xe9\a \x01(\v2\x1a.livekit.FullRosterRequestH\x00R\n" +
+	"fullRoster\x12I\n" +
+	"\x11undecodable_video\x18\xea\a \x01(\v2\x19.livekit.UndecodableVideoH\x00R\x10undecodableVideoB\t\n" +
+	"\amessage\"\xc5\x11\n" +
 	"\x0eSignalResponse\x12+\n" +
 	"\x04join\x18\x01 \x01(\v2\x15.livekit.JoinResponseH\x00R\x04join\x125\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1b.livekit.SessionDescriptionH\x00R\x06answer\x123\n" +
@@ -5279,7 +5355,8 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\x1dunpublish_data_track_response\x18\x1c \x01(\v2#.livekit.UnpublishDataTrackResponseH\x00R\x1aunpublishDataTrackResponse\x12h\n" +
 	"\x1ddata_track_subscriber_handles\x18\x1d \x01(\v2#.livekit.DataTrackSubscriberHandlesH\x00R\x1adataTrackSubscriberHandles\x12Y\n" +
 	"\x18store_data_blob_response\x18\x1e \x01(\v2\x1e.livekit.StoreDataBlobResponseH\x00R\x15storeDataBlobResponse\x12S\n" +
-	"\x16get_data_blob_response\x18\x1f \x01(\v2\x1c.livekit.GetDataBlobResponseH\x00R\x13getDataBlobResponseB\t\n" +
+	"\x16get_data_blob_response\x18\x1f \x01(\v2\x1c.livekit.GetDataBlobResponseH\x00R\x13getDataBlobResponse\x12:\n" +
+	"\fdata_receipt\x18\xe8\a \x01(\v2\x14.livekit.DataReceiptH\x00R\vdataReceiptB\t\n" +
 	"\amessage\"\xa5\x01\n" +
 	"\x12WrappedJoinRequest\x12I\n" +
 	"\vcompression\x18\x01 \x01(\x0e2'.livekit.WrappedJoinRequest.CompressionR\vcompression\x12!\n" +
@@ -5355,7 +5432,7 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12J\n" +
 	"\x13backup_codec_policy\x18\x10 \x01(\x0e2\x1a.livekit.BackupCodecPolicyR\x11backupCodecPolicy\x12A\n" +
 	"\x0eaudio_features\x18\x11 \x03(\x0e2\x1a.livekit.AudioTrackFeatureR\raudioFeatures\x12U\n" +
-	"\x17packet_trailer_features\x18\x12 \x03(\x0e2\x1d.livekit.PacketTrailerFeatureR\x15packetTrailerFeatures\"\xec\x04\n" +
+	"\x17packet_trailer_features\x18\x12 \x03(\x0e2\x1d.livekit.PacketTrailerFeatureR\x15packetTrailerFeatures\"\x90\x05\n" +
 	"\tSyncState\x123\n" +
 	"\x06answer\x18\x01 \x01(\v2\x1b.livekit.SessionDescriptionR\x06answer\x12?\n" +
 	"\fsubscription\x18\x02 \x01(\v2\x1b.livekit.UpdateSubscriptionR\fsubscription\x12F\n" +
@@ -5365,7 +5442,8 @@ const file_livekit_livekit_rtc_proto_rawDesc = "" +
 	"\x13track_sids_disabled\x18\x06 \x03(\tR\x11trackSidsDisabled\x12^\n" +
 	"\x1adatachannel_receive_states\x18\a \x03(\v2 .livekit.DataChannelReceiveStateR\x18datachannelReceiveStates\x12Q\n" +
 	"\x13publish_data_tracks\x18\b \x03(\v2!.livekit.PublishDataTrackResponseR\x11publishDataTracks\x12L\n" +
-	"\x11data_subscription\x18\t \x01(\v2\x1f.livekit.UpdateDataSubscriptionR\x10dataSubscription\"\xe1\x01\n" +
+	"\x11data_subscription\x18\t \x01(\v2\x1f.livekit.UpdateDataSubscriptionR\x10dataSubscription\x12\"\n" +
+	"\fshared_audio\x18\xe8\a \x01(\bR\vsharedAudio\"\xe1\x01\n" +
 	"\x12SessionDescription\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03sdp\x18\x02 \x01(\tR\x03sdp\x12\x0e\n" +
@@ -5719,36 +5797,40 @@ var file_livekit_livekit_rtc_proto_goTypes = []any{
 	(*DataTrackSubscriberHandles_PublishedDataTrack)(nil), // 67: livekit.DataTrackSubscriberHandles.PublishedDataTrack
 	nil,                                   // 68: livekit.DataTrackSubscriberHandles.SubHandlesEntry
 	(*UpdateDataSubscription_Update)(nil), // 69: livekit.UpdateDataSubscription.Update
-	(*ClientInfo)(nil),                    // 70: livekit.ClientInfo
-	(ReconnectReason)(0),                  // 71: livekit.ReconnectReason
-	(*Room)(nil),                          // 72: livekit.Room
-	(*ParticipantInfo)(nil),               // 73: livekit.ParticipantInfo
-	(*ICEServer)(nil),                     // 74: livekit.ICEServer
-	(*ClientConfiguration)(nil),           // 75: livekit.ClientConfiguration
-	(*ServerInfo)(nil),                    // 76: livekit.ServerInfo
-	(*Codec)(nil),                         // 77: livekit.Codec
-	(TrackType)(0),                        // 78: livekit.TrackType
-	(TrackSource)(0),                      // 79: livekit.TrackSource
-	(*VideoLayer)(nil),                    // 80: livekit.VideoLayer
-	(Encryption_Type)(0),                  // 81: livekit.Encryption.Type
-	(BackupCodecPolicy)(0),                // 82: livekit.BackupCodecPolicy
-	(AudioTrackFeature)(0),                // 83: livekit.AudioTrackFeature
-	(PacketTrailerFeature)(0),             // 84: livekit.PacketTrailerFeature
-	(VideoLayer_Mode)(0),                  // 85: livekit.VideoLayer.Mode
-	(*ParticipantTracks)(nil),             // 86: livekit.ParticipantTracks
-	(VideoQuality)(0),                     // 87: livekit.VideoQuality
-	(DisconnectReason)(0),                 // 88: livekit.DisconnectReason
-	(*RegionSettings)(nil),                // 89: livekit.RegionSettings
-	(*TrackInfo)(nil),                     // 90: livekit.TrackInfo
-	(*SpeakerInfo)(nil),                   // 91: livekit.SpeakerInfo
-	(ConnectionQuality)(0),                // 92: livekit.ConnectionQuality
-	(SubscriptionError)(0),                // 93: livekit.SubscriptionError
-	(*DataTrackFrameEncoding)(nil),        // 94: livekit.DataTrackFrameEncoding
-	(*DataTrackSchemaId)(nil),             // 95: livekit.DataTrackSchemaId
-	(*DataTrackInfo)(nil),                 // 96: livekit.DataTrackInfo
-	(*DataBlob)(nil),                      // 97: livekit.DataBlob
-	(*DataBlobKey)(nil),                   // 98: livekit.DataBlobKey
-	(*DataTrackSubscriptionOptions)(nil),  // 99: livekit.DataTrackSubscriptionOptions
+	(*SharedAudioRequest)(nil),            // 70: livekit.SharedAudioRequest
+	(*FullRosterRequest)(nil),             // 71: livekit.FullRosterRequest
+	(*UndecodableVideo)(nil),              // 72: livekit.UndecodableVideo
+	(*DataReceipt)(nil),                   // 73: livekit.DataReceipt
+	(*ClientInfo)(nil),                    // 74: livekit.ClientInfo
+	(ReconnectReason)(0),                  // 75: livekit.ReconnectReason
+	(*Room)(nil),                          // 76: livekit.Room
+	(*ParticipantInfo)(nil),               // 77: livekit.ParticipantInfo
+	(*ICEServer)(nil),                     // 78: livekit.ICEServer
+	(*ClientConfiguration)(nil),           // 79: livekit.ClientConfiguration
+	(*ServerInfo)(nil),                    // 80: livekit.ServerInfo
+	(*Codec)(nil),                         // 81: livekit.Codec
+	(TrackType)(0),                        // 82: livekit.TrackType
+	(TrackSource)(0),                      // 83: livekit.TrackSource
+	(*VideoLayer)(nil),                    // 84: livekit.VideoLayer
+	(Encryption_Type)(0),                  // 85: livekit.Encryption.Type
+	(BackupCodecPolicy)(0),                // 86: livekit.BackupCodecPolicy
+	(AudioTrackFeature)(0),                // 87: livekit.AudioTrackFeature
+	(PacketTrailerFeature)(0),             // 88: livekit.PacketTrailerFeature
+	(VideoLayer_Mode)(0),                  // 89: livekit.VideoLayer.Mode
+	(*ParticipantTracks)(nil),             // 90: livekit.ParticipantTracks
+	(VideoQuality)(0),                     // 91: livekit.VideoQuality
+	(DisconnectReason)(0),                 // 92: livekit.DisconnectReason
+	(*RegionSettings)(nil),                // 93: livekit.RegionSettings
+	(*TrackInfo)(nil),                     // 94: livekit.TrackInfo
+	(*SpeakerInfo)(nil),                   // 95: livekit.SpeakerInfo
+	(ConnectionQuality)(0),                // 96: livekit.ConnectionQuality
+	(SubscriptionError)(0),                // 97: livekit.SubscriptionError
+	(*DataTrackFrameEncoding)(nil),        // 98: livekit.DataTrackFrameEncoding
+	(*DataTrackSchemaId)(nil),             // 99: livekit.DataTrackSchemaId
+	(*DataTrackInfo)(nil),                 // 100: livekit.DataTrackInfo
+	(*DataBlob)(nil),                      // 101: livekit.DataBlob
+	(*DataBlobKey)(nil),                   // 102: livekit.DataBlobKey
+	(*DataTrackSubscriptionOptions)(nil),  // 103: livekit.DataTrackSubscriptionOptions
 }
 var file_livekit_livekit_rtc_proto_depIdxs = []int32{
 	15,  // 0: livekit.SignalRequest.offer:type_name -> livekit.SessionDescription
@@ -5772,127 +5854,131 @@ var file_livekit_livekit_rtc_proto_depIdxs = []int32{
 	59,  // 18: livekit.SignalRequest.update_data_subscription:type_name -> livekit.UpdateDataSubscription
 	60,  // 19: livekit.SignalRequest.store_data_blob_request:type_name -> livekit.StoreDataBlobRequest
 	62,  // 20: livekit.SignalRequest.get_data_blob_request:type_name -> livekit.GetDataBlobRequest
-	12,  // 21: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
-	15,  // 22: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
-	15,  // 23: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
-	16,  // 24: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
-	27,  // 25: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
-	24,  // 26: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
-	20,  // 27: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
-	26,  // 28: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
-	28,  // 29: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
-	29,  // 30: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
-	30,  // 31: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
-	32,  // 32: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
-	34,  // 33: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
-	41,  // 34: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
-	25,  // 35: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
-	21,  // 36: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
-	48,  // 37: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
-	42,  // 38: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
-	23,  // 39: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
-	43,  // 40: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
-	49,  // 41: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
-	50,  // 42: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
-	37,  // 43: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
-	55,  // 44: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
-	57,  // 45: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
-	58,  // 46: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
-	61,  // 47: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
-	63,  // 48: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
-	4,   // 49: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
-	70,  // 50: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
-	11,  // 51: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
-	64,  // 52: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
-	13,  // 53: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
-	15,  // 54: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
-	71,  // 55: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
-	14,  // 56: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
-	72,  // 57: livekit.JoinResponse.room:type_name -> livekit.Room
-	73,  // 58: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
-	73,  // 59: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
-	74,  // 60: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
-	75,  // 61: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	76,  // 62: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
-	77,  // 63: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
-	78,  // 64: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
-	79,  // 65: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
-	80,  // 66: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
-	17,  // 67: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
-	81,  // 68: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	82,  // 69: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
-	83,  // 70: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
-	84,  // 71: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
-	15,  // 72: livekit.SyncState.answer:type_name -> livekit.SessionDescription
-	18,  // 73: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
-	24,  // 74: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
-	52,  // 75: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
-	15,  // 76: livekit.SyncState.offer:type_name -> livekit.SessionDescription
-	53,  // 77: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
-	55,  // 78: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
-	59,  // 79: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
-	65,  // 80: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
-	0,   // 81: livekit.TrickleRequest.target:type_name -> livekit.SignalTarget
-	80,  // 82: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
-	85,  // 83: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
-	86,  // 84: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
-	87,  // 85: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
-	88,  // 86: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
-	5,   // 87: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
-	89,  // 88: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
-	74,  // 89: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
-	75,  // 90: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
-	76,  // 91: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
-	66,  // 92: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
-	6,   // 93: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
-	16,  // 94: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
-	13,  // 95: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
-	26,  // 96: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
-	22,  // 97: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
-	45,  // 98: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
-	46,  // 99: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
-	54,  // 100: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
-	56,  // 101: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
-	90,  // 102: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
-	73,  // 103: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
-	91,  // 104: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
-	72,  // 105: livekit.RoomUpdate.room:type_name -> livekit.Room
-	31,  // 106: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
-	92,  // 107: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
-	33,  // 108: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
-	1,   // 109: livekit.StreamStateInfo.state:type_name -> livekit.StreamState
-	36,  // 110: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
-	35,  // 111: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
-	36,  // 112: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
-	87,  // 113: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
-	38,  // 114: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
-	40,  // 115: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
-	93,  // 116: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
-	80,  // 117: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
-	83,  // 118: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
-	72,  // 119: livekit.RoomMovedResponse.room:type_name -> livekit.Room
-	73,  // 120: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
-	73,  // 121: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
-	3,   // 122: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
-	0,   // 123: livekit.DataChannelInfo.target:type_name -> livekit.SignalTarget
-	81,  // 124: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
-	94,  // 125: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
-	95,  // 126: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
-	96,  // 127: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	96,  // 128: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
-	68,  // 129: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
-	69,  // 130: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
-	97,  // 131: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
-	98,  // 132: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
-	98,  // 133: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
-	97,  // 134: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
-	67,  // 135: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
-	99,  // 136: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
-	137, // [137:137] is the sub-list for method output_type
-	137, // [137:137] is the sub-list for method input_type
-	137, // [137:137] is the sub-list for extension type_name
-	137, // [137:137] is the sub-list for extension extendee
-	0,   // [0:137] is the sub-list for field type_name
+	70,  // 21: livekit.SignalRequest.shared_audio:type_name -> livekit.SharedAudioRequest
+	71,  // 22: livekit.SignalRequest.full_roster:type_name -> livekit.FullRosterRequest
+	72,  // 23: livekit.SignalRequest.undecodable_video:type_name -> livekit.UndecodableVideo
+	12,  // 24: livekit.SignalResponse.join:type_name -> livekit.JoinResponse
+	15,  // 25: livekit.SignalResponse.answer:type_name -> livekit.SessionDescription
+	15,  // 26: livekit.SignalResponse.offer:type_name -> livekit.SessionDescription
+	16,  // 27: livekit.SignalResponse.trickle:type_name -> livekit.TrickleRequest
+	27,  // 28: livekit.SignalResponse.update:type_name -> livekit.ParticipantUpdate
+	24,  // 29: livekit.SignalResponse.track_published:type_name -> livekit.TrackPublishedResponse
+	20,  // 30: livekit.SignalResponse.leave:type_name -> livekit.LeaveRequest
+	26,  // 31: livekit.SignalResponse.mute:type_name -> livekit.MuteTrackRequest
+	28,  // 32: livekit.SignalResponse.speakers_changed:type_name -> livekit.SpeakersChanged
+	29,  // 33: livekit.SignalResponse.room_update:type_name -> livekit.RoomUpdate
+	30,  // 34: livekit.SignalResponse.connection_quality:type_name -> livekit.ConnectionQualityUpdate
+	32,  // 35: livekit.SignalResponse.stream_state_update:type_name -> livekit.StreamStateUpdate
+	34,  // 36: livekit.SignalResponse.subscribed_quality_update:type_name -> livekit.SubscribedQualityUpdate
+	41,  // 37: livekit.SignalResponse.subscription_permission_update:type_name -> livekit.SubscriptionPermissionUpdate
+	25,  // 38: livekit.SignalResponse.track_unpublished:type_name -> livekit.TrackUnpublishedResponse
+	21,  // 39: livekit.SignalResponse.reconnect:type_name -> livekit.ReconnectResponse
+	48,  // 40: livekit.SignalResponse.pong_resp:type_name -> livekit.Pong
+	42,  // 41: livekit.SignalResponse.subscription_response:type_name -> livekit.SubscriptionResponse
+	23,  // 42: livekit.SignalResponse.request_response:type_name -> livekit.RequestResponse
+	43,  // 43: livekit.SignalResponse.track_subscribed:type_name -> livekit.TrackSubscribed
+	49,  // 44: livekit.SignalResponse.room_moved:type_name -> livekit.RoomMovedResponse
+	50,  // 45: livekit.SignalResponse.media_sections_requirement:type_name -> livekit.MediaSectionsRequirement
+	37,  // 46: livekit.SignalResponse.subscribed_audio_codec_update:type_name -> livekit.SubscribedAudioCodecUpdate
+	55,  // 47: livekit.SignalResponse.publish_data_track_response:type_name -> livekit.PublishDataTrackResponse
+	57,  // 48: livekit.SignalResponse.unpublish_data_track_response:type_name -> livekit.UnpublishDataTrackResponse
+	58,  // 49: livekit.SignalResponse.data_track_subscriber_handles:type_name -> livekit.DataTrackSubscriberHandles
+	61,  // 50: livekit.SignalResponse.store_data_blob_response:type_name -> livekit.StoreDataBlobResponse
+	63,  // 51: livekit.SignalResponse.get_data_blob_response:type_name -> livekit.GetDataBlobResponse
+	73,  // 52: livekit.SignalResponse.data_receipt:type_name -> livekit.DataReceipt
+	4,   // 53: livekit.WrappedJoinRequest.compression:type_name -> livekit.WrappedJoinRequest.Compression
+	74,  // 54: livekit.JoinRequest.client_info:type_name -> livekit.ClientInfo
+	11,  // 55: livekit.JoinRequest.connection_settings:type_name -> livekit.ConnectionSettings
+	64,  // 56: livekit.JoinRequest.participant_attributes:type_name -> livekit.JoinRequest.ParticipantAttributesEntry
+	13,  // 57: livekit.JoinRequest.add_track_requests:type_name -> livekit.AddTrackRequest
+	15,  // 58: livekit.JoinRequest.publisher_offer:type_name -> livekit.SessionDescription
+	75,  // 59: livekit.JoinRequest.reconnect_reason:type_name -> livekit.ReconnectReason
+	14,  // 60: livekit.JoinRequest.sync_state:type_name -> livekit.SyncState
+	76,  // 61: livekit.JoinResponse.room:type_name -> livekit.Room
+	77,  // 62: livekit.JoinResponse.participant:type_name -> livekit.ParticipantInfo
+	77,  // 63: livekit.JoinResponse.other_participants:type_name -> livekit.ParticipantInfo
+	78,  // 64: livekit.JoinResponse.ice_servers:type_name -> livekit.ICEServer
+	79,  // 65: livekit.JoinResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	80,  // 66: livekit.JoinResponse.server_info:type_name -> livekit.ServerInfo
+	81,  // 67: livekit.JoinResponse.enabled_publish_codecs:type_name -> livekit.Codec
+	82,  // 68: livekit.AddTrackRequest.type:type_name -> livekit.TrackType
+	83,  // 69: livekit.AddTrackRequest.source:type_name -> livekit.TrackSource
+	84,  // 70: livekit.AddTrackRequest.layers:type_name -> livekit.VideoLayer
+	17,  // 71: livekit.AddTrackRequest.simulcast_codecs:type_name -> livekit.SimulcastCodec
+	85,  // 72: livekit.AddTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	86,  // 73: livekit.AddTrackRequest.backup_codec_policy:type_name -> livekit.BackupCodecPolicy
+	87,  // 74: livekit.AddTrackRequest.audio_features:type_name -> livekit.AudioTrackFeature
+	88,  // 75: livekit.AddTrackRequest.packet_trailer_features:type_name -> livekit.PacketTrailerFeature
+	15,  // 76: livekit.SyncState.answer:type_name -> livekit.SessionDescription
+	18,  // 77: livekit.SyncState.subscription:type_name -> livekit.UpdateSubscription
+	24,  // 78: livekit.SyncState.publish_tracks:type_name -> livekit.TrackPublishedResponse
+	52,  // 79: livekit.SyncState.data_channels:type_name -> livekit.DataChannelInfo
+	15,  // 80: livekit.SyncState.offer:type_name -> livekit.SessionDescription
+	53,  // 81: livekit.SyncState.datachannel_receive_states:type_name -> livekit.DataChannelReceiveState
+	55,  // 82: livekit.SyncState.publish_data_tracks:type_name -> livekit.PublishDataTrackResponse
+	59,  // 83: livekit.SyncState.data_subscription:type_name -> livekit.UpdateDataSubscription
+	65,  // 84: livekit.SessionDescription.mid_to_track_id:type_name -> livekit.SessionDescription.MidToTrackIdEntry
+	0,   // 85: livekit.TrickleRequest.target:type_name -> livekit.SignalTarget
+	84,  // 86: livekit.SimulcastCodec.layers:type_name -> livekit.VideoLayer
+	89,  // 87: livekit.SimulcastCodec.video_layer_mode:type_name -> livekit.VideoLayer.Mode
+	90,  // 88: livekit.UpdateSubscription.participant_tracks:type_name -> livekit.ParticipantTracks
+	91,  // 89: livekit.UpdateTrackSettings.quality:type_name -> livekit.VideoQuality
+	92,  // 90: livekit.LeaveRequest.reason:type_name -> livekit.DisconnectReason
+	5,   // 91: livekit.LeaveRequest.action:type_name -> livekit.LeaveRequest.Action
+	93,  // 92: livekit.LeaveRequest.regions:type_name -> livekit.RegionSettings
+	78,  // 93: livekit.ReconnectResponse.ice_servers:type_name -> livekit.ICEServer
+	79,  // 94: livekit.ReconnectResponse.client_configuration:type_name -> livekit.ClientConfiguration
+	80,  // 95: livekit.ReconnectResponse.server_info:type_name -> livekit.ServerInfo
+	66,  // 96: livekit.UpdateParticipantMetadata.attributes:type_name -> livekit.UpdateParticipantMetadata.AttributesEntry
+	6,   // 97: livekit.RequestResponse.reason:type_name -> livekit.RequestResponse.Reason
+	16,  // 98: livekit.RequestResponse.trickle:type_name -> livekit.TrickleRequest
+	13,  // 99: livekit.RequestResponse.add_track:type_name -> livekit.AddTrackRequest
+	26,  // 100: livekit.RequestResponse.mute:type_name -> livekit.MuteTrackRequest
+	22,  // 101: livekit.RequestResponse.update_metadata:type_name -> livekit.UpdateParticipantMetadata
+	45,  // 102: livekit.RequestResponse.update_audio_track:type_name -> livekit.UpdateLocalAudioTrack
+	46,  // 103: livekit.RequestResponse.update_video_track:type_name -> livekit.UpdateLocalVideoTrack
+	54,  // 104: livekit.RequestResponse.publish_data_track:type_name -> livekit.PublishDataTrackRequest
+	56,  // 105: livekit.RequestResponse.unpublish_data_track:type_name -> livekit.UnpublishDataTrackRequest
+	94,  // 106: livekit.TrackPublishedResponse.track:type_name -> livekit.TrackInfo
+	77,  // 107: livekit.ParticipantUpdate.participants:type_name -> livekit.ParticipantInfo
+	95,  // 108: livekit.SpeakersChanged.speakers:type_name -> livekit.SpeakerInfo
+	76,  // 109: livekit.RoomUpdate.room:type_name -> livekit.Room
+	31,  // 110: livekit.ConnectionQualityUpdate.updates:type_name -> livekit.ConnectionQualityInfo
+	96,  // 111: livekit.ConnectionQualityInfo.quality:type_name -> livekit.ConnectionQuality
+	33,  // 112: livekit.StreamStateUpdate.stream_states:type_name -> livekit.StreamStateInfo
+	1,   // 113: livekit.StreamStateInfo.state:type_name -> livekit.StreamState
+	36,  // 114: livekit.SubscribedQualityUpdate.subscribed_qualities:type_name -> livekit.SubscribedQuality
+	35,  // 115: livekit.SubscribedQualityUpdate.subscribed_codecs:type_name -> livekit.SubscribedCodec
+	36,  // 116: livekit.SubscribedCodec.qualities:type_name -> livekit.SubscribedQuality
+	91,  // 117: livekit.SubscribedQuality.quality:type_name -> livekit.VideoQuality
+	38,  // 118: livekit.SubscribedAudioCodecUpdate.subscribed_audio_codecs:type_name -> livekit.SubscribedAudioCodec
+	40,  // 119: livekit.SubscriptionPermission.track_permissions:type_name -> livekit.TrackPermission
+	97,  // 120: livekit.SubscriptionResponse.err:type_name -> livekit.SubscriptionError
+	84,  // 121: livekit.UpdateVideoLayers.layers:type_name -> livekit.VideoLayer
+	87,  // 122: livekit.UpdateLocalAudioTrack.features:type_name -> livekit.AudioTrackFeature
+	76,  // 123: livekit.RoomMovedResponse.room:type_name -> livekit.Room
+	77,  // 124: livekit.RoomMovedResponse.participant:type_name -> livekit.ParticipantInfo
+	77,  // 125: livekit.RoomMovedResponse.other_participants:type_name -> livekit.ParticipantInfo
+	3,   // 126: livekit.SimulateScenario.switch_candidate_protocol:type_name -> livekit.CandidateProtocol
+	0,   // 127: livekit.DataChannelInfo.target:type_name -> livekit.SignalTarget
+	85,  // 128: livekit.PublishDataTrackRequest.encryption:type_name -> livekit.Encryption.Type
+	98,  // 129: livekit.PublishDataTrackRequest.frame_encoding:type_name -> livekit.DataTrackFrameEncoding
+	99,  // 130: livekit.PublishDataTrackRequest.schema:type_name -> livekit.DataTrackSchemaId
+	100, // 131: livekit.PublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	100, // 132: livekit.UnpublishDataTrackResponse.info:type_name -> livekit.DataTrackInfo
+	68,  // 133: livekit.DataTrackSubscriberHandles.sub_handles:type_name -> livekit.DataTrackSubscriberHandles.SubHandlesEntry
+	69,  // 134: livekit.UpdateDataSubscription.updates:type_name -> livekit.UpdateDataSubscription.Update
+	101, // 135: livekit.StoreDataBlobRequest.blob:type_name -> livekit.DataBlob
+	102, // 136: livekit.StoreDataBlobResponse.key:type_name -> livekit.DataBlobKey
+	102, // 137: livekit.GetDataBlobRequest.key:type_name -> livekit.DataBlobKey
+	101, // 138: livekit.GetDataBlobResponse.blob:type_name -> livekit.DataBlob
+	67,  // 139: livekit.DataTrackSubscriberHandles.SubHandlesEntry.value:type_name -> livekit.DataTrackSubscriberHandles.PublishedDataTrack
+	103, // 140: livekit.UpdateDataSubscription.Update.options:type_name -> livekit.DataTrackSubscriptionOptions
+	141, // [141:141] is the sub-list for method output_type
+	141, // [141:141] is the sub-list for method input_type
+	141, // [141:141] is the sub-list for extension type_name
+	141, // [141:141] is the sub-list for extension extendee
+	0,   // [0:141] is the sub-list for field type_name
 }
 
 func init() { file_livekit_livekit_rtc_proto_init() }
@@ -5901,6 +5987,7 @@ func file_livekit_livekit_rtc_proto_init() {
 		return
 	}
 	file_livekit_livekit_models_proto_init()
+	file_livekit_page_proto_init()
 	file_livekit_livekit_rtc_proto_msgTypes[0].OneofWrappers = []any{
 		(*SignalRequest_Offer)(nil),
 		(*SignalRequest_Answer)(nil),
@@ -5924,6 +6011,9 @@ func file_livekit_livekit_rtc_proto_init() {
 		(*SignalRequest_UpdateDataSubscription)(nil),
 		(*SignalRequest_StoreDataBlobRequest)(nil),
 		(*SignalRequest_GetDataBlobRequest)(nil),
+		(*SignalRequest_SharedAudio)(nil),
+		(*SignalRequest_FullRoster)(nil),
+		(*SignalRequest_UndecodableVideo)(nil),
 	}
 	file_livekit_livekit_rtc_proto_msgTypes[1].OneofWrappers = []any{
 		(*SignalResponse_Join)(nil),
@@ -5956,6 +6046,7 @@ func file_livekit_livekit_rtc_proto_init() {
 		(*SignalResponse_DataTrackSubscriberHandles)(nil),
 		(*SignalResponse_StoreDataBlobResponse)(nil),
 		(*SignalResponse_GetDataBlobResponse)(nil),
+		(*SignalResponse_DataReceipt)(nil),
 	}
 	file_livekit_livekit_rtc_proto_msgTypes[4].OneofWrappers = []any{}
 	file_livekit_livekit_rtc_proto_msgTypes[16].OneofWrappers = []any{

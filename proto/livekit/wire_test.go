@@ -38,7 +38,10 @@ var fields = map[protoreflect.ProtoMessage]string{
 20 unpublish_data_track_request UnpublishDataTrackRequest
 21 update_data_subscription UpdateDataSubscription
 22 store_data_blob_request StoreDataBlobRequest
-23 get_data_blob_request GetDataBlobRequest`,
+23 get_data_blob_request GetDataBlobRequest
+1000 shared_audio SharedAudioRequest
+1001 full_roster FullRosterRequest
+1002 undecodable_video UndecodableVideo`,
 	&livekit.SignalResponse{}: `1 join JoinResponse
 2 answer SessionDescription
 3 offer SessionDescription
@@ -68,7 +71,8 @@ var fields = map[protoreflect.ProtoMessage]string{
 28 unpublish_data_track_response UnpublishDataTrackResponse
 29 data_track_subscriber_handles DataTrackSubscriberHandles
 30 store_data_blob_response StoreDataBlobResponse
-31 get_data_blob_response GetDataBlobResponse`,
+31 get_data_blob_response GetDataBlobResponse
+1000 data_receipt DataReceipt`,
 	&livekit.SessionDescription{}: `1 type string
 2 sdp string
 3 id uint32

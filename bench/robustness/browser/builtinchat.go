@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"maille/node/room/data"
 	"maille/proto/livekit"
 )
 
@@ -15,7 +14,7 @@ func (p *Page) WriteChat(id string) (written bool) {
 			return
 		}
 		text := &livekit.DataStream_Header_TextHeader{TextHeader: new(livekit.DataStream_TextHeader)}
-		header := &livekit.DataStream_Header{StreamId: id, Topic: "lk.chat", ContentHeader: text}
+		header := &livekit.DataStream_Header{StreamId: id, Topic: livekit.ChatTopic, ContentHeader: text}
 		chunk := &livekit.DataStream_Chunk{StreamId: id, Content: []byte(id)}
 		for _, packet := range []*livekit.DataPacket{
 			{Value: &livekit.DataPacket_StreamHeader{StreamHeader: header}},
@@ -36,8 +35,8 @@ func (p *Page) AcknowledgedBy() (node string) {
 	return node
 }
 
-func (p *Page) noteReceipt(r *livekit.RequestResponse) {
-	if r.GetMessage() == data.ReceiptMessage && r.RequestId > 0 && r.RequestId == p.reliable.sequence {
+func (p *Page) noteReceipt(r *livekit.DataReceipt) {
+	if r.GetSequence() > 0 && r.Sequence == p.reliable.sequence {
 		p.reliable.acknowledgedBy = p.node
 	}
 }

@@ -65,7 +65,7 @@ func (p *Page) openSocket(req *livekit.JoinRequest, done func(*livekit.SignalRes
 					p.socketClosed("socket closed")
 				default:
 					p.heardAt = time.Now()
-					p.noteReceipt(m.GetRequestResponse())
+					p.noteReceipt(m.GetDataReceipt())
 					p.handle(m)
 				}
 			})
@@ -76,7 +76,7 @@ func (p *Page) openSocket(req *livekit.JoinRequest, done func(*livekit.SignalRes
 func (p *Page) dial(req *livekit.JoinRequest, token string) (*websocket.Conn, error) {
 	req.ClientInfo = &livekit.ClientInfo{Sdk: livekit.ClientInfo_JS, Version: "2.25.0", Protocol: protocol, Browser: "chrome"}
 	if p.cfg.BuiltInPage {
-		req.ClientInfo.OtherSdks = quirks.BuiltInPage
+		req.ClientInfo.OtherSdks, req.ClientInfo.PageMessages = quirks.BuiltInPage, true
 	}
 	req.ConnectionSettings = &livekit.ConnectionSettings{AutoSubscribe: true}
 	wrapped := marshal(&livekit.WrappedJoinRequest{JoinRequest: marshal(req)})

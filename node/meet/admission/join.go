@@ -15,6 +15,7 @@ import (
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
 	"maille/node/web"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -128,12 +129,12 @@ func (s *Service) enter(c *webapi.Call) (any, error) {
 		Identity: p.Identity(m), Name: p.Name, Attributes: seat.Attributes(),
 		Video: &auth.Grants{RoomJoin: true, Room: c.Here}, User: p.User,
 	}
-	claims.Attributes[credentials.NameAttribute] = p.Name
+	claims.Attributes[livekit.NameAttribute] = p.Name
 	if p.Attendee.Kind() == rights.Guest { // the name is all that recordings, transcripts and other clients show
 		claims.Name = web.LanguageOf(p.Language).Text("guestName", "{name}", p.Name)
 	}
 	if m.Attendance {
-		claims.Attributes[credentials.ListedAttribute] = "true"
+		claims.Attributes[livekit.AttendanceAttribute] = "true"
 	}
 	credentials.Grant(claims, c.Controls, c.Standing)
 	limitRegions(claims, c.Controls)

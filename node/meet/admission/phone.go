@@ -47,7 +47,7 @@ func (s *Service) AdmitCaller(pin, callID, name string) (rule *livekit.SIPDispat
 	seat := credentials.Seat{Attendee: a, Round: m.Round, AdmittedMs: s.api.Decisions.Stamp(c.Controls)}
 	attributes := seat.Attributes()
 	if m.Attendance { // the invitation announces it
-		attributes[credentials.ListedAttribute] = "true"
+		attributes[livekit.AttendanceAttribute] = "true"
 	}
 	direct := &livekit.SIPDispatchRuleDirect{RoomName: directory.RoomName(m.Id), Pin: pin}
 	return &livekit.SIPDispatchRuleInfo{

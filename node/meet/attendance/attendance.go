@@ -71,12 +71,12 @@ func (s *Service) Exists(id string) bool { return s.visits.Count(id) > 0 }
 
 // Note is called when a participant joins, and again with the Unix time at which they have left.
 func (s *Service) Note(id string, p *livekit.ParticipantInfo, leftS int64) {
-	if p.Attributes[credentials.ListedAttribute] == "" || s.api.Directory.Deleted(id) {
+	if p.Attributes[livekit.AttendanceAttribute] == "" || s.api.Directory.Deleted(id) {
 		return
 	}
 	seat, _ := credentials.SeatOf(p.Attributes)
 	key, visit := id+"/"+p.Sid, &meetpb.Visit{
-		Meeting: id, Attendee: string(seat.Attendee), Name: cmp.Or(p.Attributes[credentials.NameAttribute], p.Name),
+		Meeting: id, Attendee: string(seat.Attendee), Name: cmp.Or(p.Attributes[livekit.NameAttribute], p.Name),
 		JoinedS: p.JoinedAt, LeftS: leftS,
 	}
 	old, known := s.visits.Get(key)

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"maille/node/meet/credentials"
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -32,7 +32,7 @@ const (
 func (s *Service) Beat(id, room string, local []webapi.Occupant) error {
 	next := &meetpb.Heartbeat{SeenS: s.api.Now().Unix()}
 	for _, p := range local {
-		if p.Attributes[credentials.ListedAttribute] != "" {
+		if p.Attributes[livekit.AttendanceAttribute] != "" {
 			next.Sids = append(next.Sids, p.Sid)
 		}
 	}

@@ -4,11 +4,9 @@ import (
 	"cmp"
 
 	"maille/node/meet/webapi"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
-
-// deletionTopic is that of the server's message with which pages remove a chat message. Its payload is a deletion.
-const deletionTopic = "maille.chat.deleted"
 
 type deletion struct {
 	ID   string `json:"id"`
@@ -43,5 +41,5 @@ func (s *Service) remove(c *webapi.Call) (any, error) {
 	if err := table.Share(prefix+o.Identity+"/"+q.ID, empty); err != nil {
 		return nil, err
 	}
-	return nil, s.rooms.Send(c.Ctx, []string{c.Here}, deletionTopic, deletion{q.ID, o.Identity})
+	return nil, s.rooms.Send(c.Ctx, []string{c.Here}, livekit.ChatDeletedTopic, deletion{q.ID, o.Identity})
 }

@@ -6,6 +6,7 @@ import (
 	"maille/node/meet/credentials"
 	"maille/node/meet/webapi"
 	"maille/node/room/events"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -38,7 +39,7 @@ func (s *Service) Record(c events.Chat) {
 	}
 	meeting := s.meetingOf(c.Room)
 	if _, seated := credentials.SeatOf(c.Sender.Attributes); seated && meeting != nil {
-		m.Role = c.Sender.Attributes[credentials.RoleAttribute]
+		m.Role = c.Sender.Attributes[livekit.RoleAttribute]
 	}
 	earlier := s.messages(c.Room, meeting)
 	if len(earlier) > 0 && earlier[0].Value.SentMs >= now.UnixMilli() { // by a clock that is ahead, or in a burst

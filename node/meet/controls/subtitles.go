@@ -9,7 +9,6 @@ import (
 
 	"maille/node/api"
 	"maille/node/meet/webapi"
-	"maille/node/room"
 	"maille/node/transcribe"
 	"maille/proto/livekit"
 )
@@ -56,7 +55,7 @@ func (s *Service) markRoomMicrophone(c *webapi.Call) (any, error) {
 		value = "true"
 	}
 	_, err = api.UpdateParticipant.Call(c.Ctx, s.opts.Rooms.Call, &livekit.UpdateParticipantRequest{
-		Room: c.Here, Identity: identity, Attributes: map[string]string{room.RoomMicrophoneAttribute: value},
+		Room: c.Here, Identity: identity, Attributes: map[string]string{livekit.RoomMicrophoneAttribute: value},
 	})
 	return nil, err
 }

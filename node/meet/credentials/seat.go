@@ -10,19 +10,8 @@ import (
 	"maille/proto/livekit"
 )
 
-// The attributes of the service's participants. Their tokens lack canUpdateOwnMetadata, so only the server sets them.
-const (
-	seatAttribute   = "maille.seat"
-	signInAttribute = "maille.signin" // see SealSignIn
-	RoleAttribute   = "maille.role"
-	GuestAttribute  = "maille.guest"
-	NameAttribute   = "maille.name" // the name without the guest mark
-	// ListedAttribute marks a participant to whom the attendance list was announced. No other is listed.
-	ListedAttribute = "maille.attendance"
-	// AffiliationAttribute is Colleague or External for a signed-in user.
-	AffiliationAttribute = "maille.affiliation"
-	Colleague, External  = "colleague", "external"
-)
+// The values of livekit.AffiliationAttribute.
+const Colleague, External = "colleague", "external"
 
 // Seat records a participant's admission. It is in attributes, so it follows the participant through refreshed tokens,
 // failovers and call transfers. Participants without one, such as agents, were sent by a holder of an API key.
@@ -40,12 +29,14 @@ const seatFormat = "%s %d %d"
 func (s Seat) Attributes() map[string]string {
 	kind := s.Attendee.Kind()
 	out := map[string]string{
-		seatAttribute: fmt.Sprintf(seatFormat, s.Attendee, s.Round, s.AdmittedMs), RoleAttribute: string(kind),
+		livekit.SeatAttribute: fmt.Sprintf(seatFormat, s.Attendee, s.Round, s.AdmittedMs),
+		livekit.RoleAttribute: string(kind),
 	}
 	if kind == rights.Guest || kind == rights.Phone {
-		out[GuestAttribute] = "true"
+		out[livekit.GuestAttribute] = "true"
 	}
-	for name, value := range map[string]string{AffiliationAttribute: s.Affiliation, signInAttribute: s.SignIn} {
+	optional := map[string]string{livekit.AffiliationAttribute: s.Affiliation, livekit.SignInAttribute: s.SignIn}
+	for name, value := range optional {
 		if value != "" {
 			out[name] = value
 		}
@@ -55,8 +46,8 @@ func (s Seat) Attributes() map[string]string {
 
 // SeatOf returns the seat of a token or a participant.
 func SeatOf(attributes map[string]string) (s Seat, ok bool) {
-	s.Affiliation, s.SignIn = attributes[AffiliationAttribute], attributes[signInAttribute]
-	_, err := fmt.Sscanf(attributes[seatAttribute], seatFormat, &s.Attendee, &s.Round, &s.AdmittedMs)
+	s.Affiliation, s.SignIn = attributes[livekit.AffiliationAttribute], attributes[livekit.SignInAttribute]
+	_, err := fmt.Sscanf(attributes[livekit.SeatAttribute], seatFormat, &s.Attendee, &s.Round, &s.AdmittedMs)
 	return s, err == nil
 }
 
@@ -111,7 +102,7 @@ func Described(c rights.Controls, s rights.Standing) map[string]string {
 		interpreter = "true"
 	}
 	return map[string]string{
-		RoleAttribute: string(role), livekit.WebinarAttribute: part, livekit.InterpreterAttribute: interpreter,
+		livekit.RoleAttribute: string(role), livekit.WebinarAttribute: part, livekit.InterpreterAttribute: interpreter,
 	}
 }
 

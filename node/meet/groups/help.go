@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"maille/node/meet/directory"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -23,7 +24,8 @@ func (s *Service) setHelp(ctx context.Context, m *meetpb.Meeting, group string, 
 	} else if err := s.notes.Share(helpKey(m, group), new(wrapperspb.StringValue)); err != nil {
 		return err
 	}
-	_ = s.rooms.Send(ctx, []string{directory.GroupRoom(m.Id, group)}, topic, announcement{}) // see announceChange
+	rooms := []string{directory.GroupRoom(m.Id, group)}
+	_ = s.rooms.Send(ctx, rooms, livekit.GroupsTopic, announcement{}) // see announceChange
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/rights"
 	"maille/node/meet/webapi"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -157,7 +158,7 @@ func (s *Service) update(c *webapi.Call, groups *meetpb.Groups) error {
 
 // announceChange cannot fail, because pages also read the groups regularly.
 func (s *Service) announceChange(c *webapi.Call) {
-	_ = s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), topic, announcement{})
+	_ = s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, announcement{})
 }
 
 // sendMessage stores nothing, so the text stays within the meeting's regions.
@@ -173,5 +174,5 @@ func (s *Service) sendMessage(c *webapi.Call) (any, error) {
 	case c.Controls.OpenGroups(s.api.Now()) == nil:
 		return nil, errClosed
 	}
-	return nil, s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), topic, announcement{c.Pass.Name, text})
+	return nil, s.rooms.Send(c.Ctx, s.api.RoomsOf(c.Meeting.Id), livekit.GroupsTopic, announcement{c.Pass.Name, text})
 }

@@ -29,9 +29,6 @@ const (
 	messageLimit = 500
 )
 
-// topic is that of the server's messages that make pages read the groups again. Its payload is an announcement.
-const topic = "maille.groups"
-
 var (
 	// planKind has the prepared groups of each meeting, by its ID. They last as long as the meeting's link.
 	planKind = store.Kind{

@@ -33,6 +33,7 @@ import (
 	"maille/node/meet/directory"
 	"maille/node/meet/webapi"
 	"maille/node/store"
+	"maille/proto/livekit"
 	meetpb "maille/proto/meet"
 )
 
@@ -64,9 +65,6 @@ var (
 
 // The spaces of the store's locks, which are persisted.
 const pollSpace, ballotSpace = "polls", "ballots"
-
-// topic is that of the server's message that makes pages read the polls again.
-const topic = "maille.polls"
 
 // unfinished labels the polls that are open or closing.
 const unfinished = "unfinished"
@@ -193,5 +191,5 @@ func (s *Service) commit(ctx context.Context, tx *store.Tx, row pollRow) error {
 
 // announce cannot fail, because pages also read the polls regularly.
 func (s *Service) announce(ctx context.Context, meeting string) {
-	_ = s.rooms.Send(ctx, s.api.RoomsOf(meeting), topic, struct{}{})
+	_ = s.rooms.Send(ctx, s.api.RoomsOf(meeting), livekit.PollsTopic, struct{}{})
 }

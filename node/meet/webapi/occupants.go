@@ -37,7 +37,7 @@ type Occupant struct {
 
 // Moderates reports whether the room lists the participant as a host or a co-host.
 func (p Occupant) Moderates() bool {
-	return rights.Role(p.Attributes[credentials.RoleAttribute]).Moderates()
+	return rights.Role(p.Attributes[livekit.RoleAttribute]).Moderates()
 }
 
 // Get returns one participant.

@@ -12,7 +12,7 @@ import (
 const minForeground = 50
 
 func moderates(m *roster.Member) bool {
-	role := m.Info.Attributes["maille.role"]
+	role := m.Info.Attributes[livekit.RoleAttribute]
 	return role == "host" || role == "cohost"
 }
 

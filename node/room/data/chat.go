@@ -14,13 +14,8 @@ import (
 
 // The sender's node reports the built-in page's chat as it forwards it. It reads no other application's packets.
 
-const (
-	// ChatMessage marks the RequestResponse that tells a page that its node keeps the chat history.
-	ChatMessage = "chat"
-	chatTopic   = "lk.chat"
-	// maxChatChunks holds the 16 KiB of a message that pages show, in the page's chunks of 15,000 bytes.
-	maxChatChunks = 2
-)
+// maxChatChunks holds the 16 KiB of a message that pages show, in the page's chunks of 15,000 bytes.
+const maxChatChunks = 2
 
 // reportChat calls OnChat if a packet completes a local page's message.
 func (h *Hub) reportChat(e *delivery.Entry) {
@@ -61,7 +56,7 @@ func readChat(packets iter.Seq[*delivery.Entry]) (m events.Chat, ok bool) {
 }
 
 func isChatHeader(h *livekit.DataStream_Header) bool {
-	return h.Topic == chatTopic && h.GetTextHeader() != nil && h.InlineContent == nil && h.Compression == 0
+	return h.Topic == livekit.ChatTopic && h.GetTextHeader() != nil && h.InlineContent == nil && h.Compression == 0
 }
 
 // textOf returns "" unless the chunks are numbered in order.

@@ -6,10 +6,6 @@ import (
 	"maille/proto/livekit"
 )
 
-// ReceiptMessage marks a RequestResponse whose request_id is the last of a client's reliable packets that would survive
-// the loss of this node. Only clients with quirks.DataReceipts receive one.
-const ReceiptMessage = "data"
-
 type receipt struct {
 	sent, next        uint32        // sequence numbers
 	mark              exchange.Mark // follows the packet next
@@ -27,16 +23,15 @@ func (r *receipt) inSequence(sequence, published uint32, afterRejection bool) bo
 	return ok
 }
 
-// Greet tells a page on a new signalling connection that this node keeps its chat and sends receipts.
+// Greet tells a page on a new signalling connection which of its packets need no repeating.
 func (c *Client) Greet() {
 	if c.p.Quirks().Has(quirks.DataReceipts) {
-		c.p.Tell(&livekit.RequestResponse{Message: ChatMessage})
 		c.sendReceipt()
 	}
 }
 
 func (c *Client) sendReceipt() {
-	c.p.Tell(&livekit.RequestResponse{RequestId: c.receipt.sent, Message: ReceiptMessage})
+	c.p.Tell(&livekit.DataReceipt{Sequence: c.receipt.sent})
 }
 
 func (c *Client) advanceReceipt() {

@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
-	"maille/node/room/delivery"
 	"maille/proto/livekit"
 )
 
@@ -64,7 +63,7 @@ func stamp(raw []byte, from sender, reliable bool) (*stamped, error) {
 	case *livekit.DataPacket_User: // older clients keep the sender and recipients in the user packet
 		u := v.User
 		// Without a sender, it would pass for the node's.
-		if from.Hidden && (u.GetTopic() == NoticeTopic || u.GetTopic() == delivery.LossTopic) {
+		if from.Hidden && (u.GetTopic() == livekit.TranscriptionTopic || u.GetTopic() == livekit.DataLossTopic) {
 			return nil, errForbidden
 		}
 		s.Identities, s.Sids = append(s.Identities, u.DestinationIdentities...), u.DestinationSids

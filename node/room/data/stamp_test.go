@@ -139,7 +139,7 @@ func TestStampRefuses(t *testing.T) {
 		"speakers":                    {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_Speaker{Speaker: &livekit.ActiveSpeakerUpdate{}}}), ann, errForbidden},
 		"a transcription by a person": {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_Transcription{Transcription: &livekit.Transcription{TrackId: "TR_1"}}}), ann, errForbidden},
 		"a transcription by an agent": {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_Transcription{Transcription: &livekit.Transcription{TrackId: "TR_1"}}}), sender{Agent: true}, nil},
-		"a forged notice":             {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Topic: new(NoticeTopic)}}}), sender{Hidden: true}, errForbidden},
+		"a forged notice":             {encode(t, &livekit.DataPacket{Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Topic: new(livekit.TranscriptionTopic)}}}), sender{Hidden: true}, errForbidden},
 		"two values":                  {two, ann, errMalformed},
 		"too large":                   {make([]byte, maxPacketBytes+1), ann, errSize},
 		"truncated":                   {[]byte{0x12, 9, 1}, ann, errMalformed},

@@ -9,9 +9,6 @@ import (
 	roompb "maille/proto/room"
 )
 
-// NoticeTopic is the topic on which a node tells clients that their room is transcribed.
-const NoticeTopic = "maille.transcription"
-
 // SendSubtitle broadcasts packets in a speaker's name. They travel as the server's own, so that they reach the speaker too
 // and do not depend on the speaker's session. They are as old as the speech, which keeps them from those who have
 // joined since.

@@ -131,7 +131,7 @@ func (c *testClient) receive(t *testing.T, e *Entry) {
 		delete(c.open, id)
 	case *livekit.DataPacket_User:
 		var loss map[string]string
-		if v.User.GetTopic() == LossTopic && json.Unmarshal(v.User.Payload, &loss) == nil {
+		if v.User.GetTopic() == livekit.DataLossTopic && json.Unmarshal(v.User.Payload, &loss) == nil {
 			c.warned[loss["identity"]] = true
 		}
 	}

@@ -25,7 +25,7 @@ type Reader struct {
 	// Paused holds back the packets that another node would repeat, which are all except those from Local.
 	Paused bool
 	// RaisesAbort is set if the client treats a trailer with a reason as an error. Otherwise an aborted stream gets no
-	// trailer, so that it never looks complete, and is reported on LossTopic.
+	// trailer, so that it never looks complete, and is reported on livekit.DataLossTopic.
 	RaisesAbort bool
 
 	backlog *Backlog

@@ -11,9 +11,6 @@ import (
 	roompb "maille/proto/room"
 )
 
-// LossTopic is the topic on which a node tells a client that it has dropped some of a sender's messages for it.
-const LossTopic = "maille.data_loss"
-
 // The reasons in the trailer of an aborted stream.
 const (
 	reasonSlow = "the server aborted the stream because this receiver is too far behind"
@@ -22,7 +19,7 @@ const (
 
 const (
 	// markerLimit limits the markers in one queue, and the aborted streams that a reader remembers. Beyond it, streams
-	// are only reported on LossTopic.
+	// are only reported on livekit.DataLossTopic.
 	markerLimit = 256
 	// chunkSize is the size from which a message may be an encrypted chunk of a stream. SDKs write 15,000 bytes.
 	chunkSize = 8 << 10
@@ -162,7 +159,7 @@ func lossNotice(e *Entry, streamID string) *Entry {
 		StreamID string `json:"stream_id,omitempty"`
 	}{e.identity, streamID})
 	return marker(e, &livekit.DataPacket{
-		Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Topic: new(LossTopic), Payload: payload}},
+		Value: &livekit.DataPacket_User{User: &livekit.UserPacket{Topic: new(livekit.DataLossTopic), Payload: payload}},
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 	"maille/relay/track"
 )
 
-// A client that has requested livekit.SharedAudio hears microphones on the streams of an rtc.SharedAudio. The node adds a
+// A client that has requested shared audio hears microphones on the streams of an rtc.SharedAudio. The node adds a
 // subscription for audio that they cannot carry, and for lip sync with each camera that the client watches.
 
 // mutedPullLimit is the number of remote tracks up to which muted microphones are pulled too. Any other is heard one
@@ -55,10 +55,16 @@ func (t *Tracks) shareAll() {
 	}
 }
 
+// ShareAudio records the client's choice, which the next Update applies. It reports whether that may add streams.
+func (s *Subscriber) ShareAudio(enabled bool) (adds bool) {
+	s.wantsShared = enabled
+	return enabled && s.open && !s.held && s.shared != nil && !s.listens
+}
+
 // updateShared starts or stops the client's streams.
 func (s *Subscriber) updateShared() {
 	t := s.tracks
-	listens := s.open && s.shared != nil && s.choices[livekit.SharedAudio] && s.p.Info().Permission.CanSubscribe
+	listens := s.open && s.shared != nil && s.wantsShared && s.p.Info().Permission.CanSubscribe
 	if listens == s.listens {
 		return
 	}

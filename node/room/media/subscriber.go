@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"maille/node/limits/rejection"
@@ -32,12 +31,13 @@ const (
 
 // Subscriber manages the tracks that one participant receives.
 type Subscriber struct {
-	tracks     *Tracks
-	p          Participant
-	peer       *rtc.Peer
-	clientView *clientview.Client
-	shared     *rtc.SharedAudio // nil if the client cannot use it
-	listens    bool             // shared is started
+	tracks      *Tracks
+	p           Participant
+	peer        *rtc.Peer
+	clientView  *clientview.Client
+	shared      *rtc.SharedAudio // nil if the client cannot use it
+	wantsShared bool             // the client has requested shared audio
+	listens     bool             // shared is started
 
 	choices  map[string]bool // explicit subscribe (true) or unsubscribe (false) requests, by sid
 	settings map[string]*livekit.UpdateTrackSettings
@@ -116,17 +116,10 @@ func (s *Subscriber) Choose(u *livekit.UpdateSubscription) {
 		sids = append(sids, t.GetTrackSids()...)
 	}
 	for _, sid := range sids {
-		if video, ok := strings.CutPrefix(sid, livekit.UndecodablePrefix); ok {
-			s.reportedUndecodable(relay.TrackID(video))
-			continue
-		}
 		if !MayChoose(s.tracks.node, s.choices, sid) {
 			continue
 		}
 		s.choices[sid] = u.Subscribe
-		if s.shared != nil && (sid == livekit.SharedAudio || sid == livekit.FullRoster) {
-			continue
-		}
 		s.tracks.interests.add(sid, s)
 		s.excludeIfDeclined(sid)
 		delete(s.missing, sid)
@@ -143,8 +136,8 @@ const urgentPriority = 1
 // priority. Such a track, for example a new speaker's camera, must not wait for a batched negotiation.
 func (s *Subscriber) Urgent(u *livekit.UpdateSubscription) bool {
 	return s.open && !s.held && u.GetSubscribe() && slices.ContainsFunc(u.GetTrackSids(), func(sid string) bool {
-		return sid == livekit.SharedAudio && s.shared != nil && !s.listens ||
-			s.settings[sid].GetPriority() == urgentPriority && s.subs[relay.TrackID(sid)] == nil && s.tracks.published(sid)
+		return s.settings[sid].GetPriority() == urgentPriority && s.subs[relay.TrackID(sid)] == nil &&
+			s.tracks.published(sid)
 	})
 }
 

@@ -284,8 +284,9 @@ func (s *Subscriber) codecRefused(sid relay.TrackID, sub *subscription) {
 	}
 }
 
-// reportedUndecodable handles the built-in page's report that it decodes none of a video's primary codec.
-func (s *Subscriber) reportedUndecodable(sid relay.TrackID) {
+// ReportUndecodable handles the built-in page's report that it decodes none of a video's primary codec.
+func (s *Subscriber) ReportUndecodable(u *livekit.UndecodableVideo) {
+	sid := relay.TrackID(u.GetTrackSid())
 	if sub := s.subs[sid]; sub != nil && mayFallBack(sub.info) {
 		s.codecUndecodable(sid, sub, sub.info.Codecs[0].MimeType)
 	}

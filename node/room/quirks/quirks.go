@@ -96,7 +96,7 @@ const (
 	DataReceipts
 	// OffersOnRequest: the built-in page answers a MediaSectionsRequirement with an offer, although it has two peer connections.
 	OffersOnRequest
-	// PageExtensions: the built-in page knows livekit.SharedAudio and livekit.FullRoster.
+	// PageExtensions: the built-in page can request shared audio and the full roster, from its version 1.1.
 	PageExtensions
 )
 

@@ -1,0 +1,59 @@
+package livekit
+
+// This file defines the participant attributes and data topics for the nodes and the pages. After a change, run
+// make generate, which copies each constant whose name ends in Attribute or Topic to the page (see proto/jscodec).
+
+// Attributes in any room.
+const (
+	// HandAttribute holds the time at which a participant raised their hand, in HandFormat.
+	HandAttribute = "handRaisedAt"
+	// WebinarAttribute is set on the participants of a webinar, to Audience or to Presenter. A participant who may
+	// update their own attributes can leave the audience.
+	WebinarAttribute = "maille.webinar"
+	// InterpreterAttribute is "true" for a sign-language interpreter.
+	InterpreterAttribute = "maille.interpreter"
+	// SpokenLanguageAttribute holds the code of the language that the user has chosen to speak.
+	SpokenLanguageAttribute = "maille.spoken_language"
+	// PageLanguageAttribute holds the code of the language of the user's page.
+	PageLanguageAttribute = "maille.page_language"
+	// RoomMicrophoneAttribute is "true" for a participant whose microphone several speakers share, and otherwise empty.
+	// The speech engine separates the voices of such a microphone.
+	RoomMicrophoneAttribute = "maille.room_microphone"
+	// NodeAttribute holds the name of the participant's node, if room.node_attribute enables it. NodeOf always works.
+	NodeAttribute = "maille.node"
+)
+
+// Attributes of the meeting service's participants. Their tokens lack canUpdateOwnMetadata, so only nodes set these.
+const (
+	// SeatAttribute records the participant's admission (see credentials.Seat).
+	SeatAttribute = "maille.seat"
+	// SignInAttribute holds the user's encrypted sign-in (see SealSignIn in package credentials).
+	SignInAttribute = "maille.signin"
+	// RoleAttribute holds a rights.Role, such as "host" or "cohost".
+	RoleAttribute = "maille.role"
+	// GuestAttribute is "true" for a participant who has not signed in.
+	GuestAttribute = "maille.guest"
+	// NameAttribute holds the name without the guest mark.
+	NameAttribute = "maille.name"
+	// AttendanceAttribute marks a participant to whom the attendance list was announced. No other is listed.
+	AttendanceAttribute = "maille.attendance"
+	// AffiliationAttribute is "colleague" or "external" for a signed-in user.
+	AffiliationAttribute = "maille.affiliation"
+)
+
+// ChatTopic is the topic of the text streams that carry chat messages, as in LiveKit's applications.
+const ChatTopic = "lk.chat"
+
+// Topics of the JSON messages that nodes send. These have no sender.
+const (
+	// TranscriptionTopic reports whether the room is transcribed.
+	TranscriptionTopic = "maille.transcription"
+	// DataLossTopic reports that the node has dropped some of a sender's messages for this client.
+	DataLossTopic = "maille.data_loss"
+	// ChatDeletedTopic makes pages remove a chat message.
+	ChatDeletedTopic = "maille.chat.deleted"
+	// GroupsTopic makes pages read the groups again, and can carry a host's announcement.
+	GroupsTopic = "maille.groups"
+	// PollsTopic makes pages read the polls again.
+	PollsTopic = "maille.polls"
+)
