@@ -121,7 +121,7 @@ install-test: $(NODE_MODULES) ## install the Debian package on three systemd mac
 	@deploy/install-test.sh
 
 # Steps of acceptance groups.
-GENERATED := proto node/web/assets/bundles
+GENERATED := proto node/web/page/client/messages.js bench/e2e/test/testdata node/web/assets/bundles
 generated: generate
 	@git diff --exit-code --stat -- $(GENERATED) || { echo 'generated code is stale: run make generate and commit'; exit 1; }
 	@out=$$(git ls-files --others --exclude-standard -- $(GENERATED)); \

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Regenerates every .pb.go under proto/. Needs protoc (Debian: protobuf-compiler and libprotobuf-dev).
+# Regenerates every .pb.go under proto/, and from those the page's codec and its test vectors.
+# Needs protoc (Debian: protobuf-compiler and libprotobuf-dev).
 set -eu
 cd "$(dirname "$0")"
 bin=$(mktemp -d)
@@ -10,3 +11,6 @@ for dir in livekit link room mesh meshrpc admin sessions meet files transcribe; 
 	ls "$dir"/*.proto >/dev/null 2>&1 || continue
 	protoc -I . --go_out=. --go_opt=module=maille/proto --go-grpc_out=. --go-grpc_opt=module=maille/proto "$dir"/*.proto
 done
+cd jscodec
+go run .
+go test -run '^TestVectors$' -write

@@ -28,8 +28,6 @@ const exempt = {
   "node/web/page/client": [
     "chat.js", "data.js", "outage.js", "peers.js", "regions.js", "socket.js", "stats.js",
     "roster.js", "session.js",
-
-    "messages.js", "proto.js",
   ],
   "node/web/page/state/layout": ["stage.js"],
   "node/web/page/ui": ["weblinks.js"],

@@ -76,9 +76,9 @@ func TestSeating(t *testing.T) {
 func TestSubscriptions(t *testing.T) {
 	check(t, `
 		import { Subscriptions } from "./client/subscriptions.js";
-		import { encode, decode } from "./client/proto.js";
-		const show = (requests) => requests.map((r) => decode("SignalRequest", encode("SignalRequest", r))).map(({ subscription: s, trackSetting: t }) =>
-			s ? (s.subscribe ? "+" : "-") + s.trackSids : t.trackSids + (t.priority ? "!" : "") + (t.disabled ? "paused" : t.width || "")).join(" ");
+		import { decodeRequest, encodeRequest } from "./client/messages.js";
+		const show = (requests) => requests.map((r) => decodeRequest(encodeRequest(r))).map(({ subscription: s, trackSetting: t, sharedAudio }) =>
+			sharedAudio?.enabled ? "shared" : s ? (s.subscribe ? "+" : "-") + s.trackSids : t.trackSids + (t.priority ? "!" : "") + (t.disabled ? "paused" : t.width || "")).join(" ");
 		const subscriptions = new Subscriptions(), hear = () => show(subscriptions.hear(roster.remoteTracks()));
 		const watch = (width, ...sids) => show(subscriptions.watch(new Map(sids.map((sid) => [sid, { width, height: width }]))));
 
@@ -108,12 +108,12 @@ func TestSubscriptions(t *testing.T) {
 		equal(hear(), "+m1,m2");
 
 		// A node that offers shared audio takes over in a large meeting. An earlier release cannot.
-		subscriptions.connected({ offers: (extension) => extension === "TR_shared_audio" });
+		subscriptions.connected({ sharedAudio: true });
 		equal(hear(), "");
 		for (let n = 3; n < 20; n++) change(n, { open: n === 7 });
-		equal([hear(), hear(), resumed()], ["+TR_shared_audio", "", "-c2 c1,c9!paused"]);
-		ok(subscriptions.state.trackSids.includes("TR_shared_audio"));
-		subscriptions.connected({ offers: () => false });
+		equal([hear(), hear(), resumed()], ["shared", "", "-c2 c1,c9!paused"]);
+		ok(subscriptions.shared);
+		subscriptions.connected({ sharedAudio: false });
 		equal(hear(), "+m7");`)
 }
 

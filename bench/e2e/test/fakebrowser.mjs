@@ -1,5 +1,5 @@
 // Enough of a browser, and of a node behind its WebSocket, to run the page's controller and session in virtual time.
-import { decode, encode } from "../../../node/web/page/client/proto.js";
+import { decodeRequest, encodeResponse } from "../../../node/web/page/client/messages.js";
 
 export const AGENTS = {
   chrome: "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/150.0.0.0 Safari/537.36",
@@ -113,10 +113,10 @@ export function fakeBrowser(t) {
       browser.socket = this;
       queueMicrotask(() => this.say(browser.answers.shift() ?? { join: JOIN }));
     }
-    say(response) { this.onmessage({ data: encode("SignalResponse", response).slice().buffer }); }
+    say(response) { this.onmessage({ data: encodeResponse(response).slice().buffer }); }
     sent(field) { return this.#requests.flatMap((request) => request[field] ?? []); }
     send(bytes) {
-      this.#requests.push(decode("SignalRequest", bytes));
+      this.#requests.push(decodeRequest(bytes));
       const { cid, name, muted } = this.#requests.at(-1).addTrack ?? {};
       if (cid) queueMicrotask(() => this.say({ trackPublished: { cid, track: { sid: `TR_${name}`, muted } } }));
     }

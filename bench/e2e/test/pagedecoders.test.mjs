@@ -13,7 +13,7 @@ async function reports(t, stats, hidden = () => false) {
   const receiver = { track, getStats: async () => new Map([["in", { ...row(), ...stats(ms) }]]) };
   const watch = new DecoderWatch({
     media: new Map([["TR_1", track]]), subscriber: { pc: { getReceivers: () => [receiver] } },
-    send: ({ subscription }) => sent.push(`${subscription.trackSids} at ${ms}`),
+    send: ({ undecodableVideo }) => sent.push(`${undecodableVideo.trackSid} at ${ms}`),
   });
   for (ms = 200; ms <= 6000; ms += 200) {
     browser.hide(hidden(ms));
@@ -24,11 +24,11 @@ async function reports(t, stats, hidden = () => false) {
 }
 
 test("a decoder that produces nothing is reported once", async (t) => {
-  assert.deepEqual(await reports(t, () => ({})), ["TR_undecodable:TR_1 at 1600"]);
+  assert.deepEqual(await reports(t, () => ({})), ["TR_1 at 1600"]);
 });
 
 test("the time in a hidden tab does not count", async (t) => {
-  assert.deepEqual(await reports(t, () => ({}), (ms) => ms > 1000 && ms < 4000), ["TR_undecodable:TR_1 at 5400"]);
+  assert.deepEqual(await reports(t, () => ({}), (ms) => ms > 1000 && ms < 4000), ["TR_1 at 5400"]);
 });
 
 for (const [name, stats] of Object.entries({

@@ -42,7 +42,7 @@ export class ChatHistory {
    * @param {import("./client/outbox.js").Message} message that the node has acknowledged
    */
   keep({ id, text, sentAt }) {
-    if (this.#call.session.socket?.recordsChat) return;
+    if (this.#call.session.socket?.features.recordsChat) return;
     const shown = [...this.#call.panel.rows.keys()].map((key) => key.split("/").at(-1)).concat(id);
     const follows = shown[shown.indexOf(id) - 1]?.match(STORABLE_ID)?.[0];
     const copy = { id, follows, text: text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text };

@@ -1,8 +1,8 @@
 // Chat as LiveKit apps do it: a text stream on lk.chat (header, chunks, trailer) and, for
 // older clients, a copy as a user packet; the page understands both, and shows each message once.
-import { Operation } from "./messages.js";
+import { Operation, Topic } from "./messages.js";
 
-const TOPIC = "lk.chat", LEGACY_TOPIC = "lk-chat-topic";
+const LEGACY_TOPIC = "lk-chat-topic";
 const CHUNK = 15000; // bytes, the size LiveKit clients split at
 const MAX_TEXT = 16 << 10; // bytes of one message; longer ones are cut
 const MAX_OPEN = 64; // unfinished streams kept
@@ -13,7 +13,7 @@ export function write(text, id, now) {
   const bytes = encoder.encode(text);
   const packets = [{
     streamHeader: {
-      streamId: id, timestamp: now, topic: TOPIC, mimeType: "text/plain", totalLength: bytes.length,
+      streamId: id, timestamp: now, topic: Topic.CHAT, mimeType: "text/plain", totalLength: bytes.length,
       textHeader: { operationType: Operation.CREATE },
     },
   }];
@@ -54,7 +54,7 @@ export class Reader {
 
   header(h, from) {
     // A client gets compressed streams only if it announces support for them.
-    if (h.topic !== TOPIC || !h.textHeader || h.compression !== 0) return null;
+    if (h.topic !== Topic.CHAT || !h.textHeader || h.compression !== 0) return null;
     if (this.open.size >= MAX_OPEN) this.open.delete(this.open.keys().next().value);
     const stream = { header: h, size: 0, parts: [] };
     if (h.inlineContent) {

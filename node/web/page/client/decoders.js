@@ -1,7 +1,6 @@
 // @ts-check
 // Reports videos whose decoder takes frames without an error and produces nothing. A decoder that fails, or that lacks
 // a keyframe after packet loss, requests keyframes instead. Only the node can tell those apart (node/rtc/decoding).
-import { Extension } from "./messages.js";
 
 /** In ms, between two samples of a video that has not shown a frame yet. */
 const SAMPLE_INTERVAL = 200;
@@ -38,7 +37,7 @@ export class FirstFrame {
  * @typedef {object} Session
  * @property {Map<string, MediaStreamTrack>} media the negotiated tracks, by sid
  * @property {{pc: RTCPeerConnection} | null} [subscriber]
- * @property {(request: object) => void} send
+ * @property {(request: import("./messages.js").SignalRequestInit) => void} send
  */
 
 export class DecoderWatch {
@@ -77,8 +76,6 @@ export class DecoderWatch {
     const verdict = video.judge([...report?.values() ?? []].find(({ type }) => type === "inbound-rtp"));
     if (verdict === "unknown" || this.#videos.get(sid) !== video) return;
     this.#videos.set(sid, null);
-    if (verdict === "undecodable") {
-      this.#session.send({ subscription: { trackSids: [Extension.UNDECODABLE + sid], subscribe: false } });
-    }
+    if (verdict === "undecodable") this.#session.send({ undecodableVideo: { trackSid: sid } });
   }
 }

@@ -1,5 +1,5 @@
 // One session: makes each attempt to join or resume that the model asks for, and handles the messages of the node.
-import { Action, Extension, ParticipantState, Reason, Target } from "./messages.js";
+import { Action, Outcome, ParticipantState, Reason, Target } from "./messages.js";
 import { Socket, Refused, query } from "./socket.js";
 import { Publisher, Subscriber } from "./peers.js";
 import { Roster } from "./roster.js";
@@ -22,9 +22,6 @@ const MEDIA_TIMEOUT = 15000; // ms for both peer connections to come up
 const GRACE = 3000; // ms that a peer connection may be disconnected and silent before we act
 const ABSENCE_TIMEOUT = 15000; // ms in which the participants of a failed node resume
 const GATHERING_TIME = 3000; // ms after a move in which the others arrive, perhaps in mid-sentence
-const QUEUED = 4; // the reason of a RequestResponse that is no refusal
-const RECEIPT = "data"; // the message of a RequestResponse that acknowledges reliable packets
-const RECORDS_CHAT = "chat"; // that of one which says that the node keeps the chat history
 
 export class Session {
   // bases are the URLs of nodes, the wanted one first; regions all that are known. on has event(event) for the model,
@@ -120,14 +117,14 @@ export class Session {
     if (moved) this.forgetRoom();
     this.sid = join.participant.sid;
     this.roster.reset(join.participant, join.otherParticipants);
-    this.roster.short = socket.offers(Extension.FULL_ROSTER);
+    this.roster.short = socket.features.fullRoster;
     this.roster.total = (join.room?.numParticipants ?? 0) + 1;
     this.recording = Boolean(join.room?.activeRecording);
     this.transcription = STOPPED;
     this.media.clear();
     this.paused.clear();
     this.subscriptions = new Subscriptions();
-    this.subscriptions.connected(socket);
+    this.subscriptions.connected(socket.features);
     this.send(...this.subscriptions.hear(this.roster.remoteTracks()));
     this.data.reset();
     this.outbox.rejoined();
@@ -221,7 +218,7 @@ export class Session {
   }
 
   receive(m) {
-    if (this.socket.receipts && (this.may.talk || partOf(this.self) === "audience")) this.data.retry();
+    if (this.socket.features.dataReceipts && (this.may.talk || partOf(this.self) === "audience")) this.data.retry();
     if (m.pongResp) return noteServerTime(m.pongResp); // several arrive each second, and none needs a redraw
     if (m.answer) this.publisher.answered(m.answer).then(() => this.peerState());
     else if (m.offer) this.subscriber.offered(m.offer);
@@ -239,6 +236,7 @@ export class Session {
     else if (m.refreshToken) this.token = m.refreshToken;
     else if (m.trackUnpublished) this.publications.unpublished(m.trackUnpublished.trackSid);
     else if (m.requestResponse) this.responded(m.requestResponse);
+    else if (m.dataReceipt) this.acknowledged(m.dataReceipt.sequence);
     this.on.change();
   }
 
@@ -251,19 +249,13 @@ export class Session {
   listAll() {
     if (!this.roster.short || partOf(this.self) === "audience") return;
     this.roster.short = false;
-    this.send({ subscription: { trackSids: [Extension.FULL_ROSTER], subscribe: true } });
+    this.send({ fullRoster: {} });
   }
 
-  responded({ requestId, reason, message, addTrack }) {
-    if (reason && reason !== QUEUED) {
-      console.warn("request refused:", message);
-      if (addTrack) this.publications.refused(addTrack.cid);
-    } else if (message === RECORDS_CHAT) {
-      this.socket.recordsChat = true;
-    } else if (message === RECEIPT) {
-      this.socket.receipts = true;
-      this.acknowledged(requestId);
-    }
+  responded({ reason, message, addTrack }) {
+    if (reason === Outcome.OK || reason === Outcome.QUEUED) return;
+    console.warn("request refused:", message);
+    if (addTrack) this.publications.refused(addTrack.cid);
   }
 
   acknowledged(sequence) {
@@ -350,7 +342,7 @@ export class Session {
     if (this.recovering || this.ended) return;
     if (this.may.talk) this.outbox.flush(Date.now());
     else this.outbox.forbid();
-    if (!this.socket.receipts) this.acknowledged(this.data.sequence); // a node of an earlier release sends none
+    if (!this.socket.features.dataReceipts) this.acknowledged(this.data.sequence); // an older node sends none
   }
 
   // watch subscribes to exactly these videos, given as sizes by track sid.
@@ -378,16 +370,16 @@ export class Session {
       if (leave.action === Action.DISCONNECT) throw new Refused("left", String(leave.reason));
       return false;
     }
-    this.roster.short = socket.offers(Extension.FULL_ROSTER);
+    this.roster.short = socket.features.fullRoster;
     if (this.roster.short) this.dropUnconfirmed();
-    this.subscriptions.connected(socket);
+    this.subscriptions.connected(socket.features);
     if (!reconnect) this.receive(socket.first);
     socket.keepAlive(this.terms.pingInterval, this.terms.pingTimeout);
     const { offer, answer } = this.subscriber.last || {};
     this.send({
       syncState: {
         offer, answer, subscription: this.subscriptions.state, publishTracks: this.publications.state,
-        datachannelReceiveStates: this.data.states(),
+        sharedAudio: this.subscriptions.shared, datachannelReceiveStates: this.data.states(),
         dataChannels: [
           ...[this.publisher.reliable, this.publisher.lossy].map((c) => ({ label: c.label, id: c.id || 0, target: Target.PUBLISHER })),
           ...[...this.subscriber.channels.values()].map((c) => ({ label: c.label, id: c.id, target: Target.SUBSCRIBER })),

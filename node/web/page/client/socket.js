@@ -1,6 +1,7 @@
 // The signalling WebSocket: opens it, finds the reason of a failure, and detects a lost connection by pings.
 import { encodeRequest, decodeResponse } from "./messages.js";
 import { PingTimeout } from "./pingtimeout.js";
+import { V130 } from "./v130.js";
 
 const OPEN_TIMEOUT = 12000, FIRST_TIMEOUT = 5000;
 const PROTOCOL = 16; // the signal protocol version the page speaks
@@ -18,6 +19,7 @@ export class Refused extends Error {
 export function query(token, region, resume) {
   const q = new URLSearchParams({
     access_token: token, auto_subscribe: "0", adaptive_stream: "1", protocol: String(PROTOCOL), version: "1.1.0", other_sdks: "maille-page",
+    page_messages: "1",
   });
   // Nodes move a session to another node only for clients that accept a new DTLS certificate. Others have to rejoin.
   if (/Chrome\//.test(navigator.userAgent)) q.set("sdk", "js");
@@ -83,8 +85,20 @@ export class Socket {
       return;
     }
     if (message.pongResp) this.rtt = Math.max(0, Date.now() - message.pongResp.lastPingTimestamp);
-    if (!this.first) this.settle(message);
-    else this.on.message(message);
+    if (!this.first) {
+      this.negotiate((message.join ?? message.reconnect)?.serverInfo);
+      this.settle(message);
+      return;
+    }
+    if (this.v130) message = this.v130.upgrade(message);
+    if (message) this.on.message(message);
+  }
+
+  // negotiate sets features, the media node's PageFeatures. proto/livekit/doc.go describes the negotiation.
+  negotiate(serverInfo) {
+    this.v130 = serverInfo?.pageFeatures ? null : new V130(serverInfo);
+    /** @type {import("./messages.js").PageFeatures} */
+    this.features = serverInfo?.pageFeatures ?? this.v130.features;
   }
 
   // keepAlive starts the pings, with the interval and timeout from the JoinResponse in seconds.
@@ -110,11 +124,9 @@ export class Socket {
   // node is the name of the media node.
   get node() { return (this.first.join || this.first.reconnect)?.serverInfo?.nodeId.replace(/^ND_/, ""); }
 
-  // offers returns whether the media node has an Extension. A node of an earlier release has none.
-  offers(extension) { return Boolean((this.first.join || this.first.reconnect)?.serverInfo?.debugInfo.includes(extension)); }
-
+  /** @param {import("./messages.js").SignalRequestInit} request */
   send(request) {
-    if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(request));
+    if (this.ws.readyState === WebSocket.OPEN) this.ws.send(encodeRequest(this.v130?.downgrade(request) ?? request));
   }
 
   end() {

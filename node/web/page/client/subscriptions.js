@@ -1,7 +1,7 @@
 // @ts-check
 // Decides which tracks to receive: the video on screen, and audio. Each subscription takes an m-line and a decoder, and
 // slows every later negotiation, so in a large meeting the node switches the speakers onto a few shared streams.
-import { Extension, TrackType } from "./messages.js";
+import { TrackType } from "./messages.js";
 
 /**
  * With more audio tracks, the page requests shared streams. On a node without them, it subscribes to the open microphones
@@ -30,11 +30,11 @@ export class Subscriptions {
 
   /**
    * Call this for each new socket, before hear.
-   * @param {{offers: (extension: string) => boolean}} node
+   * @param {import("./messages.js").PageFeatures} features
    */
-  connected(node) {
-    this.#sharable = node.offers(Extension.SHARED_AUDIO);
-    this.#crowded = node.offers(Extension.FULL_ROSTER);
+  connected(features) {
+    this.#sharable = features.sharedAudio;
+    this.#crowded = features.fullRoster;
     this.#shared &&= this.#sharable;
   }
 
@@ -60,7 +60,7 @@ export class Subscriptions {
     if (this.#shared) return [];
     const audio = tracks.filter((track) => track.type === TrackType.AUDIO), before = this.#audio;
     this.#shared = this.#sharable && (this.#crowded || audio.length > MUTED_LIMIT);
-    if (this.#shared) return subscription([Extension.SHARED_AUDIO], true);
+    if (this.#shared) return [{ sharedAudio: { enabled: true } }];
     const open = audio.filter((track) => !track.muted).map((track) => track.sid);
     const muted = new Set(audio.filter((track) => track.muted).map((track) => track.sid));
     const spare = audio.length <= MUTED_LIMIT ? muted : [...before].filter((sid) => muted.has(sid)).slice(-MUTED_LIMIT);
@@ -91,9 +91,12 @@ export class Subscriptions {
     ];
   }
 
+  /** The sharedAudio field of a SyncState. */
+  get shared() { return this.#shared; }
+
   /** The subscription field of a SyncState. */
   get state() {
-    return { trackSids: [...this.#shared ? [Extension.SHARED_AUDIO] : [], ...this.#audio, ...this.#video.keys()], subscribe: true };
+    return { trackSids: [...this.#audio, ...this.#video.keys()], subscribe: true };
   }
 
   /**
