@@ -44,7 +44,8 @@ function handle(handler, event) {
   // A draw would reset a checkbox or a select between its first event and the one that reports its new value.
   const { type, target } = event;
   const choice = target instanceof Element && target.matches("select, [type=checkbox], [type=radio]");
-  if (choice ? type === "change" : timer) draw();
+  if (choice && (type === "click" || type === "input")) return;
+  if (timer || type === "change") draw();
 }
 
 /**
