@@ -1,8 +1,7 @@
 // What the host's page says about the gaps and parts of a recording.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { editionsKey, editionsOf } from "../../../node/meet/page/state/editions.js";
-import { gapText } from "../../../node/meet/page/missingmedia.js";
+import { gapText } from "../../../node/meet/page/state/missingmedia.js";
 import { groupByCall } from "../../../node/meet/page/state/timeline.js";
 import { use } from "../../../node/web/page/i18n.js";
 import { strings } from "../lib/texts.mjs";
@@ -32,9 +31,4 @@ test("the parts of a recording stay together across a long gap", () => {
   const gap = (where) => [{ where, at_s: 60, duration_s: 540 }];
   assert.equal(groupByCall([part("a", 0, gap("between")), part("b", 600)]).length, 1);
   assert.equal(groupByCall([part("a", 0, gap("after")), part("b", 600)]).length, 2);
-});
-
-test("a card is drawn again when a late part closes its gap", () => {
-  const keyOf = (item) => editionsKey(editionsOf(item, []));
-  assert.notEqual(keyOf(part("a", 0, [{ where: "before", at_s: 0, duration_s: 9 }])), keyOf(part("a", 0)));
 });

@@ -7,13 +7,15 @@ import { showActivities } from "./activities.js";
 import { ApiError, MeetingClient, failoverOrder } from "./client/api.js";
 import { repair } from "./client/links.js";
 import { joinNow, showJoin } from "./join.js";
-import { showRecordings } from "./recordings.js";
 import { Account } from "./state/account.js";
 import { GUIDE, HOME } from "./state/context.js";
 import { applyBrand } from "./ui/brand.js";
+import { showGuide } from "./ui/guide.js";
 import { showHome } from "./ui/home.js";
 import { showFailure } from "./ui/outcome.js";
+import { showRecordings } from "./ui/recordings.js";
 import { showSettings } from "./ui/settings.js";
+import { showSharedFiles } from "./ui/sharedfiles.js";
 import { mountShell, pageFeedback } from "./ui/shell.js";
 
 /** @import { Context } from "./state/context.js" */
@@ -60,20 +62,19 @@ async function showRoute() {
     const session = await account.load();
     applyBrand(session.brand ?? {});
     if (location.pathname === HOME) client = undefined; // its pass may belong to a link that another tab has revoked
-    await (await screenAt(location.pathname))({ ...context, session });
+    await screenAt(location.pathname)({ ...context, session });
   } catch (err) {
     if (!context.signal.aborted) showFailure({ ...context, session: account.state.session }, err);
   }
 }
 
 /**
- * The guide and shared files open in their own tab, so other screens need not load them.
  * @param {string} path
- * @returns {Promise<(context: Context) => unknown>}
+ * @returns {(context: Context) => unknown}
  */
-async function screenAt(path) {
-  if (path === GUIDE) return (await import("./ui/guide.js")).showGuide;
-  if (path.startsWith(`${HOME}shared/`)) return (await import("./sharedfiles.js")).showSharedFiles;
+function screenAt(path) {
+  if (path === GUIDE) return showGuide;
+  if (path.startsWith(`${HOME}shared/`)) return showSharedFiles;
   return path === HOME ? showHome : showMeeting;
 }
 

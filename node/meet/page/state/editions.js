@@ -11,6 +11,7 @@
  * @property {"machine" | "edited" | "approved"} status of the newest text
  * @property {boolean} outdated a link would show an earlier text
  * @property {Item["rewrite"]} rewrite
+ * @property {Item["progress"]} progress of minutes that are being written, or written again
  */
 
 /**
@@ -22,7 +23,8 @@ export function editionsOf(original, items) {
   /** @param {Item["edition"]} edition */
   const find = (edition) => items.find((item) => item.original === original.id && item.edition === edition);
   const edited = find("edited"), approved = find("approved"), current = edited?.version ? edited : original;
-  const common = { original, version: current.version ?? "", rewrite: edited?.rewrite };
+  const progress = original.progress ?? edited?.progress;
+  const common = { original, version: current.version ?? "", rewrite: edited?.rewrite, progress };
   // Versions have the same length, and increase.
   if (approved?.version && approved.version > common.version) {
     return { ...common, shown: approved, status: "approved", outdated: false };
@@ -30,8 +32,3 @@ export function editionsOf(original, items) {
   const status = current === edited ? "edited" : original.edition ?? "machine";
   return { ...common, shown: current, status, outdated: Boolean(approved) };
 }
-
-/** @param {Editions} editions changes whenever their card does */
-export const editionsKey = ({ original, shown, rewrite }) =>
-  JSON.stringify([original.id, original.state, shown.id, shown.version, shown.formats?.length, rewrite,
-    original.duration_s, original.part, original.parts, original.missing]);

@@ -2,8 +2,25 @@
 // Relates the decisions and actions of minutes to the transcript passages that they rest on.
 import { editionsOf } from "./editions.js";
 
-/** @import { Minutes } from "../readers.js" */
 /** @import { Item, Segment } from "./timeline.js" */
+
+/**
+ * @typedef {object} Minutes those of earlier releases have no times
+ * @property {string} [language]
+ * @property {string[]} [participants]
+ * @property {string} summary
+ * @property {string[]} [summary_unmatched]
+ * @property {string[] | null} decisions
+ * @property {string[] | null} actions
+ * @property {number[]} [decision_times]
+ * @property {number[]} [action_times]
+ * @property {Evidence[]} [decision_evidence]
+ * @property {Evidence[]} [action_evidence]
+ * @property {{text: string, time: number}[]} [superseded]
+ * @property {boolean} [unreconciled]
+ * @property {number[]} [gaps]
+ * @property {import("../polls/results.js").Result[]} [votes]
+ */
 
 /**
  * @typedef {object} Evidence the result of the server's checks of one entry

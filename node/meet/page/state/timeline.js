@@ -15,10 +15,20 @@
  * @property {string} [version] of a document that is ready
  * @property {string} [export] the URL for a word processor
  * @property {"processing" | "failed"} [rewrite]
+ * @property {Progress} [progress] queued minutes have none, and neither have those that an earlier release writes
  * @property {number} [part] from 1, if a recording has several files
  * @property {number} [parts]
- * @property {import("../missingmedia.js").Gap[]} [missing]
+ * @property {import("./missingmedia.js").Gap[]} [missing]
  * @property {{format: string, size: number, url: string}[]} [formats]
+ */
+
+/**
+ * @typedef {object} Progress how far the language model is with minutes
+ * @property {"notes" | "reconciliation" | "summary"} stage
+ * @property {number} part of the transcript, from 1
+ * @property {number} parts an estimate
+ * @property {number} words
+ * @property {boolean} waiting for the start of an answer
  */
 
 /** @typedef {{start: number, end: number, name: string, speaker?: string, text: string, missing?: boolean}} Segment times in seconds */

@@ -96,4 +96,5 @@ function features() {
 
 /** A sketch of a call, drawn by the stylesheet. */
 const illustration = () => box("illustration",
-  Array.from({ length: 4 }, () => box("figure")), box("row", ["mic", "cam", "hand", "leave"].map((name) => icon(name))));
+  Array.from({ length: 4 }, () => box("figure")),
+  box("row", ["mic", "cam", "hand", "leave"].map((name) => icon(name))));

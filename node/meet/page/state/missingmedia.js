@@ -1,8 +1,7 @@
 // @ts-check
-// Shows where a recording lacks media, and for how long.
-import { element } from "../../web/page/dom.js";
-import { language, t } from "../../web/page/i18n.js";
-import { formatDuration } from "./state/format.js";
+// Says where a recording lacks media, and for how long.
+import { language, t } from "../../../web/page/i18n.js";
+import { formatDuration } from "./format.js";
 
 /**
  * @typedef {object} Gap see Gap in node/meet/recordings
@@ -25,14 +24,3 @@ function formatLength(seconds) {
 /** @param {Gap} gap */
 export const gapText = ({ where, at_s, duration_s }) =>
   t(`missing_${where}`, { length: formatLength(duration_s), time: formatDuration(at_s) });
-
-/**
- * @param {import("./state/timeline.js").Item} item
- * @returns {HTMLElement | undefined} nothing if the item is complete
- */
-export function missingMedia({ missing }) {
-  if (!missing?.length) return undefined;
-  // Without the role, Safari does not announce a list that has no bullets.
-  return element("ul", { className: "missing alert", role: "list", ariaLabel: t("missingMedia") },
-    ...missing.map((gap) => element("li", {}, gapText(gap))));
-}
