@@ -20,7 +20,8 @@ const exempt = {
   "bench/e2e/sdk": ["calls.mjs"],
   "bench/load/report": ["page.js"],
   "bench/load/report/uplot": ["uPlot.iife.min.js"],
-  "node/admin/page": ["dom.js", "main.js", "map.js", "mesh.js", "room.js", "text.js", "travel.js"],
+  "node/admin/page/state": ["mesh.js", "text.js", "travel.js"],
+  "node/admin/page/ui": ["map.js", "room.js"],
   "node/web/page": [
     "app.js", "chatpanel.js", "controls.js", "demo.js", "devices.js", "floor.js", "grid.js", "i18n.js",
     "lobby.js", "meeting.js", "names.js", "network.js", "tile.js",
@@ -80,7 +81,7 @@ export default [
     },
   },
   {
-    files: ["node/{meet,web}/page/**/*.js", "bench/load/page/*.js"],
+    files: ["node/{admin,meet,web}/page/**/*.js", "bench/load/page/*.js"],
     ignores: ["node/web/page/client/watchdog.js"],
     plugins: { maille: { rules: { "type-checked": typeChecked } } },
     rules: { "maille/type-checked": "error" },

@@ -18,9 +18,10 @@ import { box, button } from "./widgets.js";
  * @param {string} title
  * @param {(dialog: Dialog) => Child} view
  * @param {Props} [props]
+ * @param {(text: string) => string} [escape] as for mount
  * @returns {Dialog}
  */
-export function openDialog(title, view, props) {
+export function openDialog(title, view, props, escape) {
   const closed = new AbortController();
   /** @type {HTMLDialogElement | undefined} */
   let element;
@@ -31,7 +32,8 @@ export function openDialog(title, view, props) {
     created.showModal();
   }
   const own = { class: "sheet", "aria-label": title, connect, onclose: () => closed.abort() };
-  mount(document.body, () => h("dialog", { ...own, ...props }, h("h2", {}, title), view(dialog)), dialog);
+  const options = { signal: closed.signal, escape };
+  mount(document.body, () => h("dialog", { ...own, ...props }, h("h2", {}, title), view(dialog)), options);
   return dialog;
 }
 

@@ -1,22 +1,13 @@
 // Draws the mesh as a ring of nodes and the links between them.
-import { el } from "./dom.js";
-import { health, ordered, places, total } from "./mesh.js";
-import { count, milliseconds, percent, rate } from "./text.js";
+import { h } from "../../../web/page/ui/elements.js";
+import { health, ordered, places, total } from "../state/mesh.js";
+import { toneOf } from "../state/nodes.js";
+import { count, milliseconds, percent, rate } from "../state/text.js";
 
 /** Up to so many nodes there is room for the people of each, and for the figures of all links. */
 const FEW = 5, TOLD = 3;
 /** Half axes of the ring and what is left around it, in px before the drawing is scaled. */
 const ring = (nodes) => (nodes <= FEW ? { wide: 205, high: 130, side: 58, above: 58 } : { wide: 175, high: 190, side: 88, above: 30 });
-
-export const condition = (n) => {
-  if (n.stale) return "missing";
-  if (n.silent) return "silent";
-  if (n.state === "serving" && n.raft === "none") return "unproven";
-  return n.state;
-};
-
-const tone = { missing: "down", silent: "down", draining: "poor", unproven: "poor" };
-export const toneOf = (n) => tone[condition(n)] ?? (n.disk_error ? "down" : "good");
 
 const traffic = (c) => [c.video && `${c.video} video`, c.audio && `${c.audio} audio`].filter(Boolean).join(", ");
 
@@ -35,7 +26,7 @@ export function map(status, links, { chosen, crossed, choose }) {
     return chosen === link.a || chosen === link.b ? [few ? figures : milliseconds(link.rtt)] : [];
   };
   const drawn = links.filter((l) => at.has(l.a) && at.has(l.b));
-  return el("svg", { viewBox: `${-wide - side} ${top} ${2 * (wide + side)} ${Math.max(0, ...ys) + above - top}`, class: few ? "few" : "many", role: "img", "aria-label": `${count(nodes.length, "node")} and ${count(drawn.length, "link")}; the tables contain the same information` },
+  return h("svg", { viewBox: `${-wide - side} ${top} ${2 * (wide + side)} ${Math.max(0, ...ys) + above - top}`, class: few ? "few" : "many", role: "img", "aria-label": `${count(nodes.length, "node")} and ${count(drawn.length, "link")}; the tables contain the same information` },
     drawn.map((l) => line(l, at, crossed.some((c) => (c.from === l.a && c.to === l.b) || (c.from === l.b && c.to === l.a)), chosen)),
     nodes.map((n) => spot(n, at.get(n.name), { radius, few, chosen: chosen === n.name, choose })),
     drawn.map((l) => label(l, at, told(l), few ? null : chosen)));
@@ -44,7 +35,7 @@ export function map(status, links, { chosen, crossed, choose }) {
 function line(l, at, used, chosen) {
   const a = at.get(l.a), b = at.get(l.b), bits = total(l) ?? 0;
   const near = !chosen ? "" : chosen === l.a || chosen === l.b ? " near" : " far";
-  return el("line", {
+  return h("line", {
     key: `line ${l.key}`, class: `link ${health(l)}${used ? " used" : ""}${near}`, x1: a.x, y1: a.y, x2: b.x, y2: b.y,
     "stroke-width": (1.5 + Math.log2(1 + bits / 1e6)).toFixed(1),
   });
@@ -55,19 +46,19 @@ function label(l, at, lines, from) {
   if (lines.length === 0) return null;
   const a = at.get(l.a), b = at.get(l.b), part = from === l.a ? 0.8 : from === l.b ? 0.2 : 0.5;
   const x = a.x + (b.x - a.x) * part, y = a.y + (b.y - a.y) * part;
-  return el("g", { key: `label ${l.key}`, class: `figures ${health(l)}` },
-    lines.map((text, i) => el("text", { x, y: y + 5 + (i - (lines.length - 1) / 2) * 17 }, text)));
+  return h("g", { key: `label ${l.key}`, class: `figures ${health(l)}` },
+    lines.map((text, i) => h("text", { x, y: y + 5 + (i - (lines.length - 1) / 2) * 17 }, text)));
 }
 
 function spot(n, { x, y, angle }, { radius, few, chosen, choose }) {
-  const inside = few ? [el("text", { x, y: y - 2, class: "people" }, n.participants ?? 0), el("text", { x, y: y + 14, class: "small" }, n.participants === 1 ? "user" : "users")] : null;
+  const inside = few ? [h("text", { x, y: y - 2, class: "people" }, n.participants ?? 0), h("text", { x, y: y + 14, class: "small" }, n.participants === 1 ? "user" : "users")] : null;
   const left = Math.cos(angle) < -0.01, away = radius + 8;
   const name = few
-    ? el("text", { x, y: y + (Math.sin(angle) < -0.1 ? -radius - 10 : radius + 20), class: "name" }, n.name)
-    : el("text", {
+    ? h("text", { x, y: y + (Math.sin(angle) < -0.1 ? -radius - 10 : radius + 20), class: "name" }, n.name)
+    : h("text", {
       class: Math.abs(Math.cos(angle)) < 0.01 ? "name" : left ? "name end" : "name start",
       x: x + away * Math.cos(angle), y: y + away * Math.sin(angle) + 4,
     }, n.name);
-  return el("g", { key: `node ${n.name}`, class: `node ${toneOf(n)}${chosen ? " chosen" : ""}`, click: () => choose(n.name) },
-    el("circle", { cx: x, cy: y, r: radius }), inside, name);
+  return h("g", { key: `node ${n.name}`, class: `node ${toneOf(n)}${chosen ? " chosen" : ""}`, onclick: () => choose(n.name) },
+    h("circle", { cx: x, cy: y, r: radius }), inside, name);
 }

@@ -1,0 +1,100 @@
+// @ts-check
+// Grades sessions, and groups those of a meeting by participant.
+import { number } from "./text.js";
+
+/** @import { Grade, Rating, Sample, Session } from "../client/types.js" */
+
+/** @typedef {{identity: string, sessions: Session[], worst: Session}} Attendee */
+
+/** The grades of a session, best first. Each has its own symbol, so that none depends on colour. */
+export const GRADES = { UNRATED: "○ Not rated", GOOD: "● Good", FAIR: "▲ Fair", POOR: "■ Poor", FAILED: "✕ Failed" };
+
+/** @type {Record<string, string>} */
+const CAUSES = {
+  UNKNOWN: "Unknown cause", UPLINK: "Own uplink", DOWNLINK: "Own downlink", SPEAKER_UPLINK: "Speaker's uplink",
+  REGION_LINK: "Link between regions", NODE_OVERLOAD: "Overloaded node", UDP_BLOCKED: "UDP blocked",
+  JOIN_REFUSED: "Join refused",
+};
+
+/**
+ * @param {Session} session
+ * @returns {Grade}
+ */
+export function gradeOf(session) {
+  const sampled = number(session.totals?.sampled_ms) > 0;
+  if (session.join_failure && !sampled) return "FAILED";
+  return session.verdict?.quality ?? (sampled ? "GOOD" : "UNRATED");
+}
+
+/**
+ * Names a cause, and its culprit unless that is the participant.
+ * @param {Rating} [rating]
+ */
+export function causeText({ cause = "", culprit } = {}) {
+  const text = CAUSES[cause] ?? String(cause);
+  return culprit && ["SPEAKER_UPLINK", "REGION_LINK", "NODE_OVERLOAD"].includes(cause) ? `${text}: ${culprit}` : text;
+}
+
+/** @param {Session} session */
+const severity = (session) => Object.keys(GRADES).indexOf(gradeOf(session));
+
+/** @type {(a: Session, b: Session) => number} */
+const worstFirst = (a, b) => severity(b) - severity(a) || number(b.totals?.poor_ms) - number(a.totals?.poor_ms);
+
+/** @type {Map<string, (a: Attendee, b: Attendee) => number>} the first is the default */
+export const ORDERS = new Map([
+  ["quality", (a, b) => worstFirst(a.worst, b.worst)],
+  ["arrival", () => 0],
+  ["name", (a, b) => a.identity.localeCompare(b.identity, undefined, { numeric: true })],
+]);
+
+/**
+ * @template Item
+ * @param {Item[]} items
+ * @param {(item: Item) => string} keyOf
+ */
+function groupBy(items, keyOf) {
+  /** @type {Map<string, Item[]>} */
+  const groups = new Map();
+  for (const item of items) groups.set(keyOf(item), [...groups.get(keyOf(item)) ?? [], item]);
+  return [...groups];
+}
+
+/**
+ * @param {Session[]} all
+ * @returns {Attendee[]} in order of arrival
+ */
+export const attendeesOf = (all) =>
+  groupBy(all.toSorted((a, b) => number(a.start_ms) - number(b.start_ms)), ({ identity }) => identity ?? "")
+    .map(([identity, sessions]) => ({ identity, sessions, worst: sessions.toSorted(worstFirst)[0] }));
+
+/**
+ * Groups the attendees with a poor or failed session by its cause, the commonest first.
+ * @param {Attendee[]} attendees
+ */
+export function affectedByCause(attendees) {
+  const affected = attendees.filter(({ worst }) => ["POOR", "FAILED"].includes(gradeOf(worst)));
+  return groupBy(affected, ({ worst }) => causeText(worst.verdict)).sort(([, a], [, b]) => b.length - a.length);
+}
+
+/**
+ * A sample describes the interval that ends at its time.
+ * @param {Sample} sample
+ */
+export const startOf = (sample) => number(sample.time_ms) - number(sample.duration_ms);
+
+/**
+ * @param {Sample[]} samples oldest first
+ * @param {number} time in Unix ms
+ */
+export const sampleIndexAt = (samples, time) => Math.max(samples.findLastIndex((s) => startOf(s) <= time), 0);
+
+/**
+ * Returns the index of the sample that is the evidence for the verdict, or else of the last one.
+ * @param {Session} session
+ * @param {Sample[]} samples
+ */
+export function evidenceIndex({ findings, verdict }, samples) {
+  const evidence = findings?.find(({ cause }) => cause === verdict?.cause)?.worst;
+  return sampleIndexAt(samples, evidence ? startOf(evidence) : Infinity);
+}
