@@ -1,6 +1,5 @@
 // @ts-check
 // The screen after a call, or in place of a meeting that the user cannot enter. It says what to do next.
-import { announce } from "../../../web/page/dom.js";
 import { t } from "../../../web/page/i18n.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { actionButton, box, icon, link } from "../../../web/page/ui/widgets.js";
@@ -30,7 +29,7 @@ export const showCallEnd = (context, why) => show(context, outcomeOfCall(why));
  */
 function show({ feedback, session, meeting, navigate }, { reason, advice }) {
   const { symbol, again, signIn } = NEXT_STEPS[reason], title = t(`outcome_${reason}`);
-  showScreen(() => screen({ id: "outcome", title, "data-reason": reason }, box("card centred",
+  const view = () => screen({ id: "outcome", title, "data-reason": reason }, box("card centred",
     box("emblem", icon(symbol)),
     screenTitle(title, { "aria-describedby": "advice" }),
     h("p", { id: "advice", class: "lead" }, advice),
@@ -39,6 +38,6 @@ function show({ feedback, session, meeting, navigate }, { reason, advice }) {
       signIn && session?.provider && providerLink(session.provider),
       meeting?.role === "host" && link(t("recordings"), { id: "open-recordings" }, `${meeting.path}#recordings`),
       link(t("home"), {}, HOME)),
-    meeting && forgetButton({ feedback, meeting, navigate }))));
-  announce(`${title}. ${advice}`); // Orca ignores the new focus if the previous one has just been hidden
+    meeting && forgetButton({ feedback, meeting, navigate })));
+  showScreen(view, `${title}. ${advice}`); // Orca ignores the new focus if the previous one has just been hidden
 }

@@ -2,6 +2,7 @@
 // The frame around the screens: the header with the account, the current screen, and the footer.
 import { t } from "../../../web/page/i18n.js";
 import { Feedback } from "../../../web/page/state/feedback.js";
+import { Store } from "../../../web/page/state/store.js";
 import { h } from "../../../web/page/ui/elements.js";
 import { draw, mount } from "../../../web/page/ui/render.js";
 import { box, feedbackArea, heading, hint } from "../../../web/page/ui/widgets.js";
@@ -17,8 +18,8 @@ const TITLE_ID = "screen-title";
 /** The screens get it in their context. */
 export const pageFeedback = new Feedback();
 
-/** @type {(() => View) | undefined} the lobby and the call are not screens: they have their own place */
-let currentScreen;
+/** @type {Store<{view?: () => View, announcement?: string}>} the lobby and the call are not screens */
+const current = new Store({});
 
 /** @param {import("../state/account.js").Account} account */
 export function mountShell(account) {
@@ -29,12 +30,13 @@ export function mountShell(account) {
       h("header", { id: "site", connect: (header) => document.body.prepend(header) },
         box("masthead", logo(brand), accountMenu(account, pageFeedback)),
         feedbackArea(pageFeedback, { id: "error" })),
-      currentScreen?.(),
+      current.state.view?.(),
       h("footer", { id: "site-links", class: "row" }, session && [
         h("a", { href: GUIDE, target: "_blank" }, t("guide")),
         brandLinks(brand),
         hint(t("translationNote"), { class: "hint translation" }),
       ]),
+      h("p", { class: "quiet", "aria-live": "assertive" }, current.state.announcement),
       sprite,
     ];
   });
@@ -62,17 +64,20 @@ function setDocumentTitle(title) {
 export const screenTitle = (text, props) =>
   heading("h1", text, { id: TITLE_ID, connect: (title) => title.focus({ preventScroll: true }), ...props });
 
-/** @param {() => View} view returns a screen(), and is drawn until the next screen replaces it */
-export function showScreen(view) {
+/**
+ * @param {() => View} view returns a screen(), and is drawn until the next screen replaces it
+ * @param {string} [announcement] interrupts a screen reader
+ */
+export function showScreen(view, announcement) {
   clearScreen();
-  currentScreen = view;
+  current.set({ view, announcement });
   draw();
 }
 
 /** Removes the screen, with its dialogs and messages. */
 export function clearScreen() {
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
-  currentScreen = undefined;
+  current.set({ view: undefined, announcement: undefined });
   pageFeedback.error("");
   pageFeedback.confirm("");
   draw();
