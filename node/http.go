@@ -23,6 +23,7 @@ import (
 	"maille/node/signal"
 	"maille/node/transcribe"
 	"maille/node/web"
+	"maille/node/web/assets"
 	"maille/relay/fault"
 )
 
@@ -141,7 +142,7 @@ func (p *httpPort) Close() error {
 // meetingPage returns the handler of the built-in meeting page.
 func meetingPage(o Options, d feature.Deps, m *cluster.Mesh, stuck func() bool) http.Handler {
 	page := web.Options{
-		Stuck: stuck, Unresponsive: m.HungNodes, Log: d.Log,
+		Stuck: stuck, Unresponsive: m.HungNodes, Peers: assets.NewPeers(d.Cluster, d.Log), Log: d.Log,
 		Regions: pageRegions(m), Subtitles: transcribe.Enabled(d.Config.Transcribe),
 		Links: func() (out []web.Link) {
 			for _, s := range m.Sessions() {

@@ -143,7 +143,7 @@ func runChromium(ctx context.Context, url string) error {
 
 func (b *probeBrowser) routes(secret string, loaded func()) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /bundles/{name}", assets.Handler())
+	mux.Handle("GET /bundles/{name}", assets.Handler(nil))
 	mux.Handle("GET "+secret+"/page/", assets.NewPage(probePage, "/"))
 	mux.HandleFunc("GET "+secret+"/order", func(w http.ResponseWriter, r *http.Request) {
 		loaded()

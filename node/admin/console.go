@@ -69,8 +69,8 @@ func consoleHandler(admin consoleAPI, meeting string) http.Handler {
 		page.ServeHTTP(w, r)
 	})
 	mux.Handle("GET /console/{$}", http.RedirectHandler("/", http.StatusFound))
-	mux.Handle("GET /console/bundles/{name}", assets.Handler())
-	mux.Handle("GET /console/", http.NotFoundHandler())
+	mux.Handle("GET /console/bundles/{name}", assets.Handler(nil))
+	mux.Handle("GET /console/{name...}", assets.Unbundled("node/admin/page"))
 	mux.HandleFunc("GET /console/status", func(w http.ResponseWriter, r *http.Request) {
 		callAdmin(w, r, admin.Status, &adminpb.StatusRequest{
 			FindRoom: r.FormValue("find"), MostRooms: maxConsoleRooms, Summary: r.FormValue(

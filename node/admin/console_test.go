@@ -70,6 +70,7 @@ func TestData(t *testing.T) {
 		want string
 	}{
 		{"/", 200, "<title>maille</title>"},
+		{"/console/console.css", 200, "color-scheme"}, // for the page of v1.3.0
 		{"/console/nothing.js", 404, ""},
 		{"/nothing", 404, ""},
 		{"/console/status", 200, `"restart_risk": "lyon is missing"`},

@@ -1,11 +1,16 @@
 package meet
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"embed"
+	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"maille/node/web"
+	"maille/node/web/assets"
 )
 
 //go:embed page/guide/*.webp
@@ -28,10 +33,18 @@ func (s *Service) servePages() {
 	for _, home := range []string{HomePath, strings.ToUpper(HomePath)} {
 		s.api.Deps.HTTP.HandleFunc("GET "+home+"{id}/{link...}", unlisted)
 	}
-	s.api.Deps.HTTP.HandleFunc("GET "+HomePath+"assets/guide/{name}", serveScreenshot)
+	s.api.Deps.HTTP.HandleFunc("GET "+HomePath+"assets/{name...}", serveAsset)
 }
 
-// serveScreenshot serves an image of the guide. Its URL has no hash, so that a node of any release can answer.
-func serveScreenshot(w http.ResponseWriter, r *http.Request) {
-	http.ServeFileFS(w, r, screenshots, "page/guide/"+r.PathValue("name"))
+// serveAsset serves a screenshot of the guide, or a file of v1.3.0. The URL of a screenshot has no hash, so that a node
+// of any release can answer with its own.
+func serveAsset(w http.ResponseWriter, r *http.Request) {
+	name := r.PathValue("name")
+	image, err := screenshots.ReadFile("page/" + name)
+	if err != nil {
+		assets.Unbundled("node/meet/page").ServeHTTP(w, r)
+		return
+	}
+	assets.Describe(w.Header(), fmt.Sprintf("%x", sha256.Sum256(image)), assets.Revalidate, false)
+	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(image))
 }

@@ -65,6 +65,8 @@ type Options struct {
 	Home string
 	// Subtitles shows the button that starts subtitles with POST /subtitles, which another handler must serve.
 	Subtitles bool
+	// Peers has the bundles of the other releases in the cluster. It may be nil.
+	Peers *assets.Peers
 	// Log may be nil.
 	Log *slog.Logger
 }
@@ -93,7 +95,8 @@ func Handler(opts Options) http.Handler {
 	// whether its node is available again.
 	mux.Handle("/{$}", signal.AllowOrigin(http.HandlerFunc(p.home)))
 	mux.HandleFunc("GET /r/{room}", p.serveIndex)
-	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler())
+	mux.Handle("GET "+assetsPath+"bundles/{name}", assets.Handler(opts.Peers))
+	mux.Handle("GET "+assetsPath+"{name...}", assets.Unbundled("node/web/page"))
 	mux.HandleFunc("GET "+assetsPath+"libraries/{name}", serveLibrary)
 	mux.HandleFunc("GET /regions.json", p.serveRegions)
 	mux.HandleFunc("GET /links.json", p.serveLinks)

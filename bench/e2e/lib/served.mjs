@@ -18,7 +18,7 @@ export function interfaceAddress() {
 export class Served {
   /** more returns further settings of a region's node; it gets the folder of its certificate. */
   constructor(binary, out, address, regions, more = () => ({})) {
-    Object.assign(this, { binary, out, address, regions, more, children: [] });
+    Object.assign(this, { binary, out, address, regions, more, children: [], binaries: {} });
     this.nodes = nodesAt(address);
     this.key = { name: "APIe2e", secret: randomBytes(24).toString("hex") };
   }
@@ -59,7 +59,7 @@ export class Served {
 
   spawn(region) {
     const config = path.join(this.dir, region, "node.yaml");
-    const command = this.wrap(region, [this.binary, "serve", "--config", config]);
+    const command = this.wrap(region, [this.binaries[region] ?? this.binary, "serve", "--config", config]);
     const child = new NodeProcess(command, path.join(this.out, `maille-${region}.log`), this.env);
     this.children.push(Object.assign(child, { region }));
   }

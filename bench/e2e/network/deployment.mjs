@@ -61,9 +61,12 @@ export class Deployment {
    * @param {Record<string, string>} [options.firefoxEnv]
    * @param {Record<string, string | number>} [options.firefoxPrefs]
    * @param {(network: Network, region: string) => Promise<object>} [options.settings] further configuration of a node
+   * @param {Record<string, string>} [options.binaries] by region, for nodes that run another release
    * @returns {Promise<Deployment>}
    */
-  static async start(ctx, { regions, pathOf, clientSites = CLIENT_SITES, chromiumFlags = [], firefoxEnv, firefoxPrefs, settings }) {
+  static async start(ctx, {
+    regions, pathOf, clientSites = CLIENT_SITES, chromiumFlags = [], firefoxEnv, firefoxPrefs, settings, binaries = {},
+  }) {
     const out = path.join(ctx.out, ctx.room);
     await mkdir(out);
     const network = await Network.open([...regions, ...clientSites]);
@@ -74,7 +77,7 @@ export class Deployment {
     }
     const testPage = `http://${network.sites[regions[0]].ipv4}:${await network.serve(regions[0], Number(new URL(ctx.site.url).port))}`;
     const deployment = Object.assign(new Deployment(), { ctx, out, network, regions, testPage, chromiumFlags, firefoxEnv, firefoxPrefs });
-    await deployment.#startNodes(settings);
+    await deployment.#startNodes(settings, binaries);
     return deployment;
   }
 
@@ -121,7 +124,7 @@ export class Deployment {
     return (this.#chromium ??= this.launch("chromium", "chromium"));
   }
 
-  async #startNodes(settings) {
+  async #startNodes(settings, binaries) {
     const { ctx, network, regions } = this;
     const more = {};
     for (const region of regions) more[region] = await settings?.(network, region);
@@ -135,6 +138,7 @@ export class Deployment {
       region_learning: "off", // the participants of all regions share a site
       ...more[region],
     }));
+    served.binaries = binaries;
     served.wrap = (region, command) => network.sites[region].command(...command);
     for (const region of regions) {
       const host = `${network.sites[region].ipv4}:${SIGNAL_PORT}`;

@@ -26,8 +26,9 @@ type Page struct {
 func NewPage(document, prefix string) Page {
 	var page Page
 	urls := make(map[string]string)
-	for _, name := range slices.Sorted(maps.Keys(bundles())) {
-		f := bundles()[name]
+	for _, key := range slices.Sorted(maps.Keys(current())) {
+		f := current()[key]
+		name := f.name
 		urls[name] = prefix + "bundles/" + f.hashedName()
 		document = strings.ReplaceAll(document, `"{{`+name+`}}"`, `"`+urls[name]+`"`)
 		if inline := "<script>{{" + name + "}}</script>"; strings.Contains(document, inline) {
