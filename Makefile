@@ -111,7 +111,7 @@ bin/maille-released: deploy/build-released.sh
 bursts: build bin/maille-released python-sdks $(NODE_MODULES) ## check the guarantees with Chromium and the Python SDK through a rolling upgrade and 43 bursts of faults (20 min, requires root); ARGS='--seed 7 --bursts 1' replays one
 	node bench/e2e/run.mjs bursts $(ARGS)
 
-upgrade-test: ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
+upgrade-test: $(NODE_MODULES) ## do a rolling upgrade from the released version to this one and back during a meeting (8 min)
 	@deploy/upgrade-test.sh
 
 broken-test: build ## check that maille bench fails on broken deployments, and passes on healthy ones (4 min)
@@ -196,6 +196,9 @@ bench-browser: build $(NODE_MODULES) ## join a 150-participant meeting in three 
 
 bench-page: build $(NODE_MODULES) ## measure how soon the built-in page plays the speakers of a 150-participant meeting (1 min, requires root); ARGS=--open-microphones mutes nobody
 	node bench/e2e/run.mjs page $(ARGS)
+
+bench-frontend: build bin/maille-released $(NODE_MODULES) ## compare the built-in page with the released one (3 min, requires root); ARGS='--only first-visit' selects a figure
+	node bench/e2e/run.mjs frontend $(ARGS)
 
 bench-weak: build $(NODE_MODULES) ## measure stalls and recovery in Chromium on congested and lossy links (25 min); ARGS='--livekit /path/to/livekit-server' or '--url ws://HOST --key KEY --secret SECRET' tests another server
 	node bench/e2e/run.mjs weak $(ARGS)

@@ -6,7 +6,9 @@
 #    switch of the format. It needs Linux and ffmpeg.
 # 2. The scenario "upgrade" measures the media gaps of 30 participants during an upgrade and a rollback. It needs root
 #    or user namespaces, and writes a report to bench/out/upgrade.
-# Both together take 10 minutes.
+# 3. bench/e2e/upgrade checks that the pages load whichever node answers each request. It needs root, Chromium and
+#    Firefox, and only runs without COMMIT, because this tree has archived the files of the last release.
+# Together they take 12 minutes.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -25,3 +27,16 @@ case $code in
 4) echo "upgrade-test: no participants or rooms were lost; the timings are unreliable because this machine is busy" ;;
 *) exit $code ;;
 esac
+
+[ $# = 0 ] || exit 0
+# A stand-in for the next release has another version, and another hash for each script and style sheet.
+replacements=
+for bundle in "$PWD"/node/web/assets/bundles/*.js "$PWD"/node/web/assets/bundles/*.css; do
+	copy=$old/$(basename "$bundle")
+	{ cat "$bundle"; echo '/* the next release */'; } >"$copy"
+	replacements="$replacements${replacements:+,} \"$bundle\": \"$copy\""
+done
+echo "{\"Replace\": {$replacements}}" >"$old/overlay.json"
+go build -overlay "$old/overlay.json" -ldflags '-X maille/node/util/version.linkedVersion=v99.0.0' \
+	-o "$old/next" ./cmd/maille
+node bench/e2e/run.mjs upgrade --older "$old/maille" --newer "$old/next" --out bench/out/upgrade-pages

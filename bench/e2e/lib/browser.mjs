@@ -76,9 +76,9 @@ async function profile(browser, url, options) {
 
 /**
  * Opens a page in a profile of its own, and keeps what it prints. The standing checks watch it unless watch is false.
- * beforeLoad is called with the page while it is still blank.
+ * beforeLoad is called with the page while it is still blank. waitUntil replaces the wait for the load event.
  */
-export async function open(browser, name, url, out, { watch = true, beforeLoad, ...options } = {}) {
+export async function open(browser, name, url, out, { watch = true, beforeLoad, waitUntil, ...options } = {}) {
   const { page, end } = await profile(browser, url, options);
   const file = createWriteStream(path.join(out, `${name}.console.log`), { flags: "a" }); // acts reuse names
   const lines = [];
@@ -100,7 +100,7 @@ export async function open(browser, name, url, out, { watch = true, beforeLoad, 
   page.on("requestfailed", (r) => keep(`[request failed] ${r.method()} ${r.url()} ${r.failure()?.errorText}`));
   if (watch) await standing.watchPage(name, page);
   await beforeLoad?.(page);
-  await page.goto(url);
+  await page.goto(url, waitUntil && { waitUntil });
   const close = async () => {
     await end();
     file.end();

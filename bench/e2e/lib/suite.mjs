@@ -29,6 +29,7 @@ const SUITES = {
   bursts: "bursts/suite.mjs",
   connect: "weak/connect.mjs",
   fallback: "fallback/suite.mjs",
+  frontend: "frontend/suite.mjs",
   install: "install/suite.mjs",
   "install-meeting": "install/meeting.mjs",
   nearest: "nearest/suite.mjs",
@@ -38,6 +39,7 @@ const SUITES = {
   rollcall: "rollcall/suite.mjs",
   scaling: "scaling/suite.mjs",
   soak: "soak/suite.mjs",
+  upgrade: "upgrade/suite.mjs",
   verdicts: "verdicts/suite.mjs",
   weak: "weak/suite.mjs",
 };
