@@ -1,10 +1,10 @@
 // Measures the time and the requests from a cold cache to the lobby, in Chromium on an emulated link.
 import { execFileSync } from "node:child_process";
-import { median } from "../../../node/web/page/client/regions.js";
 import { assert } from "../lib/check.mjs";
 import { need } from "../lib/program.mjs";
 import { startBalancer } from "../network/balancer.mjs";
 import { Deployment } from "../network/deployment.mjs";
+import { median } from "../weak/figures.mjs";
 
 const LINK = { rtt: 100, rate: 4e6 };
 /** The releases take turns in each round. */

@@ -130,10 +130,18 @@ export const pages = {
       name: "the page loads in both browsers if only one node in ten has been upgraded", seconds: 40,
       async run(ctx) {
         for (const firefox of [undefined, await ctx.deployment.launch("firefox", "firefox")]) {
-          await seesLobby(await visit(ctx, roomPath(ctx), roundRobin("current", ...Array(9).fill("older")), { firefox }));
+          const choose = roundRobin("current", ...Array(9).fill("older"));
+          await seesLobby(await visit(ctx, roomPath(ctx), choose, { firefox }));
         }
       },
     },
     { name: "a page that cannot load says so, and can be retried", seconds: 40, run: failAndRetry },
+    {
+      name: "a script that throws while it starts does not leave the page blank", seconds: 10,
+      async run(ctx) {
+        const beforeLoad = (page) => page.addInitScript(() => { delete window.URLSearchParams; });
+        await shows(await visit(ctx, "/r/room", () => "current", { beforeLoad }), "#load-failure");
+      },
+    },
   ],
 };

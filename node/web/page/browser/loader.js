@@ -10,23 +10,27 @@ const LOAD_TIMEOUT = 20_000;
 
 /** @type {Set<Element>} those of the page's script and style sheet that have loaded */
 const loaded = new Set();
+/** @type {Element[]} those that had not at LOAD_TIMEOUT */
+let overdue = [];
+/** @type {Set<Element>} those that have been retried */
+const retried = new Set();
 
 /**
  * @param {unknown} target
  * @returns {target is HTMLScriptElement | HTMLLinkElement}
  */
 const isEssential = (target) => target instanceof Element && target.hasAttribute("data-essential");
-const essentials = () => [...document.querySelectorAll("[data-essential]")].filter(isEssential);
-let overdue = false;
 
 /** @param {Element} element */
 function markLoaded(element) {
   loaded.add(element);
-  if (overdue && essentials().every((other) => loaded.has(other))) hideLoadFailure();
+  if (overdue.includes(element) && overdue.every((other) => loaded.has(other))) hideLoadFailure();
 }
 
 /** @param {HTMLScriptElement | HTMLLinkElement} element which has failed */
 async function replace(element) {
+  if (retried.has(element)) return;
+  retried.add(element);
   const original = element instanceof HTMLScriptElement ? element.src : element.href;
   try {
     await retry(original, async (url) => {
@@ -56,11 +60,10 @@ addEventListener("error", ({ filename }) => {
 
 // A request that hangs.
 setTimeout(() => {
-  const missing = essentials().filter((element) => !loaded.has(element));
-  if (missing.length === 0) return;
-  overdue = true;
+  overdue = [...document.querySelectorAll("[data-essential]")].filter((element) => !loaded.has(element));
+  if (overdue.length === 0) return;
   showLoadFailure();
-  for (const element of missing.filter((other) => other instanceof HTMLLinkElement)) {
+  for (const element of overdue.filter((other) => other instanceof HTMLLinkElement)) {
     // A pending style sheet blocks rendering, and would hide the message.
     element.remove();
     replace(element);
